@@ -65,7 +65,7 @@ impl Run {
         attributes: Attributes,
     ) {
         let path = phase.is_committed().then_some(Path::Slow);
-        let record = Record { instance, phase, ballot, payload, attributes, path };
+        let record = Record { instance, phase, ballot, payload, attributes: &attributes, path };
         self.report(at, &Fact::Recorded(record));
     }
 
@@ -181,13 +181,13 @@ fn two_proposals_in_one_ballot_violate_proposals() {
     let payload = &run.lead(id, &command(1, Operation::put("x", "1")));
     let ballot = Ballot::initial(R[0]);
     for seq in [1, 2] {
-        let attributes = attributes(seq, &[]);
+        let attributes = &attributes(seq, &[]);
         run.report(0, &Fact::SentAccept { instance: id, ballot, payload, attributes });
     }
     assert_eq!(run.violated(), [Property::Proposals]);
     let mut run = Run::new();
     for seq in [1, 2] {
-        let attributes = attributes(seq, &[]);
+        let attributes = &attributes(seq, &[]);
         run.report(0, &Fact::SentPreAccept { instance: id, payload, attributes });
     }
     assert_eq!(run.violated(), [Property::Proposals]);
@@ -198,7 +198,7 @@ fn contradictory_reports_of_a_proposal_violate_proposals() {
     let mut run = Run::new();
     let instance = instance(0, 0);
     let payload = &run.lead(instance, &command(1, Operation::put("x", "1")));
-    run.report(0, &Fact::SentPreAccept { instance, payload, attributes: attributes(1, &[]) });
+    run.report(0, &Fact::SentPreAccept { instance, payload, attributes: &attributes(1, &[]) });
     for seq in [1, 2] {
         let proposal = &Proposal { payload: payload.clone(), attributes: attributes(seq, &[]) };
         run.report(1, &Fact::ReportedProposal { instance, proposal });
@@ -235,7 +235,7 @@ fn a_lost_choice_violates_choice() {
     run.record_instance(0, id, Phase::Accepted, ballot, &payload, attributes(1, &[]));
     run.record_instance(1, id, Phase::Accepted, ballot, &payload, attributes(1, &[]));
     let ballot = Ballot { round: 1, replica: R[2] };
-    let (payload, attributes) = (&Payload::Noop, Attributes::NONE);
+    let (payload, attributes) = (&Payload::Noop, &Attributes::NONE);
     run.report(2, &Fact::SentAccept { instance: id, ballot, payload, attributes });
     assert_eq!(run.violated(), [Property::Choice]);
 }

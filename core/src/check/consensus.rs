@@ -141,14 +141,14 @@ impl Consensus {
                 return self.record(replica, record, report).then_some(record);
             }
             Fact::SentPreAccept { instance, payload, attributes } => {
-                self.check_proposal(replica, *instance, payload, *attributes, report);
+                self.check_proposal(replica, *instance, payload, attributes, report);
             }
             Fact::ReportedProposal { instance, proposal } => {
                 let Proposal { payload, attributes } = proposal;
-                self.check_proposal(replica, *instance, payload, *attributes, report);
+                self.check_proposal(replica, *instance, payload, attributes, report);
             }
             Fact::SentAccept { instance, ballot, payload, attributes } => {
-                self.propose(replica, *instance, *ballot, payload, *attributes, report);
+                self.propose(replica, *instance, *ballot, payload, attributes, report);
             }
             _ => {}
         }
@@ -162,12 +162,13 @@ impl Consensus {
         replica: ReplicaId,
         id: InstanceId,
         payload: &Payload,
-        attributes: Attributes,
+        attributes: &Attributes,
         report: &mut ViolationLog,
     ) {
         let global = self.instances.get_or_insert_with(id, Box::default);
-        let (proposed, with) = global.proposal.get_or_insert_with(|| (payload.clone(), attributes));
-        if (&*proposed, *with) != (payload, attributes) {
+        let (proposed, with) =
+            global.proposal.get_or_insert_with(|| (payload.clone(), *attributes));
+        if (&*proposed, &*with) != (payload, attributes) {
             let sentence =
                 format!("{id} was proposed with {with}, but {replica} reports {attributes}");
             report.violation(Property::Proposals, replica, id, sentence);
@@ -229,7 +230,7 @@ impl Consensus {
         }
         let global = self.instances.get_or_insert_with(id, Box::default);
         if replica == id.replica {
-            global.proposal.get_or_insert_with(|| (record.payload.clone(), attributes));
+            global.proposal.get_or_insert_with(|| (record.payload.clone(), *attributes));
         } else if let Some((_, proposed)) = &global.proposal
             && !attributes.covers(proposed)
         {
@@ -258,7 +259,7 @@ impl Consensus {
             let sentence = format!("{replica} votes in {ballot} of {id}, which has no proposal");
             return report.violation(Property::Ballots, replica, id, sentence);
         };
-        if (&tuple.0, tuple.1) != (payload, attributes) {
+        if (&tuple.0, &tuple.1) != (payload, attributes) {
             let sentence = format!(
                 "{replica} votes in {ballot} of {id} for {payload} {attributes}, but not for {} {}",
                 tuple.0, tuple.1
@@ -279,12 +280,12 @@ impl Consensus {
         id: InstanceId,
         ballot: Ballot,
         payload: &Payload,
-        attributes: Attributes,
+        attributes: &Attributes,
         report: &mut ViolationLog,
     ) {
         let global = self.instances.get_or_insert_with(id, Box::default);
         if let Some((_, tuple, _)) = global.ballots.iter().find(|(of, ..)| *of == ballot) {
-            if (&tuple.0, tuple.1) != (payload, attributes) {
+            if (&tuple.0, &tuple.1) != (payload, attributes) {
                 let sentence = format!(
                     "{ballot} of {id} has two proposals: {} {}, and {payload} {attributes}",
                     tuple.0, tuple.1
@@ -295,7 +296,7 @@ impl Consensus {
         }
         if let Some((of, (chosen, with))) = &global.chosen
             && *of < ballot
-            && (chosen, *with) != (payload, attributes)
+            && (chosen, with) != (payload, attributes)
         {
             let sentence = format!(
                 "{replica} proposes {payload} {attributes} in {ballot} of {id}, after {chosen} \
@@ -303,7 +304,7 @@ impl Consensus {
             );
             report.violation(Property::Choice, replica, id, sentence);
         }
-        let tuple = (payload.clone(), attributes);
+        let tuple = (payload.clone(), *attributes);
         global.ballots.push((ballot, tuple, ReplicaSet::default()));
     }
 
@@ -339,10 +340,9 @@ impl Consensus {
         report: &mut ViolationLog,
     ) -> bool {
         let Record { instance: id, payload, attributes, path, .. } = *record;
-        let tuple = (payload.clone(), attributes);
         let global = self.instances.get_or_insert_with(id, Box::default);
         if let Some((first, decided)) = &global.decision {
-            if *decided != tuple {
+            if (&decided.0, &decided.1) != (payload, attributes) {
                 let sentence = format!(
                     "{first} decides {id} as {} {}, but {replica} as {payload} {attributes}",
                     decided.0, decided.1
@@ -351,6 +351,7 @@ impl Consensus {
             }
             return false;
         }
+        let tuple = (payload.clone(), *attributes);
         global.decision = Some((replica, tuple.clone()));
         self.decided += 1;
         if *payload != Payload::Noop && global.submitted.as_ref() != Some(payload) {

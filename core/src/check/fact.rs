@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use crate::epaxos::attributes::{Attributes, Dependencies};
 use crate::epaxos::command::{Command, Outcome, Payload};
-use crate::epaxos::event::{CommandResult, Event};
+use crate::epaxos::event::{CommandResult, Event, Reply};
 use crate::epaxos::id::{Ballot, InstanceId, ReplicaId};
 use crate::epaxos::instance::{Path, Phase, Proposal};
 use crate::epaxos::message::Message;
@@ -44,7 +44,7 @@ pub enum Fact<'a> {
         /// The commands.
         payload: &'a Payload,
         /// The leader's attributes (`seq` and dependencies).
-        attributes: Attributes,
+        attributes: &'a Attributes,
     },
     /// The replica passed on the leader's initial proposal: in a Validate, if it recovers the
     /// instance, or in its RecoverReply.
@@ -63,7 +63,7 @@ pub enum Fact<'a> {
         /// The proposed commands.
         payload: &'a Payload,
         /// The proposed attributes.
-        attributes: Attributes,
+        attributes: &'a Attributes,
     },
     /// The replica executed an instance.
     Executed {
@@ -122,7 +122,7 @@ pub struct Record<'a> {
     /// The commands.
     pub payload: &'a Payload,
     /// The attributes.
-    pub attributes: Attributes,
+    pub attributes: &'a Attributes,
     /// The path (fast, slow or recovery) on which the instance was committed, if it was.
     pub path: Option<Path>,
 }
@@ -162,25 +162,30 @@ impl<'a> Fact<'a> {
     fn of_effect(effect: &'a Effect) -> Option<Fact<'a>> {
         match effect {
             Effect::Send(envelope) => Fact::of_message(&envelope.message),
-            Effect::Reply(reply) => {
-                Some(Fact::Replied { command: &reply.command, outcome: &reply.outcome })
-            }
+            Effect::Reply(reply) => Some(Fact::of_reply(reply)),
             Effect::Event(event) => Fact::of_event(event),
         }
     }
 
-    fn of_message(message: &'a Message) -> Option<Fact<'a>> {
+    /// Returns the fact that a replica has given this answer.
+    pub fn of_reply(reply: &'a Reply) -> Fact<'a> {
+        Fact::Replied { command: &reply.command, outcome: &reply.outcome }
+    }
+
+    /// Returns the fact that a sent message reveals, if any.
+    #[inline]
+    pub fn of_message(message: &'a Message) -> Option<Fact<'a>> {
         match message {
             Message::PreAccept(message) => Some(Fact::SentPreAccept {
                 instance: message.instance,
                 payload: &message.payload,
-                attributes: message.attributes,
+                attributes: &message.attributes,
             }),
             Message::Accept(message) => Some(Fact::SentAccept {
                 instance: message.instance,
                 ballot: message.ballot,
                 payload: &message.payload,
-                attributes: message.attributes,
+                attributes: &message.attributes,
             }),
             Message::Validate(message) => {
                 let (instance, proposal) = (message.instance, &message.proposal);
@@ -199,14 +204,16 @@ impl<'a> Fact<'a> {
         }
     }
 
-    fn of_event(event: &'a Event) -> Option<Fact<'a>> {
+    /// Returns the fact that an event reveals, if any.
+    #[inline]
+    pub fn of_event(event: &'a Event) -> Option<Fact<'a>> {
         match event {
             Event::Status(change) => Some(Fact::Recorded(Record {
                 instance: change.instance,
                 phase: change.to,
                 ballot: change.ballot,
                 payload: &change.payload,
-                attributes: change.after,
+                attributes: &change.after,
                 path: change.path(),
             })),
             Event::Executed { instance, payload, results, component, .. } => {

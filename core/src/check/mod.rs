@@ -92,7 +92,7 @@ impl Checker {
         }
     }
 
-    /// Checks a fact from event `n` of a trace.
+    /// Checks a fact from event `n` of a trace, or from step `n` of a random run.
     pub fn record_fact(&mut self, n: u64, replica: ReplicaId, fact: &Fact<'_>) {
         self.report.at = n;
         self.fact(replica, fact);

@@ -233,7 +233,7 @@ impl Recording {
             phase: line.named("phase")?,
             ballot: line.named("ballot")?,
             payload: &payload,
-            attributes: attributes(line)?,
+            attributes: &attributes(line)?,
             path,
         };
         self.fact(n, replica, &Fact::Recorded(record));
@@ -255,11 +255,11 @@ impl Recording {
         let payload = &payload;
         match message {
             "PreAccept" => {
-                let attributes = attributes(line)?;
+                let attributes = &attributes(line)?;
                 self.fact(n, replica, &Fact::SentPreAccept { instance, payload, attributes });
             }
             "Accept" => {
-                let (ballot, attributes) = (line.named("ballot")?, attributes(line)?);
+                let (ballot, attributes) = (line.named("ballot")?, &attributes(line)?);
                 let fact = Fact::SentAccept { instance, ballot, payload, attributes };
                 self.fact(n, replica, &fact);
             }

@@ -2,8 +2,6 @@
 
 use crate::epaxos::command::Payload;
 use crate::epaxos::event::{Cause, Event, Rule};
-use crate::epaxos::message::MessageKind;
-use crate::observe::cluster_event::{Effect, Step, StepInput};
 
 /// The coverage of any number of runs.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -63,34 +61,8 @@ pub struct Coverage {
 }
 
 impl Coverage {
-    /// Counts a step.
-    pub fn count(&mut self, step: &Step) {
-        self.steps += 1;
-        match step.input {
-            StepInput::Drop(_) | StepInput::Lose(_) => self.dropped += 1,
-            StepInput::Duplicate(..) => self.duplicated += 1,
-            StepInput::Crash | StepInput::Panic(_) => self.crashes += 1,
-            StepInput::Restart => self.restarts += 1,
-            StepInput::Wake => self.timers += 1,
-            StepInput::Propose(_)
-            | StepInput::Deliver(_)
-            | StepInput::Reconnect(_)
-            | StepInput::Show(_)
-            | StepInput::Load(_) => {}
-        }
-        for effect in &step.effects {
-            match effect {
-                Effect::Event(event) => self.count_event(event),
-                Effect::Send(envelope) => {
-                    let fetches = envelope.message.kind() == MessageKind::Fetch;
-                    self.fetches += u64::from(fetches);
-                }
-                Effect::Reply(_) => {}
-            }
-        }
-    }
-
-    fn count_event(&mut self, event: &Event) {
+    /// Counts an event of a replica.
+    pub(super) fn count_event(&mut self, event: &Event) {
         match event {
             Event::Status(change) => match change.cause {
                 Cause::FastQuorum { .. } | Cause::SingleAcceptor { .. } => self.fasts += 1,

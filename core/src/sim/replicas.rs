@@ -60,8 +60,7 @@ impl Replicas {
 
     /// Sets a replica's clock forward. An earlier time has no effect.
     pub fn set_clock(&mut self, id: ReplicaId, time: Time) {
-        let node = Arc::make_mut(&mut self.nodes[id.index()]);
-        node.now = node.now.max(time);
+        self.host_at(id, time);
     }
 
     /// Returns the step that an input would cause now, without executing it.
@@ -69,17 +68,19 @@ impl Replicas {
         Node::clone(&self.nodes[id.index()]).apply(id, input, now)
     }
 
-    /// Applies an input to a replica, and returns the step. All changes go through this method.
+    /// Applies an input to a replica, and returns the step.
     /// `now` is the time of the common clock. The input must be possible: a crashed replica accepts
     /// only a restart, and a running one accepts no restart.
     pub fn apply(&mut self, id: ReplicaId, input: StepInput, now: Time) -> Step {
         Arc::make_mut(&mut self.nodes[id.index()]).apply(id, input, now)
     }
 
-    /// Like [`Replicas::apply`], but in place: applies the input of a step without effects at its
-    /// time, and fills in the rest.
-    pub(super) fn complete(&mut self, step: &mut Step) {
-        Arc::make_mut(&mut self.nodes[step.replica.index()]).complete(step);
+    /// Sets a replica's clock forward to `now`. Returns its host and its time, for a caller that needs
+    /// no [`Step`], and names the messages itself.
+    pub(super) fn host_at(&mut self, id: ReplicaId, now: Time) -> (&mut Host<Store>, Time) {
+        let node = Arc::make_mut(&mut self.nodes[id.index()]);
+        node.now = node.now.max(now);
+        (&mut node.host, node.now)
     }
 
     /// Replaces the state of a replica, which continues from another one.
@@ -102,13 +103,6 @@ impl Replicas {
 
 impl Node {
     fn apply(&mut self, id: ReplicaId, input: StepInput, now: Time) -> Step {
-        let mut step = Step { replica: id, now, input, effects: Vec::new(), timer: None };
-        self.complete(&mut step);
-        step
-    }
-
-    fn complete(&mut self, step: &mut Step) {
-        let Step { replica: id, now, ref input, .. } = *step;
         // A state may come from a new process, whose clock starts again.
         let starts = matches!(input, StepInput::Show(_) | StepInput::Load(_));
         self.now = if starts { now } else { self.now.max(now) };
@@ -121,7 +115,7 @@ impl Node {
         if let Some(input) = input.input() {
             self.host.step(self.now, input, &mut outputs);
         }
-        match input {
+        match &input {
             StepInput::Show(snapshot) => {
                 (self.host, self.sent) = (snapshot.host.clone().simulated(), snapshot.sent);
             }
@@ -132,10 +126,16 @@ impl Node {
             _ => {}
         }
         let effects = outputs.drain(..).map(|output| Effect::of(output, id, &mut self.sent));
-        step.effects.reserve_exact(effects.len());
+        let mut step = Step {
+            replica: id,
+            now: self.now,
+            input,
+            effects: Vec::with_capacity(effects.len()),
+            timer: self.host.next_timer(),
+        };
         step.effects.extend(effects);
         self.outputs = outputs;
-        (step.now, step.timer) = (self.now, self.host.next_timer());
+        step
     }
 
     fn apply_and_panic(&mut self, id: ReplicaId, input: StepInput, now: Time) -> Step {

@@ -7,6 +7,7 @@
 
 mod disks;
 mod flights;
+mod outputs;
 mod random_actions;
 mod settling;
 
@@ -17,20 +18,18 @@ use std::time::Duration;
 use fastrand::Rng;
 
 use crate::check::Checker;
+use crate::check::fact::Fact;
 use crate::control::cluster::ProposedOperation;
 use crate::control::cluster::{Proposer, requests};
 use crate::epaxos::attributes::Dependencies;
 use crate::epaxos::command::RequestId;
-use crate::epaxos::event::Event;
 use crate::epaxos::host::{Host, panic_text};
-use crate::epaxos::id::{MessageId, ReplicaId};
-use crate::epaxos::instance::Phase;
-use crate::epaxos::message::{Envelope, Message};
+use crate::epaxos::id::{MessageId, REPLICAS_MAX, ReplicaId};
+use crate::epaxos::message::Envelope;
 use crate::epaxos::quorum::ReplicaSet;
+use crate::epaxos::replica::{Input, Output};
 use crate::epaxos::time::Time;
 use crate::kv::Store;
-use crate::observe::cluster_event::{Effect, Step, StepInput};
-use crate::observe::links::LinkId;
 use crate::sim::coverage::Coverage;
 use crate::sim::plan::{DiskModel, Plan};
 use crate::sim::replicas::Replicas;
@@ -93,8 +92,10 @@ struct Simulation<'a> {
     next_losses: Vec<MessageChoice>,
     /// Requests without an answer, each with its replica.
     open: Vec<(ReplicaId, RequestId)>,
-    /// A reusable buffer. Empty between steps.
-    effects: Vec<Effect>,
+    /// The outputs of the current step.
+    outputs: Vec<Output>,
+    /// For each replica, the number of messages that it has created.
+    sent: [u64; REPLICAS_MAX],
     checker: Checker,
     coverage: Coverage,
     actions: Vec<ScheduledAction>,
@@ -161,10 +162,11 @@ impl<'a> Simulation<'a> {
             last_leader: None,
             next_losses: Vec::new(),
             open: Vec::new(),
-            effects: Vec::new(),
+            outputs: Vec::with_capacity(32),
+            sent: [0; REPLICAS_MAX],
             checker,
             coverage: Coverage { schedules: 1, ..Coverage::default() },
-            actions: Vec::new(),
+            actions: Vec::with_capacity(plan.actions.into()),
             script,
             partition: ReplicaSet::default(),
             proposals: plan.proposals,
@@ -291,7 +293,7 @@ impl<'a> Simulation<'a> {
         }
         let commands = self.proposer.name(proposals);
         self.open.extend(requests(&commands).into_iter().map(|request| (at, request)));
-        self.apply(at, StepInput::Propose(commands))
+        self.step(at, Input::Propose(commands))
     }
 
     fn deliver(&mut self, index: usize) -> Checked {
@@ -301,18 +303,20 @@ impl<'a> Simulation<'a> {
             self.replicas.set_clock(envelope.to, arrival);
         }
         self.write_command(format_args!("deliver {}", envelope.id));
+        let Envelope { id, to, message } = *envelope;
+        if self.is_up(to) {
+            return self.step(to, Input::Receive { from: id.sender, message });
+        }
         // A crashed replica receives nothing.
-        let to = envelope.to;
-        self.apply(
-            to,
-            if self.is_up(to) { StepInput::Deliver(envelope) } else { StepInput::Drop(envelope) },
-        )
+        self.coverage.dropped += 1;
+        self.end_network_step(to)
     }
 
     fn drop(&mut self, index: usize) -> Checked {
         let envelope = self.flights.remove(index);
         self.write_command(format_args!("drop {}", envelope.id));
-        self.apply(envelope.to, StepInput::Drop(envelope))
+        self.coverage.dropped += 1;
+        self.end_network_step(envelope.to)
     }
 
     fn duplicate(&mut self, index: usize) -> Checked {
@@ -322,145 +326,69 @@ impl<'a> Simulation<'a> {
         let copies = self.copies.entry((sender, number)).or_default();
         *copies += 1;
         let copy = MessageId { copy: *copies, ..envelope.id };
-        self.flights.push(Envelope { id: copy, ..envelope.clone() }.into());
-        self.apply(envelope.to, StepInput::Duplicate(envelope, copy))
+        self.flights.push(Envelope { id: copy, ..envelope }.into());
+        self.coverage.duplicated += 1;
+        self.end_network_step(envelope.to)
     }
 
     fn wake(&mut self, id: ReplicaId) -> Checked {
         self.write_command(format_args!("wake {id}"));
-        self.apply(id, StepInput::Wake)
+        self.coverage.timers += 1;
+        let due = self.replicas.host(id).due().expect("the replica has a timer");
+        self.replicas.set_clock(id, due);
+        self.step(id, Input::Wake)
     }
 
     fn crash(&mut self, id: ReplicaId) -> Checked {
         self.write_command(format_args!("crash {id}"));
         // Its clients receive an error.
         self.open.retain(|(at, _)| *at != id);
-        self.apply(id, StepInput::Crash)
+        self.check_journal(id)?;
+        self.coverage.crashes += 1;
+        let (host, _) = self.replicas.host_at(id, self.now);
+        assert!(host.crash(), "{id} is already down");
+        self.end_step(id, Some(&Fact::Crashed))
     }
 
     fn restart(&mut self, id: ReplicaId) -> Checked {
         self.write_command(format_args!("restart {id}"));
-        self.apply(id, StepInput::Restart)
+        self.coverage.restarts += 1;
+        let (host, now) = self.replicas.host_at(id, self.now);
+        assert!(host.restart(now, &mut self.outputs), "{id} is up");
+        self.end_step(id, Some(&Fact::Restarted))
     }
 
-    /// Applies an input, and checks all properties.
-    fn apply(&mut self, id: ReplicaId, input: StepInput) -> Checked {
-        let is_crash = matches!(input, StepInput::Crash);
-        if is_crash {
-            self.check_journal(id)?;
-        }
-        let mut step = Step {
-            replica: id,
-            now: self.now,
-            input,
-            effects: std::mem::take(&mut self.effects),
-            timer: None,
-        };
-        self.replicas.complete(&mut step);
-        self.coverage.count(&step);
-        self.check_stored(&step)?;
-        let reaches_replica = !matches!(step.input, StepInput::Drop(_) | StepInput::Duplicate(..));
-        if self.disks.is_none() {
-            self.emit(&mut step)?;
-            self.effects = step.effects;
-        } else {
-            self.store(step, is_crash)?.iter_mut().try_for_each(|step| self.emit(step))?;
-        }
+    /// Passes an input to a replica, and checks all properties.
+    #[inline]
+    fn step(&mut self, id: ReplicaId, input: Input) -> Checked {
+        let (host, now) = self.replicas.host_at(id, self.now);
+        host.step(now, input, &mut self.outputs);
+        self.end_step(id, None)
+    }
+
+    /// Carries out the outputs of a step, and checks all properties. `input` is a crash or a restart.
+    fn end_step(&mut self, id: ReplicaId, input: Option<&'static Fact<'static>>) -> Checked {
+        self.coverage.steps += 1;
+        self.carry_out(id, input)?;
         // In the settling phase a violated invariant stays violated, and half of all steps occur
         // there, so fewer checks suffice.
-        let is_due =
-            if self.after_faults { self.coverage.steps.is_multiple_of(8) } else { reaches_replica };
-        if is_due {
+        if !self.after_faults || self.coverage.steps.is_multiple_of(8) {
             self.check_invariants(id);
         }
         Ok(())
     }
 
-    /// Stores the changes of a step. Returns the steps whose outputs may leave now.
-    fn store(&mut self, mut step: Step, is_crash: bool) -> Result<Vec<Step>, Finding> {
-        let Some(disks) = &mut self.disks else { return Ok(vec![step]) };
-        let id = step.replica;
-        let steps = if is_crash {
-            disks.crash(id).map(|(mut steps, host)| {
-                self.replicas.replace(host);
-                steps.push(step);
-                steps
-            })
-        } else {
-            let entry = self.replicas.take_journal_entry(id);
-            if self.plan.disks == DiskModel::NotAwaited {
-                disks.write(id, entry, None);
-                disks.store(self.after_faults).map(|_| vec![step])
-            } else {
-                let early = disks.take_early(&mut step, self.replicas.host(id).durable());
-                disks.write(id, entry, Some(step));
-                let stored = disks.store(self.after_faults);
-                stored.map(|steps| early.into_iter().chain(steps).collect())
-            }
-        };
-        steps.map_err(|error| self.finding(DURABILITY, error.to_string()))
-    }
-
-    /// Lets the outputs of a step leave its replica.
-    fn emit(&mut self, step: &mut Step) -> Checked {
-        self.checker.step(step);
-        let id = step.replica;
-        for effect in step.effects.drain(..) {
-            match effect {
-                Effect::Send(envelope) => {
-                    if let Some(topology) = &self.plan.topology {
-                        let delay = topology.delay(LinkId::of(&envelope)).min;
-                        self.arrivals.insert(envelope.id, step.now + delay);
-                    }
-                    self.flights.push(envelope.into());
-                }
-                Effect::Reply(reply) => {
-                    let request = &reply.command.request;
-                    self.open.retain(|(at, open)| (*at, open) != (id, request));
-                }
-                // Its clients receive an error.
-                Effect::Event(event) => {
-                    if let Event::Lagging { .. } = *event {
-                        self.open.retain(|(at, _)| *at != id);
-                    }
-                }
-            }
-        }
-        self.check()
+    /// Ends a step that has lost or duplicated a message to a replica. Disks continue meanwhile.
+    fn end_network_step(&mut self, to: ReplicaId) -> Checked {
+        self.coverage.steps += 1;
+        self.replicas.set_clock(to, self.now);
+        self.carry_out(to, None)
     }
 
     fn check_invariants(&self, id: ReplicaId) {
         if let Some(replica) = self.replicas.host(id).replica() {
             replica.check_invariants();
         }
-    }
-
-    /// Checks that a replica has stored every promise and vote that it sends, because these must
-    /// survive a crash.
-    fn check_stored(&self, step: &Step) -> Checked {
-        let id = step.replica;
-        let stored = &self.replicas.host(id).durable().instances;
-        for effect in &step.effects {
-            let Effect::Send(Envelope { message, .. }) = effect else { continue };
-            let instance = || stored.get(message.instance());
-            let is_stored = match message {
-                Message::PreAcceptReply(reply) => instance().is_some_and(|stored| {
-                    stored.phase == Phase::PreAccepted && stored.attributes == reply.attributes
-                }),
-                Message::AcceptReply(reply) => {
-                    instance().is_some_and(|stored| stored.accepted_ballot >= reply.ballot)
-                }
-                Message::RecoverReply(reply) => {
-                    instance().is_some_and(|stored| stored.ballot >= reply.ballot)
-                }
-                _ => true,
-            };
-            if !is_stored {
-                let sentence = format!("{id} sends {message} without storing it");
-                return Err(self.finding(DURABILITY, sentence));
-            }
-        }
-        Ok(())
     }
 
     /// Checks that the journal of a replica rebuilds its state.

@@ -9,14 +9,16 @@ use std::collections::VecDeque;
 
 use fastrand::Rng;
 
+use crate::check::fact::Fact;
 use crate::epaxos::durable::Durable;
 use crate::epaxos::event::Event;
 use crate::epaxos::host::Host;
 use crate::epaxos::id::ReplicaId;
 use crate::epaxos::journal::{EarlyProposals, JournalEntry};
-use crate::epaxos::replica::{JournalError, Options, StoredState};
+use crate::epaxos::replica::{JournalError, Options, Output, StoredState};
+use crate::epaxos::time::Time;
 use crate::kv::Store;
-use crate::observe::cluster_event::{ClusterConfig, Effect, Step, StepInput};
+use crate::observe::cluster_event::ClusterConfig;
 
 /// The disks of all replicas.
 #[derive(Debug)]
@@ -37,7 +39,19 @@ struct Disk {
     early: Option<EarlyProposals>,
     /// The changes that the disk has not stored, oldest first, each with the step whose outputs wait
     /// for them.
-    waiting: VecDeque<(JournalEntry, Option<Step>)>,
+    waiting: VecDeque<(JournalEntry, Option<StepOutputs>)>,
+}
+
+/// The outputs of a step, while they wait for a disk.
+#[derive(Debug)]
+pub(super) struct StepOutputs {
+    pub replica: ReplicaId,
+    /// The time of the step.
+    pub now: Time,
+    /// The input, if it is a crash or a restart.
+    pub input: Option<&'static Fact<'static>>,
+    /// Each output with the number of messages that the replica has created before it.
+    pub outputs: Vec<(u64, Output)>,
 }
 
 impl Disks {
@@ -57,33 +71,35 @@ impl Disks {
     /// Takes the proposals that need not wait for the disk out of a step. `durable` is the state after
     /// the step. Returns them with the event that announces them, as a step of their own, or `None` if
     /// there are none.
-    pub(super) fn take_early(&self, step: &mut Step, durable: &Durable) -> Option<Step> {
+    pub(super) fn take_early(
+        &self,
+        step: &mut StepOutputs,
+        durable: &Durable,
+    ) -> Option<StepOutputs> {
         let early = self.replicas[step.replica.index()].early?;
-        let is_permitted = |effect: &Effect| match effect {
-            Effect::Send(envelope) => early.permit(&envelope.message, durable),
+        let is_permitted = |output: &Output| match output {
+            Output::Send { message, .. } => early.permit(message, durable),
             _ => false,
         };
-        if !step.effects.iter().any(is_permitted) {
+        if !step.outputs.iter().any(|(_, output)| is_permitted(output)) {
             return None;
         }
-        let is_early = |effect: &mut Effect| match effect {
-            Effect::Event(event) => matches!(**event, Event::Proposed { .. }),
-            _ => is_permitted(effect),
+        let is_early = |(_, output): &mut (u64, Output)| match output {
+            Output::Observe(event) => matches!(**event, Event::Proposed { .. }),
+            _ => is_permitted(output),
         };
-        let effects = step.effects.extract_if(.., is_early).collect();
-        let Step { replica, now, timer, .. } = *step;
-        // The rest of the step contains its input.
-        Some(Step { replica, now, input: StepInput::Wake, effects, timer })
+        let outputs = step.outputs.extract_if(.., is_early).collect();
+        Some(StepOutputs { input: None, outputs, ..*step })
     }
 
     /// Writes changes to the disk of a replica. The outputs of `step` wait for them.
-    pub(super) fn write(&mut self, id: ReplicaId, entry: JournalEntry, step: Option<Step>) {
+    pub(super) fn write(&mut self, id: ReplicaId, entry: JournalEntry, step: Option<StepOutputs>) {
         self.replicas[id.index()].waiting.push_back((entry, step));
     }
 
     /// Lets some disks store their waiting changes, or all of them. Returns the steps whose outputs
     /// may leave, in order for each replica.
-    pub(super) fn store(&mut self, all: bool) -> Result<Vec<Step>, JournalError> {
+    pub(super) fn store(&mut self, all: bool) -> Result<Vec<StepOutputs>, JournalError> {
         let mut steps = Vec::new();
         for id in ReplicaId::all(self.replicas.len()) {
             if all || self.rng.u8(..100) < self.promptness {
@@ -95,7 +111,11 @@ impl Disks {
     }
 
     /// Lets a disk store the changes of the first `count` waiting steps.
-    fn store_first(&mut self, id: ReplicaId, count: usize) -> Result<Vec<Step>, JournalError> {
+    fn store_first(
+        &mut self,
+        id: ReplicaId,
+        count: usize,
+    ) -> Result<Vec<StepOutputs>, JournalError> {
         let options = Options { id, ..self.options.clone() };
         let Disk { stored, early, waiting } = &mut self.replicas[id.index()];
         let steps = waiting.drain(..count).map(|(entry, step)| {
@@ -129,7 +149,7 @@ impl Disks {
     pub(super) fn crash(
         &mut self,
         id: ReplicaId,
-    ) -> Result<(Vec<Step>, Host<Store>), JournalError> {
+    ) -> Result<(Vec<StepOutputs>, Host<Store>), JournalError> {
         let count = self.rng.usize(..=self.replicas[id.index()].waiting.len());
         let steps = self.store_first(id, count)?;
         let Disk { stored, waiting, .. } = &mut self.replicas[id.index()];

@@ -23,7 +23,7 @@ impl Flights {
     }
 
     #[inline]
-    pub fn remove(&mut self, index: usize) -> Envelope {
+    pub fn remove(&mut self, index: usize) -> Box<Envelope> {
         let removed = if index == 0 {
             self.hashes.pop_front();
             self.envelopes.pop_front()
@@ -31,7 +31,7 @@ impl Flights {
             self.hashes.remove(index);
             self.envelopes.remove(index)
         };
-        *removed.expect("the message is in flight")
+        removed.expect("the message is in flight")
     }
 
     pub fn len(&self) -> usize {

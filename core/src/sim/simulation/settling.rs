@@ -14,8 +14,8 @@ impl Simulation<'_> {
         self.after_faults = true;
         let waiting = self.disks.as_mut().map(|disks| disks.store(true)).transpose();
         let waiting = waiting.map_err(|error| self.finding(DURABILITY, error.to_string()))?;
-        for mut step in waiting.into_iter().flatten() {
-            self.emit(&mut step)?;
+        for step in waiting.into_iter().flatten() {
+            self.release(step)?;
         }
         for id in ReplicaId::all(self.replica_count()) {
             if !self.is_up(id) && self.plan.all_restart {

@@ -1,0 +1,142 @@
+//! Carries out the outputs of a step: checks them, lets them wait for the disk, and sends them.
+
+use crate::check::fact::Fact;
+use crate::epaxos::event::Event;
+use crate::epaxos::id::{MessageId, ReplicaId};
+use crate::epaxos::instance::Phase;
+use crate::epaxos::message::{Envelope, Message};
+use crate::epaxos::replica::Output;
+use crate::epaxos::time::Time;
+use crate::observe::links::LinkId;
+use crate::sim::plan::DiskModel;
+use crate::sim::simulation::disks::StepOutputs;
+use crate::sim::simulation::{Checked, DURABILITY, Finding, Simulation};
+
+impl Simulation<'_> {
+    /// Carries out the outputs of the current step.
+    pub(super) fn carry_out(
+        &mut self,
+        replica: ReplicaId,
+        input: Option<&'static Fact<'static>>,
+    ) -> Checked {
+        let (now, mut outputs) = (self.replicas.clock(replica), std::mem::take(&mut self.outputs));
+        if self.disks.is_some() {
+            let numbered = |output| Ok((self.inspect(replica, &output)?, output));
+            let outputs = outputs.into_iter().map(numbered).collect::<Result<_, _>>()?;
+            let stored = self.store(StepOutputs { replica, now, input, outputs })?;
+            return stored.into_iter().try_for_each(|step| self.release(step));
+        }
+        self.check_fact(replica, input);
+        // One pass: the processor mispredicts the kind of an output in each one.
+        for output in outputs.drain(..) {
+            let number = self.inspect(replica, &output)?;
+            self.emit(replica, now, number, output);
+        }
+        self.outputs = outputs;
+        self.check()
+    }
+
+    /// Counts a new output. Checks that the replica has stored every promise and vote that it sends,
+    /// because these must survive a crash. Returns the number of earlier messages of the replica.
+    #[inline]
+    fn inspect(&mut self, id: ReplicaId, output: &Output) -> Result<u64, Finding> {
+        let number = self.sent[id.index()];
+        self.sent[id.index()] += u64::from(matches!(output, Output::Send { .. }));
+        match output {
+            Output::Send { message: Message::Fetch(_), .. } => self.coverage.fetches += 1,
+            Output::Send { message, .. } if !self.is_stored(id, message) => {
+                let sentence = format!("{id} sends {message} without storing it");
+                return Err(self.finding(DURABILITY, sentence));
+            }
+            Output::Observe(event) => self.coverage.count_event(event),
+            Output::Send { .. } | Output::Reply(_) => {}
+        }
+        Ok(number)
+    }
+
+    #[inline]
+    fn is_stored(&self, id: ReplicaId, message: &Message) -> bool {
+        let stored = |instance| self.replicas.host(id).durable().instances.get(instance);
+        match message {
+            Message::PreAcceptReply(reply) => stored(reply.instance).is_some_and(|stored| {
+                stored.phase == Phase::PreAccepted && stored.attributes == reply.attributes
+            }),
+            Message::AcceptReply(reply) => {
+                stored(reply.instance).is_some_and(|stored| stored.accepted_ballot >= reply.ballot)
+            }
+            Message::RecoverReply(reply) => {
+                stored(reply.instance).is_some_and(|stored| stored.ballot >= reply.ballot)
+            }
+            _ => true,
+        }
+    }
+
+    /// Stores the changes of a step. Returns the steps whose outputs may leave now.
+    fn store(&mut self, mut step: StepOutputs) -> Result<Vec<StepOutputs>, Finding> {
+        let Some(disks) = &mut self.disks else { return Ok(vec![step]) };
+        let id = step.replica;
+        let steps = if let Some(Fact::Crashed) = step.input {
+            disks.crash(id).map(|(mut steps, host)| {
+                self.replicas.replace(host);
+                steps.push(step);
+                steps
+            })
+        } else {
+            let entry = self.replicas.take_journal_entry(id);
+            if self.plan.disks == DiskModel::NotAwaited {
+                disks.write(id, entry, None);
+                disks.store(self.after_faults).map(|_| vec![step])
+            } else {
+                let early = disks.take_early(&mut step, self.replicas.host(id).durable());
+                disks.write(id, entry, Some(step));
+                let stored = disks.store(self.after_faults);
+                stored.map(|steps| early.into_iter().chain(steps).collect())
+            }
+        };
+        steps.map_err(|error| self.finding(DURABILITY, error.to_string()))
+    }
+
+    /// Lets the outputs of a stored step leave its replica.
+    pub(super) fn release(&mut self, step: StepOutputs) -> Checked {
+        self.check_fact(step.replica, step.input);
+        for (number, output) in step.outputs {
+            self.emit(step.replica, step.now, number, output);
+        }
+        self.check()
+    }
+
+    /// Lets an output leave its replica, and passes it to the checker.
+    #[inline]
+    fn emit(&mut self, id: ReplicaId, now: Time, number: u64, output: Output) {
+        match output {
+            Output::Send { to, message } => {
+                self.check_fact(id, Fact::of_message(&message).as_ref());
+                let name = MessageId { sender: id, number, copy: 0 };
+                let envelope = Box::write(Box::new_uninit(), Envelope { id: name, to, message });
+                if let Some(topology) = &self.plan.topology {
+                    self.arrivals.insert(name, now + topology.delay(LinkId::of(&envelope)).min);
+                }
+                self.flights.push(envelope);
+            }
+            Output::Reply(reply) => {
+                self.check_fact(id, Some(&Fact::of_reply(&reply)));
+                let request = &reply.command.request;
+                self.open.retain(|(at, open)| (*at, open) != (id, request));
+            }
+            Output::Observe(event) => {
+                self.check_fact(id, Fact::of_event(&event).as_ref());
+                if let Event::Lagging { .. } = *event {
+                    // Its clients receive an error.
+                    self.open.retain(|(at, _)| *at != id);
+                }
+            }
+        }
+    }
+
+    #[inline]
+    fn check_fact(&mut self, id: ReplicaId, fact: Option<&Fact<'_>>) {
+        if let Some(fact) = fact {
+            self.checker.record_fact(self.coverage.steps, id, fact);
+        }
+    }
+}
