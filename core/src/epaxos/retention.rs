@@ -41,12 +41,12 @@ impl Default for Retention {
     }
 }
 
-/// The default of [`Retention::gossip_every`]. Large enough that the reports cost nothing, even if
-/// each instance holds a thousand commands. A run that a person follows step by step never reaches
-/// it.
-pub const GOSSIP_EVERY: u64 = 10_000;
+/// The default of [`Retention::gossip_every`]. Large enough that the reports cost little, even if
+/// each instance holds a thousand commands. Small enough that a truncation of single commands does not
+/// delay clients. A run that a person follows step by step never reaches it.
+pub const GOSSIP_EVERY: u64 = 2_000;
 
-/// The default of [`Retention::gossip_bytes`]: 4 MiB. Commands of 420 bytes or more reach it before
+/// The default of [`Retention::gossip_bytes`]: 4 MiB. Commands of 2,100 bytes or more reach it before
 /// [`GOSSIP_EVERY`].
 pub const GOSSIP_BYTES: u64 = 4 << 20;
 
