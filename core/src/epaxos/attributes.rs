@@ -66,11 +66,7 @@ impl Dependencies {
     /// Returns the dependencies that `self` and `other` share.
     #[must_use]
     pub fn intersection(&self, other: &Dependencies) -> Dependencies {
-        let mut common = *self;
-        for (mine, theirs) in common.prefix.iter_mut().zip(other.prefix) {
-            *mine = (*mine).min(theirs);
-        }
-        common
+        Self { prefix: std::array::from_fn(|row| self.prefix[row].min(other.prefix[row])) }
     }
 
     /// Returns the dependencies without the last `count` slots of each row.

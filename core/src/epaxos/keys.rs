@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use crate::epaxos::command::{Key, Operation, Payload};
 
 pub use self::by_key::ByKey;
-pub use self::map::{FoundKey, KeyMap, Lookup};
+pub use self::map::{FoundKey, KeyMap, KeyText, Lookup};
 
 /// The id of a key: a number from 1, so that an `Option<KeyId>` takes no more memory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]

@@ -166,6 +166,7 @@ pub enum Verdict {
 pub struct PreAcceptTally {
     proposal: Attributes,
     asked: ReplicaSet,
+    voters: ReplicaSet,
     equal: ReplicaSet,
     /// All votes in order of arrival, the leader's own first. Observers see them, too.
     votes: Vec<(ReplicaId, Attributes)>,
@@ -178,7 +179,7 @@ impl PreAcceptTally {
         // Room for the fast quorum of five replicas.
         let mut votes = Vec::with_capacity(3);
         votes.push((leader, proposal));
-        Self { proposal, asked: own, equal: own, votes }
+        Self { proposal, asked: own, voters: own, equal: own, votes }
     }
 
     /// Records that the leader has sent the PreAccept to `replica`, possibly again.
@@ -188,7 +189,7 @@ impl PreAcceptTally {
 
     /// Counts a reply. Returns `false` if the replica has replied before; its first reply counts.
     pub fn record(&mut self, replica: ReplicaId, attributes: Attributes) -> bool {
-        if self.voters().contains(replica) {
+        if !self.voters.insert(replica) {
             return false;
         }
         if attributes == self.proposal {
@@ -200,7 +201,7 @@ impl PreAcceptTally {
 
     /// Returns the replicas that have voted.
     pub fn voters(&self) -> ReplicaSet {
-        self.votes.iter().map(|(replica, _)| *replica).collect()
+        self.voters
     }
 
     /// Returns the replicas that were asked and have not voted.

@@ -323,6 +323,11 @@ impl<M: StateMachine> Replica<M> {
         self.retained.iter().copied().sum()
     }
 
+    /// Returns whether a committed instance waits for the decision of another one.
+    pub fn is_blocked(&self) -> bool {
+        self.execution.pending() > 0
+    }
+
     /// Turns events on or off.
     pub fn observe(&mut self, observed: bool) {
         self.options.observed = observed;
@@ -428,7 +433,7 @@ impl<M: StateMachine> Replica<M> {
     /// Emits an event if events are on.
     fn emit(&self, out: &mut Vec<Output>, event: impl FnOnce() -> Event) {
         if self.options.observed {
-            out.push(Output::Observe(Box::new(event())));
+            observe(out, event);
         }
     }
 
@@ -473,16 +478,18 @@ impl<M: StateMachine> Replica<M> {
             self.undecided_noops.remove(&id);
         }
         if self.options.observed {
-            out.push(Output::Observe(Box::new(Event::Status(StatusChange {
-                instance: id,
-                from,
-                to: instance.phase,
-                ballot: instance.ballot,
-                payload: payload.clone(),
-                before,
-                after: instance.attributes,
-                cause,
-            }))));
+            observe(out, || {
+                Event::Status(StatusChange {
+                    instance: id,
+                    from,
+                    to: instance.phase,
+                    ballot: instance.ballot,
+                    payload: payload.clone(),
+                    before,
+                    after: instance.attributes,
+                    cause,
+                })
+            });
         }
     }
 
@@ -500,6 +507,12 @@ impl<M: StateMachine> Replica<M> {
         attributes.merge(&(rules.attributes)(&known, accesses.as_slice(), leader));
         attributes.deps.merge((rules.fence)(durable));
     }
+}
+
+/// Appends an event. It is created in its place, because most events use few of its bytes.
+#[inline]
+fn observe(out: &mut Vec<Output>, event: impl FnOnce() -> Event) {
+    out.extend(std::iter::once_with(|| Output::Observe(Box::write(Box::new_uninit(), event()))));
 }
 
 /// Sends one message to each of `replicas`.

@@ -55,12 +55,18 @@ impl<T> Row<T> {
     #[inline]
     pub fn get_or_insert_with(&mut self, slot: u64, new: impl FnOnce() -> T) -> &mut T {
         let index = self.make_room(slot);
-        let Some(value) = self.window.get_mut(index) else {
-            self.len += usize::from(!self.outliers.contains_key(&slot));
-            return self.outliers.entry(slot).or_insert_with(new);
-        };
+        if index >= self.window.len() {
+            return self.outlier_or_insert_with(slot, new);
+        }
+        let value = &mut self.window[index];
         self.len += usize::from(value.is_none());
         value.get_or_insert_with(new)
+    }
+
+    #[cold]
+    fn outlier_or_insert_with(&mut self, slot: u64, new: impl FnOnce() -> T) -> &mut T {
+        self.len += usize::from(!self.outliers.contains_key(&slot));
+        self.outliers.entry(slot).or_insert_with(new)
     }
 
     /// Sets the value of `slot`, and returns the previous one.
@@ -94,13 +100,19 @@ impl<T> Row<T> {
     }
 
     /// Returns the values from `slot` on, in slot order.
+    #[inline]
     pub fn iter_from(&self, slot: u64) -> impl DoubleEndedIterator<Item = (u64, &T)> {
         let skipped = as_index(slot.saturating_sub(self.start));
-        let outliers = (!self.outliers.is_empty()).then(|| {
-            let middle = self.start.max(slot);
-            Box::new([self.outliers.range(slot..middle), self.outliers.range(middle..)])
-        });
+        let outliers = (!self.outliers.is_empty()).then(|| self.outliers_from(slot));
         RowIterator { row: self, indices: skipped..self.window.len(), outliers }
+    }
+
+    /// Returns the outliers from `slot` on: those before the window, and those after it.
+    #[cold]
+    #[expect(clippy::unnecessary_box_returns, reason = "the iterator stores the box")]
+    fn outliers_from(&self, slot: u64) -> Box<[btree_map::Range<'_, u64, T>; 2]> {
+        let middle = self.start.max(slot);
+        Box::new([self.outliers.range(slot..middle), self.outliers.range(middle..)])
     }
 
     /// Returns all values in any order, to change them.
@@ -126,13 +138,21 @@ impl<T> Row<T> {
     /// Returns the [index](Row::index) of a slot that is about to get a value.
     #[inline]
     fn make_room(&mut self, slot: u64) -> usize {
-        if self.index(slot) >= self.window.len() {
+        let (index, len) = (self.index(slot), self.window.len());
+        if index == len
+            && slot >= self.start
+            && len < self.window.capacity()
+            && self.outliers.is_empty()
+        {
+            self.window.push_back(None);
+        } else if index >= len {
             self.extend_to(slot);
         }
         self.index(slot)
     }
 
     /// Extends the window to a slot outside it, unless that is too far. An empty window moves there.
+    #[inline(never)]
     fn extend_to(&mut self, slot: u64) {
         if self.window.is_empty() {
             self.start = slot;
@@ -188,9 +208,9 @@ impl<'a, T> Iterator for RowIterator<'a, T> {
 
     #[inline]
     fn next(&mut self) -> Option<Self::Item> {
-        let mut in_window = || self.indices.find_map(|index| entry(self.row, index));
-        let Some([before, after]) = self.outliers.as_deref_mut() else { return in_window() };
-        before.next().map(copy_slot).or_else(in_window).or_else(|| after.next().map(copy_slot))
+        let mut outlier = |side: usize| next_outlier(&mut self.outliers.as_mut()?[side]);
+        let in_window = || self.indices.find_map(|index| entry(self.row, index));
+        outlier(0).or_else(in_window).or_else(|| outlier(1))
     }
 }
 
@@ -201,6 +221,11 @@ impl<T> DoubleEndedIterator for RowIterator<'_, T> {
         let last = after.next_back().map(copy_slot).or_else(in_window);
         last.or_else(|| before.next_back().map(copy_slot))
     }
+}
+
+#[cold]
+fn next_outlier<'a, T>(outliers: &mut btree_map::Range<'a, u64, T>) -> Option<(u64, &'a T)> {
+    outliers.next().map(copy_slot)
 }
 
 /// Returns the slot and the value at an index of the window.

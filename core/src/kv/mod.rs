@@ -77,9 +77,10 @@ impl StateMachine for Store {
                 self.insert(key, value.clone());
                 Outcome::Written
             }
-            Operation::Get(key) => {
-                self.get(key).map_or(Outcome::NotFound, |value| Outcome::Found(value.clone()))
-            }
+            Operation::Get(key) => self
+                .values
+                .get(key)
+                .map_or(Outcome::NotFound, |value| Outcome::Found(value.clone())),
             // Deleting a missing key succeeds, too: afterwards the key has no value.
             Operation::Delete(key) => {
                 if self.values.remove(key).is_some() {

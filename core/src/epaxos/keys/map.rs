@@ -55,6 +55,14 @@ impl FoundKey {
     }
 }
 
+/// Comparing this many keys takes less time than hashing one.
+const SCANNED_MAX: usize = 3;
+
+/// A [`Key`] or another string. Two short keys compare faster than two strings.
+pub trait KeyText: AsRef<str> + PartialEq<Key> {}
+
+impl<T: AsRef<str> + PartialEq<Key> + ?Sized> KeyText for T {}
+
 impl<V> Default for KeyMap<V> {
     fn default() -> Self {
         Self { entries: HashTable::new(), lookups: Vec::new() }
@@ -100,7 +108,10 @@ impl<'de, V: Deserialize<'de>> Deserialize<'de> for KeyMap<V> {
 
 impl<V> KeyMap<V> {
     /// Returns the value of `key`.
-    pub fn get(&self, key: &str) -> Option<&V> {
+    pub fn get(&self, key: &(impl KeyText + ?Sized)) -> Option<&V> {
+        if self.entries.capacity() <= SCANNED_MAX {
+            return Some(&self.entries.iter().find(|entry| *key == entry.key)?.value);
+        }
         let hash = hash(key);
         Some(&self.entries.find(spread(hash), |entry| entry.is(hash, key))?.value)
     }
@@ -118,7 +129,7 @@ impl<V> KeyMap<V> {
     }
 
     /// Returns the value of `key` for modification.
-    pub fn get_mut(&mut self, key: &str) -> Option<&mut V> {
+    pub fn get_mut(&mut self, key: &(impl KeyText + ?Sized)) -> Option<&mut V> {
         let hash = hash(key);
         Some(&mut self.entries.find_mut(spread(hash), |entry| entry.is(hash, key))?.value)
     }
@@ -175,7 +186,7 @@ impl<V> KeyMap<V> {
     /// [`prefetch`](crate::epaxos::prefetch). Calls `load` with the values. It does not compare the
     /// keys, so a few values belong to other keys.
     pub fn prefetch(&self, keys: &[&Key], load: impl FnMut(&V)) {
-        let hashes: SmallVec<[_; PREFETCHED]> = keys.iter().map(|key| spread(hash(key))).collect();
+        let hashes: SmallVec<[_; PREFETCHED]> = keys.iter().map(|key| spread(hash(*key))).collect();
         let found = hashes.iter().filter_map(|hash| self.entries.find(*hash, |_| true));
         let found: SmallVec<[_; PREFETCHED]> = found.collect();
         std::hint::black_box(found.iter().fold(0, |all, entry| all | entry.hash));
@@ -236,8 +247,8 @@ impl<V> KeyMap<V> {
 
 impl<V> KeyEntry<V> {
     /// Whether this is the entry of `key`, whose hash is `hash`.
-    fn is(&self, hash: u32, key: &str) -> bool {
-        self.hash == hash && self.key == key
+    fn is(&self, hash: u32, key: &(impl KeyText + ?Sized)) -> bool {
+        self.hash == hash && *key == self.key
     }
 
     fn spread(&self) -> u64 {
@@ -247,8 +258,9 @@ impl<V> KeyEntry<V> {
 
 /// Returns the hash of a key. Half of the hasher's output is enough to distinguish keys, and small
 /// enough to store.
-fn hash(key: &str) -> u32 {
-    let whole = BuildHasherDefault::<FxHasher>::default().hash_one(key);
+#[inline]
+fn hash(key: &(impl KeyText + ?Sized)) -> u32 {
+    let whole = BuildHasherDefault::<FxHasher>::default().hash_one(key.as_ref());
     u32::try_from((whole ^ whole >> 32) & u64::from(u32::MAX)).expect("the mask leaves 32 bits")
 }
 

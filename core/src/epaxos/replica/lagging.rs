@@ -16,11 +16,12 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
+use smallvec::SmallVec;
 
 use crate::epaxos::attributes::Dependencies;
 use crate::epaxos::command::StateMachine;
 use crate::epaxos::event::{Event, Reason};
-use crate::epaxos::id::{InstanceId, ReplicaId};
+use crate::epaxos::id::{InstanceId, REPLICAS_MAX, ReplicaId};
 use crate::epaxos::log_size::LogSize;
 use crate::epaxos::message::{Message, Truncated};
 use crate::epaxos::quorum::ReplicaSet;
@@ -57,7 +58,7 @@ impl<M: StateMachine> Replica<M> {
                 let by = &self.truncated_by[peer.index()];
                 by.covers(&fence) && self.durable.executed_by[peer.index()].covers(&fence)
             };
-            if self.peers().all(is_over) {
+            if fence != Dependencies::NONE && self.peers().all(is_over) {
                 self.durable.fence = Dependencies::NONE;
             }
             return;
@@ -101,7 +102,8 @@ impl<M: StateMachine> Replica<M> {
             (self.is_lagging(peer), lag, peer)
         };
         let lags = |peer: &ReplicaId| self.is_lagging(*peer) || self.exceeds_max_lag(*peer, own);
-        let mut excluded: Vec<_> = self.peers().filter(lags).map(rank).collect();
+        let mut excluded: SmallVec<[_; REPLICAS_MAX]> =
+            self.peers().filter(lags).map(rank).collect();
         excluded.sort_unstable_by_key(|rank| Reverse(*rank));
         excluded.truncate(self.options.quorums.failures());
         excluded.into_iter().map(|(.., peer)| peer).collect()
@@ -121,10 +123,15 @@ impl<M: StateMachine> Replica<M> {
         if !exceeds(self.retained()) {
             return false;
         }
+        // Each instance counts as at least one command.
+        let mut first = *executed;
+        first.merge(&self.durable.truncated);
+        if own.slots_beyond(&first) > max_lag {
+            return true;
+        }
         let mut amount = LogSize::NONE;
         ReplicaId::all(self.options.quorums.replicas()).any(|row| {
-            let first = executed.prefix(row).max(self.durable.truncated.prefix(row));
-            (first..own.prefix(row)).any(|slot| {
+            (first.prefix(row)..own.prefix(row)).any(|slot| {
                 amount += LogSize::of(&self.durable.instances[InstanceId::new(row, slot)]);
                 exceeds(amount)
             })
@@ -181,6 +188,9 @@ impl<M: StateMachine> Replica<M> {
 
     /// Resumes normal operation after this replica has executed all missing instances.
     pub(super) fn rejoin(&mut self, now: Time, last: InstanceId, out: &mut Vec<Output>) {
+        if self.incoming.is_none() {
+            return;
+        }
         let executed = self.executed_prefixes();
         let Some(incoming) = self.incoming.take_if(|it| executed.covers(&it.missing)) else {
             return;

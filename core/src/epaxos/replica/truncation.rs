@@ -121,9 +121,11 @@ impl<M: StateMachine> Replica<M> {
             let executed = &self.durable.executed_by[peer.index()];
             by_all = (self.options.rules.truncates)(&by_all, executed);
         }
-        let by_all = self.without_retained(&by_all);
-        if self.is_worth_truncating(&by_all) {
-            self.truncate(&by_all, out);
+        if !self.durable.truncated.covers(&by_all) {
+            let by_all = self.without_retained(&by_all);
+            if self.is_worth_truncating(&by_all) {
+                self.truncate(&by_all, out);
+            }
         }
         self.truncate_without_lagging(&own, out);
     }
