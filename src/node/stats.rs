@@ -120,13 +120,13 @@ impl PathLatencies {
     /// Returns the latencies of all commands.
     pub fn total(&self) -> Histogram<u64> {
         let mut total = latencies();
-        self.0.iter().for_each(|each| total.add(each).expect("both have the same bounds"));
+        self.0.iter().for_each(|each| total.add(each).expect("the histogram grows"));
         total
     }
 
     fn add(&mut self, other: &PathLatencies) {
         for (mine, theirs) in self.0.iter_mut().zip(&other.0) {
-            mine.add(theirs).expect("both have the same bounds");
+            mine.add(theirs).expect("the histogram grows");
         }
     }
 
@@ -137,16 +137,19 @@ impl PathLatencies {
     }
 }
 
-/// Returns an empty histogram for latencies in microseconds: up to one hour, with three significant
-/// digits.
+/// Returns an empty histogram for latencies in microseconds, with three significant digits. It grows
+/// with the longest latency.
 pub(super) fn latencies() -> Histogram<u64> {
-    Histogram::new_with_max(3_600_000_000, 3).expect("the bounds are valid")
+    Histogram::new(3).expect("the number of digits is valid")
 }
+
+/// Longer latencies count as this one, in microseconds: an hour.
+const LATENCY_MAX: u64 = 3_600_000_000;
 
 /// Adds `count` equal latencies.
 pub(super) fn record(histogram: &mut Histogram<u64>, latency: Option<Duration>, count: u64) {
     if let Some(latency) = latency {
         let micros = u64::try_from(latency.as_micros()).unwrap_or(u64::MAX);
-        histogram.saturating_record_n(micros, count);
+        histogram.record_n(micros.min(LATENCY_MAX), count).expect("the histogram grows");
     }
 }
