@@ -20,6 +20,10 @@ use crate::net::wire;
 /// The answers of one stream. The transport takes them when it has room.
 pub struct Answers {
     stream: mpsc::UnboundedReceiver<StreamAnswer>,
+    /// The next answers from `stream`, the last one first.
+    taken: Vec<StreamAnswer>,
+    /// The number of written answers whose permits have not returned yet.
+    written: usize,
     /// Permits for further requests. Each written answer returns one.
     room: Arc<Semaphore>,
     client: ConnectionHandle,
@@ -43,8 +47,12 @@ impl Stream for Answers {
         // The transport asks for the next answer after it has passed on the previous one.
         this.charge = None;
         if this.next.is_none() {
-            let answered = ready!(this.stream.poll_recv(context));
-            let Some(answered) = answered else { return Poll::Ready(None) };
+            if this.taken.is_empty() {
+                this.room.add_permits(std::mem::take(&mut this.written));
+                ready!(this.stream.poll_recv_many(context, &mut this.taken, TAKEN_MAX));
+                this.taken.reverse();
+            }
+            let Some(answered) = this.taken.pop() else { return Poll::Ready(None) };
             let bytes = match &answered {
                 Ok((_, _, outcome)) => value_len(&outcome.it),
                 Err(_) => 0,
@@ -69,11 +77,11 @@ impl Answers {
         room: Arc<Semaphore>,
         client: ConnectionHandle,
     ) -> Self {
-        Self { stream, room, client, next: None, charge: None }
+        Self { stream, taken: Vec::new(), written: 0, room, client, next: None, charge: None }
     }
 
-    fn write(&self, answered: StreamAnswer) -> Result<wire::ProposeResponse, Status> {
-        self.room.add_permits(1);
+    fn write(&mut self, answered: StreamAnswer) -> Result<wire::ProposeResponse, Status> {
+        self.written += 1;
         answered.map(|(identity, number, outcome)| response(identity, number, outcome.it))
     }
 }
@@ -84,3 +92,6 @@ impl Drop for Answers {
         self.room.close();
     }
 }
+
+/// The maximum number of answers that leave the channel together.
+const TAKEN_MAX: usize = 32;
