@@ -216,7 +216,6 @@
 //! * **No storage.** [`durable::Durable`] defines what must survive a crash, and [`journal`] lists its
 //!   changes. The host writes them to a disk.
 //! * **No change of the set of replicas**, no leases, and no reads that bypass the log.
-//! * **No choice of the nearest acceptors.** On one machine, all are near.
 
 pub mod attributes;
 pub mod command;
