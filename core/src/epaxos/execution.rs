@@ -157,6 +157,10 @@ impl Components {
         self.members.last().copied()
     }
 
+    fn single(instance: InstanceId) -> Self {
+        Self { members: [instance].into(), ends: [1].into() }
+    }
+
     fn push(&mut self, members: impl Iterator<Item = InstanceId>) {
         self.members.extend(members);
         self.ends.push(self.members.len());
@@ -184,6 +188,26 @@ impl Execution {
         self.pending += 1;
         self.candidates.push(vertex);
         self.graph.free(instance.replica, &mut self.candidates);
+    }
+
+    /// Has the effect of [`Execution::commit`] and [`Execution::advance`]. Without conflicts and losses,
+    /// the instance never enters the graph.
+    #[inline]
+    pub fn commit_and_advance(
+        &mut self,
+        instance: InstanceId,
+        attributes: &Attributes,
+        accesses: KeyAccesses,
+    ) -> Pass {
+        if self.pending == 0 && self.graph.append_executed(instance, &attributes.deps) {
+            return Pass {
+                components: Components::single(instance),
+                candidates: 1,
+                ..Pass::default()
+            };
+        }
+        self.commit(instance, *attributes, accesses);
+        self.advance()
     }
 
     /// Executes every instance that became executable since the last call.
@@ -300,7 +324,7 @@ impl Execution {
         self.graph.execute([(vertex, instance)].into_iter());
         self.pending -= 1;
         pass.candidates = 1;
-        pass.components = Components { members: [instance].into(), ends: [1].into() };
+        pass.components = Components::single(instance);
     }
 
     /// Executes all committed instances in the given order, without a search.

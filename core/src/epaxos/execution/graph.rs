@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use smallvec::SmallVec;
 
-use crate::epaxos::attributes::Attributes;
+use crate::epaxos::attributes::{Attributes, Dependencies};
 use crate::epaxos::execution::edges::{Edges, Place};
 use crate::epaxos::execution::index::{Index, Tails};
 use crate::epaxos::execution::links::{Link, Links};
@@ -107,7 +107,17 @@ impl Graph {
     /// Whether all dependencies of the vertex lie in the executed prefixes of their rows. If not,
     /// they may still be executed.
     pub fn has_executed_deps(&self, vertex: VertexId) -> bool {
-        let deps = &self.vertex(vertex).attributes.deps;
+        self.has_executed(&self.vertex(vertex).attributes.deps)
+    }
+
+    /// Marks an instance as executed without a vertex, if it follows the executed prefix of its row
+    /// and its dependencies are executed. Returns whether it did. The graph must have no vertices.
+    pub fn append_executed(&mut self, instance: InstanceId, deps: &Dependencies) -> bool {
+        self.has_executed(deps)
+            && self.rows[instance.replica.index()].append_executed(instance.slot)
+    }
+
+    fn has_executed(&self, deps: &Dependencies) -> bool {
         let mut rows = self.rows.iter().enumerate();
         rows.all(|(row, slots)| deps.prefix(ReplicaId::from_index(row)) <= slots.executed())
     }

@@ -64,6 +64,14 @@ impl ExecutionRow {
         is_next
     }
 
+    /// Adds a slot to the executed prefix, if it is the next one and the row has no later one. Returns
+    /// whether it did.
+    pub fn append_executed(&mut self, slot: u64) -> bool {
+        let is_next = slot == self.executed && self.contiguous.is_empty() && self.ahead.is_empty();
+        self.executed += u64::from(is_next);
+        is_next
+    }
+
     /// Returns the first slot that is not committed.
     pub fn watermark(&self) -> u64 {
         self.executed + self.contiguous.len() as u64

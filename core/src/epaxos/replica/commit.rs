@@ -6,7 +6,7 @@ use crate::epaxos::attributes::Attributes;
 use crate::epaxos::command::{Client, Command, Outcome, StateMachine};
 use crate::epaxos::component::Component;
 use crate::epaxos::event::{Cause, CommandResult, Event, Reason, Rule};
-use crate::epaxos::execution::Blocked;
+use crate::epaxos::execution::{Blocked, Pass};
 use crate::epaxos::id::{InstanceId, ReplicaId};
 use crate::epaxos::instance::Path;
 use crate::epaxos::keys::KeyAccesses;
@@ -30,12 +30,12 @@ impl<M: StateMachine> Replica<M> {
         let instance = self.durable.instances.get(id).expect("the attempt recorded it");
         let payload = instance.payload.clone().expect("a decided instance has a payload");
         let message = Commit { instance: id, payload, attributes, path };
-        self.record_decision(message.clone(), cause, out);
+        let pass = self.record_decision(message.clone(), cause, out);
         // Sent before the execution, so that other replicas do not wait for it.
         out.extend(
             self.peers().map(|to| Output::Send { to, message: Message::Commit(message.clone()) }),
         );
-        self.act_on_decision(now, id, path, out);
+        self.act_on_decision(now, id, path, &pass, out);
     }
 
     /// Handles a decision from another replica.
@@ -55,13 +55,14 @@ impl<M: StateMachine> Replica<M> {
         if let Some(Attempt { stage: Stage::Recovering(_), .. }) = self.attempts.get(id) {
             self.report_rule(id, Rule::Q1, out);
         }
-        self.record_decision(message, cause, out);
+        let pass = self.record_decision(message, cause, out);
         self.fetch_next_part(id, out);
-        self.act_on_decision(now, id, path, out);
+        self.act_on_decision(now, id, path, &pass, out);
     }
 
-    /// Records a decision in the log and ends this replica's attempt to decide the instance.
-    fn record_decision(&mut self, message: Commit, cause: Cause, out: &mut Vec<Output>) {
+    /// Records a decision in the log and ends this replica's attempt to decide the instance. Returns
+    /// the instances that the caller must execute.
+    fn record_decision(&mut self, message: Commit, cause: Cause, out: &mut Vec<Output>) -> Pass {
         let Commit { instance: id, payload, attributes, path } = message;
         // Keeps the payload in memory if it equals the new one, and drops the copy from the
         // message.
@@ -70,21 +71,31 @@ impl<M: StateMachine> Replica<M> {
         let payload = copied.cloned().unwrap_or(payload);
         self.update(id, cause, |instance| instance.commit(payload, attributes, path), out);
         let accesses = self.accesses.remove(id).expect("the update has just recorded them");
-        self.make_executable(id, accesses);
         self.end_attempt(id);
         self.cancel_recovery(id);
         self.waiting_recoveries.remove(&id);
+        self.execution.commit_and_advance(id, &self.execution_order(id), accesses)
     }
 
     /// Passes a committed instance to the execution graph.
     pub(super) fn make_executable(&mut self, id: InstanceId, accesses: KeyAccesses) {
-        let order = (self.options.rules.execution_order)(self.options.id, &self.durable, id);
-        self.execution.commit(id, order, accesses);
+        self.execution.commit(id, self.execution_order(id), accesses);
+    }
+
+    fn execution_order(&self, id: InstanceId) -> Attributes {
+        (self.options.rules.execution_order)(self.options.id, &self.durable, id)
     }
 
     /// Answers clients that wait only for the commit, executes all instances that are ready, and
     /// resumes recoveries that waited for the decision.
-    fn act_on_decision(&mut self, now: Time, id: InstanceId, path: Path, out: &mut Vec<Output>) {
+    fn act_on_decision(
+        &mut self,
+        now: Time,
+        id: InstanceId,
+        path: Path,
+        pass: &Pass,
+        out: &mut Vec<Output>,
+    ) {
         let payload = self.durable.instances[id].payload.as_ref().expect("it is decided");
         for command in payload.commands() {
             self.requests.committed(command, path, now);
@@ -98,7 +109,7 @@ impl<M: StateMachine> Replica<M> {
         if is_leader && (self.options.rules.proposes_again)(payload) {
             self.propose_again(now, id, out);
         }
-        self.execute(now, out);
+        self.execute_pass(now, pass, out);
         self.check_all_waiting(now, out);
     }
 
@@ -125,6 +136,10 @@ impl<M: StateMachine> Replica<M> {
     /// Executes all instances that are ready, in order.
     pub(super) fn execute(&mut self, now: Time, out: &mut Vec<Output>) {
         let pass = self.execution.advance();
+        self.execute_pass(now, &pass, out);
+    }
+
+    fn execute_pass(&mut self, now: Time, pass: &Pass, out: &mut Vec<Output>) {
         self.emit(out, || Event::Searched { candidates: pass.candidates, edges: pass.edges });
         for component in pass.components.iter() {
             self.execute_component(now, component, out);

@@ -237,6 +237,18 @@ proptest! {
     }
 
     #[test]
+    fn an_instance_that_skips_the_graph_changes_no_pass(decisions in any_log()) {
+        let (mut short, mut long) = (execution(&[]), execution(&[]));
+        for decision in &decisions {
+            let accesses = short.keys.accesses(&decision.payload);
+            let pass = short.commit_and_advance(decision.instance, &decision.attributes, accesses);
+            long.commit(decision);
+            prop_assert_eq!(pass, long.advance());
+            prop_assert_eq!(&short.execution, &long.execution);
+        }
+    }
+
+    #[test]
     fn the_order_matches_the_definition(decisions in any_log()) {
         prop_assert_eq!(executed(&decisions), reference(&log_of(&decisions)));
     }
