@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::control::cluster::ProposalResult;
 use crate::epaxos::command::RequestId;
 use crate::epaxos::id::ReplicaId;
+use crate::epaxos::quorum::ReplicaSet;
 use crate::observe::cluster_event::{ClusterEvent, Effect, StepInput};
 use crate::observe::count::counted;
 use crate::observe::in_flight::{Flight, InFlight};
@@ -17,6 +18,11 @@ use crate::observe::network::HeldBy;
 pub(super) struct Quiescence {
     /// Our proposals that no replica has processed yet.
     unprocessed: BTreeSet<RequestId>,
+    /// Our proposals whose answer has overtaken the report of their step, each with its replica. A
+    /// replica in another process sends them on different connections.
+    unreported: BTreeMap<RequestId, ReplicaId>,
+    /// The replicas whose steps do not arrive at present.
+    unobserved: ReplicaSet,
     /// Our proposals that failed before a replica processed them.
     rejected: BTreeSet<RequestId>,
     /// Our proposals without an answer, each with its replica.
@@ -38,16 +44,25 @@ impl Quiescence {
 
     /// Processes an event.
     pub fn record(&mut self, event: &ClusterEvent) {
+        if let ClusterEvent::Throttled { replica, .. }
+        | ClusterEvent::Reachability { replica, failure: Some(_) } = event
+        {
+            self.unobserved.insert(*replica);
+            self.unreported.retain(|_, at| at != replica);
+        }
         let ClusterEvent::Step(step) = event else { return };
         match &step.input {
             StepInput::Propose(commands) => {
                 for command in commands {
                     self.unprocessed.remove(&command.request);
+                    self.unreported.remove(&command.request);
                 }
             }
             StepInput::Crash | StepInput::Panic(_) => self.record_errors(step.replica),
             // The replica was throttled, and has skipped the steps that processed proposals.
             StepInput::Show(_) => {
+                self.unobserved.remove(step.replica);
+                self.unreported.retain(|_, at| *at != step.replica);
                 let open = &self.open;
                 self.unprocessed.retain(|request| open.get(request) != Some(&step.replica));
             }
@@ -92,16 +107,20 @@ impl Quiescence {
     /// in which the replicas sent the answers: each answer uses a separate call, and calls may
     /// overtake each other.
     pub fn record_answer(&mut self, answer: &ProposalResult) -> u64 {
-        if self.unprocessed.remove(&answer.request) && answer.result.is_err() {
-            self.rejected.insert(answer.request.clone());
+        let at = self.open.remove(&answer.request);
+        if self.unprocessed.remove(&answer.request) {
+            if answer.result.is_err() {
+                self.rejected.insert(answer.request.clone());
+            } else if let Some(at) = at.filter(|at| !self.unobserved.contains(*at)) {
+                self.unreported.insert(answer.request.clone(), at);
+            }
         }
-        self.open.remove(&answer.request);
         self.answered.remove(&answer.request).unwrap_or(self.answers)
     }
 
     /// Returns whether each of these proposals was processed by a replica or has failed.
     pub fn are_processed(&self, requests: &[RequestId]) -> bool {
-        !requests.iter().any(|request| self.unprocessed.contains(request))
+        !requests.iter().any(|it| self.unprocessed.contains(it) || self.unreported.contains_key(it))
     }
 
     /// Returns whether a proposal failed before any replica processed it, and so had no effect.
@@ -116,6 +135,7 @@ impl Quiescence {
         in_flight.in_transit() == 0
             && (paused || in_flight.delayed() == 0)
             && self.unprocessed.is_empty()
+            && self.unreported.is_empty()
             && self.answered.is_empty()
     }
 
@@ -125,6 +145,7 @@ impl Quiescence {
             (in_flight.in_transit(), "message", "in transit"),
             (in_flight.delayed(), "message", "delayed"),
             (self.unprocessed.len(), "proposal", "not processed"),
+            (self.unreported.len(), "proposal", "not reported"),
             (self.answered.len(), "answer", "in transit"),
         ];
         let counts = counts.into_iter().filter(|(count, ..)| *count > 0);
@@ -140,7 +161,7 @@ impl Quiescence {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::epaxos::command::{Command, Operation};
+    use crate::epaxos::command::{Command, Operation, Outcome};
     use crate::epaxos::time::Time;
     use crate::observe::cluster_event::Step;
 
@@ -148,6 +169,29 @@ mod tests {
         let (replica, now) = (ReplicaId(replica), Time(0));
         let step = Step { replica, now, input, effects: Vec::new(), timer: None };
         quiescence.record(&ClusterEvent::Step(step.into()));
+    }
+
+    #[test]
+    fn an_answer_that_overtakes_its_step_waits_for_it_unless_steps_are_skipped() {
+        let (mut quiescence, replica) = (Quiescence::default(), ReplicaId(1));
+        let request = RequestId::named("client", 1);
+        let answer = ProposalResult { request: request.clone(), result: Ok(Outcome::Written) };
+        let is_done = |it: &Quiescence| {
+            let is_quiet = it.is_quiet(&InFlight::default(), true);
+            assert_eq!(it.are_processed(std::slice::from_ref(&request)), is_quiet);
+            is_quiet
+        };
+        let overtake = |it: &mut Quiescence| {
+            it.submit(replica, [&request].into_iter());
+            it.record_answer(&answer);
+            is_done(it)
+        };
+        assert!(!overtake(&mut quiescence));
+        let command = Command { request: request.clone(), operation: Operation::delete("x") };
+        note(&mut quiescence, 1, StepInput::Propose(vec![command]));
+        assert!(is_done(&quiescence) && !overtake(&mut quiescence));
+        quiescence.record(&ClusterEvent::Throttled { replica, skipped: 1 });
+        assert!(is_done(&quiescence) && overtake(&mut quiescence));
     }
 
     /// The error arrives in a separate call. Code that checks right after the crash must not miss
