@@ -17,7 +17,7 @@ mod messages;
 fn main() {
     let mut criterion = Criterion::default().configure_from_args();
     for (name, envelope) in messages::all() {
-        let encode = |envelope| StreamEncoder::new(messages::SENDER).encode(envelope);
+        let encode = |envelope| StreamEncoder::new(messages::SENDER).encode(&envelope);
         let bytes = encode(envelope.clone());
         let mut group = criterion.benchmark_group(format!("codec/{name}, {} bytes", bytes.len()));
         group.sample_size(20).throughput(Throughput::Bytes(bytes.len() as u64));

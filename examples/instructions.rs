@@ -86,7 +86,7 @@ fn codec(commands: usize, batch: usize) {
     let envelopes: Vec<_> = all.map(|(_, envelope)| envelope).collect();
     for _ in 0..commands / batch {
         for envelope in &envelopes {
-            let bytes = StreamEncoder::new(messages::SENDER).encode(black_box(envelope).clone());
+            let bytes = StreamEncoder::new(messages::SENDER).encode(black_box(envelope));
             black_box(StreamDecoder::new(messages::RECEIVER).decode(&bytes).expect("a message"));
         }
     }

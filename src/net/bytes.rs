@@ -1,7 +1,6 @@
 //! The two ends of a stream between replicas, which convert messages to bytes and back.
 
 use prost::Message as _;
-use prost::bytes::BufMut;
 
 use crate::epaxos::message::Envelope;
 use crate::net::convert::stream_dictionary::{DictionaryDecoder, DictionaryEncoder};
@@ -24,8 +23,6 @@ pub enum DecodeError {
 pub struct StreamEncoder {
     codec: MessageCodec,
     dictionary: DictionaryEncoder,
-    /// A reusable buffer for a short message.
-    short: Vec<u8>,
 }
 
 impl StreamEncoder {
@@ -36,33 +33,37 @@ impl StreamEncoder {
 
     /// Returns the encoder of a new stream that uses this empty dictionary.
     pub(super) fn with_dictionary(codec: MessageCodec, dictionary: DictionaryEncoder) -> Self {
-        Self { codec, dictionary, short: Vec::with_capacity(128) }
+        Self { codec, dictionary }
     }
 
     /// Encodes the next message, without the five-byte prefix of gRPC.
-    pub fn encode(&mut self, envelope: Envelope) -> Vec<u8> {
-        let mut bytes = Vec::new();
-        self.append(envelope, &mut bytes, Vec::reserve);
+    pub fn encode(&mut self, envelope: &Envelope) -> Vec<u8> {
+        let mut bytes = Vec::with_capacity(USUAL_MESSAGE);
+        self.append(envelope, &mut bytes);
         bytes
     }
 
-    /// Appends the next message to a buffer. `reserve` makes room for a number of bytes.
+    /// Appends the next message with its prefix: a flag for compression, and the length.
+    pub(super) fn append_with_prefix(&mut self, envelope: &Envelope, bytes: &mut Vec<u8>) {
+        bytes.extend_from_slice(&[0; 5]);
+        let start = bytes.len();
+        self.append(envelope, bytes);
+        let len = u32::try_from(bytes.len() - start).expect("messages have a size limit");
+        bytes[start - 4..start].copy_from_slice(&len.to_be_bytes());
+    }
+
     #[inline]
-    pub(super) fn append<B: BufMut>(
-        &mut self,
-        envelope: Envelope,
-        buffer: &mut B,
-        reserve: impl FnOnce(&mut B, usize),
-    ) {
-        self.short.clear();
-        if self.codec.write_short(&envelope, &mut self.dictionary, &mut self.short).is_some() {
-            return buffer.put_slice(&self.short);
+    fn append(&mut self, envelope: &Envelope, bytes: &mut Vec<u8>) {
+        if self.codec.write_short(envelope, &mut self.dictionary, bytes).is_none() {
+            let message = self.codec.write(envelope.clone(), &mut self.dictionary);
+            bytes.reserve(message.encoded_len());
+            message.encode_raw(bytes);
         }
-        let message = self.codec.write(envelope, &mut self.dictionary);
-        reserve(buffer, message.encoded_len());
-        message.encode_raw(buffer);
     }
 }
+
+/// Room for most messages without a batch, in bytes.
+pub(super) const USUAL_MESSAGE: usize = 128;
 
 /// The receiving end of a stream. It decodes messages from bytes.
 #[derive(Debug)]
@@ -102,7 +103,7 @@ mod tests {
         let reply = AcceptReply { instance, ballot: Ballot::initial(READER.me) };
         let id = MessageId { sender: WRITER.me, number: 300, copy: 0 };
         let envelope = Envelope { id, to: READER.me, message: Message::AcceptReply(reply) };
-        let bytes = StreamEncoder::new(WRITER).encode(envelope.clone());
+        let bytes = StreamEncoder::new(WRITER).encode(&envelope);
         let mut decoder = StreamDecoder::new(READER);
         assert_eq!(decoder.decode(&bytes), Ok(envelope));
         let error = DecodeError::Invalid(InvalidMessage::OwnSender(WRITER.me));

@@ -11,10 +11,6 @@ use prost::bytes::{Buf, BufMut, Bytes};
 use tonic::Status;
 use tonic::codec::{BufferSettings, Codec, DecodeBuf, Decoder, EncodeBuf, Encoder};
 
-use crate::epaxos::message::Envelope;
-use crate::net::bytes::StreamEncoder;
-use crate::net::wire;
-
 /// A codec that encodes `W` and decodes `R`.
 #[derive(Clone, Debug)]
 pub struct PieceCodec<W, R>(PhantomData<(W, R)>);
@@ -124,43 +120,6 @@ impl ToBuffer for EncodedEnvelope {
 impl FromBuffer for EncodedEnvelope {
     fn from_buffer(buffer: &mut DecodeBuf<'_>) -> Result<Self, Status> {
         Ok(Self(buffer.copy_to_bytes(buffer.remaining())))
-    }
-}
-
-/// The codec of one call of `Dispatch`, at the caller.
-#[derive(Debug)]
-pub struct DispatchCodec(Option<StreamEncoder>);
-
-impl DispatchCodec {
-    /// Returns a codec that writes the messages with `encoder`.
-    pub fn new(encoder: StreamEncoder) -> Self {
-        Self(Some(encoder))
-    }
-}
-
-impl Codec for DispatchCodec {
-    type Encode = Envelope;
-    type Decode = wire::DispatchResponse;
-    type Encoder = StreamEncoder;
-    type Decoder = PieceDecoder<wire::DispatchResponse>;
-
-    fn encoder(&mut self) -> StreamEncoder {
-        self.0.take().expect("a call has one encoder")
-    }
-
-    fn decoder(&mut self) -> Self::Decoder {
-        PieceDecoder(PhantomData)
-    }
-}
-
-impl Encoder for StreamEncoder {
-    type Item = Envelope;
-    type Error = Status;
-
-    #[inline]
-    fn encode(&mut self, envelope: Envelope, buffer: &mut EncodeBuf<'_>) -> Result<(), Status> {
-        self.append(envelope, buffer, EncodeBuf::reserve);
-        Ok(())
     }
 }
 

@@ -167,17 +167,7 @@ impl MessageCodec {
         of: InstanceId,
     ) -> Result<Attributes, InvalidMessage> {
         let wire::Attributes { seq, deps } = present(attributes, "seq and deps")?;
-        self.valid_attributes(seq, &deps, of)
-    }
-
-    #[inline]
-    fn valid_attributes(
-        self,
-        seq: u64,
-        deps: &[i64],
-        of: InstanceId,
-    ) -> Result<Attributes, InvalidMessage> {
-        let deps = self.prefixes(deps)?;
+        let deps = self.prefixes(&deps)?;
         if deps.contains(of) {
             return Err(InvalidMessage::OwnDependency(of));
         }

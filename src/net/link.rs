@@ -18,32 +18,37 @@ use std::sync::atomic::{AtomicBool, AtomicU8, Ordering};
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
-use futures::Stream;
 use futures::task::AtomicWaker;
+use http_body::Frame;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
-use tonic::client::Grpc;
-use tonic::codegen::http::uri::PathAndQuery;
+use tonic::body::Body;
+use tonic::codegen::{Bytes, http};
 use tonic::{Code, Request, Status, Streaming};
+use tower::ServiceExt;
 use tracing::{debug, info, warn};
 
 use crate::epaxos::id::{MessageId, ReplicaId};
 use crate::epaxos::message::Envelope;
-use crate::net::bytes::StreamEncoder;
-use crate::net::codec::DispatchCodec;
+use crate::net::bytes::{StreamEncoder, USUAL_MESSAGE};
 use crate::net::convert::MessageCodec;
 use crate::net::convert::stream_dictionary::DictionaryEncoder;
 use crate::net::encode_cache::EncodeCache;
 use crate::net::handshake::Handshake;
-use crate::net::link::queue::{LinkQueue, QueueEnd, QueuedMessages};
+use crate::net::link::queue::{CHUNK, LinkQueue, QueueEnd, QueuedMessages};
 use crate::net::liveness::{Dialer, Distance};
+use crate::net::task_group::TaskGroup;
 use crate::net::wire;
+use crate::net::wire::replica_client::ReplicaClient;
 use crate::security::credentials::Credentials;
 
 /// The sending end of a link.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub struct PeerLink {
-    queue: Arc<QueueEnd>,
+    queue: QueueEnd,
+    /// The messages that have not entered the queue, and their size.
+    buffered: QueuedMessages,
+    buffered_bytes: u64,
     losses: LossReporter,
     is_open: Arc<AtomicBool>,
 }
@@ -59,7 +64,7 @@ impl LossReporter {
     }
 
     fn report_all(&self, messages: &QueuedMessages) {
-        for (envelope, _) in messages {
+        for envelope in messages {
             (self.0)(envelope.id);
         }
     }
@@ -83,9 +88,15 @@ impl PeerLink {
     ) -> Option<(PeerLink, LinkWriter)> {
         let dialer = Dialer::new(address, distance)?;
         let queued = QueueEnd(Arc::default());
-        let queue = Arc::new(QueueEnd(queued.0.clone()));
+        let queue = QueueEnd(queued.0.clone());
         let is_open = Arc::new(AtomicBool::new(false));
-        let link = PeerLink { queue, losses: losses.clone(), is_open: is_open.clone() };
+        let link = PeerLink {
+            queue,
+            buffered: QueuedMessages::new(),
+            buffered_bytes: 0,
+            losses: losses.clone(),
+            is_open: is_open.clone(),
+        };
         let (always_full, cache) = (false, EncodeCache::default());
         let writer = LinkWriter {
             codec,
@@ -103,11 +114,33 @@ impl PeerLink {
 
     /// Queues a message, or loses it if the queue is full. The queue holds 64 Ki messages and 32
     /// MiB; if it is empty, it accepts a message of any size.
-    #[inline]
     pub fn send(&self, envelope: Envelope) {
-        let id = envelope.id;
-        if !self.queue.0.push(envelope) {
-            (self.losses.0)(id);
+        let bytes = envelope.message.bytes();
+        let mut messages = vec![envelope];
+        self.queue.0.push(&mut messages, bytes);
+        self.losses.report_all(&messages);
+    }
+
+    /// Keeps a message until the next [flush](PeerLink::flush), or until enough for a write have
+    /// gathered.
+    #[inline]
+    pub fn buffer(&mut self, envelope: Envelope) {
+        if self.buffered.is_empty() {
+            self.buffered.reserve_exact(CHUNK);
+        }
+        self.buffered_bytes += envelope.message.bytes();
+        self.buffered.push(envelope);
+        if queue::is_full(&self.buffered, self.buffered_bytes) {
+            self.flush();
+        }
+    }
+
+    /// [Sends](PeerLink::send) the buffered messages.
+    pub fn flush(&mut self) {
+        if !self.buffered.is_empty() {
+            self.queue.0.push(&mut self.buffered, std::mem::take(&mut self.buffered_bytes));
+            self.losses.report_all(&self.buffered);
+            self.buffered.clear();
         }
     }
 
@@ -138,19 +171,14 @@ pub struct LinkWriter {
     cache: EncodeCache,
 }
 
-/// The messages of one stream. The transport takes them from the queue when it has room.
+/// The body of a call of `Dispatch`. The transport takes messages from the queue when it has room.
+/// tonic's own body would move each message three times before it is encoded.
 struct Outgoing {
     queue: Arc<LinkQueue>,
-    /// The next messages, which have left the queue.
+    /// A reusable buffer for the messages that leave the queue.
     taken: QueuedMessages,
-    losses: LossReporter,
+    encoder: StreamEncoder,
     state: Arc<StreamState>,
-}
-
-impl Drop for Outgoing {
-    fn drop(&mut self) {
-        self.losses.report_all(&self.taken);
-    }
 }
 
 /// Whether messages may pass on a stream.
@@ -185,11 +213,14 @@ impl StreamState {
     }
 }
 
-impl Stream for Outgoing {
-    type Item = Envelope;
+impl http_body::Body for Outgoing {
+    type Data = Bytes;
+    type Error = Status;
 
-    #[inline]
-    fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Envelope>> {
+    fn poll_frame(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+    ) -> Poll<Option<Result<Frame<Bytes>, Status>>> {
         if self.state.get() == HANDSHAKE {
             self.state.waker.register(context.waker());
         }
@@ -198,11 +229,20 @@ impl Stream for Outgoing {
             ENDED => return Poll::Ready(None),
             _ => {}
         }
-        let Self { queue, taken, .. } = &mut *self;
-        if taken.is_empty() {
-            ready!(queue.poll_take(context, taken));
+        let Self { queue, taken, encoder, .. } = &mut *self;
+        ready!(queue.poll_take(context, taken));
+        let mut bytes = Vec::new();
+        while !taken.is_empty() {
+            bytes.reserve(taken.len() * USUAL_MESSAGE);
+            for envelope in &*taken {
+                encoder.append_with_prefix(envelope, &mut bytes);
+            }
+            taken.clear();
+            if bytes.len() >= FRAME_BYTES || queue.poll_take(context, taken).is_pending() {
+                break;
+            }
         }
-        Poll::Ready(taken.pop_front().map(|(envelope, _)| envelope))
+        Poll::Ready((!bytes.is_empty()).then(|| Ok(Frame::data(bytes.into()))))
     }
 }
 
@@ -220,10 +260,10 @@ impl LinkWriter {
         Self { dialer: self.dialer.with_tls(credentials, Some(self.to)), ..self }
     }
 
-    /// Shares `cache` with the links to the other peers.
+    /// Shares a cache and a task with the links to the other peers.
     #[must_use]
-    pub fn with_cache(self, cache: EncodeCache) -> Self {
-        Self { cache, ..self }
+    pub fn sharing(self, cache: EncodeCache, group: TaskGroup) -> Self {
+        Self { cache, dialer: self.dialer.in_group(group), ..self }
     }
 
     /// Writes messages until `cancel`, and reconnects when necessary.
@@ -294,18 +334,17 @@ impl LinkWriter {
         let channel =
             self.dialer.connect().await.map_err(|error| OpenError::Other(root_cause(&error)))?;
         let dictionary = DictionaryEncoder::new(self.cache.clone(), self.always_full);
-        let codec = DispatchCodec::new(StreamEncoder::with_dictionary(self.codec, dictionary));
-        let mut request = Request::new(Outgoing {
+        let mut body = Body::new(Outgoing {
             queue: self.queued.0.clone(),
             taken: QueuedMessages::new(),
-            losses: self.losses.clone(),
+            encoder: StreamEncoder::with_dictionary(self.codec, dictionary),
             state: state.clone(),
         });
+        let with_body = |call: http::Request<Body>| call.map(|_| std::mem::take(&mut body));
+        let mut client = ReplicaClient::new(channel.map_request(with_body));
+        let mut request = Request::new(futures::stream::empty());
         *request.metadata_mut() = self.handshake.introduce(self.to).await;
-        let mut client = Grpc::new(channel);
-        client.ready().await.map_err(|error| OpenError::Other(root_cause(&error)))?;
-        let path = PathAndQuery::from_static("/epaxos.v1.Replica/Dispatch");
-        let answer = client.streaming(request, path, codec).await.map_err(|status| {
+        let answer = client.dispatch(request).await.map_err(|status| {
             self.handshake.ended(self.to, &status);
             match status.code() {
                 Code::FailedPrecondition => OpenError::Rejected(reason(&status)),
@@ -344,6 +383,9 @@ pub(super) fn reason(status: &Status) -> String {
     let given = cause.split_once("(b\"").and_then(|(_, rest)| rest.strip_suffix("\")"));
     given.map_or_else(|| cause.clone(), str::to_owned)
 }
+
+/// The size at which a link passes its encoded messages to the transport, even if more are queued.
+const FRAME_BYTES: usize = 32 << 10;
 
 /// Maximum number of different reasons that the log gives for one interruption of a link.
 const REASONS_MAX: usize = 8;
@@ -488,6 +530,23 @@ mod tests {
         assert_eq!(service.rejected.load(std::sync::atomic::Ordering::Relaxed), 0);
         cancel.cancel();
         writer.await.unwrap();
+    }
+
+    #[test]
+    fn buffered_messages_keep_their_order_and_the_limit_of_the_queue() {
+        let (report, mut lost) = mpsc::unbounded_channel();
+        let losses = LossReporter::new(move |id| report.send(id.number).unwrap());
+        let (mut link, writer) = connect("127.0.0.1:1", losses);
+        let (limit, end) = (QUEUE as u64, QUEUE as u64 + 200);
+        for number in 0..=end {
+            link.buffer(envelope(number));
+            assert_eq!(link.queue.0.bytes() == 0, number + 1 < CHUNK as u64);
+            if number % 100 == 99 || number == end {
+                link.flush();
+            }
+        }
+        assert!(writer.queued.0.take_all().iter().map(|it| it.id.number).eq(0..limit));
+        assert!(std::iter::from_fn(|| lost.try_recv().ok()).eq(limit..=end));
     }
 
     #[tokio::test]

@@ -28,6 +28,7 @@ pub mod monitor;
 mod operation;
 pub mod server;
 pub mod stored;
+pub mod task_group;
 mod throttle;
 pub mod tls;
 

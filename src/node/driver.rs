@@ -2,6 +2,7 @@
 
 mod clients;
 mod control;
+mod flushes;
 mod operation;
 mod outbox;
 mod status;
@@ -23,10 +24,10 @@ use crate::control::gate::Gate;
 use crate::epaxos::command::{Command, Key};
 use crate::epaxos::host::{Host, panic_message};
 use crate::epaxos::id::{MessageId, ReplicaId};
-use crate::epaxos::message::{Envelope, Message};
+use crate::epaxos::message::Envelope;
 use crate::epaxos::prefetch::PREFETCHED;
 use crate::epaxos::quorum::ReplicaSet;
-use crate::epaxos::replica::{Input, Options, Output};
+use crate::epaxos::replica::{Input, Options, Output, Replica};
 use crate::epaxos::space::Row;
 use crate::epaxos::time::Time;
 use crate::kv::Store;
@@ -46,6 +47,7 @@ use crate::observe::network::{Delivery, Held, NetworkConditions};
 pub use self::operation::{ControlOperation, ControlRequest, UserOperation};
 pub use self::outbox::DriverStorage;
 
+use self::flushes::{Flushes, LeaderState};
 use self::outbox::Outbox;
 
 /// The configuration and connections of a [`Driver`].
@@ -85,8 +87,7 @@ pub struct Driver {
     batcher: Batcher<PendingRequest>,
     /// The number of commands in the last batch.
     last_batch: usize,
-    /// The Commits that wait until other tasks have had a turn; see [`Driver::is_behind_answer`].
-    postponed_commits: Vec<Envelope>,
+    flushes: Flushes,
     links: Vec<Option<PeerLink>>,
     gate: Gate,
     clock: Clock,
@@ -147,7 +148,7 @@ impl Driver {
             queue: config.queue,
             batcher: Batcher::default(),
             last_batch: 0,
-            postponed_commits: Vec::new(),
+            flushes: Flushes::default(),
             links: config.links,
             gate: Gate::new(config.conditions),
             clock: config.clock,
@@ -176,14 +177,13 @@ impl Driver {
         let mut read = Vec::with_capacity(MAX_READ);
         self.resume_stored();
         loop {
+            self.flush_urgent();
             self.store_due_changes();
-            if !self.postponed_commits.is_empty() {
-                tokio::task::yield_now().await;
-                self.send_postponed_commits();
-            }
+            self.flush_links().await;
             let due = self.next_due().map(Instant::from_std);
             let postponed = self.outbox.as_ref().and_then(Outbox::due);
-            let due = due.into_iter().chain(self.subscribers.next_check()).chain(postponed).min();
+            let due = [due, postponed, self.subscribers.next_check(), self.flushes.next_due()];
+            let due = due.into_iter().flatten().min();
             // Timers usually move to a later time. An alarm that fires too early is cheaper than
             // resetting it after every input.
             if let Some(due) = due.filter(|due| alarm.is_elapsed() || *due < alarm.deadline()) {
@@ -199,12 +199,21 @@ impl Driver {
                     if count == 0 {
                         return;
                     }
-                    read.drain(..).for_each(|incoming| self.on_incoming(incoming));
-                    if !self.batcher.is_empty() {
-                        if self.expects_more_proposals() { self.collect_more_proposals().await; }
-                        self.propose_collected();
-                    }
                 }
+            }
+            let is_burst =
+                |it: &Incoming<_>| matches!(it, Incoming::Requests(all) if all.len() > 1);
+            if !self.batch && read.iter().any(is_burst) {
+                // The requests of other clients may be ready, and share the writes to the peers.
+                tokio::task::yield_now().await;
+                read.extend(std::iter::from_fn(|| self.queue.try_recv().ok()).take(MAX_READ));
+            }
+            read.drain(..).for_each(|incoming| self.on_incoming(incoming));
+            if !self.batcher.is_empty() {
+                if self.expects_more_proposals() {
+                    self.collect_more_proposals().await;
+                }
+                self.propose_collected();
             }
         }
     }
@@ -214,6 +223,7 @@ impl Driver {
     async fn collect_more_proposals(&mut self) {
         for _ in 0..MAX_YIELDS {
             let count = self.batcher.len();
+            self.flush_urgent();
             tokio::task::yield_now().await;
             for _ in 0..MAX_READ {
                 match self.queue.try_recv() {
@@ -234,7 +244,7 @@ impl Driver {
             Incoming::Peer(envelopes, _charge) => self.on_envelopes(envelopes),
             Incoming::Connected(from) => {
                 // Before the first stream of a peer, no messages have been lost.
-                if !self.connected.insert(from) && self.host.is_up() && self.exclusion().is_none() {
+                if !self.connected.insert(from) && self.takes_part() {
                     self.catch_panic(|it| it.reconnect(ReplicaSet::from_iter([from]))).ok();
                 }
             }
@@ -310,16 +320,17 @@ impl Driver {
 
     /// Processes messages that have arrived together.
     fn on_envelopes(&mut self, envelopes: Vec<Envelope>) {
+        for envelope in &envelopes {
+            self.flushes.record_received(envelope);
+        }
         let mut envelopes = envelopes.into_iter();
         while let count @ 1.. = envelopes.len().min(PREFETCHED) {
-            if count > 1
-                && let Some(replica) = self.host.replica()
-            {
-                replica.prefetch(envelopes.as_slice()[..count].iter().map(|it| &it.message));
-            }
-            let next = envelopes.by_ref().take(count);
             // After a panic, the remaining messages find a replica that is down.
             self.catch_panic(|it| {
+                if let Some(replica) = it.host.replica().filter(|_| count > 1) {
+                    replica.prefetch(envelopes.as_slice()[..count].iter().map(|it| &it.message));
+                }
+                let next = envelopes.by_ref().take(count);
                 if it.delivers_directly() {
                     let now = it.clock.now();
                     for Envelope { id, message, .. } in next {
@@ -337,9 +348,13 @@ impl Driver {
     fn delivers_directly(&self) -> bool {
         self.gate.is_open()
             && self.gate.conditions().breakpoints.is_empty()
-            && self.host.is_up()
-            && self.exclusion().is_none()
+            && self.takes_part()
             && !self.subscribers.is_reporting()
+    }
+
+    /// Returns whether the replica is up, and neither rejected nor without its storage.
+    fn takes_part(&self) -> bool {
+        self.host.is_up() && self.exclusion().is_none()
     }
 
     fn on_envelope(&mut self, envelope: Envelope) {
@@ -377,7 +392,7 @@ impl Driver {
     }
 
     fn deliver(&mut self, envelope: Envelope) {
-        if !self.host.is_up() || self.exclusion().is_some() {
+        if !self.takes_part() {
             // A rejected replica receives nothing, because it might vote.
             return self.report_input(StepInput::Drop(envelope));
         }
@@ -455,41 +470,48 @@ impl Driver {
     #[inline]
     fn emit(&mut self, effect: Effect) {
         match effect {
-            Effect::Send(envelope) if self.is_behind_answer(&envelope) => {
-                self.postponed_commits.push(envelope);
-            }
-            Effect::Send(envelope) => {
-                if !self.postponed_commits.is_empty() {
-                    // Each link keeps the order of its messages.
-                    self.send_postponed_commits();
-                }
-                self.send(envelope);
-            }
+            Effect::Send(envelope) => self.send(envelope),
             Effect::Reply(reply) => self.answer(reply),
             Effect::Event(_) => {}
         }
     }
 
-    /// Returns whether a message leaves after the answer to a single waiting client. The Commits then
-    /// travel while the client prepares its next request, and do not delay its answer.
-    fn is_behind_answer(&self, envelope: &Envelope) -> bool {
-        self.open_requests() == 1 && matches!(envelope.message, Message::Commit(_))
-    }
-
-    fn send_postponed_commits(&mut self) {
-        for envelope in std::mem::take(&mut self.postponed_commits) {
-            self.send(envelope);
-        }
-    }
-
+    /// Passes a message to its link. It leaves with the next flush.
     #[inline]
-    fn send(&self, envelope: Envelope) {
-        let link = self.links[envelope.to.index()].as_ref();
-        let link = link.expect("a replica sends no messages to itself");
-        match self.rejection {
-            Some(_) => link.lose(&envelope),
-            None => link.send(envelope),
+    fn send(&mut self, envelope: Envelope) {
+        if self.rejection.is_some() {
+            return self.link(envelope.to).lose(&envelope);
         }
+        self.flushes.record_buffered(&envelope);
+        self.link(envelope.to).buffer(envelope);
+    }
+
+    fn link(&mut self, to: ReplicaId) -> &mut PeerLink {
+        self.links[to.index()].as_mut().expect("a replica sends no messages to itself")
+    }
+
+    /// Flushes the links with messages that must not wait.
+    fn flush_urgent(&mut self) {
+        self.flushes.take_urgent().iter().for_each(|peer| self.link(peer).flush());
+    }
+
+    /// Flushes all links whose messages are due; see [`flushes`].
+    async fn flush_links(&mut self) {
+        self.flush_urgent();
+        // The Commits of a blocked replica tell its peers which of theirs it needs.
+        let is_blocked = self.host.replica().is_some_and(Replica::is_blocked);
+        let state = match self.open_requests() {
+            _ if is_blocked || !self.delivers_directly() => LeaderState::Urgent,
+            0 => LeaderState::Idle,
+            _ => LeaderState::Busy,
+        };
+        let due = self.flushes.take_due(Instant::now(), state);
+        if !due.is_empty() && state == LeaderState::Idle && self.last_batch <= 1 {
+            // The answer to a single client leaves first. The Commits then travel while the client
+            // prepares its next request.
+            tokio::task::yield_now().await;
+        }
+        due.iter().for_each(|peer| self.link(peer).flush());
     }
 
     /// Reports that the gate holds a message.

@@ -23,6 +23,7 @@ use crate::net::link::PeerLink;
 use crate::net::liveness::{Distance, enable_keep_alive};
 use crate::net::monitor::MonitorHost;
 use crate::net::server::{Service, serve};
+use crate::net::task_group::TaskGroup;
 use crate::node::breakpoints::StopSignal;
 use crate::node::clock;
 use crate::node::clock::Clock;
@@ -202,7 +203,7 @@ impl ClusterContext {
         replica: &ReplicaHandle,
         codec: MessageCodec,
     ) -> Result<Vec<Option<PeerLink>>, StartError> {
-        let cache = EncodeCache::default();
+        let (cache, group) = (EncodeCache::default(), TaskGroup::start());
         let link = |(index, endpoint): (usize, &String)| {
             let to = ReplicaId::from_index(index);
             if to == replica.id {
@@ -213,7 +214,8 @@ impl ClusterContext {
             let (link, writer) = PeerLink::new(codec, to, at, handshake, losses)
                 .ok_or_else(|| StartError::Endpoint { endpoint: endpoint.clone() })?;
             let Tasks { tracker, cancel } = &self.tasks;
-            let writer = writer.with_cache(cache.clone()).with_tls(self.credentials.as_ref());
+            let writer =
+                writer.sharing(cache.clone(), group.clone()).with_tls(self.credentials.as_ref());
             tracker.spawn(writer.run(cancel.clone()));
             Ok(Some(link))
         };

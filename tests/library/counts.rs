@@ -176,7 +176,7 @@ fn messages(replicas: usize, asked: Asked, conflict: Conflict) -> (f64, f64) {
             let stream = streams.entry((sender, to));
             let stream =
                 stream.or_insert_with(|| StreamEncoder::new(MessageCodec { me: sender, replicas }));
-            bytes += stream.encode(envelope).len() as u64;
+            bytes += stream.encode(&envelope).len() as u64;
             sent += 1;
         });
     }

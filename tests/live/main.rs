@@ -11,6 +11,7 @@ mod leader_kills;
 mod recording;
 mod requests;
 mod stored;
+mod waiting_commits;
 
 #[path = "../support/mod.rs"]
 mod support;

@@ -7,14 +7,14 @@
 
 use prost::encoding::WireType;
 
-use crate::epaxos::attributes::Attributes;
+use crate::epaxos::attributes::{Attributes, Dependencies};
 use crate::epaxos::command::Payload;
-use crate::epaxos::id::{Ballot, InstanceId, MessageId, REPLICAS_MAX};
+use crate::epaxos::id::{Ballot, InstanceId, MessageId, ReplicaId};
 use crate::epaxos::message::{
     Accept, AcceptReply, Commit, Envelope, Message, PreAccept, PreAcceptReply,
 };
 use crate::net::convert::stream_dictionary::{DictionaryDecoder, DictionaryEncoder};
-use crate::net::convert::{MessageCodec, path};
+use crate::net::convert::{MessageCodec, SLOT_LIMIT, path};
 use crate::net::{batch, wire};
 
 /// Field numbers of the kinds of messages in `Envelope`.
@@ -174,12 +174,19 @@ impl ShortMessage<'_> {
     fn attributes(&mut self) -> Option<Attributes> {
         let mut fields = self.fields.nested()?;
         let (seq, mut packed) = (fields.number()?, fields.nested()?);
-        let deps = &mut [0; REPLICAS_MAX][..self.codec.replicas];
-        for last in &mut *deps {
-            *last = from_zigzag(packed.varint()?);
+        let mut deps = Dependencies::NONE;
+        for row in ReplicaId::all(self.codec.replicas) {
+            match from_zigzag(packed.varint()?) {
+                -1 => {}
+                last => deps.add(InstanceId::new(
+                    row,
+                    last.try_into().ok().filter(|slot| *slot < SLOT_LIMIT)?,
+                )),
+            }
         }
         packed.end().and(fields.end())?;
-        self.codec.valid_attributes(seq, deps, self.instance).ok()
+        (seq <= Attributes::SEQ_MAX && !deps.contains(self.instance))
+            .then_some(Attributes { seq, deps })
     }
 }
 

@@ -244,8 +244,8 @@ mod tests {
     fn a_stream_sends_commands_once_and_the_receiver_shares_them() {
         let (mut encoder, mut decoder) = (StreamEncoder::new(WRITER), StreamDecoder::new(READER));
         let batch = commands(0, 1000);
-        let first = encoder.encode(pre_accept(0, &batch));
-        let second = encoder.encode(commit(0, &batch));
+        let first = encoder.encode(&pre_accept(0, &batch));
+        let second = encoder.encode(&commit(0, &batch));
         assert!(first.len() > 1000 && second.len() < 40, "{} and {}", first.len(), second.len());
         let reference = second.clone();
         let read = [&first, &second].map(|bytes| decoder.decode(bytes).unwrap().message);
@@ -332,7 +332,7 @@ mod tests {
             for (slot, batch, decided) in messages {
                 let make = if decided { commit } else { pre_accept };
                 let envelope = make(slot, &batches[batch]);
-                let bytes = encoder.encode(envelope.clone());
+                let bytes = encoder.encode(&envelope);
                 prop_assert_eq!(decoder.decode(&bytes).unwrap(), envelope);
             }
         }

@@ -244,7 +244,7 @@ proptest! {
         // The second message may refer to the first.
         for _ in 0..2 {
             let expected = WRITER.write(envelope.clone(), &mut dictionary).encode_to_vec();
-            prop_assert_eq!(stream.encode(envelope.clone()), expected);
+            prop_assert_eq!(stream.encode(&envelope), expected);
         }
     }
 
@@ -271,6 +271,25 @@ proptest! {
             check(&bytes[..place])?;
             check(&[&bytes[..], &bytes[place..]].concat())?;
         }
+    }
+}
+
+#[test]
+fn the_shortcut_has_the_limits_of_the_generated_types() {
+    let instance = InstanceId::new(READER.me, 7);
+    let other = |slot| InstanceId::new(WRITER.me, slot);
+    for (seq, dependency, is_valid) in [
+        (Attributes::SEQ_MAX, other(SLOT_LIMIT - 1), true),
+        (Attributes::SEQ_MAX + 1, other(0), false),
+        (1, other(SLOT_LIMIT), false),
+        (1, instance, false),
+    ] {
+        let attributes = Attributes { seq, deps: [dependency].into_iter().collect() };
+        let reply = PreAcceptReply { instance, ballot: Ballot::initial(READER.me), attributes };
+        let id = MessageId { sender: WRITER.me, number: 0, copy: 0 };
+        let wire = encode(Envelope { id, to: READER.me, message: Message::PreAcceptReply(reply) });
+        let short = READER.read_short(&wire.encode_to_vec(), &mut DictionaryDecoder::default());
+        assert_eq!([short.is_some(), decode(wire).is_ok()], [is_valid; 2], "{attributes}");
     }
 }
 

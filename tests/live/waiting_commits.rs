@@ -1,0 +1,43 @@
+//! The Commits of a busy leader wait for other messages, but not for ever.
+
+use std::time::Duration;
+
+use epaxos_tui::epaxos::command::Operation;
+use epaxos_tui::epaxos::id::ReplicaId;
+use epaxos_tui::net::client::Connection;
+use epaxos_tui::node::cluster::{ClusterOptions, EmbeddedCluster};
+use epaxos_tui::node::driver::ControlOperation;
+use futures::{StreamExt, stream};
+use tokio::runtime::Handle;
+use tokio::sync::mpsc;
+
+/// R0 asks only R1 for votes. R2 therefore receives nothing but Commits, and could not recover them.
+/// One thread lets the requests arrive together.
+#[tokio::test]
+async fn the_last_commits_leave_without_a_further_message() {
+    let options = ClusterOptions { batch: false, ..ClusterOptions::new(3) };
+    let cluster = EmbeddedCluster::start(&options, None, &Handle::current()).unwrap();
+    let client = Connection::new(cluster.endpoint(ReplicaId(0))).unwrap();
+    let (sender, mut status) = mpsc::unbounded_channel();
+    for total in [10, 20, 30] {
+        let puts = stream::iter(0..10).map(|number| (number, Operation::put("x", "1")));
+        assert_eq!(
+            client.propose_stream(puts).await.unwrap().map(Result::unwrap).count().await,
+            10
+        );
+        let executed = async {
+            loop {
+                cluster
+                    .control(ReplicaId(2), ControlOperation::Status(sender.clone()))
+                    .await
+                    .unwrap();
+                if status.recv().await.unwrap().executed == total {
+                    break;
+                }
+                tokio::time::sleep(Duration::from_millis(5)).await;
+            }
+        };
+        tokio::time::timeout(Duration::from_secs(30), executed).await.expect("R2 executes all");
+    }
+    cluster.shutdown().await;
+}
