@@ -1,7 +1,8 @@
 //! Runs tasks that hand work to each other as one task of the runtime.
 //!
-//! A message passes two tasks of the gRPC client, and a replica sends on several links at once. With such a
-//! number of ready tasks, the runtime wakes another thread, which takes longer than their work.
+//! A connection of HTTP/2 has a task for each call, and one for its socket. The runtime would run the
+//! latter after each call, with a write of its own, and wake another thread for the remaining ones.
+//! Both take longer than the work of the tasks. A group runs its tasks in the order of their wakes.
 
 use std::sync::{Arc, Weak};
 

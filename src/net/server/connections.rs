@@ -9,8 +9,9 @@ use std::sync::Arc;
 
 use futures::{FutureExt, Stream, StreamExt};
 use hyper::body::Incoming;
+use hyper::rt::Executor;
 use hyper::server::conn::http2;
-use hyper_util::rt::{TokioExecutor, TokioIo};
+use hyper_util::rt::TokioIo;
 use hyper_util::server::graceful::GracefulShutdown;
 use hyper_util::service::TowerToHyperService;
 use tokio_util::sync::CancellationToken;
@@ -23,6 +24,7 @@ use tracing::debug;
 use crate::net::bounds::Limits;
 use crate::net::bounds::accept::ServerConnection;
 use crate::net::bounds::secure::complete_handshake;
+use crate::net::task_group::TaskGroup;
 use crate::security::credentials::Credentials;
 
 /// Serves each connection with a clone of `service`, until `cancel`. Returns when all clients have
@@ -39,7 +41,6 @@ pub async fn serve<S>(
     S::Future: Send,
     S::Error: Into<Box<dyn Error + Send + Sync>>,
 {
-    let http = http(limits);
     let open = GracefulShutdown::new();
     let mut connections = std::pin::pin!(connections);
     while let Some(Some(stream)) = cancel.run_until_cancelled(connections.next()).await {
@@ -49,13 +50,16 @@ pub async fn serve<S>(
             request.map(Body::new)
         });
         let service = TowerToHyperService::new(service);
+        // In one group, the calls that a batch answers run before their connection, and share a write.
+        let group = TaskGroup::start();
+        let http = http(limits, group.clone());
         let Some((credentials, name)) = secure.clone() else {
             let connection = http.serve_connection(TokioIo::new(stream), service);
-            tokio::spawn(open.watch(connection).map(log_failure));
+            group.execute(open.watch(connection).map(log_failure));
             continue;
         };
-        let (http, watcher, cancel) = (http.clone(), open.watcher(), cancel.clone());
-        tokio::spawn(async move {
+        let (watcher, cancel) = (open.watcher(), cancel.clone());
+        group.execute(async move {
             let handshake = complete_handshake(stream, &credentials, &name);
             if let Some(Some(stream)) = cancel.run_until_cancelled(handshake).await {
                 let connection = http.serve_connection(TokioIo::new(stream), service);
@@ -72,12 +76,12 @@ fn log_failure(ended: Result<(), hyper::Error>) {
     }
 }
 
-/// Returns an HTTP/2 server with the limits of a replica.
-fn http(limits: &Limits) -> http2::Builder<TokioExecutor> {
+/// Returns an HTTP/2 server with the limits of a replica. Its calls run in `group`.
+fn http(limits: &Limits, group: TaskGroup) -> http2::Builder<TaskGroup> {
     let Limits { calls_per_connection, window_bytes, header_bytes, .. } = *limits;
     // A client may cancel all its calls at once, more than once.
     let resets = calls_per_connection as usize;
-    let mut http = http2::Builder::new(TokioExecutor::new());
+    let mut http = http2::Builder::new(group);
     http.initial_stream_window_size(window_bytes)
         .initial_connection_window_size(window_bytes)
         // Every open call is one HTTP/2 stream.
