@@ -16,20 +16,13 @@ fn main() -> Result<(), Box<dyn Error>> {
     }
     println!("cargo:rustc-env=MONITOR_FORMAT={:08x}", checksum.finalize());
     println!("cargo:rustc-env=PROGRAM_VERSION={}", version());
-    let mut files = protox::compile(FILES, ["proto"])?;
+    let files = protox::compile(FILES, ["proto"])?;
     // The server returns these descriptions to reflection clients.
     let out = PathBuf::from(std::env::var("OUT_DIR")?);
     fs::write(out.join("epaxos.v1.bin"), files.encode_to_vec())?;
     // The tests call replicas with the code that other programs would generate.
     let for_tests = tonic_prost_build::configure().emit_rerun_if_changed(false);
     for_tests.compile_fds(files.clone())?;
-    // The server receives envelopes as bytes, and uses the generated type only for some of them.
-    let services = files.file.iter_mut().flat_map(|file| &mut file.service);
-    for method in services.flat_map(|service| &mut service.method) {
-        if method.input_type() == ".epaxos.v1.Envelope" {
-            method.input_type = Some(".epaxos.v1.EncodedEnvelope".to_owned());
-        }
-    }
     let own = out.join("own");
     fs::create_dir_all(&own)?;
     tonic_prost_build::configure()
@@ -38,7 +31,6 @@ fn main() -> Result<(), Box<dyn Error>> {
         .codec_path("crate::net::codec::PieceCodec")
         // These types have their own encoding; see there.
         .extern_path(".epaxos.v1.Operation", "crate::net::operation::WireOperation")
-        .extern_path(".epaxos.v1.EncodedEnvelope", "crate::net::codec::EncodedEnvelope")
         .extern_path(".epaxos.v1.Batch", "crate::net::batch::Batch")
         .extern_path(".epaxos.v1.ProposeBatchRequest", "crate::net::batch::Proposals")
         .compile_fds(files)?;

@@ -5,7 +5,7 @@ use prost::Message as _;
 use crate::epaxos::message::Envelope;
 use crate::net::convert::stream_dictionary::{DictionaryDecoder, DictionaryEncoder};
 use crate::net::convert::{InvalidMessage, MessageCodec};
-use crate::net::wire;
+use crate::net::{framing, wire};
 
 /// Why bytes cannot be decoded to a message.
 #[derive(Clone, Debug, PartialEq, thiserror::Error)]
@@ -45,11 +45,7 @@ impl StreamEncoder {
 
     /// Appends the next message with its prefix: a flag for compression, and the length.
     pub(super) fn append_with_prefix(&mut self, envelope: &Envelope, bytes: &mut Vec<u8>) {
-        bytes.extend_from_slice(&[0; 5]);
-        let start = bytes.len();
-        self.append(envelope, bytes);
-        let len = u32::try_from(bytes.len() - start).expect("messages have a size limit");
-        bytes[start - 4..start].copy_from_slice(&len.to_be_bytes());
+        framing::append(bytes, |bytes| self.append(envelope, bytes));
     }
 
     #[inline]

@@ -7,7 +7,7 @@
 use std::marker::PhantomData;
 
 use prost::Message;
-use prost::bytes::{Buf, BufMut, Bytes};
+use prost::bytes::Buf;
 use tonic::Status;
 use tonic::codec::{BufferSettings, Codec, DecodeBuf, Decoder, EncodeBuf, Encoder};
 
@@ -23,8 +23,8 @@ impl<W, R> Default for PieceCodec<W, R> {
 
 impl<W, R> Codec for PieceCodec<W, R>
 where
-    W: ToBuffer + Send + 'static,
-    R: FromBuffer + Send + 'static,
+    W: Message + Send + 'static,
+    R: Message + Default + Send + 'static,
 {
     type Encode = W;
     type Decode = R;
@@ -44,25 +44,13 @@ where
 #[derive(Clone, Debug)]
 pub struct PieceEncoder<W>(PhantomData<W>);
 
-impl<W: ToBuffer> Encoder for PieceEncoder<W> {
+impl<W: Message> Encoder for PieceEncoder<W> {
     type Item = W;
     type Error = Status;
 
     fn encode(&mut self, item: W, buffer: &mut EncodeBuf<'_>) -> Result<(), Status> {
-        item.to_buffer(buffer);
+        item.encode_raw(buffer);
         Ok(())
-    }
-}
-
-/// The content of an outgoing gRPC message.
-pub trait ToBuffer {
-    /// Appends the message to a buffer.
-    fn to_buffer(&self, buffer: &mut EncodeBuf<'_>);
-}
-
-impl<W: Message> ToBuffer for W {
-    fn to_buffer(&self, buffer: &mut EncodeBuf<'_>) {
-        self.encode_raw(buffer);
     }
 }
 
@@ -70,7 +58,7 @@ impl<W: Message> ToBuffer for W {
 #[derive(Clone, Debug)]
 pub struct PieceDecoder<R>(PhantomData<R>);
 
-impl<R: FromBuffer> Decoder for PieceDecoder<R> {
+impl<R: Message + Default> Decoder for PieceDecoder<R> {
     type Item = R;
     type Error = Status;
 
@@ -81,18 +69,6 @@ impl<R: FromBuffer> Decoder for PieceDecoder<R> {
     }
 
     fn decode(&mut self, buffer: &mut DecodeBuf<'_>) -> Result<Option<R>, Status> {
-        R::from_buffer(buffer).map(Some)
-    }
-}
-
-/// The content of an incoming gRPC message.
-pub trait FromBuffer: Sized {
-    /// Reads a buffer that contains exactly one message.
-    fn from_buffer(buffer: &mut DecodeBuf<'_>) -> Result<Self, Status>;
-}
-
-impl<R: Message + Default> FromBuffer for R {
-    fn from_buffer(buffer: &mut DecodeBuf<'_>) -> Result<Self, Status> {
         let len = buffer.remaining();
         let read = match buffer.chunk().get(..len) {
             Some(piece) => {
@@ -102,24 +78,7 @@ impl<R: Message + Default> FromBuffer for R {
             }
             None => R::decode(buffer),
         };
-        read.map_err(|error| Status::internal(error.to_string()))
-    }
-}
-
-/// The bytes of an `Envelope`. Only the [decoder](crate::net::bytes::StreamDecoder) of its stream
-/// can read them.
-#[derive(Debug)]
-pub struct EncodedEnvelope(pub Bytes);
-
-impl ToBuffer for EncodedEnvelope {
-    fn to_buffer(&self, buffer: &mut EncodeBuf<'_>) {
-        buffer.put_slice(&self.0);
-    }
-}
-
-impl FromBuffer for EncodedEnvelope {
-    fn from_buffer(buffer: &mut DecodeBuf<'_>) -> Result<Self, Status> {
-        Ok(Self(buffer.copy_to_bytes(buffer.remaining())))
+        read.map(Some).map_err(|error| Status::internal(error.to_string()))
     }
 }
 

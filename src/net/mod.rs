@@ -16,6 +16,7 @@ pub mod convert;
 mod deadline;
 pub mod echo;
 pub mod encode_cache;
+mod framing;
 pub mod handshake;
 pub mod health;
 pub mod http;

@@ -14,6 +14,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use futures::{Stream, StreamExt};
+use prost::Message as _;
 use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
 use tokio::sync::mpsc;
@@ -34,7 +35,7 @@ use tower::util::MapResponseLayer;
 use tracing::{debug, info};
 
 pub use self::answers::Answers;
-use self::chunk::{ChunkError, StreamChunk, next_chunk};
+use self::chunk::{ChunkReader, StreamChunk};
 use self::responder::{AnswerChannel, Charged, StreamAnswer, down, response, value_len};
 pub use self::responder::{PendingRequest, Responder};
 use crate::epaxos::command::{Operation, Outcome, Payload};
@@ -45,11 +46,11 @@ use crate::net::bounds::budget::Charge;
 use crate::net::bounds::calls::{AdmissionLayer, AdmittedCall};
 use crate::net::bounds::{Bounds, Topic, accept};
 use crate::net::bytes::StreamDecoder;
-use crate::net::codec::EncodedEnvelope;
 use crate::net::convert;
 use crate::net::convert::stream_dictionary::COMMAND_WEIGHT;
 use crate::net::convert::{ClientRequest, InvalidMessage, MessageCodec, check_bytes, check_count};
 use crate::net::deadline::Deadlines;
+use crate::net::framing::StreamBody;
 use crate::net::handshake::{Admitted, Handshake};
 use crate::net::health::{Health, ServiceNames};
 use crate::net::limits::MESSAGE_MAX;
@@ -234,21 +235,17 @@ impl<C: Send + 'static> Service<C> {
         self,
         call: AdmittedCall,
         from: Option<ReplicaId>,
-        mut envelopes: Streaming<EncodedEnvelope>,
+        mut envelopes: ChunkReader,
     ) -> Result<(), Status> {
         let mut decoder = StreamDecoder::new(self.codec);
-        let mut read = |EncodedEnvelope(bytes), chunk: &mut Vec<_>| match decoder.decode(&bytes) {
-            Ok(read) => {
-                self.check_sender(from, read.id.sender)?;
-                chunk.push(read);
-                let payload = chunk.last().and_then(|read| read.message.payload());
-                Ok(WEIGHT + payload.map_or(0, weigh_payload))
-            }
-            Err(error) => Err(self.reject("message", &error)),
+        let mut read = |bytes: &[u8], chunk: &mut Vec<_>| {
+            let read = decoder.decode(bytes)?;
+            check_sender(from, read.id.sender)?;
+            let weight = WEIGHT + read.message.payload().map_or(0, weigh_payload);
+            chunk.push(read);
+            Ok(weight)
         };
-        while let Some(StreamChunk { read, weight, end }) =
-            next_chunk(&mut envelopes, &mut read).await
-        {
+        while let Some(StreamChunk { read, weight, error }) = envelopes.next(&mut read).await {
             // A replica that the others reject must not vote.
             if !read.is_empty() && self.handshake.rejection().is_none() {
                 let charge = call.client().messages().take(weight).await;
@@ -256,29 +253,12 @@ impl<C: Send + 'static> Service<C> {
                 let pushed = self.queue.send(Incoming::Peer(read, Some(charge))).await;
                 pushed.map_err(|_| self.stopped())?;
             }
-            match end {
-                None => {}
-                // A message that cannot be decoded counts as rejected, like an invalid one.
-                Some(ChunkError::Broken(status)) if is_decoding_error(&status) => {
-                    return Err(self.reject("message", &status.message()));
-                }
-                Some(ChunkError::Broken(_)) => return Ok(()),
-                Some(ChunkError::Invalid(status)) => return Err(status),
+            if let Some(error) = error {
+                return Err(self.reject("message", &error));
             }
         }
         // The peer has ended the stream.
         Ok(())
-    }
-
-    /// Returns an error if the sender of a message is not the replica that opened the stream.
-    fn check_sender(&self, from: Option<ReplicaId>, sender: ReplicaId) -> Result<(), Status> {
-        match from {
-            Some(from) if from != sender => {
-                let reason = format!("the message is from {sender}, but the stream is from {from}");
-                Err(self.reject("message", &reason))
-            }
-            _ => Ok(()),
-        }
     }
 
     /// Forwards the requests on a client's stream to the replica. Stops reading while too many
@@ -286,20 +266,19 @@ impl<C: Send + 'static> Service<C> {
     async fn receive_requests(
         &self,
         call: &AdmittedCall,
-        mut requests: Streaming<wire::ProposeRequest>,
+        mut requests: ChunkReader,
         answers: &mpsc::UnboundedSender<StreamAnswer>,
         room: &Semaphore,
     ) -> Result<(), Status> {
-        let read_one = |request: wire::ProposeRequest, chunk: &mut Vec<_>| {
+        let read_one = |bytes: &[u8], chunk: &mut Vec<_>| {
+            let request = wire::ProposeRequest::decode(bytes)?;
             let (identity, number) = (request.identity.clone(), request.number);
-            let request = read(request).map_err(|error| self.reject("request", &error))?;
+            let request = read(request)?;
             let weight = weigh(&request);
             chunk.push((request, identity, number));
             Ok(weight)
         };
-        while let Some(StreamChunk { read, weight, end }) =
-            next_chunk(&mut requests, read_one).await
-        {
+        while let Some(StreamChunk { read, weight, error }) = requests.next(read_one).await {
             self.check_membership()?;
             let count = u32::try_from(read.len()).expect("a chunk is small");
             match room.acquire_many(count).await {
@@ -319,13 +298,8 @@ impl<C: Send + 'static> Service<C> {
             drop(charge);
             let pushed = self.queue.send(Incoming::Requests(proposals)).await;
             pushed.map_err(|_| self.stopped())?;
-            match end {
-                None => {}
-                Some(ChunkError::Broken(status)) if is_decoding_error(&status) => {
-                    return Err(self.reject("request", &status.message()));
-                }
-                Some(ChunkError::Broken(_)) => return Ok(()),
-                Some(ChunkError::Invalid(status)) => return Err(status),
+            if let Some(error) = error {
+                return Err(self.reject("request", &error));
             }
         }
         // The client has ended the stream.
@@ -438,9 +412,9 @@ impl<C: Send + 'static> Replica for Service<C> {
         let call = admitted_call(&request);
         let client = call.client().clone();
         let answered = Answers::new(stream, room.clone(), client);
-        let service = self.clone();
+        let (service, requests) = (self.clone(), ChunkReader::new(StreamBody::take(&request)));
         tokio::spawn(async move {
-            let receiving = service.receive_requests(&call, request.into_inner(), &answers, &room);
+            let receiving = service.receive_requests(&call, requests, &answers, &room);
             let received = service.cancel.run_until_cancelled(receiving).await;
             if let Err(status) = received.unwrap_or_else(|| Err(service.stopped())) {
                 // An error ends the stream, so the earlier requests get their answers first.
@@ -458,10 +432,11 @@ impl<C: Send + 'static> Replica for Service<C> {
 
     async fn dispatch(
         &self,
-        request: Request<Streaming<EncodedEnvelope>>,
+        request: Request<Streaming<wire::Envelope>>,
     ) -> Result<Response<Self::DispatchStream>, Status> {
         let call = admitted_call(&request);
-        let (metadata, _, envelopes) = request.into_parts();
+        let envelopes = ChunkReader::new(StreamBody::take(&request));
+        let (metadata, ..) = request.into_parts();
         let admitted = self.handshake.admit(&metadata).await;
         let admitted = admitted.inspect_err(|status| match status.code() {
             // The handshake itself reports this, once for each rejected process.
@@ -494,6 +469,16 @@ impl<C: Send + 'static> Replica for Service<C> {
         let mut response = Response::new(responses);
         *response.metadata_mut() = answer;
         Ok(response)
+    }
+}
+
+/// Returns an error if the sender of a message is not the replica that opened the stream.
+fn check_sender(from: Option<ReplicaId>, sender: ReplicaId) -> Result<(), String> {
+    match from {
+        Some(from) if from != sender => {
+            Err(format!("the message is from {sender}, but the stream is from {from}"))
+        }
+        _ => Ok(()),
     }
 }
 

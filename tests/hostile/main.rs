@@ -323,18 +323,8 @@ fn invalid_requests() -> Vec<(&'static str, Vec<u8>, &'static str)> {
             batch(9, 1 << 20).encode_to_vec(),
             "the batch has 9437193 bytes of keys and values, more than 8388608",
         ),
-        (
-            METHODS[5],
-            vec![0; (16 << 20) + 1],
-            "Error, decoded message length too large: found 16777217 bytes, the limit is: \
-             16777216 bytes",
-        ),
-        (
-            DISPATCH,
-            vec![0; (16 << 20) + 1],
-            "Error, decoded message length too large: found 16777217 bytes, the limit is: \
-             16777216 bytes",
-        ),
+        (METHODS[5], vec![0; (16 << 20) + 1], "the message has 16777217 bytes, more than 16777216"),
+        (DISPATCH, vec![0; (16 << 20) + 1], "the message has 16777217 bytes, more than 16777216"),
     ]
 }
 

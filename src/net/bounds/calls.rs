@@ -22,6 +22,7 @@ use tracing::warn;
 use crate::net::access::{self, AUXILIARY, AccessError, MONITOR};
 use crate::net::bounds::budget::{Account, Charge};
 use crate::net::bounds::{Bounds, ConnectionHandle, ConnectionState, Topic};
+use crate::net::framing::{Framing, StreamBody};
 
 /// The kind of a call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -151,7 +152,7 @@ fn replace_charge(held: &Mutex<Option<Charge>>, charge: Option<Charge>) -> Optio
 }
 
 /// A layer that admits the calls of a server. It adds an [`AdmittedCall`] to each request, as an
-/// extension.
+/// extension, and a [`StreamBody`] to each stream of requests or messages.
 #[derive(Clone, Debug)]
 pub struct AdmissionLayer {
     name: Arc<str>,
@@ -232,52 +233,15 @@ where
             }
         };
         request.extensions_mut().insert(call.clone());
-        let request = request.map(|body| Body::new(RequestBody::new(body, call.clone())));
+        let mut request = request.map(|body| Body::new(RequestBody::new(body, call.clone())));
+        if matches!(call.0.kind, CallKind::Stream | CallKind::Dispatch) {
+            StreamBody::detach(&mut request);
+        }
         let answered: fn((Result<_, _>, AdmittedCall)) -> _ = |(answered, call)| {
             let answering = |body| Body::new(ResponseBody { body, rest: Bytes::new(), call });
             answered.map(|response: Response<Body>| response.map(answering))
         };
         Either::Right(join(self.inner.call(request), at_once(call)).map(answered))
-    }
-}
-
-/// The position of a body within its gRPC messages. Each message consists of a flag, a length, and
-/// that many bytes.
-#[derive(Debug, Default)]
-struct Framing {
-    head: [u8; HEADER],
-    /// Number of bytes received of the next header.
-    has: usize,
-    /// Number of bytes missing from the current message.
-    left: usize,
-    /// Length of the current message.
-    len: usize,
-}
-
-impl Framing {
-    /// Advances by `bytes`. Returns the length of the longest message that ends within them.
-    fn read(&mut self, mut bytes: &[u8]) -> usize {
-        let mut longest = 0;
-        while !bytes.is_empty() {
-            if self.left == 0 {
-                let (taken, rest) = bytes.split_at((HEADER - self.has).min(bytes.len()));
-                self.head[self.has..][..taken.len()].copy_from_slice(taken);
-                (self.has, bytes) = (self.has + taken.len(), rest);
-                if self.has == HEADER {
-                    let [_, len @ ..] = self.head;
-                    self.len = u32::from_be_bytes(len) as usize;
-                    (self.has, self.left) = (0, self.len);
-                }
-            } else {
-                let taken = self.left.min(bytes.len());
-                bytes = &bytes[taken..];
-                self.left -= taken;
-                if self.left == 0 {
-                    longest = longest.max(self.len);
-                }
-            }
-        }
-        longest
     }
 }
 
@@ -427,9 +391,6 @@ impl HttpBody for ResponseBody {
     }
 }
 
-/// Length of the header before each message, in bytes.
-const HEADER: usize = 5;
-
 /// Maximum size of a message that is not charged, in bytes. Every call has that much overhead
 /// anyway.
 pub const UNCHARGED_MAX: usize = 1 << 10;
@@ -440,29 +401,9 @@ const PIECE: usize = 32 << 10;
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::net::framing::tests::framed;
 
     /// Returns messages of these lengths with their headers.
-    fn framed(lens: &[u32]) -> Vec<u8> {
-        let message = |len: &u32| {
-            let mut bytes = vec![0];
-            bytes.extend_from_slice(&len.to_be_bytes());
-            bytes.resize(HEADER + *len as usize, 7);
-            bytes
-        };
-        lens.iter().flat_map(message).collect()
-    }
-
-    #[test]
-    fn messages_are_found_in_chunks_of_any_size() {
-        let lens = [0, 3, 1000, 0, 7];
-        let bytes = framed(&lens);
-        for size in 1..bytes.len() {
-            let mut framing = Framing::default();
-            let longest = bytes.chunks(size).map(|chunk| framing.read(chunk)).max();
-            assert_eq!((longest, framing.left, framing.has), (Some(1000), 0, 0), "{size}");
-        }
-    }
-
     fn arriving(kind: CallKind) -> (RequestBody, ConnectionHandle) {
         let bounds = Bounds::new(crate::net::bounds::Limits::default());
         let client = bounds.client();

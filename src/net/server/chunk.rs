@@ -1,58 +1,93 @@
 //! Reads a stream in chunks: all messages that have already arrived, up to a limit.
 
-use futures::{FutureExt, StreamExt};
-use tonic::{Status, Streaming};
+use std::error::Error;
+use std::future::poll_fn;
+use std::pin::Pin;
+use std::task::{Context, Poll, ready};
 
-/// Why a stream cannot be read any further.
-pub(super) enum ChunkError {
-    /// A message is invalid.
-    Invalid(Status),
-    /// The stream broke, or a message could not be decoded.
-    Broken(Status),
-}
+use http_body::Body as _;
+use tonic::body::Body;
+
+use crate::net::framing::MessageSplitter;
+
+/// Why the receiver rejects a stream.
+pub(super) type ChunkError = Box<dyn Error + Send + Sync>;
 
 /// Messages that were read together.
 pub(super) struct StreamChunk<T> {
     pub read: Vec<T>,
     /// Bytes to charge for all of them.
     pub weight: usize,
-    /// Why the stream cannot be read any further. `None` if it can.
-    pub end: Option<ChunkError>,
+    /// The error that follows them, if any.
+    pub error: Option<ChunkError>,
 }
 
-/// Waits for a message, and reads it together with all others that have already arrived, up to the
-/// size limit of a chunk or the first error. `read` converts a message, adds it to the chunk, and
-/// returns its weight in bytes. Returns `None` at the end of the stream.
-pub(super) async fn next_chunk<W, T>(
-    stream: &mut Streaming<W>,
-    mut read: impl FnMut(W, &mut Vec<T>) -> Result<usize, Status>,
-) -> Option<StreamChunk<T>> {
-    let mut next = stream.next().await?;
-    let mut chunk = StreamChunk { read: Vec::new(), weight: 0, end: None };
-    loop {
-        match next.map(|message| read(message, &mut chunk.read)) {
-            Ok(Ok(weight)) => chunk.weight += weight,
-            Ok(Err(status)) => chunk.end = Some(ChunkError::Invalid(status)),
-            Err(status) => chunk.end = Some(ChunkError::Broken(status)),
+/// The receiving end of a stream.
+pub(super) struct ChunkReader {
+    /// `None` after the stream has ended or broken.
+    body: Option<Body>,
+    splitter: MessageSplitter,
+    /// The number of messages in the last chunk. The next one probably has as many.
+    last_len: usize,
+}
+
+impl ChunkReader {
+    pub fn new(body: Body) -> Self {
+        Self { body: Some(body), splitter: MessageSplitter::default(), last_len: 0 }
+    }
+
+    /// Waits for a message, and reads it together with all others that have already arrived, up to the
+    /// size limit of a chunk or the first error. `read` decodes a message, adds it to the chunk, and
+    /// returns its weight in bytes. Returns `None` if the stream has ended or broken.
+    pub async fn next<T>(
+        &mut self,
+        mut read: impl FnMut(&[u8], &mut Vec<T>) -> Result<usize, ChunkError>,
+    ) -> Option<StreamChunk<T>> {
+        poll_fn(|context| {
+            let mut chunk = StreamChunk { read: Vec::new(), weight: 0, error: None };
+            match self.poll_fill(context, &mut chunk, &mut read) {
+                Poll::Ready(Err(error)) => chunk.error = Some(error),
+                filled if chunk.read.is_empty() => return filled.map(|_| None),
+                _ => self.last_len = chunk.read.len(),
+            }
+            Poll::Ready(Some(chunk))
+        })
+        .await
+    }
+
+    /// Adds messages until the chunk is full or the stream ends.
+    fn poll_fill<T>(
+        &mut self,
+        context: &mut Context<'_>,
+        chunk: &mut StreamChunk<T>,
+        mut read: impl FnMut(&[u8], &mut Vec<T>) -> Result<usize, ChunkError>,
+    ) -> Poll<Result<(), ChunkError>> {
+        while chunk.read.len() < READ_AT_ONCE
+            && chunk.weight < READ_AT_ONCE_BYTES
+            && let Some(body) = &mut self.body
+        {
+            let add = |bytes: &[u8]| {
+                if chunk.read.is_empty() {
+                    chunk.read.reserve_exact(self.last_len.next_power_of_two());
+                }
+                read(bytes, &mut chunk.read)
+            };
+            if let Some(weight) = self.splitter.read_next(add)? {
+                chunk.weight += weight?;
+                continue;
+            }
+            match ready!(Pin::new(body).poll_frame(context)) {
+                Some(Ok(frame)) => self.splitter.push(frame.into_data().unwrap_or_default()),
+                Some(Err(_)) => self.body = None,
+                None => {
+                    self.body = None;
+                    self.splitter.finish()?;
+                }
+            }
         }
-        let is_full = chunk.read.len() >= READ_AT_ONCE || chunk.weight >= READ_AT_ONCE_BYTES;
-        if is_full || chunk.end.is_some() {
-            return Some(chunk);
-        }
-        if chunk.read.len() == FEW {
-            // Growing step by step would copy the messages several times.
-            chunk.read.reserve_exact(READ_AT_ONCE - FEW);
-        }
-        match stream.next().now_or_never() {
-            Some(Some(more)) => next = more,
-            // The next call finds the end of the stream again.
-            Some(None) | None => return Some(chunk),
-        }
+        Poll::Ready(Ok(()))
     }
 }
-
-/// A chunk of this many messages will probably be full.
-const FEW: usize = 16;
 
 /// Maximum number of messages in a chunk.
 const READ_AT_ONCE: usize = 128;
