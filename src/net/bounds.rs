@@ -23,6 +23,7 @@ pub mod calls;
 mod handshakes;
 pub mod secure;
 
+use std::pin::Pin;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -346,6 +347,7 @@ impl Bounds {
             streams: Gauge::default(),
             dispatches: Gauge::default(),
             speaks_http2: AtomicBool::new(false),
+            read_in_turn: AtomicUsize::new(0),
             identity: OnceLock::new(),
             unused_since: AtomicU64::new(now),
             last_progress: AtomicU64::new(now),
@@ -389,6 +391,8 @@ struct ConnectionState {
     dispatches: Gauge,
     /// Whether the client has spoken HTTP/2.
     speaks_http2: AtomicBool,
+    /// The bytes read in the current [turn](ConnectionHandle::in_turns).
+    read_in_turn: AtomicUsize,
     /// The identity in the certificate of the client, if any. Not set without TLS.
     identity: OnceLock<Option<PeerIdentity>>,
     /// When the last call ended, in milliseconds since the start.
@@ -419,6 +423,16 @@ impl ConnectionHandle {
     /// Returns the account for answers that the client has not read.
     pub fn answers(&self) -> &Account {
         &self.0.answers
+    }
+
+    /// Runs the task that reads this connection. It reads only a little in each turn, so that the calls
+    /// can take their frames in between: `h2` closes a connection with too many unread small frames.
+    pub async fn in_turns(self, mut task: Pin<Box<impl Future<Output = ()>>>) {
+        std::future::poll_fn(|context| {
+            self.0.read_in_turn.store(0, Ordering::Relaxed);
+            task.as_mut().poll(context)
+        })
+        .await;
     }
 
     /// Records that the client has sent or read data.

@@ -98,6 +98,45 @@ async fn five_thousand_concurrent_calls_reach_no_limit() {
     cluster.check().await;
 }
 
+/// The server finds the messages of all calls in its socket at once.
+#[tokio::test]
+async fn many_small_frames_in_a_row_do_not_close_a_connection() {
+    const CALLS: u32 = 8000;
+    // The types of frames and their flags (RFC 9113, section 6).
+    let (data, headers, settings, go_away, end_stream, end_headers) = (0, 1, 4, 7, 1, 4);
+    let frame = |kind: u8, flags: u8, stream: u32, payload: &[u8]| {
+        let head = [0, 0, payload.len().try_into().unwrap(), kind, flags];
+        [&head[..], &stream.to_be_bytes(), payload].concat()
+    };
+    // POST, http, and the path (RFC 7541, appendix A).
+    let fields = [&[0x83, 0x86, 0x04, GET.len().try_into().unwrap()], GET.as_bytes()].concat();
+    let message = [vec![0, 0, 0, 0, 3], get("k").encode_to_vec()].concat();
+    let mut bytes = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".to_vec();
+    bytes.extend(frame(settings, 0, 0, &[]));
+    for (kind, flags, payload) in
+        [(headers, end_headers, fields), (data, 0, message), (data, end_stream, vec![])]
+    {
+        bytes.extend((0..CALLS).flat_map(|call| frame(kind, flags, 2 * call + 1, &payload)));
+    }
+    let mut cluster = TestCluster::start(None).await;
+    let mut socket = TcpStream::connect(cluster.address(0)).unwrap();
+    socket.set_read_timeout(Some(TIMEOUT)).unwrap();
+    let client = tokio::task::spawn_blocking(move || {
+        socket.write_all(&bytes).unwrap();
+        let (mut answered, mut head) = (0, [0; 9]);
+        while answered < CALLS {
+            socket.read_exact(&mut head).unwrap();
+            let mut payload = vec![0; u16::from_be_bytes([head[1], head[2]]).into()];
+            socket.read_exact(&mut payload).unwrap();
+            assert_ne!(head[3], go_away, "{}", payload.escape_ascii());
+            answered += u32::from(head[3] == headers);
+        }
+    });
+    client.await.unwrap();
+    assert_eq!(cluster.rejected(), 0);
+    cluster.check().await;
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn unread_answers_use_little_memory() {
     const CALLS: u64 = 400;

@@ -267,16 +267,26 @@ impl Connected for ServerConnection {
     }
 }
 
+/// After this many bytes, a connection reads no more in its [turn](ConnectionHandle::in_turns). They
+/// contain about 1,200 of the shortest messages. `h2` allows 4,100 with the default window.
+const TURN_BYTES: usize = 16 << 10;
+
 impl AsyncRead for ServerConnection {
     fn poll_read(
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
+        if self.client.0.read_in_turn.load(Ordering::Relaxed) >= TURN_BYTES {
+            context.waker().wake_by_ref();
+            return Poll::Pending;
+        }
         let before = buffer.filled().len();
         match Pin::new(&mut self.stream).poll_read(context, buffer) {
             Poll::Ready(read) => {
-                self.count_preface(&buffer.filled()[before..]);
+                let bytes = &buffer.filled()[before..];
+                self.client.0.read_in_turn.fetch_add(bytes.len(), Ordering::Relaxed);
+                self.count_preface(bytes);
                 Poll::Ready(read)
             }
             Poll::Pending => match self.is_ended(context) {

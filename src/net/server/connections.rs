@@ -7,7 +7,7 @@
 use std::error::Error;
 use std::sync::Arc;
 
-use futures::{FutureExt, Stream, StreamExt};
+use futures::{Stream, StreamExt};
 use hyper::body::Incoming;
 use hyper::rt::Executor;
 use hyper::server::conn::http2;
@@ -53,19 +53,18 @@ pub async fn serve<S>(
         // In one group, the calls that a batch answers run before their connection, and share a write.
         let group = TaskGroup::start();
         let http = http(limits, group.clone());
-        let Some((credentials, name)) = secure.clone() else {
-            let connection = http.serve_connection(TokioIo::new(stream), service);
-            group.execute(open.watch(connection).map(log_failure));
-            continue;
-        };
-        let (watcher, cancel) = (open.watcher(), cancel.clone());
-        group.execute(async move {
+        let (secure, watcher, cancel) = (secure.clone(), open.watcher(), cancel.clone());
+        group.execute(stream.connect_info().in_turns(Box::pin(async move {
+            let Some((credentials, name)) = secure else {
+                let connection = http.serve_connection(TokioIo::new(stream), service);
+                return log_failure(watcher.watch(connection).await);
+            };
             let handshake = complete_handshake(stream, &credentials, &name);
             if let Some(Some(stream)) = cancel.run_until_cancelled(handshake).await {
                 let connection = http.serve_connection(TokioIo::new(stream), service);
                 log_failure(watcher.watch(connection).await);
             }
-        });
+        })));
     }
     open.shutdown().await;
 }
