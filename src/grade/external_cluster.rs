@@ -264,7 +264,7 @@ impl ExternalCluster {
 
     fn forward(&mut self, envelope: Envelope) {
         self.inferred.delivered(&envelope);
-        if let Some(started) = &self.started {
+        if let Some(started) = &mut self.started {
             started.proxies.forward(envelope);
         }
     }

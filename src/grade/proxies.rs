@@ -157,9 +157,9 @@ impl Proxies {
     }
 
     /// Forwards a message to its receiver.
-    pub fn forward(&self, envelope: Envelope) {
-        let links = &self.links[envelope.to.index()];
-        if let Some(Some(proxy_link)) = links.get(envelope.id.sender.index()) {
+    pub fn forward(&mut self, envelope: Envelope) {
+        let links = &mut self.links[envelope.to.index()];
+        if let Some(Some(proxy_link)) = links.get_mut(envelope.id.sender.index()) {
             proxy_link.link.send(envelope);
         }
     }

@@ -116,11 +116,9 @@ impl PeerLink {
 
     /// Queues a message, or loses it if the queue is full. The queue holds 64 Ki messages and 32
     /// MiB; if it is empty, it accepts a message of any size.
-    pub fn send(&self, envelope: Envelope) {
-        let bytes = envelope.message.bytes();
-        let mut messages = vec![envelope];
-        self.queue.0.push(&mut messages, bytes);
-        self.losses.report_all(&messages);
+    pub fn send(&mut self, envelope: Envelope) {
+        self.buffer(envelope);
+        self.flush();
     }
 
     /// Keeps a message until the next [flush](PeerLink::flush), or until enough for a write have

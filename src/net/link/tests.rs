@@ -104,7 +104,7 @@ async fn a_link_reconnects_after_a_cut() {
     let mut arrivals = Arrivals { incoming, read: VecDeque::new() };
     let (address, streams) = proxy(behind);
     let losses = LossReporter::new(|_| {});
-    let (link, writer) = connect(&address.to_string(), losses);
+    let (mut link, writer) = connect(&address.to_string(), losses);
     let writer = tokio::spawn(writer.run(cancel.clone()));
     let mut next = 0;
     for _cut in 0..3 {
@@ -155,7 +155,7 @@ fn buffered_messages_keep_their_order_and_the_limit_of_the_queue() {
 async fn the_size_of_a_queue_is_limited_in_bytes() {
     let (report, mut lost) = mpsc::unbounded_channel();
     let losses = LossReporter::new(move |id| report.send(id.number).unwrap_or_default());
-    let (link, writer) =
+    let (mut link, writer) =
         PeerLink::new(FROM, TO.me, ("127.0.0.1:1", Distance::Network), handshake(FROM), losses)
             .unwrap();
     let large = |number| {
@@ -190,7 +190,7 @@ async fn a_link_reports_each_message_that_it_loses() {
     let address = unused.local_addr().unwrap().to_string();
     let (report, mut lost) = mpsc::unbounded_channel();
     let losses = LossReporter::new(move |id| report.send(id.number).unwrap_or_default());
-    let (link, writer) = connect(&address, losses);
+    let (mut link, writer) = connect(&address, losses);
     let many = QUEUE as u64 + 10;
     (0..many).for_each(|number| link.send(envelope(number)));
     for number in many - 10..many {
