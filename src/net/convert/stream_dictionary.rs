@@ -15,7 +15,6 @@ use std::sync::Arc;
 
 use crate::epaxos::command::{Command, Payload};
 use crate::epaxos::id::{InstanceId, ReplicaId};
-use crate::epaxos::prefetch::{self, PREFETCHED};
 use crate::epaxos::space::Row;
 use crate::net::encode_cache::EncodeCache;
 use crate::net::invalid_message::InvalidMessage;
@@ -34,10 +33,16 @@ pub const COMMAND_WEIGHT: usize = 64;
 
 /// The last batches that a stream has sent in full, oldest first: the instance, what one end keeps
 /// of the commands, and the weight.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 struct Dictionary<T> {
     batches: VecDeque<(InstanceId, T, usize)>,
     weight: usize,
+}
+
+impl<T> Default for Dictionary<T> {
+    fn default() -> Self {
+        Self { batches: VecDeque::new(), weight: 0 }
+    }
 }
 
 impl<T> Dictionary<T> {
@@ -153,10 +158,19 @@ impl DictionaryEncoder {
 /// The dictionary at the receiving end of a stream.
 #[derive(Debug, Default)]
 pub(in crate::net) struct DictionaryDecoder {
-    dictionary: Dictionary<Arc<[Command]>>,
-    /// Number of batches that the stream has received in full.
-    count: usize,
+    dictionary: Dictionary<ReceivedBatch>,
 }
+
+/// The commands that a receiver keeps.
+#[derive(Debug)]
+enum ReceivedBatch {
+    Shared(Arc<[Command]>),
+    /// A short command. To release a shared one, long after its last use, costs a cache miss.
+    Copied(Command),
+}
+
+/// The maximum size of the key and the value of a copied command, in bytes.
+const COPIED_MAX: usize = 46;
 
 impl DictionaryDecoder {
     /// Decodes the payload of an instance. Calls `decode` if the message contains it in full.
@@ -179,7 +193,10 @@ impl DictionaryDecoder {
         since: u32,
     ) -> Result<Payload, InvalidMessage> {
         match self.dictionary.batches.iter().nth_back(since as usize) {
-            Some((of, batch, _)) if *of == instance => Ok(Payload::Commands(Arc::clone(batch))),
+            Some((of, batch, _)) if *of == instance => Ok(match batch {
+                ReceivedBatch::Shared(commands) => Payload::Commands(Arc::clone(commands)),
+                ReceivedBatch::Copied(command) => Payload::one(command.clone()),
+            }),
             _ => Err(InvalidMessage::NotInDictionary(instance)),
         }
     }
@@ -187,12 +204,13 @@ impl DictionaryDecoder {
     /// Adds a payload that a message has contained in full.
     pub(super) fn remember(&mut self, instance: InstanceId, payload: &Payload) {
         let Payload::Commands(commands) = payload else { return };
-        self.count = self.count.wrapping_add(1);
-        if self.count.is_multiple_of(PREFETCHED) {
-            let oldest = self.dictionary.batches.iter().take(PREFETCHED);
-            prefetch::commands(oldest.map(|(_, commands, _)| commands));
-        }
-        self.dictionary.push(instance, commands, Arc::clone(commands), |_, _| {});
+        let kept = match &**commands {
+            [command] if command.operation.size() <= COPIED_MAX => {
+                ReceivedBatch::Copied(command.clone())
+            }
+            _ => ReceivedBatch::Shared(Arc::clone(commands)),
+        };
+        self.dictionary.push(instance, commands, kept, |_, _| {});
     }
 }
 
