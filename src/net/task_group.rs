@@ -28,7 +28,9 @@ impl TaskGroup {
         tokio::spawn(async move {
             let unused = executor.spawn(unused);
             while !unused.is_finished() {
-                executor.tick().await;
+                if !executor.try_tick() {
+                    executor.tick().await;
+                }
                 // The tasks share one budget of the runtime. None may start with an empty one.
                 consume_budget().await;
             }
