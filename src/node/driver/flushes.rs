@@ -3,7 +3,7 @@
 //! A write to a socket costs more than ten steps of a replica. Most messages leave when the event loop
 //! has processed the waiting inputs. But without conflicts, no client waits for a Commit. A busy
 //! leader therefore lets it wait for the next message to the same peer, for at most [`COMMIT_WAIT`].
-//! The order of the messages does not change.
+//! A progress report waits as if it were the next Commit. The order of the messages does not change.
 
 use std::time::Duration;
 
@@ -62,6 +62,10 @@ impl Flushes {
                 self.waiting[to.index()]
                     .get_or_insert(WaitingCommit { slot: instance.slot, due: None });
             }
+            Message::Executed(report) if !report.catching_up => {
+                let slot = self.last_slot + 1;
+                self.waiting[to.index()].get_or_insert(WaitingCommit { slot, due: None });
+            }
             _ => _ = self.urgent.insert(*to),
         }
     }
@@ -116,9 +120,10 @@ const CONFLICT_PERIOD: Duration = Duration::from_secs(1);
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::epaxos::attributes::Attributes;
+    use crate::epaxos::attributes::{Attributes, Dependencies};
     use crate::epaxos::command::Payload;
     use crate::epaxos::id::{InstanceId, MessageId};
+    use crate::epaxos::message::Executed;
 
     const LEADER: ReplicaId = ReplicaId(0);
     const PEERS: [ReplicaId; 2] = [ReplicaId(1), ReplicaId(2)];
@@ -145,6 +150,23 @@ mod tests {
         let (mut flushes, now) = (Flushes::default(), Instant::now());
         assert_eq!(decide(&mut flushes, 2, now), 0);
         (flushes, now)
+    }
+
+    #[test]
+    fn a_progress_report_waits_unless_it_asks_for_an_answer() {
+        let (mut flushes, now) = (Flushes::default(), Instant::now());
+        for (to, catching_up) in PEERS.into_iter().zip([true, false]) {
+            let [executed, decided, truncated] = [Dependencies::NONE; 3];
+            let instance = InstanceId::new(LEADER, 0);
+            let report = Executed { instance, executed, decided, truncated, catching_up };
+            let message = Message::Executed(report.into());
+            flushes
+                .record_buffered(&Envelope { message, ..commit([LEADER, to], 0, Path::Fast, 0) });
+        }
+        assert_eq!(flushes.take_urgent(), ReplicaSet::from_iter([PEERS[0]]));
+        assert!(flushes.take_due(now, LeaderState::Busy).is_empty());
+        let due = flushes.take_due(now + COMMIT_WAIT, LeaderState::Busy);
+        assert_eq!(due, ReplicaSet::from_iter([PEERS[1]]));
     }
 
     #[test]
