@@ -253,7 +253,7 @@ impl Driver {
             }
             Incoming::Requests(proposals) if self.batch => self.batcher.add_independent(proposals),
             Incoming::RequestBatch(proposals) => {
-                self.propose(proposals.len(), proposals.into_iter());
+                self.propose(self.clock.now(), proposals.len(), proposals.into_iter());
             }
             Incoming::Requests(proposals) => self.propose_separately(proposals),
             Incoming::Control(ControlRequest { operation, done }) => {
@@ -440,8 +440,11 @@ impl Driver {
     fn apply_unreported(&mut self, outputs: &mut Vec<Output>) {
         self.subscribers.skip();
         for output in outputs.drain(..) {
-            let effect = Effect::of(output, self.host.id(), &mut self.sent);
-            self.apply_effect(effect);
+            match Effect::of(output, self.host.id(), &mut self.sent) {
+                // The usual case, without further moves of the message.
+                Effect::Send(envelope) if self.outbox.is_none() => self.send(envelope),
+                effect => self.apply_effect(effect),
+            }
         }
     }
 

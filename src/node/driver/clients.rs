@@ -8,6 +8,7 @@ use crate::epaxos::host::HostError;
 use crate::epaxos::prefetch::{PREFETCHED, PrefetchedKeys};
 use crate::epaxos::replica::Input;
 use crate::epaxos::space::Row;
+use crate::epaxos::time::Time;
 use crate::net::server::PendingRequest;
 use crate::net::{convert, limits};
 use crate::node::batcher::Capacity;
@@ -34,7 +35,7 @@ impl Driver {
         while let Some(batch) = self.batcher.take(capacity, bytes) {
             let count = batch.iter().map(Vec::len).sum();
             self.last_batch = count;
-            self.propose(count, batch.into_iter().flatten());
+            self.propose(self.clock.now(), count, batch.into_iter().flatten());
         }
     }
 
@@ -49,14 +50,18 @@ impl Driver {
                 replica.prefetch_conflicts(&keys);
             }
         }
+        // Steps without a report share one reading of the clock, like those for messages.
+        let arrived = self.delivers_directly().then(|| self.clock.now());
         for proposal in proposals {
-            self.propose(1, std::iter::once(proposal));
+            let now = arrived.unwrap_or_else(|| self.clock.now());
+            self.propose(now, 1, std::iter::once(proposal));
         }
     }
 
     /// Proposes `count` requests as one instance.
     pub(super) fn propose(
         &mut self,
+        now: Time,
         count: usize,
         proposals: impl Iterator<Item = PendingRequest>,
     ) {
@@ -72,8 +77,9 @@ impl Driver {
                 let mut commands = Vec::with_capacity(count);
                 commands.extend(proposals.map(|proposal| it.register(proposal)));
                 let is_reporting = it.subscribers.is_reporting();
-                let input = is_reporting.then(|| StepInput::Propose(commands.clone()));
-                it.step(input, Input::Propose(commands));
+                it.current_input =
+                    is_reporting.then(|| (now, StepInput::Propose(commands.clone())));
+                it.step_at(now, Input::Propose(commands));
             })
             .ok();
         }
@@ -121,7 +127,8 @@ impl Driver {
     /// If the replica can no longer serve clients, because it lags too far behind or others reject
     /// it, sends the reason to all waiting clients.
     pub(super) fn reject_waiting_clients(&mut self) {
-        if self.responders.is_empty() && self.anonymous_responders.is_empty() {
+        let is_lagging = self.host.replica().is_some_and(|replica| replica.missing().is_some());
+        if !is_lagging && self.exclusion().is_none() || self.open_requests() == 0 {
             return;
         }
         if let Some(why) = self.reason_not_serving() {
