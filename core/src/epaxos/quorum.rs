@@ -164,7 +164,6 @@ pub enum Verdict {
 /// replies that equal each other. For N = 3 and 5, two different values could then be committed.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct PreAcceptTally {
-    proposal: Attributes,
     asked: ReplicaSet,
     voters: ReplicaSet,
     equal: ReplicaSet,
@@ -179,7 +178,7 @@ impl PreAcceptTally {
         // Room for the fast quorum of five replicas.
         let mut votes = Vec::with_capacity(3);
         votes.push((leader, proposal));
-        Self { proposal, asked: own, voters: own, equal: own, votes }
+        Self { asked: own, voters: own, equal: own, votes }
     }
 
     /// Records that the leader has sent the PreAccept to `replica`, possibly again.
@@ -192,7 +191,7 @@ impl PreAcceptTally {
         if !self.voters.insert(replica) {
             return false;
         }
-        if attributes == self.proposal {
+        if attributes == self.votes[0].1 {
             self.equal.insert(replica);
         }
         self.votes.push((replica, attributes));
@@ -225,7 +224,7 @@ impl PreAcceptTally {
         let voters = self.voters();
         let outstanding = self.outstanding().without(silent).len();
         if self.equal.len() >= quorums.fast() {
-            Verdict::Fast { holders: self.equal, attributes: self.proposal }
+            Verdict::Fast { holders: self.equal, attributes: self.votes[0].1 }
         } else if voters.len() < quorums.slow() {
             Verdict::Waiting
         } else if self.equal.len() + outstanding < quorums.fast() {
@@ -243,7 +242,7 @@ impl PreAcceptTally {
 
     /// Returns the attributes for the slow path: the union of all votes.
     pub fn union(&self) -> Attributes {
-        let mut union = self.proposal;
+        let mut union = self.votes[0].1;
         self.votes.iter().for_each(|(_, attributes)| union.merge(attributes));
         union
     }

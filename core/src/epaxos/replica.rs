@@ -16,6 +16,7 @@ mod restart;
 mod silent;
 mod snapshot;
 mod stored_state;
+mod timer_set;
 mod timers;
 mod truncation;
 mod unstored;
@@ -51,6 +52,7 @@ use crate::epaxos::replica::recovery::RecoveryTimer;
 use crate::epaxos::replica::requests::Requests;
 use crate::epaxos::replica::silent::Silence;
 use crate::epaxos::replica::snapshot::{IncomingSnapshot, OutgoingSnapshot};
+use crate::epaxos::replica::timer_set::TimerSet;
 use crate::epaxos::replica::unstored::Unstored;
 use crate::epaxos::round_trips::{QuorumOrder, RoundTrips};
 use crate::epaxos::rules::KnownInstances;
@@ -125,7 +127,7 @@ pub struct Replica<M> {
     /// Undecided instances in which this replica has voted for a no-op. Each one counts as
     /// interfering with every command, since the cluster may still decide its commands.
     undecided_noops: BTreeSet<InstanceId>,
-    timers: BTreeSet<(Time, Timer)>,
+    timers: TimerSet,
     /// For each replica, when its last message arrived. Updated only while this replica is loaded,
     /// and empty until it first is.
     last_received: Vec<Time>,
@@ -226,7 +228,7 @@ impl<M: StateMachine> Replica<M> {
             validating: BTreeSet::new(),
             waiting_recoveries: BTreeMap::new(),
             undecided_noops: BTreeSet::new(),
-            timers: BTreeSet::new(),
+            timers: TimerSet::default(),
             pending_truncation: None,
             fetching: BTreeMap::new(),
             progress_requested: ReplicaSet::default(),
@@ -459,12 +461,14 @@ impl<M: StateMachine> Replica<M> {
         self.note_change(id);
         let instance = self.durable.instances.get_or_insert_with(id, || Instance::new(id));
         let (from, before) = (instance.phase, instance.attributes);
-        let (known, bytes) = (instance.payload.clone(), instance.bytes());
+        // An equal payload at another address only repeats work, with the same result.
+        let address = |payload: &Payload| payload.commands().as_ptr();
+        let (known, bytes) = (instance.payload.as_ref().map(address), instance.bytes());
         change(instance);
         self.unexecuted_bytes = self.unexecuted_bytes - bytes + instance.bytes();
         let payload = instance.payload.as_ref().expect("every change sets the payload");
         let accesses = self.accesses.get_or_insert_with(id, || self.keys.accesses(payload));
-        let same = known.as_ref() == Some(payload);
+        let same = known == Some(address(payload));
         if known.is_some() && !same {
             *accesses = self.keys.accesses(payload);
         }

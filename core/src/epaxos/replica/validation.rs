@@ -192,6 +192,9 @@ impl<M: StateMachine> Replica<M> {
     /// Checks every waiting recovery of this replica again after an event that may end the wait.
     pub(super) fn check_all_waiting(&mut self, now: Time, out: &mut Vec<Output>) {
         // Usually there are none, and each commit calls this function.
+        if self.validating.is_empty() {
+            return;
+        }
         for id in self.validating.iter().copied().collect::<Vec<_>>() {
             self.check_waiting(now, id, out);
         }
