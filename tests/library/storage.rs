@@ -109,12 +109,16 @@ fn the_storage_thread_and_the_event_loop_store_changes_in_order() {
     let identity = StorageIdentity { replica: id, replicas: 3, incarnation: 7 };
     let storage = ReplicaStorage::open(folder.path(), identity).expect("a new folder");
     let options = Options { id, ..cluster.options.clone() };
-    let thread = StorageThread::start(storage, options).expect("a thread");
+    let mut thread = StorageThread::start(storage, options).expect("a thread");
     let (mut rounds, mut at_once, mut bytes, mut is_shorter) = (0, 0, 0, false);
     while rounds < 600 || !is_shorter {
         cluster.work();
         let entry = cluster.replicas.take_journal_entry(id);
-        if cluster.rng.bool() {
+        if rounds % 50 == 0 {
+            // Otherwise one write could add more to the journal than the checkpoint removes.
+            thread.append(entry);
+            while futures::executor::block_on(thread.stored()).expect("a write") <= rounds {}
+        } else if cluster.rng.bool() {
             at_once += usize::from(thread.append_idle(entry).is_some());
         } else {
             thread.append(entry);
