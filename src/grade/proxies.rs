@@ -87,6 +87,7 @@ impl Proxies {
                 rejected,
                 bounds,
                 monitors: None,
+                group: None,
                 health,
                 cancel,
             };

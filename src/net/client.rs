@@ -14,6 +14,7 @@ use crate::net::batch::Proposals;
 use crate::net::limits::{BATCH_MAX, IDENTITY_MAX, VALUE_MAX};
 use crate::net::link::reason;
 use crate::net::liveness::{Dialer, Distance};
+use crate::net::operation::WireOperation;
 use crate::net::tls::TrustError;
 use crate::net::wire;
 use crate::net::wire::replica_client::ReplicaClient;
@@ -134,7 +135,7 @@ impl Connection {
         let requests = operations.map(|(number, operation)| wire::ProposeRequest {
             identity: String::new(),
             number: Some(number),
-            operation: Some((&operation).into()),
+            operation: Some(WireOperation { kind: Some(operation) }),
         });
         let answers = self.stub.clone().propose_stream(requests).await?.into_inner();
         let answers = answers.map(|answer| {

@@ -14,6 +14,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use futures::{Stream, StreamExt};
+use hyper::rt::Executor;
 use prost::Message as _;
 use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
@@ -55,6 +56,7 @@ use crate::net::handshake::{Admitted, Handshake};
 use crate::net::health::{Health, ServiceNames};
 use crate::net::limits::MESSAGE_MAX;
 use crate::net::monitor::{MonitorHost, MonitorService};
+use crate::net::task_group::TaskGroup;
 use crate::net::wire::kv_server::{Kv, KvServer};
 use crate::net::wire::monitor_server::MonitorServer;
 use crate::net::wire::replica_server::{Replica, ReplicaServer};
@@ -94,6 +96,8 @@ pub struct Service<C> {
     pub monitors: Option<Arc<dyn MonitorHost>>,
     /// The health that the health service reports.
     pub health: watch::Receiver<Health>,
+    /// The group for all connections. `None` gives each its own, so that they can run in parallel.
+    pub group: Option<TaskGroup>,
     /// Ends the server and all calls.
     pub cancel: CancellationToken,
 }
@@ -108,6 +112,7 @@ impl<C> Clone for Service<C> {
             bounds: self.bounds.clone(),
             monitors: self.monitors.clone(),
             health: self.health.clone(),
+            group: self.group.clone(),
             cancel: self.cancel.clone(),
         }
     }
@@ -120,7 +125,7 @@ pub async fn serve<C: Send + 'static>(
     service: Service<C>,
     credentials: Option<Credentials>,
 ) {
-    let (me, cancel) = (service.codec.me, service.cancel.clone());
+    let (me, group, cancel) = (service.codec.me, service.group.clone(), service.cancel.clone());
     let (reporter, health_service) = tonic_health::server::health_reporter();
     let (clients, peers) = (KvServer::<Service<C>>::NAME, ReplicaServer::<Service<C>>::NAME);
     let names = ServiceNames { clients, peers };
@@ -150,7 +155,7 @@ pub async fn serve<C: Send + 'static>(
         .service(routes.prepare());
     let secure = credentials.map(|credentials| (credentials, Arc::from(&*name)));
     let connections = accept::incoming(listener, bounds.clone(), name, secure.is_some());
-    let serving = connections::serve(connections, secure, layered, bounds.limits(), &cancel);
+    let serving = connections::serve(connections, secure, layered, bounds.limits(), group, &cancel);
     let timeout = async {
         cancel.cancelled().await;
         tokio::time::sleep(SHUTDOWN_TIMEOUT).await;
@@ -413,9 +418,10 @@ impl<C: Send + 'static> Replica for Service<C> {
         let client = call.client().clone();
         let answered = Answers::new(stream, room.clone(), client);
         let (service, requests) = (self.clone(), ChunkReader::new(StreamBody::take(&request)));
-        tokio::spawn(async move {
+        let group: &TaskGroup = request.extensions().get().expect("each connection has a group");
+        group.execute(async move {
             let receiving = service.receive_requests(&call, requests, &answers, &room);
-            let received = service.cancel.run_until_cancelled(receiving).await;
+            let received = service.cancel.child_token().run_until_cancelled(receiving).await;
             if let Err(status) = received.unwrap_or_else(|| Err(service.stopped())) {
                 // An error ends the stream, so the earlier requests get their answers first.
                 // Sending fails if the client has left.
@@ -453,7 +459,8 @@ impl<C: Send + 'static> Replica for Service<C> {
                 // If the replica has ended, the stream ends too.
                 service.queue.send(Incoming::Connected(from)).await.ok();
             }
-            let cancel = service.cancel.clone();
+            // Each poll locks the token, so busy tasks do not share one.
+            let cancel = service.cancel.child_token();
             let listening = async {
                 tokio::select! {
                     biased;

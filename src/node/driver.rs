@@ -172,7 +172,7 @@ impl Driver {
 
     /// Processes inputs until `cancel` fires. The loop waits only for the next input.
     pub async fn run(mut self, cancel: CancellationToken) {
-        let mut cancelled = pin!(cancel.cancelled());
+        let mut cancelled = pin!(cancel.child_token().cancelled_owned());
         let mut alarm = pin!(sleep(Duration::ZERO));
         let mut read = Vec::with_capacity(MAX_READ);
         self.resume_stored();

@@ -183,7 +183,7 @@ impl ClusterContext {
         let ReplicaHandle { queue, rejected, bounds, health, .. } = handle.clone();
         let health = health.subscribe();
         let handshake = Arc::new(handle.admission.clone());
-        let cancel = cancel.clone();
+        let (group, cancel) = (self.connection_group(), cancel.clone());
         let sessions = MonitorSessions {
             replica: handle.clone(),
             config: config.clone().into(),
@@ -191,10 +191,18 @@ impl ClusterContext {
         };
         let monitors: Option<Arc<dyn MonitorHost>> = Some(Arc::new(sessions));
         let service =
-            Service { codec, queue, handshake, rejected, bounds, monitors, health, cancel };
+            Service { codec, queue, handshake, rejected, bounds, monitors, health, group, cancel };
         tracker.spawn(serve(listener, service, self.credentials.clone()));
         info!("{id} listens at {endpoint}");
         Ok(handle)
+    }
+
+    /// Returns a group for all connections to a replica, if this process has more replicas than threads.
+    /// Separate tasks would then only move the data of the replica between processors.
+    fn connection_group(&self) -> Option<TaskGroup> {
+        let threads = tokio::runtime::Handle::current().metrics().num_workers();
+        let is_crowded = self.distance == Distance::SameProcess && self.config.replicas() > threads;
+        is_crowded.then(TaskGroup::start)
     }
 
     /// Returns a link to each other replica, and starts the writer tasks.

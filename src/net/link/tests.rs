@@ -51,8 +51,17 @@ async fn replica(
     let bounds = Bounds::new(Limits::default());
     let (_, health) = watch::channel(Health::Ready);
     let monitors = None;
-    let service =
-        Service { codec: TO, queue, handshake, rejected, bounds, monitors, health, cancel };
+    let service = Service {
+        codec: TO,
+        queue,
+        handshake,
+        rejected,
+        bounds,
+        monitors,
+        health,
+        group: None,
+        cancel,
+    };
     tokio::spawn(serve(listener, service.clone(), None));
     (address, incoming, service)
 }

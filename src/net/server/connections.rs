@@ -29,12 +29,14 @@ use crate::security::credentials::Credentials;
 
 /// Serves each connection with a clone of `service`, until `cancel`. Returns when all clients have
 /// left. With credentials and the name of the server, all connections use TLS. Each request carries
-/// the [`ConnectionHandle`](crate::net::bounds::ConnectionHandle) of its connection as an extension.
+/// the [`ConnectionHandle`](crate::net::bounds::ConnectionHandle) and the [`TaskGroup`] of its
+/// connection as extensions.
 pub async fn serve<S>(
     connections: impl Stream<Item = ServerConnection>,
     secure: Option<(Credentials, Arc<str>)>,
     service: S,
     limits: &Limits,
+    group: Option<TaskGroup>,
     cancel: &CancellationToken,
 ) where
     S: Service<Request<Body>, Response = Response<Body>> + Clone + Send + 'static,
@@ -44,14 +46,15 @@ pub async fn serve<S>(
     let open = GracefulShutdown::new();
     let mut connections = std::pin::pin!(connections);
     while let Some(Some(stream)) = cancel.run_until_cancelled(connections.next()).await {
-        let client = stream.connect_info();
+        // In one group, the calls that a batch answers run before their connection, and share a write.
+        let group = group.clone().unwrap_or_else(TaskGroup::start);
+        let (client, for_calls) = (stream.connect_info(), group.clone());
         let service = service.clone().map_request(move |mut request: Request<Incoming>| {
             request.extensions_mut().insert(client.clone());
+            request.extensions_mut().insert(for_calls.clone());
             request.map(Body::new)
         });
         let service = TowerToHyperService::new(service);
-        // In one group, the calls that a batch answers run before their connection, and share a write.
-        let group = TaskGroup::start();
         let http = http(limits, group.clone());
         let (secure, watcher, cancel) = (secure.clone(), open.watcher(), cancel.clone());
         group.execute(stream.connect_info().in_turns(Box::pin(async move {
