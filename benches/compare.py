@@ -5,7 +5,8 @@
     benches/compare.py BEFORE AFTER sim --replicas 5 --seeds 0..8000
 
 The programs take turns: one runs while the other is stopped, so both meet the same conditions.
-This makes their throughput and latency meaningless, but not their CPU time.
+This makes their throughput and latency meaningless, but not their CPU time. The latency must stay far
+below the timeouts of the replicas.
 """
 
 import json
