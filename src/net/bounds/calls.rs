@@ -152,7 +152,7 @@ fn replace_charge(held: &Mutex<Option<Charge>>, charge: Option<Charge>) -> Optio
 }
 
 /// A layer that admits the calls of a server. It adds an [`AdmittedCall`] to each request, as an
-/// extension, and a [`StreamBody`] to each stream of requests or messages.
+/// extension, and a `StreamBody` to each stream of requests or messages.
 #[derive(Clone, Debug)]
 pub struct AdmissionLayer {
     name: Arc<str>,
