@@ -403,7 +403,6 @@ mod tests {
     use super::*;
     use crate::net::framing::tests::framed;
 
-    /// Returns messages of these lengths with their headers.
     fn arriving(kind: CallKind) -> (RequestBody, ConnectionHandle) {
         let bounds = Bounds::new(crate::net::bounds::Limits::default());
         let client = bounds.client();
