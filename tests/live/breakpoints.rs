@@ -42,9 +42,13 @@ fn a_running_cluster_stops_before_the_next_delivery() {
             LiveCluster::start(&ClusterOptions::new(REPLICAS), false).expect("free ports");
         let mut session = Session::default();
         command(&mut cluster, &mut session, &format!("break {at}"));
-        for line in ["burst 100 conflict=100", "run", "run"] {
+        // A running cluster may decide each command before the next one arrives. In a pause, all
+        // leaders propose before any delivery, so that slow paths and a cycle are certain.
+        command(&mut cluster, &mut session, "pause");
+        command(&mut cluster, &mut session, "burst 100 conflict=100");
+        for _ in 0..3 {
             let before = cluster.view().breakpoint_hit.clone();
-            command(&mut cluster, &mut session, line);
+            command(&mut cluster, &mut session, "run");
             command(&mut cluster, &mut session, "settle");
             let view = cluster.view();
             if view.breakpoint_hit == before {
