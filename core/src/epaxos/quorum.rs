@@ -181,6 +181,11 @@ impl PreAcceptTally {
         Self { asked: own, voters: own, equal: own, votes }
     }
 
+    /// Returns the leader's own vote.
+    fn proposal(&self) -> &Attributes {
+        &self.votes[0].1
+    }
+
     /// Records that the leader has sent the PreAccept to `replica`, possibly again.
     pub fn ask(&mut self, replica: ReplicaId) {
         self.asked.insert(replica);
@@ -191,7 +196,7 @@ impl PreAcceptTally {
         if !self.voters.insert(replica) {
             return false;
         }
-        if attributes == self.votes[0].1 {
+        if attributes == *self.proposal() {
             self.equal.insert(replica);
         }
         self.votes.push((replica, attributes));
@@ -224,7 +229,7 @@ impl PreAcceptTally {
         let voters = self.voters();
         let outstanding = self.outstanding().without(silent).len();
         if self.equal.len() >= quorums.fast() {
-            Verdict::Fast { holders: self.equal, attributes: self.votes[0].1 }
+            Verdict::Fast { holders: self.equal, attributes: *self.proposal() }
         } else if voters.len() < quorums.slow() {
             Verdict::Waiting
         } else if self.equal.len() + outstanding < quorums.fast() {
@@ -242,7 +247,7 @@ impl PreAcceptTally {
 
     /// Returns the attributes for the slow path: the union of all votes.
     pub fn union(&self) -> Attributes {
-        let mut union = self.votes[0].1;
+        let mut union = *self.proposal();
         self.votes.iter().for_each(|(_, attributes)| union.merge(attributes));
         union
     }
