@@ -19,8 +19,8 @@ use crate::epaxos::quorum::ReplicaSet;
 pub(super) struct Flushes {
     /// The links with a message that must not wait.
     urgent: ReplicaSet,
-    /// For each other link, the oldest Commit that waits.
-    waiting: [Option<WaitingCommit>; REPLICAS_MAX],
+    /// For each other link, the oldest message that waits.
+    waiting: [Option<WaitingMessage>; REPLICAS_MAX],
     /// The highest slot for which this replica has buffered a Commit of the fast path.
     last_slot: u64,
     /// The number of new such slots since the last call of [`Flushes::take_due`].
@@ -41,8 +41,10 @@ pub(super) enum LeaderState {
     Urgent,
 }
 
+/// A Commit or a progress report in the buffer of a link.
 #[derive(Clone, Copy, Debug)]
-struct WaitingCommit {
+struct WaitingMessage {
+    /// The first slot whose Commit may be in the buffer.
     slot: u64,
     /// When it leaves. `None` until the next call of [`Flushes::take_due`].
     due: Option<Instant>,
@@ -60,11 +62,11 @@ impl Flushes {
                 self.decided += u32::from(instance.slot > self.last_slot);
                 self.last_slot = instance.slot;
                 self.waiting[to.index()]
-                    .get_or_insert(WaitingCommit { slot: instance.slot, due: None });
+                    .get_or_insert(WaitingMessage { slot: instance.slot, due: None });
             }
             Message::Executed(report) if !report.catching_up => {
                 let slot = self.last_slot + 1;
-                self.waiting[to.index()].get_or_insert(WaitingCommit { slot, due: None });
+                self.waiting[to.index()].get_or_insert(WaitingMessage { slot, due: None });
             }
             _ => _ = self.urgent.insert(*to),
         }
@@ -90,7 +92,7 @@ impl Flushes {
         std::mem::take(&mut self.urgent)
     }
 
-    /// Returns the links whose Commits leave now. The caller flushes them.
+    /// Returns the links whose waiting messages leave now. The caller flushes them.
     pub fn take_due(&mut self, now: Instant, state: LeaderState) -> ReplicaSet {
         if std::mem::take(&mut self.is_needed) {
             self.last_need = Some(now);
@@ -98,20 +100,20 @@ impl Flushes {
         let has_conflicts = self.last_need.is_some_and(|last| now < last + CONFLICT_PERIOD);
         let is_busy = std::mem::take(&mut self.decided) > 1 || state == LeaderState::Busy;
         let due = if is_busy { now + COMMIT_WAIT } else { now };
-        let is_due = |commit: &mut WaitingCommit| {
-            has_conflicts || state == LeaderState::Urgent || *commit.due.get_or_insert(due) <= now
+        let is_due = |oldest: &mut WaitingMessage| {
+            has_conflicts || state == LeaderState::Urgent || *oldest.due.get_or_insert(due) <= now
         };
         let peers = ReplicaId::all(REPLICAS_MAX);
         peers.filter(|peer| self.waiting[peer.index()].take_if(is_due).is_some()).collect()
     }
 
-    /// Returns when the next waiting Commit leaves.
+    /// Returns when the next waiting message leaves.
     pub fn next_due(&self) -> Option<Instant> {
-        self.waiting.iter().flatten().filter_map(|commit| commit.due).min()
+        self.waiting.iter().flatten().filter_map(|oldest| oldest.due).min()
     }
 }
 
-/// The longest wait of a Commit. The timers of the runtime may add a millisecond.
+/// The longest wait of a message. The timers of the runtime may add a millisecond.
 const COMMIT_WAIT: Duration = Duration::from_millis(2);
 
 /// After a peer has needed a waiting Commit, no Commit waits for this time.
