@@ -334,7 +334,7 @@ impl Driver {
                 if it.delivers_directly() {
                     let now = it.clock.now();
                     for Envelope { id, message, .. } in next {
-                        it.step_at(now, Input::Receive { from: id.sender, message });
+                        it.execute_step(now, Input::Receive { from: id.sender, message });
                     }
                 } else {
                     next.for_each(|envelope| it.on_envelope(envelope));
@@ -398,30 +398,30 @@ impl Driver {
         }
         let input = self.subscribers.is_reporting().then(|| StepInput::Deliver(envelope.clone()));
         let Envelope { id, message, .. } = envelope;
-        self.step(input, Input::Receive { from: id.sender, message });
+        self.step(self.clock.now(), input, Input::Receive { from: id.sender, message });
     }
 
     fn wake(&mut self) {
-        self.step(self.subscribers.is_reporting().then_some(StepInput::Wake), Input::Wake);
+        let input = self.subscribers.is_reporting().then_some(StepInput::Wake);
+        self.step(self.clock.now(), input, Input::Wake);
     }
 
     fn reconnect(&mut self, peers: ReplicaSet) {
         let input = self.subscribers.is_reporting().then_some(StepInput::Reconnect(peers));
-        self.step(input, Input::Reconnect(peers));
+        self.step(self.clock.now(), input, Input::Reconnect(peers));
     }
 
-    /// Passes an input to the replica. `reported` is the input
-    /// as subscribers see it, or `None` if no subscriber needs the step. The step is reported
-    /// before any message is sent, so that no subscriber receives an effect before its cause.
-    fn step(&mut self, reported: Option<StepInput>, input: Input) {
-        let now = self.clock.now();
+    /// Passes an input to the replica. `reported` is the input as subscribers see it, or `None` if no
+    /// subscriber needs the step. The step is reported before any message is sent, so that no
+    /// subscriber receives an effect before its cause.
+    fn step(&mut self, now: Time, reported: Option<StepInput>, input: Input) {
         self.current_input = reported.map(|reported| (now, reported));
-        self.step_at(now, input);
+        self.execute_step(now, input);
     }
 
     /// Executes a step, and reports it if there is a `current_input`. Every step goes through this
     /// method.
-    fn step_at(&mut self, now: Time, input: Input) {
+    fn execute_step(&mut self, now: Time, input: Input) {
         let mut out = std::mem::take(&mut self.outputs);
         let panic_key = self.panic_key.take_if(|key| accesses(&input, key));
         self.host.step(now, input, &mut out);

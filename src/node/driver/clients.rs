@@ -77,9 +77,8 @@ impl Driver {
                 let mut commands = Vec::with_capacity(count);
                 commands.extend(proposals.map(|proposal| it.register(proposal)));
                 let is_reporting = it.subscribers.is_reporting();
-                it.current_input =
-                    is_reporting.then(|| (now, StepInput::Propose(commands.clone())));
-                it.step_at(now, Input::Propose(commands));
+                let reported = is_reporting.then(|| StepInput::Propose(commands.clone()));
+                it.step(now, reported, Input::Propose(commands));
             })
             .ok();
         }
