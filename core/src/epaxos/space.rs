@@ -267,12 +267,14 @@ const SPARE_MAX: usize = 8192;
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Rows<T> {
     rows: Vec<Row<T>>,
+    /// The number of values in all rows.
+    len: usize,
 }
 
 impl<T> Rows<T> {
     /// Creates empty rows for a cluster of `replicas`.
     pub fn new(replicas: usize) -> Self {
-        Self { rows: (0..replicas).map(|_| Row::default()).collect() }
+        Self { rows: (0..replicas).map(|_| Row::default()).collect(), len: 0 }
     }
 
     /// Returns the number of rows.
@@ -294,19 +296,28 @@ impl<T> Rows<T> {
     /// Returns the value of `instance`. Inserts the result of `new` if it has none.
     #[inline]
     pub fn get_or_insert_with(&mut self, instance: InstanceId, new: impl FnOnce() -> T) -> &mut T {
-        self.rows[instance.replica.index()].get_or_insert_with(instance.slot, new)
+        self.rows[instance.replica.index()].get_or_insert_with(instance.slot, || {
+            let value = new();
+            self.len += 1;
+            value
+        })
     }
 
     /// Sets the value of `instance`, and returns the previous one.
     #[inline]
     pub fn insert(&mut self, instance: InstanceId, value: T) -> Option<T> {
-        self.rows[instance.replica.index()].insert(instance.slot, value)
+        let before = self.rows[instance.replica.index()].insert(instance.slot, value);
+        self.len += usize::from(before.is_none());
+        before
     }
 
     /// Removes the value of `instance`, and returns it.
     #[inline]
     pub fn remove(&mut self, instance: InstanceId) -> Option<T> {
-        self.rows[instance.replica.index()].remove(instance.slot)
+        let row = &mut self.rows[instance.replica.index()];
+        row.get(instance.slot)?;
+        self.len -= 1;
+        row.remove(instance.slot)
     }
 
     /// Returns the values of a row in slot order.
@@ -338,11 +349,13 @@ impl<T> Rows<T> {
     /// Removes all values.
     pub fn clear(&mut self) {
         self.rows.fill_with(Row::default);
+        self.len = 0;
     }
 
     /// Returns all values, row by row.
     pub fn iter(&self) -> impl Iterator<Item = (InstanceId, &T)> {
-        self.rows.iter().enumerate().flat_map(|(row, slots)| {
+        let used = self.rows.iter().enumerate().filter(|(_, slots)| !slots.is_empty());
+        used.flat_map(|(row, slots)| {
             let row = ReplicaId::from_index(row);
             slots.iter().map(move |(slot, value)| (InstanceId::new(row, slot), value))
         })
@@ -355,12 +368,12 @@ impl<T> Rows<T> {
 
     /// Returns the number of values.
     pub fn len(&self) -> usize {
-        self.rows.iter().map(Row::len).sum()
+        self.len
     }
 
     /// Returns whether there are no values.
     pub fn is_empty(&self) -> bool {
-        self.rows.iter().all(Row::is_empty)
+        self.len == 0
     }
 }
 
@@ -465,6 +478,24 @@ mod tests {
                 again.insert(*slot, *value);
             }
             prop_assert!(row == again, "equal entries make equal rows, in any order of insertion");
+        }
+    }
+
+    #[test]
+    fn rows_count_their_values() {
+        let mut rows = Rows::new(3);
+        let mut rng = fastrand::Rng::with_seed(0);
+        for _ in 0..2000 {
+            let id = InstanceId::new(ReplicaId(rng.u8(..3)), rng.u64(..6) * 100);
+            match rng.u8(..100) {
+                0 => rows.clear(),
+                1..5 => rows.remove_before(id.replica, id.slot),
+                5..30 => _ = rows.insert(id, 1),
+                30..55 => _ = rows.get_or_insert_with(id, || 2),
+                _ => _ = rows.remove(id),
+            }
+            let count = rows.iter().count();
+            assert_eq!((rows.len(), rows.is_empty()), (count, count == 0));
         }
     }
 }
