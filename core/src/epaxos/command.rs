@@ -1,5 +1,6 @@
 //! Client commands: operations on the key-value store, and the batches that instances carry.
 
+use std::cmp::Ordering;
 use std::fmt;
 use std::sync::Arc;
 
@@ -18,7 +19,7 @@ pub type Key = SmolStr;
 pub type Value = HipByt<'static>;
 
 /// The client that sent a request.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Client {
     /// A client that chose its own name. It may repeat a request at any replica. It receives the
     /// outcome of the first one, or [`Outcome::Unknown`] when the replicas no longer remember it
@@ -27,6 +28,29 @@ pub enum Client {
     /// An anonymous client. The replica that received the request numbered it. Such a request
     /// cannot be repeated, so no replica remembers its outcome.
     Anonymous(ReplicaId),
+}
+
+/// Named clients come first. The requests of a client usually share one allocation of its name, so
+/// this compares the pointers before the text.
+impl Ord for Client {
+    #[inline]
+    fn cmp(&self, other: &Self) -> Ordering {
+        match (self, other) {
+            (Self::Named(mine), Self::Named(theirs)) if Arc::ptr_eq(mine, theirs) => {
+                Ordering::Equal
+            }
+            (Self::Named(mine), Self::Named(theirs)) => mine.cmp(theirs),
+            (Self::Named(_), Self::Anonymous(_)) => Ordering::Less,
+            (Self::Anonymous(_), Self::Named(_)) => Ordering::Greater,
+            (Self::Anonymous(mine), Self::Anonymous(theirs)) => mine.cmp(theirs),
+        }
+    }
+}
+
+impl PartialOrd for Client {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
 }
 
 impl fmt::Display for Client {
@@ -317,6 +341,21 @@ mod tests {
         assert!(Operation::delete("x").interferes_with(&Operation::get("x")));
         assert!(!Operation::get("x").interferes_with(&Operation::get("x")));
         assert!(!put.interferes_with(&Operation::put("y", "1")));
+    }
+
+    #[test]
+    fn clients_are_ordered_by_their_names_wherever_these_are_stored() {
+        let clients = || {
+            let named = ["ann", "bob"].map(|name| Client::Named(name.into()));
+            [named, [0, 1].map(|replica| Client::Anonymous(ReplicaId(replica)))].concat()
+        };
+        let (first, copies) = (clients(), clients());
+        for (one, client) in first.iter().enumerate() {
+            for other in 0..first.len() {
+                assert_eq!(client.cmp(&first[other]), one.cmp(&other));
+                assert_eq!(client.cmp(&copies[other]), one.cmp(&other));
+            }
+        }
     }
 
     #[test]
