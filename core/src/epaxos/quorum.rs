@@ -1,6 +1,7 @@
 //! Quorum sizes, and the count of the replies to a PreAccept. Independent of replicas and logs.
 
 use std::fmt;
+use std::num::NonZeroU16;
 
 use serde::{Deserialize, Serialize};
 
@@ -113,7 +114,12 @@ impl ReplicaSet {
 
     /// Returns the replicas in the set, in order.
     pub fn iter(self) -> impl Iterator<Item = ReplicaId> {
-        (0..16).filter(move |bit| self.0 & (1 << bit) != 0).map(ReplicaId)
+        let mut rest = self.0;
+        std::iter::from_fn(move || {
+            let first = NonZeroU16::new(rest)?.trailing_zeros();
+            rest &= rest - 1;
+            Some(ReplicaId::from_index(first as usize))
+        })
     }
 }
 

@@ -135,6 +135,9 @@ pub struct Replica<M> {
     silent: BTreeMap<ReplicaId, Silence>,
     /// The distances of the peers. Empty without [`Options::measures_round_trips`].
     round_trips: RoundTrips,
+    /// The replicas that have not executed all instances that this one has truncated. Derived from
+    /// the durable state.
+    lagging: ReplicaSet,
     /// A truncation that does not wait for lagging replicas. `None` if there is none.
     pending_truncation: Option<PendingTruncation>,
     /// The requests for missed decisions, by row.
@@ -229,6 +232,7 @@ impl<M: StateMachine> Replica<M> {
             waiting_recoveries: BTreeMap::new(),
             undecided_noops: BTreeSet::new(),
             timers: TimerSet::default(),
+            lagging: ReplicaSet::default(),
             pending_truncation: None,
             fetching: BTreeMap::new(),
             progress_requested: ReplicaSet::default(),
@@ -354,6 +358,7 @@ impl<M: StateMachine> Replica<M> {
 
     fn on_message(&mut self, now: Time, from: ReplicaId, message: Message, out: &mut Vec<Output>) {
         debug_assert!(from != self.options.id, "a replica sends no message to itself");
+        debug_assert_eq!(self.lagging, self.find_lagging(), "`lagging` is out of date");
         let about = message.instance();
         if about.replica == self.options.id && about.slot >= self.durable.next_slot {
             // Recording it would take the slot of a command that this replica has yet to lead.
@@ -407,7 +412,7 @@ impl<M: StateMachine> Replica<M> {
     fn peers_for(&mut self, now: Time, quorum: usize, answered: ReplicaSet) -> ReplicaSet {
         let others = self.options.quorums.replicas() - 1;
         let needed = if self.options.thrifty { quorum - 1 } else { others };
-        let lagging: ReplicaSet = self.peers().filter(|peer| self.is_lagging(*peer)).collect();
+        let lagging = self.lagging;
         let is_ring = self.options.quorum_order == QuorumOrder::Ring;
         if is_ring && self.silent.is_empty() && lagging.is_empty() {
             return self.peers().take(needed).collect();

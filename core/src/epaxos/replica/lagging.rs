@@ -12,16 +12,15 @@
 //! that time are decided. Until then it can still report conflicts with those. Later proposals that
 //! it holds unchanged depend on the truncated instances.
 
-use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
-use smallvec::SmallVec;
 
 use crate::epaxos::attributes::Dependencies;
 use crate::epaxos::command::StateMachine;
+use crate::epaxos::durable::Durable;
 use crate::epaxos::event::{Event, Reason};
-use crate::epaxos::id::{InstanceId, REPLICAS_MAX, ReplicaId};
+use crate::epaxos::id::{InstanceId, ReplicaId};
 use crate::epaxos::log_size::LogSize;
 use crate::epaxos::message::{Message, Truncated};
 use crate::epaxos::quorum::ReplicaSet;
@@ -42,7 +41,13 @@ pub(super) struct PendingTruncation {
 impl<M: StateMachine> Replica<M> {
     /// Whether another replica has not executed instances that this one has truncated.
     pub fn is_lagging(&self, id: ReplicaId) -> bool {
-        !self.durable.executed_by[id.index()].covers(&self.durable.truncated)
+        self.lagging.contains(id)
+    }
+
+    /// Returns the replicas that [lag](Self::is_lagging), as the durable state implies.
+    pub(super) fn find_lagging(&self) -> ReplicaSet {
+        let Durable { executed_by, truncated, .. } = &self.durable;
+        self.peers().filter(|peer| !executed_by[peer.index()].covers(truncated)).collect()
     }
 
     /// Truncates what a majority has executed, if the other replicas lag too far. `own` are the
@@ -97,45 +102,50 @@ impl<M: StateMachine> Replica<M> {
     /// that exceed the limits, furthest behind first. Never so many that the others are no
     /// majority.
     fn excluded_peers(&self, own: &Dependencies) -> ReplicaSet {
-        let rank = |peer: ReplicaId| {
-            let lag = own.slots_beyond(&self.durable.executed_by[peer.index()]);
-            (self.is_lagging(peer), lag, peer)
-        };
-        let lags = |peer: &ReplicaId| self.is_lagging(*peer) || self.exceeds_max_lag(*peer, own);
-        let mut excluded: SmallVec<[_; REPLICAS_MAX]> =
-            self.peers().filter(lags).map(rank).collect();
-        excluded.sort_unstable_by_key(|rank| Reverse(*rank));
-        excluded.truncate(self.options.quorums.failures());
-        excluded.into_iter().map(|(.., peer)| peer).collect()
+        let executed_by = |peer: ReplicaId| &self.durable.executed_by[peer.index()];
+        let mut excluded = self.lagging;
+        if self.exceeds_max_lag(self.retained()) {
+            for peer in self.peers() {
+                if !excluded.contains(peer) && self.retains_too_much(executed_by(peer), own) {
+                    excluded.insert(peer);
+                }
+            }
+        }
+        for _ in self.options.quorums.failures()..excluded.len() {
+            let rank = |peer: &ReplicaId| {
+                (self.is_lagging(*peer), own.slots_beyond(executed_by(*peer)), *peer)
+            };
+            excluded.remove(excluded.iter().min_by_key(rank).expect("there are too many"));
+        }
+        excluded
     }
 
-    /// Whether the log retains more for a replica than [`Retention`] allows.
-    fn exceeds_max_lag(&self, peer: ReplicaId, own: &Dependencies) -> bool {
-        self.retains_too_much(&self.durable.executed_by[peer.index()], own)
+    /// Whether [`Retention`] forbids to retain this amount for a replica.
+    fn exceeds_max_lag(&self, amount: LogSize) -> bool {
+        let Retention { max_lag, max_lag_bytes, .. } = self.options.retention;
+        amount.commands > max_lag || amount.bytes > max_lag_bytes
     }
 
     /// Whether the log retains more for a replica that has executed these prefixes than
     /// [`Retention`] allows. Reads the retained instances only if their total exceeds a limit, which
     /// is rare.
     pub(super) fn retains_too_much(&self, executed: &Dependencies, own: &Dependencies) -> bool {
-        let Retention { max_lag, max_lag_bytes, .. } = self.options.retention;
-        let exceeds = |it: LogSize| it.commands > max_lag || it.bytes > max_lag_bytes;
-        if !exceeds(self.retained()) {
-            return false;
-        }
+        let mut rows = ReplicaId::all(self.options.quorums.replicas());
+        let slots =
+            |row| executed.prefix(row).max(self.durable.truncated.prefix(row))..own.prefix(row);
         // Each instance counts as at least one command.
-        let mut first = *executed;
-        first.merge(&self.durable.truncated);
-        if own.slots_beyond(&first) > max_lag {
+        let count = rows.clone().map(slots).map(|slots| slots.end.saturating_sub(slots.start));
+        if count.sum::<u64>() > self.options.retention.max_lag {
             return true;
         }
         let mut amount = LogSize::NONE;
-        ReplicaId::all(self.options.quorums.replicas()).any(|row| {
-            (first.prefix(row)..own.prefix(row)).any(|slot| {
-                amount += LogSize::of(&self.durable.instances[InstanceId::new(row, slot)]);
-                exceeds(amount)
+        self.exceeds_max_lag(self.retained())
+            && rows.any(|row| {
+                slots(row).any(|slot| {
+                    amount += LogSize::of(&self.durable.instances[InstanceId::new(row, slot)]);
+                    self.exceeds_max_lag(amount)
+                })
             })
-        })
     }
 
     /// Returns the undecided instances that this replica knows or whose ballot it has joined.

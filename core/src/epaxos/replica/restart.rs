@@ -78,6 +78,7 @@ impl<M: StateMachine> Replica<M> {
         // The index no longer contains truncated instances, but other replicas may still have them.
         let truncated = replica.durable.truncated;
         replica.durable.fence.merge(&truncated);
+        replica.lagging = replica.find_lagging();
         let ids: Vec<_> = replica.durable.instances.iter().map(|(id, _)| id).collect();
         for id in &ids {
             replica.restore_instance(*id, has_store);

@@ -14,7 +14,6 @@ use crate::epaxos::instance::Phase;
 use crate::epaxos::log_size::LogSize;
 use crate::epaxos::message::{Executed, Message};
 use crate::epaxos::prefetch::{self, PREFETCHED};
-use crate::epaxos::quorum::ReplicaSet;
 use crate::epaxos::replica::{Output, Replica, send};
 use crate::epaxos::time::Time;
 
@@ -89,6 +88,9 @@ impl<M: StateMachine> Replica<M> {
         executed.merge(&message.executed);
         let executed = *executed;
         self.truncated_by[from.index()].merge(&message.truncated);
+        if self.is_lagging(from) {
+            self.lagging = self.find_lagging();
+        }
         self.forget_installed();
         if self.is_lagging(from) {
             self.send_truncated(from, out);
@@ -194,9 +196,9 @@ impl<M: StateMachine> Replica<M> {
                 self.note_truncation(InstanceId::new(row, slot), instance);
             }
         }
+        self.lagging = self.find_lagging();
         self.forget_keys();
-        let lagging: ReplicaSet = self.peers().filter(|peer| self.is_lagging(*peer)).collect();
-        self.emit(out, || Event::Truncated { up_to: after, lagging });
+        self.emit(out, || Event::Truncated { up_to: after, lagging: self.lagging });
     }
 
     /// Forgets the keys that only truncated instances access, if there may be many such keys.
