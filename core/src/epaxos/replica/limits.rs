@@ -10,7 +10,7 @@
 use crate::epaxos::attributes::{Attributes, Dependencies};
 use crate::epaxos::command::StateMachine;
 use crate::epaxos::event::Reason;
-use crate::epaxos::id::{InstanceId, ReplicaId};
+use crate::epaxos::id::{InstanceId, REPLICAS_MAX, ReplicaId};
 use crate::epaxos::message::{Commit, Message, SnapshotContent, ValidateReply};
 use crate::epaxos::replica::{Output, Replica};
 use crate::epaxos::time::Time;
@@ -76,26 +76,37 @@ impl<M: StateMachine> Replica<M> {
         Some(if lagging { Reason::Lagging } else { Reason::NoRoom })
     }
 
-    /// Returns, for each row, the number of slots that a message may name. In the replica's own row
-    /// these are the slots that it has led.
-    fn reach(&self) -> Dependencies {
-        let slots = |row: ReplicaId| {
-            if row == self.options.id {
-                self.durable.next_slot
-            } else {
-                self.execution.committed(row).saturating_add(AHEAD_MAX)
-            }
-        };
-        Dependencies::from_prefixes(slots, self.options.quorums.replicas())
+    /// Returns the number of slots of a row that a message may name. In the replica's own row these
+    /// are the slots that it has led.
+    #[inline]
+    fn reach(&self, row: ReplicaId) -> u64 {
+        if row == self.options.id {
+            self.durable.next_slot
+        } else if row.index() < self.options.quorums.replicas() {
+            self.execution.committed(row).saturating_add(AHEAD_MAX)
+        } else {
+            0
+        }
+    }
+
+    /// Whether a message may name these prefixes.
+    fn reaches(&self, prefixes: &Dependencies) -> bool {
+        ReplicaId::all(REPLICAS_MAX).all(|row| prefixes.prefix(row) <= self.reach(row))
+    }
+
+    /// Whether a message may name this `seq`. The `seq` of an instance exceeds that of another one by
+    /// at most 1, so it cannot exceed the number of slots.
+    fn reaches_seq(&self, seq: u64) -> bool {
+        let mut slots = 0_u64;
+        ReplicaId::all(self.options.quorums.replicas()).any(|row| {
+            slots = slots.saturating_add(self.reach(row));
+            seq <= slots
+        })
     }
 
     fn exceeds_reach(&self, message: &Message) -> bool {
-        let reach = self.reach();
-        // The `seq` of an instance exceeds that of another one by at most 1, so it cannot exceed
-        // the number of slots.
-        let seq = reach.slots_beyond(&Dependencies::NONE);
-        let far = |attributes: &Attributes| attributes.seq > seq || !reach.covers(&attributes.deps);
-        let is_far = |instance: InstanceId| !reach.contains(instance);
+        let far = |it: &Attributes| !self.reaches_seq(it.seq) || !self.reaches(&it.deps);
+        let is_far = |instance: InstanceId| instance.slot >= self.reach(instance.replica);
         match message {
             Message::PreAccept(it) => is_far(it.instance) || far(&it.attributes),
             Message::PreAcceptReply(it) => far(&it.attributes),
@@ -112,7 +123,10 @@ impl<M: StateMachine> Replica<M> {
             }
             Message::Waiting(it) => is_far(it.instance),
             Message::Executed(it) => {
-                [&it.executed, &it.decided, &it.truncated].into_iter().any(|it| !reach.covers(it))
+                let mut named = it.executed;
+                named.merge(&it.decided);
+                named.merge(&it.truncated);
+                !self.reaches(&named)
             }
             // For other rows, this message tells a replica that it was down for too long.
             Message::Truncated(it) => it.truncated.prefix(self.options.id) > self.durable.next_slot,
