@@ -156,21 +156,22 @@ impl Proposer {
 
     /// Creates commands for operations.
     pub fn commands(&mut self, operations: Vec<Operation>) -> Vec<Command> {
-        let command = |operation| {
-            self.proposals += 1;
-            let client = Client::Named(self.name.clone());
-            Command { request: RequestId { client, number: self.proposals }, operation }
-        };
+        let command = |operation| Command { request: self.next_request(), operation };
         operations.into_iter().map(command).collect()
+    }
+
+    fn next_request(&mut self) -> RequestId {
+        self.proposals += 1;
+        RequestId { client: Client::Named(self.name.clone()), number: self.proposals }
     }
 
     /// Creates commands for proposals. A proposal without a request name gets the next one.
     pub fn name(&mut self, proposals: Vec<ProposedOperation>) -> Vec<Command> {
-        let name = |ProposedOperation { operation, request }| match request {
-            Some(request) => vec![Command { request, operation }],
-            None => self.commands(vec![operation]),
+        let name = |ProposedOperation { operation, request }| Command {
+            request: request.unwrap_or_else(|| self.next_request()),
+            operation,
         };
-        proposals.into_iter().flat_map(name).collect()
+        proposals.into_iter().map(name).collect()
     }
 
     /// Returns whether a request has the client name of this proposer.
