@@ -28,7 +28,7 @@ use crate::sim::coverage::Coverage;
 use crate::sim::plan::{DiskModel, Plan};
 use crate::sim::schedule::{ScriptWriter, flags};
 use crate::sim::shrink::shrink;
-use crate::sim::simulation::{Finding, SimulationRun, random_run, replay};
+use crate::sim::simulation::{Finding, SimulationRun, check_random_run, random_run, replay};
 use crate::timeline::recorder::Recorder;
 
 /// A search through simulated runs.
@@ -161,7 +161,7 @@ impl SimulationSearch {
                     if seed >= end.load(Ordering::Relaxed) || self.ended.is_cancelled() {
                         break;
                     }
-                    let run = random_run(&self.plan(seed));
+                    let run = check_random_run(&self.plan(seed));
                     coverage.add(&run.coverage);
                     if run.finding.is_some() {
                         end.fetch_min(seed, Ordering::Relaxed);

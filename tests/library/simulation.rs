@@ -11,7 +11,8 @@ use epaxos_tui::observe::cluster_event::ClusterEvent;
 use epaxos_tui::script::file::Script;
 use epaxos_tui::script::session::Session;
 use epaxos_tui::sim::cluster::SimulatedCluster;
-use epaxos_tui::sim::plan::DiskModel;
+use epaxos_tui::sim::plan::{DiskModel, Plan};
+use epaxos_tui::sim::simulation::{check_random_run, random_run, replay};
 use epaxos_tui::tools::check;
 use epaxos_tui::tools::simulate::{Failure, SimulationSearch};
 
@@ -121,6 +122,18 @@ fn random_runs_cover_the_protocol() {
 
 const W1_SEED: u64 = 474;
 const W3_SEED: u64 = 1_446;
+
+/// A search records no actions, and repeats a run only if it has a violation.
+#[test]
+fn a_run_is_the_same_unrecorded_recorded_and_replayed() {
+    for seed in 0..200 {
+        let plan = Plan::from_seed(seed, None);
+        let recorded = random_run(&plan);
+        assert_eq!(check_random_run(&plan).coverage, recorded.coverage, "seed {seed}");
+        let replayed = replay(&plan, &recorded.actions, false);
+        assert_eq!((replayed.coverage, replayed.actions), (recorded.coverage, recorded.actions));
+    }
+}
 
 #[test]
 fn a_seed_determines_its_run() {

@@ -60,7 +60,8 @@ impl Replicas {
 
     /// Sets a replica's clock forward. An earlier time has no effect.
     pub fn set_clock(&mut self, id: ReplicaId, time: Time) {
-        self.host_at(id, time);
+        let node = Arc::make_mut(&mut self.nodes[id.index()]);
+        node.now = node.now.max(time);
     }
 
     /// Returns the step that an input would cause now, without executing it.
@@ -73,20 +74,6 @@ impl Replicas {
     /// only a restart, and a running one accepts no restart.
     pub fn apply(&mut self, id: ReplicaId, input: StepInput, now: Time) -> Step {
         Arc::make_mut(&mut self.nodes[id.index()]).apply(id, input, now)
-    }
-
-    /// Sets a replica's clock forward to `now`. Returns its host and its time, for a caller that needs
-    /// no [`Step`], and names the messages itself.
-    pub(super) fn host_at(&mut self, id: ReplicaId, now: Time) -> (&mut Host<Store>, Time) {
-        let node = Arc::make_mut(&mut self.nodes[id.index()]);
-        node.now = node.now.max(now);
-        (&mut node.host, node.now)
-    }
-
-    /// Replaces the state of a replica, which continues from another one.
-    pub fn replace(&mut self, host: Host<Store>) {
-        let id = host.id();
-        Arc::make_mut(&mut self.nodes[id.index()]).host = host;
     }
 
     /// Returns the changes of a replica's durable state since the last call.

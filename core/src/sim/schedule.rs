@@ -11,24 +11,42 @@ use crate::epaxos::round_trips::QuorumOrder;
 use crate::observe::cluster_event::ClusterConfig;
 
 /// An external action on the cluster. It has no effect if it is impossible, for example because an
-/// earlier action was removed.
+/// earlier action was removed. `M` selects a message.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum ScheduledAction {
+pub enum ScheduledAction<M = MessageChoice> {
     /// A client proposes operations, which become one instance. A proposal with a request id may
     /// repeat an earlier one.
     Propose(ReplicaId, Vec<ProposedOperation>),
     /// Deliver a message. If the receiver is down, the message is lost.
-    Deliver(MessageChoice),
+    Deliver(M),
     /// Duplicate a message.
-    Duplicate(MessageChoice),
+    Duplicate(M),
     /// Drop a message.
-    Drop(MessageChoice),
+    Drop(M),
     /// Fire a replica's next timer, and set its clock forward to it.
     Wake(ReplicaId),
     /// Stop a replica. It keeps its durable state.
     Crash(ReplicaId),
     /// Restart a replica.
     Restart(ReplicaId),
+}
+
+impl<M> ScheduledAction<M> {
+    /// Returns the same action with another selector of its message. `None` if `select` finds none.
+    pub fn with_selector<N>(
+        self,
+        select: impl FnOnce(M) -> Option<N>,
+    ) -> Option<ScheduledAction<N>> {
+        Some(match self {
+            Self::Propose(id, proposals) => ScheduledAction::Propose(id, proposals),
+            Self::Deliver(message) => ScheduledAction::Deliver(select(message)?),
+            Self::Duplicate(message) => ScheduledAction::Duplicate(select(message)?),
+            Self::Drop(message) => ScheduledAction::Drop(select(message)?),
+            Self::Wake(id) => ScheduledAction::Wake(id),
+            Self::Crash(id) => ScheduledAction::Crash(id),
+            Self::Restart(id) => ScheduledAction::Restart(id),
+        })
+    }
 }
 
 /// Selects a message by its properties, so that it still selects the same message after other
@@ -74,7 +92,7 @@ impl MessageChoice {
     }
 
     /// Returns whether a message has these properties, at any position.
-    pub(super) fn matches(&self, envelope: &Envelope) -> bool {
+    fn matches(&self, envelope: &Envelope) -> bool {
         envelope.id.sender == self.from
             && envelope.to == self.to
             && envelope.message.instance() == self.instance

@@ -27,12 +27,11 @@ use crate::epaxos::host::{Host, panic_text};
 use crate::epaxos::id::{MessageId, REPLICAS_MAX, ReplicaId};
 use crate::epaxos::message::Envelope;
 use crate::epaxos::quorum::ReplicaSet;
-use crate::epaxos::replica::{Input, Output};
+use crate::epaxos::replica::{Input, Options, Output};
 use crate::epaxos::time::Time;
 use crate::kv::Store;
 use crate::sim::coverage::Coverage;
 use crate::sim::plan::{DiskModel, Plan};
-use crate::sim::replicas::Replicas;
 use crate::sim::schedule::{MessageChoice, ScheduledAction, ScriptWriter};
 use crate::sim::simulation::disks::Disks;
 use crate::sim::simulation::flights::Flights;
@@ -75,7 +74,9 @@ pub struct SimulationRun {
 struct Simulation<'a> {
     plan: &'a Plan,
     rng: Rng,
-    replicas: Replicas,
+    hosts: Vec<Host<Store>>,
+    /// The clock of each replica. It is ahead of `now` after a timer has fired early.
+    clocks: [Time; REPLICAS_MAX],
     /// The disks of the replicas. `None` if each step is stored at once.
     disks: Option<Disks>,
     flights: Flights,
@@ -98,7 +99,8 @@ struct Simulation<'a> {
     sent: [u64; REPLICAS_MAX],
     checker: Checker,
     coverage: Coverage,
-    actions: Vec<ScheduledAction>,
+    /// The executed actions. `None` if the run does not record them.
+    actions: Option<Vec<ScheduledAction>>,
     script: Option<ScriptWriter>,
     /// The replicas on one side of the current partition.
     partition: ReplicaSet,
@@ -110,31 +112,56 @@ struct Simulation<'a> {
 
 /// Executes the random run of a plan.
 pub fn random_run(plan: &Plan) -> SimulationRun {
-    let mut simulation = Simulation::new(plan, false);
-    let finding = simulation.catch_panic(|simulation| {
-        simulation.fault_phase()?;
-        simulation.settling_phase()
-    });
-    simulation.end(finding)
+    Simulation::new(plan, RecordedParts::Actions).run_at_random()
+}
+
+/// Like [`random_run`], but returns the actions only of a run with a violation. This is faster: to
+/// record a message, the simulator must compare it with all older ones.
+pub fn check_random_run(plan: &Plan) -> SimulationRun {
+    let run = Simulation::new(plan, RecordedParts::Nothing).run_at_random();
+    if run.finding.is_none() {
+        return run;
+    }
+    let recorded = random_run(plan);
+    assert_eq!(recorded.finding, run.finding, "seed {} does not determine its run", plan.seed);
+    recorded
 }
 
 /// Repeats the given actions under the conditions of a plan. With `write_script`, also writes the
 /// run as a script.
 pub fn replay(plan: &Plan, actions: &[ScheduledAction], write_script: bool) -> SimulationRun {
-    let mut simulation = Simulation::new(plan, write_script);
+    let mut simulation = Simulation::new(
+        plan,
+        if write_script { RecordedParts::Script } else { RecordedParts::Actions },
+    );
     let finding = simulation.catch_panic(|simulation| {
         for action in actions {
-            simulation.execute(action.clone())?;
+            let find = |choice: MessageChoice| choice.find(simulation.flights.iter());
+            if let Some(action) = action.clone().with_selector(find) {
+                simulation.execute(action)?;
+            }
         }
         simulation.settling_phase()
     });
     simulation.end(finding)
 }
 
+/// What a run records about itself.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum RecordedParts {
+    Nothing,
+    Actions,
+    /// The actions, and a script.
+    Script,
+}
+
+/// An action that selects its message by the position among those in flight.
+type ChosenAction = ScheduledAction<usize>;
+
 type Checked = Result<(), Finding>;
 
 impl<'a> Simulation<'a> {
-    fn new(plan: &'a Plan, write_script: bool) -> Self {
+    fn new(plan: &'a Plan, record: RecordedParts) -> Self {
         let mut config = plan.config.clone();
         config.options.journaled = plan.disks != DiskModel::Immediate;
         let options = &config.options;
@@ -142,18 +169,20 @@ impl<'a> Simulation<'a> {
         if options.journaled {
             checker.expect_stored_state();
         }
-        let script = write_script.then(|| {
+        let script = (record == RecordedParts::Script).then(|| {
             let mut script = ScriptWriter::new();
             script.command("pause");
             script
         });
+        let host = |id| Host::new(Options { id, ..options.clone() });
         Self {
             plan,
             // A different sequence from the one that created the plan.
             rng: Rng::with_seed(!plan.seed),
             disks: options.journaled.then(|| Disks::new(&config, plan.seed)),
-            replicas: Replicas::new(&config),
-            flights: Flights::default(),
+            hosts: ReplicaId::all(config.replicas()).map(host).collect(),
+            clocks: [Time::default(); REPLICAS_MAX],
+            flights: Flights::new(),
             copies: BTreeMap::new(),
             arrivals: BTreeMap::new(),
             now: Time::default(),
@@ -166,13 +195,21 @@ impl<'a> Simulation<'a> {
             sent: [0; REPLICAS_MAX],
             checker,
             coverage: Coverage { schedules: 1, ..Coverage::default() },
-            actions: Vec::with_capacity(plan.actions.into()),
+            actions: (record != RecordedParts::Nothing).then(Vec::new),
             script,
             partition: ReplicaSet::default(),
             proposals: plan.proposals,
             action_count: 0,
             after_faults: false,
         }
+    }
+
+    fn run_at_random(mut self) -> SimulationRun {
+        let finding = self.catch_panic(|simulation| {
+            simulation.fault_phase()?;
+            simulation.settling_phase()
+        });
+        self.end(finding)
     }
 
     /// Executes a part of the run. A panic of a replica is an invariant violation.
@@ -189,7 +226,7 @@ impl<'a> Simulation<'a> {
 
     fn end(self, finding: Option<Finding>) -> SimulationRun {
         let Self { actions, coverage, script, .. } = self;
-        SimulationRun { actions, coverage, finding, script }
+        SimulationRun { actions: actions.unwrap_or_default(), coverage, finding, script }
     }
 
     fn replica_count(&self) -> usize {
@@ -210,19 +247,30 @@ impl<'a> Simulation<'a> {
         Ok(())
     }
 
+    fn host(&self, id: ReplicaId) -> &Host<Store> {
+        &self.hosts[id.index()]
+    }
+
+    /// Sets the clock of a replica forward to `time`, unless it is later. Returns its time.
+    fn set_clock(&mut self, id: ReplicaId, time: Time) -> Time {
+        let clock = &mut self.clocks[id.index()];
+        *clock = time.max(*clock);
+        *clock
+    }
+
     fn is_up(&self, id: ReplicaId) -> bool {
-        self.replicas.host(id).is_up()
+        self.host(id).is_up()
     }
 
     fn serves(&self, id: ReplicaId) -> bool {
-        self.replicas.host(id).check_serves().is_ok()
+        self.host(id).check_serves().is_ok()
     }
 
     /// Returns the replicas that are up, do not lag, and are not considered lagging by any other
     /// replica.
     fn working_replicas(&self) -> ReplicaSet {
         let is_lagging = |id| {
-            let mut replicas = self.replicas.hosts().filter_map(Host::replica);
+            let mut replicas = self.hosts.iter().filter_map(Host::replica);
             replicas.any(|other| other.id() != id && other.is_lagging(id))
         };
         let replicas = ReplicaId::all(self.replica_count());
@@ -237,12 +285,12 @@ impl<'a> Simulation<'a> {
     fn has_quorum(&self) -> bool {
         let helps =
             |host: &&Host<Store>| host.is_up() && host.durable().installed == Dependencies::NONE;
-        let helping = self.replicas.hosts().filter(helps);
+        let helping = self.hosts.iter().filter(helps);
         helping.count() >= self.plan.config.options.quorums.slow()
     }
 
     fn random_replica(&mut self, filter: impl Fn(&Host<Store>) -> bool) -> Option<ReplicaId> {
-        let matching = self.replicas.hosts().filter(|host| filter(host));
+        let matching = self.hosts.iter().filter(|host| filter(host));
         let count = matching.clone().count();
         (count > 0).then(|| {
             let nth = self.rng.usize(..count);
@@ -251,33 +299,29 @@ impl<'a> Simulation<'a> {
     }
 
     /// Executes an action if it is possible.
-    fn execute(&mut self, action: ScheduledAction) -> Checked {
-        // The position of the action's message among those in flight, if it has one.
-        let mut index = 0;
+    fn execute(&mut self, action: ChosenAction) -> Checked {
         let is_possible = match &action {
-            ScheduledAction::Propose(id, _) => self.serves(*id),
-            ScheduledAction::Crash(id) => self.is_up(*id),
-            ScheduledAction::Deliver(selector)
-            | ScheduledAction::Duplicate(selector)
-            | ScheduledAction::Drop(selector) => {
-                index = self.flights.find(selector).unwrap_or(usize::MAX);
-                index < self.flights.len()
-            }
-            ScheduledAction::Wake(id) => self.replicas.host(*id).next_timer().is_some(),
-            ScheduledAction::Restart(id) => !self.is_up(*id),
+            ChosenAction::Propose(id, _) => self.serves(*id),
+            ChosenAction::Crash(id) => self.is_up(*id),
+            ChosenAction::Deliver(_) | ChosenAction::Duplicate(_) | ChosenAction::Drop(_) => true,
+            ChosenAction::Wake(id) => self.host(*id).next_timer().is_some(),
+            ChosenAction::Restart(id) => !self.is_up(*id),
         };
         if !is_possible {
             return Ok(());
         }
-        self.actions.push(action.clone());
+        if let Some(actions) = &mut self.actions {
+            let choice = |index| Some(MessageChoice::of(self.flights.iter(), index));
+            actions.extend(action.clone().with_selector(choice));
+        }
         match action {
-            ScheduledAction::Propose(at, proposals) => self.propose(at, proposals),
-            ScheduledAction::Deliver(_) => self.deliver(index),
-            ScheduledAction::Duplicate(_) => self.duplicate(index),
-            ScheduledAction::Drop(_) => self.drop(index),
-            ScheduledAction::Wake(id) => self.wake(id),
-            ScheduledAction::Crash(id) => self.crash(id),
-            ScheduledAction::Restart(id) => self.restart(id),
+            ChosenAction::Propose(at, proposals) => self.propose(at, proposals),
+            ChosenAction::Deliver(index) => self.deliver(index),
+            ChosenAction::Duplicate(index) => self.duplicate(index),
+            ChosenAction::Drop(index) => self.drop(index),
+            ChosenAction::Wake(id) => self.wake(id),
+            ChosenAction::Crash(id) => self.crash(id),
+            ChosenAction::Restart(id) => self.restart(id),
         }
     }
 
@@ -297,45 +341,45 @@ impl<'a> Simulation<'a> {
     }
 
     fn deliver(&mut self, index: usize) -> Checked {
-        let envelope = self.flights.remove(index);
-        if let Some(arrival) = self.arrivals.remove(&envelope.id).filter(|_| !self.after_faults) {
-            self.write_command(format_args!("clock {} {}us", envelope.to, arrival.0));
-            self.replicas.set_clock(envelope.to, arrival);
+        let Envelope { id, to, .. } = self.flights[index];
+        if let Some(arrival) = self.arrivals.remove(&id).filter(|_| !self.after_faults) {
+            self.write_command(format_args!("clock {to} {}us", arrival.0));
+            self.set_clock(to, arrival);
         }
-        self.write_command(format_args!("deliver {}", envelope.id));
-        let Envelope { id, to, message } = *envelope;
+        self.write_command(format_args!("deliver {id}"));
         if self.is_up(to) {
+            let message = self.flights.remove(index);
             return self.step(to, Input::Receive { from: id.sender, message });
         }
         // A crashed replica receives nothing.
+        self.flights.remove(index);
         self.coverage.dropped += 1;
         self.end_network_step(to)
     }
 
     fn drop(&mut self, index: usize) -> Checked {
-        let envelope = self.flights.remove(index);
-        self.write_command(format_args!("drop {}", envelope.id));
+        let Envelope { id, to, .. } = self.flights[index];
+        self.flights.remove(index);
+        self.write_command(format_args!("drop {id}"));
         self.coverage.dropped += 1;
-        self.end_network_step(envelope.to)
+        self.end_network_step(to)
     }
 
     fn duplicate(&mut self, index: usize) -> Checked {
-        let envelope = Envelope::clone(&self.flights[index]);
-        self.write_command(format_args!("dup {}", envelope.id));
-        let MessageId { sender, number, .. } = envelope.id;
-        let copies = self.copies.entry((sender, number)).or_default();
+        let Envelope { id, to, mut message } = self.flights[index].clone();
+        self.write_command(format_args!("dup {id}"));
+        let copies = self.copies.entry((id.sender, id.number)).or_default();
         *copies += 1;
-        let copy = MessageId { copy: *copies, ..envelope.id };
-        self.flights.push(Envelope { id: copy, ..envelope }.into());
+        self.flights.push(MessageId { copy: *copies, ..id }, to, &mut message);
         self.coverage.duplicated += 1;
-        self.end_network_step(envelope.to)
+        self.end_network_step(to)
     }
 
     fn wake(&mut self, id: ReplicaId) -> Checked {
         self.write_command(format_args!("wake {id}"));
         self.coverage.timers += 1;
-        let due = self.replicas.host(id).due().expect("the replica has a timer");
-        self.replicas.set_clock(id, due);
+        let due = self.host(id).due().expect("the replica has a timer");
+        self.set_clock(id, due);
         self.step(id, Input::Wake)
     }
 
@@ -345,24 +389,24 @@ impl<'a> Simulation<'a> {
         self.open.retain(|(at, _)| *at != id);
         self.check_journal(id)?;
         self.coverage.crashes += 1;
-        let (host, _) = self.replicas.host_at(id, self.now);
-        assert!(host.crash(), "{id} is already down");
+        self.set_clock(id, self.now);
+        assert!(self.hosts[id.index()].crash(), "{id} is already down");
         self.end_step(id, Some(&Fact::Crashed))
     }
 
     fn restart(&mut self, id: ReplicaId) -> Checked {
         self.write_command(format_args!("restart {id}"));
         self.coverage.restarts += 1;
-        let (host, now) = self.replicas.host_at(id, self.now);
-        assert!(host.restart(now, &mut self.outputs), "{id} is up");
+        let now = self.set_clock(id, self.now);
+        assert!(self.hosts[id.index()].restart(now, &mut self.outputs), "{id} is up");
         self.end_step(id, Some(&Fact::Restarted))
     }
 
     /// Passes an input to a replica, and checks all properties.
     #[inline]
     fn step(&mut self, id: ReplicaId, input: Input) -> Checked {
-        let (host, now) = self.replicas.host_at(id, self.now);
-        host.step(now, input, &mut self.outputs);
+        let now = self.set_clock(id, self.now);
+        self.hosts[id.index()].step(now, input, &mut self.outputs);
         self.end_step(id, None)
     }
 
@@ -381,19 +425,19 @@ impl<'a> Simulation<'a> {
     /// Ends a step that has lost or duplicated a message to a replica. Disks continue meanwhile.
     fn end_network_step(&mut self, to: ReplicaId) -> Checked {
         self.coverage.steps += 1;
-        self.replicas.set_clock(to, self.now);
+        self.set_clock(to, self.now);
         self.carry_out(to, None)
     }
 
     fn check_invariants(&self, id: ReplicaId) {
-        if let Some(replica) = self.replicas.host(id).replica() {
+        if let Some(replica) = self.host(id).replica() {
             replica.check_invariants();
         }
     }
 
     /// Checks that the journal of a replica rebuilds its state.
     fn check_journal(&self, id: ReplicaId) -> Checked {
-        let compared = self.disks.iter().map(|disks| disks.compare(self.replicas.host(id)));
+        let compared = self.disks.iter().map(|disks| disks.compare(self.host(id)));
         compared.collect::<Result<_, _>>().map_err(|sentence| self.finding(DURABILITY, sentence))
     }
 

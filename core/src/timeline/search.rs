@@ -267,7 +267,7 @@ impl ScheduleSearch {
         let config = &self.empty_view.config;
         let random = Plan::from_seed(seed, Some(config.replicas()));
         let plan = Plan { config: config.clone(), ..random };
-        let run = simulation::random_run(&plan);
+        let run = simulation::check_random_run(&plan);
         let finding = run.finding?;
         let run = shrink(&plan, &run.actions, &finding, || true);
         let finding = run.finding.unwrap_or(finding);

@@ -3,101 +3,75 @@
 use std::collections::VecDeque;
 use std::ops::Index;
 
-use crate::epaxos::message::Envelope;
-use crate::sim::schedule::MessageChoice;
+use crate::epaxos::id::{InstanceId, MessageId, ReplicaId};
+use crate::epaxos::message::{Envelope, Fetch, Message};
 
-/// The messages in flight, oldest first. Hundreds may wait, and each action searches them. A search
-/// therefore reads only a small hash of each one, and a removal moves only pointers.
-#[derive(Debug, Default)]
+/// The messages in flight, oldest first. Hundreds may wait, and any of them may be next. Each one
+/// therefore stays in its place, and a removal moves only the numbers of places.
+#[derive(Debug)]
 pub(super) struct Flights {
-    envelopes: VecDeque<Box<Envelope>>,
-    /// The [`hash`] of each message.
-    hashes: VecDeque<u32>,
+    /// The place of each message.
+    order: VecDeque<usize>,
+    places: Vec<Envelope>,
+    /// The places without a message. The last one was used most recently, and is still in the cache.
+    vacant: Vec<usize>,
 }
 
 impl Flights {
+    pub fn new() -> Self {
+        Self {
+            order: VecDeque::with_capacity(USUAL_MAX),
+            places: Vec::with_capacity(USUAL_MAX),
+            vacant: Vec::with_capacity(USUAL_MAX),
+        }
+    }
+
+    /// Takes `message` as the newest one, and leaves a placeholder behind. A message is large, and
+    /// this copies it only once.
     #[inline]
-    pub fn push(&mut self, envelope: Box<Envelope>) {
-        self.hashes.push_back(hash(&MessageChoice::oldest(&envelope)));
-        self.envelopes.push_back(envelope);
+    pub fn push(&mut self, id: MessageId, to: ReplicaId, message: &mut Message) {
+        let place = self.vacant.pop().unwrap_or_else(|| {
+            self.places.push(Envelope { id, to, message: PLACEHOLDER });
+            self.places.len() - 1
+        });
+        self.order.push_back(place);
+        let envelope = &mut self.places[place];
+        (envelope.id, envelope.to) = (id, to);
+        std::mem::swap(&mut envelope.message, message);
     }
 
     #[inline]
-    pub fn remove(&mut self, index: usize) -> Box<Envelope> {
-        let removed = if index == 0 {
-            self.hashes.pop_front();
-            self.envelopes.pop_front()
-        } else {
-            self.hashes.remove(index);
-            self.envelopes.remove(index)
-        };
-        removed.expect("the message is in flight")
+    pub fn remove(&mut self, index: usize) -> Message {
+        let place = if index == 0 { self.order.pop_front() } else { self.order.remove(index) };
+        let place = place.expect("the message is in flight");
+        self.vacant.push(place);
+        std::mem::replace(&mut self.places[place].message, PLACEHOLDER)
     }
 
     pub fn len(&self) -> usize {
-        self.envelopes.len()
+        self.order.len()
     }
 
     pub fn is_empty(&self) -> bool {
-        self.envelopes.is_empty()
+        self.order.is_empty()
     }
 
-    pub fn iter(&self) -> impl Iterator<Item = &Envelope> {
-        self.envelopes.iter().map(|envelope| &**envelope)
-    }
-
-    /// Returns the same as [`MessageChoice::of`].
-    pub fn choice(&self, index: usize) -> MessageChoice {
-        let oldest = MessageChoice::oldest(&self[index]);
-        let mut nth = 0;
-        self.search(&oldest, |other| {
-            nth += usize::from(other < index);
-            other == index
-        });
-        MessageChoice { nth, ..oldest }
-    }
-
-    /// Returns the same as [`MessageChoice::find`].
-    pub fn find(&self, choice: &MessageChoice) -> Option<usize> {
-        let mut positions = 0..;
-        self.search(choice, |_| positions.next() == Some(choice.nth))
-    }
-
-    /// Returns the first index of a message with these properties for which `is_wanted` holds.
-    fn search(
-        &self,
-        choice: &MessageChoice,
-        mut is_wanted: impl FnMut(usize) -> bool,
-    ) -> Option<usize> {
-        let (wanted, (older, newer)) = (hash(choice), self.hashes.as_slices());
-        let mut start = 0;
-        for block in older.chunks(BLOCK).chain(newer.chunks(BLOCK)) {
-            if block.contains(&wanted) {
-                for (index, hash) in (start..).zip(block) {
-                    if *hash == wanted && choice.matches(&self[index]) && is_wanted(index) {
-                        return Some(index);
-                    }
-                }
-            }
-            start += block.len();
-        }
-        None
+    pub fn iter(&self) -> impl Iterator<Item = &Envelope> + Clone {
+        self.order.iter().map(|place| &self.places[*place])
     }
 }
-
-/// The number of hashes that the processor compares at once.
-const BLOCK: usize = 32;
 
 impl Index<usize> for Flights {
     type Output = Envelope;
 
     fn index(&self, index: usize) -> &Envelope {
-        &self.envelopes[index]
+        &self.places[self.order[index]]
     }
 }
 
-/// Returns a number that is equal for all messages with these properties.
-fn hash(MessageChoice { from, to, kind, instance, .. }: &MessageChoice) -> u32 {
-    let [slot, ..] = instance.slot.to_le_bytes();
-    u32::from_le_bytes([from.0 << 4 | to.0, *kind as u8, instance.replica.0, slot])
-}
+/// Most runs never have more messages in flight.
+const USUAL_MAX: usize = 256;
+
+/// The content of a vacant place. No replica receives it.
+const PLACEHOLDER: Message =
+    Message::Fetch(Fetch { instance: InstanceId { replica: ReplicaId(0), slot: 0 }, until: 0 });

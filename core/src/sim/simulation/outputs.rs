@@ -4,7 +4,7 @@ use crate::check::fact::Fact;
 use crate::epaxos::event::Event;
 use crate::epaxos::id::{MessageId, ReplicaId};
 use crate::epaxos::instance::Phase;
-use crate::epaxos::message::{Envelope, Message};
+use crate::epaxos::message::Message;
 use crate::epaxos::replica::Output;
 use crate::epaxos::time::Time;
 use crate::observe::links::LinkId;
@@ -19,7 +19,7 @@ impl Simulation<'_> {
         replica: ReplicaId,
         input: Option<&'static Fact<'static>>,
     ) -> Checked {
-        let (now, mut outputs) = (self.replicas.clock(replica), std::mem::take(&mut self.outputs));
+        let (now, mut outputs) = (self.clocks[replica.index()], std::mem::take(&mut self.outputs));
         if self.disks.is_some() {
             let numbered = |output| Ok((self.inspect(replica, &output)?, output));
             let outputs = outputs.into_iter().map(numbered).collect::<Result<_, _>>()?;
@@ -28,10 +28,11 @@ impl Simulation<'_> {
         }
         self.check_fact(replica, input);
         // One pass: the processor mispredicts the kind of an output in each one.
-        for output in outputs.drain(..) {
-            let number = self.inspect(replica, &output)?;
+        for output in &mut outputs {
+            let number = self.inspect(replica, output)?;
             self.emit(replica, now, number, output);
         }
+        outputs.clear();
         self.outputs = outputs;
         self.check()
     }
@@ -56,7 +57,7 @@ impl Simulation<'_> {
 
     #[inline]
     fn is_stored(&self, id: ReplicaId, message: &Message) -> bool {
-        let stored = |instance| self.replicas.host(id).durable().instances.get(instance);
+        let stored = |instance| self.host(id).durable().instances.get(instance);
         match message {
             Message::PreAcceptReply(reply) => stored(reply.instance).is_some_and(|stored| {
                 stored.phase == Phase::PreAccepted && stored.attributes == reply.attributes
@@ -77,17 +78,17 @@ impl Simulation<'_> {
         let id = step.replica;
         let steps = if let Some(Fact::Crashed) = step.input {
             disks.crash(id).map(|(mut steps, host)| {
-                self.replicas.replace(host);
+                self.hosts[id.index()] = host;
                 steps.push(step);
                 steps
             })
         } else {
-            let entry = self.replicas.take_journal_entry(id);
+            let entry = self.hosts[id.index()].take_journal_entry();
             if self.plan.disks == DiskModel::NotAwaited {
                 disks.write(id, entry, None);
                 disks.store(self.after_faults).map(|_| vec![step])
             } else {
-                let early = disks.take_early(&mut step, self.replicas.host(id).durable());
+                let early = disks.take_early(&mut step, self.hosts[id.index()].durable());
                 disks.write(id, entry, Some(step));
                 let stored = disks.store(self.after_faults);
                 stored.map(|steps| early.into_iter().chain(steps).collect())
@@ -99,33 +100,33 @@ impl Simulation<'_> {
     /// Lets the outputs of a stored step leave its replica.
     pub(super) fn release(&mut self, step: StepOutputs) -> Checked {
         self.check_fact(step.replica, step.input);
-        for (number, output) in step.outputs {
-            self.emit(step.replica, step.now, number, output);
+        for (number, mut output) in step.outputs {
+            self.emit(step.replica, step.now, number, &mut output);
         }
         self.check()
     }
 
-    /// Lets an output leave its replica, and passes it to the checker.
+    /// Lets an output leave its replica, and passes it to the checker. The caller must then discard it.
     #[inline]
-    fn emit(&mut self, id: ReplicaId, now: Time, number: u64, output: Output) {
+    fn emit(&mut self, id: ReplicaId, now: Time, number: u64, output: &mut Output) {
         match output {
             Output::Send { to, message } => {
-                self.check_fact(id, Fact::of_message(&message).as_ref());
+                self.check_fact(id, Fact::of_message(message).as_ref());
                 let name = MessageId { sender: id, number, copy: 0 };
-                let envelope = Box::write(Box::new_uninit(), Envelope { id: name, to, message });
                 if let Some(topology) = &self.plan.topology {
-                    self.arrivals.insert(name, now + topology.delay(LinkId::of(&envelope)).min);
+                    self.arrivals
+                        .insert(name, now + topology.delay(LinkId { from: id, to: *to }).min);
                 }
-                self.flights.push(envelope);
+                self.flights.push(name, *to, message);
             }
             Output::Reply(reply) => {
-                self.check_fact(id, Some(&Fact::of_reply(&reply)));
+                self.check_fact(id, Some(&Fact::of_reply(reply)));
                 let request = &reply.command.request;
                 self.open.retain(|(at, open)| (*at, open) != (id, request));
             }
             Output::Observe(event) => {
-                self.check_fact(id, Fact::of_event(&event).as_ref());
-                if let Event::Lagging { .. } = *event {
+                self.check_fact(id, Fact::of_event(event).as_ref());
+                if let Event::Lagging { .. } = **event {
                     // Its clients receive an error.
                     self.open.retain(|(at, _)| *at != id);
                 }

@@ -6,8 +6,8 @@ use crate::epaxos::host::Host;
 use crate::epaxos::id::ReplicaId;
 use crate::epaxos::message::Envelope;
 use crate::sim::plan::{DeliveryOrder, Plan};
-use crate::sim::schedule::{MessageChoice, ScheduledAction};
-use crate::sim::simulation::{Simulation, key};
+use crate::sim::schedule::MessageChoice;
+use crate::sim::simulation::{ChosenAction, Simulation, key};
 
 impl Simulation<'_> {
     fn percent(&mut self, chance: u8) -> bool {
@@ -15,9 +15,9 @@ impl Simulation<'_> {
     }
 
     /// Returns the next action, or `None` if this one has no effect.
-    pub(super) fn next_action(&mut self) -> Option<ScheduledAction> {
+    pub(super) fn next_action(&mut self) -> Option<ChosenAction> {
         if let Some(selector) = self.next_losses.pop() {
-            return Some(ScheduledAction::Drop(selector));
+            return selector.find(self.flights.iter()).map(ChosenAction::Drop);
         }
         let per_mille = self.rng.u32(..1000);
         let crash = u32::from(self.plan.crashes);
@@ -27,7 +27,7 @@ impl Simulation<'_> {
             return is_allowed.then(|| self.random_crash()).flatten();
         }
         if per_mille < crash + u32::from(self.plan.restarts) {
-            return self.random_replica(|host| !host.is_up()).map(ScheduledAction::Restart);
+            return self.random_replica(|host| !host.is_up()).map(ChosenAction::Restart);
         }
         if self.percent(self.plan.partitions) {
             let all = ReplicaId::all(self.replica_count());
@@ -35,7 +35,7 @@ impl Simulation<'_> {
         }
         if self.percent(self.plan.timers) {
             let replica = self.random_replica(|host| host.next_timer().is_some());
-            return replica.map(ScheduledAction::Wake);
+            return replica.map(ChosenAction::Wake);
         }
         if self.proposals > 0 && self.rng.u32(..10) < 2 {
             return self.random_proposal();
@@ -43,7 +43,7 @@ impl Simulation<'_> {
         self.random_delivery()
     }
 
-    fn random_crash(&mut self) -> Option<ScheduledAction> {
+    fn random_crash(&mut self) -> Option<ChosenAction> {
         let leader = self.last_leader.filter(|id| self.plan.last_leader_crashes && self.is_up(*id));
         let id = leader.or_else(|| self.random_replica(Host::is_up))?;
         let mut sent: Vec<_> = self.flights.iter().filter(|it| it.id.sender == id).collect();
@@ -51,10 +51,10 @@ impl Simulation<'_> {
         // Among equal messages the oldest is lost first, so each selector matches the oldest one at
         // that time.
         self.next_losses = sent.into_iter().map(MessageChoice::oldest).collect();
-        Some(ScheduledAction::Crash(id))
+        Some(ChosenAction::Crash(id))
     }
 
-    fn random_proposal(&mut self) -> Option<ScheduledAction> {
+    fn random_proposal(&mut self) -> Option<ChosenAction> {
         let leaders: Vec<_> = self.plan.leaders.iter().filter(|id| self.serves(*id)).collect();
         if leaders.is_empty() {
             return None;
@@ -64,7 +64,7 @@ impl Simulation<'_> {
         self.last_leader = Some(at);
         let several = self.percent(self.plan.batches);
         let commands = if several { self.rng.u8(2..=self.plan.batch_max) } else { 1 };
-        Some(ScheduledAction::Propose(at, (0..commands).map(|_| self.random_command()).collect()))
+        Some(ChosenAction::Propose(at, (0..commands).map(|_| self.random_command()).collect()))
     }
 
     /// Returns a command of a proposal. Some clients name their requests and repeat them.
@@ -98,7 +98,7 @@ impl Simulation<'_> {
         }
     }
 
-    fn random_delivery(&mut self) -> Option<ScheduledAction> {
+    fn random_delivery(&mut self) -> Option<ChosenAction> {
         let mut index = self.random_index()?;
         let Plan { slow, late_leader, late_leader_from, .. } = self.plan;
         let is_slow = |it: &Envelope| *slow == Some(it.id.sender) || *slow == Some(it.to);
@@ -117,22 +117,20 @@ impl Simulation<'_> {
             |id| self.plan.late.get(&id).is_some_and(|until| self.action_count < *until);
         if is_cut_off(envelope.id.sender) != is_cut_off(envelope.to) {
             let is_lost = self.rng.u8(..4) == 0;
-            let selector = self.flights.choice(index);
-            return is_lost.then_some(ScheduledAction::Drop(selector));
+            return is_lost.then_some(ChosenAction::Drop(index));
         }
         let is_inside = |id| self.partition.contains(id);
         let is_separated = is_inside(envelope.id.sender) != is_inside(envelope.to);
         if is_separated && self.rng.u8(..4) != 0 {
             return None;
         }
-        let selector = self.flights.choice(index);
         if is_separated || self.percent(self.plan.loss) {
-            return Some(ScheduledAction::Drop(selector));
+            return Some(ChosenAction::Drop(index));
         }
         if self.percent(self.plan.duplication) {
-            return Some(ScheduledAction::Duplicate(selector));
+            return Some(ChosenAction::Duplicate(index));
         }
-        Some(ScheduledAction::Deliver(selector))
+        Some(ChosenAction::Deliver(index))
     }
 
     fn random_index(&mut self) -> Option<usize> {

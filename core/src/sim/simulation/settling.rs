@@ -22,8 +22,7 @@ impl Simulation<'_> {
                 self.restart(id)?;
             }
         }
-        let clocks = ReplicaId::all(self.replica_count()).map(|id| self.replicas.clock(id));
-        let start = clocks.max().unwrap_or_default();
+        let start = self.clocks.into_iter().max().unwrap_or_default();
         self.write_command("run");
         if let Err(finding) = self.settle(start) {
             // If too many replicas are down, the cluster need not finish its work.
@@ -35,7 +34,7 @@ impl Simulation<'_> {
         }
         // An instance that is left to others has kept its timer running until the end of the time
         // limit. The following requests then need a limit of their own.
-        let is_idle = self.replicas.hosts().all(|host| host.next_timer().is_none());
+        let is_idle = self.hosts.iter().all(|host| host.next_timer().is_none());
         let start = if is_idle { start } else { start.max(self.now) };
         // A replica that has received no message about an instance learns of it only when it
         // executes something that depends on it. These reads depend on every write.
@@ -66,7 +65,7 @@ impl Simulation<'_> {
     /// protocol decides such an instance only if a command depends on it, and no read does.
     fn overwrite_left_reads(&mut self, start: Time) -> Checked {
         for id in ReplicaId::all(self.replica_count()) {
-            let known = self.replicas.host(id).durable().instances.iter();
+            let known = self.host(id).durable().instances.iter();
             let left = known.filter(|(instance, state)| {
                 let timer = Timer { instance: *instance, kind: TimerKind::Recover };
                 !state.phase.is_committed() && self.is_left_to_others(id, timer)
@@ -100,7 +99,7 @@ impl Simulation<'_> {
                 self.deliver(0)?;
             }
             let timers = || {
-                let hosts = self.replicas.hosts();
+                let hosts = self.hosts.iter();
                 hosts.filter_map(|host| Some((host.next_timer()?, host.id())))
             };
             let next = timers().min_by_key(|((time, _), id)| (*time, *id));
@@ -127,7 +126,7 @@ impl Simulation<'_> {
     /// replica that is down has not executed the same instances. If any command depends on the
     /// instance, the other replicas learn about it and recover it.
     fn is_left_to_others(&self, id: ReplicaId, timer: Timer) -> bool {
-        let Durable { instances, installed, .. } = self.replicas.host(id).durable();
+        let Durable { instances, installed, .. } = self.host(id).durable();
         let may_hide_conflict = self.plan.config.options.rules.may_hide_conflict;
         timer.kind == TimerKind::Recover
             && *installed != Dependencies::NONE
@@ -144,8 +143,7 @@ impl Simulation<'_> {
         if let Some(lagging) = up.find(|id| !self.serves(*id)) {
             return Err(self.finding(LIVENESS, format!("{lagging} still lags at the end")));
         }
-        let mut stores =
-            self.replicas.hosts().filter_map(|host| Some((host.id(), host.replica()?)));
+        let mut stores = self.hosts.iter().filter_map(|host| Some((host.id(), host.replica()?)));
         let Some((first, one)) = stores.next() else { return Ok(()) };
         for (id, replica) in stores {
             if replica.machine() != one.machine() {
@@ -153,7 +151,7 @@ impl Simulation<'_> {
                 return Err(self.finding(LIVENESS, sentence));
             }
         }
-        for host in self.replicas.hosts().filter(|host| host.is_up()) {
+        for host in self.hosts.iter().filter(|host| host.is_up()) {
             for (instance, state) in host.durable().instances.iter() {
                 if state.phase != Phase::Executed {
                     let sentence =
