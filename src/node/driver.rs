@@ -511,8 +511,10 @@ impl Driver {
         let due = self.flushes.take_due(Instant::now(), state);
         if !due.is_empty() && state == LeaderState::Idle && self.last_batch <= 1 {
             // The answer to a single client leaves first. The Commits then travel while the client
-            // prepares its next request.
+            // prepares its next request. Tokio polls the sockets, and resumes this task before those
+            // that it finds ready. The second yield lets these go first.
             tokio::task::yield_now().await;
+            futures_lite::future::yield_now().await;
         }
         due.iter().for_each(|peer| self.link(peer).flush());
     }
