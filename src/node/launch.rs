@@ -198,11 +198,12 @@ impl ClusterContext {
     }
 
     /// Returns a group for all connections to a replica, if this process has more replicas than threads.
-    /// Separate tasks would then only move the data of the replica between processors.
+    /// Separate tasks would then only move the data of the replica between processors. Replicas with
+    /// batches have no such group: a large batch of a peer would wait for the turns of all clients.
     fn connection_group(&self) -> Option<TaskGroup> {
         let threads = tokio::runtime::Handle::current().metrics().num_workers();
         let is_crowded = self.distance == Distance::SameProcess && self.config.replicas() > threads;
-        is_crowded.then(TaskGroup::start)
+        (is_crowded && !self.config.batch).then(TaskGroup::start)
     }
 
     /// Returns a link to each other replica, and starts the writer tasks.
