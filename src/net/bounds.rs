@@ -57,7 +57,7 @@ pub struct Limits {
     /// Open sessions of monitors. Each receives all events of the replica.
     pub monitors: usize,
     /// Bytes that one connection may send before the server reads them. They include all bytes that
-    /// are not charged to a budget yet.
+    /// are not charged to a budget yet, except for one frame of each call that waits for a budget.
     pub window_bytes: u32,
     /// Bytes of metadata of one call.
     pub header_bytes: u32,
