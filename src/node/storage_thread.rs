@@ -40,6 +40,8 @@ pub struct StorageThread {
     is_checkpoint_due: Arc<AtomicBool>,
     /// The files. The thread locks them while it works.
     writer: Arc<Mutex<StorageWriter>>,
+    /// The caller writes an entry itself only if the last write took less time.
+    blocking_max: Duration,
     thread: Option<JoinHandle<()>>,
 }
 
@@ -104,7 +106,13 @@ impl StorageThread {
         let work = StorageWork { writer: writer.clone(), requests: requests.clone(), received };
         let thread = thread::Builder::new().name(name).spawn(move || work.run(&results))?;
         let thread = Some(thread);
-        Ok(Self { requests, stored, counters, is_checkpoint_due, writer, thread })
+        let blocking_max = BLOCKING_MAX;
+        Ok(Self { requests, stored, counters, is_checkpoint_due, writer, blocking_max, thread })
+    }
+
+    /// Sets the duration of a write below which [`StorageThread::append_idle`] considers the disk fast.
+    pub fn set_blocking_max(&mut self, duration: Duration) {
+        self.blocking_max = duration;
     }
 
     /// Returns a handle that stores incarnations.
@@ -127,7 +135,7 @@ impl StorageThread {
     pub fn append_idle(&self, entry: JournalEntry) -> Option<Stored> {
         if self.requests.is_finished() {
             let mut writer = lock(&self.writer);
-            if writer.last_duration() < BLOCKING_MAX {
+            if writer.last_duration() < self.blocking_max {
                 let entries = vec![entry];
                 return Some(
                     writer.write(&StorageChanges { entries, ..StorageChanges::default() }),
@@ -230,5 +238,5 @@ fn lock(writer: &Mutex<StorageWriter>) -> MutexGuard<'_, StorageWriter> {
 /// The maximum number of further requests in one write.
 const ENTRIES_MAX: usize = 1000;
 
-/// The event loop waits for a write itself only if the last write took less time.
+/// By default, the event loop waits for a write itself only if the last write took less time.
 const BLOCKING_MAX: Duration = Duration::from_millis(1);

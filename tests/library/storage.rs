@@ -1,6 +1,7 @@
 //! The storage of a replica returns the state that the replica had, whenever its folder is opened.
 
 use std::fs;
+use std::time::Duration;
 
 use epaxos_tui::epaxos::id::ReplicaId;
 use epaxos_tui::epaxos::replica::{Options, Replica, StoredState};
@@ -110,6 +111,8 @@ fn the_storage_thread_and_the_event_loop_store_changes_in_order() {
     let storage = ReplicaStorage::open(folder.path(), identity).expect("a new folder");
     let options = Options { id, ..cluster.options.clone() };
     let mut thread = StorageThread::start(storage, options).expect("a thread");
+    // A busy disk would otherwise leave all writes to the thread.
+    thread.set_blocking_max(Duration::MAX);
     let (mut rounds, mut at_once, mut bytes, mut is_shorter) = (0, 0, 0, false);
     while rounds < 600 || !is_shorter {
         cluster.work();
@@ -118,7 +121,8 @@ fn the_storage_thread_and_the_event_loop_store_changes_in_order() {
             // Otherwise one write could add more to the journal than the checkpoint removes.
             thread.append(entry);
             while futures::executor::block_on(thread.stored()).expect("a write") <= rounds {}
-        } else if cluster.rng.bool() {
+        } else if rounds % 50 == 1 || cluster.rng.bool() {
+            // After the wait above, the thread has nothing to do.
             at_once += usize::from(thread.append_idle(entry).is_some());
         } else {
             thread.append(entry);
@@ -135,7 +139,8 @@ fn the_storage_thread_and_the_event_loop_store_changes_in_order() {
     }
     drop(thread);
     let storage = ReplicaStorage::open(folder.path(), identity).expect("a valid folder");
-    assert!(at_once > 0 && storage.checkpoint_bytes() > 0);
+    assert!(at_once > 0, "the event loop has written nothing");
+    assert!(storage.checkpoint_bytes() > 0, "the checkpoint is missing");
     check_state(&cluster, &storage);
 }
 
