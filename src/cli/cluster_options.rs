@@ -9,6 +9,7 @@ use crate::cli::error::UsageError;
 use crate::config::Config;
 use crate::epaxos::retention::Retention;
 use crate::epaxos::round_trips::QuorumOrder;
+use crate::epaxos::thresholds::Thresholds;
 use crate::files::{FileKind, read_text};
 use crate::node::cluster::ClusterOptions;
 use crate::observe::topology::Topology;
@@ -102,6 +103,7 @@ pub fn cluster_options(
     let topology = behaviour.topology.as_deref().map(read_topology).transpose()?;
     let replicas = cluster_size(requested, topology.as_deref(), behaviour.single_acceptor)?;
     let order = if topology.is_some() { QuorumOrder::Nearest } else { QuorumOrder::Ring };
+    let lowered = behaviour.threshold.iter().map(|(name, value)| (name.as_str(), *value));
     Ok(ClusterOptions {
         thrifty: !behaviour.no_thrifty,
         quorum_order: behaviour.quorum.unwrap_or(order),
@@ -126,6 +128,8 @@ pub fn cluster_options(
             max_lag_bytes: behaviour.max_lag_bytes.0,
             fetch_after: behaviour.fetch_after,
         },
+        thresholds: Thresholds::from_named(lowered)
+            .map_err(|error| UsageError(format!("--threshold: {error}")))?,
         panic_at: behaviour.panic_at.clone(),
         ..ClusterOptions::new(replicas.unwrap_or(default))
     })

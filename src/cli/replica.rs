@@ -117,6 +117,11 @@ fn options(arguments: &ReplicaArguments, config: &Config) -> anyhow::Result<Clus
                       could undo a decision of the others";
         return Err(UsageError(reason.to_owned()).into());
     }
+    if !behaviour.threshold.is_empty() {
+        let reason = "--threshold needs a cluster in one process: replicas with different \
+                      thresholds could disagree on whether a repeated write takes effect";
+        return Err(UsageError(reason.to_owned()).into());
+    }
     Ok(ClusterOptions {
         endpoints: Some(config.addresses()),
         data: data.clone(),

@@ -14,6 +14,7 @@ use crate::epaxos::replica::{Options as ReplicaOptions, ReplyOn, Timeouts};
 use crate::epaxos::retention::Retention;
 use crate::epaxos::round_trips::QuorumOrder;
 use crate::epaxos::rules::Rules;
+use crate::epaxos::thresholds::Thresholds;
 use crate::net::bounds::Limits;
 use crate::net::handshake::Incarnation;
 use crate::net::listen::ListenAddress;
@@ -60,6 +61,8 @@ pub struct ClusterOptions {
     pub seed: u64,
     /// How much of its log each replica retains.
     pub retention: Retention,
+    /// See [`ReplicaOptions::thresholds`].
+    pub thresholds: Thresholds,
     /// The rules of the protocol.
     pub rules: &'static Rules,
     /// Whether the cluster starts paused.
@@ -96,6 +99,7 @@ impl ClusterOptions {
             recover_after: Timeouts::default().recover,
             seed: 0,
             retention: Retention::default(),
+            thresholds: Thresholds::default(),
             rules: &Rules::STANDARD,
             paused: false,
             incarnation: None,
@@ -165,6 +169,7 @@ impl ClusterOptions {
             reply_on: self.reply_on,
             seed: self.seed,
             retention: self.retention,
+            thresholds: self.thresholds,
             rules: self.rules,
             ..ReplicaOptions::new(ReplicaId(0), self.replicas)
         };

@@ -155,7 +155,7 @@ fn play(failure: &Failure, rules: &'static Rules) -> (Checker, String) {
     let mut config = failure.plan.config.clone();
     config.options.rules = rules;
     let replicas = config.replicas();
-    let mut checker = Checker::new(config.options.quorums, config.options.reply_on);
+    let mut checker = Checker::for_options(&config.options);
     let mut cluster = SimulatedCluster::new(config);
     cluster.record_events();
     let mut session = Session::default();

@@ -18,8 +18,8 @@ use crate::epaxos::id::{InstanceId, ReplicaId};
 use crate::epaxos::instance::Phase;
 use crate::epaxos::keys::KeyMap;
 use crate::epaxos::quorum::ReplicaSet;
-use crate::epaxos::replica::REMEMBERED_WRITES;
 use crate::epaxos::space::Rows;
+use crate::epaxos::thresholds::Threshold;
 
 /// The executions of all replicas.
 #[derive(Clone, Debug)]
@@ -34,6 +34,8 @@ pub(super) struct Executions {
     effects: BTreeMap<Command, CommandEffect>,
     /// The number of facts so far, which serves as the clock of this checker.
     clock: u64,
+    /// See [`Threshold::RememberedWrites`].
+    pub(super) remembered_writes: u64,
 }
 
 /// The writes of a key in order, without those of truncated instances.
@@ -83,6 +85,7 @@ impl Executions {
             writes: KeyMap::default(),
             effects: BTreeMap::new(),
             clock: 0,
+            remembered_writes: Threshold::RememberedWrites.default_value(),
         }
     }
 
@@ -340,7 +343,7 @@ impl Executions {
         let Command { request, operation } = command;
         let key_state = self.replicas[replica.index()].keys.get(operation.key());
         let writes = key_state.map_or(0, |key_state| key_state.writes);
-        if !operation.is_write() || writes <= REMEMBERED_WRITES {
+        if !operation.is_write() || writes as u64 <= self.remembered_writes {
             let sentence = format!(
                 "{replica} reports an unknown outcome for {request} ({operation}), after {writes} \
                  writes of its key"

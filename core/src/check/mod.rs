@@ -45,7 +45,8 @@ use crate::check::violation::ViolationLog;
 use crate::check::visibility::Visibility;
 use crate::epaxos::id::ReplicaId;
 use crate::epaxos::quorum::Quorums;
-use crate::epaxos::replica::ReplyOn;
+use crate::epaxos::replica::{Options, ReplyOn};
+use crate::epaxos::thresholds::Threshold;
 use crate::observe::cluster_event::{Step, StepInput};
 
 pub use crate::check::decisions::DecisionChecker;
@@ -79,6 +80,13 @@ impl Checker {
             skipped_from: None,
             report: ViolationLog::default(),
         }
+    }
+
+    /// Creates a checker for a run of replicas with these options.
+    pub fn for_options(options: &Options) -> Self {
+        let mut checker = Self::new(options.quorums, options.reply_on);
+        checker.executions.remembered_writes = options.thresholds[Threshold::RememberedWrites];
+        checker
     }
 
     /// Checks a step.

@@ -30,6 +30,7 @@ use crate::epaxos::instance::Instance;
 use crate::epaxos::message::Message;
 use crate::epaxos::space::Rows;
 use crate::epaxos::stored_writes::StoredWrites;
+use crate::epaxos::thresholds::Threshold;
 
 /// The changes of the durable state between two points in time.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -101,8 +102,13 @@ pub struct LogProgress {
 }
 
 impl LogProgress {
-    /// Returns the progress of a durable state.
+    /// Returns the progress of a durable state, with the default number of reserved slots.
     pub fn of(durable: &Durable) -> Self {
+        Self::reserving(durable, Threshold::ReservedSlots.default_value())
+    }
+
+    /// Returns the progress of a durable state that reserves the next `slots` slots.
+    pub fn reserving(durable: &Durable, slots: u64) -> Self {
         let Durable {
             instances: _,
             next_slot,
@@ -114,7 +120,7 @@ impl LogProgress {
         } = durable;
         Self {
             next_slot: *next_slot,
-            reserved: *next_slot + RESERVED_SLOTS,
+            reserved: *next_slot + slots,
             truncated: *truncated,
             fence: *fence,
             executed_by: executed_by.clone(),
@@ -125,7 +131,7 @@ impl LogProgress {
 
     /// Returns the progress of a replica that will lead no more commands before it restarts.
     pub fn at_end(durable: &Durable) -> Self {
-        Self { reserved: durable.next_slot, ..Self::of(durable) }
+        Self::reserving(durable, 0)
     }
 
     /// Sets the progress of a durable state.
@@ -154,10 +160,6 @@ impl LogProgress {
             && self.installed == durable.installed
     }
 }
-
-/// The number of slots that an entry reserves. A leader with more undecided instances than this
-/// waits for the disk. After a crash, the replica recovers as many instances.
-const RESERVED_SLOTS: u64 = 16;
 
 /// Which proposals may leave before the changes of their step are stored. This follows from the
 /// last entry with progress that is stored.
@@ -192,6 +194,8 @@ mod tests {
     use crate::epaxos::command::Payload;
     use crate::epaxos::id::{Ballot, ReplicaId};
     use crate::epaxos::message::PreAccept;
+
+    const RESERVED_SLOTS: u64 = Threshold::ReservedSlots.default_value();
 
     fn proposal(slot: u64) -> Message {
         Message::PreAccept(PreAccept {

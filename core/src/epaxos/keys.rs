@@ -8,6 +8,7 @@ use std::num::NonZeroU32;
 use serde::{Deserialize, Serialize};
 
 use crate::epaxos::command::{Key, Operation, Payload};
+use crate::epaxos::thresholds::Threshold;
 
 pub use self::by_key::ByKey;
 pub use self::map::{FoundKey, KeyMap, KeyText, Lookup};
@@ -117,11 +118,16 @@ impl Keys {
         *self.ids.get_or_insert_with(key, new)
     }
 
-    /// Returns whether to call [`Keys::free_unused`], which checks every key. This is so once the
-    /// number of keys exceeds twice the number that the last call left, plus `spare`. At least half
-    /// of the keys are then new, so the calls add only a constant cost to each new key.
+    /// Returns whether the number of keys exceeds `growth` times the number that the last call of
+    /// [`Keys::free_unused`] left, plus `spare`. That function checks every key. With a growth of 2, at
+    /// least half of the keys are new, so the calls add only a constant cost to each new key.
+    pub fn has_grown(&self, growth: u64, spare: u64) -> bool {
+        self.len() as u64 > spare.saturating_add(growth * self.len_after_free as u64)
+    }
+
+    /// Like [`Keys::has_grown`], with the default growth.
     pub fn should_free_unused(&self, spare: u64) -> bool {
-        self.len() as u64 > spare.saturating_add(2 * self.len_after_free as u64)
+        self.has_grown(Threshold::KeyGrowth.default_value(), spare)
     }
 
     /// Frees the ids of all keys for which `is_used` returns `false`. Returns these ids in order.

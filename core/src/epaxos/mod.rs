@@ -183,8 +183,7 @@
 //!    store the state. `invariants` checks a replica.
 //! 3. The order of execution: [`execution`], [`component`].
 //! 4. The interface to hosts and observers: [`host`], [`journal`], [`time`], [`retention`],
-//!    [`round_trips`],
-//!    [`event`].
+//!    [`thresholds`], [`round_trips`], [`event`].
 //! 5. Data structures and functions: [`keys`], [`space`], [`prefetch`], [`log_size`], [`fnv`], [`rng`].
 //!
 //! # Differences from the 2013 paper
@@ -242,4 +241,5 @@ pub mod rules;
 pub mod snapshot;
 pub mod space;
 pub mod stored_writes;
+pub mod thresholds;
 pub mod time;

@@ -212,7 +212,8 @@ impl<M: StateMachine> Replica<M> {
         assert!(options.id.index() < replicas, "{} is not in a cluster of {replicas}", options.id);
         assert!(!options.single_acceptor || replicas == 3, "a single acceptor needs 3 replicas");
         let durable = Durable::new(replicas);
-        let unstored = options.journaled.then(|| Box::new(Unstored::since(&durable)));
+        let unstored =
+            options.journaled.then(|| Box::new(Unstored::since(&durable, &options.thresholds)));
         Self {
             durable,
             unstored,

@@ -92,10 +92,11 @@ impl RoundTrips {
 
     /// Returns whether the leader must ask a peer about this slot to learn its distance, even if no
     /// quorum needs it.
-    pub fn needs_probe(&self, now: Time, peer: ReplicaId, slot: u64) -> bool {
+    /// A busy leader probes once in `slots` instances.
+    pub fn needs_probe(&self, now: Time, peer: ReplicaId, slot: u64, slots: u64) -> bool {
         let peer = self.peer(peer);
         let is_due = peer.request.is_none_or(|(last, sent)| {
-            now.since(sent) >= if slot >= last + PROBE_SLOTS { FRESH } else { PROBE_INTERVAL }
+            now.since(sent) >= if slot >= last + slots { FRESH } else { PROBE_INTERVAL }
         });
         is_due && peer.waited(now).is_none_or(|waited| waited > ROUND_TRIP_MAX)
     }
@@ -116,9 +117,6 @@ pub const ROUND_TRIP_MAX: Duration = Duration::from_secs(2);
 
 /// A new measurement replaces an estimate of this age instead of adjusting it.
 const FRESH: Duration = Duration::from_secs(1);
-
-/// A busy leader probes a distant peer once in this many instances, if the estimate is not fresh.
-const PROBE_SLOTS: u64 = 256;
 
 /// Every leader probes a distant peer with its first instance after this time.
 const PROBE_INTERVAL: Duration = Duration::from_mins(1);

@@ -13,7 +13,7 @@ use crate::observe::view::View;
 
 /// Draws the history of a run.
 pub(super) fn of_run(view: &View) -> String {
-    let mut checker = Checker::new(view.config.options.quorums, view.config.reply_on());
+    let mut checker = Checker::for_options(&view.config.options);
     let mut cuts = 0;
     for entry in view.log.iter().take_while(|_| view.log.truncated() == 0) {
         let now = view.conditions_at(entry.id).map_or(cuts, |conditions| conditions.cuts.len());

@@ -102,7 +102,7 @@ impl Lesson {
     fn check_run(&self, last: Option<&Scene>) -> Result<(), LessonError> {
         let Some(Scene { cluster, .. }) = last else { return Ok(()) };
         let options = &self.config.options;
-        let mut checker = Checker::new(options.quorums, options.reply_on);
+        let mut checker = Checker::for_options(options);
         for entry in cluster.view().log.iter() {
             checker.step(&entry.step);
         }

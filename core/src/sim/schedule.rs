@@ -181,6 +181,9 @@ pub fn flags(config: &ClusterConfig) -> String {
             write!(flags, " --{flag} {value}").expect("writing to a string succeeds");
         }
     }
+    for (threshold, value) in config.options.thresholds.lowered() {
+        write!(flags, " --threshold {threshold}={value}").expect("writing to a string succeeds");
+    }
     write!(flags, " --seed {}", config.options.seed).expect("writing to a string succeeds");
     flags
 }

@@ -165,7 +165,7 @@ impl<'a> Simulation<'a> {
         let mut config = plan.config.clone();
         config.options.journaled = plan.disks != DiskModel::Immediate;
         let options = &config.options;
-        let mut checker = Checker::new(options.quorums, options.reply_on);
+        let mut checker = Checker::for_options(options);
         if options.journaled {
             checker.expect_stored_state();
         }

@@ -2,6 +2,8 @@
 //! Each further line is a step, with the digest of its effects. The last line holds the number of
 //! steps; it is missing if the recording was interrupted. `docs/recording.md` lists the fields.
 
+use std::collections::BTreeMap;
+
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde::de::DeserializeOwned;
@@ -12,6 +14,7 @@ use crate::epaxos::id::{ParseIdError, ReplicaId};
 use crate::epaxos::replica::{Options, ReplyOn, Timeouts};
 use crate::epaxos::retention::{FETCH_AFTER, Retention};
 use crate::epaxos::round_trips::QuorumOrder;
+use crate::epaxos::thresholds::Thresholds;
 use crate::observe::cluster_event::ClusterConfig;
 use crate::observe::encoding::{FORMAT, decode, encode};
 
@@ -48,6 +51,9 @@ pub(super) struct Header {
     adaptive_timeouts: bool,
     #[serde(default, skip_serializing_if = "is_default")]
     single_acceptor: bool,
+    /// The thresholds that are below their defaults, by name.
+    #[serde(default, skip_serializing_if = "is_default")]
+    thresholds: BTreeMap<String, u64>,
 }
 
 /// When replicas answer clients.
@@ -176,6 +182,7 @@ impl Header {
         let Timeouts { fast_path, resend, resend_max, recover } = config.options.timeouts;
         let micros =
             |time: std::time::Duration| u64::try_from(time.as_micros()).unwrap_or(u64::MAX);
+        let lowered = config.options.thresholds.lowered();
         Self {
             epaxos_recording: VERSION,
             replicas: config.replicas(),
@@ -200,6 +207,7 @@ impl Header {
             quorum_order: config.options.quorum_order,
             adaptive_timeouts: config.options.adaptive_timeouts,
             single_acceptor: config.options.single_acceptor,
+            thresholds: lowered.map(|(threshold, value)| (threshold.to_string(), value)).collect(),
         }
     }
 
@@ -218,6 +226,7 @@ impl Header {
         if self.single_acceptor && self.replicas != 3 {
             return Err("a single acceptor needs 3 replicas".to_owned());
         }
+        let lowered = self.thresholds.iter().map(|(name, value)| (name.as_str(), *value));
         let mut config = ClusterConfig { batch: self.batch, ..ClusterConfig::new(self.replicas) };
         config.options = Options {
             thrifty: self.thrifty,
@@ -244,6 +253,7 @@ impl Header {
                 max_lag_bytes: self.max_lag_bytes,
                 fetch_after: self.fetch_after,
             },
+            thresholds: Thresholds::from_named(lowered).map_err(|error| error.to_string())?,
             ..config.options
         };
         Ok(config)

@@ -117,7 +117,7 @@ impl ScheduleSearch {
     /// Starts a search from the current state of a cluster.
     pub fn new(cluster: &SimulatedCluster, goal: Goal) -> Self {
         let config: ClusterConfig = cluster.view().config.clone();
-        let mut checker = Checker::new(config.options.quorums, config.reply_on());
+        let mut checker = Checker::for_options(&config.options);
         if goal.violation {
             cluster.view().log.iter().for_each(|entry| checker.step(&entry.step));
         }

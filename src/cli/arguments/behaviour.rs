@@ -72,6 +72,9 @@ pub struct Behaviour {
     /// Fetch missed decisions when at least COUNT are missing
     #[arg(long, value_name = "COUNT", default_value_t = FETCH_AFTER, value_parser = clap::value_parser!(u64).range(1..), help_heading = "Log retention")]
     pub fetch_after: u64,
+    /// Lower a built-in threshold, such as fetch-size=2, as the scripts of 'sim' require; for replicas in memory
+    #[arg(long, value_name = "NAME=VALUE", value_parser = parse_threshold, conflicts_with = "data", help_heading = "Log retention")]
+    pub threshold: Vec<(String, u64)>,
     /// Make a replica panic once, when a command names this key, such as R2=boom
     #[arg(long, value_name = "R=KEY", value_parser = parse_panic_at, hide = true)]
     pub panic_at: Option<(ReplicaId, Key)>,
@@ -79,6 +82,12 @@ pub struct Behaviour {
 
 fn parse_quorum(text: &str) -> Result<QuorumOrder, String> {
     text.parse().map_err(|_| "expected ring or nearest".to_owned())
+}
+
+fn parse_threshold(text: &str) -> Result<(String, u64), String> {
+    let parts = text.split_once('=').and_then(|(name, value)| Some((name, value.parse().ok()?)));
+    let (name, value) = parts.ok_or("expected a name and a number, such as fetch-size=2")?;
+    Ok((name.to_owned(), value))
 }
 
 fn parse_panic_at(text: &str) -> Result<(ReplicaId, Key), String> {

@@ -189,6 +189,7 @@ fn options(config: &ClusterConfig) -> ClusterOptions {
         recover_after: own.timeouts.recover,
         seed: own.seed,
         retention: own.retention,
+        thresholds: own.thresholds,
         rules: own.rules,
         paused: true,
         ..ClusterOptions::new(config.replicas())

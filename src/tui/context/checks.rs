@@ -43,7 +43,7 @@ impl Checks {
     /// Creates the checks for a cluster without events.
     pub fn new(config: &ClusterConfig) -> Self {
         let quorums = config.options.quorums;
-        let mut checker = Checker::new(quorums, config.reply_on());
+        let mut checker = Checker::for_options(&config.options);
         if config.external {
             checker.skip_from(0);
         }

@@ -15,6 +15,7 @@ use crate::epaxos::instance::Instance;
 use crate::epaxos::message::{Fetch, Message};
 use crate::epaxos::quorum::ReplicaSet;
 use crate::epaxos::replica::{Output, Replica, send};
+use crate::epaxos::thresholds::Threshold;
 use crate::epaxos::time::Time;
 
 /// A request for missed decisions of one row.
@@ -92,7 +93,8 @@ impl<M: StateMachine> Replica<M> {
         out: &mut Vec<Output>,
     ) {
         let committed = self.execution.committed(row);
-        let asked = end.min(committed.saturating_add(FETCHED_AT_ONCE));
+        let asked =
+            end.min(committed.saturating_add(self.options.thresholds[Threshold::FetchSize]));
         self.fetching.insert(row, Fetching { from, asked, end, committed, bytes: 0 });
         let fetch = Fetch { instance: InstanceId::new(row, committed), until: asked - 1 };
         out.push(Output::Send { to: from, message: Message::Fetch(fetch) });
@@ -107,7 +109,9 @@ impl<M: StateMachine> Replica<M> {
         if decision.slot < fetching.asked {
             fetching.bytes += self.durable.instances.get(decision).map_or(0, Instance::bytes);
         }
-        if decided < fetching.asked && fetching.bytes <= FETCHED_BYTES_MAX {
+        if decided < fetching.asked
+            && fetching.bytes <= self.options.thresholds[Threshold::FetchBytes]
+        {
             return;
         }
         let (from, end) = (fetching.from, fetching.end);
@@ -137,7 +141,8 @@ impl<M: StateMachine> Replica<M> {
     /// Sends the requested decisions that this replica has.
     pub(super) fn on_fetch(&self, from: ReplicaId, message: &Fetch, out: &mut Vec<Output>) {
         let Fetch { instance: InstanceId { replica: row, slot: first }, until } = *message;
-        let last = until.min(first.saturating_add(FETCHED_AT_ONCE - 1));
+        let last =
+            until.min(first.saturating_add(self.options.thresholds[Threshold::FetchSize] - 1));
         let requested = self.durable.instances.row_from(row, first);
         let requested = requested.take_while(|(slot, _)| *slot <= last);
         let instances = requested.map(|(slot, instance)| (InstanceId::new(row, slot), instance));
@@ -152,8 +157,9 @@ impl<M: StateMachine> Replica<M> {
         out: &mut Vec<Output>,
     ) {
         let mut bytes = 0;
-        for (_, (id, instance)) in (0..FETCHED_AT_ONCE).zip(instances) {
-            if bytes > FETCHED_BYTES_MAX {
+        for (_, (id, instance)) in (0..self.options.thresholds[Threshold::FetchSize]).zip(instances)
+        {
+            if bytes > self.options.thresholds[Threshold::FetchBytes] {
                 break;
             }
             if let Some(decision) = (self.options.rules.decision)(id, instance) {
@@ -163,10 +169,3 @@ impl<M: StateMachine> Replica<M> {
         }
     }
 }
-
-/// The maximum number of decisions in one request, and in one reply.
-const FETCHED_AT_ONCE: u64 = 256;
-
-/// The size of the keys and values after which a reply ends, in bytes. The last instance may exceed
-/// it.
-const FETCHED_BYTES_MAX: u64 = 1 << 20;

@@ -13,7 +13,8 @@ use crate::epaxos::keys::KeyAccesses;
 use crate::epaxos::log_size::LogSize;
 use crate::epaxos::message::{Commit, Message};
 use crate::epaxos::replica::durable_store::apply;
-use crate::epaxos::replica::{Attempt, Output, Replica, ReplyOn, Stage};
+use crate::epaxos::replica::{Attempt, Options, Output, Replica, ReplyOn, Stage};
+use crate::epaxos::thresholds::Threshold;
 use crate::epaxos::time::Time;
 
 impl<M: StateMachine> Replica<M> {
@@ -185,7 +186,8 @@ impl<M: StateMachine> Replica<M> {
             let blocked = known(instance).expect("a committed instance is recorded");
             let end = blocked.attributes.deps.prefix(on.replica);
             missed_end = Some(end);
-            let end = end.min(on.slot.saturating_add(MISSED_AT_ONCE));
+            let at_once = self.options.thresholds[Threshold::RecoveredAtOnce];
+            let end = end.min(on.slot.saturating_add(at_once));
             let after = (on.slot + 1..end).map(|slot| InstanceId::new(on.replica, slot));
             missed.extend(after.filter(|id| known(*id).is_none()));
         }
@@ -260,12 +262,10 @@ impl<M: StateMachine> Replica<M> {
     /// Applies a command, unless its request has taken effect before or may have. Returns the
     /// outcome, and whether the command is such a repetition.
     fn apply(&mut self, command: &Command) -> (Outcome, bool) {
-        apply(&mut self.machine, &mut self.requests, self.options.rules, command)
+        let Options { rules, thresholds, .. } = &self.options;
+        apply(&mut self.machine, &mut self.requests, rules, thresholds, command)
     }
 }
-
-/// How many missed instances of a row the replica recovers at a time.
-const MISSED_AT_ONCE: u64 = 256;
 
 #[cfg(test)]
 mod tests {
@@ -274,7 +274,7 @@ mod tests {
 
     use super::*;
     use crate::epaxos::command::{Operation, Payload, RequestId};
-    use crate::epaxos::replica::{Input, Options};
+    use crate::epaxos::replica::Input;
     use crate::kv::Store;
 
     #[test]

@@ -8,6 +8,7 @@ use crate::epaxos::journal::StoredContents;
 use crate::epaxos::replica::requests::Requests;
 use crate::epaxos::rules::Rules;
 use crate::epaxos::stored_writes::StoredWrites;
+use crate::epaxos::thresholds::Thresholds;
 
 /// The part of the state that must survive a crash only if
 /// [`Durable::keeps_store`](crate::epaxos::durable::Durable::keeps_store) holds. The
@@ -51,10 +52,15 @@ impl<M: StateMachine> DurableStore<M> {
         self.requests.stored_writes()
     }
 
-    /// Applies the commands of an instance.
+    /// Applies the commands of an instance, with the default thresholds.
     pub fn execute(&mut self, payload: &Payload, rules: &Rules) {
+        self.execute_with(payload, rules, &Thresholds::default());
+    }
+
+    /// Applies the commands of an instance.
+    pub fn execute_with(&mut self, payload: &Payload, rules: &Rules, thresholds: &Thresholds) {
         for command in payload.commands() {
-            apply(&mut self.machine, &mut self.requests, rules, command);
+            apply(&mut self.machine, &mut self.requests, rules, thresholds, command);
         }
         self.executed += 1;
     }
@@ -66,6 +72,7 @@ pub(super) fn apply(
     machine: &mut impl StateMachine,
     requests: &mut Requests,
     rules: &Rules,
+    thresholds: &Thresholds,
     command: &Command,
 ) -> (Outcome, bool) {
     let known = requests.outcome(command);
@@ -73,6 +80,6 @@ pub(super) fn apply(
         return (outcome, true);
     }
     let outcome = machine.apply(&command.operation);
-    requests.remember(command, &outcome);
+    requests.remember(command, &outcome, thresholds);
     (outcome, false)
 }

@@ -13,28 +13,25 @@ use crate::epaxos::event::Reason;
 use crate::epaxos::id::{InstanceId, REPLICAS_MAX, ReplicaId};
 use crate::epaxos::message::{Commit, Message, SnapshotContent, ValidateReply};
 use crate::epaxos::replica::{Output, Replica};
+use crate::epaxos::thresholds::Threshold;
 use crate::epaxos::time::Time;
 
 /// How many slots beyond the committed prefix of a row a message may name. This is twice the number
 /// of commands that the others retain for a replica that is down
 /// ([`MAX_LAG`](crate::epaxos::retention::MAX_LAG)). A replica that lacks more is lagging.
-pub const AHEAD_MAX: u64 = 1 << 20;
+pub const AHEAD_MAX: u64 = Threshold::SlotsAhead.default_value();
 
 /// The maximum memory for instances that are not executed, in bytes. At this limit a replica leads
 /// no new commands and records only the next slots of each row.
-pub const BACKLOG_BYTES_MAX: u64 = 256 << 20;
+pub const BACKLOG_BYTES_MAX: u64 = Threshold::BacklogBytes.default_value();
 
 /// The same limit for a lagging replica. It leaves enough room to catch up, if that is still
 /// possible.
-pub const LAGGING_BYTES_MAX: u64 = 4 << 20;
+pub const LAGGING_BYTES_MAX: u64 = Threshold::LaggingBytes.default_value();
 
 /// The approximate size of an instance without its keys and values, in bytes. Includes the numbers
 /// of its keys, its timer and its vertex in the execution graph.
 const INSTANCE_BYTES: u64 = 768;
-
-/// How many slots beyond the committed prefix of a row a replica at its memory limit still records.
-/// Without the next slot, the replica could never make progress.
-const NEAR: u64 = 64;
 
 impl<M: StateMachine> Replica<M> {
     /// Returns the approximate memory for instances that are not executed, in bytes.
@@ -51,7 +48,7 @@ impl<M: StateMachine> Replica<M> {
 
     /// Whether the replica has room for new commands from clients.
     pub fn has_room(&self) -> bool {
-        self.backlog_bytes() < BACKLOG_BYTES_MAX
+        self.backlog_bytes() < self.options.thresholds[Threshold::BacklogBytes]
     }
 
     /// Returns the reason to ignore a message that names too high a slot or `seq`, or for which the
@@ -83,7 +80,9 @@ impl<M: StateMachine> Replica<M> {
         if row == self.options.id {
             self.durable.next_slot
         } else if row.index() < self.options.quorums.replicas() {
-            self.execution.committed(row).saturating_add(AHEAD_MAX)
+            self.execution
+                .committed(row)
+                .saturating_add(self.options.thresholds[Threshold::SlotsAhead])
         } else {
             0
         }
@@ -159,11 +158,13 @@ impl<M: StateMachine> Replica<M> {
         // A lagging replica executes nothing beyond its gap, however many instances of the row it
         // has committed.
         let (next, most) = if self.missing().is_some() {
-            (self.execution.executed(id.replica), LAGGING_BYTES_MAX)
+            (self.execution.executed(id.replica), Threshold::LaggingBytes)
         } else {
-            (self.execution.committed(id.replica), BACKLOG_BYTES_MAX)
+            (self.execution.committed(id.replica), Threshold::BacklogBytes)
         };
-        id.slot < next.saturating_add(NEAR) || self.backlog_bytes() < most
+        let thresholds = &self.options.thresholds;
+        id.slot < next.saturating_add(thresholds[Threshold::NearSlots])
+            || self.backlog_bytes() < thresholds[most]
     }
 
     /// Fetches the instances between the log and a message beyond the limits. Ensures that the

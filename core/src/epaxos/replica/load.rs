@@ -12,12 +12,14 @@ use std::time::Duration;
 use crate::epaxos::command::StateMachine;
 use crate::epaxos::id::{InstanceId, ReplicaId};
 use crate::epaxos::replica::{Attempt, Replica, Stage};
+use crate::epaxos::thresholds::Threshold;
 use crate::epaxos::time::Time;
 
 impl<M: StateMachine> Replica<M> {
     /// Whether so many instances are undecided here that replies may take long.
     pub(super) fn is_loaded(&self) -> bool {
-        self.attempts.len() + self.recovery_timers.len() >= LOADED
+        let undecided = self.attempts.len() + self.recovery_timers.len();
+        undecided as u64 >= self.options.thresholds[Threshold::Loaded]
     }
 
     /// Returns the number of undecided instances whose commands this replica knows.
@@ -44,7 +46,9 @@ impl<M: StateMachine> Replica<M> {
     /// Whether to postpone a request that was repeated or postponed `resends` times, including this
     /// time. This requires that all replicas with missing replies are up.
     pub(super) fn can_postpone_resend(&self, now: Time, id: InstanceId, resends: u32) -> bool {
-        if resends > POSTPONED_MAX || !self.is_loaded() {
+        if u64::from(resends) > self.options.thresholds[Threshold::Postponements]
+            || !self.is_loaded()
+        {
             return false;
         }
         let within = self.options.timeouts.resend_max;
@@ -60,15 +64,10 @@ impl<M: StateMachine> Replica<M> {
     /// requires that its leader is up.
     pub(super) fn can_postpone_recovery(&self, now: Time, id: InstanceId, times: u32) -> bool {
         let within = self.options.timeouts.resend_max;
-        times <= POSTPONED_MAX && self.is_slow(now, id.replica, within)
+        u64::from(times) <= self.options.thresholds[Threshold::Postponements]
+            && self.is_slow(now, id.replica, within)
     }
 }
-
-/// The number of undecided instances from which a replica counts as loaded.
-const LOADED: usize = 1_024;
-
-/// How often a replica postpones one request or one recovery.
-const POSTPONED_MAX: u32 = 3;
 
 #[cfg(test)]
 mod tests {
@@ -80,6 +79,7 @@ mod tests {
     use crate::epaxos::replica::{Input, Options, Output};
     use crate::kv::Store;
 
+    const LOADED: usize = 1_024;
     const SECOND: Duration = Duration::from_secs(1);
 
     fn command(number: u64) -> Command {

@@ -9,6 +9,7 @@ use crate::epaxos::quorum::Quorums;
 use crate::epaxos::retention::Retention;
 use crate::epaxos::round_trips::QuorumOrder;
 use crate::epaxos::rules::Rules;
+use crate::epaxos::thresholds::Thresholds;
 
 /// When the replica answers a client.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -104,6 +105,10 @@ pub struct Options {
     pub seed: u64,
     /// How much of its log the replica retains.
     pub retention: Retention,
+    /// The other sizes and counts at which the replica changes what it does. Like the rules, they
+    /// belong to the cluster, and are no part of an encoded replica.
+    #[serde(skip)]
+    pub thresholds: Thresholds,
     /// Whether the replica creates events. Events cost time, so a host without subscribers turns
     /// them off.
     pub observed: bool,
@@ -134,6 +139,7 @@ impl Options {
             timeouts: Timeouts::default(),
             seed: 0,
             retention: Retention::default(),
+            thresholds: Thresholds::default(),
             observed: true,
             journaled: false,
             rules: &Rules::STANDARD,

@@ -12,6 +12,7 @@ use crate::epaxos::message::{Message, MessageKind, PreAccept, PreAcceptReply};
 use crate::epaxos::quorum::{PreAcceptTally, ReplicaSet, Verdict};
 use crate::epaxos::replica::{Attempt, Output, Replica, Stage};
 use crate::epaxos::round_trips::QuorumOrder;
+use crate::epaxos::thresholds::Threshold;
 use crate::epaxos::time::Time;
 
 impl<M: StateMachine> Replica<M> {
@@ -40,8 +41,10 @@ impl<M: StateMachine> Replica<M> {
         let message = Message::PreAccept(PreAccept { instance: id, ballot, payload, attributes });
         let asked = self.peers_for(now, self.options.quorums.fast(), ReplicaSet::default());
         let probes = self.options.quorum_order == QuorumOrder::Nearest;
+        let slots = self.options.thresholds[Threshold::ProbeSlots];
         for to in self.peers() {
-            if !(asked.contains(to) || probes && self.round_trips.needs_probe(now, to, id.slot)) {
+            let is_probe = || probes && self.round_trips.needs_probe(now, to, id.slot, slots);
+            if !(asked.contains(to) || is_probe()) {
                 continue;
             }
             if self.options.measures_round_trips() {

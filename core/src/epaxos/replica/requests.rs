@@ -17,6 +17,7 @@ use crate::epaxos::instance::Path;
 use crate::epaxos::replica::{Output, Replica};
 use crate::epaxos::space::Row;
 use crate::epaxos::stored_writes::StoredWrites;
+use crate::epaxos::thresholds::Thresholds;
 use crate::epaxos::time::Time;
 
 use self::remembered::RequestOutcomes;
@@ -182,8 +183,13 @@ impl Requests {
     }
 
     /// Records the outcome of a command, if its client can repeat it.
-    pub(super) fn remember(&mut self, command: &Command, outcome: &Outcome) {
-        self.remembered.insert(command, outcome);
+    pub(super) fn remember(
+        &mut self,
+        command: &Command,
+        outcome: &Outcome,
+        thresholds: &Thresholds,
+    ) {
+        self.remembered.insert(command, outcome, thresholds);
     }
 }
 

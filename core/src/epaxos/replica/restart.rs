@@ -65,7 +65,8 @@ impl<M: StateMachine> Replica<M> {
         store: DurableStore<M>,
         has_store: bool,
     ) -> Self {
-        let unstored = options.journaled.then(|| Box::new(Unstored::since(&durable)));
+        let unstored =
+            options.journaled.then(|| Box::new(Unstored::since(&durable, &options.thresholds)));
         let DurableStore { machine, requests, executed } = store;
         let new = Self::new(options, machine);
         let mut replica = Self { durable, requests, executed, unstored, ..new };

@@ -4,6 +4,7 @@ use crate::epaxos::command::StateMachine;
 use crate::epaxos::event::{Event, Timer, TimerKind};
 use crate::epaxos::id::{Ballot, InstanceId};
 use crate::epaxos::replica::{Attempt, Output, Replica, Stage, Timeouts};
+use crate::epaxos::thresholds::Threshold;
 use crate::epaxos::time::Time;
 
 impl<M: StateMachine> Replica<M> {
@@ -51,7 +52,7 @@ impl<M: StateMachine> Replica<M> {
             Stage::PreAccepting(_) => self.resend_pre_accept(id, out),
             Stage::Accepting { .. } => self.resend_accept(id, out),
             Stage::Recovering(_) | Stage::Validating(_) | Stage::Waiting(_)
-                if resends > RESENDS_MAX =>
+                if u64::from(resends) > self.options.thresholds[Threshold::RecoveryResends] =>
             {
                 // A member of the quorum may have failed. A new ballot can use another quorum.
                 return self.recover_instance(now, id, out);
@@ -118,6 +119,3 @@ impl<M: StateMachine> Replica<M> {
         }
     }
 }
-
-/// How often a recovery repeats a request before it starts again in a higher ballot.
-const RESENDS_MAX: u32 = 3;

@@ -15,6 +15,7 @@ use crate::epaxos::log_size::LogSize;
 use crate::epaxos::message::{Executed, Message};
 use crate::epaxos::prefetch::{self, PREFETCHED};
 use crate::epaxos::replica::{Output, Replica, send};
+use crate::epaxos::thresholds::Threshold;
 use crate::epaxos::time::Time;
 
 impl<M: StateMachine> Replica<M> {
@@ -159,7 +160,8 @@ impl<M: StateMachine> Replica<M> {
 
     /// Whether truncating up to `up_to` removes enough to be worth the work.
     pub(super) fn is_worth_truncating(&self, up_to: &Dependencies) -> bool {
-        let stride = (self.options.retention.retain / 4).clamp(1, STRIDE_MAX);
+        let size = self.options.thresholds[Threshold::TruncationSize];
+        let stride = (self.options.retention.retain / 4).clamp(1, size);
         let truncated = &self.durable.truncated;
         let slots = up_to.slots_beyond(truncated);
         if slots == 0 || slots >= stride {
@@ -209,7 +211,8 @@ impl<M: StateMachine> Replica<M> {
     /// forgets a key only after all other replicas have truncated these instances as well. Lagging
     /// replicas do not count: their replies are ignored.
     fn forget_keys(&mut self) {
-        if !self.keys.should_free_unused(self.options.retention.retain) {
+        let growth = self.options.thresholds[Threshold::KeyGrowth];
+        if !self.keys.has_grown(growth, self.options.retention.retain) {
             return;
         }
         let mut truncated = self.durable.truncated;
@@ -224,7 +227,3 @@ impl<M: StateMachine> Replica<M> {
         }
     }
 }
-
-/// The minimum number of instances in one truncation, unless `retain` is small or the instances are
-/// large.
-const STRIDE_MAX: u64 = 16;

@@ -11,6 +11,7 @@ use crate::epaxos::id::InstanceId;
 use crate::epaxos::instance::Instance;
 use crate::epaxos::journal::{ChangedInstance, JournalEntry, LogProgress, StoredContents};
 use crate::epaxos::replica::{DurableStore, Replica, StoredState};
+use crate::epaxos::thresholds::{Threshold, Thresholds};
 
 /// The changes since the last entry of the journal.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -30,7 +31,7 @@ pub(super) struct Unstored {
 
 impl Unstored {
     /// Returns the changes of a replica whose host has stored `durable`: none.
-    pub(super) fn since(durable: &Durable) -> Self {
+    pub(super) fn since(durable: &Durable, thresholds: &Thresholds) -> Self {
         Self {
             empties_store: false,
             installed: None,
@@ -38,7 +39,7 @@ impl Unstored {
             truncated: Vec::new(),
             payloads: BTreeMap::new(),
             executed: Vec::new(),
-            progress: LogProgress::of(durable),
+            progress: LogProgress::reserving(durable, thresholds[Threshold::ReservedSlots]),
         }
     }
 
@@ -57,7 +58,8 @@ impl<M: StateMachine> Replica<M> {
         let installed = unstored.installed.take();
         let has_progress = installed.is_some() || !unstored.progress.is_of(&self.durable);
         let progress = has_progress.then(|| {
-            unstored.progress = LogProgress::of(&self.durable);
+            let slots = self.options.thresholds[Threshold::ReservedSlots];
+            unstored.progress = LogProgress::reserving(&self.durable, slots);
             unstored.progress.clone()
         });
         let truncated = std::mem::take(&mut unstored.truncated).into_iter();

@@ -9,6 +9,7 @@ use crate::epaxos::command::{Client, Command, Outcome};
 use crate::epaxos::keys::KeyMap;
 use crate::epaxos::replica::requests::writes::{WriteStatus, Writes};
 use crate::epaxos::stored_writes::StoredWrites;
+use crate::epaxos::thresholds::{Threshold, Thresholds};
 
 /// The outcomes of executed commands of named clients.
 ///
@@ -48,14 +49,14 @@ impl RequestOutcomes {
     }
 
     /// Records the outcome of a new command.
-    pub(super) fn insert(&mut self, command: &Command, outcome: &Outcome) {
+    pub(super) fn insert(&mut self, command: &Command, outcome: &Outcome, thresholds: &Thresholds) {
         let Command { request, operation } = command;
         let Client::Named(client) = &request.client else { return };
         if operation.is_write() {
             let writes = self.writes.get_or_insert_with(operation.key(), |_| Writes::default());
-            writes.insert(client, request.number, operation);
+            writes.insert(client, request.number, operation, thresholds);
         } else {
-            self.reads.insert(command, outcome.clone());
+            self.reads.insert(command, outcome.clone(), thresholds);
         }
     }
 }
@@ -87,12 +88,14 @@ impl RequestOutcomes {
 }
 
 impl Reads {
-    fn insert(&mut self, command: &Command, outcome: Outcome) {
+    fn insert(&mut self, command: &Command, outcome: Outcome, thresholds: &Thresholds) {
         let command = Arc::new(command.clone());
         self.bytes += size(&command, &outcome);
         self.recent.push_back(Arc::clone(&command));
         self.outcomes.insert(command, outcome);
-        while self.recent.len() > READS_MAX || self.bytes > READ_BYTES_MAX {
+        while self.recent.len() as u64 > thresholds[Threshold::RememberedReads]
+            || self.bytes as u64 > thresholds[Threshold::RememberedReadBytes]
+        {
             let Some(oldest) = self.recent.pop_front() else { return };
             if let Some(outcome) = self.outcomes.remove(&oldest) {
                 self.bytes -= size(&oldest, &outcome);
@@ -110,17 +113,14 @@ fn size(command: &Command, outcome: &Outcome) -> usize {
     command.operation.size() + value
 }
 
-/// The maximum number of reads.
-const READS_MAX: usize = 1000;
-
-/// The maximum size of the keys and values of all reads, in bytes.
-const READ_BYTES_MAX: usize = 4 << 20;
-
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::epaxos::command::{Operation, RequestId};
     use crate::epaxos::replica::REMEMBERED_WRITES;
+
+    const READS_MAX: usize = 1000;
+    const READ_BYTES_MAX: usize = 4 << 20;
 
     fn write(key: &str, number: usize) -> Command {
         let request = RequestId::named("ann", number as u64);
@@ -134,16 +134,20 @@ mod tests {
     #[test]
     fn only_later_writes_of_its_key_make_a_write_unknown() {
         let mut remembered = RequestOutcomes::default();
-        remembered.insert(&write("x", 0), &Outcome::Written);
+        remembered.insert(&write("x", 0), &Outcome::Written, &Thresholds::default());
         for number in 1..=3 * REMEMBERED_WRITES {
-            remembered.insert(&write("y", number), &Outcome::Written);
-            remembered.insert(&read("x", number), &Outcome::NotFound);
+            remembered.insert(&write("y", number), &Outcome::Written, &Thresholds::default());
+            remembered.insert(&read("x", number), &Outcome::NotFound, &Thresholds::default());
         }
         for number in 1..REMEMBERED_WRITES {
-            remembered.insert(&write("x", number), &Outcome::Written);
+            remembered.insert(&write("x", number), &Outcome::Written, &Thresholds::default());
         }
         assert_eq!(remembered.get(&write("x", 0)), Some(Outcome::Written));
-        remembered.insert(&write("x", REMEMBERED_WRITES), &Outcome::Written);
+        remembered.insert(
+            &write("x", REMEMBERED_WRITES),
+            &Outcome::Written,
+            &Thresholds::default(),
+        );
         assert_eq!(remembered.get(&write("x", 0)), Some(Outcome::Unknown));
         assert_eq!(remembered.get(&write("x", 1)), Some(Outcome::Written));
         assert_eq!(remembered.get(&write("x", REMEMBERED_WRITES + 1)), None);
@@ -153,7 +157,7 @@ mod tests {
     fn the_latest_reads_are_remembered() {
         let mut remembered = RequestOutcomes::default();
         for number in 0..=READS_MAX {
-            remembered.insert(&read("x", number), &Outcome::NotFound);
+            remembered.insert(&read("x", number), &Outcome::NotFound, &Thresholds::default());
         }
         assert_eq!(remembered.get(&read("x", 0)), None);
         assert_eq!(remembered.get(&read("x", 1)), Some(Outcome::NotFound));
@@ -165,7 +169,7 @@ mod tests {
         let mut remembered = RequestOutcomes::default();
         let value = Outcome::Found(vec![b'v'; READ_BYTES_MAX / 4].into());
         for number in 0..10 {
-            remembered.insert(&read("x", number), &value);
+            remembered.insert(&read("x", number), &value, &Thresholds::default());
             assert!(remembered.reads.bytes <= READ_BYTES_MAX);
         }
         assert_eq!(remembered.get(&read("x", 9)), Some(value));

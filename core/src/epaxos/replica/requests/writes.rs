@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::epaxos::command::Operation;
 use crate::epaxos::fnv::{OFFSET, fnv};
 use crate::epaxos::replica::requests::numbers::Numbers;
+use crate::epaxos::thresholds::{Threshold, Thresholds};
 
 mod stored;
 
@@ -92,11 +93,17 @@ impl Writes {
     }
 
     /// Records that a write of the key takes effect.
-    pub(super) fn insert(&mut self, client: &Arc<str>, number: u64, operation: &Operation) {
-        if self.recent.len() == REMEMBERED_WRITES
+    pub(super) fn insert(
+        &mut self,
+        client: &Arc<str>,
+        number: u64,
+        operation: &Operation,
+        thresholds: &Thresholds,
+    ) {
+        if self.recent.len() as u64 == thresholds[Threshold::RememberedWrites]
             && let Some(Write { client, number, .. }) = self.recent.pop_front()
         {
-            self.older.get_or_insert_default().insert(client, number);
+            self.older.get_or_insert_default().insert(client, number, thresholds);
         }
         let digest = digest(operation);
         self.recent.push_back(Write { client: client.clone(), number, digest });
@@ -111,7 +118,7 @@ impl Older {
         }
     }
 
-    fn insert(&mut self, client: Arc<str>, number: u64) {
+    fn insert(&mut self, client: Arc<str>, number: u64, thresholds: &Thresholds) {
         self.count += 1;
         // A client that was dropped earlier may have used any number up to `floor`.
         let floor = self.floor;
@@ -127,11 +134,12 @@ impl Older {
         self.by_age.insert(self.count, client);
         let before = used.numbers.ranges();
         used.numbers.insert(number);
-        if self.ranges - before + used.numbers.ranges() > RANGES_MAX {
+        let ranges = self.ranges - before + used.numbers.ranges();
+        if ranges as u64 > thresholds[Threshold::RememberedRanges] {
             used.numbers.close_lowest_gap();
         }
         self.ranges = self.ranges - before + used.numbers.ranges();
-        if self.clients.len() > CLIENTS_MAX {
+        if self.clients.len() as u64 > thresholds[Threshold::RememberedClients] {
             self.drop_oldest_client();
         }
     }
@@ -154,26 +162,23 @@ fn digest(operation: &Operation) -> u64 {
     }
 }
 
-/// For how many later writes of its key, by named clients, a replica knows whether a write has
-/// taken effect.
-pub const REMEMBERED_WRITES: usize = 100;
-
-/// The maximum number of clients with a set of used numbers, per key.
-const CLIENTS_MAX: usize = 1000;
-
-/// The maximum number of ranges in all sets, per key. Each client may have one more.
-const RANGES_MAX: usize = 1000;
+/// The default of [`Threshold::RememberedWrites`].
+#[expect(clippy::cast_possible_truncation, reason = "the value is small")]
+pub const REMEMBERED_WRITES: usize = Threshold::RememberedWrites.default_value() as usize;
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    const CLIENTS_MAX: usize = 1000;
+    const RANGES_MAX: usize = 1000;
 
     /// Executes a write if it is new. Returns its status before that.
     fn execute(writes: &mut Writes, client: &str, number: u64) -> WriteStatus {
         let operation = Operation::put("x", "1");
         let status = writes.status(client, number, &operation);
         if status == WriteStatus::New {
-            writes.insert(&client.into(), number, &operation);
+            writes.insert(&client.into(), number, &operation, &Thresholds::default());
         }
         status
     }
@@ -246,7 +251,7 @@ mod tests {
         assert_eq!(execute(&mut writes, "alice", 7), WriteStatus::New);
         let delete = Operation::delete("x");
         assert_eq!(writes.status("alice", 7, &delete), WriteStatus::New);
-        writes.insert(&"alice".into(), 7, &delete);
+        writes.insert(&"alice".into(), 7, &delete, &Thresholds::default());
         assert_eq!(writes.status("alice", 7, &delete), WriteStatus::Written);
         assert_eq!(execute(&mut writes, "alice", 7), WriteStatus::Written);
         execute_others(&mut writes, REMEMBERED_WRITES, 1);

@@ -16,6 +16,7 @@ use crate::epaxos::message::{
 };
 use crate::epaxos::quorum::ReplicaSet;
 use crate::epaxos::replica::{Output, Replica};
+use crate::epaxos::thresholds::Threshold;
 
 /// A snapshot of this replica. A crash loses it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -74,7 +75,8 @@ impl<M: StateMachine> Replica<M> {
     fn take_snapshot(&mut self) -> OutgoingSnapshot {
         // The receiver takes the executed prefixes for a progress report.
         self.durable.has_reported = true;
-        let mut parts = Parts::new(self.options.retention.retain_bytes.min(PART_BYTES));
+        let part_bytes = self.options.thresholds[Threshold::SnapshotPartBytes];
+        let mut parts = Parts::new(self.options.retention.retain_bytes.min(part_bytes));
         // The instances come last. If this replica restarts and creates the same snapshot again, it
         // may have truncated some of them, but the parts before them are the same.
         for (key, value) in self.machine.contents() {
@@ -144,9 +146,6 @@ impl Parts {
         self.list.last_mut().expect("there is always a part")
     }
 }
-
-/// The maximum size of a part, in bytes. A single larger item may exceed it.
-const PART_BYTES: u64 = 1 << 20;
 
 /// The approximate size of an item without its keys and values, in bytes.
 const ITEM_BYTES: u64 = 100;
