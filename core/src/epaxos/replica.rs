@@ -330,6 +330,11 @@ impl<M: StateMachine> Replica<M> {
         self.retained.iter().copied().sum()
     }
 
+    /// Returns the number of keys in the conflict index.
+    pub fn known_keys(&self) -> usize {
+        self.keys.len()
+    }
+
     /// Returns whether a committed instance waits for the decision of another one.
     pub fn is_blocked(&self) -> bool {
         self.execution.pending() > 0

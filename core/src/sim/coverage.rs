@@ -2,6 +2,7 @@
 
 use crate::epaxos::command::Payload;
 use crate::epaxos::event::{Cause, Event, Rule};
+use crate::sim::pairs::PairCounts;
 
 /// The coverage of any number of runs.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -20,6 +21,8 @@ pub struct Coverage {
     pub recovered: u64,
     /// How often each recovery rule applied, in the order of [`Rule::ALL`].
     pub rules: [u64; Rule::ALL.len()],
+    /// The runs in which a rule was followed by a way to forget, and then by a late message.
+    pub pairs: PairCounts,
     /// Executions of no-ops, at any replica.
     pub noops: u64,
     /// Instances that repeat commands whose first instance was committed as a no-op.
@@ -104,6 +107,7 @@ impl Coverage {
         *recoveries += other.recoveries;
         *recovered += other.recovered;
         rules.iter_mut().zip(other.rules).for_each(|(mine, theirs)| *mine += theirs);
+        self.pairs.add(&other.pairs);
         self.noops += other.noops;
         self.led_again += other.led_again;
         self.components += other.components;

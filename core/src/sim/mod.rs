@@ -9,6 +9,7 @@
 pub mod closed_loop;
 pub mod cluster;
 pub mod coverage;
+pub mod pairs;
 pub mod plan;
 pub mod replicas;
 pub mod schedule;

@@ -4,6 +4,9 @@
 //! Each run has a random subset of the kinds of faults. Runs with all of them are similar to each
 //! other, and some bugs need a particular fault to be absent (Groce et al., "Swarm testing", 2012).
 
+mod limits;
+mod rounds;
+
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,9 +16,11 @@ use fastrand::Rng;
 use crate::epaxos::id::ReplicaId;
 use crate::epaxos::quorum::{CLUSTER_SIZES, ReplicaSet};
 use crate::epaxos::replica::ReplyOn;
-use crate::epaxos::retention::{MAX_LAG, Retention};
 use crate::observe::cluster_event::ClusterConfig;
 use crate::observe::topology::Topology;
+use crate::sim::plan::limits::{random_retention, random_retention_in_bytes, random_thresholds};
+
+pub use self::rounds::{Frozen, Round};
 
 /// The conditions of one run. Unless stated otherwise, percentages are shares of all actions,
 /// messages or operations.
@@ -79,6 +84,13 @@ pub struct Plan {
     /// The sites of the replicas. Messages then usually arrive in the order of their distances, and
     /// advance the clock of their receiver.
     pub topology: Option<Arc<Topology>>,
+    /// The rounds with frozen messages. Each has all `actions` and `proposals`. Without rounds, the run
+    /// has these once, and no message is frozen.
+    pub rounds: Vec<Round>,
+    /// The replicas that also run without events, as they do without a monitor.
+    pub unwatched: ReplicaSet,
+    /// Whether the clients that repeat no requests have no name.
+    pub anonymous: bool,
 }
 
 /// How the disk of a replica stores changes.
@@ -109,6 +121,69 @@ pub enum DeliveryOrder {
 impl Plan {
     /// Creates the conditions of a run. `replicas` overrides the random cluster size.
     pub fn from_seed(seed: u64, replicas: Option<usize>) -> Self {
+        let mut rng = Rng::with_seed(seed ^ VARIATION);
+        let basic = Self::basic(seed, replicas);
+        let mut plan = match rng.u8(..100) {
+            0..50 => basic,
+            50..97 => basic.with_rounds(1, &mut rng),
+            _ => basic.with_rounds(rng.usize(3..=10), &mut rng),
+        };
+        if rng.u8(..4) != 0 {
+            plan.config.options.thresholds = random_thresholds(&mut rng);
+        }
+        if rng.u8(..4) == 0 {
+            plan.disks = DiskModel::Late;
+        }
+        if rng.u8(..8) == 0 {
+            plan.unwatched =
+                ReplicaId::all(plan.config.replicas()).filter(|_| rng.bool()).collect();
+            plan.anonymous = rng.bool();
+        }
+        plan
+    }
+
+    /// Returns the plan without the conditions that a script cannot cause: lost writes, and anonymous
+    /// clients.
+    #[must_use]
+    pub fn scriptable(self) -> Self {
+        Self { disks: DiskModel::Immediate, anonymous: false, ..self }
+    }
+
+    /// Returns a variant with rounds, in which replicas truncate. Each round begins with a few
+    /// conflicting commands, and with enough timers to recover them.
+    fn with_rounds(mut self, count: usize, rng: &mut Rng) -> Self {
+        let options = &mut self.config.options;
+        let (quorums, replicas) = (options.quorums, options.quorums.replicas());
+        options.retention = random_retention_in_bytes(rng);
+        if count > 1 && rng.bool() {
+            // A truncation removes several instances at a time only if `retain` is 8 or more.
+            options.retention.retain = rng.u64(4..=12);
+        }
+        let mut leaders = ReplicaSet::default();
+        let size = one_of(rng, [2, 2, 3]);
+        while leaders.len() < size {
+            leaders.insert(random_replica(rng, replicas));
+        }
+        // Further faults mostly end the attempts that the frozen messages belong to.
+        let faults = u8::from(rng.u8(..3) == 0);
+        Self {
+            rounds: (0..count).map(|_| Round::random(quorums, leaders, rng)).collect(),
+            leaders,
+            keys: one_of(rng, [1, 1, 2]),
+            proposals: one_of(rng, [2, 2, 3, 5]),
+            timers: one_of(rng, [5, 12, 25]),
+            actions: one_of(rng, [40, 80, 120]),
+            loss: self.loss * faults,
+            crashes: self.crashes * faults,
+            partitions: self.partitions * faults,
+            late: BTreeMap::new(),
+            ..self
+        }
+    }
+
+    /// Creates the conditions of a short run that [`Plan::from_seed`] varies. It has no rounds, no disks
+    /// and the default thresholds.
+    pub fn basic(seed: u64, replicas: Option<usize>) -> Self {
         let mut rng = Rng::with_seed(seed);
         let size = CLUSTER_SIZES[rng.usize(..CLUSTER_SIZES.len())];
         let replicas = replicas.unwrap_or(size);
@@ -163,6 +238,9 @@ impl Plan {
             late_leader_from: if truncates { rng.u16(..200) } else { 0 },
             late: BTreeMap::new(),
             topology: None,
+            rounds: Vec::new(),
+            unwatched: ReplicaSet::default(),
+            anonymous: false,
             partitions,
             crashes,
             last_leader_crashes: rng.bool(),
@@ -223,14 +301,14 @@ impl Plan {
 const ORDERS: [DeliveryOrder; 4] =
     [DeliveryOrder::Any, DeliveryOrder::Any, DeliveryOrder::Oldest, DeliveryOrder::Newest];
 
-/// Returns limits so low that short runs reach them: replicas truncate executed instances early,
-/// stop waiting for lagging replicas early, and can fetch only a few missing decisions.
-fn random_retention(rng: &mut Rng) -> Retention {
-    Retention {
-        gossip_every: rng.u64(1..=3),
-        retain: [0, 0, 1, 2][rng.usize(..4)],
-        max_lag: [MAX_LAG, 2, 5][rng.usize(..3)],
-        fetch_after: rng.u64(1..=4),
-        ..Retention::default()
-    }
+/// Returns one of the values, each with the same chance.
+fn one_of<T: Copy, const N: usize>(rng: &mut Rng, values: [T; N]) -> T {
+    values[rng.usize(..N)]
 }
+
+fn random_replica(rng: &mut Rng, replicas: usize) -> ReplicaId {
+    ReplicaId::from_index(rng.usize(..replicas))
+}
+
+/// Makes the random numbers of [`Plan::from_seed`] differ from those of [`Plan::basic`].
+const VARIATION: u64 = 0x9e37_79b9_7f4a_7c15;

@@ -9,7 +9,9 @@ mod disks;
 mod flights;
 mod outputs;
 mod random_actions;
+mod rounds;
 mod settling;
+mod unwatched;
 
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -22,25 +24,28 @@ use crate::check::fact::Fact;
 use crate::control::cluster::ProposedOperation;
 use crate::control::cluster::{Proposer, requests};
 use crate::epaxos::attributes::Dependencies;
-use crate::epaxos::command::RequestId;
+use crate::epaxos::command::{Key, RequestId};
+use crate::epaxos::event::Rule;
 use crate::epaxos::host::{Host, panic_text};
-use crate::epaxos::id::{MessageId, REPLICAS_MAX, ReplicaId};
+use crate::epaxos::id::{InstanceId, MessageId, REPLICAS_MAX, ReplicaId};
 use crate::epaxos::message::Envelope;
 use crate::epaxos::quorum::ReplicaSet;
-use crate::epaxos::replica::{Input, Options, Output};
+use crate::epaxos::replica::{Input, Options, Output, Replica};
 use crate::epaxos::time::Time;
 use crate::kv::Store;
 use crate::sim::coverage::Coverage;
+use crate::sim::pairs::{Forgetting, PairTracker};
 use crate::sim::plan::{DiskModel, Plan};
 use crate::sim::schedule::{MessageChoice, ScheduledAction, ScriptWriter};
 use crate::sim::simulation::disks::Disks;
 use crate::sim::simulation::flights::Flights;
+use crate::sim::simulation::rounds::Freezer;
 
 /// A violation in a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Finding {
     /// The name of the violated property: a [`crate::check::Property`], [`INVARIANT`],
-    /// [`DURABILITY`] or [`LIVENESS`].
+    /// [`DURABILITY`], [`UNWATCHED`] or [`LIVENESS`].
     pub property: &'static str,
     /// The evidence, as a sentence.
     pub sentence: String,
@@ -54,6 +59,9 @@ pub const INVARIANT: &str = "invariant";
 /// The name of the property that a replica stores every promise and vote before it sends it.
 pub const DURABILITY: &str = "durability";
 
+/// The name of the property that a replica acts in the same way with and without events.
+pub const UNWATCHED: &str = "unwatched";
+
 /// The name of the property that after the faults all commands are decided, executed and answered.
 pub const LIVENESS: &str = "liveness";
 
@@ -66,6 +74,8 @@ pub struct SimulationRun {
     pub coverage: Coverage,
     /// The violation, or `None`.
     pub finding: Option<Finding>,
+    /// The last recovery rule that chose a value for the instance of the violation, if any did.
+    pub rule: Option<Rule>,
     /// The run as a script, if requested.
     pub script: Option<ScriptWriter>,
 }
@@ -79,7 +89,11 @@ struct Simulation<'a> {
     clocks: [Time; REPLICAS_MAX],
     /// The disks of the replicas. `None` if each step is stored at once.
     disks: Option<Disks>,
+    /// A copy without events of each unwatched replica that is up.
+    unwatched: BTreeMap<ReplicaId, Host<Store>>,
     flights: Flights,
+    freezer: Freezer,
+    pairs: PairTracker,
     copies: BTreeMap<(ReplicaId, u64), u32>,
     /// With a topology, the earliest arrival of each message that a replica has sent.
     arrivals: BTreeMap<MessageId, Time>,
@@ -105,6 +119,10 @@ struct Simulation<'a> {
     /// The replicas on one side of the current partition.
     partition: ReplicaSet,
     proposals: u8,
+    /// The keys of the plan, and then the other keys of all proposals so far.
+    keys: Vec<Key>,
+    /// The number of anonymous requests so far.
+    anonymous: u64,
     /// The number of the current action. An action that is impossible counts too.
     action_count: u16,
     after_faults: bool,
@@ -175,14 +193,17 @@ impl<'a> Simulation<'a> {
             script
         });
         let host = |id| Host::new(Options { id, ..options.clone() });
-        Self {
+        let mut simulation = Self {
             plan,
             // A different sequence from the one that created the plan.
             rng: Rng::with_seed(!plan.seed),
             disks: options.journaled.then(|| Disks::new(&config, plan.seed)),
             hosts: ReplicaId::all(config.replicas()).map(host).collect(),
             clocks: [Time::default(); REPLICAS_MAX],
+            unwatched: BTreeMap::new(),
             flights: Flights::new(),
+            freezer: Freezer::default(),
+            pairs: PairTracker::default(),
             copies: BTreeMap::new(),
             arrivals: BTreeMap::new(),
             now: Time::default(),
@@ -198,10 +219,14 @@ impl<'a> Simulation<'a> {
             actions: (record != RecordedParts::Nothing).then(Vec::new),
             script,
             partition: ReplicaSet::default(),
-            proposals: plan.proposals,
+            proposals: 0,
+            keys: (0..plan.keys).map(|number| key(number.into())).collect(),
+            anonymous: 0,
             action_count: 0,
             after_faults: false,
-        }
+        };
+        plan.unwatched.iter().for_each(|id| simulation.copy_unwatched(id));
+        simulation
     }
 
     fn run_at_random(mut self) -> SimulationRun {
@@ -225,8 +250,10 @@ impl<'a> Simulation<'a> {
     }
 
     fn end(self, finding: Option<Finding>) -> SimulationRun {
-        let Self { actions, coverage, script, .. } = self;
-        SimulationRun { actions: actions.unwrap_or_default(), coverage, finding, script }
+        let Self { actions, coverage, script, checker, pairs, .. } = self;
+        let instance = checker.violations().first().and_then(|violation| violation.instance);
+        let rule = instance.and_then(|instance| pairs.last_choice(instance));
+        SimulationRun { actions: actions.unwrap_or_default(), coverage, finding, rule, script }
     }
 
     fn replica_count(&self) -> usize {
@@ -238,6 +265,15 @@ impl<'a> Simulation<'a> {
     }
 
     fn fault_phase(&mut self) -> Checked {
+        let plan = self.plan;
+        if plan.rounds.is_empty() {
+            return self.random_actions();
+        }
+        plan.rounds.iter().try_for_each(|round| self.play_round(round))
+    }
+
+    fn random_actions(&mut self) -> Checked {
+        self.proposals = self.plan.proposals;
         for action_count in 0..self.plan.actions {
             self.action_count = action_count;
             if let Some(action) = self.next_action() {
@@ -264,6 +300,10 @@ impl<'a> Simulation<'a> {
 
     fn serves(&self, id: ReplicaId) -> bool {
         self.host(id).check_serves().is_ok()
+    }
+
+    fn leads(&self, id: ReplicaId) -> bool {
+        self.host(id).check_leads().is_ok()
     }
 
     /// Returns the replicas that are up, do not lag, and are not considered lagging by any other
@@ -301,7 +341,7 @@ impl<'a> Simulation<'a> {
     /// Executes an action if it is possible.
     fn execute(&mut self, action: ChosenAction) -> Checked {
         let is_possible = match &action {
-            ChosenAction::Propose(id, _) => self.serves(*id),
+            ChosenAction::Propose(id, _) => self.leads(*id),
             ChosenAction::Crash(id) => self.is_up(*id),
             ChosenAction::Deliver(_) | ChosenAction::Duplicate(_) | ChosenAction::Drop(_) => true,
             ChosenAction::Wake(id) => self.host(*id).next_timer().is_some(),
@@ -331,9 +371,18 @@ impl<'a> Simulation<'a> {
         }
     }
 
-    fn propose(&mut self, at: ReplicaId, proposals: Vec<ProposedOperation>) -> Checked {
+    fn propose(&mut self, at: ReplicaId, mut proposals: Vec<ProposedOperation>) -> Checked {
         if let Some(script) = &mut self.script {
             script.propose(at, &proposals);
+        }
+        for ProposedOperation { operation, .. } in &proposals {
+            if !self.keys.contains(operation.key()) {
+                self.keys.push(operation.key().clone());
+            }
+        }
+        for proposal in proposals.iter_mut().filter(|_| self.plan.anonymous) {
+            self.anonymous += 1;
+            proposal.request.get_or_insert(RequestId::anonymous(at, self.anonymous));
         }
         let commands = self.proposer.name(proposals);
         self.open.extend(requests(&commands).into_iter().map(|request| (at, request)));
@@ -349,12 +398,21 @@ impl<'a> Simulation<'a> {
         self.write_command(format_args!("deliver {id}"));
         if self.is_up(to) {
             let message = self.flights.remove(index);
+            if !self.is_decided(to, message.instance()) {
+                self.pairs.record_message(id, to, message.instance(), &mut self.coverage.pairs);
+            }
             return self.step(to, Input::Receive { from: id.sender, message });
         }
         // A crashed replica receives nothing.
         self.flights.remove(index);
         self.coverage.dropped += 1;
         self.end_network_step(to)
+    }
+
+    fn is_decided(&self, at: ReplicaId, id: InstanceId) -> bool {
+        let durable = self.host(at).durable();
+        durable.truncated.contains(id)
+            || durable.instances.get(id).is_some_and(|known| known.phase.is_committed())
     }
 
     fn drop(&mut self, index: usize) -> Checked {
@@ -388,6 +446,7 @@ impl<'a> Simulation<'a> {
         // Its clients receive an error.
         self.open.retain(|(at, _)| *at != id);
         self.check_journal(id)?;
+        self.compare_unwatched(id)?;
         self.coverage.crashes += 1;
         self.set_clock(id, self.now);
         assert!(self.hosts[id.index()].crash(), "{id} is already down");
@@ -398,7 +457,10 @@ impl<'a> Simulation<'a> {
         self.write_command(format_args!("restart {id}"));
         self.coverage.restarts += 1;
         let now = self.set_clock(id, self.now);
+        self.pairs.record_forgetting(id, Forgetting::Restart, self.sent);
+        self.copy_unwatched(id);
         assert!(self.hosts[id.index()].restart(now, &mut self.outputs), "{id} is up");
+        self.repeat_unwatched(id, |copy, out| assert!(copy.restart(now, out)))?;
         self.end_step(id, Some(&Fact::Restarted))
     }
 
@@ -406,8 +468,20 @@ impl<'a> Simulation<'a> {
     #[inline]
     fn step(&mut self, id: ReplicaId, input: Input) -> Checked {
         let now = self.set_clock(id, self.now);
+        let repeated = self.plan.unwatched.contains(id).then(|| input.clone());
+        let keys = self.known_keys(id);
         self.hosts[id.index()].step(now, input, &mut self.outputs);
+        if self.known_keys(id) < keys {
+            self.pairs.record_forgetting(id, Forgetting::Keys, self.sent);
+        }
+        if let Some(input) = repeated {
+            self.repeat_unwatched(id, |copy, out| copy.step(now, input, out))?;
+        }
         self.end_step(id, None)
+    }
+
+    fn known_keys(&self, id: ReplicaId) -> usize {
+        self.host(id).replica().map_or(0, Replica::known_keys)
     }
 
     /// Carries out the outputs of a step, and checks all properties. `input` is a crash or a restart.
@@ -451,8 +525,9 @@ impl<'a> Simulation<'a> {
     }
 }
 
-fn key(number: u8) -> &'static str {
-    ["x", "y", "z", "a", "b", "c", "d", "e"][usize::from(number)]
+fn key(number: usize) -> Key {
+    let letter = ["x", "y", "z", "a", "b", "c", "d", "e"].get(number);
+    letter.map_or_else(|| format!("k{number}").as_str().into(), |letter| (*letter).into())
 }
 
 /// The time limit for the settling phase, by the replicas' clocks.

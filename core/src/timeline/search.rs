@@ -265,7 +265,7 @@ impl ScheduleSearch {
     /// Tries one random run of the simulation, with this cluster configuration.
     fn simulate(&self, seed: u64) -> Option<SearchOutcome> {
         let config = &self.empty_view.config;
-        let random = Plan::from_seed(seed, Some(config.replicas()));
+        let random = Plan::basic(seed, Some(config.replicas()));
         let plan = Plan { config: config.clone(), ..random };
         let run = simulation::check_random_run(&plan);
         let finding = run.finding?;

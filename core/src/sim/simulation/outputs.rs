@@ -2,12 +2,15 @@
 
 use crate::check::fact::Fact;
 use crate::epaxos::event::Event;
+use crate::epaxos::host::Host;
 use crate::epaxos::id::{MessageId, ReplicaId};
 use crate::epaxos::instance::Phase;
 use crate::epaxos::message::Message;
 use crate::epaxos::replica::Output;
 use crate::epaxos::time::Time;
+use crate::kv::Store;
 use crate::observe::links::LinkId;
+use crate::sim::pairs::Forgetting;
 use crate::sim::plan::DiskModel;
 use crate::sim::simulation::disks::StepOutputs;
 use crate::sim::simulation::{Checked, DURABILITY, Finding, Simulation};
@@ -49,10 +52,25 @@ impl Simulation<'_> {
                 let sentence = format!("{id} sends {message} without storing it");
                 return Err(self.finding(DURABILITY, sentence));
             }
-            Output::Observe(event) => self.coverage.count_event(event),
+            Output::Observe(event) => self.count_event(id, event),
             Output::Send { .. } | Output::Reply(_) => {}
         }
         Ok(number)
+    }
+
+    #[inline]
+    fn count_event(&mut self, id: ReplicaId, event: &Event) {
+        self.coverage.count_event(event);
+        let forgetting = match event {
+            Event::RuleApplied { instance, rule } => {
+                return self.pairs.record_rule(*instance, *rule);
+            }
+            Event::Truncated { lagging, .. } if lagging.is_empty() => Forgetting::Truncation,
+            Event::Truncated { .. } => Forgetting::Lagging,
+            Event::SnapshotInstalled { .. } => Forgetting::Snapshot,
+            _ => return,
+        };
+        self.pairs.record_forgetting(id, forgetting, self.sent);
     }
 
     #[inline]
@@ -78,6 +96,16 @@ impl Simulation<'_> {
         let id = step.replica;
         let steps = if let Some(Fact::Crashed) = step.input {
             disks.crash(id).map(|(mut steps, host)| {
+                let last_led = |host: &Host<Store>| {
+                    host.durable()
+                        .instances
+                        .row(id)
+                        .rfind(|(_, it)| it.initial.is_some())
+                        .map(|(slot, _)| slot)
+                };
+                if last_led(&host) < last_led(&self.hosts[id.index()]) {
+                    self.pairs.record_forgetting(id, Forgetting::Reserved, self.sent);
+                }
                 self.hosts[id.index()] = host;
                 steps.push(step);
                 steps

@@ -10,7 +10,7 @@ use crate::sim::schedule::MessageChoice;
 use crate::sim::simulation::{ChosenAction, Simulation, key};
 
 impl Simulation<'_> {
-    fn percent(&mut self, chance: u8) -> bool {
+    pub(super) fn percent(&mut self, chance: u8) -> bool {
         self.rng.u8(..100) < chance
     }
 
@@ -55,7 +55,7 @@ impl Simulation<'_> {
     }
 
     fn random_proposal(&mut self) -> Option<ChosenAction> {
-        let leaders: Vec<_> = self.plan.leaders.iter().filter(|id| self.serves(*id)).collect();
+        let leaders: Vec<_> = self.plan.leaders.iter().filter(|id| self.leads(*id)).collect();
         if leaders.is_empty() {
             return None;
         }
@@ -68,7 +68,7 @@ impl Simulation<'_> {
     }
 
     /// Returns a command of a proposal. Some clients name their requests and repeat them.
-    fn random_command(&mut self) -> ProposedOperation {
+    pub(super) fn random_command(&mut self) -> ProposedOperation {
         if self.plan.repeats == 0 {
             return self.random_operation().into();
         }
@@ -88,7 +88,7 @@ impl Simulation<'_> {
     }
 
     fn random_operation(&mut self) -> Operation {
-        let key = key(self.rng.u8(..self.plan.keys));
+        let key = &key(self.rng.u8(..self.plan.keys).into());
         if !self.percent(self.plan.writes) {
             return Operation::get(key);
         }
@@ -133,16 +133,28 @@ impl Simulation<'_> {
         Some(ChosenAction::Deliver(index))
     }
 
+    /// Returns the position of a message that is not frozen.
     fn random_index(&mut self) -> Option<usize> {
-        let last = self.flights.len().checked_sub(1)?;
+        if self.freezer.is_empty() {
+            return self.choose_message(self.flights.len(), |nth| nth);
+        }
+        let is_free = |index: &usize| !self.freezer.holds(&self.flights[*index]);
+        let free: Vec<_> = (0..self.flights.len()).filter(is_free).collect();
+        self.choose_message(free.len(), |nth| free[nth])
+    }
+
+    /// Chooses one of `count` messages. `position` returns the position of the nth oldest one.
+    fn choose_message(&mut self, count: usize, position: impl Fn(usize) -> usize) -> Option<usize> {
+        let last = count.checked_sub(1)?;
         let is_usual = self.rng.u8(..4) != 0;
         if is_usual && self.plan.topology.is_some() {
-            return (0..=last).min_by_key(|index| self.arrivals.get(&self.flights[*index].id));
+            let positions = (0..count).map(position);
+            return positions.min_by_key(|index| self.arrivals.get(&self.flights[*index].id));
         }
-        Some(match self.plan.order {
+        Some(position(match self.plan.order {
             DeliveryOrder::Oldest if is_usual => self.rng.usize(..=last.min(2)),
             DeliveryOrder::Newest if is_usual => last - self.rng.usize(..=last.min(2)),
             _ => self.rng.usize(..=last),
-        })
+        }))
     }
 }

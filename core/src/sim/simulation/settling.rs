@@ -7,7 +7,7 @@ use crate::epaxos::event::{Timer, TimerKind};
 use crate::epaxos::id::ReplicaId;
 use crate::epaxos::instance::Phase;
 use crate::epaxos::time::Time;
-use crate::sim::simulation::{Checked, DURABILITY, LIVENESS, SETTLING_MAX, Simulation, key};
+use crate::sim::simulation::{Checked, DURABILITY, LIVENESS, SETTLING_MAX, Simulation};
 
 impl Simulation<'_> {
     pub(super) fn settling_phase(&mut self) -> Checked {
@@ -39,10 +39,9 @@ impl Simulation<'_> {
         // A replica that has received no message about an instance learns of it only when it
         // executes something that depends on it. These reads depend on every write.
         for id in
-            ReplicaId::all(self.replica_count()).filter(|id| self.serves(*id)).collect::<Vec<_>>()
+            ReplicaId::all(self.replica_count()).filter(|id| self.leads(*id)).collect::<Vec<_>>()
         {
-            let read = |number| Operation::get(key(number)).into();
-            self.propose(id, (0..self.plan.keys).map(read).collect())?;
+            self.propose(id, self.keys.iter().map(|key| Operation::get(key).into()).collect())?;
         }
         let settled = self
             .settle(start)
@@ -55,6 +54,7 @@ impl Simulation<'_> {
         for id in ReplicaId::all(self.replica_count()) {
             self.check_invariants(id);
             self.check_journal(id)?;
+            self.compare_unwatched(id)?;
         }
         self.checker.finish();
         self.coverage.undecided += self.checker.undecided().len() as u64;
@@ -74,7 +74,7 @@ impl Simulation<'_> {
                 left.flat_map(|(_, state)| &state.payload).flat_map(Payload::operations);
             let reads = operations.filter(|operation| !operation.is_write());
             let writes: Vec<_> = reads.map(|read| Operation::delete(read.key()).into()).collect();
-            if !writes.is_empty() && self.serves(id) {
+            if !writes.is_empty() && self.leads(id) {
                 self.propose(id, writes)?;
                 self.settle(start.max(self.now))?;
             }

@@ -1,0 +1,114 @@
+//! Plays a [`Round`]: some messages stay frozen while the rest of the cluster runs far ahead.
+
+use crate::epaxos::command::Operation;
+use crate::epaxos::host::Host;
+use crate::epaxos::id::{InstanceId, REPLICAS_MAX, ReplicaId};
+use crate::epaxos::message::Envelope;
+use crate::observe::filter::Filter;
+use crate::sim::plan::{DeliveryOrder, Frozen, Round};
+use crate::sim::simulation::{Checked, ChosenAction, Simulation, key};
+
+/// The messages that are frozen now.
+#[derive(Debug, Default)]
+pub(super) struct Freezer {
+    filters: Vec<Filter>,
+    /// For each sender, the number of the first message that is too new to be frozen. `None` while new
+    /// messages freeze, too.
+    until: Option<[u64; REPLICAS_MAX]>,
+}
+
+impl Freezer {
+    pub(super) fn is_empty(&self) -> bool {
+        self.filters.is_empty()
+    }
+
+    pub(super) fn holds(&self, envelope: &Envelope) -> bool {
+        self.filters.iter().any(|filter| filter.matches(envelope))
+            && self.until.is_none_or(|until| envelope.id.number < until[envelope.id.sender.index()])
+    }
+}
+
+impl Simulation<'_> {
+    pub(super) fn play_round(&mut self, round: &Round) -> Checked {
+        let filters = round.frozen.iter().flat_map(|frozen| self.filters(*frozen)).collect();
+        self.freezer = Freezer { filters, until: None };
+        self.random_actions()?;
+        self.run_ahead(round)?;
+        self.thaw(round)
+    }
+
+    fn filters(&self, Frozen { leader, kind, from, to }: Frozen) -> impl Iterator<Item = Filter> {
+        let instance = leader.map(|id| InstanceId::new(id, self.host(id).durable().next_slot));
+        to.iter().map(move |to| Filter { kind, from, to: Some(to), instance })
+    }
+
+    /// Proposes commands one after the other, and delivers all other messages in order. The replicas
+    /// execute, truncate and forget what they can.
+    fn run_ahead(&mut self, round: &Round) -> Checked {
+        for id in ReplicaId::all(self.replica_count()) {
+            self.execute(ChosenAction::Restart(id))?;
+        }
+        for number in 0..round.ahead {
+            let absent = round.absent.filter(|_| number < round.ahead / 2);
+            self.deliver_unfrozen(absent)?;
+            if self.percent(round.restarts)
+                && let Some(id) = self.random_replica(Host::is_up)
+            {
+                self.execute(ChosenAction::Crash(id))?;
+                self.execute(ChosenAction::Restart(id))?;
+            }
+            // A lagging replica asks for a snapshot when its timer fires.
+            let any = self.percent(round.timers);
+            let is_due = |host: &Host<_>| any || host.check_serves().is_err();
+            if let Some(id) = self.random_replica(|it| it.next_timer().is_some() && is_due(it)) {
+                self.execute(ChosenAction::Wake(id))?;
+            }
+            if let Some(at) = self.random_replica(|host| host.check_leads().is_ok()) {
+                let command = if self.percent(round.conflicts) {
+                    self.random_command()
+                } else {
+                    Operation::put(&key(self.keys.len()), "1").into()
+                };
+                self.execute(ChosenAction::Propose(at, vec![command]))?;
+            }
+        }
+        self.deliver_unfrozen(None)
+    }
+
+    /// Delivers all messages that are not frozen, oldest first. Those from and to `absent` are lost.
+    fn deliver_unfrozen(&mut self, absent: Option<ReplicaId>) -> Checked {
+        let mut index = 0;
+        while index < self.flights.len() {
+            let envelope = &self.flights[index];
+            if self.freezer.holds(envelope) {
+                index += 1;
+            } else if absent.is_some_and(|id| id == envelope.to || id == envelope.id.sender) {
+                self.execute(ChosenAction::Drop(index))?;
+            } else {
+                self.execute(ChosenAction::Deliver(index))?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Delivers the frozen messages. Each one can have its full effect before the next one arrives.
+    fn thaw(&mut self, round: &Round) -> Checked {
+        self.freezer.until = Some(self.sent);
+        loop {
+            // New messages are behind all frozen ones.
+            let frozen = self.flights.iter().take_while(|it| self.freezer.holds(it)).count();
+            if frozen == 0 {
+                return Ok(());
+            }
+            let index = match round.order {
+                DeliveryOrder::Oldest => 0,
+                DeliveryOrder::Any => self.rng.usize(..frozen),
+                DeliveryOrder::Newest => frozen - 1,
+            };
+            self.execute(ChosenAction::Deliver(index))?;
+            if !self.percent(round.haste) {
+                self.deliver_unfrozen(None)?;
+            }
+        }
+    }
+}
