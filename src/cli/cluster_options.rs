@@ -9,6 +9,7 @@ use crate::cli::error::UsageError;
 use crate::config::Config;
 use crate::epaxos::retention::Retention;
 use crate::epaxos::round_trips::QuorumOrder;
+use crate::epaxos::rules::Rules;
 use crate::epaxos::thresholds::Thresholds;
 use crate::files::{FileKind, read_text};
 use crate::node::cluster::ClusterOptions;
@@ -130,6 +131,7 @@ pub fn cluster_options(
         },
         thresholds: Thresholds::from_named(lowered)
             .map_err(|error| UsageError(format!("--threshold: {error}")))?,
+        rules: Rules::with_unsafe_forgetting(behaviour.unsafe_forgetting),
         panic_at: behaviour.panic_at.clone(),
         ..ClusterOptions::new(replicas.unwrap_or(default))
     })

@@ -122,6 +122,11 @@ fn options(arguments: &ReplicaArguments, config: &Config) -> anyhow::Result<Clus
                       thresholds could disagree on whether a repeated write takes effect";
         return Err(UsageError(reason.to_owned()).into());
     }
+    if behaviour.unsafe_forgetting {
+        let reason = "--unsafe-forgetting needs a cluster in one process: it can lose the writes of \
+                      real clients";
+        return Err(UsageError(reason.to_owned()).into());
+    }
     Ok(ClusterOptions {
         endpoints: Some(config.addresses()),
         data: data.clone(),

@@ -71,6 +71,10 @@ pub const ALL: &[Rules] = &[
     SNAPSHOT_WITHOUT_REQUESTS,
     SNAPSHOT_WITHOUT_LOG,
     HIDE_CONFLICT,
+    UNFENCED_KEYS,
+    FENCE_ENDS,
+    BARE_PROPOSALS,
+    Rules::UNSAFE_FORGETTING,
 ];
 
 /// One ballot serves as promise and as vote: a replica reports its vote in a ballot that it joined
@@ -506,3 +510,18 @@ pub const SNAPSHOT_WITHOUT_LOG: Rules = Rules {
 
 pub const HIDE_CONFLICT: Rules =
     Rules { name: "hide-conflict", may_hide_conflict: |_, _| false, ..STANDARD };
+
+pub const UNFENCED_KEYS: Rules = Rules {
+    name: "unfenced-keys",
+    extends_fence: Rules::UNSAFE_FORGETTING.extends_fence,
+    ..STANDARD
+};
+
+pub const FENCE_ENDS: Rules =
+    Rules { name: "fence-ends", ends_fence: Rules::UNSAFE_FORGETTING.ends_fence, ..STANDARD };
+
+pub const BARE_PROPOSALS: Rules = Rules {
+    name: "bare-proposals",
+    covers_fences: Rules::UNSAFE_FORGETTING.covers_fences,
+    ..STANDARD
+};

@@ -24,9 +24,11 @@ pub struct Durable {
     pub next_slot: u64,
     /// For each row, the executed prefix that this replica has removed from its log.
     pub truncated: Dependencies,
-    /// Dependencies of every instance that this replica leads or pre-accepts. They cover the
-    /// instances that it truncates although a lagging replica has not executed them (see
-    /// `replica/lagging.rs`), and after a restart all instances that it has truncated.
+    /// Dependencies of every instance that this replica leads or pre-accepts. They cover all instances
+    /// that it may have known and that its conflict index lacks: those of forgotten keys, all truncated
+    /// ones after a restart or a snapshot, and the reserved slots after a crash. They also cover the
+    /// instances that it truncates without a lagging replica (see `replica/lagging.rs`). The fence only
+    /// grows.
     pub fence: Dependencies,
     /// For each replica, the prefixes that it has reported as executed.
     pub executed_by: Vec<Dependencies>,

@@ -145,6 +145,18 @@ impl<M: StateMachine + Default + Clone> Host<M> {
         self
     }
 
+    /// Returns the replica with the rules and the thresholds of `other`. The encoding of a replica
+    /// contains neither.
+    #[must_use]
+    pub fn with_rules_of(mut self, other: &Self) -> Self {
+        let Options { rules, thresholds, .. } = other.options;
+        (self.options.rules, self.options.thresholds) = (rules, thresholds);
+        if let State::Up(replica) = &mut self.state {
+            replica.follow(rules, thresholds);
+        }
+        self
+    }
+
     /// Returns whether the replica is up.
     pub fn is_up(&self) -> bool {
         self.replica().is_some()

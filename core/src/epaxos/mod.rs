@@ -134,8 +134,9 @@
 //! # Truncation
 //!
 //! Replicas report to each other what they have executed. Each one truncates the instances that all
-//! have executed, except the last ones of each row. Later commands need not depend on truncated
-//! instances. The conflict index and the record of client requests ([`stored_writes`]) are limited,
+//! have executed, except the last ones of each row. A replica that forgets instances no longer knows
+//! which commands interfere with them, so it adds all of them to every command: its *fence*. The
+//! conflict index and the record of client requests ([`stored_writes`]) are limited,
 //! too. If a replica lags too far, the others truncate without it, as long as they are a majority.
 //! It then fetches a [`snapshot`] of the state of another replica. [`retention::Retention`] sets the
 //! limits.

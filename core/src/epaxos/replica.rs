@@ -55,9 +55,10 @@ use crate::epaxos::replica::snapshot::{IncomingSnapshot, OutgoingSnapshot};
 use crate::epaxos::replica::timer_set::TimerSet;
 use crate::epaxos::replica::unstored::Unstored;
 use crate::epaxos::round_trips::{QuorumOrder, RoundTrips};
-use crate::epaxos::rules::KnownInstances;
 use crate::epaxos::rules::recovery::Validation;
+use crate::epaxos::rules::{KnownInstances, Rules};
 use crate::epaxos::space::Rows;
+use crate::epaxos::thresholds::Thresholds;
 use crate::epaxos::time::Time;
 
 /// An input of a replica.
@@ -343,6 +344,11 @@ impl<M: StateMachine> Replica<M> {
     /// Turns events on or off.
     pub fn observe(&mut self, observed: bool) {
         self.options.observed = observed;
+    }
+
+    /// Replaces the rules and the thresholds.
+    pub(super) fn follow(&mut self, rules: &'static Rules, thresholds: Thresholds) {
+        (self.options.rules, self.options.thresholds) = (rules, thresholds);
     }
 
     /// Stops collecting changes for a journal. The host of this replica no longer takes them.

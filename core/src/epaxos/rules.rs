@@ -4,7 +4,7 @@
 //! may a recovery propose?". The replica does the rest: it keeps the state, sends the messages,
 //! sets the timers and reports events.
 //!
-//! Every replica follows [`Rules::STANDARD`]. Tests replace single rules through
+//! A replica follows [`Rules::STANDARD`] by default. Tests replace single rules through
 //! [`Options::rules`](crate::epaxos::replica::Options), to check that they detect a broken protocol (`docs/testing.md`).
 //!
 //! Sources: *figure 2* is in "There Is More Consensus in Egalitarian Parliaments" (SOSP 2013), and
@@ -40,9 +40,12 @@ pub struct Rules {
     /// exceeds theirs (figure 2).
     pub attributes:
         fn(known: &KnownInstances, accesses: &[KeyAccess], leader: ReplicaId) -> Attributes,
-    /// A command also depends on the instances that the replica has truncated although others may
-    /// still report them as conflicts.
+    /// A command also depends on the fence: all instances that the replica may have forgotten. So the
+    /// replica never confirms a proposal that lacks a forgotten conflict.
     pub fence: fn(durable: &Durable) -> &Dependencies,
+    /// A proposal also depends on all instances that its leader has truncated. It then covers the
+    /// fences of the acceptors, and can take the fast path.
+    pub covers_fences: fn(durable: &Durable) -> &Dependencies,
 
     // The decision of the command leader.
     /// The leader commits its proposal if a fast quorum holds it unchanged (EPaxos*). It does not
@@ -112,6 +115,11 @@ pub struct Rules {
     /// A replica forgets a key after all replicas have truncated the instances that access it.
     /// Combines the truncated prefixes of two.
     pub forgets_keys: fn(&Dependencies, &Dependencies) -> Dependencies,
+    /// A replica that forgets the keys of instances extends its fence over these instances.
+    pub extends_fence: fn(fence: &mut Dependencies, forgotten: &Dependencies),
+    /// The fence never ends, not even when all replicas have truncated its instances: a PreAccept from
+    /// before may still be on its way.
+    pub ends_fence: fn(is_truncated_by_all: bool) -> bool,
 
     /// A lagging replica takes over everything that a snapshot contains.
     pub takes_over: fn(SnapshotContent) -> SnapshotContent,
@@ -135,6 +143,7 @@ impl Rules {
         name: "standard",
         attributes,
         fence: |durable| &durable.fence,
+        covers_fences: |durable| &durable.truncated,
         fast_path: PreAcceptTally::verdict,
         slow_path: PreAcceptTally::union,
         has_single_acceptor: PreAcceptTally::has_single_acceptor,
@@ -157,12 +166,30 @@ impl Rules {
         decision,
         truncates: Dependencies::intersection,
         forgets_keys: Dependencies::intersection,
+        extends_fence: Dependencies::merge,
+        ends_fence: |_| false,
         takes_over: |content| content,
         may_hide_conflict,
         survives: |_, durable| durable,
         keeps_store: Durable::keeps_store,
         keeps_outcomes: Durable::keeps_store,
     };
+
+    /// Rules with which a replica can confirm a late proposal although it has forgotten a conflict.
+    /// **They can decide an instance twice.** A recording without the field `lasting_fence` follows
+    /// them, and the option `--unsafe-forgetting` selects them.
+    pub const UNSAFE_FORGETTING: Rules = Rules {
+        name: "unsafe-forgetting",
+        covers_fences: |_| &Dependencies::NONE,
+        extends_fence: |_, _| {},
+        ends_fence: |is_truncated_by_all| is_truncated_by_all,
+        ..Self::STANDARD
+    };
+
+    /// Returns [`Rules::UNSAFE_FORGETTING`] or [`Rules::STANDARD`].
+    pub fn with_unsafe_forgetting(is_unsafe: bool) -> &'static Self {
+        if is_unsafe { &Self::UNSAFE_FORGETTING } else { &Self::STANDARD }
+    }
 
     /// Returns [`Rules::STANDARD`], which every deserialized replica follows.
     pub(crate) fn standard() -> &'static Self {

@@ -47,7 +47,8 @@ pub enum Threshold {
     FetchBytes,
     /// The bytes in a part of a snapshot. A single larger item may exceed them.
     SnapshotPartBytes,
-    /// How many slots beyond the committed prefix of a row a message may name.
+    /// How many slots beyond the committed prefix of a row a message may name. This must exceed the
+    /// number of instances that fit into [`Threshold::BacklogBytes`], or replicas block each other.
     SlotsAhead,
     /// The memory for instances that are not executed, in bytes.
     BacklogBytes,

@@ -169,9 +169,11 @@ impl Plan {
         Self {
             rounds: (0..count).map(|_| Round::random(quorums, leaders, rng)).collect(),
             leaders,
-            keys: one_of(rng, [1, 1, 2]),
-            proposals: one_of(rng, [2, 2, 3, 5]),
-            timers: one_of(rng, [5, 12, 25]),
+            keys: one_of(rng, [1, 1, 1, 2]),
+            proposals: one_of(rng, [2, 2, 2, 3, 5]),
+            timers: one_of(rng, [12, 25, 40]),
+            late_leader: rng.bool().then(|| member(rng, leaders)),
+            late_leader_from: 0,
             actions: one_of(rng, [40, 80, 120]),
             loss: self.loss * faults,
             crashes: self.crashes * faults,
@@ -308,6 +310,11 @@ fn one_of<T: Copy, const N: usize>(rng: &mut Rng, values: [T; N]) -> T {
 
 fn random_replica(rng: &mut Rng, replicas: usize) -> ReplicaId {
     ReplicaId::from_index(rng.usize(..replicas))
+}
+
+/// Returns a random member of a set that is not empty.
+fn member(rng: &mut Rng, replicas: ReplicaSet) -> ReplicaId {
+    replicas.iter().nth(rng.usize(..replicas.len())).expect("the index is below the length")
 }
 
 /// Makes the random numbers of [`Plan::from_seed`] differ from those of [`Plan::basic`].

@@ -104,7 +104,8 @@ impl Node {
         }
         match &input {
             StepInput::Show(snapshot) => {
-                (self.host, self.sent) = (snapshot.host.clone().simulated(), snapshot.sent);
+                self.host = snapshot.host.clone().simulated().with_rules_of(&self.host);
+                self.sent = snapshot.sent;
             }
             StepInput::Load(stored) => self.host.load(StoredState::clone(stored)),
             StepInput::Crash => assert!(self.host.crash(), "{id} is already down"),

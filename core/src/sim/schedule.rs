@@ -8,6 +8,7 @@ use crate::epaxos::message::{Envelope, MessageKind};
 use crate::epaxos::replica::ReplyOn;
 use crate::epaxos::retention::Retention;
 use crate::epaxos::round_trips::QuorumOrder;
+use crate::epaxos::rules::Rules;
 use crate::observe::cluster_event::ClusterConfig;
 
 /// An external action on the cluster. It has no effect if it is impossible, for example because an
@@ -156,6 +157,9 @@ pub fn flags(config: &ClusterConfig) -> String {
     }
     if config.options.single_acceptor {
         flags.push_str(" --single-acceptor");
+    }
+    if *config.options.rules == Rules::UNSAFE_FORGETTING {
+        flags.push_str(" --unsafe-forgetting");
     }
     if config.options.reply_on == ReplyOn::Commit {
         flags.push_str(" --reply-on commit");

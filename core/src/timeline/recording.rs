@@ -14,6 +14,7 @@ use crate::epaxos::id::{ParseIdError, ReplicaId};
 use crate::epaxos::replica::{Options, ReplyOn, Timeouts};
 use crate::epaxos::retention::{FETCH_AFTER, Retention};
 use crate::epaxos::round_trips::QuorumOrder;
+use crate::epaxos::rules::Rules;
 use crate::epaxos::thresholds::Thresholds;
 use crate::observe::cluster_event::ClusterConfig;
 use crate::observe::encoding::{FORMAT, decode, encode};
@@ -51,6 +52,9 @@ pub(super) struct Header {
     adaptive_timeouts: bool,
     #[serde(default, skip_serializing_if = "is_default")]
     single_acceptor: bool,
+    /// Without this field, the replicas follow [`Rules::UNSAFE_FORGETTING`].
+    #[serde(default, skip_serializing_if = "is_default")]
+    lasting_fence: bool,
     /// The thresholds that are below their defaults, by name.
     #[serde(default, skip_serializing_if = "is_default")]
     thresholds: BTreeMap<String, u64>,
@@ -108,13 +112,17 @@ pub(super) fn pack(value: &impl Serialize) -> String {
 pub(super) fn unpack<T: DeserializeOwned>(text: &str) -> Result<T, String> {
     let damaged = || "the state of the replica is damaged".to_owned();
     let (format, packed) = text.split_once(':').ok_or_else(damaged)?;
-    if format != FORMAT {
+    if ![FORMAT, RELEASED_FORMAT].contains(&format) {
         return Err("another version of this program has recorded the state of the replica".into());
     }
     let packed = STANDARD.decode(packed).map_err(|_| damaged())?;
     let bytes = miniz_oxide::inflate::decompress_to_vec_with_limit(&packed, STATE_BYTES_MAX);
     bytes.ok().and_then(|bytes| decode(&bytes)).ok_or_else(damaged)
 }
+
+/// The [`FORMAT`] of a release whose types have the same encoding as the present ones. The recordings in
+/// `tests/released` no longer open if a type changes.
+const RELEASED_FORMAT: &str = "e034f277";
 
 /// The level of compression, from 1 (fast) to 10.
 const COMPRESSION: u8 = 1;
@@ -207,6 +215,7 @@ impl Header {
             quorum_order: config.options.quorum_order,
             adaptive_timeouts: config.options.adaptive_timeouts,
             single_acceptor: config.options.single_acceptor,
+            lasting_fence: *config.options.rules != Rules::UNSAFE_FORGETTING,
             thresholds: lowered.map(|(threshold, value)| (threshold.to_string(), value)).collect(),
         }
     }
@@ -254,6 +263,7 @@ impl Header {
                 fetch_after: self.fetch_after,
             },
             thresholds: Thresholds::from_named(lowered).map_err(|error| error.to_string())?,
+            rules: Rules::with_unsafe_forgetting(!self.lasting_fence),
             ..config.options
         };
         Ok(config)

@@ -75,6 +75,9 @@ pub struct Behaviour {
     /// Lower a built-in threshold, such as fetch-size=2, as the scripts of 'sim' require; for replicas in memory
     #[arg(long, value_name = "NAME=VALUE", value_parser = parse_threshold, conflicts_with = "data", help_heading = "Log retention")]
     pub threshold: Vec<(String, u64)>,
+    /// Let replicas forget conflicts without a fence, which can decide an instance twice; for replicas in memory
+    #[arg(long, conflicts_with = "data", help_heading = "Log retention")]
+    pub unsafe_forgetting: bool,
     /// Make a replica panic once, when a command names this key, such as R2=boom
     #[arg(long, value_name = "R=KEY", value_parser = parse_panic_at, hide = true)]
     pub panic_at: Option<(ReplicaId, Key)>,

@@ -6,7 +6,7 @@
 //! pre-accept depend on all truncated ones, so the lagging replica cannot execute past its gap. It
 //! fetches a snapshot (`snapshot.rs`).
 //!
-//! A truncation must not hide a conflict from a recovery. A replica therefore sets a *fence* before
+//! A truncation must not hide a conflict from a recovery. A replica therefore extends its *fence* before
 //! it truncates without a lagging one: every instance that it leads or pre-accepts from then on
 //! depends on the instances to truncate. It truncates them only after all instances that it knew at
 //! that time are decided. Until then it can still report conflicts with those. Later proposals that
@@ -56,17 +56,7 @@ impl<M: StateMachine> Replica<M> {
         let excluded = self.excluded_peers(own);
         if excluded.is_empty() {
             self.pending_truncation = None;
-            let fence = self.durable.fence;
-            // The fence stays until all replicas have truncated its instances: until then, others
-            // report these as conflicts with proposals that do not depend on them.
-            let is_over = |peer: ReplicaId| {
-                let by = &self.truncated_by[peer.index()];
-                by.covers(&fence) && self.durable.executed_by[peer.index()].covers(&fence)
-            };
-            if fence != Dependencies::NONE && self.peers().all(is_over) {
-                self.durable.fence = Dependencies::NONE;
-            }
-            return;
+            return self.maybe_end_fence();
         }
         if self.pending_truncation.is_none() {
             let mut up_to = *own;
@@ -95,6 +85,19 @@ impl<M: StateMachine> Replica<M> {
             if self.is_worth_truncating(&up_to) {
                 self.truncate(&up_to, out);
             }
+        }
+    }
+
+    /// Removes the fence, if the rules permit it. The standard rules never do.
+    fn maybe_end_fence(&mut self) {
+        let Durable { fence, executed_by, .. } = &self.durable;
+        let has_truncated = |peer: ReplicaId| {
+            self.truncated_by[peer.index()].covers(fence) && executed_by[peer.index()].covers(fence)
+        };
+        if *fence != Dependencies::NONE
+            && (self.options.rules.ends_fence)(self.peers().all(has_truncated))
+        {
+            self.durable.fence = Dependencies::NONE;
         }
     }
 

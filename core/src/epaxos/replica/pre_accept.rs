@@ -28,7 +28,8 @@ impl<M: StateMachine> Replica<M> {
         self.durable.next_slot += 1;
         let ballot = Ballot::initial(self.options.id);
         let payload = Payload::Commands(commands.clone());
-        let mut attributes = Attributes::default();
+        let truncated = *(self.options.rules.covers_fences)(&self.durable);
+        let mut attributes = Attributes { seq: 0, deps: truncated };
         let accesses = self.keys.accesses(&payload);
         self.add_interfering(&accesses, id.replica, &mut attributes);
         self.accesses.insert(id, accesses);

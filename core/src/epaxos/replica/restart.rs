@@ -76,7 +76,7 @@ impl<M: StateMachine> Replica<M> {
         for row in ReplicaId::all(replica.options.quorums.replicas()) {
             replica.execution.restore_prefix(row, replica.durable.truncated.prefix(row));
         }
-        // The index no longer contains truncated instances, but other replicas may still have them.
+        // The index no longer contains truncated instances, but a late proposal may conflict with them.
         let truncated = replica.durable.truncated;
         replica.durable.fence.merge(&truncated);
         replica.lagging = replica.find_lagging();

@@ -1,10 +1,13 @@
 //! Truncation: replicas report what they have executed, and each one removes from its log what all
 //! of them have executed, except for the last commands of each row.
 //!
-//! This is safe. Every replica executes an undecided instance after the truncated ones, with or
-//! without a dependency on them, and no committed instance waits for them. A replica must never
-//! execute again what it has reported as executed. Its store must therefore survive a crash from
-//! its first report on.
+//! Every replica executes an undecided instance after the truncated ones, with or without a dependency
+//! on them. But a recovery may have chosen a no-op *because* this replica knows a conflict, and will
+//! therefore never confirm the proposal. A replica that forgets instances thus adds them to its
+//! [fence](crate::epaxos::durable::Durable::fence). `docs/protocol.md` has the argument.
+//!
+//! A replica must never execute again what it has reported as executed. Its store must therefore
+//! survive a crash from its first report on.
 
 use crate::epaxos::attributes::Dependencies;
 use crate::epaxos::command::{Payload, StateMachine};
@@ -206,10 +209,10 @@ impl<M: StateMachine> Replica<M> {
     /// Forgets the keys that only truncated instances access, if there may be many such keys.
     /// Checking this for each truncated command would cost a lookup of its key.
     ///
-    /// If another replica still has an instance that accesses a key, that instance conflicts with
-    /// every proposal that does not depend on it ([`super::validation`]). This replica therefore
+    /// The fence takes the place of the forgotten keys. A proposal takes the fast path only if it
+    /// covers the fence, which it does if its leader has truncated as much. This replica therefore
     /// forgets a key only after all other replicas have truncated these instances as well. Lagging
-    /// replicas do not count: their replies are ignored.
+    /// replicas do not count: their requests are ignored.
     fn forget_keys(&mut self) {
         let growth = self.options.thresholds[Threshold::KeyGrowth];
         if !self.keys.has_grown(growth, self.options.retention.retain) {
@@ -220,8 +223,11 @@ impl<M: StateMachine> Replica<M> {
             let theirs = &self.truncated_by[peer.index()];
             truncated = (self.options.rules.forgets_keys)(&truncated, theirs);
         }
-        let Self { keys, index, execution, .. } = self;
+        let Self { keys, index, execution, durable, options, .. } = self;
         let freed = keys.free_unused(|key| !index.forget(key, &truncated));
+        if !freed.is_empty() {
+            (options.rules.extends_fence)(&mut durable.fence, &truncated);
+        }
         for key in freed {
             execution.forget(*key);
         }

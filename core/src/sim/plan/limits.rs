@@ -31,9 +31,13 @@ pub(super) fn random_retention_in_bytes(rng: &mut Rng) -> Retention {
 /// Lowers each threshold with the same random chance.
 pub(super) fn random_thresholds(rng: &mut Rng) -> Thresholds {
     let chance = one_of(rng, [20, 50, 90]);
+    let lowered = Threshold::ALL.map(|_| rng.u8(..100) < chance);
     let mut thresholds = Thresholds::default();
     for threshold in Threshold::ALL {
-        if rng.u8(..100) < chance {
+        // A leader must not have more undecided slots than the others accept.
+        let is_implied = lowered[Threshold::SlotsAhead as usize]
+            && matches!(threshold, Threshold::BacklogBytes | Threshold::ReservedSlots);
+        if lowered[threshold as usize] || is_implied {
             let value = one_of(rng, low_values(threshold));
             thresholds.set(threshold, value).expect("the value is in the range");
         }
@@ -59,7 +63,7 @@ fn low_values(threshold: Threshold) -> [u64; 3] {
         Threshold::RememberedReadBytes | Threshold::FetchBytes => [1, 4, 12],
         // One, two or four items.
         Threshold::SnapshotPartBytes => [1, 250, 500],
-        Threshold::SlotsAhead => [2, 4, 8],
+        Threshold::SlotsAhead => [10, 12, 16],
         // Two, four or eight instances.
         Threshold::BacklogBytes | Threshold::LaggingBytes => [1500, 3000, 6000],
     }

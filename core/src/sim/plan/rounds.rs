@@ -9,7 +9,7 @@ use fastrand::Rng;
 use crate::epaxos::id::ReplicaId;
 use crate::epaxos::message::MessageKind;
 use crate::epaxos::quorum::{Quorums, ReplicaSet};
-use crate::sim::plan::{DeliveryOrder, one_of, random_replica};
+use crate::sim::plan::{DeliveryOrder, member, one_of, random_replica};
 
 /// One round. It has three stages: the random actions of the plan, without the frozen messages; the
 /// rest of the cluster runs ahead; the frozen messages arrive.
@@ -23,7 +23,7 @@ pub struct Round {
     pub conflicts: u8,
     /// Those before which a timer fires, in percent.
     pub timers: u8,
-    /// Those before which a replica crashes and restarts, in percent.
+    /// Those whose leader crashes at once and restarts, in percent.
     pub restarts: u8,
     /// A replica that is cut off during the first half of these proposals.
     pub absent: Option<ReplicaId>,
@@ -50,13 +50,15 @@ impl Round {
     /// Returns a random round for a cluster in which `leaders` receive the proposals.
     pub(super) fn random(quorums: Quorums, leaders: ReplicaSet, rng: &mut Rng) -> Self {
         let count = one_of(rng, [1, 1, 1, 2]);
+        let frozen: Vec<_> = (0..count).map(|_| Frozen::random(quorums, leaders, rng)).collect();
+        let candidates = one_of(rng, [frozen[0].to, ReplicaSet::all(quorums.replicas())]);
         Self {
-            frozen: (0..count).map(|_| Frozen::random(quorums, leaders, rng)).collect(),
-            ahead: rng.u8(3..=12),
+            frozen,
+            ahead: rng.u8(4..=14),
             conflicts: one_of(rng, [0, 0, 0, 30]),
             timers: one_of(rng, [0, 20, 60]),
-            restarts: one_of(rng, [0, 0, 10, 40]),
-            absent: (rng.u8(..4) == 0).then(|| random_replica(rng, quorums.replicas())),
+            restarts: one_of(rng, [0, 0, 20, 50]),
+            absent: (rng.u8(..4) == 0).then(|| member(rng, candidates)),
             order: one_of(rng, [DeliveryOrder::Oldest, DeliveryOrder::Oldest, DeliveryOrder::Any]),
             haste: one_of(rng, [0, 0, 30]),
         }
@@ -68,8 +70,7 @@ impl Frozen {
     /// minority, so that the others can decide without these messages.
     fn random(quorums: Quorums, leaders: ReplicaSet, rng: &mut Rng) -> Self {
         let replicas = quorums.replicas();
-        let leaders: Vec<_> = leaders.iter().collect();
-        let leader = leaders[rng.usize(..leaders.len())];
+        let leader = member(rng, leaders);
         let mut to: ReplicaSet = rng.bool().then_some(leader).into_iter().collect();
         let size = one_of(rng, [1, quorums.failures(), quorums.failures()]);
         while to.len() < size {

@@ -51,12 +51,6 @@ impl Simulation<'_> {
         for number in 0..round.ahead {
             let absent = round.absent.filter(|_| number < round.ahead / 2);
             self.deliver_unfrozen(absent)?;
-            if self.percent(round.restarts)
-                && let Some(id) = self.random_replica(Host::is_up)
-            {
-                self.execute(ChosenAction::Crash(id))?;
-                self.execute(ChosenAction::Restart(id))?;
-            }
             // A lagging replica asks for a snapshot when its timer fires.
             let any = self.percent(round.timers);
             let is_due = |host: &Host<_>| any || host.check_serves().is_err();
@@ -70,6 +64,10 @@ impl Simulation<'_> {
                     Operation::put(&key(self.keys.len()), "1").into()
                 };
                 self.execute(ChosenAction::Propose(at, vec![command]))?;
+                if self.percent(round.restarts) {
+                    self.execute(ChosenAction::Crash(at))?;
+                    self.execute(ChosenAction::Restart(at))?;
+                }
             }
         }
         self.deliver_unfrozen(None)
