@@ -75,8 +75,8 @@ pub fn exit_status(result: anyhow::Result<()>) -> u8 {
 
 fn dispatch(arguments: Arguments) -> anyhow::Result<()> {
     match arguments.command {
-        Some(CliCommand::Run { file, json, attach, tls, cluster }) => {
-            run::run(&file, json, attach.as_deref(), &tls, &cluster)
+        Some(CliCommand::Run { file, json, check, attach, tls, cluster }) => {
+            run::run(&file, json, check, attach.as_deref(), &tls, &cluster)
         }
         Some(CliCommand::Attach(arguments)) => attach::run(&arguments),
         Some(CliCommand::Replica(arguments)) => replica::run(&arguments),

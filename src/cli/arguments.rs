@@ -66,6 +66,9 @@ pub enum CliCommand {
         /// Print the trace as JSON, one object per line
         #[arg(long)]
         json: bool,
+        /// Check the run for violations of the protocol, and print them to standard error
+        #[arg(long)]
+        check: bool,
         /// Run the script on the running cluster whose addresses are in CONFIG, not on a new one
         #[arg(long, value_name = "CONFIG", conflicts_with_all = ["replicas", "paused", "data", "Behaviour", "config", "insecure"])]
         attach: Option<PathBuf>,
@@ -425,11 +428,13 @@ const RUN_EXAMPLES: &str = "\
 Examples:
   printf 'put x 1\\nsettle\\nget x @R3\\nsettle\\n' | epaxos-tui run -
   epaxos-tui run script.txt --replicas 3 --metrics metrics.json
+  epaxos-tui run script.txt --check
   epaxos-tui run script.txt --export mermaid=run.mmd --export svg=graph.svg
 
 A script has one command per line; the command 'help' lists them. The run starts only if every line
 is valid.
-Exit status: 0 if every command succeeds; otherwise 1, with the line and the reason.";
+Exit status: 0 if every command succeeds; otherwise 1, with the line and the reason. With --check,
+also 1 after a violation.";
 
 const CHECK_EXAMPLES: &str = "\
 Examples:

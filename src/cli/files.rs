@@ -12,7 +12,7 @@ use crate::control::cluster::Cluster;
 use crate::export::{Format, export};
 use crate::files::output::{Claim, IfExists, OutputFile, OutputStream, WriteError};
 use crate::node::live::LiveCluster;
-use crate::observe::cluster_event::ClusterEvent;
+use crate::observe::cluster_event::{ClusterConfig, ClusterEvent};
 use crate::observe::trace::TraceLine;
 use crate::observe::view::View;
 use crate::timeline::recorder::Recorder;
@@ -101,17 +101,27 @@ impl OutputFiles {
 
     /// Starts the recording of a new cluster, if the arguments request one.
     pub fn record(&mut self, cluster: &mut LiveCluster) {
-        let Some(file) = self.record.take() else { return };
-        let (recorder, first) = Recorder::new(&cluster.view().config);
+        if let Some(recorder) = self.recorder(&cluster.view().config) {
+            cluster.on_events(recorder);
+        }
+    }
+
+    /// Like [`OutputFiles::record`], but returns the function that must receive the events.
+    pub fn recorder(
+        &mut self,
+        config: &ClusterConfig,
+    ) -> Option<impl FnMut(&ClusterEvent, &View) + Send + use<>> {
+        let file = self.record.take()?;
+        let (recorder, first) = Recorder::new(config);
         let mut recording = RecordingWriter { recorder, out: BufWriter::new(file), failed: None };
         recording.write(&first);
         let recording = Arc::new(Mutex::new(recording));
         self.recording = Some(recording.clone());
-        cluster.on_events(move |event, view| {
+        Some(move |event: &ClusterEvent, view: &View| {
             if let Ok(mut recording) = recording.lock() {
                 recording.note(event, view);
             }
-        });
+        })
     }
 
     /// Returns a function that writes lines of the trace, if the arguments request a trace.

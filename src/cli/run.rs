@@ -2,10 +2,11 @@
 
 use std::io::{self, BufWriter, Write};
 use std::path::Path;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, PoisonError};
 
 use anyhow::{Context, anyhow};
 
+use crate::check::RunChecker;
 use crate::cli::arguments::ClusterArguments;
 use crate::cli::arguments::tls::TlsArguments;
 use crate::cli::attach;
@@ -20,15 +21,17 @@ use crate::files::{FileKind, read_text};
 use crate::node::cluster::ClusterOptions;
 use crate::node::live::LiveCluster;
 use crate::node::monitor::remote::AttachOptions;
+use crate::observe::count::counted;
 use crate::script::file::Script;
 use crate::tools::run;
 use crate::tools::run::{RunError, TracePrinter};
 
 /// Runs a script on a new cluster, or on the one whose addresses are in the file `running`. Prints the
-/// trace and the output of its commands.
+/// trace and the output of its commands. With `check`, fails if the run violates a property.
 pub fn run(
     file: &Path,
     json: bool,
+    check: bool,
     running: Option<&Path>,
     tls: &TlsArguments,
     arguments: &ClusterArguments,
@@ -50,7 +53,8 @@ pub fn run(
 
     let mut cluster = target.open()?;
     cluster.cancel_waits_with(interrupt.token());
-    files.record(&mut cluster);
+    let checker = check.then(|| Arc::new(Mutex::new(RunChecker::new(&cluster.view().config))));
+    subscribe(&mut cluster, &mut files, checker.clone());
     let out = BufWriter::new(io::stdout());
     let printer = Arc::new(Mutex::new(TracePrinter::new(out, json, replicas)));
     let (shown, mut trace) = (printer.clone(), files.tracer());
@@ -69,6 +73,9 @@ pub fn run(
     };
     let finished = files.finish(cluster.view());
     cluster.shutdown();
+    let checked = checker.map_or(Ok(()), |checker| {
+        report(&mut checker.lock().unwrap_or_else(PoisonError::into_inner))
+    });
     if let Err(interrupted) = interrupt.check() {
         finished?;
         return Err(interrupted.into());
@@ -77,12 +84,48 @@ pub fn run(
         Err(RunError::Output(error)) => Err(OutputError(error).into()),
         result => result.with_context(|| file.display().to_string()),
     };
-    match (result, finished) {
-        (Err(one), Err(other)) => {
-            Err(anyhow!("{}; {}", error_message(&one), error_message(&other)))
+    let errors = [result, finished, checked].into_iter().filter_map(Result::err);
+    let all =
+        errors.reduce(|one, other| anyhow!("{}; {}", error_message(&one), error_message(&other)));
+    all.map_or(Ok(()), Err)
+}
+
+/// Passes the events of the cluster to the recording and to the checker, if the run has them.
+fn subscribe(
+    cluster: &mut LiveCluster,
+    files: &mut OutputFiles,
+    checker: Option<Arc<Mutex<RunChecker>>>,
+) {
+    let Some(checker) = checker else { return files.record(cluster) };
+    let mut recorder = files.recorder(&cluster.view().config);
+    cluster.on_events(move |event, view| {
+        if let Some(record) = &mut recorder {
+            record(event, view);
         }
-        (one, other) => one.and(other),
+        if let Ok(mut checker) = checker.lock() {
+            checker.event(event);
+        }
+    });
+}
+
+/// Prints the result of the checks to standard error, so that standard output stays a trace. Fails if
+/// the run has a violation.
+fn report(checker: &mut RunChecker) -> anyhow::Result<()> {
+    checker.finish();
+    let (complete, violations) = (checker.complete(), checker.violations());
+    let mut lines: Vec<_> = violations.iter().map(|it| format!("step {}: {it}", it.at)).collect();
+    if complete.skipped_from().is_some() {
+        let reason = "the replicas have taken steps that this run has not seen";
+        lines.push(format!("not checked: executions and answers, because {reason}"));
     }
+    lines.extend(complete.undecided().iter().map(|history| format!("not checked: {history}")));
+    if violations.is_empty() {
+        lines.push(format!("{}, no violation", counted(complete.steps(), "step")));
+    }
+    writeln!(io::stderr(), "{}", lines.join("\n")).ok();
+    let count = violations.len() as u64;
+    anyhow::ensure!(count == 0, "the run has {}", counted(count, "violation"));
+    Ok(())
 }
 
 /// The cluster that executes a script.

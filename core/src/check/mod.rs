@@ -18,6 +18,7 @@
 //! | `local.rs` | what one replica has decided and executed |
 //! | `property.rs` | the properties, and their descriptions |
 //! | `recorded.rs` | reading a recorded trace |
+//! | `run.rs` | the events of a cluster, with or without gaps |
 //! | `violation.rs` | the violations found |
 //! | `visibility.rs` | whether interfering decisions depend on each other |
 
@@ -33,6 +34,7 @@ pub mod linearization;
 mod local;
 mod property;
 pub mod recorded;
+mod run;
 mod violation;
 mod visibility;
 
@@ -51,6 +53,7 @@ use crate::observe::cluster_event::{Step, StepInput};
 
 pub use crate::check::decisions::DecisionChecker;
 pub use crate::check::property::Property;
+pub use crate::check::run::RunChecker;
 pub use crate::check::violation::Violation;
 
 /// Checks a run against all properties.

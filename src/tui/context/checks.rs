@@ -2,18 +2,14 @@
 
 use std::time::Duration;
 
-use crate::check::{Checker, DecisionChecker, Property, Violation};
-use crate::epaxos::quorum::Quorums;
+use crate::check::{DecisionChecker, Property, RunChecker, Violation};
 use crate::observe::cluster_event::{ClusterConfig, ClusterEvent, Step};
 use crate::observe::view::View;
 
 /// The checker of the displayed run.
 #[derive(Clone, Debug)]
 pub struct Checks {
-    quorums: Quorums,
-    checker: Checker,
-    /// The checks that continue after `checker` has stopped at a gap.
-    decisions: Option<DecisionChecker>,
+    run: RunChecker,
     /// How many violations were reported to the user.
     reported: usize,
     /// How many steps the expensive checks covered when they last ran, and the time of that run.
@@ -42,26 +38,13 @@ pub enum PropertyStatus {
 impl Checks {
     /// Creates the checks for a cluster without events.
     pub fn new(config: &ClusterConfig) -> Self {
-        let quorums = config.options.quorums;
-        let mut checker = Checker::for_options(&config.options);
-        if config.external {
-            checker.skip_from(0);
-        }
-        Self {
-            quorums,
-            checker,
-            decisions: config.external.then(|| DecisionChecker::new(quorums)),
-            reported: 0,
-            finished_at: 0,
-            finished_when: None,
-        }
+        Self { run: RunChecker::new(config), reported: 0, finished_at: 0, finished_when: None }
     }
 
     /// Checks the run in `view` from the start, unless it is too long or truncated.
     pub fn restart(&mut self, view: &View) {
         if view.log.len() > STEPS_MAX || view.log.truncated() > 0 {
-            self.decisions = None;
-            return self.checker.skip_from(0);
+            return self.run.stop();
         }
         view.log.iter().for_each(|entry| self.step(&entry.step));
         self.reported = self.violations().len();
@@ -69,30 +52,17 @@ impl Checks {
 
     /// Checks a step.
     pub fn step(&mut self, step: &Step) {
-        let (before, was_complete) = (self.checker.steps(), self.checked().is_none());
-        self.checker.step(step);
-        if was_complete && self.checked().is_some() {
-            let checker = DecisionChecker::after_gap(self.quorums, before, self.violations());
-            self.decisions = Some(checker);
-        }
-        if let Some(decisions) = &mut self.decisions {
-            decisions.step(step);
-        }
+        self.run.step(step);
     }
 
     /// Checks an event of a live cluster.
     pub fn event(&mut self, event: &ClusterEvent) {
-        match (event, &mut self.decisions) {
-            (ClusterEvent::Step(step), _) => self.step(step),
-            // A killed process may have reported changes that it had not stored yet.
-            (ClusterEvent::Reachability { .. }, Some(decisions)) => decisions.record_gap(),
-            _ => {}
-        }
+        self.run.event(event);
     }
 
     /// Returns whether the checks of decisions continue, although the others have stopped.
     pub fn is_partial(&self) -> bool {
-        self.decisions.is_some()
+        self.run.decisions().is_some()
     }
 
     /// Runs the expensive checks if they are due and the run is short enough. Returns whether they
@@ -103,13 +73,13 @@ impl Checks {
         }
         let since_last = self.finished_when.map(|last| now.saturating_sub(last));
         let too_soon = since_last.is_some_and(|time| time < FINISH_EVERY);
-        let is_current = self.finished_at == self.checker.steps();
-        if too_soon || is_current || self.checker.requests() > REQUESTS_MAX {
+        let is_current = self.finished_at == self.run.complete().steps();
+        if too_soon || is_current || self.run.complete().requests() > REQUESTS_MAX {
             return false;
         }
         self.finished_when = Some(now);
-        self.finished_at = self.checker.steps();
-        self.checker.finish();
+        self.finished_at = self.run.complete().steps();
+        self.run.finish();
         true
     }
 
@@ -123,12 +93,12 @@ impl Checks {
 
     /// Returns how many steps were checked, if the monitor skipped later ones.
     pub fn checked(&self) -> Option<u64> {
-        self.checker.skipped_from().map(|step| step.saturating_sub(1))
+        self.run.complete().skipped_from().map(|step| step.saturating_sub(1))
     }
 
     /// Returns all violations, in the order of their detection.
     pub fn violations(&self) -> &[Violation] {
-        self.decisions.as_ref().map_or(self.checker.violations(), DecisionChecker::violations)
+        self.run.violations()
     }
 
     /// Returns the violations of one property.
@@ -141,12 +111,12 @@ impl Checks {
         if self.violations_of(property).next().is_some() {
             return PropertyStatus::Broken;
         }
-        if let Some(decisions) = &self.decisions
+        if let Some(decisions) = self.run.decisions()
             && DecisionChecker::PROPERTIES.contains(&property)
         {
             return decisions.last_gap().map_or(PropertyStatus::Holds, PropertyStatus::HoldsSince);
         }
-        if !self.checker.guarantees(property) {
+        if !self.run.complete().guarantees(property) {
             return PropertyStatus::Unknown;
         }
         if let Some(step) = self.checked() {
@@ -154,9 +124,11 @@ impl Checks {
         }
         match property {
             Property::Convergence | Property::Progress | Property::Linearizability => {
-                if property == Property::Linearizability && !self.checker.undecided().is_empty() {
+                if property == Property::Linearizability
+                    && !self.run.complete().undecided().is_empty()
+                {
                     PropertyStatus::Undecided
-                } else if self.finished_at == self.checker.steps() {
+                } else if self.finished_at == self.run.complete().steps() {
                     PropertyStatus::Holds
                 } else if self.finished_at > 0 {
                     PropertyStatus::HeldAt(self.finished_at)

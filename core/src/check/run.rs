@@ -1,0 +1,75 @@
+//! Checks the events of a cluster, as far as they are visible.
+
+use crate::check::{Checker, DecisionChecker, Violation};
+use crate::epaxos::quorum::Quorums;
+use crate::observe::cluster_event::{ClusterConfig, ClusterEvent, Step};
+
+/// Checks all properties up to the first gap in the steps of a run, and the decisions after it.
+#[derive(Clone, Debug)]
+pub struct RunChecker {
+    quorums: Quorums,
+    checker: Checker,
+    /// The checks that continue after `checker` has stopped at a gap.
+    decisions: Option<DecisionChecker>,
+}
+
+impl RunChecker {
+    /// Creates a checker for a cluster without events.
+    pub fn new(config: &ClusterConfig) -> Self {
+        let quorums = config.options.quorums;
+        let mut checker = Checker::for_options(&config.options);
+        if config.external {
+            checker.skip_from(0);
+        }
+        Self { quorums, checker, decisions: config.external.then(|| DecisionChecker::new(quorums)) }
+    }
+
+    /// Checks a step.
+    pub fn step(&mut self, step: &Step) {
+        let (before, was_complete) = (self.checker.steps(), self.checker.skipped_from().is_none());
+        self.checker.step(step);
+        if was_complete && self.checker.skipped_from().is_some() {
+            let checker = DecisionChecker::after_gap(self.quorums, before, self.violations());
+            self.decisions = Some(checker);
+        }
+        if let Some(decisions) = &mut self.decisions {
+            decisions.step(step);
+        }
+    }
+
+    /// Checks an event of a live cluster.
+    pub fn event(&mut self, event: &ClusterEvent) {
+        match (event, &mut self.decisions) {
+            (ClusterEvent::Step(step), _) => self.step(step),
+            // A killed process may have reported changes that it had not stored yet.
+            (ClusterEvent::Reachability { .. }, Some(decisions)) => decisions.record_gap(),
+            _ => {}
+        }
+    }
+
+    /// See [`Checker::finish`].
+    pub fn finish(&mut self) {
+        self.checker.finish();
+    }
+
+    /// Ends all checks.
+    pub fn stop(&mut self) {
+        self.decisions = None;
+        self.checker.skip_from(0);
+    }
+
+    /// Returns the checker of all properties, which stops at the first gap.
+    pub fn complete(&self) -> &Checker {
+        &self.checker
+    }
+
+    /// Returns the checker that continues after a gap. `None` without a gap.
+    pub fn decisions(&self) -> Option<&DecisionChecker> {
+        self.decisions.as_ref()
+    }
+
+    /// Returns all violations, in the order of their detection.
+    pub fn violations(&self) -> &[Violation] {
+        self.decisions.as_ref().map_or(self.checker.violations(), DecisionChecker::violations)
+    }
+}
