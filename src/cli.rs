@@ -48,6 +48,7 @@ use crate::cli::error::{UsageError, error_message};
 use crate::cli::interrupt::Interrupted;
 use crate::cli::output::{is_closed_pipe, print};
 use crate::cli::propose::Recipient;
+use crate::epaxos::rules::Rules;
 use crate::grade::supervisor;
 use crate::sim::plan::DiskModel;
 use crate::tools::simulate::SimulationSearch;
@@ -120,5 +121,7 @@ fn search(arguments: &SimArguments) -> anyhow::Result<SimulationSearch> {
     let replicas = cluster_size(arguments.replicas, topology.as_deref(), single_acceptor)?;
     let search = SimulationSearch::new(seeds, replicas);
     let disks = if arguments.disks { DiskModel::Late } else { DiskModel::Immediate };
-    Ok(SimulationSearch { disks, topology, single_acceptor, ..search })
+    let (rules, keeps_going) =
+        (Rules::with_unsafe_forgetting(arguments.unsafe_forgetting), arguments.keep_going);
+    Ok(SimulationSearch { disks, topology, single_acceptor, rules, keeps_going, ..search })
 }

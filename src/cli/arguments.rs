@@ -308,6 +308,7 @@ pub struct GradeArguments {
 
 /// The arguments of `sim`.
 #[derive(Clone, Debug, Args)]
+#[expect(clippy::struct_excessive_bools, reason = "each one is a switch")]
 pub struct SimArguments {
     /// Simulate one run for each seed from A to B, without B
     #[arg(long, value_name = "A..B", value_parser = parse_seeds, default_value = "0..10000")]
@@ -318,7 +319,7 @@ pub struct SimArguments {
     /// Simulate N replicas: 3, 5, 7 or 9 [default: depends on the seed]
     #[arg(long, value_name = "N", value_parser = KnownValues::new(parse_cluster_size, SIZES), hide_possible_values = true)]
     pub replicas: Option<usize>,
-    /// Simulate disks that store changes late, and lose unfinished writes in a crash
+    /// Simulate disks that store changes late, and lose unfinished writes in a crash, in all runs [default: in a quarter]
     #[arg(long)]
     pub disks: bool,
     /// Place the replicas at distant sites, and let them ask their nearest peers
@@ -327,6 +328,12 @@ pub struct SimArguments {
     /// Simulate three replicas that commit conflicting commands in one round trip
     #[arg(long)]
     pub single_acceptor: bool,
+    /// Let replicas forget conflicts without a fence, so that the search has bugs to find
+    #[arg(long)]
+    pub unsafe_forgetting: bool,
+    /// Continue after a violation, and count the violations by property and recovery rule
+    #[arg(long)]
+    pub keep_going: bool,
     /// Combine the results of --json in these files, instead of simulating
     #[arg(long, value_name = "FILE", num_args = 1.., exclusive = true)]
     pub merge: Vec<PathBuf>,
@@ -334,7 +341,7 @@ pub struct SimArguments {
     #[arg(long)]
     pub json: bool,
     /// Record the run of --seed in a new FILE for 'epaxos-tui replay', instead of checking it
-    #[arg(long, value_name = "FILE", requires = "seed", conflicts_with_all = ["json", "disks"])]
+    #[arg(long, value_name = "FILE", requires = "seed", conflicts_with_all = ["json", "disks", "keep_going"])]
     pub record: Option<PathBuf>,
 }
 
@@ -490,6 +497,8 @@ Examples:
   epaxos-tui sim --seeds 0..1000000          check a million runs of all cluster sizes
   epaxos-tui sim --replicas 5 --seed 42      repeat one run
   epaxos-tui sim --seed 7 --record FILE      record one run, for 'epaxos-tui replay FILE'
+  epaxos-tui sim --replicas 5 --unsafe-forgetting --keep-going
+                                             watch the search find real bugs
 
 After a violation, the search shortens the run and prints it as a script for 'epaxos-tui run'.
 The last line gives the verdict. Ctrl-C prints the results so far.

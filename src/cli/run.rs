@@ -73,7 +73,7 @@ pub fn run(
     };
     let finished = files.finish(cluster.view());
     cluster.shutdown();
-    let checked = checker.map_or(Ok(()), |checker| {
+    let verdict = checker.map_or(Ok(()), |checker| {
         report(&mut checker.lock().unwrap_or_else(PoisonError::into_inner))
     });
     if let Err(interrupted) = interrupt.check() {
@@ -84,7 +84,7 @@ pub fn run(
         Err(RunError::Output(error)) => Err(OutputError(error).into()),
         result => result.with_context(|| file.display().to_string()),
     };
-    let errors = [result, finished, checked].into_iter().filter_map(Result::err);
+    let errors = [result, finished, verdict].into_iter().filter_map(Result::err);
     let all =
         errors.reduce(|one, other| anyhow!("{}; {}", error_message(&one), error_message(&other)));
     all.map_or(Ok(()), Err)

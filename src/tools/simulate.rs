@@ -1,6 +1,8 @@
 //! Searches simulated runs for violations on all cores, for `epaxos-tui sim`.
 
+pub mod kinds;
 pub mod merge;
+mod report;
 
 use std::fmt::Write;
 use std::ops::Range;
@@ -11,11 +13,9 @@ use std::sync::Once;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::thread;
 
-use indicatif::HumanCount;
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 use tokio_util::sync::CancellationToken;
 
-use crate::epaxos::event::Rule;
 use crate::epaxos::round_trips::QuorumOrder;
 use crate::epaxos::rules::Rules;
 use crate::observe::topology::Topology;
@@ -30,6 +30,7 @@ use crate::sim::schedule::{ScriptWriter, flags};
 use crate::sim::shrink::shrink;
 use crate::sim::simulation::{Finding, SimulationRun, check_random_run, random_run, replay};
 use crate::timeline::recorder::Recorder;
+use crate::tools::simulate::kinds::ViolationKind;
 
 /// A search through simulated runs.
 #[derive(Clone, Debug)]
@@ -38,7 +39,7 @@ pub struct SimulationSearch {
     pub seeds: Range<u64>,
     /// The number of replicas; `None` lets each seed determine it.
     pub replicas: Option<usize>,
-    /// The disks of the replicas.
+    /// The disks of the replicas in all runs. With [`DiskModel::Immediate`], each seed determines them.
     pub disks: DiskModel,
     /// The sites of the replicas, which then ask their nearest peers.
     pub topology: Option<Arc<Topology>>,
@@ -46,6 +47,8 @@ pub struct SimulationSearch {
     pub single_acceptor: bool,
     /// The rules of the protocol.
     pub rules: &'static Rules,
+    /// Whether the search continues after a violation, and counts the kinds of violations.
+    pub keeps_going: bool,
     /// Ends the search early when cancelled. The report then covers the runs so far.
     pub ended: CancellationToken,
 }
@@ -59,6 +62,8 @@ pub struct SearchReport {
     pub coverage: Coverage,
     /// The violation with the lowest seed.
     pub failure: Option<Failure>,
+    /// The kinds of violations. Empty without [`SimulationSearch::keeps_going`].
+    pub kinds: Vec<ViolationKind>,
 }
 
 /// A run with a violation.
@@ -72,6 +77,8 @@ pub struct Failure {
     pub finding: Finding,
     /// The shortened run, with its script.
     pub shrunken: SimulationRun,
+    /// Whether the violation also occurs under the conditions of a script.
+    pub is_scriptable: bool,
 }
 
 impl SimulationSearch {
@@ -85,6 +92,7 @@ impl SimulationSearch {
             topology: None,
             single_acceptor: false,
             rules: &Rules::STANDARD,
+            keeps_going: false,
             ended,
         }
     }
@@ -93,7 +101,9 @@ impl SimulationSearch {
     pub fn plan(&self, seed: u64) -> Plan {
         let mut plan = Plan::from_seed(seed, self.replicas);
         plan.config.options.rules = self.rules;
-        plan.disks = self.disks;
+        if self.disks != DiskModel::Immediate {
+            plan.disks = self.disks;
+        }
         plan.config.options.single_acceptor = self.single_acceptor;
         plan.topology.clone_from(&self.topology);
         if self.topology.is_some() {
@@ -111,13 +121,16 @@ impl SimulationSearch {
             "disks": self.disks != DiskModel::Immediate,
             "topology": self.topology.as_deref().map(topology::to_words),
             "single_acceptor": self.single_acceptor,
+            "unsafe_forgetting": *self.rules == Rules::UNSAFE_FORGETTING,
+            "keep_going": self.keeps_going,
         });
         json
     }
 
-    /// Records the run of a seed, with or without a violation, for the monitor.
+    /// Records the run of a seed, with or without a violation, for the monitor. A recording has no
+    /// lost writes, so this is the run of the [scriptable](Plan::scriptable) plan.
     pub fn recording(&self, seed: u64) -> Result<String, String> {
-        let plan = self.plan(seed);
+        let plan = self.plan(seed).scriptable();
         let run = random_run(&plan);
         let script = replay(&plan, &run.actions, true).script.unwrap_or_default().to_string();
         let script = file::Script::parse(&script).map_err(|error| error.to_string())?;
@@ -148,6 +161,7 @@ impl SimulationSearch {
         let next = AtomicU64::new(self.seeds.start);
         // The search skips this seed and all later ones.
         let end = AtomicU64::new(self.seeds.end);
+        let kinds = Mutex::new(Vec::new());
         let found: Mutex<(Coverage, Option<(u64, SimulationRun)>)> = Mutex::default();
         let workers = thread::available_parallelism().map_or(1, usize::from);
         let work = || {
@@ -163,13 +177,16 @@ impl SimulationSearch {
                     }
                     let run = check_random_run(&self.plan(seed));
                     coverage.add(&run.coverage);
-                    if run.finding.is_some() {
-                        end.fetch_min(seed, Ordering::Relaxed);
+                    if let Some(kind) = ViolationKind::of(seed, &run) {
+                        if self.keeps_going {
+                            kind.add_to(&mut kinds.lock().expect("no worker panics holding it"));
+                        } else {
+                            end.fetch_min(seed, Ordering::Relaxed);
+                        }
                         let mut found = found.lock().expect("no worker panics holding it");
                         if found.1.as_ref().is_none_or(|(lowest, _)| seed < *lowest) {
                             found.1 = Some((seed, run));
                         }
-                        break;
                     }
                 }
                 progress(CHUNK);
@@ -185,20 +202,27 @@ impl SimulationSearch {
         let (coverage, failed) = found.into_inner().expect("no worker panics holding it");
         let failure = failed.map(|(seed, run)| self.failure(seed, run));
         let requested = self.seeds.end.saturating_sub(self.seeds.start);
-        SearchReport { requested, coverage, failure }
+        let kinds = kinds.into_inner().expect("no worker panics holding it");
+        SearchReport { requested, coverage, failure, kinds }
     }
 
     /// Shortens a run with a violation.
     fn failure(&self, seed: u64, run: SimulationRun) -> Failure {
         let plan = self.plan(seed);
         let finding = run.finding.expect("the search keeps only runs with a violation");
-        let shrink = || shrink(&plan, &run.actions, &finding, || !self.ended.is_cancelled());
-        let shrunken = thread::scope(|scope| {
+        let shrink = || {
+            let scriptable = plan.clone().scriptable();
+            let found = replay(&scriptable, &run.actions, false).finding;
+            let is_scriptable = found.is_some_and(|found| found.property == finding.property);
+            let plan = if is_scriptable { &scriptable } else { &plan };
+            (shrink(plan, &run.actions, &finding, || !self.ended.is_cancelled()), is_scriptable)
+        };
+        let (shrunken, is_scriptable) = thread::scope(|scope| {
             let named = thread::Builder::new().name(WORKER.to_owned());
             let worker = named.spawn_scoped(scope, shrink).expect("threads can be started");
             worker.join().expect("a simulation catches its panics")
         });
-        Failure { original_acts: run.actions.len(), finding, shrunken, plan }
+        Failure { original_acts: run.actions.len(), finding, shrunken, is_scriptable, plan }
     }
 }
 
@@ -235,8 +259,10 @@ impl Failure {
         head.remark(&format!("Shortened from {} acts to {acts}.", self.original_acts));
         head.remark(&format!("Reproduce: {}", self.command()));
         head.remark(&format!("Run this script: epaxos-tui run FILE {}", flags(config)));
-        if self.plan.disks != DiskModel::Immediate {
-            head.remark("The run may depend on lost writes, which a script cannot cause.");
+        if !self.is_scriptable {
+            head.remark(
+                "The run needs late writes or anonymous clients, which a script cannot cause.",
+            );
         }
         let body = self.shrunken.script.as_ref().map(ToString::to_string).unwrap_or_default();
         format!("{head}\n{body}")
@@ -247,10 +273,12 @@ impl Failure {
         let Plan { seed, config, disks, .. } = &self.plan;
         let disks = if *disks == DiskModel::Immediate { "" } else { " --disks" };
         let single = if config.options.single_acceptor { " --single-acceptor" } else { "" };
+        let is_unsafe = *config.options.rules == Rules::UNSAFE_FORGETTING;
+        let rules = if is_unsafe { " --unsafe-forgetting" } else { "" };
         let sites = self.plan.topology.as_deref().map(|it| topology::name_of(it).unwrap_or("FILE"));
         let sites = sites.map(|name| format!(" --topology {name}")).unwrap_or_default();
         format!(
-            "epaxos-tui sim{disks}{single}{sites} --replicas {} --seed {seed}",
+            "epaxos-tui sim{disks}{single}{rules}{sites} --replicas {} --seed {seed}",
             config.replicas()
         )
     }
@@ -268,136 +296,5 @@ impl Failure {
             "again": self.command(),
             "script": self.script().lines().collect::<Vec<_>>(),
         })
-    }
-}
-
-impl SearchReport {
-    /// Summarizes the result in one line.
-    pub fn verdict(&self) -> String {
-        if let Some(Failure { plan, finding, .. }) = &self.failure {
-            return format!("violation of {} with seed {}", finding.property, plan.seed);
-        }
-        let (completed, requested) = (self.coverage.schedules, self.requested);
-        let plural = if requested == 1 { "" } else { "s" };
-        let (all, done) = (HumanCount(requested), HumanCount(completed));
-        let runs = if completed < requested {
-            format!("interrupted after {done} of {all} run{plural}")
-        } else {
-            format!("{all} run{plural}")
-        };
-        match self.coverage.undecided {
-            0 => format!("{runs}, no violation"),
-            undecided => format!(
-                "{runs}, no violation found, {} undecided: the search for a linear order of the \
-                 requests reached its limit",
-                HumanCount(undecided)
-            ),
-        }
-    }
-
-    /// Summarizes the result in one word, for programs.
-    fn verdict_word(&self) -> &'static str {
-        match (&self.failure, self.coverage.undecided) {
-            (Some(_), _) => "violation",
-            (None, _) if self.coverage.schedules < self.requested => "interrupted",
-            (None, 0) => "sound",
-            (None, _) => "undecided",
-        }
-    }
-
-    /// Formats the coverage as text, one counter per line.
-    pub fn summary(&self) -> String {
-        let mut text = String::new();
-        for (name, count) in rows(&self.coverage) {
-            writeln!(text, "{name:<24}{count:>14}").expect("infallible");
-        }
-        let missing: Vec<_> = self.coverage.missing().map(Rule::name).collect();
-        if !missing.is_empty() {
-            writeln!(text, "not covered: {}", missing.join(", ")).expect("infallible");
-        }
-        text
-    }
-
-    /// Formats the result as one JSON object.
-    pub fn to_json(&self) -> Value {
-        let coverage = &self.coverage;
-        let mut json: Map<_, _> = rows(coverage)
-            .into_iter()
-            .filter(|(name, _)| !name.starts_with("rule "))
-            .map(|(name, count)| (name.replace([' ', '-'], "_").replace(',', ""), json!(count)))
-            .collect();
-        let rules: Map<_, _> = Rule::ALL
-            .into_iter()
-            .map(|rule| (rule.name().to_owned(), json!(coverage.rules[rule as usize])))
-            .collect();
-        json.insert("rules".to_owned(), rules.into());
-        json.insert("requested".to_owned(), json!(self.requested));
-        json.insert("verdict".to_owned(), json!(self.verdict_word()));
-        let failure = self.failure.as_ref().map_or(Value::Null, Failure::to_json);
-        json.insert("failure".to_owned(), failure);
-        json.into()
-    }
-}
-
-/// Returns the counters with their names.
-fn rows(coverage: &Coverage) -> Vec<(String, u64)> {
-    let mut rows = vec![
-        ("schedules".to_owned(), coverage.schedules),
-        ("steps".to_owned(), coverage.steps),
-        ("fast commits".to_owned(), coverage.fasts),
-        ("slow commits".to_owned(), coverage.slows),
-        ("recoveries".to_owned(), coverage.recoveries),
-        ("recovered commits".to_owned(), coverage.recovered),
-    ];
-    rows.extend(
-        Rule::ALL
-            .into_iter()
-            .map(|rule| (format!("rule {}", rule.name()), coverage.rules[rule as usize])),
-    );
-    let others = [
-        ("no-ops executed", coverage.noops),
-        ("proposed again", coverage.led_again),
-        ("components over 1", coverage.components),
-        ("largest component", coverage.largest_component),
-        ("blips", coverage.blips),
-        ("messages lost", coverage.dropped),
-        ("messages duplicated", coverage.duplicated),
-        ("crashes", coverage.crashes),
-        ("restarts", coverage.restarts),
-        ("timers", coverage.timers),
-        ("truncated", coverage.truncations),
-        ("truncated despite lag", coverage.partial_truncations),
-        ("lagging", coverage.lagging),
-        ("caught up", coverage.caught_up),
-        ("snapshots installed", coverage.installed),
-        ("requests repeated", coverage.repeated),
-        ("fetches", coverage.fetches),
-        ("histories undecided", coverage.undecided),
-        ("longest settling, ms", coverage.longest_settling_us / 1000),
-    ];
-    rows.extend(others.map(|(name, count)| (name.to_owned(), count)));
-    rows
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_verdict_tells_violations_undecided_and_interrupted_runs_apart() {
-        let report = |schedules, undecided| {
-            let coverage = Coverage { schedules, undecided, ..Coverage::default() };
-            SearchReport { requested: 10_000, coverage, failure: None }
-        };
-        let sound = report(10_000, 0);
-        assert_eq!(sound.verdict(), "10,000 runs, no violation");
-        assert_eq!(sound.verdict_word(), "sound");
-        let undecided = report(10_000, 2);
-        assert!(undecided.verdict().starts_with("10,000 runs, no violation found, 2 undecided: "));
-        assert_eq!(undecided.verdict_word(), "undecided");
-        let interrupted = report(1_234, 0);
-        let expected = "interrupted after 1,234 of 10,000 runs, no violation";
-        assert_eq!(interrupted.verdict(), expected);
-        assert_eq!(interrupted.verdict_word(), "interrupted");
     }
 }

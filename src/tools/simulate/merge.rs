@@ -3,6 +3,8 @@
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
+use crate::tools::simulate::kinds::ViolationKind;
+
 /// The result of a search, as `sim --json` prints it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct SearchResult {
@@ -12,6 +14,9 @@ pub struct SearchResult {
     pub verdict: SearchVerdict,
     /// The violation with the lowest seed.
     failure: Option<Value>,
+    /// The kinds of violations, if the search has continued after the first one.
+    #[serde(default)]
+    violations: Vec<ViolationKind>,
     /// Ranges of seeds, each without its end.
     seeds: Vec<(u64, u64)>,
     options: Value,
@@ -51,6 +56,9 @@ impl SearchResult {
         }
         add(&mut self.counters, &other.counters).ok_or("the results have different counters")?;
         self.verdict = self.verdict.max(other.verdict);
+        for kind in other.violations {
+            kind.add_to(&mut self.violations);
+        }
         let failures = self.failure.into_iter().chain(other.failure);
         self.failure = failures.min_by_key(|failure| failure["seed"].as_u64());
         Ok(self)
