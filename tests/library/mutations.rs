@@ -2,11 +2,15 @@
 
 use std::collections::BTreeSet;
 use std::io::Write;
+use std::panic::catch_unwind;
 
+use epaxos_tui::epaxos::event::Rule;
+use epaxos_tui::epaxos::host::panic_text;
 use epaxos_tui::epaxos::rules::Rules;
 use epaxos_tui::observe::cluster_event::ClusterConfig;
 use epaxos_tui::sim::cluster::SimulatedCluster;
-use epaxos_tui::sim::plan::DiskModel;
+use epaxos_tui::sim::plan::{DiskModel, Plan};
+use epaxos_tui::sim::simulation::random_run;
 use epaxos_tui::tools::simulate::SimulationSearch;
 
 use crate::support::mutations;
@@ -74,6 +78,7 @@ const DETECTED_BY_SCENARIOS: &[Rules] = &[
     mutations::W3_AT_BOUND,
     mutations::FORGET_KEYS_EARLY,
     mutations::HIDE_CONFLICT,
+    mutations::BARE_PROPOSALS,
 ];
 
 #[test]
@@ -133,11 +138,54 @@ fn a_single_ballot_loses_a_choice() {
 
 #[test]
 #[should_panic(expected = "choice: R2 proposes no-op")]
-fn forgetting_a_key_too_early_loses_a_choice() {
-    play(
-        include_str!("../scenarios/truncation/forgotten_keys_and_recovery"),
-        &mutations::FORGET_KEYS_EARLY,
-    );
+fn forgetting_a_key_too_early_without_a_fence_loses_a_choice() {
+    const RULES: Rules = Rules {
+        name: "forget-keys-early-without-fence",
+        forgets_keys: mutations::FORGET_KEYS_EARLY.forgets_keys,
+        ..Rules::UNSAFE_FORGETTING
+    };
+    play(include_str!("../scenarios/truncation/forgotten_keys_and_recovery"), &RULES);
+}
+
+/// The fence keeps these mutations safe, but commands without conflicts leave the fast path.
+#[test]
+fn proposals_that_miss_a_fence_take_the_slow_path() {
+    let scenario = include_str!("../scenarios/truncation/proposal_covers_the_fence");
+    let slow_paths = |rules| play(scenario, rules).matches("slow path: attributes differ").count();
+    assert_eq!(slow_paths(&Rules::STANDARD), 0);
+    assert_eq!(slow_paths(&mutations::BARE_PROPOSALS), 1);
+    assert_eq!(slow_paths(&mutations::FORGET_KEYS_EARLY), 1);
+}
+
+/// Each rule that relies on a later reply fails if a replica forgets without a lasting fence.
+#[test]
+fn a_late_proposal_is_decided_twice_without_the_fence() {
+    for (scenario, mutation) in [
+        (include_str!("../scenarios/truncation/late_proposal_after_v2"), &mutations::UNFENCED_KEYS),
+        (include_str!("../scenarios/truncation/late_proposal_after_v3"), &mutations::FENCE_ENDS),
+        (include_str!("../scenarios/truncation/late_proposal_after_w1"), &mutations::UNFENCED_KEYS),
+        (include_str!("../scenarios/truncation/late_proposal_after_w3"), &mutations::UNFENCED_KEYS),
+    ] {
+        for rules in [mutation, &Rules::UNSAFE_FORGETTING] {
+            let panic = catch_unwind(|| play(scenario, rules)).expect_err("a violation");
+            let expected = "agreement: R1 decides R0.0 as no-op seq=0 deps={}, but R0 as put k a seq=1 deps={}";
+            assert_eq!(panic_text(&*panic), Some(expected), "{rules:?}");
+        }
+    }
+}
+
+/// The search knows none of these scenarios. `sim --replicas 5 --unsafe-forgetting --keep-going` prints
+/// the seeds.
+#[test]
+fn random_runs_find_a_late_proposal_after_each_rule() {
+    for (rule, seed) in [(Rule::V2, 1_742), (Rule::V3, 28_142), (Rule::W1, 60_656), (Rule::W3, 0)] {
+        let mut plan = Plan::from_seed(seed, Some(5));
+        assert_eq!(random_run(&plan).finding, None, "seed {seed}");
+        plan.config.options.rules = &Rules::UNSAFE_FORGETTING;
+        let run = random_run(&plan);
+        let found = (run.finding.map(|finding| finding.property), run.rule);
+        assert_eq!(found, (Some("agreement"), Some(rule)), "seed {seed}");
+    }
 }
 
 #[test]
@@ -164,14 +212,14 @@ fn a_hidden_conflict_leads_to_two_orders() {
     );
 }
 
-/// Plays a scenario with replicas that follow these rules.
-fn play(script: &str, rules: &'static Rules) {
+/// Plays a scenario with replicas that follow these rules. Returns it with its output.
+fn play(script: &str, rules: &'static Rules) -> String {
     let make = |mut config: ClusterConfig| {
         config.options.rules = rules;
         Ok(SimulatedCluster::new(config))
     };
     let mut scenario = Scenario::new(make, scenario::check);
-    goldenscript::generate(&mut scenario, script).expect("the scenario runs");
+    goldenscript::generate(&mut scenario, script).expect("the scenario runs")
 }
 
 #[test]

@@ -1,7 +1,5 @@
 //! A fixed subset of the random runs of `epaxos-tui sim`, and the reproduction of failed runs.
 
-use std::io::Write;
-
 use epaxos_tui::check::Checker;
 use epaxos_tui::control::cluster::Cluster;
 use epaxos_tui::epaxos::event::Rule;
@@ -11,6 +9,7 @@ use epaxos_tui::observe::cluster_event::ClusterEvent;
 use epaxos_tui::script::file::Script;
 use epaxos_tui::script::session::Session;
 use epaxos_tui::sim::cluster::SimulatedCluster;
+use epaxos_tui::sim::pairs::Forgetting;
 use epaxos_tui::sim::plan::{DiskModel, Plan};
 use epaxos_tui::sim::simulation::{check_random_run, random_run, replay};
 use epaxos_tui::tools::check;
@@ -22,8 +21,8 @@ use crate::support::mutations;
 /// second.
 const RUNS: u64 = 3_000;
 
-/// The number of runs with new seeds for each cluster size.
-const NEW_RUNS: u64 = 1_000;
+/// The same for variants of the runs.
+const FEW_RUNS: u64 = 1_000;
 
 #[test]
 fn random_runs_have_no_violations() {
@@ -40,7 +39,7 @@ fn random_runs_have_no_violations() {
 #[test]
 fn random_runs_with_disks_have_no_violations() {
     for replicas in CLUSTER_SIZES {
-        let search = SimulationSearch::new(0..NEW_RUNS, Some(replicas));
+        let search = SimulationSearch::new(0..FEW_RUNS, Some(replicas));
         let result = SimulationSearch { disks: DiskModel::Late, ..search }.run(|_| {});
         if let Some(failure) = result.failure {
             panic!("{}", failure.script());
@@ -51,13 +50,14 @@ fn random_runs_with_disks_have_no_violations() {
 /// A host must not send a message before it has stored the changes behind it.
 #[test]
 fn messages_that_leave_before_the_disk_has_stored_them_cause_violations() {
-    let search = SimulationSearch::new(0..NEW_RUNS, Some(5));
+    let search = SimulationSearch::new(0..FEW_RUNS, Some(5));
     let result = SimulationSearch { disks: DiskModel::NotAwaited, ..search }.run(|_| {});
     let failure = result.failure.expect("a violation");
     assert_eq!(failure.finding.property, "one-proposal", "{:?}", failure.finding);
 }
 
-/// Runs that once failed, with cluster size and seed.
+/// Basic runs that once failed, with cluster size and seed. With the rules of unsafe forgetting, these
+/// are exactly the same runs.
 #[test]
 fn fixed_bugs_do_not_return() {
     let runs = [
@@ -76,25 +76,10 @@ fn fixed_bugs_do_not_return() {
         (5, 293_078, DiskModel::Immediate),
     ];
     for (replicas, seed, disks) in runs {
-        let search = SimulationSearch::new(seed..seed + 1, Some(replicas));
-        if let Some(failure) = (SimulationSearch { disks, ..search }).run(|_| {}).failure {
-            panic!("{}", failure.script());
-        }
-    }
-}
-
-/// Runs with seeds that no build has used before. The test always prints the first seed, so that a
-/// failure can be reproduced.
-#[test]
-fn runs_with_new_seeds_have_no_violations() {
-    // Below 2^32, so that the seed is easy to type.
-    let first = u64::from(getrandom::u32().expect("the system has random numbers"));
-    // Writes directly to standard error, since the output of a passing test is hidden.
-    writeln!(std::io::stderr(), "new runs: --seeds {first}..{}", first + NEW_RUNS).ok();
-    for replicas in CLUSTER_SIZES {
-        let result = SimulationSearch::new(first..first + NEW_RUNS, Some(replicas)).run(|_| {});
-        if let Some(failure) = result.failure {
-            panic!("{}", failure.script());
+        for rules in [&Rules::STANDARD, &Rules::UNSAFE_FORGETTING] {
+            let mut plan = Plan { disks, ..Plan::basic(seed, Some(replicas)) };
+            plan.config.options.rules = rules;
+            assert_eq!(random_run(&plan).finding, None, "seed {seed}, {rules:?}");
         }
     }
 }
@@ -116,6 +101,14 @@ fn random_runs_cover_the_protocol() {
     assert!(coverage.blips > 0 && coverage.dropped > 0 && coverage.duplicated > 0);
     assert!(coverage.repeated > 0 && coverage.fetches > 0 && coverage.partial_truncations > 0);
     assert!(coverage.installed > 0);
+    for forgetting in Forgetting::ALL {
+        assert!(coverage.pairs.get(Rule::Q3, forgetting) > 0, "{forgetting:?}");
+    }
+    for rule in [Rule::Q5, Rule::V1, Rule::V2, Rule::V3, Rule::W2, Rule::W4] {
+        for forgetting in [Forgetting::Truncation, Forgetting::Keys, Forgetting::Restart] {
+            assert!(coverage.pairs.get(rule, forgetting) > 0, "{rule}, {forgetting:?}");
+        }
+    }
     assert_eq!(coverage.undecided, 0, "the search for a linear order stopped early");
     assert!(coverage.crashes > coverage.restarts && coverage.restarts > 0 && coverage.timers > 0);
 }

@@ -20,7 +20,7 @@ use epaxos_tui::sim::simulation;
 
 /// Returns the commands of a random run and the configuration of its cluster.
 fn run(seed: u64, replicas: usize) -> (ClusterConfig, Vec<ScriptCommand>) {
-    let mut plan = Plan::from_seed(seed, Some(replicas));
+    let mut plan = Plan::basic(seed, Some(replicas));
     // Answers about truncated instances contain few details.
     plan.config.options.retention = Retention::default();
     // The same applies to messages whose log entries have been replaced.

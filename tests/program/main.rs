@@ -22,6 +22,7 @@ mod python_replica;
 mod security;
 mod sharing;
 mod terminal;
+mod violations;
 mod wide_area;
 
 #[path = "../support/mod.rs"]

@@ -16,7 +16,7 @@ use crate::user::User;
 /// A cluster after a random run with crashes, lost, duplicated and delayed messages, and
 /// recoveries.
 fn random(seed: u64, replicas: usize) -> ScriptedCluster {
-    let plan = Plan::from_seed(seed, Some(replicas));
+    let plan = Plan::basic(seed, Some(replicas));
     let actions = simulation::random_run(&plan).actions;
     let script = simulation::replay(&plan, &actions, true).script.expect("a script");
     let commands = Script::parse(&script.to_string()).expect("a valid script").commands;

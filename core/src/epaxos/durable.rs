@@ -33,7 +33,7 @@ pub struct Durable {
     /// For each replica, the prefixes that it has reported as executed.
     pub executed_by: Vec<Dependencies>,
     /// Whether this replica has reported its executed prefixes to other replicas. They may truncate
-    /// these prefixes from then on, and the commands that they lead need not depend on them. This
+    /// these prefixes from then on, and an instance that they recover need not depend on them. This
     /// replica must therefore never execute those instances again.
     pub has_reported: bool,
     /// The prefixes that this replica has taken over with a snapshot, although it may never have known

@@ -9,8 +9,8 @@
 //! An entry does not contain the key-value store. It lists the executed instances, in order:
 //! applied in this order, their commands produce the same store again. A
 //! [`StoredState`](crate::epaxos::replica::StoredState) does so. The order must be stored because a
-//! replica that has reported its progress cannot determine it again: the instances that other
-//! replicas lead after a truncation do not depend on the truncated ones.
+//! replica that has reported its progress cannot determine it again: an instance that is recovered
+//! after a truncation need not depend on the truncated ones.
 //!
 //! # Early proposals
 //!
@@ -166,9 +166,8 @@ impl LogProgress {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct EarlyProposals {
     reserved: u64,
-    /// A command need not depend on instances that its leader has executed and truncated. A leader
-    /// that forgets the execution would execute the command first. These prefixes must therefore be
-    /// stored.
+    /// The prefixes that a leader no longer looks up for a proposal. They must be stored, so that a crash
+    /// does not undo their execution.
     known: [Dependencies; 3],
 }
 

@@ -29,6 +29,13 @@ pub(super) fn why_listed(
     id: InstanceId,
     other: InstanceId,
 ) -> (String, Option<ClauseLink>) {
+    if evidence.replica(at).truncated.contains(other) {
+        let text = format!(
+            "either {other} interferes, or it had already truncated {other}: a command depends on \
+             the instances that replicas may forget"
+        );
+        return (text, None);
+    }
     let Some(answer) = proposal_or_reply(evidence, at, id) else {
         return (format!("it knew {other}, and the log no longer shows since when"), None);
     };

@@ -5,7 +5,7 @@
 //! an edge.
 
 use crate::epaxos::id::{InstanceId, ReplicaId};
-use crate::observe::view::View;
+use crate::observe::view::{ReplicaView, View};
 
 /// How far back to follow a long prefix, in each row.
 #[derive(Clone, Copy, Debug)]
@@ -46,12 +46,15 @@ pub fn dependencies(
     found
 }
 
-/// Whether `id` depends on `on`, as `observer` has them.
+/// Whether `id` depends on `on`, as `observer` has them. An unknown instance may interfere, and counts.
+/// A truncated one does not: the prefixes of every later command cover it.
 pub fn depends(view: &View, observer: ReplicaId, id: InstanceId, on: InstanceId) -> bool {
-    let instances = &view.replica(observer).instances;
+    let ReplicaView { instances, truncated, .. } = view.replica(observer);
     let Some(known) = instances.get(id) else { return false };
-    let interferes =
-        instances.get(on).is_none_or(|other| known.payload.interferes_with(&other.payload));
+    let interferes = match instances.get(on) {
+        Some(other) => known.payload.interferes_with(&other.payload),
+        None => !truncated.contains(on),
+    };
     id != on && known.attributes.deps.contains(on) && interferes
 }
 

@@ -9,17 +9,20 @@
 //! With three replicas, the search covers all runs within these limits. With five replicas, some
 //! runs are too numerous, and the number of states is limited.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Mutex;
 use std::time::Duration;
 
+use epaxos_core::epaxos::attributes::{Attributes, Dependencies};
 use epaxos_core::epaxos::command::{Command, Operation, Payload, RequestId};
 use epaxos_core::epaxos::event::{Event, Rule};
 use epaxos_core::epaxos::host::Host;
 use epaxos_core::epaxos::id::{InstanceId, ReplicaId};
 use epaxos_core::epaxos::instance::{Instance, Path, Phase};
-use epaxos_core::epaxos::message::Message;
+use epaxos_core::epaxos::message::{Message, MessageKind};
 use epaxos_core::epaxos::replica::{Input, Options, Output, Timeouts};
+use epaxos_core::epaxos::rules::Rules;
+use epaxos_core::epaxos::thresholds::Threshold;
 use epaxos_core::epaxos::time::Time;
 use epaxos_core::kv::Store;
 use stateright::{Checker, HasDiscoveries, Model, Property};
@@ -37,6 +40,8 @@ struct SmallCluster {
     lost: Vec<ReplicaId>,
     /// The number of timers of each replica that may fire.
     wakes: Vec<u8>,
+    /// Selects the messages that arrive at once, in order, as a part of the action that sends them.
+    is_prompt: fn(&Message) -> bool,
     /// The recovery rules that were applied.
     rules: Mutex<BTreeSet<Rule>>,
 }
@@ -50,6 +55,8 @@ struct State {
     sent: BTreeSet<(ReplicaId, ReplicaId, Message)>,
     /// The indices of the commands that are not yet proposed.
     open: Vec<usize>,
+    /// The decisions of all replicas, including those that they have truncated since.
+    decisions: BTreeSet<(InstanceId, Payload, Attributes)>,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -76,6 +83,7 @@ impl SmallCluster {
             may_lose: None,
             lost: Vec::new(),
             wakes: vec![0; replicas],
+            is_prompt: |_| false,
             rules: Mutex::default(),
         }
     }
@@ -88,22 +96,36 @@ impl SmallCluster {
     }
 
     fn step(&self, state: &mut State, at: ReplicaId, input: Input) {
-        let mut out = Vec::new();
-        let host = &mut state.hosts[at.index()];
-        host.step(state.clocks[at.index()], input, &mut out);
-        host.replica().expect("the replica is up").check_invariants();
-        for output in out {
-            match output {
-                Output::Send { to, message } => {
-                    state.sent.insert((at, to, message));
-                }
-                Output::Observe(event) => {
-                    if let Event::RuleApplied { rule, .. } = *event {
-                        self.rules.lock().expect("no thread panics with the lock").insert(rule);
+        let mut inputs = VecDeque::from([(at, input)]);
+        while let Some((at, input)) = inputs.pop_front() {
+            let mut out = Vec::new();
+            let host = &mut state.hosts[at.index()];
+            host.step(state.clocks[at.index()], input, &mut out);
+            host.replica().expect("the replica is up").check_invariants();
+            for output in out {
+                match output {
+                    Output::Send { to, message } if (self.is_prompt)(&message) => {
+                        inputs.push_back((to, Input::Receive { from: at, message }));
                     }
+                    Output::Send { to, message } => {
+                        state.sent.insert((at, to, message));
+                    }
+                    Output::Observe(event) => self.observe(state, *event),
+                    Output::Reply(_) => {}
                 }
-                Output::Reply(_) => {}
             }
+        }
+    }
+
+    fn observe(&self, state: &mut State, event: Event) {
+        match event {
+            Event::RuleApplied { rule, .. } => {
+                self.rules.lock().expect("no thread panics with the lock").insert(rule);
+            }
+            Event::Status(change) if change.to.is_committed() => {
+                state.decisions.insert((change.instance, change.payload, change.after));
+            }
+            _ => {}
         }
     }
 }
@@ -123,6 +145,9 @@ impl State {
                 return false;
             }
             let id = message.instance();
+            if hosts[to.index()].durable().truncated.contains(id) {
+                return false;
+            }
             let committed = |at| instance(at, id).is_some_and(|it| it.phase.is_committed());
             let outdated = instance(*to, id).is_some_and(|it| message.ballot() < Some(it.ballot));
             match message {
@@ -162,6 +187,7 @@ impl Model for SmallCluster {
             wakes: self.wakes.clone(),
             sent: BTreeSet::new(),
             open: (0..self.proposals.len()).collect(),
+            decisions: BTreeSet::new(),
         };
         for id in &self.lost {
             let led = |index: &usize| self.proposals[*index].0 == *id;
@@ -251,11 +277,8 @@ impl Model for SmallCluster {
 const HOUR: Duration = Duration::from_hours(1);
 
 fn agreement(state: &State) -> bool {
-    let mut decided = BTreeMap::new();
-    state.committed().all(|(id, instance)| {
-        let tuple = (&instance.payload, &instance.attributes);
-        *decided.entry(id).or_insert(tuple) == tuple
-    })
+    let mut decided = BTreeSet::new();
+    state.decisions.iter().all(|(id, ..)| decided.insert(id))
 }
 
 fn visibility(state: &State) -> bool {
@@ -284,12 +307,13 @@ fn nontriviality(model: &SmallCluster, state: &State) -> bool {
 
 /// Replicas that have executed the same instances have the same store, since the two writes differ.
 fn one_order(state: &State) -> bool {
-    let mut stores: BTreeMap<Vec<InstanceId>, &Store> = BTreeMap::new();
+    let mut stores: BTreeMap<(Dependencies, Vec<InstanceId>), &Store> = BTreeMap::new();
     state.hosts.iter().filter_map(Host::replica).all(|replica| {
         let instances = replica.durable().instances.iter();
         let executed = instances.filter(|(_, instance)| instance.phase == Phase::Executed);
         let executed: Vec<_> = executed.map(|(id, _)| id).collect();
-        *stores.entry(executed).or_insert(replica.machine()) == replica.machine()
+        *stores.entry((replica.durable().truncated, executed)).or_insert(replica.machine())
+            == replica.machine()
     })
 }
 
@@ -408,6 +432,39 @@ fn two_concurrent_recoveries_within_a_limit() {
             checker.assert_no_discovery(property);
         }
     }
+}
+
+/// R0 and R2 write one key, and R3 writes another one, so that the replicas truncate again and forget
+/// the first key. R1 recovers once. Only the messages about R0.0 may be late, and those that
+/// `is_prompt` excludes.
+fn forgetting(is_prompt: fn(&Message) -> bool) -> SmallCluster {
+    let mut proposals = two_writes(0, 2);
+    proposals.push((3, Operation::put("y", "3")));
+    let mut model = SmallCluster::new(5, proposals);
+    (model.is_prompt, model.wakes) = (is_prompt, vec![0, 1, 0, 0, 0]);
+    let Options { retention, thresholds, .. } = &mut model.options;
+    (retention.gossip_every, retention.retain) = (1, 0);
+    thresholds.set(Threshold::KeyGrowth, 0).unwrap();
+    model
+}
+
+fn is_not_about_the_first_write(message: &Message) -> bool {
+    message.instance() != InstanceId::new(R0, 0) || message.kind() == MessageKind::Executed
+}
+
+#[test]
+fn five_replicas_that_forget() {
+    use Rule::{Q1, Q2, Q3, Q4, V1, V2};
+
+    check_all_runs(forgetting(is_not_about_the_first_write), 0, &[Q1, Q2, Q3, Q4, V1, V2]);
+}
+
+#[test]
+fn five_replicas_that_forget_without_a_fence_decide_twice() {
+    let mut model = forgetting(is_not_about_the_first_write);
+    model.options.rules = &Rules::UNSAFE_FORGETTING;
+    let checker = model.checker().threads(2).finish_when(HasDiscoveries::AnyFailures);
+    checker.spawn_dfs().join().assert_any_discovery("agreement");
 }
 
 /// The search detects broken protocols, so the properties above can fail.

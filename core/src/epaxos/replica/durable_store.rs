@@ -13,7 +13,7 @@ use crate::epaxos::thresholds::Thresholds;
 /// The part of the state that must survive a crash only if
 /// [`Durable::keeps_store`](crate::epaxos::durable::Durable::keeps_store) holds. The
 /// replica cannot execute instances again that are missing from its log. It must not execute the
-/// others again either: after a truncation, other replicas lead commands that do not depend on
+/// others again either: after a truncation, other replicas may recover commands that do not depend on
 /// them.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct DurableStore<M> {

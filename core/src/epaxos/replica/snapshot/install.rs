@@ -4,7 +4,7 @@
 //!
 //! The snapshot must contain every instance that this replica has executed. Otherwise this replica
 //! would have to execute some of them again, and could no longer determine their order: others may
-//! have led them after the truncation of the earlier ones.
+//! have recovered them after the truncation of the earlier ones.
 
 use std::sync::Arc;
 
