@@ -79,6 +79,7 @@ const DETECTED_BY_SCENARIOS: &[Rules] = &[
     mutations::FORGET_KEYS_EARLY,
     mutations::HIDE_CONFLICT,
     mutations::BARE_PROPOSALS,
+    mutations::NO_LATE_CONFLICTS,
 ];
 
 #[test]
@@ -209,6 +210,15 @@ fn a_hidden_conflict_leads_to_two_orders() {
     play(
         include_str!("../scenarios/truncation/hidden_conflict_blocks_recovery"),
         &mutations::HIDE_CONFLICT,
+    );
+}
+
+#[test]
+#[should_panic(expected = "visibility: R0.0 and R2.0 both access k")]
+fn a_conflict_that_is_truncated_during_a_validation_leads_to_two_orders() {
+    play(
+        include_str!("../scenarios/truncation/conflict_truncated_during_validation"),
+        &mutations::NO_LATE_CONFLICTS,
     );
 }
 

@@ -29,8 +29,8 @@ fn released_recordings_replay_whole() {
 
 #[test]
 fn the_first_line_chooses_the_rules() {
-    let lasting = read("truncation.rec").replacen('}', r#","lasting_fence":true}"#, 1);
-    assert!(Recorded::read(lasting).unwrap().verify().is_err(), "the rules make no difference");
+    let safe = read("truncation.rec").replacen('}', r#","safe_forgetting":true}"#, 1);
+    assert!(Recorded::read(safe).unwrap().verify().is_err(), "the rules make no difference");
     for rules in [&Rules::STANDARD, &Rules::UNSAFE_FORGETTING] {
         let search = SimulationSearch { rules, ..SimulationSearch::new(0..1, Some(3)) };
         let recorded = Recorded::read(search.recording(0).unwrap()).unwrap();

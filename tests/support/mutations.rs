@@ -74,6 +74,7 @@ pub const ALL: &[Rules] = &[
     UNFENCED_KEYS,
     FENCE_ENDS,
     BARE_PROPOSALS,
+    NO_LATE_CONFLICTS,
     Rules::UNSAFE_FORGETTING,
 ];
 
@@ -523,5 +524,11 @@ pub const FENCE_ENDS: Rules =
 pub const BARE_PROPOSALS: Rules = Rules {
     name: "bare-proposals",
     covers_fences: Rules::UNSAFE_FORGETTING.covers_fences,
+    ..STANDARD
+};
+
+pub const NO_LATE_CONFLICTS: Rules = Rules {
+    name: "no-late-conflicts",
+    adds_late_conflict: Rules::UNSAFE_FORGETTING.adds_late_conflict,
     ..STANDARD
 };

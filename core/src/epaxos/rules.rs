@@ -25,7 +25,7 @@ use crate::epaxos::id::{Ballot, InstanceId, REPLICAS_MAX, ReplicaId};
 use crate::epaxos::index::ConflictIndex;
 use crate::epaxos::instance::{Instance, Phase, Proposal};
 use crate::epaxos::keys::KeyAccess;
-use crate::epaxos::message::{Commit, MessageKind, RecoverReply, SnapshotContent};
+use crate::epaxos::message::{Commit, Conflict, MessageKind, RecoverReply, SnapshotContent};
 use crate::epaxos::quorum::{PreAcceptTally, Quorums, ReplicaSet, Verdict};
 use crate::epaxos::rules::recovery::{RecoveredValue, Recovery, Validation, WaitingRecoveries};
 
@@ -93,6 +93,9 @@ pub struct Rules {
     /// Rule Q6, with the option `single_acceptor`: the value that replaces the no-op of rule Q5.
     pub recovers_single_acceptor:
         fn(replies: &BTreeMap<ReplicaId, RecoverReply>) -> Option<RecoveredValue>,
+    /// The recovering replica looks for conflicts again when all members of Q have replied, and adds the
+    /// committed ones. A member may have truncated a conflict since the recovering replica executed it.
+    pub adds_late_conflict: fn(conflict: &Conflict) -> bool,
     /// Rules V1 to V4: what the conflicts of the leader's proposal say. `None` means that the
     /// recovery waits for their decisions (V4).
     pub validates: fn(&Validation, quorums: Quorums) -> Option<RecoveredValue>,
@@ -159,6 +162,7 @@ impl Rules {
         records_proposal: Instance::validate,
         recovers: recovery::recovers,
         recovers_single_acceptor: recovery::recovers_single_acceptor,
+        adds_late_conflict: |conflict| conflict.committed,
         validates: recovery::validates,
         ends_wait: recovery::ends_wait,
         execution_order,
@@ -175,14 +179,15 @@ impl Rules {
         keeps_outcomes: Durable::keeps_store,
     };
 
-    /// Rules with which a replica can confirm a late proposal although it has forgotten a conflict.
-    /// **They can decide an instance twice.** A recording without the field `lasting_fence` follows
+    /// Rules with which a forgotten conflict can be missed, by an acceptor or by a recovery.
+    /// **They can decide an instance twice.** A recording without the field `safe_forgetting` follows
     /// them, and the option `--unsafe-forgetting` selects them.
     pub const UNSAFE_FORGETTING: Rules = Rules {
         name: "unsafe-forgetting",
         covers_fences: |_| &Dependencies::NONE,
         extends_fence: |_, _| {},
         ends_fence: |is_truncated_by_all| is_truncated_by_all,
+        adds_late_conflict: |_| false,
         ..Self::STANDARD
     };
 

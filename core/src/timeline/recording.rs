@@ -54,7 +54,7 @@ pub(super) struct Header {
     single_acceptor: bool,
     /// Without this field, the replicas follow [`Rules::UNSAFE_FORGETTING`].
     #[serde(default, skip_serializing_if = "is_default")]
-    lasting_fence: bool,
+    safe_forgetting: bool,
     /// The thresholds that are below their defaults, by name.
     #[serde(default, skip_serializing_if = "is_default")]
     thresholds: BTreeMap<String, u64>,
@@ -215,7 +215,7 @@ impl Header {
             quorum_order: config.options.quorum_order,
             adaptive_timeouts: config.options.adaptive_timeouts,
             single_acceptor: config.options.single_acceptor,
-            lasting_fence: *config.options.rules != Rules::UNSAFE_FORGETTING,
+            safe_forgetting: *config.options.rules != Rules::UNSAFE_FORGETTING,
             thresholds: lowered.map(|(threshold, value)| (threshold.to_string(), value)).collect(),
         }
     }
@@ -263,7 +263,7 @@ impl Header {
                 fetch_after: self.fetch_after,
             },
             thresholds: Thresholds::from_named(lowered).map_err(|error| error.to_string())?,
-            rules: Rules::with_unsafe_forgetting(!self.lasting_fence),
+            rules: Rules::with_unsafe_forgetting(!self.safe_forgetting),
             ..config.options
         };
         Ok(config)

@@ -40,8 +40,9 @@ struct SmallCluster {
     lost: Vec<ReplicaId>,
     /// The number of timers of each replica that may fire.
     wakes: Vec<u8>,
-    /// Selects the messages that arrive at once, in order, as a part of the action that sends them.
-    is_prompt: fn(&Message) -> bool,
+    /// If set, only these replicas receive messages late, and only those about the two writes of one
+    /// key. All other messages arrive at once, as a part of the action that sends them.
+    late: Option<[ReplicaId; 2]>,
     /// The recovery rules that were applied.
     rules: Mutex<BTreeSet<Rule>>,
 }
@@ -83,7 +84,7 @@ impl SmallCluster {
             may_lose: None,
             lost: Vec::new(),
             wakes: vec![0; replicas],
-            is_prompt: |_| false,
+            late: None,
             rules: Mutex::default(),
         }
     }
@@ -104,7 +105,7 @@ impl SmallCluster {
             host.replica().expect("the replica is up").check_invariants();
             for output in out {
                 match output {
-                    Output::Send { to, message } if (self.is_prompt)(&message) => {
+                    Output::Send { to, message } if self.is_prompt(to, &message) => {
                         inputs.push_back((to, Input::Receive { from: at, message }));
                     }
                     Output::Send { to, message } => {
@@ -115,6 +116,12 @@ impl SmallCluster {
                 }
             }
         }
+    }
+
+    fn is_prompt(&self, to: ReplicaId, message: &Message) -> bool {
+        let is_write = message.instance().slot == 0 && message.instance().replica != R3;
+        let may_be_late = is_write && message.kind() != MessageKind::Executed;
+        self.late.is_some_and(|late| !(may_be_late && late.contains(&to)))
     }
 
     fn observe(&self, state: &mut State, event: Event) {
@@ -327,6 +334,8 @@ fn two_writes(one: u8, other: u8) -> Vec<(u8, Operation)> {
 }
 
 const R0: ReplicaId = ReplicaId(0);
+const R2: ReplicaId = ReplicaId(2);
+const R3: ReplicaId = ReplicaId(3);
 const R4: ReplicaId = ReplicaId(4);
 
 const ALWAYS: [&str; 4] = ["agreement", "visibility", "nontriviality", "one order"];
@@ -435,33 +444,28 @@ fn two_concurrent_recoveries_within_a_limit() {
 }
 
 /// R0 and R2 write one key, and R3 writes another one, so that the replicas truncate again and forget
-/// the first key. R1 recovers once. Only the messages about R0.0 may be late, and those that
-/// `is_prompt` excludes.
-fn forgetting(is_prompt: fn(&Message) -> bool) -> SmallCluster {
+/// the first key. R1 recovers once. Both leaders may receive any message about their writes late.
+fn forgetting() -> SmallCluster {
     let mut proposals = two_writes(0, 2);
     proposals.push((3, Operation::put("y", "3")));
     let mut model = SmallCluster::new(5, proposals);
-    (model.is_prompt, model.wakes) = (is_prompt, vec![0, 1, 0, 0, 0]);
+    (model.late, model.wakes) = (Some([R0, R2]), vec![0, 1, 0, 0, 0]);
     let Options { retention, thresholds, .. } = &mut model.options;
     (retention.gossip_every, retention.retain) = (1, 0);
     thresholds.set(Threshold::KeyGrowth, 0).unwrap();
     model
 }
 
-fn is_not_about_the_first_write(message: &Message) -> bool {
-    message.instance() != InstanceId::new(R0, 0) || message.kind() == MessageKind::Executed
-}
-
 #[test]
 fn five_replicas_that_forget() {
     use Rule::{Q1, Q2, Q3, Q4, V1, V2};
 
-    check_all_runs(forgetting(is_not_about_the_first_write), 0, &[Q1, Q2, Q3, Q4, V1, V2]);
+    check_all_runs(forgetting(), 0, &[Q1, Q2, Q3, Q4, V1, V2]);
 }
 
 #[test]
 fn five_replicas_that_forget_without_a_fence_decide_twice() {
-    let mut model = forgetting(is_not_about_the_first_write);
+    let mut model = forgetting();
     model.options.rules = &Rules::UNSAFE_FORGETTING;
     let checker = model.checker().threads(2).finish_when(HasDiscoveries::AnyFailures);
     checker.spawn_dfs().join().assert_any_discovery("agreement");

@@ -150,8 +150,22 @@ impl<M: StateMachine> Replica<M> {
             unreachable!("the attempt has just counted this reply");
         };
         if validation.answered == validation.quorum {
+            let own = self.conflicts(id, &validation.proposal);
+            self.add_late_conflicts(id, own);
             self.apply_validation_rules(now, id, out);
         }
+    }
+
+    /// Adds conflicts that this replica knows at the end of a validation. A member of Q that has
+    /// truncated a conflict replies only to a replica that has executed it, but this replica may have
+    /// done so after it first looked.
+    fn add_late_conflicts(&mut self, id: InstanceId, own: Vec<Conflict>) {
+        let Some(Stage::Validating(validation)) = self.attempts.get_mut(id).map(|it| &mut it.stage)
+        else {
+            unreachable!("the attempt has just counted the last reply");
+        };
+        let late = own.into_iter().filter(self.options.rules.adds_late_conflict);
+        validation.conflicts.extend(late.map(|conflict| (conflict.instance, conflict.committed)));
     }
 
     /// Continues a recovery after all members of Q have reported their conflicts.

@@ -18,12 +18,13 @@ pub(super) fn random_retention(rng: &mut Rng) -> Retention {
     }
 }
 
-/// Like [`random_retention`], and sometimes with low limits in bytes. A command has about three.
+/// Like [`random_retention`], with a wider range of lags, and sometimes with low limits in bytes. A command has about three.
 pub(super) fn random_retention_in_bytes(rng: &mut Rng) -> Retention {
     Retention {
         gossip_bytes: one_of(rng, [GOSSIP_BYTES, GOSSIP_BYTES, 4]),
         retain_bytes: one_of(rng, [RETAIN_BYTES, RETAIN_BYTES, 4]),
         max_lag_bytes: one_of(rng, [MAX_LAG_BYTES, MAX_LAG_BYTES, MAX_LAG_BYTES, 12]),
+        max_lag: one_of(rng, [MAX_LAG, MAX_LAG, MAX_LAG, 0, 1, 2, 5]),
         ..random_retention(rng)
     }
 }
