@@ -21,51 +21,56 @@ use crate::support::scenario::Scenario;
 /// it, and the violated property. [`print_first_seeds`] finds new seeds after random runs have
 /// changed.
 const DETECTED: &[(Rules, usize, u64, &str)] = &[
-    (mutations::SINGLE_BALLOT, 5, 3_695, "choice"),
-    (mutations::SKIP_VALIDATE, 5, 21, "visibility"),
+    (mutations::SINGLE_BALLOT, 5, 8_360, "choice"),
+    (mutations::SKIP_VALIDATE, 5, 115, "visibility"),
     (mutations::HOLDERS_THRESHOLD, 5, 60, "choice"),
-    (mutations::EQUAL_TO_EACH_OTHER, 5, 139, "choice"),
-    (mutations::SEQ_NOT_COMPARED, 5, 15_084, "choice"),
-    (mutations::SMALL_FAST_QUORUM, 7, 61, "choice"),
-    (mutations::VALIDATE_AFTER_VOTE, 5, 2_867, "visibility"),
-    (mutations::PRE_ACCEPT_AFTER_JOIN, 5, 1, "ballots"),
-    (mutations::VOTE_BELOW_PROMISE, 5, 5, "ballots"),
-    (mutations::VOTE_AFTER_COMMIT, 5, 0, "stability"),
+    (mutations::EQUAL_TO_EACH_OTHER, 5, 2, "choice"),
+    (mutations::SEQ_NOT_COMPARED, 5, 2_126, "agreement"),
+    (mutations::SMALL_FAST_QUORUM, 7, 22, "choice"),
+    (mutations::VALIDATE_AFTER_VOTE, 5, 5_292, "choice"),
+    (mutations::PRE_ACCEPT_AFTER_JOIN, 5, 0, "ballots"),
+    (mutations::VOTE_BELOW_PROMISE, 5, 2, "one-proposal"),
+    (mutations::VOTE_AFTER_COMMIT, 5, 2, "stability"),
     (mutations::NO_PROMISE, 5, 0, "durability"),
     (mutations::SHARED_BALLOTS, 5, 0, "ballots"),
-    (mutations::ANY_BALLOT, 3, 680, "choice"),
-    (mutations::OLDEST_VOTE, 5, 2_499, "choice"),
-    (mutations::DROP_Q3, 5, 87, "liveness"),
-    (mutations::COUNT_CHANGED, 5, 1_789, "liveness"),
-    (mutations::DROP_V3, 5, 557, "liveness"),
-    (mutations::DO_NOT_WAIT, 5, 244, "visibility"),
-    (mutations::FIRST_KEY_ONLY, 5, 4, "visibility"),
+    (mutations::ANY_BALLOT, 3, 1_984, "choice"),
+    (mutations::OLDEST_VOTE, 5, 3_918, "choice"),
+    (mutations::DROP_Q3, 5, 156, "liveness"),
+    (mutations::COUNT_CHANGED, 5, 632, "agreement"),
+    (mutations::DROP_V3, 5, 426, "liveness"),
+    (mutations::DO_NOT_WAIT, 5, 115, "visibility"),
+    (mutations::FIRST_KEY_ONLY, 5, 1, "visibility"),
     (mutations::FREE_READS, 5, 1, "visibility"),
-    (mutations::SKIP_OWN_ROW, 5, 1, "visibility"),
-    (mutations::NO_UNION, 5, 0, "visibility"),
-    (mutations::RECOMPUTE_REPLY, 5, 2_085, "choice"),
+    (mutations::SKIP_OWN_ROW, 5, 2, "visibility"),
+    (mutations::NO_UNION, 5, 2, "visibility"),
+    (mutations::RECOMPUTE_REPLY, 5, 542, "agreement"),
     (mutations::UNRECORDED_PROPOSAL, 5, 0, "durability"),
-    (mutations::LATEST_ONLY, 5, 2, "closure"),
-    (mutations::OWN_FIRST, 5, 5, "order"),
-    (mutations::BY_ARRIVAL, 5, 5, "order"),
-    (mutations::ABANDON_NOOPS, 5, 3, "liveness"),
-    (mutations::EXECUTE_REPEATED, 5, 0, "once"),
-    (mutations::FORGET_PROMISES, 5, 0, "ballots"),
-    (mutations::FORGET_PRE_ACCEPTS, 5, 420, "visibility"),
-    (mutations::FORGET_NEXT_SLOT, 5, 0, "invariant"),
-    (mutations::FORGET_REQUESTS, 5, 0, "once"),
-    (mutations::FORGET_STORE, 5, 0, "once"),
-    (mutations::FETCH_UNDECIDED, 5, 24, "visibility"),
+    (mutations::LATEST_ONLY, 5, 0, "closure"),
+    (mutations::OWN_FIRST, 5, 6, "order"),
+    (mutations::BY_ARRIVAL, 5, 6, "order"),
+    (mutations::ABANDON_NOOPS, 5, 2, "liveness"),
+    (mutations::EXECUTE_REPEATED, 5, 7, "once"),
+    (mutations::FORGET_PROMISES, 5, 2, "ballots"),
+    (mutations::FORGET_PRE_ACCEPTS, 5, 41, "agreement"),
+    (mutations::FORGET_NEXT_SLOT, 5, 2, "invariant"),
+    (mutations::FORGET_REQUESTS, 5, 645, "once"),
+    (mutations::FORGET_STORE, 5, 2, "once"),
+    (mutations::FETCH_UNDECIDED, 5, 5, "visibility"),
     (mutations::TRUNCATE_EARLY, 5, 0, "truncation"),
-    (mutations::NO_FENCE, 5, 696, "visibility"),
-    (mutations::SHORT_FENCE, 5, 696, "visibility"),
+    (mutations::NO_FENCE, 5, 4_267, "agreement"),
+    (mutations::SHORT_FENCE, 5, 4_332, "agreement"),
     (mutations::SNAPSHOT_WITHOUT_REQUESTS, 3, 24, "once"),
-    (mutations::SNAPSHOT_WITHOUT_LOG, 5, 53, "once"),
+    (mutations::SNAPSHOT_WITHOUT_LOG, 5, 6, "once"),
+    (mutations::W3_AT_BOUND, 5, 632, "agreement"),
+    (mutations::HIDE_CONFLICT, 5, 18_355, "visibility"),
+    (mutations::UNFENCED_KEYS, 5, 4_554, "agreement"),
+    (mutations::FENCE_ENDS, 5, 4_554, "agreement"),
+    (Rules::UNSAFE_FORGETTING, 5, 4_554, "agreement"),
 ];
 
 /// Mutations that only a crash before the end of a write reveals, with the same columns.
 const DETECTED_WITH_DISKS: &[(Rules, usize, u64, &str)] = &[
-    (mutations::REUSE_RESERVED, 3, 50, "one-proposal"),
+    (mutations::REUSE_RESERVED, 3, 95, "one-proposal"),
     (mutations::OMIT_RESERVED, 3, 30_014, "visibility"),
 ];
 
@@ -75,9 +80,7 @@ const HARMLESS: &[Rules] = &[mutations::NOOPS_DO_NOT_INTERFERE];
 /// Mutations that fewer than one in 20,000 random runs detect. A scenario detects each of them.
 const DETECTED_BY_SCENARIOS: &[Rules] = &[
     mutations::COUNT_TWICE,
-    mutations::W3_AT_BOUND,
     mutations::FORGET_KEYS_EARLY,
-    mutations::HIDE_CONFLICT,
     mutations::BARE_PROPOSALS,
     mutations::NO_LATE_CONFLICTS,
 ];
@@ -179,7 +182,9 @@ fn a_late_proposal_is_decided_twice_without_the_fence() {
 /// the seeds.
 #[test]
 fn random_runs_find_a_late_proposal_after_each_rule() {
-    for (rule, seed) in [(Rule::V2, 1_742), (Rule::V3, 28_142), (Rule::W1, 60_656), (Rule::W3, 0)] {
+    for (rule, seed) in
+        [(Rule::V2, 4_554), (Rule::V3, 16_760), (Rule::W1, 246_888), (Rule::W3, 266_910)]
+    {
         let mut plan = Plan::from_seed(seed, Some(5));
         assert_eq!(random_run(&plan).finding, None, "seed {seed}");
         plan.config.options.rules = &Rules::UNSAFE_FORGETTING;

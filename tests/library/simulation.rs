@@ -113,8 +113,8 @@ fn random_runs_cover_the_protocol() {
     assert!(coverage.crashes > coverage.restarts && coverage.restarts > 0 && coverage.timers > 0);
 }
 
-const W1_SEED: u64 = 474;
-const W3_SEED: u64 = 1_446;
+const W1_SEED: u64 = 246_888;
+const W3_SEED: u64 = 266_910;
 
 /// A search records no actions, and repeats a run only if it has a violation.
 #[test]
@@ -173,7 +173,7 @@ fn play(failure: &Failure, rules: &'static Rules) -> (Checker, String) {
 /// the trace. Without the mutation, the script causes no violation.
 #[test]
 fn a_violation_is_reproducible() {
-    for (mutation, seed) in [(&mutations::SINGLE_BALLOT, 3695), (&mutations::SKIP_VALIDATE, 21)] {
+    for (mutation, seed) in [(&mutations::SINGLE_BALLOT, 8360), (&mutations::SKIP_VALIDATE, 263)] {
         let failure = failed_run(mutation, seed);
         assert!(
             failure.shrunken.actions.len() < failure.original_acts,

@@ -8,7 +8,7 @@ use predicates::str::{contains, ends_with};
 use serde_json::{Value, json};
 
 /// The first seed with a violation after rule V2, with five replicas.
-const SEED: u64 = 1742;
+const SEED: u64 = 4554;
 
 fn program(arguments: &str) -> Command {
     let mut command = Command::cargo_bin("epaxos-tui").expect("the program is built");
@@ -74,7 +74,7 @@ fn a_search_that_keeps_going_counts_the_kinds_of_violations() {
 }
 
 /// The next such seed.
-const NEXT_SEED: u64 = 2394;
+const NEXT_SEED: u64 = 17_338;
 
 #[test]
 fn options_for_experiments_are_refused_where_they_could_lose_data() {

@@ -31,8 +31,8 @@ pub(super) fn why_listed(
 ) -> (String, Option<ClauseLink>) {
     if evidence.replica(at).truncated.contains(other) {
         let text = format!(
-            "either {other} interferes, or it had already truncated {other}: a command depends on \
-             the instances that replicas may forget"
+            "{other}, which it has truncated, interferes or was in its fence of instances that it \
+             may have forgotten"
         );
         return (text, None);
     }

@@ -74,6 +74,11 @@ pub fn explain(view: &View, question: &Question) -> Answer {
             names(evidence.truncated_at(id))
         );
         builder.add(text, None);
+        if matches!(question.about, About::Dependency(_, on) if on == id) {
+            let text = "A command depends on the instances that its leader has truncated, and on those \
+                        that an acceptor may have forgotten, even if they do not interfere.";
+            builder.add(text.to_owned(), None);
+        }
         return builder.build(format!("What about {id}?"));
     }
     if let Some(id) = question.instances().into_iter().find(|id| !evidence.is_known(*id)) {

@@ -458,9 +458,9 @@ fn forgetting() -> SmallCluster {
 
 #[test]
 fn five_replicas_that_forget() {
-    use Rule::{Q1, Q2, Q3, Q4, V1, V2};
+    use Rule::{Q2, Q4, Q5, V1, V2, V3};
 
-    check_all_runs(forgetting(), 0, &[Q1, Q2, Q3, Q4, V1, V2]);
+    check_all_runs(forgetting(), 0, &[Q2, Q4, Q5, V1, V2, V3]);
 }
 
 #[test]
