@@ -460,7 +460,7 @@ fn forgetting() -> SmallCluster {
 fn five_replicas_that_forget() {
     use Rule::{Q2, Q4, Q5, V1, V2, V3};
 
-    check_all_runs(forgetting(), 0, &[Q2, Q4, Q5, V1, V2, V3]);
+    check_all_runs(forgetting(), 93_965, &[Q2, Q4, Q5, V1, V2, V3]);
 }
 
 #[test]
