@@ -18,6 +18,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::epaxos::round_trips::QuorumOrder;
 use crate::epaxos::rules::Rules;
+use crate::epaxos::thresholds::Threshold;
 use crate::observe::topology::Topology;
 use crate::observe::view::View;
 use crate::script::file;
@@ -130,7 +131,11 @@ impl SimulationSearch {
     /// Records the run of a seed, with or without a violation, for the monitor. A recording has no
     /// lost writes, so this is the run of the [scriptable](Plan::scriptable) plan.
     pub fn recording(&self, seed: u64) -> Result<String, String> {
-        let plan = self.plan(seed).scriptable();
+        let mut plan = self.plan(seed).scriptable();
+        // A trace does not contain this threshold, and `check` assumes the default.
+        let (thresholds, writes) =
+            (&mut plan.config.options.thresholds, Threshold::RememberedWrites);
+        thresholds.set(writes, writes.default_value()).expect("the default is in the range");
         let run = random_run(&plan);
         let script = replay(&plan, &run.actions, true).script.unwrap_or_default().to_string();
         let script = file::Script::parse(&script).map_err(|error| error.to_string())?;

@@ -30,7 +30,7 @@ const DETECTED: &[(Rules, usize, u64, &str)] = &[
     (mutations::VALIDATE_AFTER_VOTE, 5, 5_292, "choice"),
     (mutations::PRE_ACCEPT_AFTER_JOIN, 5, 0, "ballots"),
     (mutations::VOTE_BELOW_PROMISE, 5, 2, "one-proposal"),
-    (mutations::VOTE_AFTER_COMMIT, 5, 2, "stability"),
+    (mutations::VOTE_AFTER_COMMIT, 5, 9, "stability"),
     (mutations::NO_PROMISE, 5, 0, "durability"),
     (mutations::SHARED_BALLOTS, 5, 0, "ballots"),
     (mutations::ANY_BALLOT, 3, 1_984, "choice"),

@@ -4,6 +4,7 @@ use std::fs;
 use std::path::Path;
 
 use epaxos_tui::epaxos::rules::Rules;
+use epaxos_tui::epaxos::thresholds::Threshold;
 use epaxos_tui::timeline::reader::Recorded;
 use epaxos_tui::tools::simulate::SimulationSearch;
 
@@ -36,6 +37,9 @@ fn the_first_line_chooses_the_rules() {
         let recorded = Recorded::read(search.recording(0).unwrap()).unwrap();
         let options = &recorded.run_tree.config().options;
         assert_eq!(options.rules, rules);
-        assert_eq!(options.thresholds, search.plan(0).config.options.thresholds);
+        let mut drawn = search.plan(0).config.options.thresholds;
+        let writes = Threshold::RememberedWrites;
+        drawn.set(writes, writes.default_value()).unwrap();
+        assert_eq!(options.thresholds, drawn);
     }
 }

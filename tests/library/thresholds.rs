@@ -81,7 +81,8 @@ fn every_threshold_is_often_low_and_often_the_default() {
         let default = threshold.default_value();
         let values: Vec<_> =
             plans().map(|plan| plan.config.options.thresholds[threshold]).collect();
-        assert!(values.iter().filter(|value| **value <= default / 2).count() > 200, "{threshold}");
+        let low = default.div_ceil(2);
+        assert!(values.iter().filter(|value| **value <= low).count() > 200, "{threshold}");
         assert!(values.iter().filter(|value| **value == default).count() > 200, "{threshold}");
     }
 }

@@ -77,7 +77,7 @@ const PURE: &[(&str, &[&str])] = &[
     ("export", &["ascii_dag", "serde_json", "strum", "unicode_width"]),
     ("control", &["serde"]),
     ("script", &["clap", "humantime", "shlex", "thiserror"]),
-    ("sim", &["fastrand"]),
+    ("sim", &["fastrand", "strum"]),
     (
         "timeline",
         &[

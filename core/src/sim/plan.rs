@@ -4,6 +4,7 @@
 //! Each run has a random subset of the kinds of faults. Runs with all of them are similar to each
 //! other, and some bugs need a particular fault to be absent (Groce et al., "Swarm testing", 2012).
 
+mod choice;
 mod limits;
 mod rounds;
 
@@ -18,9 +19,11 @@ use crate::epaxos::quorum::{CLUSTER_SIZES, ReplicaSet};
 use crate::epaxos::replica::ReplyOn;
 use crate::observe::cluster_event::ClusterConfig;
 use crate::observe::topology::Topology;
+use crate::sim::plan::choice::{member, one_of, random_replica};
 use crate::sim::plan::limits::{random_retention, random_retention_in_bytes, random_thresholds};
 
-pub use self::rounds::{Frozen, Round};
+pub use self::choice::DeliveryOrder;
+pub use self::rounds::{Frozen, LateRound};
 
 /// The conditions of one run. Unless stated otherwise, percentages are shares of all actions,
 /// messages or operations.
@@ -86,7 +89,7 @@ pub struct Plan {
     pub topology: Option<Arc<Topology>>,
     /// The rounds with frozen messages. Each has all `actions` and `proposals`. Without rounds, the run
     /// has these once, and no message is frozen.
-    pub rounds: Vec<Round>,
+    pub rounds: Vec<LateRound>,
     /// The replicas that also run without events, as they do without a monitor.
     pub unwatched: ReplicaSet,
     /// Whether the clients that repeat no requests have no name.
@@ -105,17 +108,6 @@ pub enum DiskModel {
     /// Like [`DiskModel::Late`], but the outputs do not wait. Such a host breaks its contract, and
     /// tests show the consequences.
     NotAwaited,
-}
-
-/// The order in which messages in flight arrive.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum DeliveryOrder {
-    /// Any, with equal probability.
-    Any,
-    /// Usually one of the oldest.
-    Oldest,
-    /// Usually one of the newest.
-    Newest,
 }
 
 impl Plan {
@@ -167,7 +159,7 @@ impl Plan {
         // Further faults mostly end the attempts that the frozen messages belong to.
         let faults = u8::from(rng.u8(..3) == 0);
         Self {
-            rounds: (0..count).map(|_| Round::random(quorums, leaders, rng)).collect(),
+            rounds: (0..count).map(|_| LateRound::random(quorums, leaders, rng)).collect(),
             leaders,
             keys: one_of(rng, [1, 1, 1, 2]),
             proposals: one_of(rng, [2, 2, 2, 3, 5]),
@@ -302,20 +294,6 @@ impl Plan {
 /// The orders of delivery. Half of the runs use [`DeliveryOrder::Any`].
 const ORDERS: [DeliveryOrder; 4] =
     [DeliveryOrder::Any, DeliveryOrder::Any, DeliveryOrder::Oldest, DeliveryOrder::Newest];
-
-/// Returns one of the values, each with the same chance.
-fn one_of<T: Copy, const N: usize>(rng: &mut Rng, values: [T; N]) -> T {
-    values[rng.usize(..N)]
-}
-
-fn random_replica(rng: &mut Rng, replicas: usize) -> ReplicaId {
-    ReplicaId::from_index(rng.usize(..replicas))
-}
-
-/// Returns a random member of a set that is not empty.
-fn member(rng: &mut Rng, replicas: ReplicaSet) -> ReplicaId {
-    replicas.iter().nth(rng.usize(..replicas.len())).expect("the index is below the length")
-}
 
 /// Makes the random numbers of [`Plan::from_seed`] differ from those of [`Plan::basic`].
 const VARIATION: u64 = 0x9e37_79b9_7f4a_7c15;

@@ -7,6 +7,7 @@
 
 mod disks;
 mod flights;
+mod freezer;
 mod outputs;
 mod random_actions;
 mod rounds;
@@ -39,7 +40,7 @@ use crate::sim::plan::{DiskModel, Plan};
 use crate::sim::schedule::{MessageChoice, ScheduledAction, ScriptWriter};
 use crate::sim::simulation::disks::Disks;
 use crate::sim::simulation::flights::Flights;
-use crate::sim::simulation::rounds::Freezer;
+use crate::sim::simulation::freezer::Freezer;
 
 /// A violation in a run.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -4,7 +4,7 @@ use fastrand::Rng;
 
 use crate::epaxos::retention::{GOSSIP_BYTES, MAX_LAG, MAX_LAG_BYTES, RETAIN_BYTES, Retention};
 use crate::epaxos::thresholds::{Threshold, Thresholds};
-use crate::sim::plan::one_of;
+use crate::sim::plan::choice::one_of;
 
 /// Returns limits with which replicas truncate executed instances early, stop waiting for lagging
 /// replicas early, and can fetch only a few missing decisions.

@@ -9,12 +9,12 @@ use fastrand::Rng;
 use crate::epaxos::id::ReplicaId;
 use crate::epaxos::message::MessageKind;
 use crate::epaxos::quorum::{Quorums, ReplicaSet};
-use crate::sim::plan::{DeliveryOrder, member, one_of, random_replica};
+use crate::sim::plan::choice::{DeliveryOrder, member, one_of, random_replica};
 
 /// One round. It has three stages: the random actions of the plan, without the frozen messages; the
 /// rest of the cluster runs ahead; the frozen messages arrive.
 #[derive(Clone, Debug)]
-pub struct Round {
+pub struct LateRound {
     /// The frozen messages.
     pub frozen: Vec<Frozen>,
     /// The number of proposals with which the cluster runs ahead.
@@ -46,7 +46,7 @@ pub struct Frozen {
     pub to: ReplicaSet,
 }
 
-impl Round {
+impl LateRound {
     /// Returns a random round for a cluster in which `leaders` receive the proposals.
     pub(super) fn random(quorums: Quorums, leaders: ReplicaSet, rng: &mut Rng) -> Self {
         let count = one_of(rng, [1, 1, 1, 2]);

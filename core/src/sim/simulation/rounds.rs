@@ -1,35 +1,15 @@
-//! Plays a [`Round`]: some messages stay frozen while the rest of the cluster runs far ahead.
+//! Plays a [`LateRound`]: some messages stay frozen while the rest of the cluster runs far ahead.
 
 use crate::epaxos::command::Operation;
 use crate::epaxos::host::Host;
-use crate::epaxos::id::{InstanceId, REPLICAS_MAX, ReplicaId};
-use crate::epaxos::message::Envelope;
+use crate::epaxos::id::{InstanceId, ReplicaId};
 use crate::observe::filter::Filter;
-use crate::sim::plan::{DeliveryOrder, Frozen, Round};
+use crate::sim::plan::{DeliveryOrder, Frozen, LateRound};
+use crate::sim::simulation::freezer::Freezer;
 use crate::sim::simulation::{Checked, ChosenAction, Simulation, key};
 
-/// The messages that are frozen now.
-#[derive(Debug, Default)]
-pub(super) struct Freezer {
-    filters: Vec<Filter>,
-    /// For each sender, the number of the first message that is too new to be frozen. `None` while new
-    /// messages freeze, too.
-    until: Option<[u64; REPLICAS_MAX]>,
-}
-
-impl Freezer {
-    pub(super) fn is_empty(&self) -> bool {
-        self.filters.is_empty()
-    }
-
-    pub(super) fn holds(&self, envelope: &Envelope) -> bool {
-        self.filters.iter().any(|filter| filter.matches(envelope))
-            && self.until.is_none_or(|until| envelope.id.number < until[envelope.id.sender.index()])
-    }
-}
-
 impl Simulation<'_> {
-    pub(super) fn play_round(&mut self, round: &Round) -> Checked {
+    pub(super) fn play_round(&mut self, round: &LateRound) -> Checked {
         let filters = round.frozen.iter().flat_map(|frozen| self.filters(*frozen)).collect();
         self.freezer = Freezer { filters, until: None };
         self.random_actions()?;
@@ -44,7 +24,7 @@ impl Simulation<'_> {
 
     /// Proposes commands one after the other, and delivers all other messages in order. The replicas
     /// execute, truncate and forget what they can.
-    fn run_ahead(&mut self, round: &Round) -> Checked {
+    fn run_ahead(&mut self, round: &LateRound) -> Checked {
         for id in ReplicaId::all(self.replica_count()) {
             self.execute(ChosenAction::Restart(id))?;
         }
@@ -90,7 +70,7 @@ impl Simulation<'_> {
     }
 
     /// Delivers the frozen messages. Each one can have its full effect before the next one arrives.
-    fn thaw(&mut self, round: &Round) -> Checked {
+    fn thaw(&mut self, round: &LateRound) -> Checked {
         self.freezer.until = Some(self.sent);
         loop {
             // New messages are behind all frozen ones.
