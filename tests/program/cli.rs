@@ -235,7 +235,7 @@ fn sim_prints_a_violation_as_a_script() {
     let run = |json| {
         let mut out = tempfile::tempfile().expect("a file");
         let to = out.try_clone().expect("a second handle");
-        let mut process = broken::sim(&mutations::SKIP_VALIDATE, 263, json, to);
+        let mut process = broken::sim(&mutations::SKIP_VALIDATE, 723, json, to);
         let errors = process.stderr(Stdio::piped()).output().expect("the process runs");
         assert_eq!(errors.status.code(), Some(1));
         let mut text = String::new();
@@ -243,11 +243,11 @@ fn sim_prints_a_violation_as_a_script() {
         (text, String::from_utf8_lossy(&errors.stderr).into_owned())
     };
     let (script, errors) = run(false);
-    assert!(script.contains("# visibility: R3.0 and R1.0 both access x"), "{script}");
-    assert!(script.contains("# Reproduce: epaxos-tui sim --replicas 5 --seed 263\n"), "{script}");
-    assert!(script.ends_with("\n# violation of visibility with seed 263\n"), "{script}");
+    assert!(script.contains("# visibility: R0.0 and R2.0 both access y"), "{script}");
+    assert!(script.contains("# Reproduce: epaxos-tui sim --replicas 5 --seed 723\n"), "{script}");
+    assert!(script.ends_with("\n# violation of visibility with seed 723\n"), "{script}");
     assert!(errors.contains("violation of visibility: "), "{errors}");
-    assert!(errors.ends_with(" (seed 263)\n"), "{errors}");
+    assert!(errors.ends_with(" (seed 723)\n"), "{errors}");
     let json: serde_json::Value = serde_json::from_str(&run(true).0).expect("one object");
     assert_eq!(json["verdict"], "violation");
 
