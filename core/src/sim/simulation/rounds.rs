@@ -30,7 +30,7 @@ impl Simulation<'_> {
         }
         for number in 0..round.ahead {
             let absent = round.absent.filter(|_| number < round.ahead / 2);
-            self.deliver_unfrozen(absent)?;
+            self.deliver_unfrozen(0, absent)?;
             // A lagging replica asks for a snapshot when its timer fires.
             let any = self.percent(round.timers);
             let is_due = |host: &Host<_>| any || host.check_serves().is_err();
@@ -50,12 +50,12 @@ impl Simulation<'_> {
                 }
             }
         }
-        self.deliver_unfrozen(None)
+        self.deliver_unfrozen(0, None)
     }
 
     /// Delivers all messages that are not frozen, oldest first. Those from and to `absent` are lost.
-    fn deliver_unfrozen(&mut self, absent: Option<ReplicaId>) -> Checked {
-        let mut index = 0;
+    /// The messages before `index` must be frozen.
+    fn deliver_unfrozen(&mut self, mut index: usize, absent: Option<ReplicaId>) -> Checked {
         while index < self.flights.len() {
             let envelope = &self.flights[index];
             if self.freezer.holds(envelope) {
@@ -72,9 +72,12 @@ impl Simulation<'_> {
     /// Delivers the frozen messages. Each one can have its full effect before the next one arrives.
     fn thaw(&mut self, round: &LateRound) -> Checked {
         self.freezer.until = Some(self.sent);
+        // The number of frozen messages at the front. There can be tens of thousands.
+        let mut frozen = 0;
         loop {
-            // New messages are behind all frozen ones.
-            let frozen = self.flights.iter().take_while(|it| self.freezer.holds(it)).count();
+            while frozen < self.flights.len() && self.freezer.holds(&self.flights[frozen]) {
+                frozen += 1;
+            }
             if frozen == 0 {
                 return Ok(());
             }
@@ -84,8 +87,9 @@ impl Simulation<'_> {
                 DeliveryOrder::Newest => frozen - 1,
             };
             self.execute(ChosenAction::Deliver(index))?;
+            frozen -= 1;
             if !self.percent(round.haste) {
-                self.deliver_unfrozen(None)?;
+                self.deliver_unfrozen(frozen, None)?;
             }
         }
     }
