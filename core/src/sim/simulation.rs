@@ -26,7 +26,7 @@ use crate::control::cluster::ProposedOperation;
 use crate::control::cluster::{Proposer, requests};
 use crate::epaxos::attributes::Dependencies;
 use crate::epaxos::command::{Key, RequestId};
-use crate::epaxos::event::Rule;
+use crate::epaxos::event::{Event, Rule};
 use crate::epaxos::host::{Host, panic_text};
 use crate::epaxos::id::{InstanceId, MessageId, REPLICAS_MAX, ReplicaId};
 use crate::epaxos::message::Envelope;
@@ -472,7 +472,7 @@ impl<'a> Simulation<'a> {
         let repeated = self.plan.unwatched.contains(id).then(|| input.clone());
         let keys = self.known_keys(id);
         self.hosts[id.index()].step(now, input, &mut self.outputs);
-        if self.known_keys(id) < keys {
+        if self.known_keys(id) < keys && !self.outputs.iter().any(is_installation) {
             self.pairs.record_forgetting(id, Forgetting::Keys, self.sent);
         }
         if let Some(input) = repeated {
@@ -524,6 +524,11 @@ impl<'a> Simulation<'a> {
             None => Ok(()),
         }
     }
+}
+
+/// Whether an output reports the installation of a snapshot, which is a way to forget of its own.
+fn is_installation(output: &Output) -> bool {
+    matches!(output, Output::Observe(event) if matches!(**event, Event::SnapshotInstalled { .. }))
 }
 
 fn key(number: usize) -> Key {

@@ -94,6 +94,7 @@ impl Simulation<'_> {
     }
 
     fn settle_without_script(&mut self, start: Time) -> Checked {
+        let mut end = self.now;
         loop {
             while !self.flights.is_empty() {
                 self.deliver(0)?;
@@ -103,7 +104,7 @@ impl Simulation<'_> {
                 hosts.filter_map(|host| Some((host.next_timer()?, host.id())))
             };
             let next = timers().min_by_key(|((time, _), id)| (*time, *id));
-            let Some(((time, _), id)) = next else { break };
+            let Some(((time, timer), id)) = next else { break };
             if time > start + SETTLING_MAX {
                 let waiting =
                     timers().find(|((_, timer), id)| !self.is_left_to_others(*id, *timer));
@@ -115,9 +116,13 @@ impl Simulation<'_> {
                 return Err(self.finding(LIVENESS, sentence));
             }
             self.now = self.now.max(time);
+            // The timer of an instance that is left to others repeats until the time limit, and is no work.
+            if !self.is_left_to_others(id, timer) {
+                end = self.now;
+            }
             self.wake(id)?;
         }
-        let took = u64::try_from(self.now.max(start).since(start).as_micros()).unwrap_or(u64::MAX);
+        let took = u64::try_from(end.max(start).since(start).as_micros()).unwrap_or(u64::MAX);
         self.coverage.longest_settling_us = self.coverage.longest_settling_us.max(took);
         Ok(())
     }
