@@ -116,6 +116,21 @@ fn random_runs_cover_the_protocol() {
 const W1_SEED: u64 = 246_888;
 const W3_SEED: u64 = 266_910;
 
+/// In these runs, a recovering replica learns of a committed conflict while it validates. Only its
+/// second look at the log then leads to rule V2.
+#[test]
+fn random_runs_reach_conflicts_that_arrive_during_a_validation() {
+    for seed in [723, 1239, 1846] {
+        let applications = |rules| {
+            let mut plan = Plan::from_seed(seed, Some(5));
+            plan.config.options.rules = rules;
+            check_random_run(&plan).coverage.rules[Rule::V2 as usize]
+        };
+        assert_eq!(applications(&Rules::STANDARD), 1, "seed {seed}");
+        assert_eq!(applications(&mutations::NO_LATE_CONFLICTS), 0, "seed {seed}");
+    }
+}
+
 /// A search records no actions, and repeats a run only if it has a violation.
 #[test]
 fn a_run_is_the_same_unrecorded_recorded_and_replayed() {

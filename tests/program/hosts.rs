@@ -247,8 +247,7 @@ fn replicas_on_failing_hosts_lose_nothing() {
     let variable = |name: &str| env::var(name).unwrap_or_else(|_| panic!("{name} is not set"));
     let address = variable("ADDRESS");
     let seconds: u64 = variable("SECONDS_OF_FAULTS").parse().expect("a number of seconds");
-    let seed =
-        env::var("SEED").map_or_else(|_| fastrand::u64(..), |it| it.parse().expect("a number"));
+    let seed = env::var("SEED").map_or(1, |it| it.parse().expect("a number"));
     println!("seed {seed}");
     let runtime = Runtime::new().expect("a runtime");
     let _entered = runtime.enter();
