@@ -6,13 +6,14 @@ use std::time::Duration;
 use epaxos_tui::check::Checker;
 use epaxos_tui::control::cluster::Cluster;
 use epaxos_tui::epaxos::command::Operation;
-use epaxos_tui::epaxos::id::ReplicaId;
+use epaxos_tui::epaxos::id::{InstanceId, ReplicaId};
 use epaxos_tui::epaxos::log_size::LogSize;
 use epaxos_tui::epaxos::replica::Replica;
 use epaxos_tui::epaxos::retention::{
     GOSSIP_BYTES, GOSSIP_EVERY, MAX_LAG_BYTES, RETAIN, RETAIN_BYTES,
 };
 use epaxos_tui::observe::cluster_event::{ClusterConfig, ClusterEvent};
+use epaxos_tui::observe::edges::{EdgeLimits, dependencies};
 use epaxos_tui::sim::cluster::SimulatedCluster;
 
 const MEBIBYTE: u64 = 1 << 20;
@@ -174,4 +175,24 @@ fn a_replica_that_lags_less_than_the_limit_catches_up() {
         let LogSize { bytes, .. } = kept(&cluster, id);
         assert!(bytes <= BYTES_MAX, "{id} keeps {bytes} bytes once {crashed} has caught up");
     }
+}
+
+/// The dependencies of a new command cover all truncated instances. A picture shows only conflicts.
+#[test]
+fn the_graph_has_no_edge_to_a_truncated_instance() {
+    let mut config = ClusterConfig::new(REPLICAS);
+    (config.options.retention.gossip_every, config.options.retention.retain) = (1, 0);
+    let mut cluster = SimulatedCluster::new(config);
+    let [leader, other] = [0, 1].map(ReplicaId);
+    cluster.propose(other, vec![Operation::put("x", "1")]).unwrap();
+    cluster.settle().unwrap();
+    for value in ["1", "2"] {
+        cluster.propose(leader, vec![Operation::put("y", value)]).unwrap();
+    }
+
+    let (truncated, view) = (InstanceId::new(other, 0), cluster.view());
+    let [first, second] = [0, 1].map(|slot| InstanceId::new(leader, slot));
+    let known = view.replica(leader).instances.get(second).unwrap();
+    assert!(known.attributes.deps.contains(truncated));
+    assert_eq!(dependencies(view, leader, second, EdgeLimits::WHOLE), [first]);
 }

@@ -1,6 +1,7 @@
 //! The dependency graph, the execution order, and the animated component search.
 
 use epaxos_tui::epaxos::id::{InstanceId, ReplicaId};
+use epaxos_tui::observe::cluster_event::ClusterConfig;
 use epaxos_tui::observe::component_search::{ComponentSearch, MoveKind};
 use epaxos_tui::tui::screens::layout::PaneId;
 use proptest::prelude::*;
@@ -172,4 +173,23 @@ proptest! {
             }
         }
     }
+}
+
+/// Every new instance depends on the truncated ones. They must not hide its conflicts.
+#[test]
+fn tables_shorten_dependencies_on_truncated_instances() {
+    let mut config = ClusterConfig::new(3);
+    (config.options.retention.gossip_every, config.options.retention.retain) = (1, 0);
+    let mut cluster = ScriptedCluster::with_config(config);
+    cluster.run(&["put x 1 @R1", "settle", "pause", "put z 1 @R2", "put y 1 @R0", "put y 2 @R0"]);
+    let mut user = open(cluster, (200, 60));
+    user.app.context.selection.follow = false;
+    for (row, slot, deps) in [(0, 1, "{R0.0} +truncated"), (2, 0, "{} +truncated")] {
+        user.app.context.selection.instance = Some(InstanceId::new(ReplicaId(row), slot));
+        user.press("+");
+        let screen = user.text();
+        assert!(screen.contains(deps) && !screen.contains("R1.0}"), "{screen}");
+    }
+    let alone = "R2.0 depends on no conflict in the log";
+    assert!(user.text().contains(alone), "{}", user.text());
 }

@@ -2,9 +2,21 @@
 
 use ratatui::text::{Line, Span};
 
+use crate::epaxos::attributes::Dependencies;
 use crate::epaxos::id::InstanceId;
+use crate::observe::view::View;
 use crate::tui::context::Context;
 use crate::tui::draw::text;
+
+/// Formats dependencies for a table. One word replaces the rows that end with an instance that all
+/// running replicas have truncated: every new instance has such rows, and they would hide its conflicts.
+pub(crate) fn listed(view: &View, deps: &Dependencies) -> String {
+    let replicas = view.replicas.iter().take(view.config.replicas());
+    let running = replicas.filter(|replica| replica.up).map(|replica| replica.truncated);
+    let truncated = running.reduce(|one, other| one.intersection(&other)).unwrap_or_default();
+    let retained: Dependencies = deps.iter().filter(|last| !truncated.contains(*last)).collect();
+    if retained == *deps { deps.to_string() } else { format!("{retained} +truncated") }
+}
 
 /// Returns the instances around one: as a picture if that fits into the columns and rows, otherwise
 /// in words, because a part of a picture is useless.

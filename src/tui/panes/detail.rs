@@ -221,7 +221,8 @@ impl ReplicaTable {
         let style = if changed { theme.changed(theme.text()) } else { theme.dim() };
         let since = format!("{}#{}", if changed { "*" } else { "" }, known.since);
         let space = self.since.saturating_sub(text::width(&since));
-        let mut deps = text::wrap(&known.attributes.deps.to_string(), self.deps).into_iter();
+        let deps = dependencies::listed(&cx.view, &known.attributes.deps);
+        let mut deps = text::wrap(&deps, self.deps).into_iter();
         spans.extend([
             whole(&phase, PHASE, theme.phase(known.phase)),
             number(&known.attributes.seq.to_string(), self.seq, theme.text()),

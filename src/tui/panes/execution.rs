@@ -25,6 +25,7 @@ use crate::tui::command::UiCommand;
 use crate::tui::context::checks::PropertyStatus;
 use crate::tui::context::selection::FocusedItem;
 use crate::tui::context::{Context, Navigation};
+use crate::tui::draw::dependencies::listed;
 use crate::tui::draw::text::{cell, column, number, whole};
 use crate::tui::draw::{draw_lines, framed, row_of, text};
 use crate::tui::glyphs;
@@ -203,7 +204,7 @@ impl ExecutionColumns {
         let rest = width.saturating_sub(fixed);
         // A long command takes the room that the dependencies leave.
         let command = column(known().map(|known| known.payload.to_string()), 0);
-        let deps = column(known().map(|known| known.attributes.deps.to_string()), 0);
+        let deps = column(known().map(|known| listed(&cx.view, &known.attributes.deps)), 0);
         let command = (rest / 2).clamp(0, 24).max(command.min(rest.saturating_sub(deps)));
         Self { order, lanes, instance, seq, command, deps: rest - command, replicas }
     }
@@ -252,7 +253,7 @@ impl ExecutionColumns {
             whole(&known.payload.to_string(), self.command, theme.text()),
             number(&known.attributes.seq.to_string(), self.seq, theme.text()),
             Span::raw(" "),
-            whole(&known.attributes.deps.to_string(), self.deps, theme.text()),
+            whole(&listed(&cx.view, &known.attributes.deps), self.deps, theme.text()),
         ];
         for replica in cx.view.replicas.iter().take(self.replicas) {
             let here = replica.instances.get(id);

@@ -6,6 +6,7 @@ mod state;
 use ratatui::Frame;
 use ratatui::text::{Line, Span};
 
+use crate::epaxos::attributes::Dependencies;
 use crate::epaxos::id::{InstanceId, ReplicaId};
 use crate::epaxos::instance::Phase;
 use crate::epaxos::message::MessageKind;
@@ -186,8 +187,7 @@ impl GraphPane {
                     text::wrap(it, columns).into_iter().map(move |line| Line::styled(line, dim))
                 };
                 if lines.is_empty() {
-                    let alone = format!("{id} has no dependencies, and no instance depends on it.");
-                    return note(&alone).collect();
+                    return note(&alone(cx, id)).collect();
                 }
                 let legend = "a → b: a depends on b, so b is executed first";
                 lines.extend(note(legend));
@@ -195,6 +195,14 @@ impl GraphPane {
             }
         }
     }
+}
+
+/// Describes an instance without edges. It may still list truncated instances.
+fn alone(cx: &Context, id: InstanceId) -> String {
+    let lists_some =
+        cx.view.best_known(id).is_some_and(|it| it.attributes.deps != Dependencies::NONE);
+    let own = if lists_some { "depends on no conflict in the log" } else { "has no dependencies" };
+    format!("{id} {own}, and no instance depends on it.")
 }
 
 /// Returns the members of an instance's component in the order in which a replica executes them.
