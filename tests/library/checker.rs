@@ -121,6 +121,35 @@ fn an_unrequested_command_violates_nontriviality() {
     assert_eq!(run.violated(), [Property::Nontriviality]);
 }
 
+/// Returns the violations if R0 truncates an instance and reports both others as lagging. `executors`
+/// have executed it.
+fn truncation_without_two(after_snapshot: bool, executors: &[usize]) -> Vec<Property> {
+    let (mut run, id) = (Run::new(), instance(0, 0));
+    if after_snapshot {
+        run.report(1, &Fact::SentSnapshot { number: 0 });
+        run.report(0, &Fact::Installed { from: R[1], number: 0 });
+    }
+    let payload = run.put(id, 1, &[]);
+    for at in executors {
+        if *at != 0 {
+            run.commit(*at, id, &payload, attributes(1, &[]));
+        }
+        run.execute(*at, id, &payload, Outcome::Written);
+    }
+    let (up_to, lagging) = (&[id].into_iter().collect(), [R[1], R[2]].into_iter().collect());
+    run.report(0, &Fact::Truncated { up_to, lagging });
+    run.violated()
+}
+
+/// Only a snapshot can give a replica more than a minority of lagging peers.
+#[test]
+fn a_truncation_without_a_majority_violates_truncation() {
+    assert_eq!(truncation_without_two(false, &[0]), [Property::Truncation]);
+    assert_eq!(truncation_without_two(false, &[0, 1]), [Property::Truncation]);
+    assert_eq!(truncation_without_two(true, &[0]), [Property::Truncation]);
+    assert_eq!(truncation_without_two(true, &[0, 1]), []);
+}
+
 #[test]
 fn two_decisions_violate_agreement() {
     let mut run = Run::new();

@@ -352,8 +352,8 @@ impl Executions {
         }
     }
 
-    /// Checks a truncation: all replicas except the lagging ones must have executed the truncated
-    /// instances.
+    /// Checks a truncation: a majority must have executed the truncated instances, and so must all
+    /// replicas except the lagging ones.
     fn truncate(
         &mut self,
         replica: ReplicaId,
@@ -362,23 +362,27 @@ impl Executions {
         report: &mut ViolationLog,
     ) {
         let replicas = self.replicas.len();
-        for other in ReplicaId::all(replicas).filter(|other| !lagging.contains(*other)) {
+        let own = &self.replicas[replica.index()];
+        let missing_at = |other: ReplicaId| {
             let local = &self.replicas[other.index()];
-            let before = &self.replicas[replica.index()].truncated;
-            let missing = ReplicaId::all(replicas).find_map(|row| {
-                let mut slots = before.prefix(row)..up_to.prefix(row);
-                let missing = |slot: &u64| !local.has_executed(InstanceId::new(row, *slot));
-                slots.find(missing).map(|slot| InstanceId::new(row, slot))
-            });
-            if let Some(missing) = missing {
+            ReplicaId::all(replicas).find_map(|row| {
+                let slots = own.truncated.prefix(row)..up_to.prefix(row);
+                slots.map(|slot| InstanceId::new(row, slot)).find(|id| !local.has_executed(*id))
+            })
+        };
+        for other in ReplicaId::all(replicas).filter(|other| !lagging.contains(*other)) {
+            if let Some(missing) = missing_at(other) {
                 let sentence =
                     format!("{replica} truncates {missing}, which {other} has not executed");
                 report.violation(Property::Truncation, replica, missing, sentence);
             }
         }
-        if lagging.len() > replicas / 2 {
+        // A snapshot adds the lagging replicas of its sender. These may lack only older instances.
+        let counts = |other: &ReplicaId| !own.has_installed || missing_at(*other).is_some();
+        let left_out: ReplicaSet = lagging.iter().filter(counts).collect();
+        if left_out.len() > replicas / 2 {
             let sentence =
-                format!("{replica} truncates {up_to}, but {lagging} lag and are no minority");
+                format!("{replica} truncates {up_to}, but {left_out} lag and are no minority");
             report.violation(Property::Truncation, replica, None, sentence);
         }
         let local = &mut self.replicas[replica.index()];

@@ -25,6 +25,8 @@ pub(super) struct Local {
     /// truncated its log, or after it has reported its progress to others, since they may then have
     /// truncated theirs.
     pub(super) keeps_store: bool,
+    /// Whether the replica has installed a snapshot.
+    pub(super) has_installed: bool,
     pub(super) keys: KeyMap<KeyState>,
     pub(super) store: Store,
     /// The dependencies of the component that the replica is executing.
@@ -53,6 +55,7 @@ impl Local {
             executed: 0,
             truncated: Dependencies::NONE,
             keeps_store: false,
+            has_installed: false,
             keys: KeyMap::default(),
             store: Store::default(),
             prerequisites: Prerequisites::default(),
@@ -93,6 +96,7 @@ impl Local {
     pub(super) fn install(&mut self, snapshot: &Self, consensus: &Consensus) {
         let own = std::mem::replace(self, snapshot.clone());
         self.keeps_store = true;
+        self.has_installed = true;
         self.trace_cut_off = own.trace_cut_off;
         self.prerequisites = Prerequisites::default();
         self.truncated.merge(&own.truncated);

@@ -69,7 +69,7 @@ pub enum Property {
     #[strum(message = "a decided instance waits only for undecided ones")]
     Progress,
     /// A replica truncates only instances that all others have executed, except the replicas that
-    /// it reports as lagging. These are always a minority.
+    /// it reports as lagging. Those that lack the instances are always a minority.
     #[strum(message = "only executed instances are truncated")]
     Truncation,
     /// All operations on a key have an order in which a single store would have given the same
