@@ -6,6 +6,8 @@ use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use tokio::time::{Instant, sleep_until, timeout_at};
+
 use crate::epaxos::command::{Command, Operation, Outcome, RequestId};
 use crate::net::client::{CallError, Connection};
 use crate::security::credentials::Credentials;
@@ -94,34 +96,30 @@ impl NamedClient {
 
     /// Proposes a command under its existing identity.
     pub async fn propose_as(&self, command: &Command) -> Result<Outcome, ClientError> {
-        let mut last = None;
+        let (endpoint, deadline) = (self.endpoint.to_string(), Instant::now() + self.timeout);
+        let mut error = ClientError::TimedOut { endpoint: endpoint.clone(), after: self.timeout };
         // Whether the replica may have received the request.
         let mut maybe_received = false;
-        let attempts = async {
-            loop {
-                let before = std::mem::replace(&mut maybe_received, true);
-                match self.connection.propose(command).await {
-                    Err(error @ CallError::NotConnected(_)) => {
-                        maybe_received = before;
-                        last = Some(error);
-                    }
-                    Err(error @ CallError::Unreachable(_)) => last = Some(error),
-                    Err(error @ (CallError::Rejected(_) | CallError::Untrusted(_))) => {
-                        maybe_received = before;
-                        return Err(error);
-                    }
-                    answer => return answer,
+        let mut end = deadline;
+        loop {
+            let source = match timeout_at(end, self.connection.propose(command)).await {
+                Ok(Ok(outcome)) => return Ok(outcome),
+                Ok(Err(source)) => source,
+                Err(_) => {
+                    maybe_received = true;
+                    break;
                 }
-                tokio::time::sleep(RETRY).await;
+            };
+            let is_refused = matches!(source, CallError::Rejected(_) | CallError::Untrusted(_));
+            maybe_received |= !is_refused && !matches!(source, CallError::NotConnected(_));
+            let may_pass = matches!(source, CallError::NotConnected(_) | CallError::Unreachable(_));
+            error = ClientError::Call { endpoint: endpoint.clone(), source };
+            if !may_pass || Instant::now() >= deadline {
+                break;
             }
-        };
-        let answer = tokio::time::timeout(self.timeout, attempts).await;
-        let endpoint = self.endpoint.to_string();
-        let error = match (answer, last) {
-            (Ok(Ok(outcome)), _) => return Ok(outcome),
-            (Ok(Err(source)), _) | (Err(_), Some(source)) => ClientError::Call { endpoint, source },
-            (Err(_), None) => ClientError::TimedOut { endpoint, after: self.timeout },
-        };
+            sleep_until(deadline.min(Instant::now() + RETRY)).await;
+            end = deadline.max(Instant::now() + ATTEMPT_MIN);
+        }
         let is_unsure = maybe_received && command.operation.is_write();
         Err(if is_unsure { ClientError::Unsure(Box::new(error)) } else { error })
     }
@@ -130,12 +128,18 @@ impl NamedClient {
 /// The default time limit for an answer.
 const TIMEOUT: Duration = Duration::from_secs(10);
 
+/// The time that a further attempt gets, also beyond the time limit. After an interrupted attempt, the
+/// client cannot tell whether the request has left.
+const ATTEMPT_MIN: Duration = Duration::from_secs(1);
+
 /// The delay before another attempt.
 const RETRY: Duration = Duration::from_millis(100);
 
 #[cfg(test)]
 mod tests {
-    use std::net::TcpListener;
+    use std::net::{SocketAddr, TcpListener};
+
+    use socket2::{Domain, Socket, Type};
 
     use super::*;
 
@@ -160,7 +164,10 @@ mod tests {
         assert_eq!(failure(&endpoint, Operation::put("x", "1")), format!("{timeout}{warning}"));
         assert_eq!(failure(&endpoint, Operation::delete("x")), format!("{timeout}{warning}"));
         assert_eq!(failure(&endpoint, Operation::get("x")), timeout);
-        drop(silent);
+        // This port refuses connections, and no other test can take it.
+        let closed = Socket::new(Domain::IPV4, Type::STREAM, None).unwrap();
+        closed.bind(&SocketAddr::from(([127, 0, 0, 1], 0)).into()).unwrap();
+        let endpoint = closed.local_addr().unwrap().as_socket().unwrap().to_string();
         let error = failure(&endpoint, Operation::put("x", "1"));
         assert!(error.contains("Connection refused"), "{error}");
         assert!(!error.contains("take effect"), "{error}");
