@@ -9,12 +9,6 @@ use protox::prost::Message;
 
 fn main() -> Result<(), Box<dyn Error>> {
     println!("cargo:rerun-if-changed=proto");
-    let mut checksum = crc32fast::Hasher::new();
-    for file in MONITOR_MESSAGES {
-        println!("cargo:rerun-if-changed={file}");
-        checksum.update(&fs::read(file)?);
-    }
-    println!("cargo:rustc-env=MONITOR_FORMAT={:08x}", checksum.finalize());
     println!("cargo:rustc-env=PROGRAM_VERSION={}", version());
     let files = protox::compile(FILES, ["proto"])?;
     // The server returns these descriptions to reflection clients.
@@ -61,11 +55,6 @@ fn version() -> String {
     let commit = git(&["--short=9", "HEAD"]).map(|commit| format!(" ({commit})"));
     format!("{}{}", env!("CARGO_PKG_VERSION"), commit.unwrap_or_default())
 }
-
-/// The files with the messages between a replica and a monitor. The encoding of the messages belongs
-/// to one version of these files.
-const MONITOR_MESSAGES: [&str; 3] =
-    ["src/node/monitor/messages.rs", "src/node/monitor/packing.rs", "src/node/driver/operation.rs"];
 
 const FILES: [&str; 5] = [
     "epaxos/v1/kv.proto",

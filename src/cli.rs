@@ -40,7 +40,7 @@ mod terminal;
 use std::io::{self, Write};
 use std::process::ExitCode;
 
-use clap::Parser;
+use clap::{Arg, Command, CommandFactory, FromArgMatches};
 
 use crate::cli::arguments::{Arguments, CliCommand, SimArguments};
 use crate::cli::cluster_options::{cluster_size, read_topology};
@@ -50,12 +50,25 @@ use crate::cli::output::{is_closed_pipe, print};
 use crate::cli::propose::Recipient;
 use crate::epaxos::rules::Rules;
 use crate::grade::supervisor;
+use crate::observe::former_names::Named;
 use crate::sim::plan::DiskModel;
 use crate::tools::simulate::SimulationSearch;
 
 /// Runs the program with the arguments of the process, and returns its exit status.
 pub fn main() -> ExitCode {
-    ExitCode::from(exit_status(dispatch(Arguments::parse())))
+    let matches = with_former_flags(Arguments::command()).get_matches();
+    let arguments = Arguments::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
+    ExitCode::from(exit_status(dispatch(arguments)))
+}
+
+/// Adds the former names of options as hidden aliases.
+fn with_former_flags(command: Command) -> Command {
+    let with_aliases = |option: Arg| {
+        let own = Named::Flag.renamed().filter(|(_, present)| option.get_long() == Some(present));
+        let former: Vec<_> = own.map(|(former, _)| former).collect();
+        option.aliases(former)
+    };
+    command.mut_args(with_aliases).mut_subcommands(with_former_flags)
 }
 
 /// Reports the error of a command, if any, and returns the exit status of the program.

@@ -86,7 +86,7 @@ pub(super) fn read(word: &Path) -> anyhow::Result<Lesson> {
         None if is_number(word) => return Err(unknown_lesson(word)),
         None => read_text(word, FileKind::Lesson)?,
     };
-    Lesson::parse(&text).with_context(|| word.display().to_string())
+    Ok(Lesson::parse(&text).with_context(|| word.display().to_string())?.with_fitting_rules())
 }
 
 /// Returns the index of the built-in lesson with this number or name.

@@ -35,6 +35,8 @@ fn read(file: &Path) -> anyhow::Result<(Recorded, Vec<String>)> {
     Ok((recorded, problems))
 }
 
+const NOT_COMPARED: &str = "the digests of the first release cannot be compared";
+
 /// Returns the name of a recording for messages. A token is too long to print.
 fn name(file: &Path) -> String {
     let is_token = file.to_str().is_some_and(is_token);
@@ -46,9 +48,12 @@ pub fn check(file: &Path) -> anyhow::Result<()> {
     let (recorded, problems) = read(file)?;
     let len = recorded.run_tree.main().len();
     let reason = recorded.why.map(|reason| format!("; the recording ends there, since {reason}"));
-    let matches = if len == 1 { "matches" } else { "match" };
-    let verdict =
-        format!("{} {matches} the recording{}", counted(len, "step"), reason.unwrap_or_default());
+    let matches = match (recorded.has_comparable_digests, len) {
+        (true, 1) => "matches the recording".to_owned(),
+        (true, _) => "match the recording".to_owned(),
+        (false, _) => format!("replayed; {NOT_COMPARED}"),
+    };
+    let verdict = format!("{} {matches}{}", counted(len, "step"), reason.unwrap_or_default());
     let printed = print(&lines(problems.iter().chain([&verdict])));
     check_complete(file, &problems)?;
     Ok(printed?)
@@ -85,6 +90,9 @@ pub fn open(file: &Path, screen: &ScreenArguments) -> anyhow::Result<()> {
     let mut message = format!("{}: {steps}; p and n step back and forth", name(file));
     for sentence in problems.iter().chain(&recorded.why) {
         message = format!("{message}; {sentence}");
+    }
+    if !recorded.has_comparable_digests {
+        message = format!("{message}; {NOT_COMPARED}");
     }
     let severity = if problems.is_empty() { Severity::Plain } else { Severity::Bad };
     let run_tree = recorded.run_tree;

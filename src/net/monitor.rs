@@ -85,9 +85,10 @@ impl Monitor for MonitorService {
         };
         let wire::MonitorHello { format, name, read_only, resumes } = hello;
         if format != self.host.format() {
-            let me = self.me;
+            let (me, own) = (self.me, self.host.format());
             return Err(Status::failed_precondition(format!(
-                "{me} runs another build of epaxos-tui; attach to it with the same build"
+                "{me} reports its events in version {own}, which this monitor does not read; \
+                 upgrade the older of the two programs"
             )));
         }
         let (outgoing, messages) = mpsc::channel(QUEUE);

@@ -5,6 +5,7 @@ use serde_json::{Value, json};
 use crate::epaxos::id::ReplicaId;
 use crate::epaxos::replica::ReplyOn;
 use crate::observe::counters::Counters;
+use crate::observe::former_names::Named;
 use crate::observe::view::View;
 
 /// Returns the counters of every replica and their sum. The names are stable; `docs/trace.md` lists
@@ -26,14 +27,24 @@ pub fn to_json(view: &View) -> Value {
                 ReplyOn::Commit => "commit",
             },
         },
-        "total": view.total().to_json(),
+        "total": with_former_names(view.total().to_json()),
         "replicas": replicas,
     })
 }
 
 /// Returns the counters of one replica, with its name.
 pub fn replica_to_json(id: ReplicaId, counters: &Counters) -> Value {
-    let mut json = counters.to_json();
+    let mut json = with_former_names(counters.to_json());
     json["replica"] = json!(id.to_string());
     json
+}
+
+/// Repeats renamed counters under their former names.
+fn with_former_names(mut counters: Value) -> Value {
+    Named::Field.repeat_in(&mut counters);
+    Named::Message.repeat_in(&mut counters["sends"]);
+    Named::Message.repeat_in(&mut counters["receives"]);
+    Named::Reason.repeat_in(&mut counters["ignored"]);
+    Named::Rule.repeat_in(&mut counters["rules"]);
+    counters
 }

@@ -1,5 +1,6 @@
 //! The commands of the screen. Keys, clicks, the palette and the prompt execute them.
 
+use crate::observe::former_names::Named;
 use crate::tui::screens::layout::Screen;
 
 /// A movement of the selection or of the visible part.
@@ -172,6 +173,7 @@ impl UiCommand {
 
     /// Returns the command with this name.
     pub fn parse(name: &str) -> Option<Self> {
+        let name = Named::KeyCommand.present(name);
         NAMES.iter().find(|(_, other)| *other == name).map(|(command, _)| *command)
     }
 }

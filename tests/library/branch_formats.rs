@@ -155,9 +155,9 @@ fn an_exported_test_is_a_test() {
     compare_with_file(BranchFormat::Rust, &run_tree, branch, "exported_test.rs");
 }
 
-/// A recording of an earlier version of the program must stay readable.
+/// The text of a new recording changes only on purpose. `released.rs` opens old ones.
 #[test]
-fn a_stored_recording_ends_in_the_same_state() {
+fn a_new_recording_has_the_stored_text() {
     let (run_tree, branch) = timers_and_a_crash();
     compare_with_file(BranchFormat::Recording, &run_tree, branch, "recordings/crash.jsonl");
 }

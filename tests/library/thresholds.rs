@@ -14,6 +14,10 @@ const FIXED: &[(&str, &[&str])] = &[
         "it bounds a type",
         &["REPLICAS_MAX", "CLUSTER_SIZES", "ROUND_MAX", "SEQ_MAX", "OFFSET", "PRIME"],
     ),
+    (
+        "it limits what a file may contain, far beyond any run",
+        &["COUNT_MAX", "UNUSED_SLOTS_MAX", "DURATION_MAX", "REPETITIONS_MAX"],
+    ),
     ("it changes only what an observer sees", &["CONFLICTS_SHOWN", "NEIGHBOURS"]),
     ("it is the unit of a threshold in bytes", &["INSTANCE_BYTES", "ITEM_BYTES"]),
     (

@@ -84,6 +84,7 @@ const PURE: &[(&str, &[&str])] = &[
             "base64",
             "fastrand",
             "miniz_oxide",
+            "postcard",
             "serde",
             "serde_json",
             "shlex",
@@ -272,14 +273,15 @@ fn texts_use_the_words_of_the_field() {
             let path = entry.expect("an entry").path();
             let name = path.file_name().expect("a name").to_string_lossy().into_owned();
             if path.is_dir() {
-                if !name.starts_with('.') && name != "target" {
+                // Released files never change.
+                if !name.starts_with('.') && name != "target" && !path.ends_with("tests/released") {
                     folders.push(path);
                 }
                 continue;
             }
             let kinds = ["rs", "md", "txt", "lesson", "proto", "script"];
             let is_text = path.extension().is_some_and(|own| kinds.iter().any(|kind| own == *kind));
-            if !is_text || path.ends_with("tests/library/tidy.rs") {
+            if !is_text || ["tidy.rs", "former_names.rs", "released.rs"].contains(&name.as_str()) {
                 continue;
             }
             let text = fs::read_to_string(&path).expect("a text").to_lowercase();

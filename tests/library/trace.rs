@@ -19,6 +19,7 @@ use epaxos_tui::kv::Store;
 use epaxos_tui::observe::cluster_event::{
     ClusterConfig, ClusterEvent, Effect, Snapshot, Step, StepInput,
 };
+use epaxos_tui::observe::former_names::Named;
 use epaxos_tui::observe::schema;
 use epaxos_tui::observe::trace::TraceLine;
 use epaxos_tui::observe::view::View;
@@ -428,8 +429,16 @@ fn output_lines_have_the_documented_fields() {
 fn check_metrics(document: &str, object: &Value, heading: &str, skip: Option<&str>) {
     let rows = documents::rows(documents::section(document, heading));
     let expected = rows.iter().filter(|row| Some(row[0].as_str()) != skip);
-    let keys = object.as_object().unwrap().keys();
-    assert!(keys.eq(expected.clone().map(|row| &row[0])), "{heading}: {object}");
+    let kind = match heading {
+        "### By kind" => Named::Message,
+        "### Reasons" => Named::Reason,
+        "### By rule" => Named::Rule,
+        _ => Named::Field,
+    };
+    let (keys, former): (Vec<_>, Vec<_>) =
+        object.as_object().unwrap().keys().partition(|key| kind.present(key) == *key);
+    assert!(former.iter().all(|key| object[key] == object[kind.present(key)]), "{object}");
+    assert!(keys.into_iter().eq(expected.clone().map(|row| &row[0])), "{heading}: {object}");
     for row in expected {
         let value = &object[&row[0]];
         match row[1].as_str() {

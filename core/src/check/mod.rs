@@ -68,6 +68,8 @@ pub struct Checker {
     linearizable: bool,
     /// The first step or event after skipped steps. The checker ignores everything from there on.
     skipped_from: Option<u64>,
+    /// Whether a store survives from the first progress report on, as it does since the second release.
+    reports_keep_store: bool,
     report: ViolationLog,
 }
 
@@ -81,6 +83,7 @@ impl Checker {
             history: History::default(),
             linearizable: reply_on == ReplyOn::Execute,
             skipped_from: None,
+            reports_keep_store: true,
             report: ViolationLog::default(),
         }
     }
@@ -89,6 +92,7 @@ impl Checker {
     pub fn for_options(options: &Options) -> Self {
         let mut checker = Self::new(options.quorums, options.reply_on);
         checker.executions.remembered_writes = options.thresholds[Threshold::RememberedWrites];
+        checker.reports_keep_store = !options.rules.is_first_release;
         checker
     }
 
@@ -116,7 +120,8 @@ impl Checker {
     }
 
     fn fact(&mut self, replica: ReplicaId, fact: &Fact<'_>) {
-        if self.skipped_from.is_some() {
+        let is_void = matches!(fact, Fact::ReportedExecuted) && !self.reports_keep_store;
+        if self.skipped_from.is_some() || is_void {
             return;
         }
         let Self { consensus, visibility, executions, history, linearizable, report, .. } = self;

@@ -1,6 +1,7 @@
 //! Reading a trace of JSON lines (`docs/trace.md`), and checking it.
 
 mod error;
+mod first_form;
 pub mod line;
 mod members;
 mod messages;
@@ -11,6 +12,7 @@ use std::sync::Arc;
 
 use crate::check::Checker;
 use crate::check::fact::{Fact, Record};
+use crate::check::recorded::first_form::Operations;
 use crate::check::recorded::line::Line;
 use crate::check::recorded::members::Members;
 use crate::check::recorded::messages::Messages;
@@ -28,6 +30,7 @@ pub use crate::check::recorded::error::NotATrace;
 
 /// Reads a trace and checks it line by line.
 #[derive(Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "the findings are independent")]
 pub struct Recording {
     /// The checker; `None` until a line shows the number of replicas.
     checker: Option<Checker>,
@@ -52,6 +55,12 @@ pub struct Recording {
     hides_values: bool,
     /// Whether replicas answered writes before they executed them.
     answers_early: bool,
+    /// Whether the first release has written the trace.
+    is_first_form: bool,
+    /// Whether a line has shown the present form.
+    is_present_form: bool,
+    /// The proposed operations, unless the trace has the present form.
+    operations: Operations,
 }
 
 /// The result of checking a trace.
@@ -66,7 +75,12 @@ pub struct Finished {
 impl Recording {
     /// Reads one line, without its line break.
     pub fn line(&mut self, text: &[u8]) -> Result<(), NotATrace> {
-        let line = Line::read(text)?;
+        let line = Line::read_after(text, &self.operations)?;
+        self.is_first_form |= line.is_first_form;
+        if line.event() == "execute" && !line.is_first_form {
+            self.is_present_form = true;
+            self.operations.clear();
+        }
         if self.ended {
             return Err(line.wrong("more lines follow the end of the trace"));
         }
@@ -140,10 +154,12 @@ impl Recording {
                  steps before event {at}"
             ));
         } else if let Some(replica) = self.last.filter(|_| !self.ended) {
-            unchecked.push(format!(
-                "whether {replica} has finished its last step: the trace has no end, because its \
-                 process was killed or still runs"
-            ));
+            let reason = if self.is_first_form {
+                "a trace of the first release does not mark its end"
+            } else {
+                "the trace has no end, because its process was killed or still runs"
+            };
+            unchecked.push(format!("whether {replica} has finished its last step: {reason}"));
         }
         for history in checker.undecided() {
             unchecked.push(format!(
@@ -192,6 +208,10 @@ impl Recording {
                 let instance = self.instance(line)?;
                 let commands = self.commands(line)?;
                 self.proposed.insert(instance, Payload::Commands(commands.clone()));
+                if !self.is_present_form {
+                    let texts = |it: &Command| (it.request.to_string(), it.operation.to_string());
+                    self.operations.extend(commands.iter().map(texts));
+                }
                 let reproposed = line.get("instead_of").is_some_and(|noop| !noop.is_null());
                 let fact = Fact::Proposed { instance, commands: &commands, reproposed };
                 self.fact(n, replica, &fact);
@@ -244,7 +264,8 @@ impl Recording {
     fn read_send(&mut self, n: u64, replica: ReplicaId, line: &Line) -> Result<(), NotATrace> {
         let instance = self.instance(line)?;
         let message = line.text("message")?;
-        if message == "Executed" {
+        // In the first release, a report did not make the store survive a crash.
+        if message == "Executed" && !line.is_first_form {
             self.fact(n, replica, &Fact::ReportedExecuted);
         }
         if message == "SnapshotPart" && line.number("part")? == 0 {

@@ -2,7 +2,8 @@
 
 use std::fmt;
 
-use serde::{Deserialize, Serialize};
+use serde::de::Error as _;
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::epaxos::id::{InstanceId, REPLICAS_MAX, ReplicaId};
 
@@ -15,9 +16,7 @@ use crate::epaxos::id::{InstanceId, REPLICAS_MAX, ReplicaId};
 ///
 /// An array, so that dependencies are copied and compared without an allocation. The union is the
 /// maximum of each row.
-#[derive(
-    Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
-)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Dependencies {
     /// For each row, the number of slots in the prefix: the last slot plus one, 0 for none.
     prefix: [u64; REPLICAS_MAX],
@@ -128,6 +127,24 @@ impl Dependencies {
             *prefix = u64::try_from(last.checked_add(1)?).ok()?;
         }
         Some(Self { prefix })
+    }
+}
+
+/// Writes the length of each prefix, without the zeros at the end.
+impl Serialize for Dependencies {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let rows = self.prefix.iter().rposition(|prefix| *prefix > 0).map_or(0, |last| last + 1);
+        self.prefix[..rows].serialize(serializer)
+    }
+}
+
+impl<'de> Deserialize<'de> for Dependencies {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let prefixes = Vec::<u64>::deserialize(deserializer)?;
+        if prefixes.len() > REPLICAS_MAX {
+            return Err(D::Error::invalid_length(prefixes.len(), &"one prefix for each replica"));
+        }
+        Ok(Self::from_prefixes(|row| prefixes[row.index()], prefixes.len()))
     }
 }
 

@@ -86,6 +86,8 @@ mod tests;
 mod vertex;
 mod waiting;
 
+use std::collections::BTreeMap;
+
 use smallvec::SmallVec;
 
 use serde::{Deserialize, Serialize};
@@ -305,6 +307,49 @@ impl Execution {
     pub fn restore(&mut self, instance: InstanceId) {
         self.graph.restore(instance);
         self.graph.free(instance.replica, &mut self.candidates);
+    }
+
+    /// Returns each instance that waits for the execution of another one, with that one.
+    pub(super) fn waits(&self) -> Vec<(InstanceId, InstanceId)> {
+        let instance = |vertex| self.graph.vertex(vertex).instance;
+        let pairs = self.graph.waiting().pairs().into_iter();
+        let mut waits: Vec<_> = pairs.map(|(it, on)| (instance(it), instance(on))).collect();
+        waits.sort_by_key(|(_, on)| *on);
+        waits
+    }
+
+    /// Takes the place of the first pass, if all committed instances were blocked before. Those in
+    /// `waits` wait as [`Execution::waits`] has said, and the others for a gap. Returns whether this is
+    /// possible.
+    pub(super) fn restore_waits(&mut self, waits: &[(InstanceId, InstanceId)]) -> bool {
+        let mut unsorted: BTreeMap<_, _> = waits.iter().copied().collect();
+        let mut blocked = Vec::new();
+        for vertex in std::mem::take(&mut self.candidates) {
+            let instance = self.graph.vertex(vertex).instance;
+            if !unsorted.contains_key(&instance) && self.graph.gap(vertex).is_some() {
+                self.graph.wait(vertex, vertex);
+                blocked.push((instance, vertex));
+            }
+        }
+        let mut dependents = BTreeMap::<_, Vec<_>>::new();
+        for (instance, on) in waits {
+            dependents.entry(*on).or_default().push(*instance);
+        }
+        // From the roots outward, so that no instances wait for each other in a circle.
+        let mut count = 0;
+        while let Some((instance, on)) = blocked.pop() {
+            count += 1;
+            for dependent in dependents.remove(&instance).unwrap_or_default() {
+                let cell = unsorted.remove(&dependent).and_then(|_| self.graph.cell(dependent));
+                let Some(Cell::Pending(Pending { vertex, .. })) = cell else { return false };
+                if self.graph.gap(vertex).is_some() {
+                    return false;
+                }
+                self.graph.wait(vertex, on);
+                blocked.push((dependent, vertex));
+            }
+        }
+        count == self.pending
     }
 
     /// Forgets a key. All its instances must be executed.

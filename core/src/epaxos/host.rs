@@ -40,24 +40,27 @@ use std::hash::{BuildHasher, BuildHasherDefault, Hash};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use rustc_hash::FxHasher;
-use serde::{Deserialize, Serialize};
+use serde::de::Error as _;
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::epaxos::command::StateMachine;
 use crate::epaxos::durable::Durable;
 use crate::epaxos::event::Timer;
 use crate::epaxos::id::ReplicaId;
+use crate::epaxos::image::ReplicaImage;
 use crate::epaxos::journal::{JournalEntry, LogProgress};
 use crate::epaxos::replica::{DurableStore, Input, Options, Output, Replica, StoredState};
 use crate::epaxos::time::Time;
+use crate::epaxos::validity::InvalidState;
 
 /// A replica that is up, or the state that remains after its crash.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Host<M> {
     options: Options,
     state: State<M>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 enum State<M> {
     Up(Box<Replica<M>>),
     Down(Box<(Durable, Option<DurableStore<M>>)>),
@@ -111,6 +114,33 @@ impl<M: StateMachine + Default + Clone> Host<M> {
         M: Hash,
     {
         BuildHasherDefault::<FxHasher>::default().hash_one(self)
+    }
+
+    /// Returns the options of the replica.
+    pub fn options(&self) -> &Options {
+        &self.options
+    }
+
+    /// Returns the image of the replica.
+    pub fn image(&self) -> ReplicaImage {
+        match &self.state {
+            State::Up(replica) => replica.image(),
+            State::Down(left) => {
+                ReplicaImage::of(&left.0, left.1.as_ref().map(DurableStore::image))
+            }
+        }
+    }
+
+    /// Returns the replica with this image. It collects no changes for a journal.
+    pub fn from_image(mut options: Options, image: ReplicaImage) -> Result<Self, InvalidState> {
+        options.journaled = false;
+        let state = if image.running.is_some() {
+            State::Up(Box::new(Replica::from_image(options.clone(), image)?))
+        } else {
+            options.check(&image)?;
+            State::Down(Box::new(image.into_survivors(options.id)?))
+        };
+        Ok(Self { options, state })
     }
 
     /// Returns the id of the replica.
@@ -295,6 +325,20 @@ impl<M: StateMachine + Default + Clone> Host<M> {
                 true
             }
         }
+    }
+}
+
+/// Writes the options and the image.
+impl<M: StateMachine + Default + Clone> Serialize for Host<M> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        (&self.options, self.image()).serialize(serializer)
+    }
+}
+
+impl<'de, M: StateMachine + Default + Clone> Deserialize<'de> for Host<M> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let (options, image) = Deserialize::deserialize(deserializer)?;
+        Self::from_image(options, image).map_err(D::Error::custom)
     }
 }
 

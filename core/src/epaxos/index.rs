@@ -74,6 +74,15 @@ impl ConflictIndex {
         }
     }
 
+    /// Returns the last instance of each row with this access, and the largest `seq` of all such
+    /// instances of the row.
+    pub(super) fn last_accesses(&self, access: KeyAccess) -> Vec<(InstanceId, u64)> {
+        let lasts = if access.write { &self.writes } else { &self.reads };
+        let rows = ReplicaId::all(REPLICAS_MAX).zip(lasts.rows(access.key));
+        rows.filter_map(|(row, it)| Some((InstanceId::new(row, it.prefix.checked_sub(1)?), it.seq)))
+            .collect()
+    }
+
     /// Loads the entries of a key; see [`prefetch`](crate::epaxos::prefetch).
     #[inline]
     pub fn prefetch(&self, key: KeyId) {

@@ -91,6 +91,7 @@ pub struct Proposal {
 /// newer ballot that it had only joined, a recovery could choose the wrong value (Sutra, "On the
 /// correctness of Egalitarian Paxos", 2019).
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(from = "InstanceFields")]
 pub struct Instance {
     /// The highest ballot joined. The replica nacks lower ones.
     pub ballot: Ballot,
@@ -101,6 +102,7 @@ pub struct Instance {
     /// The payload, once known. Change it only with [`Instance::set_payload`].
     pub payload: Option<Payload>,
     /// The bytes of the keys and values in the payload.
+    #[serde(skip_serializing)]
     bytes: u64,
     /// The attributes, once known.
     pub attributes: Attributes,
@@ -109,6 +111,27 @@ pub struct Instance {
     /// How the instance was committed, once it was. For observers only: the protocol does not use
     /// it.
     pub path: Option<Path>,
+}
+
+/// The encoded fields of an [`Instance`].
+#[derive(Deserialize)]
+struct InstanceFields {
+    ballot: Ballot,
+    accepted_ballot: Ballot,
+    phase: Phase,
+    payload: Option<Payload>,
+    attributes: Attributes,
+    initial: Option<Proposal>,
+    path: Option<Path>,
+}
+
+impl From<InstanceFields> for Instance {
+    fn from(fields: InstanceFields) -> Self {
+        let InstanceFields { ballot, accepted_ballot, phase, payload, attributes, initial, path } =
+            fields;
+        let bytes = payload.as_ref().map_or(0, Payload::bytes);
+        Self { ballot, accepted_ballot, phase, payload, bytes, attributes, initial, path }
+    }
 }
 
 impl Instance {

@@ -24,7 +24,7 @@ impl KeyId {
     }
 
     /// Returns the key with this index in a table of all keys.
-    fn from_index(index: usize) -> Self {
+    pub(super) fn from_index(index: usize) -> Self {
         let id = u32::try_from(index + 1).ok().and_then(NonZeroU32::new);
         Self(id.expect("there are fewer than four billion keys"))
     }
@@ -87,6 +87,34 @@ pub struct Keys {
 }
 
 impl Keys {
+    /// Returns keys with the ids of these indexes. `free` and `left` come from [`Keys::free_and_left`].
+    /// Returns `None` unless each index from 0 occurs once, and each key as well.
+    pub(super) fn numbered(
+        keys: impl ExactSizeIterator<Item = (Key, usize)> + Clone,
+        free: &[usize],
+        left: usize,
+    ) -> Option<Self> {
+        let mut all: Vec<_> = keys.clone().map(|(_, index)| index).chain(free.to_vec()).collect();
+        all.sort_unstable();
+        all.iter().copied().eq(0..all.len()).then_some(())?;
+        let mut ids = KeyMap::default();
+        for (key, index) in keys {
+            ids.insert(key, KeyId::from_index(index)).is_none().then_some(())?;
+        }
+        let free = free.iter().copied().map(KeyId::from_index).collect();
+        Some(Self { ids, free, len_after_free: left })
+    }
+
+    /// Returns all keys in order, with their ids.
+    pub(super) fn sorted(&self) -> impl Iterator<Item = (&Key, KeyId)> {
+        self.ids.sorted().into_iter().map(|(key, id)| (key, *id))
+    }
+
+    /// Returns the indexes of the free ids, and the number of keys that [`Keys::free_unused`] has left.
+    pub(super) fn free_and_left(&self) -> (Vec<usize>, usize) {
+        (self.free.iter().map(|id| id.index()).collect(), self.len_after_free)
+    }
+
     /// Returns the keys that a payload accesses. Assigns an id to each new key.
     pub fn accesses(&mut self, payload: &Payload) -> KeyAccesses {
         if let [command] = payload.commands() {

@@ -184,7 +184,7 @@
 //!    store the state. `invariants` checks a replica.
 //! 3. The order of execution: [`execution`], [`component`].
 //! 4. The interface to hosts and observers: [`host`], [`journal`], [`time`], [`retention`],
-//!    [`thresholds`], [`round_trips`], [`event`].
+//!    [`thresholds`], [`round_trips`], [`event`], [`image`], [`validity`].
 //! 5. Data structures and functions: [`keys`], [`space`], [`prefetch`], [`log_size`], [`fnv`], [`rng`].
 //!
 //! # Differences from the 2013 paper
@@ -226,6 +226,7 @@ pub mod execution;
 pub mod fnv;
 pub mod host;
 pub mod id;
+pub mod image;
 pub mod index;
 pub mod instance;
 pub mod journal;
@@ -244,3 +245,4 @@ pub mod space;
 pub mod stored_writes;
 pub mod thresholds;
 pub mod time;
+pub mod validity;

@@ -25,18 +25,30 @@ pub const CLUSTER_SIZES: [usize; 4] = [3, 5, 7, 9];
 ///
 /// All sizes include the command leader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(try_from = "usize", into = "usize")]
 pub struct Quorums {
     replicas: usize,
+}
+
+impl TryFrom<usize> for Quorums {
+    type Error = String;
+
+    fn try_from(replicas: usize) -> Result<Self, String> {
+        let quorums = CLUSTER_SIZES.contains(&replicas).then_some(Self { replicas });
+        quorums.ok_or_else(|| format!("a cluster has 3, 5, 7 or 9 replicas, not {replicas}"))
+    }
+}
+
+impl From<Quorums> for usize {
+    fn from(quorums: Quorums) -> Self {
+        quorums.replicas
+    }
 }
 
 impl Quorums {
     /// Returns the quorum sizes for `replicas`, which must be one of [`CLUSTER_SIZES`].
     pub fn new(replicas: usize) -> Self {
-        assert!(
-            CLUSTER_SIZES.contains(&replicas),
-            "a cluster has 3, 5, 7 or 9 replicas, not {replicas}"
-        );
-        Self { replicas }
+        Self::try_from(replicas).unwrap_or_else(|error| panic!("{error}"))
     }
 
     /// Returns N, the number of replicas.
@@ -195,6 +207,11 @@ impl PreAcceptTally {
     /// Records that the leader has sent the PreAccept to `replica`, possibly again.
     pub fn ask(&mut self, replica: ReplicaId) {
         self.asked.insert(replica);
+    }
+
+    /// Returns the replicas that were asked, and the leader.
+    pub fn asked(&self) -> ReplicaSet {
+        self.asked
     }
 
     /// Counts a reply. Returns `false` if the replica has replied before; its first reply counts.

@@ -4,6 +4,8 @@ mod accept;
 mod catch_up;
 mod commit;
 mod durable_store;
+mod first_release;
+mod image;
 mod invariants;
 mod lagging;
 mod limits;
@@ -30,7 +32,6 @@ pub use self::stored_state::{JournalError, StoredState};
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde::{Deserialize, Serialize};
 use smallvec::SmallVec;
 
 use crate::epaxos::attributes::{Attributes, Dependencies};
@@ -100,7 +101,7 @@ pub enum Output {
 ///
 /// The host calls [`Replica::step`] with one input at a time and carries out the outputs, as the
 /// [contract](crate::epaxos::host) requires.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Replica<M> {
     options: Options,
     durable: Durable,
@@ -168,7 +169,7 @@ pub struct Replica<M> {
 }
 
 /// This replica's attempt to decide an instance. A crash loses it.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Attempt {
     ballot: Ballot,
     stage: Stage,
@@ -179,7 +180,7 @@ struct Attempt {
 }
 
 /// The stage of an attempt, with the replies so far.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 enum Stage {
     /// Waits for replies to PreAccept.
     PreAccepting(PreAcceptTally),

@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 use strum::{Display, EnumString};
 
 use crate::epaxos::id::ReplicaId;
+use crate::epaxos::image::DistanceImage;
 use crate::epaxos::time::Time;
 
 /// The order in which a thrifty leader chooses the members of a quorum.
@@ -27,10 +28,10 @@ pub enum QuorumOrder {
 }
 
 /// The measurements of a replica, by peer. Empty until the first request.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct RoundTrips(Vec<PeerDistance>);
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 struct PeerDistance {
     /// The smoothed round-trip time, and when it was last measured.
     estimate: Option<(Duration, Time)>,
@@ -50,6 +51,18 @@ impl PeerDistance {
 }
 
 impl RoundTrips {
+    pub fn image(&self, peer: ReplicaId) -> DistanceImage {
+        let PeerDistance { estimate, request, is_open, is_unresponsive } = self.peer(peer);
+        DistanceImage { estimate, request, is_open, is_unresponsive }
+    }
+
+    pub fn from_images(images: impl Iterator<Item = DistanceImage>) -> Self {
+        let peers = images.map(|DistanceImage { estimate, request, is_open, is_unresponsive }| {
+            PeerDistance { estimate, request, is_open, is_unresponsive }
+        });
+        Self(peers.collect())
+    }
+
     fn peer(&self, peer: ReplicaId) -> PeerDistance {
         self.0.get(peer.index()).copied().unwrap_or_default()
     }

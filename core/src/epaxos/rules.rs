@@ -34,6 +34,8 @@ use crate::epaxos::rules::recovery::{RecoveredValue, Recovery, Validation, Waiti
 pub struct Rules {
     /// The name of the set. Different sets have different names.
     pub name: &'static str,
+    /// Whether the replica also sends its messages as the first release did; see [`Rules::FIRST_RELEASE`].
+    pub is_first_release: bool,
 
     // The attributes of a command.
     /// A command depends on every interfering instance that the replica knows, and its `seq`
@@ -144,6 +146,7 @@ impl Rules {
     /// The rules of EPaxos*, and of the extensions that `docs/protocol.md` describes.
     pub const STANDARD: Rules = Rules {
         name: "standard",
+        is_first_release: false,
         attributes,
         fence: |durable| &durable.fence,
         covers_fences: |durable| &durable.truncated,
@@ -189,6 +192,17 @@ impl Rules {
         ends_fence: |is_truncated_by_all| is_truncated_by_all,
         adds_late_conflict: |_| false,
         ..Self::STANDARD
+    };
+
+    /// The rules of the first release, for its recordings. **They are not safe.** A replica knows no
+    /// silent peers and no limits of load or memory, and does not catch up after a restart.
+    pub const FIRST_RELEASE: Rules = Rules {
+        name: "first-release",
+        is_first_release: true,
+        forgets_keys: |own, _| *own,
+        keeps_store: |durable| durable.truncated != Dependencies::NONE,
+        keeps_outcomes: |durable| durable.truncated != Dependencies::NONE,
+        ..Self::UNSAFE_FORGETTING
     };
 
     /// Returns [`Rules::UNSAFE_FORGETTING`] or [`Rules::STANDARD`].

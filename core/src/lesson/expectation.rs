@@ -3,6 +3,7 @@
 use std::fmt;
 
 use crate::control::cluster::Cluster;
+use crate::observe::former_names::former_wording;
 use crate::script::grammar::ScriptCommand;
 use crate::script::session::Session;
 
@@ -98,7 +99,10 @@ impl Expectation {
                 &queried
             }
         };
-        let found = lines.iter().filter(|line| line.contains(&self.text)).count();
+        let found = match lines.iter().filter(|line| line.contains(&self.text)).count() {
+            0 => lines.iter().filter(|line| former_wording(line).contains(&self.text)).count(),
+            found => found,
+        };
         let holds = match self.count {
             ExpectedCount::Some => found > 0,
             ExpectedCount::Exactly(count) => found == count,

@@ -77,6 +77,18 @@ impl Lesson {
         self.steps.iter().map(|step| play_step(&mut cluster, &mut session, step)).collect()
     }
 
+    /// Returns the lesson with the rules of the first release, if its expectations hold only then. They may
+    /// count the messages after a restart, for example. A lesson does not say for which release it was written.
+    #[must_use]
+    pub fn with_fitting_rules(self) -> Self {
+        if self.check().is_ok() {
+            return self;
+        }
+        let mut former = self.clone();
+        former.config.options = former.config.options.as_in_first_release();
+        if former.check().is_ok() { former } else { self }
+    }
+
     /// Plays the lesson and checks it. Returns the first error, if any.
     pub fn check(&self) -> Result<LessonReport, LessonError> {
         let scenes = self.play()?;

@@ -16,6 +16,7 @@ pub mod edges;
 pub mod encoding;
 pub mod fields;
 pub mod filter;
+pub mod former_names;
 pub mod in_flight;
 pub mod links;
 pub mod log;

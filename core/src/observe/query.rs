@@ -9,6 +9,7 @@ use crate::epaxos::id::{InstanceId, ReplicaId};
 use crate::epaxos::instance::{Path, Phase};
 use crate::epaxos::message::MessageKind;
 use crate::observe::fields::EventFields;
+use crate::observe::former_names::Named;
 use crate::observe::log::EntryId;
 use crate::observe::schema;
 
@@ -171,9 +172,13 @@ impl Test {
         };
         match name.as_str() {
             "kind" => {
+                let lower = Named::Message.present(&lower).to_lowercase();
                 names(lower, "message kind", &MessageKind::ALL, MessageKind::name).map(Self::Kind)
             }
-            "event" => names(lower, "known event", &events(), |name| name).map(Self::Event),
+            "event" => {
+                let lower = Named::Event.present(&lower).to_owned();
+                names(lower, "known event", &events(), |name| name).map(Self::Event)
+            }
             "path" => names(lower, "path", &Path::ALL, Path::name).map(Self::Path),
             "phase" => names(lower, "phase", &Phase::ALL, Phase::name).map(Self::Phase),
             "key" => Ok(Self::Key(value.to_owned())),

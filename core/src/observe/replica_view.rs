@@ -11,6 +11,7 @@ use crate::epaxos::id::{Ballot, InstanceId, ReplicaId};
 use crate::epaxos::instance::{Instance, Path, Phase};
 use crate::epaxos::message::MessageKind;
 use crate::epaxos::quorum::ReplicaSet;
+use crate::epaxos::replica::Options;
 use crate::epaxos::replica::{Replica, StoredState};
 use crate::epaxos::snapshot::InstalledState;
 use crate::epaxos::space::Rows;
@@ -22,6 +23,7 @@ use crate::observe::log::{Entry, EntryId};
 
 /// One replica as the monitor sees it.
 #[derive(Clone, Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "the facts are independent")]
 pub struct ReplicaView {
     /// Its instances. They are large, so a growing row moves only pointers to them.
     pub instances: Rows<Box<InstanceView>>,
@@ -40,6 +42,8 @@ pub struct ReplicaView {
     /// Whether the store survives a crash: see
     /// [`Durable::keeps_store`](crate::epaxos::durable::Durable).
     pub(super) keeps_store: bool,
+    /// Whether the store survives from the first progress report on, as it does since the second release.
+    reports_keep_store: bool,
     /// Whether the replica has loaded its store since it was last up. Its next restart keeps the store.
     is_loaded: bool,
     /// If the replica lags: the replica that reported this, and the first instance that it has
@@ -106,7 +110,8 @@ pub struct InstanceView {
 }
 
 impl ReplicaView {
-    pub(super) fn new(replicas: usize) -> Self {
+    pub(super) fn new(options: &Options) -> Self {
+        let replicas = options.quorums.replicas();
         Self {
             instances: Rows::new(replicas),
             executed: VecDeque::new(),
@@ -115,6 +120,7 @@ impl ReplicaView {
             history: Rows::new(replicas),
             truncated: Dependencies::NONE,
             keeps_store: false,
+            reports_keep_store: !options.rules.is_first_release,
             is_loaded: false,
             lagging: None,
             silent: ReplicaSet::default(),
@@ -152,7 +158,7 @@ impl ReplicaView {
             }
             Effect::Reply(_) | Effect::Event(_) => false,
         };
-        self.keeps_store |= step.effects.iter().any(is_report);
+        self.keeps_store |= self.reports_keep_store && step.effects.iter().any(is_report);
         match &step.input {
             StepInput::Crash => self.stop(),
             StepInput::Panic(sentence) => {

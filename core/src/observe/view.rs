@@ -57,7 +57,7 @@ impl View {
     pub fn with_capacity(config: ClusterConfig, entries: usize, lines: usize) -> Self {
         let replicas = config.replicas();
         Self {
-            replicas: (0..replicas).map(|_| ReplicaView::new(replicas)).collect(),
+            replicas: (0..replicas).map(|_| ReplicaView::new(&config.options)).collect(),
             in_flight: InFlight::default(),
             conditions: NetworkConditions::default(),
             conditions_by: None,

@@ -14,6 +14,7 @@ use crate::control::cluster::ProposedOperation;
 use crate::control::pending_input::PendingInput;
 use crate::epaxos::command::Operation;
 use crate::epaxos::id::{InstanceId, ReplicaId};
+use crate::observe::former_names::Named;
 use crate::observe::links::Delay;
 use crate::script::topology;
 use crate::script::why::TypedQuestion;
@@ -279,6 +280,9 @@ impl ScriptCommand {
     pub fn from_words(
         words: impl IntoIterator<Item = String>,
     ) -> Result<ScriptCommand, ParseError> {
+        let mut words = words.into_iter();
+        let name = words.next().map(|name| Named::ScriptCommand.present(&name).to_owned());
+        let words = name.into_iter().chain(words);
         let words = Words::try_parse_from(words).map_err(|error| ParseError(sentence(&error)))?;
         words.command.checked()
     }
@@ -401,7 +405,7 @@ impl ScriptCommand {
     /// unknown command.
     pub fn explain(name: &str) -> Option<Vec<String>> {
         let mut words = Words::command();
-        let command = words.find_subcommand_mut(name)?;
+        let command = words.find_subcommand_mut(Named::ScriptCommand.present(name))?;
         let mut lines = vec![format!("{}: {}", usage(command), about(command))];
         let own =
             |argument: &&clap::Arg| !["help", "version"].contains(&argument.get_id().as_str());

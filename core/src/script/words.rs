@@ -9,6 +9,7 @@ use crate::epaxos::command::RequestId;
 use crate::epaxos::id::{InstanceId, MessageId, ParseIdError, ReplicaId};
 use crate::epaxos::message::MessageKind;
 use crate::observe::filter::Filter;
+use crate::observe::former_names::Named;
 use crate::observe::links::{Delay, LinkId};
 use crate::observe::query::Query;
 
@@ -173,10 +174,12 @@ impl FromStr for MessageTerm {
     fn from_str(text: &str) -> Result<Self, String> {
         let message = |error: ParseIdError| error.to_string();
         match text.split_once('=') {
-            Some(("kind", kind)) => kind.parse().map(Self::Kind).map_err(|_| {
-                let names = MessageKind::ALL.map(MessageKind::name).join(", ");
-                format!("unknown message kind \"{kind}\"; the kinds are {names}")
-            }),
+            Some(("kind", kind)) => {
+                Named::Message.present(kind).parse().map(Self::Kind).map_err(|_| {
+                    let names = MessageKind::ALL.map(MessageKind::name).join(", ");
+                    format!("unknown message kind \"{kind}\"; the kinds are {names}")
+                })
+            }
             Some(("from", replica)) => replica.parse().map(Self::From).map_err(message),
             Some(("to", replica)) => replica.parse().map(Self::To).map_err(message),
             Some(("instance", instance)) => instance.parse().map(Self::Instance).map_err(message),

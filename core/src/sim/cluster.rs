@@ -2,6 +2,7 @@
 
 pub mod replay;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -43,12 +44,16 @@ pub struct SimulatedCluster {
     proposer: Proposer,
     /// Recorded events, or `None` if no caller has requested them.
     events: Option<Vec<ClusterEvent>>,
+    /// The messages that were on their way to a replica when it showed its state, in a replay. The view
+    /// forgets them, but they may still arrive.
+    set_aside: BTreeMap<MessageId, Envelope>,
 }
 
 impl SimulatedCluster {
     /// Creates a cluster whose replicas have received no input.
     pub fn new(config: ClusterConfig) -> Self {
         Self {
+            set_aside: BTreeMap::new(),
             replicas: Replicas::new(&config),
             now: Time::default(),
             view: View::new(config),

@@ -11,6 +11,8 @@ use strum::{EnumCount, EnumString, IntoStaticStr, VariantArray};
 use crate::control::cluster::{Cluster, Proposer};
 use crate::epaxos::command::{self, Client, Command, Operation};
 use crate::epaxos::id::ReplicaId;
+use crate::epaxos::retention::Retention;
+use crate::epaxos::rules::Rules;
 use crate::epaxos::time::Time;
 use crate::observe::cluster_event::{ClusterEvent, Effect, Step, StepInput};
 use crate::observe::replay_step::{ReplayInput, ReplayStep};
@@ -103,13 +105,21 @@ pub fn recording(run_tree: &RunTree, branch: BranchId) -> Result<String, String>
 /// runs the script as it writes it, and fails if a command has other effects than the step.
 fn script(run_tree: &RunTree, branch: BranchId) -> Result<String, String> {
     run_tree.check_reproducible()?;
-    let flags = flags(run_tree.config());
+    let mut config = run_tree.config().clone();
+    if config.options.rules.is_first_release {
+        // No option selects these rules. Many runs have the same steps with the next ones.
+        let Retention { gossip_every, retain, max_lag, .. } = config.options.retention;
+        config.options.retention =
+            Retention { gossip_every, retain, max_lag, ..Retention::default() };
+        config.options.rules = &Rules::UNSAFE_FORGETTING;
+    }
+    let flags = flags(&config);
     let mut lines = vec![
         "# Replays a run step by step, at the recorded times.".to_owned(),
         format!("# epaxos-tui run FILE {flags}"),
         "pause".to_owned(),
     ];
-    let (mut original, mut played) = (run_tree.start(), run_tree.start());
+    let (mut original, mut played) = (run_tree.start(), SimulatedCluster::new(config));
     let mut session = Session::default();
     session.perform(&mut played, &grammar::ScriptCommand::Pause)?;
     for (at, step) in (0..).zip(run_tree.steps(branch, 0)) {

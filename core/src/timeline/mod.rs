@@ -19,6 +19,7 @@ pub mod compare;
 pub mod digest;
 pub mod equivalence;
 pub mod goal;
+mod packed;
 pub mod reader;
 pub mod recorder;
 pub mod recording;

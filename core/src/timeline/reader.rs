@@ -3,7 +3,6 @@
 use std::fmt;
 use std::sync::Arc;
 
-use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use crate::control::cluster::Cluster;
@@ -11,11 +10,13 @@ use crate::epaxos::command::Command;
 use crate::epaxos::id::{MessageId, ParseIdError};
 use crate::epaxos::time::Time;
 use crate::observe::cluster_event::ClusterEvent;
+use crate::observe::former_names::Named;
 use crate::observe::network::NetworkConditions;
 use crate::observe::replay_step::{ReplayInput, ReplayStep};
 use crate::script::conditions;
 use crate::timeline::digest::Digests;
-use crate::timeline::recording::{EndRecord, Header, StepRecord, VERSION, replica, unpack};
+use crate::timeline::packed::{unpack_message, unpack_shown, unpack_stored};
+use crate::timeline::recording::{EndRecord, Header, StepRecord, VERSION, replica};
 use crate::timeline::tree::{BranchId, RunTree};
 
 /// A run that was read from a recording.
@@ -25,6 +26,8 @@ pub struct Recorded {
     pub run_tree: RunTree,
     /// The recorded digest after each step.
     pub digests: Vec<u64>,
+    /// Whether the digests can be compared. Those of the first release were hashes of its memory.
+    pub has_comparable_digests: bool,
     /// The first invalid line, if the file is not valid to its end.
     pub damage: Option<Damage>,
     /// Why the recording ends, if the run continued.
@@ -55,6 +58,11 @@ pub enum NotARecording {
     /// Another version of the program wrote the file.
     #[error("the recording has version {0}, and this program reads version {VERSION}")]
     Version(u64),
+    /// The first line has this unknown field.
+    #[error(
+        "the first line has the unknown field {0:?}; a later release may have written the file"
+    )]
+    Later(String),
 }
 
 /// How the replay differs from the recording.
@@ -84,9 +92,11 @@ impl Recorded {
         let mut lines = (1..).zip(file.as_ref().split_inclusive(|byte| *byte == b'\n'));
         let (_, first) = lines.next().unwrap_or((1, b""));
         let first = as_text(first).map_err(NotARecording::Header)?;
-        let config = header(first)?.config().map_err(NotARecording::Header)?;
+        let (header, has_comparable_digests) = header(first)?;
+        let run_tree = RunTree::new(header.config().map_err(NotARecording::Header)?);
+        let digests = Vec::new();
         let mut recorded =
-            Self { run_tree: RunTree::new(config), digests: Vec::new(), damage: None, why: None };
+            Self { run_tree, digests, has_comparable_digests, damage: None, why: None };
         let (mut ended, mut last) = (false, 1);
         for (line, bytes) in lines {
             last = line;
@@ -149,7 +159,8 @@ impl Recorded {
     }
 
     /// Replays all steps, and compares their digests with the recorded ones. At the first
-    /// difference, truncates the run and returns the difference.
+    /// difference, truncates the run and returns the difference. Without comparable digests, checks that
+    /// each step is possible.
     pub fn verify(&mut self) -> Result<(), Difference> {
         let mut digests = Digests::new(self.run_tree.config().replicas());
         let impossible = |at, reason| Difference::Impossible { at, reason };
@@ -157,6 +168,7 @@ impl Recorded {
         for (at, expected) in (0..).zip(&self.digests) {
             let replayed = self.run_tree.replay_step(BranchId::MAIN, at, &mut cluster);
             let difference = match (replayed, cluster.view().log.get(at)) {
+                (Ok(()), _) if !self.has_comparable_digests => continue,
                 (Ok(()), Some(entry)) if digests.add(&entry.step) == *expected => continue,
                 (Ok(()), _) => Difference::Digest { at },
                 (Err(divergence), _) => impossible(at, divergence.reason),
@@ -175,11 +187,21 @@ fn as_text(line: &[u8]) -> Result<&str, String> {
     })
 }
 
-fn header(line: &str) -> Result<Header, NotARecording> {
+/// Reads the first line. Returns also whether the digests can be compared.
+fn header(line: &str) -> Result<(Header, bool), NotARecording> {
     let odd = |error: serde_json::Error| NotARecording::Header(error.to_string());
     let value: Value = serde_json::from_str(line).map_err(odd)?;
     match value.get("epaxos_recording").and_then(Value::as_u64) {
-        Some(VERSION) => serde_json::from_value(value).map_err(odd),
+        Some(VERSION) => {
+            let is_first_form = value.get("keep").is_some();
+            let header = serde_json::from_value(value).map_err(|error| {
+                // Each change of behaviour has added a field.
+                let is_unknown = error.to_string().starts_with("unknown field");
+                let field = error.to_string().split('`').nth(1).map(str::to_owned);
+                field.filter(|_| is_unknown).map_or_else(|| odd(error), NotARecording::Later)
+            })?;
+            Ok((header, !is_first_form))
+        }
         Some(other) => Err(NotARecording::Version(other)),
         None => Err(NotARecording::Header("\"epaxos_recording\" is missing".to_owned())),
     }
@@ -194,7 +216,9 @@ fn replay_step(record: &StepRecord, replicas: usize) -> Result<ReplayStep, Strin
     if record.t_us > TIME_MAX {
         return Err("the clock shows more than ten years".to_owned());
     }
-    let input = match record.event.as_str() {
+    let id = replica(&record.replica, replicas)?;
+    let state = || record.state.as_deref().ok_or("the step contains no state");
+    let input = match Named::Event.present(&record.event) {
         "propose" => {
             let asked = record.commands.iter().flatten();
             let commands: Vec<Command> =
@@ -215,19 +239,14 @@ fn replay_step(record: &StepRecord, replicas: usize) -> Result<ReplayStep, Strin
             let peers = record.peers.iter().flatten().map(|peer| replica(peer, replicas));
             ReplayInput::Reconnect(peers.collect::<Result<_, _>>()?)
         }
-        "load" => ReplayInput::Load(Arc::new(state(record)?)),
-        "show" => ReplayInput::Show(Arc::new(state(record)?)),
+        "load" => ReplayInput::Load(Arc::new(unpack_stored(state()?, id, replicas)?)),
+        "show" => ReplayInput::Show(Arc::new(unpack_shown(state()?, id, replicas)?)),
         "panic" => ReplayInput::Panic(record.sentence.clone().unwrap_or_default()),
         other => return Err(format!("the event \"{other}\" is unknown")),
     };
-    let unseen = record.unseen.as_deref().map(unpack).transpose()?.map(Box::new);
-    let replica = replica(&record.replica, replicas)?;
-    Ok(ReplayStep { replica, now: Time(record.t_us), input, unseen })
-}
-
-/// Returns the state of the replica that a record contains.
-fn state<T: DeserializeOwned>(record: &StepRecord) -> Result<T, String> {
-    unpack(record.state.as_deref().ok_or("the step contains no state")?)
+    let unseen = record.unseen.as_deref().map(|text| unpack_message(text, replicas));
+    let unseen = unseen.transpose()?.map(Box::new);
+    Ok(ReplayStep { replica: id, now: Time(record.t_us), input, unseen })
 }
 
 /// The latest time that a clock may show, in microseconds: ten years.

@@ -8,7 +8,8 @@ use crate::observe::log::{Entry, Log};
 use crate::observe::network::NetworkConditions;
 use crate::script::conditions;
 use crate::timeline::digest::Digests;
-use crate::timeline::recording::{CommandRecord, EndRecord, Header, StepRecord, pack};
+use crate::timeline::packed::pack;
+use crate::timeline::recording::{CommandRecord, EndRecord, Header, StepRecord};
 use crate::timeline::tree::Ended;
 
 /// Turns the steps of one run, from its first step on, into the lines of a recording.

@@ -6,7 +6,6 @@ use std::collections::BTreeMap;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use crate::epaxos::command::{Client, Command, Key, Operation, RequestId};
@@ -17,7 +16,6 @@ use crate::epaxos::round_trips::QuorumOrder;
 use crate::epaxos::rules::Rules;
 use crate::epaxos::thresholds::Thresholds;
 use crate::observe::cluster_event::ClusterConfig;
-use crate::observe::encoding::{FORMAT, decode, encode};
 
 /// The version of the format. The reader rejects all others.
 pub const VERSION: u64 = 1;
@@ -39,11 +37,17 @@ pub(super) struct Header {
     resend_max_us: u64,
     recover_us: Option<u64>,
     gossip_every: u64,
+    #[serde(alias = "keep")]
     retain: u64,
+    #[serde(alias = "keep_most")]
     max_lag: u64,
-    gossip_bytes: u64,
-    retain_bytes: u64,
-    max_lag_bytes: u64,
+    /// Without the three limits in bytes, the replicas follow [`Rules::FIRST_RELEASE`].
+    #[serde(skip_serializing_if = "Option::is_none")]
+    gossip_bytes: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    retain_bytes: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    max_lag_bytes: Option<u64>,
     #[serde(default = "default_fetch_after", skip_serializing_if = "is_default_fetch_after")]
     fetch_after: u64,
     #[serde(default, skip_serializing_if = "is_default")]
@@ -93,42 +97,14 @@ pub(super) struct StepRecord {
     /// The commands that set the network conditions, if they changed before this step.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub gates: Option<Vec<String>>,
-    /// The state of the replica, [packed](pack), if the steps before it are unknown.
+    /// The state of the replica, [packed](super::packed), if the steps before it are unknown.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub state: Option<String>,
-    /// The message, [packed](pack), if the recording does not contain its sending.
+    /// The message, [packed](super::packed), if the recording does not contain its sending.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unseen: Option<String>,
     pub digest: String,
 }
-
-/// Writes a value as text: the version of its encoding, a colon, and the compressed value in Base64.
-pub(super) fn pack(value: &impl Serialize) -> String {
-    let packed = miniz_oxide::deflate::compress_to_vec(&encode(value), COMPRESSION);
-    format!("{FORMAT}:{}", STANDARD.encode(packed))
-}
-
-/// Reads a value that [`pack`] has written.
-pub(super) fn unpack<T: DeserializeOwned>(text: &str) -> Result<T, String> {
-    let damaged = || "the state of the replica is damaged".to_owned();
-    let (format, packed) = text.split_once(':').ok_or_else(damaged)?;
-    if ![FORMAT, RELEASED_FORMAT].contains(&format) {
-        return Err("another version of this program has recorded the state of the replica".into());
-    }
-    let packed = STANDARD.decode(packed).map_err(|_| damaged())?;
-    let bytes = miniz_oxide::inflate::decompress_to_vec_with_limit(&packed, STATE_BYTES_MAX);
-    bytes.ok().and_then(|bytes| decode(&bytes)).ok_or_else(damaged)
-}
-
-/// The [`FORMAT`] of a release whose types have the same encoding as the present ones. The recordings in
-/// `tests/released` no longer open if a type changes.
-const RELEASED_FORMAT: &str = "e034f277";
-
-/// The level of compression, from 1 (fast) to 10.
-const COMPRESSION: u8 = 1;
-
-/// The maximum size of a state, in bytes.
-const STATE_BYTES_MAX: usize = 1 << 30;
 
 /// The last line of a complete recording.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -190,7 +166,8 @@ impl Header {
         let Timeouts { fast_path, resend, resend_max, recover } = config.options.timeouts;
         let micros =
             |time: std::time::Duration| u64::try_from(time.as_micros()).unwrap_or(u64::MAX);
-        let lowered = config.options.thresholds.lowered();
+        let (lowered, rules) = (config.options.thresholds.lowered(), config.options.rules);
+        let in_bytes = |limit| (!rules.is_first_release).then_some(limit);
         Self {
             epaxos_recording: VERSION,
             replicas: config.replicas(),
@@ -208,14 +185,14 @@ impl Header {
             gossip_every,
             retain,
             max_lag,
-            gossip_bytes,
-            retain_bytes,
-            max_lag_bytes,
+            gossip_bytes: in_bytes(gossip_bytes),
+            retain_bytes: in_bytes(retain_bytes),
+            max_lag_bytes: in_bytes(max_lag_bytes),
             fetch_after,
             quorum_order: config.options.quorum_order,
             adaptive_timeouts: config.options.adaptive_timeouts,
             single_acceptor: config.options.single_acceptor,
-            safe_forgetting: *config.options.rules != Rules::UNSAFE_FORGETTING,
+            safe_forgetting: *rules != Rules::UNSAFE_FORGETTING && !rules.is_first_release,
             thresholds: lowered.map(|(threshold, value)| (threshold.to_string(), value)).collect(),
         }
     }
@@ -255,17 +232,22 @@ impl Header {
             seed: self.seed,
             retention: Retention {
                 gossip_every: self.gossip_every.max(1),
-                gossip_bytes: self.gossip_bytes.max(1),
+                gossip_bytes: self.gossip_bytes.unwrap_or_default().max(1),
                 retain: self.retain,
-                retain_bytes: self.retain_bytes,
+                retain_bytes: self.retain_bytes.unwrap_or_default(),
                 max_lag: self.max_lag,
-                max_lag_bytes: self.max_lag_bytes,
+                max_lag_bytes: self.max_lag_bytes.unwrap_or_default(),
                 fetch_after: self.fetch_after,
             },
             thresholds: Thresholds::from_named(lowered).map_err(|error| error.to_string())?,
             rules: Rules::with_unsafe_forgetting(!self.safe_forgetting),
             ..config.options
         };
+        match [self.gossip_bytes, self.retain_bytes, self.max_lag_bytes] {
+            [Some(_), Some(_), Some(_)] => {}
+            [None, None, None] => config.options = config.options.as_in_first_release(),
+            _ => return Err("gossip_bytes, retain_bytes or max_lag_bytes is missing".to_owned()),
+        }
         Ok(config)
     }
 }

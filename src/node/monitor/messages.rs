@@ -1,4 +1,5 @@
-//! The messages between a replica and a monitor in another process.
+//! The messages between a replica and a monitor in another process. The names of their fields and
+//! variants belong to the [encoding](crate::observe::encoding).
 
 use serde::{Deserialize, Serialize};
 
@@ -9,9 +10,9 @@ use crate::observe::cluster_event::{ClusterConfig, ClusterEvent, Step};
 use crate::observe::encoding::FORMAT;
 use crate::observe::network::NetworkConditions;
 
-/// Returns the format of these messages. Both ends of a session need the same.
+/// Returns the version of these messages. Both ends of a session need the same.
 pub(super) fn format() -> String {
-    format!("{FORMAT}{}", env!("MONITOR_FORMAT"))
+    FORMAT.to_owned()
 }
 
 /// A request of a monitor.
@@ -53,4 +54,47 @@ pub(super) struct Welcome {
     pub process: u128,
     pub config: ClusterConfig,
     pub conditions: NetworkConditions,
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{from_str, json, to_value};
+
+    use super::*;
+
+    /// A monitor of another release uses these names.
+    #[test]
+    fn messages_keep_their_names() {
+        let id = r#"{"sender": 0, "number": 5, "copy": 0}"#;
+        let operations = format!(
+            r#"[{{"Deliver": {id}}}, {{"Drop": {id}}}, {{"Duplicate": [{id}, {id}]}}, "Wake", "Crash",
+            "Restart", {{"Reconnect": 6}}, {{"SetClock": 9}}, "ArmBreakpoints", "ClearBreakpoint"]"#
+        );
+        assert_eq!(from_str::<Vec<UserOperation>>(&operations).unwrap().len(), 10);
+        let conditions = UserOperation::SetConditions(Box::default());
+        let requests = [
+            MonitorRequest::Acknowledge { weight: 1, limit: Some(2) },
+            MonitorRequest::Execute(3, UserOperation::Wake),
+            MonitorRequest::Preview(4, PendingInput::Wake(ReplicaId(1))),
+        ];
+        let expected = json!([
+            {"Acknowledge": {"weight": 1, "limit": 2}}, {"Execute": [3, "Wake"]},
+            {"Preview": [4, {"Wake": 1}]},
+        ]);
+        assert_eq!(to_value(requests).unwrap(), expected);
+        assert!(to_value(conditions).unwrap()["SetConditions"].is_object());
+
+        let (config, conditions) = (ClusterConfig::new(3), NetworkConditions::default());
+        let welcome = Box::new(Welcome { id: ReplicaId(1), process: 2, config, conditions });
+        let welcome = &to_value(MonitorReport::Welcome(welcome)).unwrap()["Welcome"];
+        assert!(welcome.as_object().unwrap().keys().eq(["id", "process", "config", "conditions"]));
+        let mut config = welcome["config"].as_object().unwrap().keys();
+        assert!(
+            ["options", "batch", "endpoints", "external"]
+                .iter()
+                .all(|it| config.any(|own| own == it))
+        );
+        let reports = r#"["Begin", {"Event": "Armed"}, {"Result": [3, {"Err": "no"}]}]"#;
+        assert_eq!(from_str::<Vec<MonitorReport>>(reports).unwrap().len(), 3);
+    }
 }

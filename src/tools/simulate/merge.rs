@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
+use crate::observe::former_names::Named;
 use crate::tools::simulate::kinds::ViolationKind;
 
 /// The result of a search, as `sim --json` prints it.
@@ -71,8 +72,11 @@ fn add(counters: &mut Map<String, Value>, others: &Map<String, Value>) -> Option
         if let Value::Object(own) = own {
             add(own, other.as_object()?)?;
         } else {
-            let combine =
-                if MAXIMA.contains(&name.as_str()) { u64::max } else { u64::saturating_add };
+            let combine = if MAXIMA.contains(&Named::Coverage.present(name)) {
+                u64::max
+            } else {
+                u64::saturating_add
+            };
             *own = combine(own.as_u64()?, other.as_u64()?).into();
         }
     }

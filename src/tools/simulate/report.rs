@@ -7,6 +7,7 @@ use serde_json::{Map, Value, json};
 
 use crate::epaxos::event::Rule;
 use crate::observe::count::counted;
+use crate::observe::former_names::Named;
 use crate::sim::coverage::Coverage;
 use crate::sim::pairs::Forgetting;
 use crate::tools::simulate::kinds::ViolationKind;
@@ -90,7 +91,10 @@ impl SearchReport {
         json.insert("verdict".to_owned(), json!(self.verdict_word()));
         let failure = self.failure.as_ref().map_or(Value::Null, Failure::to_json);
         json.insert("failure".to_owned(), failure);
-        json.into()
+        let mut json = Value::from(json);
+        Named::Coverage.repeat_in(&mut json);
+        Named::Rule.repeat_in(&mut json["rules"]);
+        json
     }
 }
 

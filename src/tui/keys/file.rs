@@ -68,6 +68,7 @@ impl KeyBindings {
             keys.bind(&line);
             lines.push(line);
         }
+        keys.yield_later_defaults(&lines);
         for line in &lines {
             keys.check(line)?;
         }
@@ -75,6 +76,9 @@ impl KeyBindings {
         Ok(keys)
     }
 }
+
+/// The commands that got their default keys after the first release. An older file may use these keys.
+const LATER_COMMANDS: [UiCommand; 1] = [UiCommand::ExplainPane];
 
 /// Parses a line. Returns `None` for an empty line or a comment.
 fn parse_line(
@@ -112,6 +116,18 @@ impl KeyBindings {
             let about = self.about(command);
             let keys = line.keys.clone();
             self.bindings.push(Binding { context, keys, command, hint: "", about });
+        }
+    }
+
+    /// Takes the keys that a file uses away from the [`LATER_COMMANDS`] that it does not mention.
+    fn yield_later_defaults(&mut self, lines: &[FileLine]) {
+        let is_later = |binding: &&mut Binding| {
+            LATER_COMMANDS.contains(&binding.command) && !lines.iter().any(|it| it.is_of(binding))
+        };
+        for binding in self.bindings.iter_mut().filter(is_later) {
+            let contexts = [binding.context, KeyContext::Always];
+            let overlapping = || lines.iter().filter(|line| contexts.contains(&line.context));
+            binding.keys.retain(|key| !overlapping().any(|line| line.keys.contains(key)));
         }
     }
 

@@ -3,6 +3,7 @@
 
 use ratatui::layout::{Position, Rect};
 
+use crate::observe::former_names::Named;
 use crate::tui::area::{SizeClass, split, take_bottom, take_top};
 use crate::tui::pane::{Placement, ShownElsewhere};
 
@@ -60,6 +61,7 @@ impl Screen {
 
     /// Returns the screen with this name. Ignores case.
     pub fn parse(name: &str) -> Option<Self> {
+        let name = Named::Screen.present(name);
         Self::ALL.into_iter().find(|screen| screen.name().eq_ignore_ascii_case(name))
     }
 }

@@ -9,6 +9,7 @@ use serde_json::Value;
 use serde_json::error::Category;
 
 use crate::check::recorded::error::NotATrace;
+use crate::check::recorded::first_form::{self, Operations};
 use crate::check::recorded::notation::request;
 use crate::epaxos::attributes::Dependencies;
 use crate::epaxos::command::RequestId;
@@ -20,6 +21,8 @@ use crate::observe::schema::{EVENTS, EventSchema, Field, FieldType, NameKind, Vo
 pub struct Line {
     schema: &'static EventSchema,
     fields: Fields,
+    /// Whether the line shows that the first release has written the trace.
+    pub(super) is_first_form: bool,
 }
 
 /// The fields of an object, in order.
@@ -66,7 +69,13 @@ impl<'de> Visitor<'de> for FieldsVisitor {
 impl Line {
     /// Parses a line. The error names the event and the field.
     pub fn read(text: &[u8]) -> Result<Self, NotATrace> {
-        let fields: Fields = serde_json::from_slice(text).map_err(|error| not_json(&error))?;
+        Self::read_after(text, &Operations::new())
+    }
+
+    /// Like [`Line::read`]. `proposed` completes a reply of the first form.
+    pub(super) fn read_after(text: &[u8], proposed: &Operations) -> Result<Self, NotATrace> {
+        let mut fields: Fields = serde_json::from_slice(text).map_err(|error| not_json(&error))?;
+        let is_first_form = first_form::convert(&mut fields.all, proposed);
         let event = fields.get("event").ok_or_else(|| wrong("the field \"event\" is missing"))?;
         let event = event.as_str().ok_or_else(|| wrong("\"event\" must be a text"))?;
         let Some(schema) = EventSchema::of(event) else {
@@ -74,7 +83,7 @@ impl Line {
             return Err(wrong(format!("event \"{event}\" is unknown{near}")));
         };
         check(schema, &fields).map_err(|why| wrong(format!("\"{event}\": {why}")))?;
-        Ok(Self { schema, fields })
+        Ok(Self { schema, fields, is_first_form })
     }
 
     /// Returns the name of the event.

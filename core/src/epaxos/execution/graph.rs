@@ -228,6 +228,11 @@ impl Graph {
         self.waiting.find_row(on).map(|_| on)
     }
 
+    /// Returns the waiting vertices and their obstacles.
+    pub fn waiting(&self) -> &WaitingInstances {
+        &self.waiting
+    }
+
     /// Marks a vertex as no longer waiting, so that a search can enter it.
     pub fn resume(&mut self, vertex: VertexId) {
         self.waiting.resume(vertex);

@@ -204,6 +204,16 @@ impl WaitingInstances {
         }
     }
 
+    /// Returns each instance that waits for another one, with that one. Those that wait for the same
+    /// one are in the order in which they continue.
+    pub fn pairs(&self) -> Vec<(VertexId, VertexId)> {
+        let mut seen = BTreeSet::new();
+        let listed = self.dependents.iter().flat_map(|(on, all)| all.iter().map(|it| (*it, *on)));
+        listed
+            .filter(|(it, on)| self.wait(*it) == Some(Wait::Vertex(*on)) && seen.insert(*it))
+            .collect()
+    }
+
     /// Returns the rows that at least one instance waits for.
     pub fn rows(&self) -> impl Iterator<Item = ReplicaId> {
         let rows = self.rows.iter().enumerate();

@@ -56,7 +56,11 @@ impl<M: StateMachine> Replica<M> {
         let vote = payload.clone();
         self.update(id, cause, |instance| instance.accept(ballot, vote, attributes), out);
         let message = Message::Accept(Accept { instance: id, ballot, payload, attributes });
+        let first = out.len();
         send(self.peers().filter(|peer| asked.contains(*peer)), &message, out);
+        if self.options.rules.is_first_release && ballot.is_initial() {
+            self.ask_lagging_last(&mut out[first..]);
+        }
     }
 
     /// Handles the request of a ballot owner for a vote.

@@ -6,8 +6,6 @@
 //! asks the others whether it has missed decisions. Otherwise it would lack them until it must
 //! execute a command that depends on them, which never happens in an idle cluster.
 
-use serde::{Deserialize, Serialize};
-
 use crate::epaxos::attributes::Dependencies;
 use crate::epaxos::command::StateMachine;
 use crate::epaxos::id::{InstanceId, ReplicaId};
@@ -19,23 +17,26 @@ use crate::epaxos::thresholds::Threshold;
 use crate::epaxos::time::Time;
 
 /// A request for missed decisions of one row.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Fetching {
     /// The replica that was asked.
-    from: ReplicaId,
+    pub(super) from: ReplicaId,
     /// The end of the requested slots, exclusive.
-    asked: u64,
+    pub(super) asked: u64,
     /// The end of all missed slots, exclusive.
-    end: u64,
+    pub(super) end: u64,
     /// The committed prefix of the row when this replica last checked the progress of the request.
-    committed: u64,
+    pub(super) committed: u64,
     /// The size of the keys and values received so far, in bytes.
-    bytes: u64,
+    pub(super) bytes: u64,
 }
 
 impl<M: StateMachine> Replica<M> {
     /// Asks replicas whose messages may have been lost for their progress.
     pub(super) fn request_progress(&mut self, peers: ReplicaSet, out: &mut Vec<Output>) {
+        if self.options.rules.is_first_release {
+            return;
+        }
         let executed = self.executed_prefixes();
         // The last executed instance of the first row that has one.
         let last = executed.iter().next().unwrap_or(InstanceId::new(self.options.id, 0));
@@ -106,7 +107,7 @@ impl<M: StateMachine> Replica<M> {
         let row = decision.replica;
         let decided = self.execution.committed(row);
         let Some(fetching) = self.fetching.get_mut(&row) else { return };
-        if decision.slot < fetching.asked {
+        if decision.slot < fetching.asked && !self.options.rules.is_first_release {
             fetching.bytes += self.durable.instances.get(decision).map_or(0, Instance::bytes);
         }
         if decided < fetching.asked

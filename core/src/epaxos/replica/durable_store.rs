@@ -1,7 +1,5 @@
 //! The key-value store with the outcomes of client requests, as it survives a crash.
 
-use serde::{Deserialize, Serialize};
-
 use crate::epaxos::command::{Command, Outcome, Payload, StateMachine};
 use crate::epaxos::id::ReplicaId;
 use crate::epaxos::journal::StoredContents;
@@ -15,7 +13,7 @@ use crate::epaxos::thresholds::Thresholds;
 /// replica cannot execute instances again that are missing from its log. It must not execute the
 /// others again either: after a truncation, other replicas may recover commands that do not depend on
 /// them.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct DurableStore<M> {
     pub(super) machine: M,
     pub(super) requests: Requests,
@@ -35,6 +33,11 @@ impl<M: StateMachine> DurableStore<M> {
         let StoredContents { executed, values, writes } = contents;
         let requests = Requests::from_stored_writes(id, writes)?;
         Some(Self { machine: M::from_contents(values), requests, executed })
+    }
+
+    /// Returns the replica whose store this is.
+    pub fn replica(&self) -> ReplicaId {
+        self.requests.owner()
     }
 
     /// Returns the state machine.

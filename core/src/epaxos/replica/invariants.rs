@@ -6,15 +6,21 @@ use crate::epaxos::id::{InstanceId, ReplicaId};
 use crate::epaxos::instance::{Instance, Phase};
 use crate::epaxos::log_size::LogSize;
 use crate::epaxos::replica::{Replica, Stage};
+use crate::epaxos::validity::{InvalidState, ensure};
 
 impl<M: StateMachine> Replica<M> {
     /// Panics if the state of the replica is inconsistent. Reads the whole log.
     pub fn check_invariants(&self) {
-        self.check_log();
+        self.find_violation().unwrap_or_else(|violation| panic!("{violation}"));
+    }
+
+    /// Returns the first inconsistency in the state of the replica.
+    pub(super) fn find_violation(&self) -> Result<(), InvalidState> {
+        self.check_log()?;
         let mut validating = 0;
-        self.attempts.iter().for_each(|(id, attempt)| {
+        for (id, attempt) in self.attempts.iter() {
             if attempt.stage.is_validation() {
-                assert!(self.validating.contains(&id), "`validating` lacks {id}");
+                ensure!(self.validating.contains(&id), "`validating` lacks {id}");
                 validating += 1;
             }
             let instance = self.durable.instances.get(id).expect("the attempt recorded it");
@@ -25,33 +31,34 @@ impl<M: StateMachine> Replica<M> {
                     !instance.phase.is_committed() && !instance.ballot.is_initial()
                 }
             };
-            assert!(expected, "the attempt for {id} does not match its phase");
-            assert_eq!(
-                instance.ballot, attempt.ballot,
+            ensure!(expected, "the attempt for {id} does not match its phase");
+            ensure!(
+                instance.ballot == attempt.ballot,
                 "the attempt for {id} is not in the joined ballot"
             );
-            assert!(self.timers.contains(&attempt.timer), "the attempt for {id} has no timer");
-        });
-        assert_eq!(self.validating.len(), validating, "`validating` is wrong");
+            ensure!(self.timers.contains(&attempt.timer), "the attempt for {id} has no timer");
+        }
+        ensure!(self.validating.len() == validating, "`validating` is wrong");
         let recoveries = self.recovery_timers.iter();
         let scheduled = recoveries.filter(|(_, recovery)| recovery.timer.is_some()).count();
         let incoming = self.incoming.as_ref();
-        assert!(
+        ensure!(
             incoming.is_none_or(|incoming| self.timers.contains(&incoming.timer)),
             "the request for a snapshot has no timer"
         );
         let expected = self.attempts.len() + scheduled + usize::from(incoming.is_some());
-        assert_eq!(self.timers.len(), expected, "a timer belongs to no request and no recovery");
+        ensure!(self.timers.len() == expected, "a timer belongs to no request and no recovery");
         let last = self.durable.instances.row(self.options.id).next_back();
         let used = last.map_or(0, |(slot, _)| slot + 1);
-        assert!(used <= self.durable.next_slot, "the next slot is below {used}, which is in use");
+        ensure!(used <= self.durable.next_slot, "the next slot is below {used}, which is in use");
+        Ok(())
     }
 
     /// Checks each instance and the totals over all instances. One pass over the log, since random
     /// runs call this after every step.
-    fn check_log(&self) {
+    fn check_log(&self) -> Result<(), InvalidState> {
         let truncated = &self.durable.truncated;
-        assert!(
+        ensure!(
             self.executed_prefixes().covers(truncated),
             "an instance was truncated before its execution"
         );
@@ -61,8 +68,8 @@ impl<M: StateMachine> Replica<M> {
             let mut retained = LogSize::NONE;
             for (slot, instance) in self.durable.instances.row(row) {
                 let id = InstanceId::new(row, slot);
-                assert!(slot >= truncated.prefix(row), "{id} is truncated but still in the log");
-                self.check_instance(id, instance);
+                ensure!(slot >= truncated.prefix(row), "{id} is truncated but still in the log");
+                self.check_instance(id, instance)?;
                 if instance.phase == Phase::Executed {
                     retained += LogSize::of(instance);
                 } else {
@@ -70,40 +77,40 @@ impl<M: StateMachine> Replica<M> {
                     pending += LogSize::of(instance);
                 }
             }
-            assert_eq!(self.retained[row.index()], retained, "the total of {row} is wrong");
+            ensure!(self.retained[row.index()] == retained, "the total of {row} is wrong");
         }
         let counted = (self.unexecuted(), self.unexecuted_bytes);
-        assert_eq!(counted, (unexecuted, pending.bytes), "the unexecuted amount is wrong");
+        ensure!(counted == (unexecuted, pending.bytes), "the unexecuted amount is wrong");
+        Ok(())
     }
 
-    fn check_instance(&self, id: InstanceId, instance: &Instance) {
-        assert!(instance.accepted_ballot <= instance.ballot, "{id} voted above its joined ballot");
-        assert!(!instance.attributes.deps.contains(id), "{id} depends on itself");
+    fn check_instance(&self, id: InstanceId, instance: &Instance) -> Result<(), InvalidState> {
+        ensure!(instance.accepted_ballot <= instance.ballot, "{id} voted above its joined ballot");
+        ensure!(!instance.attributes.deps.contains(id), "{id} depends on itself");
         let bytes = instance.payload.as_ref().map_or(0, Payload::bytes);
-        assert_eq!(instance.bytes(), bytes, "the size of {id} is wrong");
+        ensure!(instance.bytes() == bytes, "the size of {id} is wrong");
         if instance.phase == Phase::PreAccepted {
             let initial = instance.initial.as_ref().expect("the proposal is recorded");
-            assert!(
+            ensure!(
                 instance.attributes.covers(&initial.attributes),
                 "{id} lacks attributes of its proposal"
             );
-            assert!(instance.accepted_ballot.is_initial(), "{id} is pre-accepted after a vote");
+            ensure!(instance.accepted_ballot.is_initial(), "{id} is pre-accepted after a vote");
         }
         if instance.phase.is_committed() {
             let executed = self.execution.is_executed(id);
-            assert_eq!(
-                instance.phase == Phase::Executed,
-                executed,
+            ensure!(
+                (instance.phase == Phase::Executed) == executed,
                 "the log and the graph disagree on the execution of {id}"
             );
             let is_blocked = || self.execution.blocker(id).is_some();
-            assert!(executed || is_blocked(), "{id} is ready but not executed");
+            ensure!(executed || is_blocked(), "{id} is ready but not executed");
         }
         // A committed no-op interferes with nothing. The index must find every other payload by its
         // keys.
         if instance.payload == Some(Payload::Noop) {
             let undecided = self.undecided_noops.contains(&id);
-            assert!(
+            ensure!(
                 instance.phase.is_committed() != undecided,
                 "`undecided_noops` is wrong about {id}"
             );
@@ -113,8 +120,9 @@ impl<M: StateMachine> Replica<M> {
         let payload = instance.payload.as_ref();
         let initial = initial.map(|initial| &initial.payload).filter(|it| Some(*it) != payload);
         for payload in [payload, initial].into_iter().flatten() {
-            assert!(self.is_indexed(id, payload), "{id} is missing from the conflict index");
+            ensure!(self.is_indexed(id, payload), "{id} is missing from the conflict index");
         }
+        Ok(())
     }
 
     /// Whether the conflict index finds an instance by each key that its payload writes.

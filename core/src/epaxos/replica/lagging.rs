@@ -14,8 +14,6 @@
 
 use std::collections::BTreeSet;
 
-use serde::{Deserialize, Serialize};
-
 use crate::epaxos::attributes::Dependencies;
 use crate::epaxos::command::StateMachine;
 use crate::epaxos::durable::Durable;
@@ -29,13 +27,13 @@ use crate::epaxos::retention::Retention;
 use crate::epaxos::time::Time;
 
 /// A planned truncation that does not wait for lagging replicas.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct PendingTruncation {
     /// For each row, the prefix to truncate.
-    up_to: Dependencies,
+    pub(super) up_to: Dependencies,
     /// The instances that were undecided when this replica set the fence. They must be decided
     /// first.
-    undecided: BTreeSet<InstanceId>,
+    pub(super) undecided: BTreeSet<InstanceId>,
 }
 
 impl<M: StateMachine> Replica<M> {
@@ -92,7 +90,8 @@ impl<M: StateMachine> Replica<M> {
     fn maybe_end_fence(&mut self) {
         let Durable { fence, executed_by, .. } = &self.durable;
         let has_truncated = |peer: ReplicaId| {
-            self.truncated_by[peer.index()].covers(fence) && executed_by[peer.index()].covers(fence)
+            (self.truncated_by[peer.index()].covers(fence) || self.options.rules.is_first_release)
+                && executed_by[peer.index()].covers(fence)
         };
         if *fence != Dependencies::NONE
             && (self.options.rules.ends_fence)(self.peers().all(has_truncated))
@@ -105,6 +104,9 @@ impl<M: StateMachine> Replica<M> {
     /// that exceed the limits, furthest behind first. Never so many that the others are no
     /// majority.
     fn excluded_peers(&self, own: &Dependencies) -> ReplicaSet {
+        if self.options.rules.is_first_release {
+            return self.peers_far_behind(own);
+        }
         let executed_by = |peer: ReplicaId| &self.durable.executed_by[peer.index()];
         let mut excluded = self.lagging;
         if self.exceeds_max_lag(self.retained()) {

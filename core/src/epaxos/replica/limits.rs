@@ -66,7 +66,7 @@ impl<M: StateMachine> Replica<M> {
                 | Message::Validate(_)
                 | Message::Waiting(_)
         );
-        if !records || self.has_room_for(message) {
+        if !records || self.has_room_for(message) || self.options.rules.is_first_release {
             return None;
         }
         let lagging = self.missing().is_some();

@@ -20,6 +20,7 @@ impl<M: StateMachine> Replica<M> {
     pub(super) fn is_loaded(&self) -> bool {
         let undecided = self.attempts.len() + self.recovery_timers.len();
         undecided as u64 >= self.options.thresholds[Threshold::Loaded]
+            && !self.options.rules.is_first_release
     }
 
     /// Returns the number of undecided instances whose commands this replica knows.

@@ -121,6 +121,14 @@ pub struct Options {
 }
 
 impl Options {
+    /// Returns the options with the rules of the first release, which had no limits in bytes.
+    #[must_use]
+    pub fn as_in_first_release(self) -> Self {
+        let (gossip_bytes, retain_bytes, max_lag_bytes) = (u64::MAX, u64::MAX, u64::MAX);
+        let retention = Retention { gossip_bytes, retain_bytes, max_lag_bytes, ..self.retention };
+        Self { retention, rules: &Rules::FIRST_RELEASE, ..self }
+    }
+
     /// Returns whether the replica measures round-trip times, and adapts its timeouts to them.
     pub fn measures_round_trips(&self) -> bool {
         self.adaptive_timeouts || self.quorum_order == QuorumOrder::Nearest

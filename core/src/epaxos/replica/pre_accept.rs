@@ -43,6 +43,7 @@ impl<M: StateMachine> Replica<M> {
         let asked = self.peers_for(now, self.options.quorums.fast(), ReplicaSet::default());
         let probes = self.options.quorum_order == QuorumOrder::Nearest;
         let slots = self.options.thresholds[Threshold::ProbeSlots];
+        let first = out.len();
         for to in self.peers() {
             let is_probe = || probes && self.round_trips.needs_probe(now, to, id.slot, slots);
             if !(asked.contains(to) || is_probe()) {
@@ -53,6 +54,9 @@ impl<M: StateMachine> Replica<M> {
             }
             tally.ask(to);
             out.push(Output::Send { to, message: message.clone() });
+        }
+        if self.options.rules.is_first_release {
+            self.ask_lagging_last(&mut out[first..]);
         }
         self.begin_attempt(now, id, ballot, Stage::PreAccepting(tally));
     }

@@ -6,8 +6,6 @@
 
 use std::collections::BTreeMap;
 
-use serde::{Deserialize, Serialize};
-
 use crate::epaxos::command::StateMachine;
 use crate::epaxos::event::{Cause, Event, Reason, Rule, Timer, TimerKind};
 use crate::epaxos::id::{Ballot, InstanceId, ReplicaId};
@@ -20,12 +18,12 @@ use crate::epaxos::rules::recovery::{RecoveredValue, Recovery};
 use crate::epaxos::time::Time;
 
 /// The state of a possible recovery of an undecided instance by this replica.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct RecoveryTimer {
     /// The timer for the next recovery. `None` while this replica is recovering the instance.
     pub(super) timer: Option<(Time, Timer)>,
     /// How often the timer was set. Determines the next delay.
-    tries: u32,
+    pub(super) tries: u32,
 }
 
 impl<M: StateMachine> Replica<M> {

@@ -8,11 +8,10 @@ mod writes;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use serde::{Deserialize, Serialize};
-
-use crate::epaxos::command::{Client, Command, Operation, Outcome, StateMachine};
+use crate::epaxos::command::{Client, Command, Operation, Outcome, RequestId, StateMachine};
 use crate::epaxos::event::{Event, Reply};
 use crate::epaxos::id::ReplicaId;
+use crate::epaxos::image::RequestImage;
 use crate::epaxos::instance::Path;
 use crate::epaxos::replica::{Output, Replica};
 use crate::epaxos::space::Row;
@@ -29,7 +28,7 @@ pub use self::writes::REMEMBERED_WRITES;
 /// A request is a repetition only if its client, its number *and* its operation match. Two
 /// operations under one number are two requests: nothing orders them, so if replicas dropped the
 /// second one, some would drop one operation and some the other.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Requests {
     me: ReplicaId,
     /// The outcomes of executed commands of named clients. All replicas that have executed the same
@@ -43,7 +42,7 @@ pub(super) struct Requests {
 }
 
 /// A command that arrived at this replica and is not executed.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct OpenRequest {
     proposed: Time,
     committed: Option<(Time, Path)>,
@@ -119,6 +118,49 @@ impl Requests {
     pub(super) fn from_stored_writes(me: ReplicaId, writes: Vec<StoredWrites>) -> Option<Self> {
         let remembered = RequestOutcomes::from_stored_writes(writes)?;
         Some(Self { remembered, ..Self::new(me) })
+    }
+
+    /// Returns the replica.
+    pub(super) fn owner(&self) -> ReplicaId {
+        self.me
+    }
+
+    /// Returns the remembered reads, oldest first.
+    pub(super) fn reads(&self) -> Vec<(Command, Outcome)> {
+        self.remembered.reads()
+    }
+
+    /// Remembers the result of [`Requests::reads`].
+    pub(super) fn restore_reads(&mut self, reads: Vec<(Command, Outcome)>) {
+        for (command, outcome) in reads {
+            if !command.operation.is_write() && self.outcome(&command).is_none() {
+                self.remember(&command, &outcome, &Thresholds::default());
+            }
+        }
+    }
+
+    /// Returns the open requests.
+    pub(super) fn open_images(&self) -> Vec<RequestImage> {
+        let named = self.named.iter().map(|(command, open)| (command.clone(), open));
+        let anonymous = self.anonymous.iter().map(|(number, (operation, open))| {
+            let request = RequestId::anonymous(self.me, number);
+            (Command { request, operation: operation.clone() }, open)
+        });
+        let images = named.chain(anonymous).map(|(command, open)| {
+            let OpenRequest { proposed, committed, answered } = open.clone();
+            RequestImage { command, proposed, committed, answered }
+        });
+        images.collect()
+    }
+
+    /// Opens the result of [`Requests::open_images`].
+    pub(super) fn restore_open(&mut self, images: Vec<RequestImage>) {
+        for RequestImage { command, proposed, committed, answered } in images {
+            self.open(&command, proposed);
+            if let Some(open) = self.get_mut(&command) {
+                (open.committed, open.answered) = (committed, answered);
+            }
+        }
     }
 
     /// Returns a copy of what a host stores: the writes of named clients.

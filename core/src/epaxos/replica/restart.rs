@@ -73,24 +73,33 @@ impl<M: StateMachine> Replica<M> {
         if !has_store {
             replica.unstored.iter_mut().for_each(|unstored| unstored.empty_store());
         }
-        for row in ReplicaId::all(replica.options.quorums.replicas()) {
-            replica.execution.restore_prefix(row, replica.durable.truncated.prefix(row));
+        if !replica.options.rules.is_first_release {
+            // The index no longer contains truncated instances, but a late proposal may conflict with them.
+            let truncated = replica.durable.truncated;
+            replica.durable.fence.merge(&truncated);
         }
-        // The index no longer contains truncated instances, but a late proposal may conflict with them.
-        let truncated = replica.durable.truncated;
-        replica.durable.fence.merge(&truncated);
-        replica.lagging = replica.find_lagging();
-        let ids: Vec<_> = replica.durable.instances.iter().map(|(id, _)| id).collect();
-        for id in &ids {
-            replica.restore_instance(*id, has_store);
-        }
+        replica.restore_log(has_store);
         replica
+    }
+
+    /// Builds the state that is derived from the log.
+    pub(super) fn restore_log(&mut self, has_store: bool) {
+        for row in ReplicaId::all(self.options.quorums.replicas()) {
+            self.execution.restore_prefix(row, self.durable.truncated.prefix(row));
+        }
+        self.lagging = self.find_lagging();
+        let ids: Vec<_> = self.durable.instances.iter().map(|(id, _)| id).collect();
+        for id in ids {
+            self.restore_instance(id, has_store);
+        }
     }
 
     /// Begins the work of a rebuilt replica: executes what is ready, resumes undecided instances, and
     /// asks the others for missed decisions.
     pub(super) fn start(&mut self, now: Time, out: &mut Vec<Output>) {
-        self.hurries_until = now + self.options.timeouts.recover.unwrap_or_default();
+        if !self.options.rules.is_first_release {
+            self.hurries_until = now + self.options.timeouts.recover.unwrap_or_default();
+        }
         self.execute(now, out);
         for id in self.undecided().collect::<Vec<_>>() {
             self.resume(now, id);
@@ -119,7 +128,9 @@ impl<M: StateMachine> Replica<M> {
         let instance = self.durable.instances.get_mut(id).expect("the log contains the instance");
         // The cluster may still decide the leader's proposal instead of the recorded payload. Until
         // then the proposal counts as a conflict for other instances.
-        if let Some(Proposal { payload, attributes }) = &instance.initial {
+        if let Some(Proposal { payload, attributes }) = &instance.initial
+            && !self.options.rules.is_first_release
+        {
             self.index.record(id, self.keys.accesses(payload).as_slice(), attributes.seq);
         }
         let Some(payload) = &instance.payload else { return };

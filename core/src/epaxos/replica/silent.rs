@@ -15,8 +15,6 @@
 
 use std::collections::btree_map::Entry;
 
-use serde::{Deserialize, Serialize};
-
 use crate::epaxos::command::StateMachine;
 use crate::epaxos::event::Event;
 use crate::epaxos::id::{InstanceId, ReplicaId};
@@ -26,12 +24,12 @@ use crate::epaxos::replica::{Output, Replica, Stage};
 use crate::epaxos::time::Time;
 
 /// The state of a silent replica.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Silence {
     /// When this replica last sent it a new request, or marked it silent.
-    asked: Time,
+    pub(super) asked: Time,
     /// A reply before this time ends the silence.
-    deadline: Time,
+    pub(super) deadline: Time,
 }
 
 impl<M: StateMachine> Replica<M> {
@@ -43,6 +41,9 @@ impl<M: StateMachine> Replica<M> {
     /// Marks the replicas silent that have not replied to this replica's current request about an
     /// instance.
     pub(super) fn mark_silent(&mut self, now: Time, id: InstanceId, out: &mut Vec<Output>) {
+        if self.options.rules.is_first_release {
+            return;
+        }
         for peer in self.unanswered(id).iter() {
             if let Entry::Vacant(entry) = self.silent.entry(peer) {
                 entry.insert(Silence { asked: now, deadline: now });

@@ -9,8 +9,6 @@ mod outgoing;
 #[cfg(test)]
 mod tests;
 
-use serde::{Deserialize, Serialize};
-
 use crate::epaxos::attributes::Dependencies;
 use crate::epaxos::command::StateMachine;
 use crate::epaxos::event::{Reason, Timer};
@@ -24,27 +22,27 @@ use self::install::Unusable;
 pub(super) use self::outgoing::OutgoingSnapshot;
 
 /// The snapshot that a lagging replica fetches. A crash loses it.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct IncomingSnapshot {
     /// Prefixes that another replica has truncated and this replica has not executed.
     pub(super) missing: Dependencies,
     /// The replica to ask, or that was asked last.
-    from: ReplicaId,
+    pub(super) from: ReplicaId,
     /// Whether this replica has asked for a snapshot.
-    is_requested: bool,
+    pub(super) is_requested: bool,
     /// The number of the snapshot whose parts arrive. The replica cannot use one with this number
     /// or a lower one if no part has arrived.
-    number: u64,
+    pub(super) number: u64,
     /// The number of its parts.
-    parts: u32,
+    pub(super) parts: u32,
     /// The number of the parts that have arrived.
-    received: u32,
+    pub(super) received: u32,
     /// The content of these parts.
-    content: SnapshotContent,
+    pub(super) content: SnapshotContent,
     /// How often this replica has repeated its request since the last part.
-    resends: u32,
+    pub(super) resends: u32,
     /// The number of executed instances when the timer was set.
-    executed: u64,
+    pub(super) executed: u64,
     /// The only timer of a lagging replica.
     pub(super) timer: (Time, Timer),
 }

@@ -1,7 +1,5 @@
 //! The state of a replica that a host rebuilds from its journal.
 
-use serde::{Deserialize, Serialize};
-
 use crate::epaxos::command::StateMachine;
 use crate::epaxos::durable::Durable;
 use crate::epaxos::id::{InstanceId, ReplicaId};
@@ -10,7 +8,7 @@ use crate::epaxos::journal::{ChangedInstance, JournalEntry, LogProgress, StoredC
 use crate::epaxos::replica::{DurableStore, Options};
 
 /// The state of a replica, rebuilt from its journal.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StoredState<M> {
     /// The log and what belongs to it.
     pub durable: Durable,

@@ -3,8 +3,6 @@
 use std::collections::BTreeSet;
 use std::hash::{Hash, Hasher};
 
-use serde::{Deserialize, Serialize};
-
 use crate::epaxos::event::Timer;
 use crate::epaxos::time::Time;
 
@@ -12,8 +10,7 @@ type DueTimer = (Time, Timer);
 
 /// A set of timers with their times. Almost every timer is removed before it fires, so sorting pays
 /// only if there are many.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
-#[serde(from = "BTreeSet<DueTimer>", into = "BTreeSet<DueTimer>")]
+#[derive(Clone, Debug, Default)]
 pub(super) struct TimerSet {
     /// The timers in any order. Empty unless `many` is empty.
     few: Vec<DueTimer>,
@@ -63,18 +60,6 @@ impl TimerSet {
     }
 }
 
-impl From<BTreeSet<DueTimer>> for TimerSet {
-    fn from(many: BTreeSet<DueTimer>) -> Self {
-        Self { few: Vec::new(), many }
-    }
-}
-
-impl From<TimerSet> for BTreeSet<DueTimer> {
-    fn from(timers: TimerSet) -> Self {
-        timers.sorted()
-    }
-}
-
 /// Compares the timers, not where they are stored.
 impl PartialEq for TimerSet {
     fn eq(&self, other: &Self) -> bool {
@@ -116,7 +101,7 @@ mod tests {
                 }
                 assert_eq!((timers.first(), timers.len()), (tree.first(), tree.len()));
             }
-            assert_eq!(timers, tree.clone().into());
+            assert_eq!(timers, TimerSet { few: Vec::new(), many: tree.clone() });
             assert_eq!(timers.few.is_empty(), grows);
         }
     }

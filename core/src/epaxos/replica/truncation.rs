@@ -108,8 +108,11 @@ impl<M: StateMachine> Replica<M> {
         // A few missing decisions are normally on their way. After an interruption they may be
         // lost.
         let lost = self.progress_requested.remove(from) || message.catching_up;
-        let known = if lost { &message.decided } else { &executed };
-        self.fetch_missed(now, from, known, lost, out);
+        let mut known = if lost { message.decided } else { executed };
+        if self.options.rules.is_first_release {
+            known = self.rows_to_fetch(&known);
+        }
+        self.fetch_missed(now, from, &known, lost, out);
     }
 
     /// Truncates the log if enough instances can go.

@@ -3,8 +3,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde::{Deserialize, Serialize};
-
 use crate::epaxos::command::{Payload, StateMachine};
 use crate::epaxos::durable::Durable;
 use crate::epaxos::id::InstanceId;
@@ -14,7 +12,7 @@ use crate::epaxos::replica::{DurableStore, Replica, StoredState};
 use crate::epaxos::thresholds::{Threshold, Thresholds};
 
 /// The changes since the last entry of the journal.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Unstored {
     empties_store: bool,
     /// The store after the installation of a snapshot, if the replica has installed one.

@@ -4,9 +4,10 @@
 
 use std::collections::BTreeMap;
 
+use crate::epaxos::attributes::Dependencies;
 use crate::epaxos::command::StateMachine;
 use crate::epaxos::event::{Reason, Rule};
-use crate::epaxos::id::{Ballot, InstanceId, ReplicaId};
+use crate::epaxos::id::{Ballot, InstanceId, REPLICAS_MAX, ReplicaId};
 use crate::epaxos::instance::{Instance, Proposal};
 use crate::epaxos::message::{
     Conflict, Message, MessageKind, Recover, Validate, ValidateReply, Waiting,
@@ -94,7 +95,11 @@ impl<M: StateMachine> Replica<M> {
         // The index limits the search: it knows the last instance of each row that accesses one of
         // the keys.
         let accesses = self.keys.known_accesses(&proposal.payload);
-        let conflicting = self.index.interfering(accesses.as_slice(), None).deps;
+        let mut conflicting = self.index.interfering(accesses.as_slice(), None).deps;
+        if self.options.rules.is_first_release {
+            // After a restart, its index lacks some proposals.
+            conflicting = Dependencies::from_prefixes(|_| u64::MAX, REPLICAS_MAX);
+        }
         let rows = ReplicaId::all(self.options.quorums.replicas());
         let outside =
             rows.filter(|row| conflicting.prefix(*row) > deps.prefix(*row)).flat_map(|row| {

@@ -50,10 +50,16 @@ impl SimulatedCluster {
     /// Replays a step at its recorded time. Returns an error if the input is impossible here. The
     /// cluster is then unchanged, but may have a message whose sending was not recorded.
     pub fn replay(&mut self, step: &ReplayStep) -> Result<(), ReplayError> {
-        if let Some(unseen) = &step.unseen
+        let set_aside = step.input.message().and_then(|id| self.set_aside.remove(&id));
+        if let Some(unseen) = step.unseen.as_deref().or(set_aside.as_ref())
             && self.in_flight().get(unseen.id).is_none()
         {
             self.arrive(unseen);
+        }
+        if let ReplayInput::Show(_) = step.input {
+            let flights = self.in_flight().iter().filter(|it| it.envelope.to == step.replica);
+            let flights: Vec<_> = flights.map(|it| (it.envelope.id, it.envelope.clone())).collect();
+            self.set_aside.extend(flights);
         }
         let input = self.checked_input(step)?;
         let ReplayStep { replica, now, input: recorded, .. } = step;

@@ -1,9 +1,7 @@
 //! A set of numbers, stored as ranges.
 
-use serde::{Deserialize, Serialize};
-
 /// Ranges of numbers in ascending order, with at least one missing number between two of them.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Numbers(Vec<(u64, u64)>);
 
 impl Numbers {

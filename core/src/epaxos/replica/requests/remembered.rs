@@ -3,8 +3,6 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use serde::{Deserialize, Serialize};
-
 use crate::epaxos::command::{Client, Command, Outcome};
 use crate::epaxos::keys::KeyMap;
 use crate::epaxos::replica::requests::writes::{WriteStatus, Writes};
@@ -16,14 +14,14 @@ use crate::epaxos::thresholds::{Threshold, Thresholds};
 /// A repeated write must have no effect and the same answer at every replica: see [`Writes`]. Reads
 /// have no effect and no order among each other. Each replica therefore keeps the outcomes of its
 /// own latest reads, and executes an older read again if a client repeats it.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct RequestOutcomes {
     writes: KeyMap<Writes>,
     reads: Reads,
 }
 
 /// The outcomes of the latest reads.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 struct Reads {
     outcomes: BTreeMap<Arc<Command>, Outcome>,
     /// The reads in order of execution.
@@ -62,6 +60,12 @@ impl RequestOutcomes {
 }
 
 impl RequestOutcomes {
+    /// Returns the reads with their outcomes, oldest first.
+    pub(super) fn reads(&self) -> Vec<(Command, Outcome)> {
+        let Reads { outcomes, recent, .. } = &self.reads;
+        recent.iter().filter_map(|it| Some(((**it).clone(), outcomes.get(it)?.clone()))).collect()
+    }
+
     /// Returns a copy without the reads.
     pub(super) fn without_reads(&self) -> Self {
         Self { writes: self.writes.clone(), reads: Reads::default() }

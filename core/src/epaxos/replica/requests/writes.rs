@@ -3,8 +3,6 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use serde::{Deserialize, Serialize};
-
 use crate::epaxos::command::Operation;
 use crate::epaxos::fnv::{OFFSET, fnv};
 use crate::epaxos::replica::requests::numbers::Numbers;
@@ -13,7 +11,7 @@ use crate::epaxos::thresholds::{Threshold, Thresholds};
 mod stored;
 
 /// Whether a write of a named client has taken effect.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum WriteStatus {
     /// It has not taken effect.
     New,
@@ -38,7 +36,7 @@ pub(super) enum WriteStatus {
 ///
 /// So a write that has taken effect never counts as new. A new write counts as new unless its
 /// number is much lower than others.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Writes {
     /// The latest writes, in order of execution.
     recent: VecDeque<Write>,
@@ -46,7 +44,7 @@ pub(super) struct Writes {
 }
 
 /// One write of the key.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Write {
     client: Arc<str>,
     number: u64,
@@ -55,7 +53,7 @@ struct Write {
 }
 
 /// The numbers of writes that are no longer in `recent`.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 struct Older {
     clients: BTreeMap<Arc<str>, UsedNumbers>,
     /// The clients in the order of `UsedNumbers::since`.
@@ -69,7 +67,7 @@ struct Older {
 }
 
 /// The request numbers that one client has used.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct UsedNumbers {
     numbers: Numbers,
     /// The value of `Older::count` when the last number was added.

@@ -8,8 +8,6 @@
 
 use std::sync::Arc;
 
-use serde::{Deserialize, Serialize};
-
 use crate::epaxos::attributes::Dependencies;
 use crate::epaxos::command::StateMachine;
 use crate::epaxos::durable::Durable;
@@ -23,7 +21,7 @@ use crate::epaxos::snapshot::InstalledState;
 use crate::epaxos::time::Time;
 
 /// Why a replica cannot install a snapshot.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Unusable {
     /// This replica has executed an instance that the snapshot does not contain.
     TooOld,

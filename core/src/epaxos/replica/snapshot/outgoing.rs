@@ -4,8 +4,6 @@
 //! then fetch their decisions. This ends when the receivers have caught up, or when these instances
 //! exceed the limits for a lagging replica.
 
-use serde::{Deserialize, Serialize};
-
 use crate::epaxos::attributes::Dependencies;
 use crate::epaxos::command::StateMachine;
 use crate::epaxos::event::Reason;
@@ -19,15 +17,15 @@ use crate::epaxos::replica::{Output, Replica};
 use crate::epaxos::thresholds::Threshold;
 
 /// A snapshot of this replica. A crash loses it.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(in crate::epaxos::replica) struct OutgoingSnapshot {
     /// The number of instances that this replica had executed at the time of the snapshot.
-    number: u64,
+    pub(in crate::epaxos::replica) number: u64,
     /// The executed prefix of each row at that time.
-    executed: Dependencies,
-    parts: Vec<SnapshotContent>,
+    pub(in crate::epaxos::replica) executed: Dependencies,
+    pub(in crate::epaxos::replica) parts: Vec<SnapshotContent>,
     /// The replicas that have requested a part.
-    receivers: ReplicaSet,
+    pub(in crate::epaxos::replica) receivers: ReplicaSet,
 }
 
 impl<M: StateMachine> Replica<M> {

@@ -6,6 +6,7 @@ use crate::epaxos::command::Key;
 use crate::epaxos::replica::requests::numbers::Numbers;
 use crate::epaxos::replica::requests::writes::{Older, UsedNumbers, Write, Writes};
 use crate::epaxos::stored_writes::{ClientNumbers, RecentWrite, StoredWrites};
+use crate::epaxos::validity::COUNT_MAX;
 
 impl StoredWrites {
     /// Returns whether this is a possible record: no two clients have the same age, and no ranges
@@ -49,6 +50,9 @@ impl Writes {
         let recent =
             recent.map(|RecentWrite { client, number, digest }| Write { client, number, digest });
         let recent: VecDeque<_> = recent.collect();
+        if count > COUNT_MAX {
+            return None;
+        }
         if count == 0 {
             return (older.is_empty() && floor.is_none()).then_some(Self { recent, older: None });
         }
