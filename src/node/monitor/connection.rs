@@ -136,8 +136,10 @@ impl MonitorConnection {
                         None => break format!("{} has stopped", self.id),
                     };
                     let Some(reports) = reports else {
-                        break format!("{} sent an invalid report", self.id);
+                        break format!("{} sent an unreadable report; it may run a later release", self.id);
                     };
+                    // Decoding takes long, and the merge needs the other sessions, too.
+                    tokio::task::yield_now().await;
                     match self.on_reports(reports, &mut state, last) {
                         Ok(request) => request,
                         Err(failure) => break failure,

@@ -16,6 +16,8 @@ use crate::observe::cluster_event::{ClusterEvent, Effect, StepInput};
 #[derive(Debug)]
 pub(super) struct Merge<T> {
     sessions: Vec<MergedSession<T>>,
+    /// When the last item was released.
+    released: Option<Instant>,
 }
 
 /// An item of a session.
@@ -48,7 +50,7 @@ impl<T> Merge<T> {
             sent: 0,
             is_reporting: true,
         };
-        Self { sessions: (0..replicas).map(|_| session()).collect() }
+        Self { sessions: (0..replicas).map(|_| session()).collect(), released: None }
     }
 
     /// Adds the next item of a session.
@@ -63,8 +65,8 @@ impl<T> Merge<T> {
             let is_ready = self.is_ready(first);
             let session = &mut self.sessions[index];
             let since = *session.blocked_since.get_or_insert(now);
-            if is_ready || now >= since + PATIENCE {
-                session.blocked_since = None;
+            if is_ready || now >= end_of_patience(since, self.released) {
+                (session.blocked_since, self.released) = (None, Some(now));
                 let item = session.waiting.pop_front()?;
                 match &item {
                     MergeItem::Event(event) => {
@@ -89,7 +91,7 @@ impl<T> Merge<T> {
             .iter()
             .filter_map(|session| session.blocked_since)
             .min()
-            .map(|it| it + PATIENCE)
+            .map(|since| end_of_patience(since, self.released))
     }
 
     fn is_ready(&self, item: &MergeItem<T>) -> bool {
@@ -137,9 +139,18 @@ fn message_of(event: &ClusterEvent) -> Option<MessageId> {
     }
 }
 
-/// How long an event waits for the sending of its message. A replica that reports nothing for this
-/// time may have stopped.
-const PATIENCE: Duration = Duration::from_secs(1);
+/// Returns when an event stops waiting for the sending of its message. While other events pass, the session
+/// of the sender may only be behind.
+fn end_of_patience(blocked: Instant, released: Option<Instant>) -> Instant {
+    (released.map_or(blocked, |it| it.max(blocked)) + PATIENCE).min(blocked + PATIENCE_MAX)
+}
+
+/// If no event passes for this time, the sender of a message may have stopped. On a busy machine, one message
+/// of each session can take seconds.
+const PATIENCE: Duration = Duration::from_secs(5);
+
+/// The longest time that an event waits.
+const PATIENCE_MAX: Duration = Duration::from_secs(20);
 
 #[cfg(test)]
 mod tests {
@@ -190,6 +201,17 @@ mod tests {
         assert_eq!(ready(&mut merge, now), ["R2"], "unrelated events do not wait");
         merge.push(ReplicaId(0), step(0, StepInput::Wake, &[message(0)]));
         assert_eq!(ready(&mut merge, now), ["R0", "R1", "result"]);
+    }
+
+    #[test]
+    fn a_delivery_waits_longer_while_the_session_of_its_sender_catches_up() {
+        let (mut merge, start) = (merge(), Instant::now());
+        merge.push(ReplicaId(1), step(1, StepInput::Deliver(message(99)), &[]));
+        for number in 0..8 {
+            merge.push(ReplicaId(0), step(0, StepInput::Wake, &[message(number.into())]));
+            assert_eq!(ready(&mut merge, start + PATIENCE / 2 * number), ["R0"]);
+        }
+        assert_eq!(ready(&mut merge, start + PATIENCE_MAX), ["R1"]);
     }
 
     #[test]

@@ -94,6 +94,8 @@ impl MonitorSessions {
                         batch.push(report);
                     }
                     stream.outgoing.send(pack(to_messages(batch))).await.ok()?;
+                    // Encoding takes long, and the replica shares its threads with this session.
+                    tokio::task::yield_now().await;
                 }
                 request = stream.incoming.next() => match decode(&request?.ok()?)? {
                     MonitorRequest::Acknowledge { weight, limit } => {
