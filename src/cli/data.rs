@@ -5,14 +5,17 @@ use std::path::Path;
 use anyhow::{Context, anyhow};
 
 use crate::cli::output::print;
-use crate::storage::replica_storage::replica_folders;
+use crate::storage::replica_storage::{has_data, replica_folders};
 use crate::storage::summary::StorageSummary;
 
-/// Verifies each file of a replica in `folder`. Prints the summaries of the valid ones, and returns
+/// Verifies each file of a replica in `folder`, which may be the folder of one replica. Prints the summaries of the valid ones, and returns
 /// an error if there is no file or an invalid one.
 pub fn run(folder: &Path, json: bool) -> anyhow::Result<()> {
-    let files =
-        replica_folders(folder).with_context(|| format!("cannot read {}", folder.display()))?;
+    let unreadable = || format!("cannot read {}", folder.display());
+    let mut files = replica_folders(folder).with_context(unreadable)?;
+    if has_data(folder).with_context(unreadable)? {
+        files.insert(0, folder.to_owned());
+    }
     if files.is_empty() {
         return Err(anyhow!("{} contains no data of a replica", folder.display()));
     }

@@ -6,6 +6,7 @@
 //! results of a process's handshakes, and [`Handshake`] is the interface for links and servers.
 
 pub mod admission;
+pub mod history;
 
 use std::any::Any;
 use std::fmt;
@@ -35,7 +36,8 @@ pub const INCARNATION: &str = "epaxos-incarnation";
 /// if it knows none.
 pub const KNOWN_AS: &str = "epaxos-known-as";
 
-/// Metadata key of a status that rejects a replica: `restarted`, `second` or `configuration`.
+/// Metadata key of a status that rejects a replica: `restarted`, `second`, `outdated`,
+/// `stranger` or `configuration`.
 pub const REJECTION: &str = "epaxos-rejection";
 
 /// Maximum length of the list of endpoints, in bytes: enough for nine host names of the maximum
@@ -183,12 +185,24 @@ pub enum Rejection {
     /// The replica has lost its log: an earlier incarnation is known.
     #[error(
         "{0} came back without its data; it could contradict its own votes. \
-         Start it with its data folder (--data), or restart the whole cluster without data."
+         Start it with its own data folder (--data); without one, it cannot return."
     )]
     Restarted(ReplicaId),
     /// Another incarnation of the replica is connected.
     #[error("another process already runs as {0}; stop one, or give it another --id")]
     Second(ReplicaId),
+    /// The two replicas have different clusters behind them.
+    #[error(
+        "{0} and {1} have the data of different clusters; check the data folder (--data) of the one \
+         that the other replicas reject"
+    )]
+    Stranger(ReplicaId, ReplicaId),
+    /// The data of the replica is older than what another replica knows about it.
+    #[error(
+        "{0} has an old copy of its data: {1}. It could contradict its own votes, and takes no part. \
+         Start it with its latest data folder, or leave it stopped."
+    )]
+    Outdated(ReplicaId, String),
 }
 
 impl Rejection {
@@ -197,6 +211,8 @@ impl Rejection {
         match self {
             Self::Restarted(_) => RESTARTED,
             Self::Second(_) => SECOND,
+            Self::Outdated(..) => OUTDATED,
+            Self::Stranger(..) => "stranger",
             _ => "configuration",
         }
     }
@@ -215,6 +231,9 @@ pub enum AnswerError {
     #[error(transparent)]
     Rejected(#[from] Rejection),
 }
+
+/// The kind of [`Rejection::Outdated`].
+const OUTDATED: &str = "outdated";
 
 /// The kind of [`Rejection::Second`].
 const SECOND: &str = "second";

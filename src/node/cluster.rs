@@ -22,7 +22,7 @@ use crate::node::stats::ReplicaStats;
 use crate::node::tasks::Tasks;
 use crate::observe::cluster_event::ClusterConfig;
 use crate::storage::identity::StorageIdentity;
-use crate::storage::replica_storage::{ReplicaStorage, replica_folder};
+use crate::storage::replica_storage::{ReplicaStorage, has_data, replica_folder};
 
 pub use crate::node::options::{ClusterOptions, StartError};
 
@@ -134,16 +134,18 @@ impl EmbeddedCluster {
     }
 }
 
-/// Checks that the folder has the data of all replicas, or no state at all. Otherwise some replicas
+/// Checks that the folder has the data of all replicas, or no votes at all. Otherwise some replicas
 /// would return without their votes, and the others would reject them.
 fn check_data(folder: &Path, replicas: usize) -> Result<(), StartError> {
-    let has_data = |id: &ReplicaId| replica_folder(folder, *id).exists();
-    let (found, missing): (Vec<_>, Vec<_>) = ReplicaId::all(replicas).partition(has_data);
+    // The start of the replica reports a folder that cannot be read.
+    let is_used = |id: &ReplicaId| has_data(&replica_folder(folder, *id)).unwrap_or(true);
+    let (found, missing): (Vec<_>, Vec<_>) = ReplicaId::all(replicas).partition(is_used);
     let Some(missing) = missing.first().copied() else { return Ok(()) };
     for replica in found {
         // The data keeps its own incarnation.
         let identity = StorageIdentity { replica, replicas, incarnation: 0 };
-        if ReplicaStorage::open(folder, identity)?.has_state() {
+        // A first start may have ended before it created all folders. No replica has met another then.
+        if !ReplicaStorage::open(folder, identity)?.peers()?.is_empty() {
             return Err(StartError::MissingData { replica: missing, folder: folder.to_owned() });
         }
     }

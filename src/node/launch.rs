@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Instant;
 
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, oneshot};
 use tokio_util::sync::CancellationToken;
 use tracing::{error, info};
 
@@ -16,18 +16,21 @@ use crate::kv::Store;
 use crate::net::bounds::Limits;
 use crate::net::convert::MessageCodec;
 use crate::net::encode_cache::EncodeCache;
-use crate::net::handshake::admission::{PeerAdmission, PeerRecorder, RejectionReporter};
+use crate::net::handshake::admission::{
+    PeerAdmission, PeerRecorder, RejectionReporter, StoredPast,
+};
+use crate::net::handshake::history::{Footprint, Starts};
 use crate::net::handshake::{Hello, Incarnation};
 use crate::net::health::Health;
 use crate::net::link::PeerLink;
 use crate::net::liveness::{Distance, enable_keep_alive};
 use crate::net::monitor::MonitorHost;
-use crate::net::server::{Service, serve};
+use crate::net::server::{Incoming, Service, serve};
 use crate::net::task_group::TaskGroup;
 use crate::node::breakpoints::StopSignal;
 use crate::node::clock;
 use crate::node::clock::Clock;
-use crate::node::driver::{Driver, DriverConfig, DriverStorage};
+use crate::node::driver::{ControlOperation, ControlRequest, Driver, DriverConfig, DriverStorage};
 use crate::node::event_throttle::Subscriber;
 use crate::node::monitor::session::MonitorSessions;
 use crate::node::options::{ClusterOptions, StartError};
@@ -38,7 +41,7 @@ use crate::observe::cluster_event::ClusterConfig;
 use crate::observe::network::NetworkConditions;
 use crate::security::credentials::Credentials;
 use crate::storage::identity::StorageIdentity;
-use crate::storage::replica_storage::ReplicaStorage;
+use crate::storage::replica_storage::{ReplicaStorage, StorageChanges};
 
 /// The parts that all replicas of a cluster share.
 #[derive(Debug)]
@@ -106,14 +109,18 @@ impl ClusterContext {
         let Incarnation(incarnation) = self.incarnation;
         let replicas = self.config.replicas();
         let identity = StorageIdentity { replica: id, replicas, incarnation };
-        let storage = ReplicaStorage::open(folder, identity)?;
+        let mut storage = ReplicaStorage::open(folder, identity)?;
         let state = storage.has_state().then(|| storage.load(&self.config.options)).transpose()?;
         let peers = storage.peers()?.into_iter();
         let peers = peers.map(|(id, incarnation)| (id, Incarnation(incarnation))).collect();
         let incarnation = Incarnation(storage.identity().incarnation);
+        let mut starts = storage.starts();
+        starts.add_own(getrandom::u32().map_err(|error| StartError::Random(error.to_string()))?);
+        // No peer may know a start that is not on the disk.
+        storage.write(&StorageChanges { starts: Some(starts.clone()), ..Default::default() })?;
         let thread = StorageThread::start(storage, Options { id, ..self.config.options.clone() })
             .map_err(StartError::Runtime)?;
-        Ok(OpenStorage { incarnation, peers, state, thread })
+        Ok(OpenStorage { incarnation, peers, starts, state, thread })
     }
 
     /// Returns the handshakes of replica `id`.
@@ -151,6 +158,9 @@ impl ClusterContext {
         let (queue, incoming) = mpsc::channel(QUEUE_CAPACITY);
         let health = self.initial_health(id);
         let handle = ReplicaHandle::new(id, queue, self.limits.clone(), admission, health);
+        if let Some(stored) = &stored {
+            stored.show_past(&handle, config.replicas());
+        }
         if let Some(subscriber) = &self.subscriber {
             handle.loss_subscribers.add(subscriber.clone());
         }
@@ -237,9 +247,41 @@ struct OpenStorage {
     incarnation: Incarnation,
     /// The known incarnations of other replicas.
     peers: Vec<(ReplicaId, Incarnation)>,
+    /// The known starts, with the present one.
+    starts: Starts,
     /// `None` if the replica has never stored anything.
     state: Option<StoredState<Store>>,
     thread: StorageThread,
+}
+
+impl OpenStorage {
+    /// Lets the handshakes of the replica compare its data with what its peers know.
+    fn show_past(&self, replica: &ReplicaHandle, replicas: usize) {
+        let mut at_start = vec![Footprint::default(); replicas];
+        if let Some(StoredState { durable, reserved, .. }) = &self.state {
+            at_start = Footprint::all_in(durable, replica.id);
+            at_start[replica.id.index()].slots = durable.next_slot.max(*reserved);
+        }
+        // The handle contains the handshakes, and a copy of it here would never be freed.
+        let (queue, storage) = (replica.queue.downgrade(), self.thread.peers());
+        let past = StoredPast {
+            at_start,
+            footprints: Box::new(move || Box::pin(footprints(queue.upgrade()))),
+            record: Box::new(move |starts| storage.set_starts(starts)),
+        };
+        replica.admission.compare_past(self.starts.clone(), past);
+    }
+}
+
+/// Asks the event loop with this queue for the footprints in its state.
+async fn footprints(
+    queue: Option<mpsc::Sender<Incoming<ControlRequest>>>,
+) -> Option<Vec<Footprint>> {
+    let ((sender, mut footprints), (done, _doing)) =
+        (mpsc::unbounded_channel(), oneshot::channel());
+    let operation = ControlOperation::Footprints(sender);
+    queue?.send(Incoming::Control(ControlRequest { operation, done })).await.ok()?;
+    footprints.recv().await
 }
 
 /// Returns a random incarnation, which no other process has.

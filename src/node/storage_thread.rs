@@ -24,6 +24,7 @@ use crate::epaxos::id::ReplicaId;
 use crate::epaxos::journal::JournalEntry;
 use crate::epaxos::replica::{Options, StoredState};
 use crate::kv::Store;
+use crate::net::handshake::history::Starts;
 use crate::node::storage_stats::{StorageCounters, StorageStats};
 use crate::node::storage_writer::{StorageWriter, Stored};
 use crate::storage::error::StorageCause;
@@ -51,6 +52,8 @@ enum StorageRequest {
     Append(Box<JournalEntry>),
     /// Replaces the known incarnations of other replicas.
     SetPeers(Vec<(ReplicaId, u128)>),
+    /// Replaces the known starts.
+    SetStarts(Starts),
     /// Begins a checkpoint of the state after the earlier entries, and contains a copy of this state
     /// if it is small.
     BeginCheckpoint(Option<Box<StoredState<Store>>>),
@@ -88,6 +91,11 @@ impl PeerStorage {
     /// call are not stored before them.
     pub fn set(&self, peers: Vec<(ReplicaId, u128)>) {
         self.0.send(StorageRequest::SetPeers(peers));
+    }
+
+    /// Replaces the stored starts.
+    pub fn set_starts(&self, starts: Starts) {
+        self.0.send(StorageRequest::SetStarts(starts));
     }
 }
 
@@ -200,6 +208,7 @@ impl StorageWork {
                 match request {
                     StorageRequest::Append(entry) => changes.entries.push(*entry),
                     StorageRequest::SetPeers(known) => changes.peers = Some(known),
+                    StorageRequest::SetStarts(known) => changes.starts = Some(known),
                     StorageRequest::BeginCheckpoint(copy) => {
                         begun = Some(copy);
                         // The state does not contain the next entries.

@@ -7,11 +7,11 @@ use crate::epaxos::journal::{LogProgress, StoredContents};
 use crate::epaxos::replica::{DurableStore, Options, StoredState};
 use crate::kv::Store;
 use crate::net::stored::{encode_value, encode_writes};
-use crate::storage::contents::{from_values, from_writes};
+use crate::storage::contents::{from_count, from_values, from_writes};
 use crate::storage::error::StorageCause;
 use crate::storage::format::{from_instance, from_progress, to_instance, to_progress};
 use crate::storage::invalid_part::InvalidPart;
-use crate::storage::record_file::{FIRST_POSITION, RecordFile, SECTOR};
+use crate::storage::record_file::RecordFile;
 use crate::storage::v1;
 
 /// Writes a checkpoint over the old contents of a file. Returns the number of its parts, which are
@@ -21,12 +21,12 @@ pub fn write(
     state: &StoredState<Store>,
     is_cancelled: impl Fn() -> bool,
 ) -> Result<u64, StorageCause> {
-    let (mut position, mut parts) = (FIRST_POSITION, 0);
+    let (mut position, mut parts) = (file.first_position(), 0);
     for part in encode(state) {
         if is_cancelled() {
             return Err(StorageCause::Cancelled);
         }
-        position = file.write(position, parts, &part, SECTOR as u64)?;
+        position = file.write(position, parts, &part, file.alignment())?;
         // Small steps do not hold up the writes of the journal.
         file.sync()?;
         parts += 1;
@@ -42,7 +42,7 @@ pub fn read(
     options: &Options,
 ) -> Result<StoredState<Store>, StorageCause> {
     let mut reader = CheckpointReader::new(options.quorums.replicas());
-    let mut position = FIRST_POSITION;
+    let mut position = file.first_position();
     for number in 0..parts {
         let record = file.read(position)?.filter(|record| record.number == number);
         let record = record.ok_or(InvalidPart("a part of the checkpoint"))?;
@@ -117,7 +117,7 @@ impl CheckpointReader {
             let progress = from_progress(&progress)?;
             self.reserved = Some(progress.reserved);
             progress.store_in(&mut self.durable);
-            self.contents.executed = part.executed;
+            self.contents.executed = from_count(part.executed)?;
         }
         for instance in part.instances {
             let (id, instance) = from_instance(instance, None)?;

@@ -3,6 +3,7 @@
 use crate::epaxos::command::{Key, Value};
 use crate::epaxos::journal::StoredContents;
 use crate::epaxos::stored_writes::StoredWrites;
+use crate::epaxos::validity::COUNT_MAX;
 use crate::net::stored::{decode_value, decode_writes, encode_value, encode_writes};
 use crate::storage::invalid_part::InvalidPart;
 use crate::storage::v1;
@@ -21,10 +22,15 @@ pub fn to_contents(contents: &StoredContents) -> v1::StoreContents {
 pub fn from_contents(stored: &v1::StoreContents) -> Result<StoredContents, InvalidPart> {
     let v1::StoreContents { executed, values, writes } = stored;
     Ok(StoredContents {
-        executed: *executed,
+        executed: from_count(*executed)?,
         values: from_values(values)?,
         writes: from_writes(writes)?,
     })
+}
+
+/// Checks a slot, or a number of instances.
+pub(super) fn from_count(stored: u64) -> Result<u64, InvalidPart> {
+    if stored < COUNT_MAX { Ok(stored) } else { Err(InvalidPart("a number of instances")) }
 }
 
 /// Converts keys and their values back.

@@ -30,7 +30,9 @@ pub enum StorageCause {
     #[error("the file {0} is missing; without it, the replica may have forgotten its votes")]
     Missing(&'static str),
     /// Another version of this program wrote the files.
-    #[error("the data has format version {0}, and this program reads version {FORMAT_VERSION}")]
+    #[error(
+        "the data has format version {0}, and this program reads versions 2 to {FORMAT_VERSION}"
+    )]
     Version(u64),
     /// The files belong to another replica or cluster.
     #[error("the data belongs to {found}, not to {expected}")]
@@ -43,6 +45,22 @@ pub enum StorageCause {
     /// A part of a file has an impossible content.
     #[error("{0}; the data is damaged")]
     Part(#[from] InvalidPart),
+    /// The journal has lost records that were on the disk.
+    #[error("the journal ends after {found} of {confirmed} confirmed records; the data is damaged")]
+    Lost {
+        /// The number of records up to the first invalid one.
+        found: u64,
+        /// The number of records that were on the disk.
+        confirmed: u64,
+    },
+    /// The data folder is the folder of a replica.
+    #[error("this is the folder of one replica; --data needs the folder that contains it")]
+    NotDataFolder,
+    /// The folder of a replica contains that of another one.
+    #[error(
+        "it contains the data of {0} in a folder of its own; to continue from it, pass this path to --data"
+    )]
+    Nested(String),
     /// The journal contradicts itself.
     #[error("{0}; the data is damaged")]
     Journal(#[from] JournalError),
@@ -62,5 +80,5 @@ pub enum StorageCause {
     Io(#[from] std::io::Error),
 }
 
-/// The version of the storage format that this program reads and writes.
-pub const FORMAT_VERSION: u64 = 2;
+/// The version of the storage format that this program writes. It migrates version 2.
+pub const FORMAT_VERSION: u64 = 3;

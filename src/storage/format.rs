@@ -7,7 +7,7 @@ use crate::epaxos::id::{Ballot, InstanceId, REPLICAS_MAX, ReplicaId};
 use crate::epaxos::instance::{Instance, Path, Phase, Proposal};
 use crate::epaxos::journal::{ChangedInstance, JournalEntry, LogProgress};
 use crate::net::stored::{decode_commands, encode_commands};
-use crate::storage::contents::{from_contents, to_contents};
+use crate::storage::contents::{from_contents, from_count, to_contents};
 use crate::storage::invalid_part::InvalidPart;
 use crate::storage::v1;
 
@@ -165,7 +165,7 @@ fn to_id(id: InstanceId) -> v1::InstanceId {
 }
 
 fn from_id(stored: &v1::InstanceId) -> Result<InstanceId, InvalidPart> {
-    Ok(InstanceId::new(from_replica(stored.replica)?, stored.slot))
+    Ok(InstanceId::new(from_replica(stored.replica)?, from_count(stored.slot)?))
 }
 
 /// Returns the replica with this number.

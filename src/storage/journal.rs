@@ -6,14 +6,21 @@
 //!
 //! Each write adds one record, and the next write begins only after the last one is on the disk.
 //! After an interruption, only the last record can therefore be incomplete. The journal then ends
-//! before it. A damaged record before others is an error instead: a replica must not forget its
-//! promises.
+//! before it. The loss of any other record is an error: a replica must not forget its promises.
+//!
+//! A journal that was cut short looks like a short journal. Each write therefore also sets a *mark* at
+//! the beginning of its file: the number of records before it, which are confirmed. It uses the two marks
+//! in turn, so that an interruption leaves one. When the journal is closed, all marks of both files
+//! confirm the last record as well.
+
+use std::io;
 
 use prost::Message;
+use tracing::warn;
 
 use crate::storage::error::StorageCause;
 use crate::storage::invalid_part::InvalidPart;
-use crate::storage::record_file::{FIRST_POSITION, NumberedRecord, RecordFile};
+use crate::storage::record_file::{NumberedRecord, RecordFile, UNPLACED_VERSION};
 use crate::storage::v1;
 
 /// A journal, open for reading and writing.
@@ -24,6 +31,8 @@ pub struct Journal {
     active: usize,
     /// The latest settings.
     settings: v1::JournalSettings,
+    /// Whether the marks are to confirm the last record when the journal is closed.
+    needs_marks: bool,
 }
 
 /// The part of the journal in one file.
@@ -34,64 +43,134 @@ struct Segment {
     first: u64,
     /// The number after the last record.
     end: u64,
-    /// The position after the last record.
+    /// The position of the last record.
+    last: u64,
+    /// The position after it.
     position: u64,
 }
 
 impl Segment {
+    /// Returns a segment without records. Its generation is the number of its first record.
+    fn new(file: &RecordFile, first: u64) -> Self {
+        let position = file.first_position();
+        Self { file: file.of_generation(first), first, end: first, last: position, position }
+    }
+
     /// Reads the records of a file up to the first one that does not continue the others. Returns
     /// the latest settings as well.
-    fn read(file: RecordFile) -> Result<(Self, v1::JournalSettings), StorageCause> {
-        let mut segment = Self { file, first: 0, end: 0, position: FIRST_POSITION };
+    fn read(file: &RecordFile) -> Result<(Self, v1::JournalSettings), StorageCause> {
+        let mut segment = Self::new(file, file.first_number()?);
         let mut latest = v1::JournalSettings::default();
-        while let Some(record) = segment.file.read(segment.position)? {
-            let is_first = segment.position == FIRST_POSITION;
-            if is_first {
-                segment.first = record.number;
-            } else if record.number != segment.end {
-                // It belongs to an earlier use of the file.
-                break;
-            }
+        while let Some(record) = segment.file.read(segment.position)?
+            && record.number == segment.end
+        {
             // The type has no entries, so this skips them.
             let settings = v1::JournalSettings::decode(record.body.as_slice());
             let settings = settings.map_err(|_| InvalidPart("a record of the journal"))?;
             latest = v1::JournalSettings {
                 checkpoint: settings.checkpoint.or(latest.checkpoint),
                 peers: settings.peers.or(latest.peers),
+                starts: settings.starts.or(latest.starts),
             };
-            segment.end = record.number + 1;
-            segment.position = record.next;
+            segment.advance(record.next);
         }
-        Ok((segment, latest))
+        Ok((if segment.bytes() == 0 { Self::new(file, 0) } else { segment }, latest))
+    }
+
+    fn has_marks(&self) -> bool {
+        self.file.version() > UNPLACED_VERSION
+    }
+
+    /// Adds a record that ends before the position `next`.
+    fn advance(&mut self, next: u64) {
+        (self.end, self.last, self.position) = (self.end + 1, self.position, next);
     }
 
     /// Returns the number of bytes in the records.
     fn bytes(&self) -> u64 {
-        self.position - FIRST_POSITION
+        self.position - self.file.first_position()
     }
 }
 
 impl Journal {
-    /// Opens the journal in these files.
+    /// Opens the journal in these files, for writing.
+    #[expect(clippy::needless_pass_by_value, reason = "the signature is released")]
     pub fn open(files: [RecordFile; 2]) -> Result<Self, StorageCause> {
-        let [first, second] = files;
-        let ((first, older), (second, newer)) = (Segment::read(first)?, Segment::read(second)?);
+        let mut journal = Self::read(&files)?;
+        journal.store_last_again()?;
+        Ok(journal)
+    }
+
+    /// Reads the journal in these files, and changes nothing.
+    pub(super) fn read(files: &[RecordFile; 2]) -> Result<Self, StorageCause> {
+        let ((first, older), (second, newer)) =
+            (Segment::read(&files[0])?, Segment::read(&files[1])?);
         let active = usize::from(second.end > first.end);
         let settings = if active == 0 { older } else { newer };
-        let journal = Self { segments: [first, second], active, settings };
+        let journal = Self { segments: [first, second], active, settings, needs_marks: false };
         journal.check_complete()?;
-        // An earlier process may have ended before these records were on the disk.
-        journal.segments.iter().try_for_each(|segment| segment.file.sync())?;
         Ok(journal)
+    }
+
+    /// Returns a journal without records, whatever the files contain.
+    pub(super) fn empty(files: &[RecordFile; 2], settings: v1::JournalSettings) -> Self {
+        let segments = files.each_ref().map(|file| Segment::new(file, 0));
+        Self { segments, active: 0, settings, needs_marks: false }
+    }
+
+    /// Writes the marks and the settings of an [empty](Journal::empty) journal.
+    pub(super) fn create(&mut self) -> Result<(), StorageCause> {
+        self.confirm_all()?;
+        if self.settings == v1::JournalSettings::default() {
+            return Ok(());
+        }
+        self.append(v1::JournalRecord::default())
+    }
+
+    /// Writes the last record again, unless it is confirmed. If the sync of an earlier process has failed,
+    /// the record may be only in the cache, and Linux would never write it: it counts it as written.
+    pub(super) fn store_last_again(&mut self) -> Result<(), StorageCause> {
+        let Segment { file, end, last, .. } = &self.segments[self.active];
+        if self.confirmed()? < *end {
+            let record = file.read(*last)?.ok_or(InvalidPart("a record of the journal"))?;
+            file.write(*last, record.number, &record.body, file.alignment())?;
+            file.sync()?;
+        }
+        self.needs_marks = true;
+        Ok(())
+    }
+
+    /// Returns the number of records that the marks confirm.
+    fn confirmed(&self) -> Result<u64, StorageCause> {
+        let mut confirmed = 0;
+        for Segment { file, .. } in self.segments.iter().filter(|it| it.has_marks()) {
+            let highest = file.marks()?.iter().map(|mark| mark.number).max();
+            confirmed = confirmed.max(highest.ok_or(InvalidPart("the beginning of the journal"))?);
+        }
+        Ok(confirmed)
+    }
+
+    /// Confirms all records in all marks.
+    fn confirm_all(&self) -> io::Result<()> {
+        for Segment { file, .. } in self.segments.iter().filter(|it| it.has_marks()) {
+            for is_second in [false, true] {
+                file.set_mark(is_second, self.end(), &[])?;
+                file.sync()?;
+            }
+        }
+        Ok(())
     }
 
     /// Returns an error if a necessary record is missing or damaged.
     fn check_complete(&self) -> Result<(), StorageCause> {
         let [active, other] = [&self.segments[self.active], &self.segments[1 - self.active]];
-        let first = self.first_needed();
+        let (first, confirmed) = (self.first_needed(), self.confirmed()?);
+        if active.end < confirmed {
+            return Err(StorageCause::Lost { found: active.end, confirmed });
+        }
         let mut is_complete = active.first <= first && first <= active.end
             || other.first <= first && other.end == active.first;
-        for segment in &self.segments {
+        for segment in self.segments.iter().filter(|segment| !segment.has_marks()) {
             is_complete &= !segment.file.has_later(segment.position, active.end)?;
         }
         if is_complete { Ok(()) } else { Err(InvalidPart("a record of the journal").into()) }
@@ -126,16 +205,23 @@ impl Journal {
         if let Some(peers) = &record.peers {
             self.settings.peers = Some(peers.clone());
         }
-        let segment = &mut self.segments[self.active];
-        if segment.position == FIRST_POSITION {
-            // The next checkpoint lets the other file be overwritten.
-            let v1::JournalSettings { checkpoint, peers } = self.settings.clone();
-            (record.checkpoint, record.peers) = (checkpoint, peers);
+        if let Some(starts) = &record.starts {
+            self.settings.starts = Some(starts.clone());
         }
+        let segment = &mut self.segments[self.active];
+        if segment.bytes() == 0 {
+            // The next checkpoint lets the other file be overwritten.
+            let v1::JournalSettings { checkpoint, peers, starts } = self.settings.clone();
+            (record.checkpoint, record.peers, record.starts) = (checkpoint, peers, starts);
+        }
+        self.needs_marks = false;
         let next = segment.file.write_message(segment.position, segment.end, &record, GROWTH)?;
+        if segment.has_marks() {
+            segment.file.set_mark(segment.end % 2 == 1, segment.end, &[])?;
+        }
         segment.file.sync()?;
-        segment.position = next;
-        segment.end += 1;
+        segment.advance(next);
+        self.needs_marks = true;
         Ok(())
     }
 
@@ -146,8 +232,7 @@ impl Journal {
         let other = &mut self.segments[1 - self.active];
         if other.end <= first {
             other.file.truncate(REUSED_MAX)?;
-            *other =
-                Segment { first: end, end, position: FIRST_POSITION, file: other.file.clone() };
+            *other = Segment::new(&other.file, end);
             self.active = 1 - self.active;
         }
         Ok(part)
@@ -159,6 +244,16 @@ impl Journal {
         let mut segments = self.segments.clone();
         segments.sort_by_key(|segment| segment.end);
         JournalPart { segments, first, end: self.end() }
+    }
+}
+
+impl Drop for Journal {
+    fn drop(&mut self) {
+        if self.needs_marks
+            && let Err(error) = self.confirm_all()
+        {
+            warn!("cannot close the journal: {error}; the next start treats it as after a crash");
+        }
     }
 }
 
@@ -192,7 +287,7 @@ impl JournalPart {
         let invalid = || InvalidPart("a record of the journal");
         let mut expected = self.first;
         for segment in &self.segments {
-            let mut position = FIRST_POSITION;
+            let mut position = segment.file.first_position();
             while position < segment.position && expected < segment.end {
                 let record = segment.file.read(position)?.ok_or_else(invalid)?;
                 let NumberedRecord { number, body, next } = record;

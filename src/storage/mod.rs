@@ -21,11 +21,13 @@
 pub mod checkpoint;
 pub mod contents;
 pub mod error;
+mod folder;
 pub mod format;
 pub mod identity;
 pub mod invalid_part;
 pub mod journal;
 pub mod medium;
+mod opening;
 pub mod record_file;
 pub mod replica_storage;
 pub mod summary;

@@ -1,33 +1,34 @@
-//! The folder of a replica: its files, and how they are read and written.
+//! The stored state of a replica, and how it is read and written.
 
-use std::fs::{self, File, OpenOptions, TryLockError};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::epaxos::id::{REPLICAS_MAX, ReplicaId};
+use tracing::info;
+
+use crate::epaxos::id::ReplicaId;
 use crate::epaxos::journal::JournalEntry;
 use crate::epaxos::replica::{Options, StoredState};
 use crate::kv::Store;
-use crate::storage::error::{StorageCause, StorageError};
+use crate::net::handshake::history::Starts;
+use crate::storage::error::{FORMAT_VERSION, StorageCause, StorageError};
+use crate::storage::folder::{self, FILES, Media};
 use crate::storage::format::{from_entry, from_replica, to_entry};
 use crate::storage::identity::StorageIdentity;
 use crate::storage::invalid_part::InvalidPart;
-use crate::storage::journal::{Journal, JournalPart};
+use crate::storage::journal::JournalPart;
 use crate::storage::medium::Medium;
+use crate::storage::opening::OpenFiles;
 use crate::storage::record_file::RecordFile;
 use crate::storage::{checkpoint, v1};
 
-/// The names of the files: first those of the journal, then those of the checkpoints.
-const FILES: [&str; 4] = ["journal-0", "journal-1", "checkpoint-0", "checkpoint-1"];
+pub use crate::storage::folder::{has_data, replica_folder, replica_folders};
 
 /// The open files of a replica. No other process can open them.
 #[derive(Debug)]
 pub struct ReplicaStorage {
     path: PathBuf,
-    identity: StorageIdentity,
-    journal: Journal,
-    checkpoints: [RecordFile; 2],
+    files: OpenFiles,
     /// The size of the valid checkpoint in bytes.
     checkpoint_bytes: u64,
 }
@@ -41,13 +42,15 @@ pub struct StorageChanges {
     pub peers: Option<Vec<(ReplicaId, u128)>>,
     /// A new checkpoint, which replaces the last one.
     pub checkpoint: Option<NewCheckpoint>,
+    /// The known starts of this replica and of the others, if they have changed.
+    pub starts: Option<Starts>,
 }
 
 impl StorageChanges {
     /// Returns whether there is nothing to store.
     pub fn is_empty(&self) -> bool {
-        let Self { entries, peers, checkpoint } = self;
-        entries.is_empty() && peers.is_none() && checkpoint.is_none()
+        let Self { entries, peers, checkpoint, starts } = self;
+        entries.is_empty() && peers.is_none() && checkpoint.is_none() && starts.is_none()
     }
 }
 
@@ -68,6 +71,7 @@ pub struct CheckpointSource {
 /// The files that contain a state.
 #[derive(Debug)]
 struct StateFiles {
+    replica: ReplicaId,
     /// The valid checkpoint, and the number of its parts.
     checkpoint: Option<(RecordFile, u64)>,
     /// The journal since the checkpoint.
@@ -95,8 +99,9 @@ impl CheckpointSource {
             Some(copy) => *copy,
             None => self.files.load(options, &is_cancelled)?,
         };
-        let parts = checkpoint::write(&target, &state, is_cancelled)?;
-        Ok(NewCheckpoint(v1::Checkpoint { file, parts, end: self.files.journal.end() }))
+        let end = self.files.journal.end();
+        let parts = checkpoint::write(&target.of_generation(end), &state, is_cancelled)?;
+        Ok(NewCheckpoint(v1::Checkpoint { file, parts, end }))
     }
 }
 
@@ -107,6 +112,7 @@ impl StateFiles {
         options: &Options,
         is_cancelled: impl Fn() -> bool,
     ) -> Result<StoredState<Store>, StorageCause> {
+        let options = &Options { id: self.replica, ..options.clone() };
         let mut state = match &self.checkpoint {
             Some((file, parts)) => checkpoint::read(file, *parts, options)?,
             None => StoredState::new(options.id, options.quorums.replicas()),
@@ -121,109 +127,91 @@ impl StateFiles {
             }
             Ok(())
         })?;
+        let StoredState { durable, store, reserved } = &state;
+        let checked = durable.check(options.id, Some(store.executed()), *reserved);
+        let replica = options.id;
+        checked
+            .map_err(|invalid| StorageCause::State { replica, violation: invalid.to_string() })?;
         Ok(state)
     }
 }
 
-/// Returns the folder of a replica in a data folder.
-pub fn replica_folder(folder: &Path, replica: ReplicaId) -> PathBuf {
-    folder.join(format!("replica-{}", replica.0))
-}
-
-/// Returns the folders of all replicas in a data folder, in order.
-pub fn replica_folders(folder: &Path) -> io::Result<Vec<PathBuf>> {
-    let mut folders = Vec::new();
-    for id in ReplicaId::all(REPLICAS_MAX) {
-        let path = replica_folder(folder, id);
-        if path.try_exists()? {
-            folders.push(path);
-        }
-    }
-    Ok(folders)
-}
-
 impl ReplicaStorage {
     /// Opens the files of a replica in `folder`. If there are none, creates them with this
-    /// identity; otherwise the incarnation in the files remains.
+    /// identity; otherwise the incarnation in the files remains. Migrates files of an earlier version.
     pub fn open(folder: &Path, identity: StorageIdentity) -> Result<Self, StorageError> {
         let path = replica_folder(folder, identity.replica);
-        let in_folder = |cause| StorageError { path: path.clone(), cause };
-        create(folder, &path, identity).map_err(in_folder)?;
-        let storage = Self::open_existing(&path)?;
-        let found = storage.identity;
-        if (found.replica, found.replicas) != (identity.replica, identity.replicas) {
-            let name = |it: StorageIdentity| format!("{} of {} replicas", it.replica, it.replicas);
-            let (found, expected) = (name(found), name(identity));
-            return Err(in_folder(StorageCause::Identity { found, expected }));
-        }
-        Ok(storage)
+        let media = folder::create(folder, &path).and_then(|()| folder::open(&path, true));
+        media.and_then(|media| Self::open_as(&path, media, identity)).map_err(|cause| {
+            let is_outer = matches!(cause, StorageCause::NotDataFolder);
+            StorageError { path: if is_outer { folder.to_owned() } else { path }, cause }
+        })
     }
 
-    /// Opens the existing folder of any replica.
+    /// Opens the existing folder of any replica. Migrates files of an earlier version.
     pub fn open_existing(path: &Path) -> Result<Self, StorageError> {
-        let open = |name| -> Result<Arc<dyn Medium>, StorageCause> {
-            let file = OpenOptions::new().read(true).write(true).open(path.join(name));
-            let file = file.map_err(|error| match error.kind() {
-                io::ErrorKind::NotFound => StorageCause::Missing(name),
-                _ => error.into(),
-            })?;
-            file.try_lock().map_err(|error| match error {
-                TryLockError::WouldBlock => StorageCause::InUse,
-                TryLockError::Error(error) => error.into(),
-            })?;
-            Ok(Arc::new(file))
-        };
-        let [a, b, c, d] = FILES.map(open);
-        let media = || Ok([a?, b?, c?, d?]);
-        let opened = media().and_then(|media| Self::from_media(path, media));
+        let opened = folder::open(path, true).and_then(|media| Self::read(path, media)?.writable());
         opened.map_err(|cause| StorageError { path: path.to_owned(), cause })
     }
 
-    /// Opens the storage of a replica on other media than files, or creates it there.
+    /// Opens the existing folder of any replica for reading. Changes no file.
+    pub fn inspect(path: &Path) -> Result<Self, StorageError> {
+        let opened = folder::open(path, false).and_then(|media| Self::read(path, media));
+        opened.map_err(|cause| StorageError { path: path.to_owned(), cause })
+    }
+
+    /// Like [`ReplicaStorage::open`], on other media than files.
     pub fn on_media(
         media: [Arc<dyn Medium>; 4],
         identity: StorageIdentity,
     ) -> Result<Self, StorageError> {
         let path = replica_folder(Path::new(""), identity.replica);
-        let create = || {
-            let files = media.clone().map(RecordFile::new);
-            for file in files {
-                if file.owner()?.is_none() {
-                    file.set_owner(identity)?;
-                }
-            }
-            Self::from_media(&path, media)
-        };
-        create().map_err(|cause| StorageError { path: path.clone(), cause })
+        Self::open_as(&path, media, identity).map_err(|cause| StorageError { path, cause })
     }
 
-    fn from_media(path: &Path, media: [Arc<dyn Medium>; 4]) -> Result<Self, StorageCause> {
-        let files = media.map(RecordFile::new);
-        let mut owners = Vec::new();
-        for file in &files {
-            let empty = || StorageCause::Foreign("a file is empty".to_owned());
-            owners.push(file.owner()?.ok_or_else(empty)?);
+    fn open_as(path: &Path, media: Media, identity: StorageIdentity) -> Result<Self, StorageCause> {
+        OpenFiles::create(&media, identity)?;
+        let storage = Self::read(path, media)?;
+        let found = storage.identity();
+        if (found.replica, found.replicas) != (identity.replica, identity.replicas) {
+            let name = |it: StorageIdentity| format!("{} of {} replicas", it.replica, it.replicas);
+            return Err(StorageCause::Identity { found: name(found), expected: name(identity) });
         }
-        let identity = owners[0];
-        if owners.iter().any(|owner| *owner != identity) {
-            return Err(StorageCause::Foreign("its files belong to different replicas".to_owned()));
-        }
-        let [first, second, checkpoints @ ..] = files;
-        let journal = Journal::open([first, second])?;
-        let mut storage =
-            Self { path: path.to_owned(), identity, journal, checkpoints, checkpoint_bytes: 0 };
+        storage.writable()
+    }
+
+    fn read(path: &Path, media: Media) -> Result<Self, StorageCause> {
+        let files = OpenFiles::read(media)?;
+        let mut storage = Self { path: path.to_owned(), files, checkpoint_bytes: 0 };
         storage.measure_checkpoint()?;
         Ok(storage)
     }
 
+    fn writable(mut self) -> Result<Self, StorageCause> {
+        if self.files.is_former() {
+            let StorageIdentity { replica, replicas, .. } = self.identity();
+            info!("{replica} migrates {} to version {FORMAT_VERSION}", self.path.display());
+            let state = self.state_files()?.load(&Options::new(replica, replicas), || false)?;
+            self.files.begin_migration(|file| checkpoint::write(file, &state, || false))?;
+        }
+        self.files.prepare_writing()?;
+        self.measure_checkpoint()?;
+        Ok(self)
+    }
+
+    /// Returns the version of the format of the files.
+    pub fn version(&self) -> u64 {
+        self.files.version()
+    }
+
     /// Returns the owner of the files.
     pub fn identity(&self) -> StorageIdentity {
-        self.identity
+        self.files.identity
     }
 
     /// Returns whether the replica has stored any state.
     pub fn has_state(&self) -> bool {
-        self.journal.end() > 0
+        self.files.journal.end() > 0 || self.files.journal.settings().checkpoint.is_some()
     }
 
     /// Returns the size of all files in bytes.
@@ -239,11 +227,12 @@ impl ReplicaStorage {
     }
 
     fn append(&mut self, changes: &StorageChanges) -> Result<(), StorageCause> {
-        let StorageChanges { entries, peers, checkpoint } = changes;
-        self.journal.append(v1::JournalRecord {
+        let StorageChanges { entries, peers, checkpoint, starts } = changes;
+        self.files.journal.append(v1::JournalRecord {
             entries: entries.iter().map(to_entry).collect(),
             peers: peers.as_deref().map(to_peers),
             checkpoint: checkpoint.as_ref().map(|NewCheckpoint(checkpoint)| *checkpoint),
+            starts: starts.clone().map(|Starts { own, peers }| v1::KnownStarts { own, peers }),
         })?;
         if checkpoint.is_some() {
             self.measure_checkpoint()?;
@@ -253,7 +242,7 @@ impl ReplicaStorage {
 
     /// Returns the size of the journal since the last checkpoint, in bytes.
     pub fn journal_bytes(&self) -> u64 {
-        self.journal.bytes()
+        self.files.journal.bytes()
     }
 
     /// Returns the size of the last checkpoint in bytes, or 0 if there is none.
@@ -269,10 +258,14 @@ impl ReplicaStorage {
 
     /// Returns the file of the valid checkpoint, and the number of its parts.
     fn checkpoint(&self) -> Result<Option<(RecordFile, u64)>, StorageCause> {
-        let Some(checkpoint) = &self.journal.settings().checkpoint else { return Ok(None) };
-        let file = self.checkpoints.get(checkpoint.file as usize);
-        let file = file.ok_or(InvalidPart("the number of the checkpoint"))?;
-        Ok(Some((file.clone(), checkpoint.parts)))
+        let Some(checkpoint) = &self.files.journal.settings().checkpoint else { return Ok(None) };
+        let file = self.files.checkpoint_file(checkpoint.file)?;
+        Ok(Some((file.of_generation(checkpoint.end), checkpoint.parts)))
+    }
+
+    fn state_files(&self) -> Result<StateFiles, StorageCause> {
+        let (replica, journal) = (self.identity().replica, self.files.journal.records());
+        Ok(StateFiles { replica, checkpoint: self.checkpoint()?, journal })
     }
 
     /// Begins a checkpoint of the stored state. The caller writes it in another thread, and passes
@@ -280,10 +273,13 @@ impl ReplicaStorage {
     pub fn begin_checkpoint(&mut self) -> Result<CheckpointSource, StorageError> {
         let mut begin = || {
             let checkpoint = self.checkpoint()?;
-            let last = self.journal.settings().checkpoint.map(|checkpoint| checkpoint.file);
-            let file = u32::from(last == Some(0));
-            let target = (self.checkpoints[file as usize].clone(), file);
-            let files = StateFiles { checkpoint, journal: self.journal.split()? };
+            let file = self.files.spare_checkpoint();
+            let target = (self.files.checkpoint_file(file)?.clone(), file);
+            let files = StateFiles {
+                replica: self.identity().replica,
+                checkpoint,
+                journal: self.files.journal.split()?,
+            };
             Ok(CheckpointSource { files, copy: None, target })
         };
         begin().map_err(|cause| self.error(cause))
@@ -291,18 +287,13 @@ impl ReplicaStorage {
 
     /// Loads the state of the replica. `options` are its options.
     pub fn load(&self, options: &Options) -> Result<StoredState<Store>, StorageError> {
-        let options = Options { id: self.identity.replica, ..options.clone() };
-        let state = self.checkpoint().map(|checkpoint| {
-            let journal = self.journal.records();
-            StateFiles { checkpoint, journal }
-        });
-        let loaded = state.and_then(|state| state.load(&options, || false));
+        let loaded = self.state_files().and_then(|files| files.load(options, || false));
         loaded.map_err(|cause| self.error(cause))
     }
 
     /// Returns the known incarnations of other replicas.
     pub fn peers(&self) -> Result<Vec<(ReplicaId, u128)>, StorageError> {
-        let peers = self.journal.settings().peers.iter().flat_map(|stored| &stored.peers);
+        let peers = self.files.journal.settings().peers.iter().flat_map(|stored| &stored.peers);
         let peers = peers.map(|peer| {
             let invalid = InvalidPart("the list of incarnations");
             let incarnation = peer.incarnation.as_slice().try_into().map_err(|_| invalid)?;
@@ -311,36 +302,16 @@ impl ReplicaStorage {
         peers.collect::<Result<_, InvalidPart>>().map_err(|part| self.error(part.into()))
     }
 
+    /// Returns the known starts of this replica and of the others.
+    pub fn starts(&self) -> Starts {
+        let stored = self.files.journal.settings().starts.clone().unwrap_or_default();
+        Starts { own: stored.own, peers: stored.peers }
+    }
+
     /// Returns an error that names this folder.
     pub fn error(&self, cause: StorageCause) -> StorageError {
         StorageError { path: self.path.clone(), cause }
     }
-}
-
-/// Creates the folder of a replica, unless it exists.
-fn create(folder: &Path, path: &Path, identity: StorageIdentity) -> Result<(), StorageCause> {
-    // A replica that overlooks its old data would forget its promises.
-    if path.with_extension("redb").try_exists()? {
-        return Err(StorageCause::Version(1));
-    }
-    if path.try_exists()? {
-        return Ok(());
-    }
-    // A folder whose creation was interrupted is incomplete. It has another name until then.
-    let new = path.with_extension("new");
-    match fs::remove_dir_all(&new) {
-        Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error.into()),
-        _ => {}
-    }
-    fs::create_dir_all(&new)?;
-    for name in FILES {
-        let file = File::create_new(new.join(name))?;
-        RecordFile::new(Arc::new(file)).set_owner(identity)?;
-    }
-    File::open(&new)?.sync_all()?;
-    fs::rename(&new, path)?;
-    // The folder must not vanish after a power failure.
-    Ok(File::open(folder)?.sync_all()?)
 }
 
 fn to_peers(peers: &[(ReplicaId, u128)]) -> v1::Peers {

@@ -20,6 +20,8 @@ pub struct StorageSummary {
     pub path: PathBuf,
     /// Its owner.
     pub identity: StorageIdentity,
+    /// The version of its format.
+    pub version: u64,
     /// The size of its files, in bytes.
     pub bytes: u64,
     /// The number of keys in the store.
@@ -47,7 +49,7 @@ impl StorageSummary {
     /// Reads a folder, and verifies all of it: the checksums, the journal, and the invariants of the
     /// state.
     pub fn read(path: &Path) -> Result<Self, StorageError> {
-        let storage = ReplicaStorage::open_existing(path)?;
+        let storage = ReplicaStorage::inspect(path)?;
         let identity = storage.identity();
         let options = Options::new(identity.replica, identity.replicas);
         let state = storage.load(&options)?;
@@ -67,7 +69,8 @@ impl StorageSummary {
             retained: durable.instances.row(row).count(),
         });
         let rows = rows.collect();
-        Ok(Self { path: path.to_owned(), identity, bytes, keys, digest, executed, rows })
+        let version = storage.version();
+        Ok(Self { path: path.to_owned(), identity, version, bytes, keys, digest, executed, rows })
     }
 
     /// Returns the summary as several lines of text.
@@ -102,6 +105,7 @@ impl StorageSummary {
             "folder": self.path.to_string_lossy(),
             "replica": self.identity.replica.0,
             "replicas": self.identity.replicas,
+            "version": self.version,
             "bytes": self.bytes,
             "keys": self.keys,
             "digest": format!("{:016x}", self.digest),

@@ -80,7 +80,7 @@ impl TestConfig {
 
 /// The reason why the other replicas reject R2 after its restart.
 const AMNESIA: &str = "R2 came back without its data; it could contradict its own votes. Start it with \
-                       its data folder (--data), or restart the whole cluster without data.";
+                       its own data folder (--data); without one, it cannot return.";
 
 /// Kills R2 of a cluster and starts it again. The new process must exit, and the other replicas
 /// must continue.

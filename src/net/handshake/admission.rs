@@ -9,16 +9,22 @@
 //! reject only its configuration, the configuration of the peers may be the wrong one; the replica
 //! then continues as long as enough peers accept it.
 //!
+//! The same holds for a replica with an old copy of its data ([`history`](super::history)). But the word of
+//! a peer counts only if this replica accepts the peer. A stranger rejects every replica of the cluster, and
+//! must not stop them. Its rejection is like one of the configuration: the majority decides.
+//!
 //! A rejected replica keeps dialling, and a peer that accepts the replica withdraws the rejection.
 //! A cluster whose replicas all restart therefore recovers, even if an old process is still up for
 //! a moment. If a majority of the replicas keeps rejecting one replica, the cluster continues
 //! without it. The replica is then [excluded](MembershipStatus::Excluded), and its process should
 //! end.
 
-use std::fmt;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::Duration;
+mod peers;
 
+use std::fmt;
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+
+use futures::future::BoxFuture;
 use tokio::sync::watch;
 use tokio::time::Instant;
 use tonic::metadata::MetadataMap;
@@ -26,22 +32,14 @@ use tonic::{Code, Status};
 use tracing::warn;
 
 use crate::epaxos::id::{REPLICAS_MAX, ReplicaId};
+use crate::net::handshake::admission::peers::{Introduction, Peer, PeerRejection, Peers};
+use crate::net::handshake::history::{FEATURES, Footprint, Starts};
 use crate::net::handshake::{
-    Admitted, AnswerError, Handshake, Hello, HelloError, Incarnation, KNOWN_AS, KnownPeer,
-    REJECTION, REPLICAS, RESTARTED, Rejection, SECOND, insert, known_as,
+    Admitted, AnswerError, Handshake, Hello, HelloError, Incarnation, KNOWN_AS, OUTDATED,
+    REJECTION, REPLICAS, RESTARTED, Rejection, SECOND, insert,
 };
 
-/// Whether the other replicas accept this one.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum MembershipStatus {
-    /// The replica takes part in the cluster.
-    Member,
-    /// The replica does not take part, for this reason. It keeps dialling.
-    Rejected(Arc<str>),
-    /// The replica cannot take part any more, for this reason: a majority keeps rejecting it, or it
-    /// cannot store its state.
-    Excluded(Arc<str>),
-}
+pub use self::peers::MembershipStatus;
 
 /// A callback that receives a message for each rejection, and for the end of a rejection.
 #[derive(Clone)]
@@ -93,6 +91,22 @@ impl fmt::Debug for PeerRecorder {
     }
 }
 
+/// What the handshakes need from a replica with a data folder.
+pub struct StoredPast {
+    /// The footprints of all replicas in the stored state, at the start.
+    pub at_start: Vec<Footprint>,
+    /// Returns the present footprints. `None` if the replica has stopped.
+    pub footprints: Box<dyn Fn() -> BoxFuture<'static, Option<Vec<Footprint>>> + Send + Sync>,
+    /// Stores the known starts.
+    pub record: Box<dyn Fn(Starts) + Send + Sync>,
+}
+
+impl fmt::Debug for StoredPast {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("StoredPast").field("at_start", &self.at_start).finish_non_exhaustive()
+    }
+}
+
 /// The handshakes of one replica. Cheap to clone; clones share their state.
 #[derive(Clone, Debug)]
 pub struct PeerAdmission(Arc<AdmissionState>);
@@ -102,42 +116,10 @@ struct AdmissionState {
     identity: Hello,
     report: RejectionReporter,
     record: PeerRecorder,
-    peers: Mutex<Vec<Peer>>,
+    peers: Mutex<Peers>,
+    /// `None` without a data folder.
+    stored: OnceLock<StoredPast>,
     status: watch::Sender<MembershipStatus>,
-}
-
-/// The state of one peer.
-#[derive(Clone, Debug, Default)]
-struct Peer {
-    /// The first known incarnation.
-    incarnation: Option<Incarnation>,
-    /// Number of open streams from the peer.
-    open: usize,
-    /// The last reported rejections: of the peer by this replica, and of this replica by the peer.
-    reported: [Option<String>; 2],
-    /// Whether the peer has accepted this replica, and has not rejected it since.
-    accepted: bool,
-    /// The peer's rejection of this replica, until the peer accepts it.
-    rejection: Option<PeerRejection>,
-}
-
-/// The rejection of this replica by a peer.
-#[derive(Clone, Debug)]
-struct PeerRejection {
-    reason: Arc<str>,
-    /// Whether the reason is this replica's incarnation, and not its configuration.
-    incarnation: bool,
-    /// Number of replicas in the peer's configuration. `usize::MAX` if the peer did not send it.
-    replicas: usize,
-    first: Instant,
-    last: Instant,
-}
-
-impl Peer {
-    fn known(&self) -> Option<KnownPeer> {
-        let connected = self.open > 0;
-        self.incarnation.map(|incarnation| KnownPeer { incarnation, connected })
-    }
 }
 
 /// An open stream from a peer. Dropping it records the end of the stream.
@@ -145,7 +127,7 @@ struct OpenStream(PeerAdmission, ReplicaId);
 
 impl Drop for OpenStream {
     fn drop(&mut self) {
-        self.0.peers()[self.1.index()].open -= 1;
+        self.0.peers().all[self.1.index()].open -= 1;
     }
 }
 
@@ -170,8 +152,21 @@ impl PeerAdmission {
             peers[id.index()].incarnation = Some(*incarnation);
         }
         let (status, _) = watch::channel(MembershipStatus::Member);
-        let peers = Mutex::new(peers);
-        Self(Arc::new(AdmissionState { identity, report, record, peers, status }))
+        let peers = Mutex::new(Peers { all: peers, starts: None, has_spoken: false });
+        let stored = OnceLock::new();
+        Self(Arc::new(AdmissionState { identity, report, record, peers, stored, status }))
+    }
+
+    /// Lets the handshakes recognize old copies of data folders. `starts` are on the disk, and end with the
+    /// present one. Call this once, before the first handshake.
+    pub fn compare_past(&self, starts: Starts, past: StoredPast) {
+        self.peers().starts = Some(starts);
+        self.0.stored.set(past).expect("a replica has one data folder");
+    }
+
+    /// Returns the features of a peer. `None` before its first handshake.
+    pub fn features_of(&self, peer: ReplicaId) -> Option<Vec<String>> {
+        self.peers().all[peer.index()].supports.clone()
     }
 
     /// Excludes this replica from its cluster, for a reason of its own.
@@ -179,16 +174,60 @@ impl PeerAdmission {
         self.0.status.send_replace(MembershipStatus::Excluded(reason));
     }
 
-    /// Records the incarnation of a peer, unless one is known.
-    fn learn(&self, peers: &mut [Peer], id: ReplicaId, incarnation: Incarnation) {
-        if peers[id.index()].incarnation.is_some() {
-            // A different one would have been rejected.
-            return;
+    /// Records what an accepted peer has said.
+    fn learn(&self, peers: &mut Peers, them: &Introduction) {
+        let (id, history) = (them.hello.replica, &them.history);
+        peers.has_spoken = true;
+        if peers.learn_roster(self.identity(), &history.roster) {
+            let known = ReplicaId::all(REPLICAS_MAX).zip(&peers.all);
+            let known = known.filter_map(|(id, peer)| Some((id, peer.incarnation?)));
+            (self.0.record.0)(known.collect());
         }
-        peers[id.index()].incarnation = Some(incarnation);
-        let known = ReplicaId::all(peers.len()).zip(peers.iter());
-        let known = known.filter_map(|(id, peer)| Some((id, peer.incarnation?)));
-        (self.0.record.0)(known.collect());
+        let supports: Vec<_> = history.supports.iter().cloned().collect();
+        let lacking: Vec<_> =
+            FEATURES.into_iter().filter(|it| !history.supports.contains(*it)).collect();
+        let before = peers.all[id.index()].supports.replace(supports.clone());
+        if before != Some(supports) && !lacking.is_empty() {
+            warn!("{id} runs an earlier release, without these features: {}", lacking.join(", "));
+        }
+    }
+
+    /// Records the last start of a peer that has accepted this replica. Before that, the peer may still find
+    /// its data outdated. Its true folder would then lack the recorded start.
+    fn learn_start(&self, peers: &mut Peers, them: &Introduction) {
+        if let (Some(starts), Some(stored)) = (&mut peers.starts, self.0.stored.get())
+            && them.history.starts.last().is_some_and(|it| starts.learn(them.hello.replica, *it))
+        {
+            (stored.record)(starts.clone());
+        }
+    }
+
+    /// Checks a peer, and checks this replica against the footprint at the peer. `own` is the present
+    /// footprint of this replica, if it was taken after the peer's.
+    fn check(
+        &self,
+        peers: &mut Peers,
+        them: &Introduction,
+        own: Option<&Footprint>,
+    ) -> Result<(), Rejection> {
+        let (me, id) = (self.identity(), them.hello.replica);
+        peers.all[id.index()].introduced = Some(them.clone());
+        peers.check(me, them)?;
+        // The replica may have used slots again since its start, but no peer knows that yet.
+        let at_start = self.0.stored.get().filter(|_| !peers.has_spoken);
+        let own = at_start.map(|stored| &stored.at_start[me.replica.index()]).or(own);
+        let knows_me = them.history.roster.0[me.replica.index()] == Some(me.incarnation);
+        let footprints = own.zip(them.history.footprint.as_ref()).filter(|_| knows_me);
+        let evidence = footprints.and_then(|(own, known)| own.lacks(me.replica, id, known));
+        let knows_more = &mut peers.all[id.index()].knows_more;
+        *knows_more = knows_more.take().or(evidence.map(|it| Rejection::Outdated(me.replica, it)));
+        knows_more.clone().map_or(Ok(()), Err)
+    }
+
+    /// Returns the present footprints of all replicas. Empty without a data folder.
+    async fn footprints(&self) -> Vec<Footprint> {
+        let Some(stored) = self.0.stored.get() else { return Vec::new() };
+        (stored.footprints)().await.unwrap_or_default()
     }
 
     /// Returns the data with which the replica identifies itself.
@@ -201,7 +240,7 @@ impl PeerAdmission {
         self.0.status.subscribe()
     }
 
-    fn peers(&self) -> MutexGuard<'_, Vec<Peer>> {
+    fn peers(&self) -> MutexGuard<'_, Peers> {
         self.0.peers.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -216,29 +255,23 @@ impl PeerAdmission {
     }
 
     /// Rejects the replica `them`. Returns the status for the caller.
-    fn reject(&self, peer: &mut Peer, them: ReplicaId, rejection: &Rejection) -> Status {
-        self.report(peer, self.identity().replica, them, rejection);
+    fn reject(&self, peers: &mut Peers, them: ReplicaId, rejection: &Rejection) -> Status {
+        let me = self.identity().replica;
+        let is_own = matches!(rejection, Rejection::Outdated(id, _) if *id == me);
+        let (by, target) = if is_own { (them, me) } else { (me, them) };
+        self.report(&mut peers.all[them.index()], by, target, rejection);
+        self.update_status(peers);
         let mut status = Status::failed_precondition(rejection.to_string());
-        insert(status.metadata_mut(), REJECTION, rejection.kind());
-        insert(status.metadata_mut(), REPLICAS, &self.identity().endpoints.len().to_string());
+        *status.metadata_mut() = peers.metadata(self.identity(), None);
+        if !is_own {
+            insert(status.metadata_mut(), REJECTION, rejection.kind());
+        }
         status
     }
 
-    /// Records that the replica `by` rejects this one.
-    fn record_rejection(&self, by: ReplicaId, reason: &str, incarnation: bool, replicas: usize) {
-        let mut peers = self.peers();
-        let peer = &mut peers[by.index()];
-        self.report(peer, by, self.identity().replica, &reason);
-        let (reason, last) = (Arc::from(reason), Instant::now());
-        let first = peer.rejection.as_ref().map_or(last, |rejection| rejection.first);
-        peer.accepted = false;
-        peer.rejection = Some(PeerRejection { reason, incarnation, replicas, first, last });
-        self.update_status(&peers);
-    }
-
     /// Updates the membership status.
-    fn update_status(&self, peers: &[Peer]) {
-        let status = membership_status(peers, self.identity().endpoints.len());
+    fn update_status(&self, peers: &Peers) {
+        let status = peers.status(self.identity());
         self.0.status.send_if_modified(|before| {
             let changed = *before != status && !matches!(before, MembershipStatus::Excluded(_));
             if changed {
@@ -249,98 +282,90 @@ impl PeerAdmission {
     }
 }
 
-/// Returns the membership status of a replica in a cluster of `replicas`.
-fn membership_status(peers: &[Peer], replicas: usize) -> MembershipStatus {
-    let rejections: Vec<_> = peers.iter().filter_map(|peer| peer.rejection.as_ref()).collect();
-    let Some(first) = rejections.iter().max_by_key(|rejection| rejection.incarnation) else {
-        return MembershipStatus::Member;
-    };
-    let reason = first.reason.clone();
-    // If the configurations have different sizes, a majority of the smaller cluster can decide.
-    let smallest = rejections.iter().map(|rejection| rejection.replicas).min();
-    let majority = smallest.unwrap_or(replicas).min(replicas) / 2 + 1;
-    let accepted = peers.iter().filter(|peer| peer.accepted).count();
-    let lasting = rejections.iter().filter(|it| it.last - it.first >= LASTING_REJECTION).count();
-    if lasting >= majority {
-        MembershipStatus::Excluded(reason)
-    } else if first.incarnation || accepted + 1 < replicas / 2 + 1 {
-        MembershipStatus::Rejected(reason)
-    } else {
-        MembershipStatus::Member
-    }
-}
-
 #[tonic::async_trait]
 impl Handshake for PeerAdmission {
     async fn admit(&self, metadata: &MetadataMap) -> Result<Admitted, Status> {
+        let me = self.identity();
         let malformed = |error: HelloError| Status::invalid_argument(error.to_string());
-        let them = Hello::parse(metadata).map_err(malformed)?;
-        let known_as = known_as(metadata).map_err(malformed)?;
+        let them = Introduction::parse(metadata, me.replica).map_err(malformed)?;
+        let (id, footprints) = (them.hello.replica, self.footprints().await);
         let mut peers = self.peers();
-        let peer = &mut peers[them.replica.index()];
-        if let Err(rejection) = self.identity().check(&them, peer.known()) {
-            return Err(self.reject(peer, them.replica, &rejection));
+        if let Err(rejection) = self.check(&mut peers, &them, footprints.get(me.replica.index())) {
+            return Err(self.reject(&mut peers, id, &rejection));
         }
-        let mut answer = MetadataMap::new();
-        self.identity().write(&mut answer);
-        if known_as.is_some_and(|known_as| known_as != self.identity().incarnation) {
+        if let Some(reason) = peers.outdated(me) {
+            return Err(Status::failed_precondition(&*reason));
+        }
+        if them.history.roster.0[me.replica.index()].is_some_and(|it| it != me.incarnation) {
             // The caller will reject this replica when it reads the answer. Do not record its
             // incarnation: the caller may be an old process from before a restart of the whole
             // cluster.
-            let ends = Box::pin(std::future::ready(Ok(())));
-            return Ok(Admitted { from: Some(them.replica), answer, ends, open: Box::new(()) });
+            let (answer, ends) = (peers.metadata(me, None), Box::pin(std::future::ready(Ok(()))));
+            return Ok(Admitted { from: Some(id), answer, ends, open: Box::new(()) });
         }
-        self.learn(&mut peers, them.replica, them.incarnation);
-        peers[them.replica.index()].open += 1;
-        let open = Box::new(OpenStream(self.clone(), them.replica));
-        let ends = Box::pin(std::future::pending());
-        Ok(Admitted { from: Some(them.replica), answer, ends, open })
+        self.learn(&mut peers, &them);
+        self.update_status(&peers);
+        peers.all[id.index()].open += 1;
+        let answer = peers.metadata(me, footprints.get(id.index()).copied());
+        let open = Box::new(OpenStream(self.clone(), id));
+        Ok(Admitted { from: Some(id), answer, ends: Box::pin(std::future::pending()), open })
     }
 
     async fn introduce(&self, to: ReplicaId) -> MetadataMap {
-        let mut metadata = MetadataMap::new();
-        self.identity().write(&mut metadata);
-        if let Some(incarnation) = self.peers()[to.index()].incarnation {
+        let footprint = self.footprints().await.get(to.index()).copied();
+        let peers = self.peers();
+        let mut metadata = peers.metadata(self.identity(), footprint);
+        if let Some(incarnation) = peers.all[to.index()].incarnation {
             insert(&mut metadata, KNOWN_AS, &incarnation.to_string());
         }
         metadata
     }
 
     fn check_answer(&self, to: ReplicaId, answer: &MetadataMap) -> Result<(), AnswerError> {
-        let them = Hello::parse(answer)?;
-        let mut peers = self.peers();
-        let peer = &mut peers[to.index()];
-        let checked = match self.identity().check(&them, peer.known()) {
-            Ok(()) if them.replica != to => {
-                Err(Rejection::Misdirected { expected: to, found: them.replica })
-            }
-            checked => checked,
+        let me = self.identity().replica;
+        let them = Introduction::parse(answer, me)?;
+        let (found, mut peers) = (them.hello.replica, self.peers());
+        let checked = if found == to {
+            self.check(&mut peers, &them, None)
+        } else {
+            let misdirected = Rejection::Misdirected { expected: to, found };
+            self.identity().check(&them.hello, None).and(Err(misdirected))
         };
         if let Err(rejection) = checked {
-            self.reject(peer, them.replica, &rejection);
+            self.reject(&mut peers, to, &rejection);
             return Err(rejection.into());
         }
-        self.learn(&mut peers, to, them.incarnation);
-        let peer = &mut peers[to.index()];
-        peer.reported = [None, None];
-        let before = std::mem::replace(&mut peer.accepted, true);
+        self.learn(&mut peers, &them);
+        self.learn_start(&mut peers, &them);
+        let peer = &mut peers.all[to.index()];
+        (peer.reported, peer.accepted) = ([None, None], true);
         if peer.rejection.take().is_some() {
-            let (me, report) = (self.identity().replica, &self.0.report.0);
-            report(&format!("{to} accepts {me}"));
+            (self.0.report.0)(&format!("{to} accepts {me}"));
         }
-        if !before {
-            self.update_status(&peers);
-        }
+        self.update_status(&peers);
         Ok(())
     }
 
     fn ended(&self, to: ReplicaId, status: &Status) {
-        let kind = status.metadata().get(REJECTION).and_then(|kind| kind.to_str().ok());
+        let (metadata, me) = (status.metadata(), self.identity().replica);
+        let kind = metadata.get(REJECTION).and_then(|kind| kind.to_str().ok());
         let (Code::FailedPrecondition, Some(kind)) = (status.code(), kind) else { return };
-        let incarnation = [RESTARTED, SECOND].contains(&kind);
-        let replicas =
-            status.metadata().get(REPLICAS).and_then(|it| it.to_str().ok()?.parse().ok());
-        self.record_rejection(to, status.message(), incarnation, replicas.unwrap_or(usize::MAX));
+        let replicas = metadata.get(REPLICAS).and_then(|it| it.to_str().ok()?.parse().ok());
+        let mut peers = self.peers();
+        let peer = &mut peers.all[to.index()];
+        self.report(peer, to, me, &status.message());
+        let last = Instant::now();
+        peer.rejection = Some(PeerRejection {
+            reason: status.message().into(),
+            incarnation: [RESTARTED, SECOND, OUTDATED].contains(&kind),
+            is_outdated: kind == OUTDATED,
+            by: Introduction::parse(metadata, me).ok().or(peer.introduced.clone()),
+            replicas: replicas.unwrap_or(usize::MAX),
+            first: peer.rejection.as_ref().map_or(last, |rejection| rejection.first),
+            last,
+        });
+        peer.accepted = false;
+        self.update_status(&peers);
     }
 
     fn rejection(&self) -> Option<Arc<str>> {
@@ -352,10 +377,6 @@ impl Handshake for PeerAdmission {
         }
     }
 }
-
-/// How long a peer must keep rejecting this replica before the rejection is final. When a whole
-/// cluster restarts, the last of the old processes ends within this time.
-const LASTING_REJECTION: Duration = Duration::from_secs(2);
 
 #[cfg(test)]
 mod tests;

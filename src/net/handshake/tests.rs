@@ -105,7 +105,7 @@ fn only_the_known_incarnation_is_admitted() {
     assert_eq!(
         Rejection::Restarted(ReplicaId(2)).to_string(),
         "R2 came back without its data; it could contradict its own votes. Start it \
-         with its data folder (--data), or restart the whole cluster without data."
+         with its own data folder (--data); without one, it cannot return."
     );
 }
 

@@ -2,6 +2,7 @@
 
 use crate::control::error::ControlError;
 use crate::control::pending_input::PendingInput;
+use crate::net::handshake::history::Footprint;
 use crate::node::driver::Driver;
 use crate::node::driver::operation::{ControlOperation, UserOperation};
 use crate::node::driver::outbox::Outbox;
@@ -41,6 +42,9 @@ impl Driver {
                 sender.send(self.stats.clone()).ok();
             }
             ControlOperation::Status(sender) => drop(sender.send(self.status())),
+            ControlOperation::Footprints(sender) => {
+                sender.send(Footprint::all_in(self.host.durable(), self.id())).ok();
+            }
             ControlOperation::Fingerprint(sender) => drop(sender.send(self.host.fingerprint())),
             ControlOperation::Conditions(sender) => {
                 sender.send(self.gate.conditions().clone()).ok();

@@ -10,6 +10,7 @@ use crate::control::pending_input::PendingInput;
 use crate::epaxos::id::MessageId;
 use crate::epaxos::quorum::ReplicaSet;
 use crate::epaxos::time::Time;
+use crate::net::handshake::history::Footprint;
 use crate::node::event_throttle::Subscriber;
 use crate::node::stats::ReplicaStats;
 use crate::node::status::ReplicaStatus;
@@ -37,6 +38,8 @@ pub enum ControlOperation {
     Stats(mpsc::UnboundedSender<ReplicaStats>),
     /// Send the state for health checks and metrics.
     Status(mpsc::UnboundedSender<ReplicaStatus>),
+    /// Send the footprint of each replica in the durable state.
+    Footprints(mpsc::UnboundedSender<Vec<Footprint>>),
     /// Send a hash of the replica's state.
     Fingerprint(mpsc::UnboundedSender<u64>),
     /// Report all events from now on to this subscriber too, after a snapshot of the replica. A new

@@ -1,3 +1,6 @@
+use std::time::Duration;
+
+use super::peers::membership_status;
 use super::*;
 use crate::net::handshake::Incarnation;
 
@@ -28,7 +31,7 @@ async fn call(from: &PeerAdmission, to: &PeerAdmission) -> Option<Admitted> {
 }
 
 const AMNESIA: &str = "R2 came back without its data; it could contradict its own votes. Start it \
-                       with its data folder (--data), or restart the whole cluster without data.";
+                       with its own data folder (--data); without one, it cannot return.";
 
 fn is_member(replica: &PeerAdmission) -> bool {
     *replica.membership().borrow() == MembershipStatus::Member
@@ -134,7 +137,15 @@ fn peers(count: usize, rejecting: &[(usize, u64)], incarnation: bool) -> Vec<Pee
     for (peer, (replicas, seconds)) in peers.iter_mut().zip(rejecting) {
         let last = first + Duration::from_secs(*seconds);
         let (reason, replicas) = ("no".into(), *replicas);
-        peer.rejection = Some(PeerRejection { reason, incarnation, replicas, first, last });
+        peer.rejection = Some(PeerRejection {
+            reason,
+            incarnation,
+            is_outdated: false,
+            by: None,
+            replicas,
+            first,
+            last,
+        });
     }
     peers
 }
@@ -166,4 +177,131 @@ fn a_lasting_rejection_by_a_majority_is_final() {
             "{rejecting:?}"
         );
     }
+}
+
+/// Lets all replicas call each other.
+async fn meet(replicas: &[&PeerAdmission]) {
+    for from in replicas {
+        for to in replicas.iter().filter(|to| to.identity().replica != from.identity().replica) {
+            call(from, to).await;
+        }
+    }
+}
+
+/// Returns five replicas that have met. All have this incarnation.
+async fn cluster(incarnation: u128) -> [PeerAdmission; 5] {
+    let replicas = [0, 1, 2, 3, 4].map(|id| replica(id, incarnation).0);
+    meet(&replicas.each_ref()).await;
+    replicas
+}
+
+#[tokio::test]
+async fn a_replica_of_another_cluster_stops_only_itself() {
+    let ([zero, one, two, three, _], [.., stranger]) = (cluster(1).await, cluster(2).await);
+    meet(&[&stranger, &zero, &one, &two, &three]).await;
+    assert!([&zero, &one, &two, &three].into_iter().all(is_member));
+    let reason = stranger.rejection().expect("no replica accepts it");
+    assert!(reason.contains("and R4 have the data of different clusters"), "{reason}");
+}
+
+#[tokio::test]
+async fn a_new_cluster_starts_although_a_stranger_has_rejected_its_first_replica() {
+    let ([zero, one, two], [.., stranger]) =
+        ([0, 1, 2].map(|id| replica(id, 1).0), cluster(2).await);
+    meet(&[&zero, &stranger]).await;
+    assert!(!is_member(&zero), "R0 may have lost its data");
+    meet(&[&zero, &one, &two]).await;
+    assert!([&zero, &one, &two].into_iter().all(is_member));
+    assert!(call(&replica(4, 1).0, &zero).await.is_some());
+    assert!(is_member(&zero), "the true R4 has not rejected R0");
+}
+
+#[tokio::test]
+async fn a_replica_knows_the_incarnations_that_its_peers_know() {
+    let [zero, one, two] = [0, 1, 2].map(|id| replica(id, 1).0);
+    meet(&[&zero, &two]).await;
+    meet(&[&zero, &one]).await;
+    let (again, _) = replica(2, 2);
+    meet(&[&one, &again]).await;
+    assert_eq!(again.rejection().as_deref(), Some(AMNESIA));
+}
+
+/// Lets a replica continue from a folder with these starts, and with these used slots of R0 to R4.
+fn stored(id: u8, starts: Starts, slots: [u64; 5]) -> PeerAdmission {
+    let footprints = slots.map(|slots| Footprint { slots, ..Footprint::default() }).to_vec();
+    let (replica, at_start) = (replica(id, 1).0, footprints.clone());
+    let footprints = Box::new(move || Box::pin(std::future::ready(Some(footprints.clone()))) as _);
+    replica.compare_past(starts, StoredPast { at_start, footprints, record: Box::new(drop) });
+    replica
+}
+
+/// Returns the starts with these random numbers.
+fn starts(randoms: impl IntoIterator<Item = u32>) -> Starts {
+    let mut starts = Starts::default();
+    randoms.into_iter().for_each(|random| starts.add_own(random));
+    starts
+}
+
+#[tokio::test]
+async fn a_folder_that_lacks_a_known_start_is_an_old_copy() {
+    for (own, is_latest) in [
+        (starts([7, 8]), true),
+        (starts([7, 8, 9]), true),
+        (starts([7]), false),
+        (starts([7, 9]), false),
+        (starts([7, 9, 8]), false),
+        // The known start is too old to tell.
+        (starts(100..200), true),
+    ] {
+        let zero = stored(0, starts([1]), [0; 5]);
+        meet(&[&zero, &stored(1, starts([7, 8]), [0; 5])]).await;
+        let one = stored(1, own.clone(), [0; 5]);
+        meet(&[&zero, &one]).await;
+        assert_eq!(is_member(&one), is_latest, "{own:?}");
+        assert!(is_member(&zero));
+    }
+}
+
+#[tokio::test]
+async fn a_folder_that_lacks_known_slots_is_an_old_copy_whichever_replica_calls() {
+    for calls in [true, false] {
+        let zero = stored(0, starts([1]), [0, 30, 0, 0, 0]);
+        zero.peers().all[1].incarnation = Some(Incarnation(1));
+        let one = stored(1, starts([7]), [0, 29, 0, 0, 0]);
+        assert!(if calls { call(&one, &zero).await } else { call(&zero, &one).await }.is_none());
+        meet(&[&one, &stored(2, starts([2]), [0; 5])]).await;
+        let reason = one.rejection().expect("no other peer clears it");
+        assert!(reason.contains("R0 knows its instance R1.29, and the copy does not"), "{reason}");
+        assert!(is_member(&zero));
+    }
+}
+
+#[tokio::test]
+async fn a_replica_of_the_earlier_release_is_accepted_without_its_features() {
+    let ((zero, _), (one, _), (two, _)) = (replica(0, 1), replica(1, 1), replica(2, 1));
+    let mut earlier = MetadataMap::new();
+    one.identity().write(&mut earlier);
+    assert!(
+        zero.admit(&earlier).await.is_ok() && zero.check_answer(ReplicaId(1), &earlier).is_ok()
+    );
+    meet(&[&zero, &two]).await;
+    let features = [1, 2, 3].map(|id| zero.features_of(ReplicaId(id)).map(|it| it.join(" ")));
+    assert_eq!(features, [Some(String::new()), Some("fence history".to_owned()), None]);
+
+    insert(&mut earlier, "epaxos-roster", "- 12");
+    let status = zero.admit(&earlier).await.unwrap_err();
+    assert_eq!(status.message(), "epaxos-roster is \"- 12\", not incarnations");
+}
+
+/// No peer may record the start of the copy.
+#[tokio::test]
+async fn the_true_folder_is_accepted_after_an_old_copy() {
+    let (zero, two) = (stored(0, starts([1]), [0, 30, 0, 0, 0]), stored(2, starts([2]), [0; 5]));
+    meet(&[&zero, &two, &stored(1, starts([7]), [0, 30, 0, 0, 0])]).await;
+    let copy = stored(1, starts([7, 8]), [0, 29, 0, 0, 0]);
+    meet(&[&copy, &zero, &two]).await;
+    assert!(!is_member(&copy));
+    let one = stored(1, starts([7, 9]), [0, 30, 0, 0, 0]);
+    meet(&[&one, &zero, &two]).await;
+    assert!(is_member(&one));
 }

@@ -1,0 +1,103 @@
+//! The folder of a replica in the file system.
+
+use std::fs::{self, File, OpenOptions, TryLockError};
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use crate::epaxos::id::{REPLICAS_MAX, ReplicaId};
+use crate::storage::error::StorageCause;
+use crate::storage::medium::Medium;
+use crate::storage::record_file::HEAD_BYTES;
+
+/// The names of the files: first those of the journal, then those of the checkpoints.
+pub(super) const FILES: [&str; 4] = ["journal-0", "journal-1", "checkpoint-0", "checkpoint-1"];
+
+/// The files of a replica, in the order of [`FILES`].
+pub(super) type Media = [Arc<dyn Medium>; 4];
+
+/// Returns the folder of a replica in a data folder.
+pub fn replica_folder(folder: &Path, replica: ReplicaId) -> PathBuf {
+    folder.join(format!("replica-{}", replica.0))
+}
+
+/// Returns the folders of all replicas in a data folder that contain data, in order.
+pub fn replica_folders(folder: &Path) -> io::Result<Vec<PathBuf>> {
+    let mut folders = Vec::new();
+    for id in ReplicaId::all(REPLICAS_MAX) {
+        let path = replica_folder(folder, id);
+        if has_data(&path)? {
+            folders.push(path);
+        }
+    }
+    Ok(folders)
+}
+
+/// Returns whether a replica has completed the creation of its files in this folder.
+pub fn has_data(path: &Path) -> io::Result<bool> {
+    let [a, b, c, d] = FILES.map(|name| match path.join(name).metadata() {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(0),
+        metadata => metadata.map(|metadata| metadata.len()),
+    });
+    Ok(!is_unused([a?, b?, c?, d?]))
+}
+
+/// Returns whether files of these lengths contain at most the first write of their creation.
+pub(super) fn is_unused(lengths: [u64; 4]) -> bool {
+    matches!(lengths, [0, 0, ..=HEAD_BYTES, 0])
+}
+
+/// Creates the folder `path` of a replica in the data folder `folder`, with empty files, unless it has
+/// data. The folder itself may exist: it may be a mount point.
+pub(super) fn create(folder: &Path, path: &Path) -> Result<(), StorageCause> {
+    // A replica that overlooks its old data would forget its promises.
+    if path.with_extension("redb").try_exists()? {
+        return Err(StorageCause::Version(1));
+    }
+    if has_data(path)? {
+        return Ok(());
+    }
+    if has_data(folder)? {
+        return Err(StorageCause::NotDataFolder);
+    }
+    if let Some(inner) = replica_folders(path)?.first().and_then(|inner| inner.file_name()) {
+        return Err(StorageCause::Nested(inner.to_string_lossy().into_owned()));
+    }
+    fs::create_dir_all(path)?;
+    for name in FILES {
+        OpenOptions::new().append(true).create(true).open(path.join(name))?;
+    }
+    // Each of these folders may be new, and must not vanish after a power failure.
+    for (depth, ancestor) in path.canonicalize()?.ancestors().enumerate() {
+        match File::open(ancestor).and_then(|ancestor| ancestor.sync_all()) {
+            // The process cannot have created an entry in such a folder.
+            Err(error) if depth > 0 && is_not_writable(&error) => {}
+            result => result?,
+        }
+    }
+    Ok(())
+}
+
+fn is_not_writable(error: &io::Error) -> bool {
+    use io::ErrorKind::{InvalidInput, PermissionDenied, ReadOnlyFilesystem};
+    matches!(error.kind(), PermissionDenied | ReadOnlyFilesystem | InvalidInput)
+}
+
+/// Opens and locks the files of a replica.
+pub(super) fn open(path: &Path, write: bool) -> Result<Media, StorageCause> {
+    let open = |name| -> Result<Arc<dyn Medium>, StorageCause> {
+        let file = OpenOptions::new().read(true).write(write).open(path.join(name));
+        let file = file.map_err(|error| match error.kind() {
+            io::ErrorKind::NotFound => StorageCause::Missing(name),
+            _ => error.into(),
+        })?;
+        let locked = if write { file.try_lock() } else { file.try_lock_shared() };
+        locked.map_err(|error| match error {
+            TryLockError::WouldBlock => StorageCause::InUse,
+            TryLockError::Error(error) => error.into(),
+        })?;
+        Ok(Arc::new(file))
+    };
+    let [a, b, c, d] = FILES;
+    Ok([open(a)?, open(b)?, open(c)?, open(d)?])
+}
