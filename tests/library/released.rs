@@ -1,36 +1,178 @@
-//! Recordings of a release replay under the rules with which they were made.
+//! The library opens the files of each release. `tests/program/released.rs` opens them with the program.
 
-use std::fs;
+use std::collections::BTreeSet;
 use std::path::Path;
+use std::{fmt, fs};
 
+use epaxos_tui::control::cluster::Cluster;
 use epaxos_tui::epaxos::rules::Rules;
 use epaxos_tui::epaxos::thresholds::Threshold;
+use epaxos_tui::observe::cluster_event::ClusterEvent;
+use epaxos_tui::observe::encoding::{encode, try_decode};
+use epaxos_tui::observe::former_names::{Named, former_wording};
+use epaxos_tui::observe::query::Query;
+use epaxos_tui::observe::trace::TraceLine;
+use epaxos_tui::script::grammar::ScriptCommand;
+use epaxos_tui::timeline::branch_format::recording;
 use epaxos_tui::timeline::reader::Recorded;
+use epaxos_tui::timeline::saved_run::SavedRun;
+use epaxos_tui::timeline::tree::BranchId;
 use epaxos_tui::tools::simulate::SimulationSearch;
+use epaxos_tui::tui::command::UiCommand;
+use epaxos_tui::tui::screens::layout::Screen;
+use epaxos_tui::tui::state_folder::StateFolder;
+use serde::de::{Deserialize, Deserializer, Error, MapAccess, SeqAccess, Visitor};
 
-fn read(name: &str) -> String {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released/e2cf38e");
-    fs::read_to_string(folder.join(name)).unwrap()
+/// The test that `export rust` wrote in that release.
+#[path = "../released/e2cf38e/exported_test.rs"]
+mod exported;
+
+fn folder() -> &'static Path {
+    Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/released"))
 }
 
+fn read(name: &str) -> String {
+    fs::read_to_string(folder().join(name)).unwrap()
+}
+
+/// The first release has written each `.lines` file: the trace of the recording beside it.
 #[test]
-fn released_recordings_replay_whole() {
-    let recordings = [
-        ("attached.rec", 19),
-        ("continued.rec", 506),
-        ("sim-12.rec", 364),
-        ("truncation.rec", 968),
-    ];
-    for (name, steps) in recordings {
-        let mut recorded = Recorded::read(read(name)).unwrap();
-        assert_eq!((&recorded.damage, recorded.digests.len()), (&None, steps), "{name}");
-        assert_eq!(recorded.verify(), Ok(()), "{name}");
+fn recordings_of_the_first_release_have_the_effects_that_they_had() {
+    for name in ["sim-11", "lagging", "restarts"] {
+        let mut recorded = Recorded::read(read(&format!("a9f99f9/{name}.rec"))).unwrap();
+        let end = recorded.run_tree.at(BranchId::MAIN, u64::MAX).unwrap();
+        let lines = end.view().log.iter().flat_map(|entry| TraceLine::of(entry, 0));
+        let lines = lines.map(|line| {
+            let line = former_wording(&line.to_string());
+            // A progress report has gained this field.
+            let added = line.find(" decided=").zip(line.find(" ["));
+            added.map_or(line.clone(), |(start, end)| format!("{}{}", &line[..start], &line[end..]))
+        });
+        let expected = read(&format!("a9f99f9/{name}.lines"));
+        assert_eq!(lines.collect::<Vec<_>>(), expected.lines().collect::<Vec<_>>(), "{name}");
+
+        // A new recording of this run keeps its rules, and has digests.
+        let mut again =
+            Recorded::read(recording(&recorded.run_tree, BranchId::MAIN).unwrap()).unwrap();
+        assert_eq!(again.run_tree.config(), recorded.run_tree.config());
+        assert!(again.has_comparable_digests && !recorded.has_comparable_digests);
+        assert_eq!(again.verify(), Ok(()));
     }
 }
 
 #[test]
+fn an_impossible_step_of_the_first_release_is_reported() {
+    let changed = read("a9f99f9/conflict.rec").replacen(r#""R0-1""#, r#""R0-9""#, 1);
+    let error = Recorded::read(changed).unwrap().verify().unwrap_err().to_string();
+    assert!(error.starts_with("#1 is not possible"), "{error}");
+}
+
+#[test]
+fn a_file_of_a_later_release_is_named_as_such() {
+    let later = read("e2cf38e/conflict.rec").replacen('}', r#","epochs":true}"#, 1);
+    let error = Recorded::read(later).unwrap_err().to_string();
+    assert!(error.contains("\"epochs\"; a later release may have written"), "{error}");
+    let later = read("e2cf38e/attached.rec").replace("e034f277:", "3:");
+    let damage = Recorded::read(later).unwrap().damage.unwrap().reason;
+    assert_eq!(damage, "the state has version \"3\", and this program reads versions up to 2");
+}
+
+#[test]
+fn a_released_state_folder_opens() {
+    let state = StateFolder { path: folder().join("e2cf38e/state"), saved_runs: 10 };
+    assert!(state.load().unwrap().history.contains(&"put x 1".to_owned()));
+    let saved: SavedRun = serde_json::from_slice(&fs::read(&state.runs()[0]).unwrap()).unwrap();
+    let (tree, bookmarks) = saved.restore().unwrap();
+    assert_eq!((tree.iter().count(), bookmarks.len()), (2, 1));
+}
+
+#[test]
+fn each_former_name_means_the_present_one() {
+    for (former, present) in Named::KeyCommand.renamed() {
+        assert_eq!(UiCommand::parse(former).map(UiCommand::name), Some(present));
+    }
+    for (former, present) in Named::Event.renamed() {
+        let term = |name| Query::term(&format!("event={name}")).unwrap();
+        assert_eq!(term(former), term(present));
+    }
+    assert_eq!(Screen::parse("Cockpit"), Some(Screen::Overview));
+    for (former, present) in [
+        ("recover R1", "restart R1"),
+        ("hold kind=Gone", "hold kind=Truncated"),
+        ("break kind=gone", "break kind=truncated"),
+    ] {
+        assert_eq!(ScriptCommand::parse(former), ScriptCommand::parse(present));
+        assert!(ScriptCommand::parse(former).is_ok());
+    }
+    assert_eq!(ScriptCommand::explain("recover"), ScriptCommand::explain("restart"));
+    assert!(ScriptCommand::list().iter().all(|(name, _)| name != "recover"), "it is not offered");
+}
+
+/// All texts in an encoded value, which include the names of its fields and variants.
+#[derive(Default)]
+pub struct Texts(pub BTreeSet<String>);
+
+impl<'de> Deserialize<'de> for Texts {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_any(Self::default())
+    }
+}
+
+impl<'de> Visitor<'de> for Texts {
+    type Value = Self;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("any value")
+    }
+
+    fn visit_str<E: Error>(self, text: &str) -> Result<Self, E> {
+        Ok(Self([text.to_owned()].into()))
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(mut self, mut items: A) -> Result<Self, A::Error> {
+        while let Some(Self(texts)) = items.next_element()? {
+            self.0.extend(texts);
+        }
+        Ok(self)
+    }
+
+    fn visit_map<A: MapAccess<'de>>(mut self, mut map: A) -> Result<Self, A::Error> {
+        while let Some((Self(key), Self(value))) = map.next_entry()? {
+            self.0.extend(key.into_iter().chain(value));
+        }
+        Ok(self)
+    }
+
+    fn visit_bool<E: Error>(self, _: bool) -> Result<Self, E> {
+        Ok(self)
+    }
+
+    fn visit_u64<E: Error>(self, _: u64) -> Result<Self, E> {
+        Ok(self)
+    }
+
+    fn visit_bytes<E: Error>(self, _: &[u8]) -> Result<Self, E> {
+        Ok(self)
+    }
+
+    fn visit_unit<E: Error>(self) -> Result<Self, E> {
+        Ok(self)
+    }
+}
+
+/// A monitor and a replica of different releases exchange such events.
+#[test]
+fn encoded_events_keep_their_names() {
+    let stored = fs::read(folder().join("next/events.msgpack")).unwrap();
+    let events: Vec<ClusterEvent> = try_decode(&stored).unwrap();
+    let [Texts(then), Texts(now)] = [stored, encode(&events)].map(|it| try_decode(&it).unwrap());
+    assert!(then.len() > 250, "the sample has only {} names", then.len());
+    assert_eq!(then.difference(&now).next(), None, "a field has lost its name");
+}
+
+#[test]
 fn the_first_line_chooses_the_rules() {
-    let safe = read("truncation.rec").replacen('}', r#","safe_forgetting":true}"#, 1);
+    let safe = read("e2cf38e/truncation.rec").replacen('}', r#","safe_forgetting":true}"#, 1);
     assert!(Recorded::read(safe).unwrap().verify().is_err(), "the rules make no difference");
     for rules in [&Rules::STANDARD, &Rules::UNSAFE_FORGETTING] {
         let search = SimulationSearch { rules, ..SimulationSearch::new(0..1, Some(3)) };

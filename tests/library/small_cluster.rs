@@ -77,6 +77,14 @@ impl SmallCluster {
         }
     }
 
+    /// Proposes a put of any bytes.
+    pub fn put(&mut self, leader: ReplicaId, key: &str, value: &[u8]) {
+        self.requests += 1;
+        let request = RequestId::named("bytes", self.requests);
+        let command = Command { request, operation: Operation::Put(key.into(), value.into()) };
+        self.step(leader, StepInput::Propose(vec![command]));
+    }
+
     /// Lets ten seconds pass, which is longer than any timer of an idle cluster.
     pub fn wait(&mut self) {
         self.now = Time(self.now.0 + 10_000_000);

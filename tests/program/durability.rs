@@ -25,44 +25,56 @@ use crate::support::wire::kv_client::KvClient;
 use crate::support::wire::{GetRequest, PutRequest};
 
 /// A cluster whose replicas store their state.
-struct DurableCluster {
-    ports: Ports,
-    folder: TempDir,
-    config: PathBuf,
+pub struct DurableCluster {
+    pub ports: Ports,
+    pub folder: TempDir,
+    pub config: PathBuf,
     /// Further options of each replica.
     options: &'static [&'static str],
-    processes: Vec<Option<Process>>,
+    pub processes: Vec<Option<Process>>,
 }
 
 impl DurableCluster {
-    fn start(replicas: usize) -> Self {
+    pub fn start(replicas: usize) -> Self {
         Self::start_with(replicas, &[])
     }
 
     fn start_with(replicas: usize, options: &'static [&'static str]) -> Self {
-        let (ports, folder) = (Ports::reserve(replicas), TempDir::new().expect("a folder"));
-        let config = config(folder.path(), "config.json", &ports.endpoints());
-        let processes = (0..replicas).map(|_| None).collect();
-        let mut cluster = Self { ports, folder, config, options, processes };
+        let mut cluster = Self { options, ..Self::stopped(replicas) };
         (0..replicas).for_each(|id| cluster.start_replica(id));
         cluster
     }
 
-    fn data(&self) -> PathBuf {
+    /// Returns a cluster whose replicas have not started.
+    pub fn stopped(replicas: usize) -> Self {
+        let (ports, folder) = (Ports::reserve(replicas), TempDir::new().expect("a folder"));
+        let config = config(folder.path(), "config.json", &ports.endpoints());
+        let processes = (0..replicas).map(|_| None).collect();
+        Self { ports, folder, config, options: &[], processes }
+    }
+
+    pub fn data(&self) -> PathBuf {
         self.folder.path().join("data")
     }
 
-    fn start_replica(&mut self, id: usize) {
+    pub fn start_replica(&mut self, id: usize) {
         let process = Process::durable_with(id, &self.config, &self.data(), self.options);
         self.processes[id] = Some(process);
     }
 
+    /// Stops a replica with SIGTERM, and waits for its end.
+    pub fn stop(&mut self, id: usize) {
+        let mut process = self.processes[id].take().expect("the replica runs");
+        process.signal("TERM");
+        process.wait_for_end();
+    }
+
     /// Kills a replica with SIGKILL.
-    fn kill(&mut self, id: usize) {
+    pub fn kill(&mut self, id: usize) {
         self.processes[id] = None;
     }
 
-    fn kill_all(&mut self) {
+    pub fn kill_all(&mut self) {
         (0..self.processes.len()).for_each(|id| self.kill(id));
     }
 
@@ -71,7 +83,7 @@ impl DurableCluster {
     }
 
     /// Runs `epaxos-tui data` on the data folder. Returns its output and whether it succeeded.
-    fn verify(&self) -> (String, bool) {
+    pub fn verify(&self) -> (String, bool) {
         let output = Command::new(cargo_bin("epaxos-tui")).arg("data").arg(self.data()).output();
         let output = output.expect("the program runs");
         let text = [output.stdout, output.stderr].concat();

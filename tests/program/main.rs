@@ -1,5 +1,6 @@
 //! Tests that run the program as a process.
 
+mod accidents;
 mod attach;
 mod bench;
 mod broken;
@@ -14,14 +15,17 @@ mod grade;
 mod gradebook;
 mod histories;
 mod hosts;
+mod interface;
 mod membership;
 mod network;
 #[cfg(feature = "otlp")]
 mod otlp;
 mod python_replica;
+mod released;
 mod security;
 mod sharing;
 mod terminal;
+mod upgrade;
 mod violations;
 mod wide_area;
 

@@ -1,0 +1,121 @@
+//! Valid inputs for the targets of fuzzing, and a short seeded run. `.ci/fuzz` makes a long one.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::Path;
+
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use epaxos_tui::storage::record_file::RecordFile;
+use fastrand::Rng;
+use serde_json::Value;
+
+use crate::faulty_disk::{FaultyDisk, Image, identity};
+use crate::images::{attached_recording, random_run};
+use crate::storage_faults::StoredHistory;
+
+#[path = "../support/fuzzing.rs"]
+mod targets;
+
+fn piece(kind: u8, body: &[u8]) -> Vec<u8> {
+    [&[kind][..], &u16::try_from(body.len()).unwrap().to_le_bytes(), body].concat()
+}
+
+fn data_files() -> Vec<Vec<u8>> {
+    let input = |seed: u8| {
+        let (mut history, disk) =
+            (StoredHistory::new(seed.into()), FaultyDisk::new(Image::default()));
+        let mut storage = disk.open().unwrap();
+        for count in 1..seed {
+            history.write(&mut storage).unwrap();
+            (count % 7 == 0).then(|| history.checkpoint(&mut storage).unwrap());
+        }
+        let mut input = vec![seed];
+        for (index, medium) in (0..).zip(disk.media()) {
+            let file = RecordFile::new(medium).placed(identity(), index);
+            let mut at = file.first_position();
+            for generation in 0..=seed * 2 {
+                while let Some(record) = file.of_generation(generation.into()).read(at).unwrap() {
+                    if at == file.first_position() {
+                        input.extend(piece(4 + index, &[generation]));
+                    }
+                    input.extend(piece(index, &record.body));
+                    at = record.next;
+                }
+            }
+        }
+        input
+    };
+    (2..22).map(input).collect()
+}
+
+/// Returns an input for each tenth state of a recording, with the next messages to its replica.
+fn states_in(recording: &str) -> Vec<Vec<u8>> {
+    let mut lines = recording.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
+    let replicas = u8::try_from(lines.next().unwrap()["replicas"].as_u64().unwrap()).unwrap();
+    let (mut open, mut inputs) = (BTreeMap::<u8, Vec<u8>>::new(), Vec::new());
+    for step in lines {
+        let Some(packed) = step["state"].as_str().or(step["unseen"].as_str()) else { continue };
+        let (version, packed) = packed.split_once(':').unwrap();
+        let body =
+            miniz_oxide::inflate::decompress_to_vec(&STANDARD.decode(packed).unwrap()).unwrap();
+        let id: u8 = step["replica"].as_str().unwrap()[1..].parse().unwrap();
+        match ["show", "load"].iter().zip(0..).find(|(event, _)| step["event"] == **event) {
+            _ if body.len() > 20_000 => {}
+            Some((_, kind)) => {
+                let first = [replicas - 3 + u8::from(version == "2"), id];
+                inputs.extend(open.insert(id, [&first[..], &piece(kind, &body)].concat()));
+            }
+            None => open.get_mut(&id).into_iter().for_each(|it| it.extend(piece(2, &body))),
+        }
+    }
+    inputs.into_iter().step_by(10).chain(open.into_values()).collect()
+}
+
+fn recorded_states() -> Vec<Vec<u8>> {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released/e2cf38e");
+    let names = ["attached.rec", "continued.rec", "busy-1.rec", "busy-2.rec"];
+    let released = names.map(|name| fs::read_to_string(folder.join(name)).unwrap());
+    let new = (0..8).map(|seed| attached_recording(&random_run(seed), 30, 5));
+    released.into_iter().chain(new).flat_map(|recording| states_in(&recording)).collect()
+}
+
+/// Returns an input with a few changed bytes.
+fn changed(inputs: &[Vec<u8>], rng: &mut Rng) -> Vec<u8> {
+    let mut input = inputs[rng.usize(..inputs.len())].clone();
+    for _ in 0..rng.u8(1..4) {
+        let at = rng.usize(..input.len());
+        input[at] = [rng.u8(..), rng.u8(..4), input[at].wrapping_add(1)][rng.usize(..3)];
+    }
+    input
+}
+
+#[test]
+fn changed_data_files_cause_no_panic() {
+    let (inputs, mut rng) = (data_files(), Rng::with_seed(0));
+    assert!(inputs.iter().all(|input| targets::data_files(input)));
+    let valid = (0..1000).filter(|_| targets::data_files(&changed(&inputs, &mut rng))).count();
+    assert!((50..950).contains(&valid), "{valid} inputs are valid");
+}
+
+#[test]
+fn changed_states_cause_no_panic() {
+    let (inputs, mut rng) = (recorded_states(), Rng::with_seed(0));
+    assert!(inputs.iter().all(|input| targets::recorded_states(input) > 0));
+    let valid =
+        (0..1000).filter(|_| targets::recorded_states(&changed(&inputs, &mut rng)) > 0).count();
+    assert!((50..950).contains(&valid), "{valid} inputs are valid");
+}
+
+#[test]
+#[ignore = "writes the first inputs for .ci/fuzz"]
+fn write_corpus() {
+    let corpus = std::env::var("CORPUS").unwrap();
+    for (target, inputs) in [("data-files", data_files()), ("recorded-states", recorded_states())] {
+        let folder = Path::new(&corpus).join(target);
+        fs::create_dir_all(&folder).unwrap();
+        for (number, input) in inputs.iter().enumerate() {
+            fs::write(folder.join(number.to_string()), input).unwrap();
+        }
+    }
+}

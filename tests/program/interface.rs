@@ -1,0 +1,142 @@
+//! Compares the names that programs rely on with `tests/released/interface.txt`. No line may leave this
+//! list. `UPDATE_GOLDENFILES=1` adds the new ones.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::io::{Read, Write};
+use std::net::TcpStream;
+use std::path::Path;
+use std::process::Command;
+
+use assert_cmd::cargo::cargo_bin;
+use epaxos_tui::observe::schema::EVENTS;
+use epaxos_tui::script::grammar::ScriptCommand;
+use epaxos_tui::tui::command::UiCommand;
+use serde_json::Value;
+
+use crate::durability::DurableCluster;
+use crate::released::{output, released};
+use crate::support::ports::Ports;
+use crate::support::processes::Process;
+
+/// Returns the path of each field in a sequence of JSON values, such as `total.sends`.
+pub fn json_paths(text: &str) -> BTreeSet<String> {
+    fn add(value: &Value, prefix: &str, paths: &mut BTreeSet<String>) {
+        for (name, field) in value.as_object().into_iter().flatten() {
+            paths.insert(format!("{prefix}{name}"));
+            add(field, &format!("{prefix}{name}."), paths);
+        }
+        value.as_array().into_iter().flatten().for_each(|item| add(item, prefix, paths));
+    }
+    let mut paths = BTreeSet::new();
+    for value in serde_json::Deserializer::from_str(text).into_iter() {
+        add(&value.unwrap(), "", &mut paths);
+    }
+    paths
+}
+
+/// Returns the options and the subcommands that `--help` shows.
+fn flags(command: &[&str]) -> Vec<String> {
+    let help = output(&released(), &[command, &["--help"]].concat());
+    let (mut lines, mut in_commands) = (Vec::new(), false);
+    let line = |word: &str| [&["flag"], command, &[word]].concat().join(" ");
+    for text in help.lines() {
+        in_commands = text == "Commands:" || in_commands && !text.is_empty();
+        let (indent, mut words) = (text.len() - text.trim_start().len(), text.split_whitespace());
+        if in_commands && indent == 2 {
+            let name = words.next().filter(|name| *name != "help");
+            lines.extend(name.iter().flat_map(|name| flags(&[command, &[name]].concat())));
+        } else if (2..=6).contains(&indent) {
+            let flags = words.take_while(|word| word.starts_with('-') && word.len() > 1);
+            lines.extend(flags.map(|flag| line(flag.trim_end_matches([',', '.']))));
+        }
+    }
+    lines
+}
+
+/// Returns the methods of all services, and the fields of all messages.
+fn rpcs() -> Vec<String> {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("proto/epaxos/v1");
+    let files = fs::read_dir(folder).unwrap().map(|it| fs::read_to_string(it.unwrap().path()));
+    let text: String = files.map(Result::unwrap).collect();
+    let mut outer = "";
+    let lines = text.lines().filter_map(|line| {
+        if line.starts_with(['s', 'm', 'e']) {
+            outer = line.split(' ').nth(1)?;
+        }
+        let member = line.strip_prefix("  ")?.trim().strip_suffix(';')?;
+        (!member.starts_with("//")).then(|| format!("rpc {outer} {member}"))
+    });
+    lines.collect()
+}
+
+/// Returns the fields of the commands that print JSON, and the metrics of a replica.
+fn outputs() -> Vec<String> {
+    let (cluster, port) = (DurableCluster::stopped(3), Ports::reserve(1));
+    let (folder, address) = (cluster.folder.path(), port.endpoints().remove(0));
+    let options = ["--metrics-listen", &address];
+    let mut replica = Process::durable_with(0, &cluster.config, &cluster.data(), &options);
+    replica.wait_for_line(" serves metrics at ");
+    let (mut stream, mut page) = (TcpStream::connect(&address).unwrap(), String::new());
+    stream.write_all(b"GET /metrics HTTP/1.0\r\n\r\n").unwrap();
+    stream.read_to_string(&mut page).unwrap();
+    let counters = replica.counters().to_string();
+    replica.wait_for_end();
+
+    let log = r#"[{"instance":"R0.0","seq":1,"deps":[-1],"command":{"get":"x"}}]"#;
+    fs::write(folder.join("log"), log).unwrap();
+    fs::write(folder.join("script"), "put x 1\nsettle\n").unwrap();
+    output(folder, &["run", "script", "--metrics", "metrics", "--trace", "trace"]);
+    let mut outputs = vec![("replica", counters)];
+    outputs.push(("metrics", fs::read_to_string(folder.join("metrics")).unwrap()));
+    for command in
+        ["sim --seeds 0..1", "check trace", "order log", "data data", "bench --duration 300ms"]
+    {
+        let words: Vec<_> = command.split(' ').chain(["--json"]).collect();
+        outputs.push((words[0], output(folder, &words)));
+    }
+    let fields = outputs.into_iter().flat_map(|(name, text)| {
+        json_paths(&text).into_iter().map(move |path| format!("json {name} {path}"))
+    });
+    let metrics = page.lines().filter_map(|line| line.strip_prefix("# TYPE "));
+    fields.chain(metrics.map(|metric| format!("metric {metric}"))).collect()
+}
+
+/// Returns whether the program accepts a name that it does not offer.
+fn is_hidden_alias(line: &str) -> bool {
+    match line.split(' ').collect::<Vec<_>>()[..] {
+        ["flag", ref words @ ..] => {
+            let error = Command::new(cargo_bin("epaxos-tui")).args(words).output().unwrap().stderr;
+            String::from_utf8(error).unwrap().contains("a value is required for")
+        }
+        ["script", name] => ScriptCommand::explain(name).is_some(),
+        ["key", name] => UiCommand::parse(name).is_some(),
+        _ => false,
+    }
+}
+
+#[test]
+fn no_released_name_has_vanished() {
+    let mut offered = BTreeSet::from_iter([flags(&[]), rpcs(), outputs()].concat());
+    offered.extend(ScriptCommand::list().into_iter().map(|(name, _)| format!("script {name}")));
+    let keys = output(&released(), &["--print-keys"]);
+    let keys = keys.lines().filter(|line| !line.starts_with('#'));
+    offered
+        .extend(keys.filter_map(|line| Some(format!("key {}", line.split_whitespace().nth(2)?))));
+    for schema in EVENTS {
+        offered
+            .extend(schema.fields().map(|field| format!("trace {} {}", schema.event, field.name)));
+    }
+
+    let file = released().join("interface.txt");
+    let listed: BTreeSet<_> =
+        fs::read_to_string(&file).unwrap().lines().map(str::to_owned).collect();
+    let vanished: Vec<_> = listed.difference(&offered).filter(|it| !is_hidden_alias(it)).collect();
+    assert!(vanished.is_empty(), "these names no longer work: {vanished:#?}");
+    if std::env::var_os("UPDATE_GOLDENFILES").is_some() {
+        let lines = listed.union(&offered).flat_map(|line| [line, "\n"]);
+        return fs::write(file, lines.collect::<String>()).unwrap();
+    }
+    let new: Vec<_> = offered.difference(&listed).collect();
+    assert!(new.is_empty(), "UPDATE_GOLDENFILES=1 adds these names to the list: {new:#?}");
+}

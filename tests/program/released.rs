@@ -1,0 +1,120 @@
+//! The program opens every file in `tests/released`, where each release has a folder.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use assert_cmd::cargo::cargo_bin;
+use serde_json::Value;
+use tempfile::TempDir;
+
+use crate::durability::DurableCluster;
+use crate::interface::json_paths;
+
+/// Runs the program in a folder. Returns its output, which must be a success.
+pub fn output(folder: &Path, arguments: &[&str]) -> String {
+    let mut command = Command::new(cargo_bin("epaxos-tui"));
+    command.current_dir(folder).env("XDG_CONFIG_HOME", folder).args(arguments);
+    let output = command.output().unwrap();
+    assert!(output.status.success(), "{arguments:?}: {}", String::from_utf8_lossy(&output.stderr));
+    String::from_utf8(output.stdout).unwrap()
+}
+
+pub fn released() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released")
+}
+
+fn entries(folder: &Path) -> impl Iterator<Item = PathBuf> + use<> {
+    fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path())
+}
+
+#[test]
+fn every_released_file_opens_whole() {
+    let scratch = TempDir::new().unwrap();
+    let run = |arguments: &[&str]| output(scratch.path(), arguments);
+    for file in entries(&released()).filter(|path| path.is_dir()).flat_map(|it| entries(&it)) {
+        let (path, name) = (file.to_str().unwrap(), file.file_name().unwrap().to_str().unwrap());
+        let text = || fs::read_to_string(&file).unwrap();
+        match (name, name.rsplit('.').next().unwrap()) {
+            (_, "rec") => {
+                let verdict = if path.contains("a9f99f9") {
+                    "replayed; the digests of the first release cannot be compared"
+                } else {
+                    "match the recording"
+                };
+                let steps = fs::read_to_string(file.with_file_name("steps.txt")).unwrap();
+                let steps = steps.lines().find_map(|line| line.strip_prefix(name)).unwrap().trim();
+                assert_eq!(run(&["replay", path, "--check"]), format!("{steps} steps {verdict}\n"));
+            }
+            (_, "trace") => {
+                let report: Value = serde_json::from_str(&run(&["check", path, "--json"])).unwrap();
+                assert_eq!(report["events"], text().matches("{\"n\":").count(), "{path}");
+            }
+            ("conflict.script", _) => {
+                let answers = run(&["run", path, "--replicas", "5", "--metrics", "now.metrics"]);
+                assert!(answers.contains("get x = "), "{answers}");
+                let files = [file.with_extension("metrics"), scratch.path().join("now.metrics")];
+                let [then, now] = files.map(|it| json_paths(&fs::read_to_string(it).unwrap()));
+                assert_eq!(then.difference(&now).next(), None, "{path}");
+                fs::remove_file(scratch.path().join("now.metrics")).unwrap();
+            }
+            (_, "script") => {
+                let (cluster, retain) = (["--replicas", "5"], ["--keep", "2", "--keep-most", "99"]);
+                run(&[&["run", path, "--gossip-every", "4"], &cluster[..], &retain].concat());
+            }
+            (_, "lesson") => {
+                assert!(run(&["learn", "--check", path]).contains("all expectations hold"));
+            }
+            ("keys.txt", _) => {
+                assert_eq!(run(&["--keys", path, "--print-keys"]), run(&["--print-keys"]));
+            }
+            ("config.toml", _) => drop(run(&["--config-file", path, "--print-keys"])),
+            (_, "gz" | "xz") => check_data(&file),
+            // The cases above and `tests/library/released.rs` read these.
+            ("state", _) | (_, "metrics" | "txt" | "lines" | "rs" | "msgpack") => {}
+            _ => panic!("no test opens {path}"),
+        }
+    }
+}
+
+/// `data` prints what the release has printed. Replicas then migrate the folders, and continue.
+fn check_data(archive: &Path) {
+    let mut cluster = DurableCluster::stopped(3);
+    let folder = cluster.folder.path().to_owned();
+    assert!(
+        Command::new("tar")
+            .arg("-xf")
+            .arg(archive)
+            .current_dir(&folder)
+            .status()
+            .unwrap()
+            .success()
+    );
+    let expected = fs::read_to_string(archive.with_extension("").with_extension("txt")).unwrap();
+    assert_eq!(output(&folder, &["data", "data"]), expected);
+
+    // Alone, a replica can execute nothing more.
+    for id in 0..3 {
+        cluster.start_replica(id);
+        cluster.kill(id);
+    }
+    let stores = |text: &str| text.lines().filter(|it| it.contains("digest")).collect::<String>();
+    assert_eq!(stores(&output(&folder, &["data", "data"])), stores(&expected));
+    assert_eq!(output(&folder, &["data", "data", "--json"]).matches("\"version\":3").count(), 3);
+    (0..3).for_each(|id| cluster.start_replica(id));
+    cluster.answer(0, &["put", "after", "migration"]);
+    assert!(cluster.answer(2, &["get", "after"]).contains("migration"));
+}
+
+#[test]
+fn a_key_file_may_use_the_key_of_a_later_command() {
+    let folder = TempDir::new().unwrap();
+    fs::write(folder.path().join("keys"), "normal K previous-decision\n").unwrap();
+    let keys = output(folder.path(), &["--keys", "keys", "--print-keys"]);
+    let words = |command: &str| {
+        let line = keys.lines().find(|line| line.contains(command)).unwrap();
+        line.split_whitespace().take(3).collect::<Vec<_>>().join(" ")
+    };
+    assert_eq!(words(" previous-action "), "normal K previous-action");
+    assert!(!words(" explain-pane ").contains('K'));
+}
