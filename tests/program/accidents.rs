@@ -125,10 +125,11 @@ fn check_old_copy(cluster: &mut DurableCluster, copy: &Path, evidence: &str) {
     for _ in 0..2 {
         cluster.start_replica(1);
         cluster.process(1).wait_for_line(evidence);
-        let refusal = wait_for("a refusal", || cluster.propose(1, &["get", "x"]).err());
-        assert!(refusal.contains("R1 has an old copy of its data"), "{refusal}");
+        let is_refusal = |error: &String| error.contains("R1 has an old copy of its data");
+        let refusal =
+            wait_for("a refusal", || cluster.propose(1, &["get", "x"]).err().filter(is_refusal));
         assert!(refusal.contains("Start it with its latest data folder"), "{refusal}");
-        cluster.propose(0, &["put", "y", "1"]).unwrap();
+        cluster.answer(0, &["put", "y", "1"]);
         cluster.stop(1);
     }
     cluster.restore(1, &latest);
@@ -143,11 +144,12 @@ fn a_copy_from_before_the_last_start_takes_no_part() {
     cluster.stop(1);
     let copy = cluster.back_up(1, "copy");
     cluster.start_replica(1);
-    // Only R1 can have voted, and it leads nothing.
-    cluster.stop(2);
-    cluster.answer(0, &["put", "x", "new"]);
-    cluster.start_replica(2);
-    cluster.answer(2, &["get", "x"]);
+    // R1 votes for each of the others, and leads nothing.
+    for (leader, down) in [(0, 2), (2, 0)] {
+        cluster.stop(down);
+        cluster.answer(leader, &["put", "x", "new"]);
+        cluster.start_replica(down);
+    }
     check_old_copy(&mut cluster, &copy, "knows a start of it that the copy does not");
 }
 
@@ -159,6 +161,9 @@ fn a_copy_of_a_running_replica_takes_no_part() {
     let copy = cluster.back_up(1, "copy");
     cluster.process(1).signal("CONT");
     cluster.answer(1, &["--count", "60", "put", "x", "new"]);
+    for id in [0, 2] {
+        cluster.answer(id, &["get", "x"]);
+    }
     check_old_copy(&mut cluster, &copy, "knows its instance R1.");
 }
 
