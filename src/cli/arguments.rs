@@ -119,10 +119,9 @@ pub enum CliCommand {
     Certs(CertsArguments),
     /// Verify the stored state of replicas, and print a summary
     ///
-    /// The replicas must not run. The command changes nothing, except that it completes the recovery
-    /// of a file whose replica did not end normally.
+    /// The replicas must not run. The command changes no file.
     Data {
-        /// Folder that a replica received with --data
+        /// Folder that a replica received with --data, or the folder of one replica in it
         folder: PathBuf,
         /// Print one JSON object per replica
         #[arg(long)]
