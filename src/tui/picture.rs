@@ -13,7 +13,7 @@ use unicode_width::UnicodeWidthStr;
 
 use crate::tui::app::App;
 use crate::tui::render::render;
-use crate::tui::theme::Theme;
+use crate::tui::theme::{Theme, fixed_color};
 
 /// Draws the screen into a buffer.
 pub fn of(app: &App) -> Buffer {
@@ -89,12 +89,10 @@ fn columns(symbol: &str) -> u16 {
 /// The colours and the modifiers of a cell.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct CellStyle {
-    foreground: &'static str,
+    foreground: Rgb,
     /// `None` for the background of the whole picture.
-    background: Option<&'static str>,
-    bold: bool,
-    dim: bool,
-    underlined: bool,
+    background: Option<Rgb>,
+    modifier: Modifier,
 }
 
 impl CellStyle {
@@ -108,18 +106,12 @@ impl CellStyle {
         } else {
             (foreground.unwrap_or(colors.text), background)
         };
-        Self {
-            foreground,
-            background,
-            bold: has(Modifier::BOLD),
-            dim: has(Modifier::DIM),
-            underlined: has(Modifier::UNDERLINED),
-        }
+        Self { foreground, background, modifier: cell.modifier }
     }
 
     /// Whether a space is visible in this style.
     fn shows_spaces(self) -> bool {
-        self.background.is_some() || self.underlined
+        self.background.is_some() || self.modifier.contains(Modifier::UNDERLINED)
     }
 }
 
@@ -190,7 +182,8 @@ impl TextRun {
     }
 
     fn draw(&self, drawing: &mut String, row: u16, colors: &SvgColors) {
-        let CellStyle { foreground, background, bold, dim, underlined } = self.style;
+        let CellStyle { foreground, background, modifier } = self.style;
+        let underlined = modifier.contains(Modifier::UNDERLINED);
         let (x, y) = (u32::from(self.column) * CELL.0, u32::from(row) * CELL.1);
         let width = u32::from(self.columns) * CELL.0;
         if let Some(fill) = background {
@@ -216,8 +209,9 @@ impl TextRun {
             put(drawing, format_args!(" fill=\"{foreground}\""));
         }
         for (set, attribute) in [
-            (bold, " font-weight=\"bold\""),
-            (dim, " fill-opacity=\"0.6\""),
+            (modifier.contains(Modifier::BOLD), " font-weight=\"bold\""),
+            (modifier.contains(Modifier::ITALIC), " font-style=\"italic\""),
+            (modifier.contains(Modifier::DIM), " fill-opacity=\"0.6\""),
             (underlined, " text-decoration=\"underline\""),
             // Some SVG viewers do not inherit this attribute, so each text sets it if necessary.
             (self.needs_preserved_spaces(), " xml:space=\"preserve\""),
@@ -246,50 +240,60 @@ fn escape(drawing: &mut String, c: char) {
     }
 }
 
+/// A colour as `0xRRGGBB`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Rgb(u32);
+
+impl std::fmt::Display for Rgb {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "#{:06x}", self.0)
+    }
+}
+
 /// The colours of a theme in SVG.
 struct SvgColors {
-    background: &'static str,
-    text: &'static str,
+    background: Rgb,
+    text: Rgb,
     /// Black, red, green, yellow, blue, magenta, cyan, white; then their bright variants.
-    named: [&'static str; 16],
+    named: [u32; 16],
 }
 
 impl SvgColors {
     fn of(theme: Theme) -> Self {
         match theme {
             Theme::Dark | Theme::Mono => Self {
-                background: "#0d1117",
-                text: "#e6edf3",
+                background: Rgb(0x0d_1117),
+                text: Rgb(0xe6_edf3),
                 named: [
-                    "#484f58", "#ff7b72", "#3fb950", "#d29922", "#58a6ff", "#bc8cff", "#39c5cf",
-                    "#b1bac4", "#6e7681", "#ffa198", "#56d364", "#e3b341", "#79c0ff", "#d2a8ff",
-                    "#56d4dd", "#ffffff",
+                    0x48_4f58, 0xff_7b72, 0x3f_b950, 0xd2_9922, 0x58_a6ff, 0xbc_8cff, 0x39_c5cf,
+                    0xb1_bac4, 0x6e_7681, 0xff_a198, 0x56_d364, 0xe3_b341, 0x79_c0ff, 0xd2_a8ff,
+                    0x56_d4dd, 0xff_ffff,
                 ],
             },
             Theme::Light => Self {
-                background: "#ffffff",
-                text: "#1f2328",
+                background: Rgb(0xff_ffff),
+                text: Rgb(0x1f_2328),
                 named: [
-                    "#24292f", "#cf222e", "#116329", "#4d2d00", "#0969da", "#8250df", "#1b7c83",
-                    "#6e7781", "#57606a", "#a40e26", "#1a7f37", "#633c01", "#218bff", "#a475f9",
-                    "#3192aa", "#8c959f",
+                    0x24_292f, 0xcf_222e, 0x11_6329, 0x4d_2d00, 0x09_69da, 0x82_50df, 0x1b_7c83,
+                    0x6e_7781, 0x57_606a, 0xa4_0e26, 0x1a_7f37, 0x63_3c01, 0x21_8bff, 0xa4_75f9,
+                    0x31_92aa, 0x8c_959f,
                 ],
             },
             Theme::Contrast => Self {
-                background: "#000000",
-                text: "#ffffff",
+                background: Rgb(0x00_0000),
+                text: Rgb(0xff_ffff),
                 named: [
-                    "#000000", "#ff5f5f", "#00d75f", "#ffd75f", "#5fafff", "#ff87ff", "#5fffff",
-                    "#dadada", "#8a8a8a", "#ff8787", "#5fff87", "#ffff5f", "#87d7ff", "#ffafff",
-                    "#87ffff", "#ffffff",
+                    0x00_0000, 0xff_5f5f, 0x00_d75f, 0xff_d75f, 0x5f_afff, 0xff_87ff, 0x5f_ffff,
+                    0xda_dada, 0x8a_8a8a, 0xff_8787, 0x5f_ff87, 0xff_ff5f, 0x87_d7ff, 0xff_afff,
+                    0x87_ffff, 0xff_ffff,
                 ],
             },
         }
     }
 
-    /// Returns a named colour. Returns `None` for the default colour, and for RGB colours, which no
+    /// Returns a named or fixed colour. Returns `None` for the default colour, and for RGB colours, which no
     /// theme uses.
-    fn get(&self, color: Color) -> Option<&'static str> {
+    fn get(&self, color: Color) -> Option<Rgb> {
         let index = match color {
             Color::Black => 0,
             Color::Red => 1,
@@ -307,10 +311,13 @@ impl SvgColors {
             Color::LightMagenta => 13,
             Color::LightCyan => 14,
             Color::White => 15,
-            Color::Indexed(index) => usize::from(index),
+            Color::Indexed(index) => match fixed_color(index) {
+                Some([r, g, b]) => return Some(Rgb(u32::from_be_bytes([0, r, g, b]))),
+                None => usize::from(index),
+            },
             Color::Reset | Color::Rgb(..) => return None,
         };
-        self.named.get(index).copied()
+        self.named.get(index).copied().map(Rgb)
     }
 }
 

@@ -1,9 +1,9 @@
 //! Themes, which map roles to styles.
 //!
-//! A theme uses only the 16 named colours and the default colour of the terminal, so that the
-//! user's colour scheme stays in effect. It never sets a background: a selection has reversed
-//! colours and a mark. No information depends on colour alone. [`Theme::Mono`] has no colours, and
-//! [`Theme::Contrast`] has no dimmed text.
+//! Text has the terminal's own colour, or one of the 240 fixed colours of a terminal. The 16 named
+//! colours and dimmed text differ between terminals, so no theme could promise their contrast. The
+//! background stays that of the terminal, except behind a component: a selection has reversed
+//! colours and a mark. No information depends on colour alone.
 
 use ratatui::style::{Color, Modifier, Style};
 use serde::{Deserialize, Serialize};
@@ -22,7 +22,7 @@ pub enum Theme {
     Dark,
     /// For dark text on a light background.
     Light,
-    /// Without colours: only bold, dim and reversed text.
+    /// Without colours: only bold, italic and reversed text.
     Mono,
     /// With high contrast, for a dark background: bright and bold colours, and no dimmed text.
     Contrast,
@@ -54,14 +54,13 @@ impl Theme {
         if lightness > 0.5 { Self::Light } else { Self::Dark }
     }
 
-    /// Returns the style for a colour of the dark theme and a colour of the light theme. The theme
-    /// with high contrast uses the bright variant of the dark theme's colour, in bold.
-    fn color(self, dark: Color, light: Color) -> Style {
+    fn color(self, hue: Hue) -> Style {
+        let style = Style::new().remove_modifier(Modifier::DIM);
         match self {
-            Self::Dark => Style::new().fg(dark),
-            Self::Light => Style::new().fg(light),
-            Self::Mono => Style::new(),
-            Self::Contrast => Style::new().fg(bright(dark)).add_modifier(Modifier::BOLD),
+            Self::Dark => style.fg(Color::Indexed(hue.dark)),
+            Self::Light => style.fg(Color::Indexed(hue.light)),
+            Self::Mono => style,
+            Self::Contrast => style.fg(Color::Indexed(hue.bright)).add_modifier(Modifier::BOLD),
         }
     }
 
@@ -73,8 +72,27 @@ impl Theme {
     /// Less important text.
     pub fn dim(self) -> Style {
         match self {
+            Self::Dark | Self::Light => self.color(GREY),
+            Self::Mono => self.color(GREY).add_modifier(Modifier::ITALIC),
             Self::Contrast => Style::new(),
-            _ => Style::new().add_modifier(Modifier::DIM),
+        }
+    }
+
+    /// Lines in the background, such as frames. Too pale for text.
+    pub fn faint(self) -> Style {
+        match self {
+            Self::Dark | Self::Light => self.color(PALE),
+            Self::Mono => Style::new().add_modifier(Modifier::DIM),
+            Self::Contrast => Style::new(),
+        }
+    }
+
+    /// The background of things that belong together. Only two themes have one.
+    pub fn band(self) -> Style {
+        match self {
+            Self::Dark => Style::new().bg(Color::Indexed(236)),
+            Self::Light => Style::new().bg(Color::Indexed(255)),
+            Self::Mono | Self::Contrast => Style::new(),
         }
     }
 
@@ -90,19 +108,21 @@ impl Theme {
 
     /// The frame of a pane.
     pub fn border(self, focused: bool) -> Style {
-        if focused { self.accent() } else { self.dim() }
+        if focused { self.accent() } else { self.faint() }
     }
 
     /// The title of a pane.
     pub fn title(self, focused: bool) -> Style {
-        if focused { self.accent().add_modifier(Modifier::BOLD) } else { self.strong() }
+        // A title lies on the frame, whose style it would otherwise keep.
+        let plain = Style::new().fg(Color::Reset).remove_modifier(Modifier::DIM);
+        if focused { self.accent() } else { plain }.add_modifier(Modifier::BOLD)
     }
 
     /// Keys, links and the focus.
     pub fn accent(self) -> Style {
         match self {
-            Self::Mono => self.strong(),
-            _ => self.color(Color::Cyan, Color::Blue),
+            Self::Mono => self.color(BLUE).patch(self.strong()),
+            _ => self.color(BLUE),
         }
     }
 
@@ -117,28 +137,22 @@ impl Theme {
         style.add_modifier(Modifier::BOLD | Modifier::UNDERLINED)
     }
 
-    /// A success. On a light background, this is blue, because green is hard to read on white.
+    /// A success.
     pub fn good(self) -> Style {
-        self.color(Color::Green, Color::Blue).patch(self.bold_if_light())
-    }
-
-    /// Bold in the light theme. Few colours are readable on white, so some roles share a colour
-    /// there and differ in weight.
-    fn bold_if_light(self) -> Style {
-        if self == Self::Light { self.strong() } else { Style::new() }
+        self.color(GREEN)
     }
 
     /// A notable state or a warning.
     pub fn notable(self) -> Style {
         match self {
             Self::Mono => self.strong(),
-            _ => self.color(Color::Yellow, Color::Magenta),
+            _ => self.color(YELLOW),
         }
     }
 
     /// An error or a failure.
     pub fn bad(self) -> Style {
-        self.color(Color::LightRed, Color::Red).add_modifier(Modifier::BOLD)
+        self.color(RED).add_modifier(Modifier::BOLD)
     }
 
     /// The phase of an instance.
@@ -146,12 +160,9 @@ impl Theme {
         match (self, phase) {
             (_, Phase::Initial) => self.dim(),
             (Self::Mono, Phase::Executed) => self.strong(),
-            (Self::Mono, _) => self.text(),
-            (_, Phase::PreAccepted) => self.color(Color::Yellow, Color::Magenta),
-            (_, Phase::Accepted) => {
-                self.color(Color::Magenta, Color::Magenta).patch(self.bold_if_light())
-            }
-            (_, Phase::Committed) => self.color(Color::Cyan, Color::Blue),
+            (_, Phase::PreAccepted) => self.color(YELLOW),
+            (_, Phase::Accepted) => self.color(PURPLE),
+            (_, Phase::Committed) => self.color(BLUE),
             (_, Phase::Executed) => self.good(),
         }
     }
@@ -165,15 +176,29 @@ impl Theme {
     }
 }
 
-fn bright(color: Color) -> Color {
-    match color {
-        Color::Red => Color::LightRed,
-        Color::Green => Color::LightGreen,
-        Color::Yellow => Color::LightYellow,
-        Color::Blue => Color::LightBlue,
-        Color::Magenta => Color::LightMagenta,
-        Color::Cyan => Color::LightCyan,
-        color => color,
+/// The numbers of one colour in the themes that have colours.
+#[derive(Clone, Copy)]
+struct Hue {
+    dark: u8,
+    light: u8,
+    bright: u8,
+}
+
+const RED: Hue = Hue { dark: 210, light: 160, bright: 210 };
+const YELLOW: Hue = Hue { dark: 221, light: 94, bright: 227 };
+const GREEN: Hue = Hue { dark: 78, light: 22, bright: 120 };
+const BLUE: Hue = Hue { dark: 81, light: 26, bright: 123 };
+const PURPLE: Hue = Hue { dark: 177, light: 127, bright: 219 };
+const GREY: Hue = Hue { dark: 247, light: 241, bright: 255 };
+const PALE: Hue = Hue { dark: 241, light: 248, bright: 255 };
+
+/// Returns red, green and blue of one of the fixed colours: a cube of 216, and then 24 greys. `None`
+/// for the named colours before them.
+pub fn fixed_color(index: u8) -> Option<[u8; 3]> {
+    let level = |step: u8| if step == 0 { 0 } else { 55 + 40 * step };
+    match index.checked_sub(16)? {
+        cube @ ..216 => Some([cube / 36, cube / 6 % 6, cube % 6].map(level)),
+        grey => Some([8 + 10 * (grey - 216); 3]),
     }
 }
 
@@ -227,24 +252,32 @@ mod tests {
         }
     }
 
+    /// Returns the hue of a style's colour, in degrees.
+    fn hue(style: Style) -> f64 {
+        let Some(Color::Indexed(index)) = style.fg else { panic!("{style:?} has no fixed colour") };
+        let [red, green, blue] = fixed_color(index).unwrap().map(f64::from);
+        (3f64.sqrt() * (green - blue)).atan2(2.0 * red - green - blue).to_degrees()
+    }
+
     #[test]
-    fn phases_differ_in_themes_with_colours() {
+    fn phases_differ_in_hue_in_themes_with_colours() {
+        let phases = [Phase::PreAccepted, Phase::Accepted, Phase::Committed, Phase::Executed];
         for theme in [Theme::Dark, Theme::Light, Theme::Contrast] {
-            let styles = Phase::ALL.map(|phase| theme.phase(phase));
-            for (index, style) in styles.iter().enumerate() {
-                assert!(!styles[..index].contains(style), "{:?} in {theme:?}", Phase::ALL[index]);
+            let hues = phases.map(|phase| hue(theme.phase(phase)));
+            for (index, hue) in hues.iter().enumerate() {
+                let is_far = |other: &f64| (45.0..=315.0).contains(&(hue - other).abs());
+                assert!(hues[..index].iter().all(is_far), "{:?} in {theme:?}", phases[index]);
             }
         }
     }
 
     #[test]
-    fn high_contrast_has_no_dimmed_text_and_light_has_no_pale_colours() {
-        for (name, style) in roles(Theme::Contrast) {
-            assert!(!style.add_modifier.contains(Modifier::DIM), "{name}");
-        }
-        let pale = [Color::Cyan, Color::Green, Color::Yellow, Color::White, Color::Gray];
-        for (name, style) in roles(Theme::Light) {
-            assert!(style.fg.is_none_or(|color| !pale.contains(&color)), "{name}");
+    fn only_frames_are_dimmed() {
+        for theme in Theme::ALL {
+            for (name, style) in roles(theme) {
+                let may = name == "border" && theme == Theme::Mono;
+                assert_eq!(style.add_modifier.contains(Modifier::DIM), may, "{name} in {theme:?}");
+            }
         }
     }
 
