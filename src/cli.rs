@@ -119,6 +119,7 @@ fn dispatch(arguments: Arguments) -> anyhow::Result<()> {
         Some(CliCommand::Bench(arguments)) => bench::run(&arguments),
         Some(CliCommand::Supervise { command }) => supervisor::run(&command),
         Some(CliCommand::Completions { shell }) => Ok(print(&completions::script(shell))?),
+        None if arguments.demo => monitor::demo(&arguments.cluster, &arguments.screen),
         None => monitor::run(&arguments.cluster, &arguments.screen),
     }
 }

@@ -47,6 +47,9 @@ pub struct Arguments {
     /// The command; `None` opens the monitor.
     #[command(subcommand)]
     pub command: Option<CliCommand>,
+    /// Show a slow load, a conflict and a crash, with explanations; any key takes over
+    #[arg(long, conflicts_with_all = ["paused", "plain", "data"], help_heading = "Screen")]
+    pub demo: bool,
     /// The monitor's cluster.
     #[command(flatten)]
     pub cluster: ClusterArguments,
@@ -238,6 +241,9 @@ pub struct FilmArguments {
     /// Use the light theme
     #[arg(long)]
     pub light: bool,
+    /// Run the demo until the script presses a key
+    #[arg(long, conflicts_with_all = ["paused", "data"])]
+    pub demo: bool,
     /// The new cluster.
     #[command(flatten)]
     pub cluster: ClusterArguments,

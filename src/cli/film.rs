@@ -25,11 +25,11 @@ use crate::script::session::ScriptRequest;
 use crate::tui::app::{App, Mode};
 use crate::tui::context::MonitorSettings;
 use crate::tui::effect::UiEffect;
-use crate::tui::picture;
 use crate::tui::prompt_command;
 use crate::tui::screen_event::ScreenEvent;
 use crate::tui::screens::key_bindings;
 use crate::tui::theme::Theme;
+use crate::tui::{TICK, picture};
 
 /// The monitor of a live cluster, without a terminal.
 struct FilmedMonitor {
@@ -37,12 +37,14 @@ struct FilmedMonitor {
     requests: UnboundedSender<ScriptRequest>,
     reports: UnboundedReceiver<Report>,
     started: Instant,
+    ticked: Instant,
     /// Whether a command has asked for a file, the clipboard or a search.
     needs_terminal: bool,
 }
 
 impl FilmedMonitor {
     fn update(&mut self, event: ScreenEvent) {
+        self.app.context.clock = Some(self.started.elapsed());
         for effect in self.app.update(event) {
             if let UiEffect::Request(request) = effect {
                 // If the cluster has ended, the request is lost, and the next `wait` fails.
@@ -97,7 +99,11 @@ impl FilmedMonitor {
                 self.update(ScreenEvent::ContinueJob);
             }
         }
-        self.update(ScreenEvent::Tick(self.started.elapsed()));
+        // The demo relies on the usual time between ticks.
+        if self.app.context.demo.is_none() || self.ticked.elapsed() >= TICK {
+            self.ticked = Instant::now();
+            self.update(ScreenEvent::Tick(self.started.elapsed()));
+        }
     }
 
     fn play(&mut self, line: &str, frames: &mut Vec<(Duration, Buffer)>) -> anyhow::Result<()> {
@@ -117,10 +123,12 @@ impl FilmedMonitor {
                     self.process_reports(Duration::from_millis(20));
                 }
             }
-            "show" => {
-                let seconds = rest.parse().ok().filter(|seconds| (0.01..=3600.0).contains(seconds));
-                let seconds = seconds.context("expected 0.01 to 3600 seconds")?;
-                frames.push((Duration::from_secs_f64(seconds), picture::of(&self.app)));
+            "show" => frames.push((seconds(rest, 3600.0)?, picture::of(&self.app))),
+            "record" => {
+                for _ in 0..seconds(rest, 300.0)?.as_millis().div_ceil(FRAME.as_millis()) {
+                    self.process_reports(FRAME);
+                    frames.push((FRAME, picture::of(&self.app)));
+                }
             }
             _ => {
                 self.type_line(line)?;
@@ -131,6 +139,14 @@ impl FilmedMonitor {
         Ok(())
     }
 }
+
+fn seconds(word: &str, most: f64) -> anyhow::Result<Duration> {
+    let seconds = word.parse().ok().filter(|seconds| (0.01..=most).contains(seconds));
+    seconds.map(Duration::from_secs_f64).with_context(|| format!("expected 0.01 to {most} seconds"))
+}
+
+/// The time between two frames of `record`.
+const FRAME: Duration = Duration::from_millis(200);
 
 /// Returns an animation that repeats the frames forever. If the viewer prefers reduced motion, it
 /// shows only the last frame.
@@ -172,7 +188,8 @@ fn animation(frames: &[(Duration, Buffer)], theme: Theme) -> anyhow::Result<Stri
 /// Plays the script, and writes the animation.
 pub fn run(arguments: &FilmArguments) -> anyhow::Result<()> {
     let script = read_text(&arguments.script, FileKind::Script)?;
-    let options = script_options(&arguments.cluster)?;
+    let mut options = script_options(&arguments.cluster)?;
+    options.adaptive_timeouts |= arguments.demo;
     resources::require(resources::cluster_files(options.replicas), resources::processors())?;
     let output = open_output("--output", &arguments.output)?;
     let mut files = OutputFiles::create(&arguments.cluster.outputs, options.replicas)?;
@@ -180,11 +197,16 @@ pub fn run(arguments: &FilmArguments) -> anyhow::Result<()> {
     live.on_lines(files.tracer());
     files.record(&mut live);
     let theme = if arguments.light { Theme::Light } else { Theme::Dark };
-    let app = App::new(live.view().config.clone(), MonitorSettings::new(theme, key_bindings()));
+    let mut app = App::new(live.view().config.clone(), MonitorSettings::new(theme, key_bindings()));
+    if arguments.demo {
+        app.mode = Mode::Prompt;
+        app.context.start_demo();
+    }
     let ClusterHandle { requests, reports, thread } =
         spawn(live).context("cannot start a thread")?;
+    let started = Instant::now();
     let mut monitor =
-        FilmedMonitor { app, requests, reports, started: Instant::now(), needs_terminal: false };
+        FilmedMonitor { app, requests, reports, started, ticked: started, needs_terminal: false };
     monitor.update(ScreenEvent::Resize(arguments.columns, arguments.rows));
     monitor.process_reports(Duration::from_millis(200));
     let mut frames = Vec::new();

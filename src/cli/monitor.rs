@@ -38,12 +38,27 @@ use crate::tui::screens;
 
 /// Starts a cluster, and shows it in the monitor until the user quits.
 pub fn run(cluster: &ClusterArguments, screen: &ScreenArguments) -> anyhow::Result<()> {
-    let options = embedded_options(cluster)?;
+    open(cluster, screen, false)
+}
+
+/// Starts a cluster, and shows the demo on it.
+pub fn demo(cluster: &ClusterArguments, screen: &ScreenArguments) -> anyhow::Result<()> {
+    open(cluster, screen, true)
+}
+
+fn open(cluster: &ClusterArguments, screen: &ScreenArguments, is_demo: bool) -> anyhow::Result<()> {
+    let mut options = embedded_options(cluster)?;
+    // The demo slows messages down, and the timers must allow for that.
+    options.adaptive_timeouts |= is_demo;
     let Some(mut monitor) = MonitorSetup::prepare(screen, &cluster.outputs, options.replicas)?
     else {
         return Ok(());
     };
     resources::require(resources::cluster_files(options.replicas), MONITOR_THREADS)?;
+    if is_demo {
+        monitor.screen.opening = tui::Opening::Demo;
+        monitor.is_plain = false;
+    }
     monitor.screen.insecure = options.access == AccessPolicy::Everyone;
     monitor.show(LiveCluster::start(&options, false)?)
 }
@@ -137,7 +152,9 @@ pub(super) fn look_at(
         return plain::finished_run(&app);
     }
     let interrupt = Interrupt::listen_and(tui::terminal::restore)?;
-    let options = tui::MonitorOptions { ended: interrupt.token(), ..options };
+    // A person begins a recording or a lesson with keys.
+    let opening = tui::Opening::Panes;
+    let options = tui::MonitorOptions { ended: interrupt.token(), opening, ..options };
     let runtime = resources::screen_runtime()?;
     let _runtime = runtime.enter();
     // The process exits soon. Freeing the whole view first would delay the shell prompt.
@@ -167,6 +184,11 @@ fn prepare(arguments: &ScreenArguments) -> anyhow::Result<Option<(tui::MonitorOp
         ascii,
         theme,
         mouse,
+        opening: if preferences.start_in_panes {
+            tui::Opening::Panes
+        } else {
+            tui::Opening::Prompt
+        },
         state,
         screen_recording,
         keys,

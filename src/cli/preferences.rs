@@ -21,6 +21,7 @@ pub struct Preferences {
     pub ascii: bool,
     pub mouse: bool,
     pub plain: bool,
+    pub start_in_panes: bool,
     pub keys: Option<PathBuf>,
     remember: bool,
     saved_runs: usize,
@@ -33,6 +34,7 @@ impl Default for Preferences {
             ascii: false,
             mouse: true,
             plain: false,
+            start_in_panes: false,
             keys: None,
             remember: true,
             saved_runs: 10,
@@ -52,6 +54,7 @@ impl Preferences {
             ascii: arguments.ascii || saved.ascii,
             mouse: !arguments.no_mouse && saved.mouse,
             plain: arguments.plain || saved.plain,
+            start_in_panes: arguments.start_in_panes || saved.start_in_panes,
             keys: arguments.keys.clone().or(saved.keys).or_else(|| usual("keys.txt")),
             ..saved
         })
@@ -77,7 +80,7 @@ impl Preferences {
 
 impl fmt::Display for Preferences {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { theme, ascii, mouse, plain, keys, remember, saved_runs } = self;
+        let Self { theme, ascii, mouse, plain, start_in_panes, keys, remember, saved_runs } = self;
         let keys = keys.as_ref().and_then(|file| std::path::absolute(file).ok());
         write!(
             f,
@@ -91,6 +94,7 @@ impl fmt::Display for Preferences {
             ascii = ascii,
             mouse = mouse,
             plain = plain,
+            start_in_panes = start_in_panes,
             remember = remember,
             saved_runs = saved_runs,
         )

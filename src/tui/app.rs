@@ -5,12 +5,13 @@
 //! the order in which they receive a key or a click: the open window first, then the text field, the
 //! panes, and the shared state.
 
+mod keys;
+mod mouse;
+
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
-use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyEventKind, KeyModifiers};
-use ratatui::crossterm::event::{MouseButton, MouseEvent, MouseEventKind};
-use ratatui::layout::{Position, Rect};
+use ratatui::layout::Rect;
 
 use crate::lesson::Lesson;
 use crate::observe::cluster_event::ClusterConfig;
@@ -18,18 +19,17 @@ use crate::observe::count::counted;
 use crate::script::grammar::ScriptCommand;
 use crate::timeline::search::SearchOutcome;
 use crate::timeline::tree::RunTree;
-use crate::tui::command::{Movement, UiCommand};
+use crate::tui::command::UiCommand;
 use crate::tui::completion::KnownNames;
 use crate::tui::context::{Context, MonitorSettings, Navigation, Severity};
 use crate::tui::effect::UiEffect;
 use crate::tui::glossary;
-use crate::tui::keys::{KeyContext, KeyPress};
+use crate::tui::keys::KeyContext;
+use crate::tui::overlay::Overlay;
 use crate::tui::overlay::output::CommandOutput;
 use crate::tui::overlay::palette::{Palette, PaletteChoice};
-use crate::tui::overlay::{Overlay, WindowClick};
 use crate::tui::prompt::{Prompt, pasted_lines};
 use crate::tui::prompt_command::{self, PromptLine, ScreenCommand};
-use crate::tui::render::{bottom, header, timeline};
 use crate::tui::saving::Save;
 use crate::tui::screen_event::ScreenEvent;
 use crate::tui::screens::Screens;
@@ -61,6 +61,7 @@ pub struct App {
     pub prompt: Prompt,
     /// The item of the last click. A second click opens it.
     clicked: Option<(PaneId, usize)>,
+    guard: keys::Guard,
 }
 
 impl App {
@@ -73,6 +74,7 @@ impl App {
             mode: Mode::default(),
             prompt: Prompt::default(),
             clicked: None,
+            guard: keys::Guard::default(),
         }
     }
 
@@ -115,10 +117,20 @@ impl App {
     }
 
     fn process(&mut self, event: ScreenEvent) {
+        if event.is_input() {
+            self.context.end_demo();
+        }
         match event {
-            ScreenEvent::Key(key) => self.on_key(key),
-            ScreenEvent::Mouse(mouse) => self.on_mouse(mouse),
-            ScreenEvent::Paste(text) => self.on_paste(&text),
+            ScreenEvent::Key(key) => keys::on_key(self, key),
+            ScreenEvent::Mouse(mouse) => {
+                keys::interrupt(self);
+                mouse::on_mouse(self, mouse);
+            }
+            ScreenEvent::Paste(text) => {
+                keys::interrupt(self);
+                self.on_paste(&text);
+            }
+            ScreenEvent::Frame => keys::release_due(self),
             ScreenEvent::Resize(width, height) => {
                 self.context.area = Rect::new(0, 0, width, height);
             }
@@ -165,61 +177,14 @@ impl App {
         }
     }
 
-    fn on_key(&mut self, event: KeyEvent) {
-        if event.kind == KeyEventKind::Release {
-            return;
-        }
-        self.clicked = None;
-        if event.modifiers.contains(KeyModifiers::ALT) {
-            return self.on_alt(event);
-        }
-        let bound = self.bound_command(&event);
-        if !matches!(bound, Some(UiCommand::Step | UiCommand::StepAll)) {
-            self.context.playback.release_step_key();
-        }
-        match (bound, &mut self.overlay, self.mode) {
-            (Some(command), _, _) => self.execute(command),
-            (None, Some(Overlay::Palette(palette)), _) => palette.edit(event),
-            (None, Some(Overlay::Output(_) | Overlay::Why), _) | (None, None, Mode::Normal) => {}
-            (None, None, Mode::Prompt) => self.prompt.type_command(event),
-            (None, None, Mode::Filter(list)) => self.change_filter(list, |line| line.edit(event)),
-        }
+    /// Whether the prompt has the keys, and no text.
+    pub fn is_at_empty_prompt(&self) -> bool {
+        self.mode == Mode::Prompt && self.overlay.is_none() && self.prompt.text().is_empty()
     }
 
-    /// Terminals send Alt and a key as Esc and the key. If Esc and a key arrive together, from a
-    /// script or over a slow connection, they look the same. They count as two keys, except for the
-    /// combinations that edit by words in a text field.
-    fn on_alt(&mut self, event: KeyEvent) {
-        let typing = matches!(self.overlay, Some(Overlay::Palette(_))) || self.mode != Mode::Normal;
-        let by_words = match event.code {
-            KeyCode::Char('b') => Some(KeyCode::Left),
-            KeyCode::Char('f') => Some(KeyCode::Right),
-            KeyCode::Char('d') => Some(KeyCode::Delete),
-            _ => None,
-        };
-        let others = event.modifiers - KeyModifiers::ALT;
-        match by_words {
-            Some(code) if typing && others.is_empty() => {
-                self.on_key(KeyEvent::new(code, KeyModifiers::CONTROL));
-            }
-            _ => {
-                self.on_key(KeyEvent::new(KeyCode::Esc, KeyModifiers::NONE));
-                self.settle();
-                self.on_key(KeyEvent::new(event.code, others));
-            }
-        }
-    }
-
-    /// Returns the command that is bound to a key in the active contexts.
-    fn bound_command(&mut self, event: &KeyEvent) -> Option<UiCommand> {
-        let key = KeyPress::pressed(event)?;
-        let contexts = self.key_contexts();
-        let bound = self.context.settings.command(key, &contexts);
-        let executes_commands = self.mode == Mode::Normal && self.overlay.is_none();
-        if let (None, KeyCode::Char(typed), true) = (bound, event.code, executes_commands) {
-            self.context.explain_keyboard(typed);
-        }
-        bound
+    /// Whether the monitor needs [`ScreenEvent::Frame`], because time alone changes it.
+    pub fn is_moving(&self) -> bool {
+        self.guard.typing.is_waiting() || self.screens.is_moving()
     }
 
     /// Returns the active key contexts, the most specific first.
@@ -289,6 +254,13 @@ impl App {
         if command == UiCommand::Copy {
             return self.text_to_copy().is_some();
         }
+        let delivers = cx.selection.focused.previews && cx.selection.input.is_some()
+            || cx.selection.flight(&cx.view).is_some();
+        if cx.is_read_only()
+            && (command.changes_cluster() || command == UiCommand::Open && delivers)
+        {
+            return false;
+        }
         let in_panes = self.screens.can_handle(command, cx);
         in_panes.or_else(|| cx.can_handle(command)).unwrap_or(true)
     }
@@ -329,6 +301,11 @@ impl App {
             };
         }
         match self.mode {
+            Mode::Prompt if self.is_at_empty_prompt() => {
+                if self.can_execute(UiCommand::Step) {
+                    self.execute(UiCommand::Step);
+                }
+            }
             Mode::Prompt => self.submit(),
             Mode::Filter(_) => self.mode = Mode::Normal,
             Mode::Normal => {}
@@ -343,6 +320,7 @@ impl App {
         if let Some(job) = self.context.stop_job() {
             return self.context.notify(format!("{job}; stopped"), Severity::Plain);
         }
+        self.guard.has_strayed = false;
         match std::mem::take(&mut self.mode) {
             // A rejected line is no draft. It stays in the history.
             Mode::Prompt if self.prompt.error().is_some() => self.prompt.clear(),
@@ -392,7 +370,10 @@ impl App {
         let result = match line.strip_prefix('@') {
             Some(replica) => self.context.set_target(replica),
             None => prompt_command::parse(&line).and_then(|line| match line {
-                Some(line) => self.execute_line(line),
+                Some(line) => {
+                    self.guard.check(&line, self.context.timeline.replay.is_none())?;
+                    self.execute_line(line)
+                }
                 None => Ok(()),
             }),
         };
@@ -486,87 +467,6 @@ impl App {
         }
     }
 
-    fn on_mouse(&mut self, event: MouseEvent) {
-        let at = Position::new(event.column, event.row);
-        match event.kind {
-            MouseEventKind::ScrollUp => self.scroll(at, Movement::Up),
-            MouseEventKind::ScrollDown => self.scroll(at, Movement::Down),
-            MouseEventKind::Down(MouseButton::Left) => self.click(at),
-            MouseEventKind::Drag(MouseButton::Left) if self.overlay.is_none() => {
-                self.seek_at(at);
-            }
-            _ => {}
-        }
-    }
-
-    /// Goes to the position of a click on the timeline. Returns whether the click is on it.
-    fn seek_at(&mut self, at: Position) -> bool {
-        let cx = &mut self.context;
-        let Some(step) = timeline::place_at(cx, at, self.screens.layout(cx).timeline) else {
-            return false;
-        };
-        let (branch, _) = cx.timeline.position();
-        cx.go_to_and_report(branch, step);
-        true
-    }
-
-    fn scroll(&mut self, at: Position, to: Movement) {
-        if self.overlay.is_none() {
-            if self.screens.layout(&self.context).timeline.contains(at) {
-                let command =
-                    if to == Movement::Up { UiCommand::StepBack } else { UiCommand::Step };
-                // The wheel never steps the live cluster.
-                let is_replay = command == UiCommand::StepBack || self.context.has_next_step();
-                if is_replay && self.can_execute(command) {
-                    self.execute(command);
-                }
-                return;
-            }
-            if self.screens.focus_at(at, &self.context).is_none() {
-                return;
-            }
-        }
-        for _ in 0..WHEEL_ROWS {
-            self.execute(UiCommand::Go(to));
-        }
-    }
-
-    /// Selects what is at this position. A second click on the same item opens it.
-    fn click(&mut self, at: Position) {
-        if let Some(command) = bottom::hint_at(at, self) {
-            return self.execute(command);
-        }
-        let cx = &mut self.context;
-        if let Some(overlay) = &mut self.overlay {
-            return match overlay.click(at, cx) {
-                WindowClick::Close => self.overlay = None,
-                WindowClick::Choose => self.execute(UiCommand::Enter),
-                WindowClick::Ignore => {}
-            };
-        }
-        let layout = self.screens.layout(cx);
-        if layout.prompt.contains(at) {
-            if self.mode != Mode::Prompt {
-                cx.navigate(Navigation::Prompt(None));
-            }
-            return;
-        }
-        self.mode = Mode::Normal;
-        if layout.tabs.contains(at) {
-            if let Some(screen) = header::tab_at(self.screens.shown, at.x, layout.tabs, cx) {
-                self.screens.shown = screen;
-            }
-        } else if !self.seek_at(at) {
-            let item = self.screens.click(at, &mut self.context);
-            // A click beside all items separates two clicks on the same item.
-            let last = std::mem::replace(&mut self.clicked, item);
-            if item.is_some() && item == last {
-                self.clicked = None;
-                self.execute(UiCommand::Open);
-            }
-        }
-    }
-
     /// Processes the result of a schedule search. Does not switch to the result while the user types,
     /// or while a window is open.
     pub fn finish_search(
@@ -585,6 +485,3 @@ impl App {
         self.settle();
     }
 }
-
-/// How many rows one notch of the wheel scrolls.
-const WHEEL_ROWS: usize = 3;

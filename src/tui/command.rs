@@ -171,6 +171,31 @@ impl UiCommand {
         )
     }
 
+    /// Whether the command acts on the displayed cluster.
+    pub(crate) fn changes_cluster(self) -> bool {
+        matches!(
+            self,
+            Self::PauseOrRun
+                | Self::Step
+                | Self::Round
+                | Self::StepAll
+                | Self::Play
+                | Self::Drop
+                | Self::Duplicate
+                | Self::Hold
+                | Self::Release
+                | Self::Wake
+                | Self::CrashOrRestart
+                | Self::Cut
+                | Self::CutBothWays
+                | Self::LoseMore
+                | Self::DelayMore
+                | Self::DuplicateMore
+                | Self::HealLink
+                | Self::HealAll
+        )
+    }
+
     /// Returns the command with this name.
     pub fn parse(name: &str) -> Option<Self> {
         let name = Named::KeyCommand.present(name);

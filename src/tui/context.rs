@@ -7,6 +7,7 @@
 
 pub mod checks;
 pub mod comparing;
+pub(crate) mod demo;
 pub mod digests;
 pub mod faults;
 pub mod held;
@@ -21,6 +22,7 @@ pub mod run_until;
 pub mod schedule_search;
 pub mod selection;
 pub mod timeline;
+pub(crate) mod viewpoint;
 
 mod branch_execution;
 mod commands;
@@ -41,6 +43,7 @@ use crate::observe::view::View;
 use crate::timeline::tree::RunTree;
 use crate::tui::command::UiCommand;
 use crate::tui::context::checks::Checks;
+use crate::tui::context::demo::Demo;
 use crate::tui::context::digests::StoreDigests;
 use crate::tui::context::held::HeldMessages;
 use crate::tui::context::jobs::Jobs;
@@ -85,6 +88,10 @@ pub struct Context {
     pub neighbourhood: Neighbourhood,
     /// The area of the terminal.
     pub area: Rect,
+    /// The time since the start, as of the present event. Without it, nothing moves.
+    pub clock: Option<Duration>,
+    /// The demo, while it runs.
+    pub(crate) demo: Option<Demo>,
 }
 
 /// The settings of the monitor. They survive everything that the user does with the cluster.
@@ -113,6 +120,9 @@ pub struct MonitorSettings {
     pub lessons: BTreeMap<String, LessonProgress>,
     /// Whether the monitor saves its run when it ends.
     pub saves_runs: bool,
+    /// Whether a person types, so that the monitor must tell keys from text that was meant for the
+    /// prompt. This needs the [`Context::clock`].
+    pub guards_keys: bool,
 }
 
 /// How far the user has come in a lesson.
@@ -153,6 +163,7 @@ impl MonitorSettings {
             has_lessons: false,
             lessons: BTreeMap::new(),
             saves_runs: false,
+            guards_keys: false,
         }
     }
 
@@ -244,6 +255,8 @@ impl Context {
             held: HeldMessages::default(),
             neighbourhood: Neighbourhood::default(),
             area: Rect::ZERO,
+            clock: None,
+            demo: None,
         }
     }
 
@@ -280,6 +293,22 @@ impl Context {
     /// Returns the number of replicas.
     pub fn replicas(&self) -> usize {
         self.view.config.replicas()
+    }
+
+    /// Whether the displayed cluster refuses all changes.
+    pub(crate) fn is_read_only(&self) -> bool {
+        self.settings.cluster == ShownCluster::ReadOnly && self.timeline.replay.is_none()
+    }
+
+    /// Whether the live cluster runs in other processes.
+    pub(crate) fn is_elsewhere(&self) -> bool {
+        self.settings.cluster != ShownCluster::Own || self.view.config.external
+    }
+
+    /// Whether messages wait for the user.
+    pub(crate) fn is_holding(&self) -> bool {
+        let flights = &self.view.in_flight;
+        self.view.conditions.paused || flights.len() > flights.in_transit() + flights.delayed()
     }
 
     /// Returns the error for a replica that the cluster does not have.
@@ -352,6 +381,7 @@ impl Context {
         self.feedback.revision += u64::from(busy);
         self.check_until_idle();
         self.play_next_step(now);
+        self.advance_demo(now);
         Ticked { now, stores, checks }
     }
 }

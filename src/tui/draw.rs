@@ -3,6 +3,7 @@
 pub mod answer;
 pub mod dependencies;
 pub mod instance;
+pub(crate) mod legend;
 pub mod phases;
 pub mod reason;
 pub mod text;

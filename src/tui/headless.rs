@@ -78,6 +78,7 @@ pub async fn watch(
         }
         let processed = weight(&event);
         // The effects would need a user or a terminal.
+        app.context.clock = Some(start.elapsed());
         app.update(event);
         backlog.acknowledge(processed);
     }

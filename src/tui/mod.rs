@@ -19,15 +19,12 @@
 //! ```text
 //!   ┌ header ────────────────────────────────────┐   the state of the cluster
 //!   │ tabs                                       │   1 Overview 2 Space-time 3 Graph 4 Metrics…
-//!   │ ┌ Replicas ──────────┐ ┌ Deliverable ────┐ │
-//!   │ └────────────────────┘ │                 │ │   held messages and timers
-//!   │ ┌ Instances ─────────┐ │                 │ │
-//!   │ └────────────────────┘ └─────────────────┘ │
-//!   │ ┌ Trace ─────────────┐ ┌ Instance R0.1 ──┐ │   past events and their reasons
-//!   │ └────────────────────┘ └─────────────────┘ │
-//!   │ ┌ Timeline ────────────────────────────────│   the last steps
+//!   │ ┌ Cluster ─┐ ┌ Logs ─────────────────────┐ │
+//!   │ ┌ Dependencies ──────┐ ┌ Instance R0.1 ──┐ │   or the held messages and timers
+//!   │ ┌ Trace ───────────────────┐ ┌ Messages ─┐ │
+//!   │ timeline                                   │   the last steps
 //!   │ message                                    │   the last message to the user
-//!   │ ┌ Command ─────────────────────────────────│
+//!   │ R0> prompt                                 │
 //!   └ hints ─────────────────────────────────────┘   the keys that are available now
 //! ```
 //!
@@ -70,13 +67,14 @@ pub mod timeline_command;
 
 mod asciicast;
 mod suspend;
+mod typing;
 mod workers;
 
 use std::io::{self, Write};
+use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use ratatui::buffer::Buffer;
 use ratatui::crossterm::event::Event;
 use rustix::io::Errno;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
@@ -120,6 +118,8 @@ pub struct MonitorOptions {
     pub insecure: bool,
     /// The cluster on the screen.
     pub cluster: ShownCluster,
+    /// What the monitor does first.
+    pub opening: Opening,
     /// The title and the lines of a window that is open at the start.
     pub window: Option<(String, Vec<String>)>,
     /// The folder in which the monitor remembers the user's place, if any.
@@ -132,6 +132,18 @@ pub struct MonitorOptions {
     pub rerun: RerunFn,
     /// Cancelled when the process must exit.
     pub ended: CancellationToken,
+}
+
+/// What the monitor does first.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Opening {
+    /// The panes have the keys.
+    #[default]
+    Panes,
+    /// The prompt has the keys.
+    Prompt,
+    /// The demo runs, and the prompt has the keys.
+    Demo,
 }
 
 /// Repeats a run on a new gRPC cluster, and returns the result as a sentence.
@@ -147,6 +159,7 @@ impl Default for MonitorOptions {
             mouse: true,
             insecure: false,
             cluster: ShownCluster::default(),
+            opening: Opening::default(),
             window: None,
             state: None,
             screen_recording: None,
@@ -206,10 +219,15 @@ fn show(
         cluster: options.cluster,
         lessons: state.lessons.clone(),
         saves_runs: options.state.as_ref().is_some_and(|folder| folder.saved_runs > 0),
+        guards_keys: true,
         ..MonitorSettings::new(theme.unwrap_or_default(), options.keys)
     };
     let mut app = App::new(config, settings);
     app.context.feedback.output = options.window;
+    app.mode = if options.opening == Opening::Panes { Mode::Normal } else { Mode::Prompt };
+    if options.opening == Opening::Demo {
+        app.context.start_demo();
+    }
     state.history.iter().for_each(|line| app.prompt.remember(line));
     let app = setup(app);
     let (signals, mut screen) = {
@@ -309,7 +327,7 @@ impl Monitor {
         let mut ticks = ticks();
         let mut drawn = None;
         let mut next_frame = tokio::time::Instant::now();
-        let mut next_play_tick = next_frame;
+        let (mut next_play_tick, mut next_movement) = (next_frame, next_frame);
         let background_deadline = next_frame + BACKGROUND_TIMEOUT;
         let mut open = true;
         loop {
@@ -341,6 +359,10 @@ impl Monitor {
                     None
                 }
                 _ = ticks.tick() => Some(ScreenEvent::Tick(self.start.elapsed())),
+                () = tokio::time::sleep_until(next_movement), if self.app.is_moving() => {
+                    next_movement = tokio::time::Instant::now() + MOVEMENT;
+                    Some(ScreenEvent::Frame)
+                }
                 report = reports.recv(), if open => {
                     open = report.is_some();
                     report.map(|report| ScreenEvent::Reports(drain(report, reports)))
@@ -357,25 +379,39 @@ impl Monitor {
                 }
             };
             let Some(event) = event else { continue };
-            // If the user quickly shrinks and restores the window, the size is the same as before,
-            // but the terminal has lost its content.
-            if let ScreenEvent::Resize(width, height) = event {
-                self.screen.resize(width, height);
-            }
-            let processed = weight(&event);
-            let effects = self.app.update(event);
-            self.backlog.acknowledge(processed);
-            for effect in effects {
-                match effect {
-                    UiEffect::Quit => return Ok(()),
-                    UiEffect::Redraw => {
-                        self.screen.invalidate();
-                        drawn = None;
-                    }
-                    effect => self.execute(effect)?,
-                }
+            if self.process(event, &mut drawn)?.is_break() {
+                return Ok(());
             }
         }
+    }
+
+    /// Gives an event to the app, and executes its effects. Forgets the version that is `drawn` if the
+    /// screen needs a new frame in any case. Breaks if the user quits.
+    fn process(
+        &mut self,
+        event: ScreenEvent,
+        drawn: &mut Option<(u64, u64)>,
+    ) -> io::Result<ControlFlow<()>> {
+        // If the user quickly shrinks and restores the window, the size is the same as before, but the
+        // terminal has lost its content.
+        if let ScreenEvent::Resize(width, height) = event {
+            self.screen.resize(width, height);
+        }
+        let processed = weight(&event);
+        self.app.context.clock = Some(self.start.elapsed());
+        let effects = self.app.update(event);
+        self.backlog.acknowledge(processed);
+        for effect in effects {
+            match effect {
+                UiEffect::Quit => return Ok(ControlFlow::Break(())),
+                UiEffect::Redraw => {
+                    self.screen.invalidate();
+                    *drawn = None;
+                }
+                effect => self.execute(effect)?,
+            }
+        }
+        Ok(ControlFlow::Continue(()))
     }
 
     /// Processes a report of the terminal, or returns the user's input.
@@ -411,7 +447,7 @@ impl Monitor {
             UiEffect::Request(request) => self.send(request),
             UiEffect::Copy(text) => self.workers.copy(text),
             UiEffect::Save(save) => {
-                let picture = self.picture();
+                let picture = picture::of(&self.app);
                 self.workers.save(save, picture, self.app.context.theme());
             }
             UiEffect::Export(export) => match export.format {
@@ -447,17 +483,6 @@ impl Monitor {
             UiEffect::Quit | UiEffect::Redraw => {}
         }
         Ok(())
-    }
-
-    /// Returns the content of the screen, without an empty prompt.
-    fn picture(&mut self) -> Buffer {
-        let mode = self.app.mode;
-        if mode == Mode::Prompt && self.app.prompt.text().is_empty() {
-            self.app.mode = Mode::Normal;
-        }
-        let picture = picture::of(&self.app);
-        self.app.mode = mode;
-        picture
     }
 
     /// Returns the current branch as a separate run.
@@ -560,12 +585,15 @@ const BACKGROUND_TIMEOUT: Duration = Duration::from_millis(100);
 /// The minimum time between two frames.
 const FRAME: Duration = Duration::from_micros(16_667);
 
+/// The time between two pictures of a movement.
+const MOVEMENT: Duration = Duration::from_millis(40);
+
 /// The maximum weight of unprocessed reports. It corresponds to some hundred megabytes, or to a
 /// burst of 20,000 commands.
 const BACKLOG_MAX: u64 = 1_000_000;
 
 /// The interval of [`ScreenEvent::Tick`].
-const TICK: Duration = Duration::from_millis(500);
+pub(crate) const TICK: Duration = Duration::from_millis(500);
 
 /// The maximum number of reports to process before the next check for input.
 const REPORTS_AT_ONCE: usize = 2_048;

@@ -70,6 +70,11 @@ pub trait Pane {
         false
     }
 
+    /// Whether something moves in the pane, so that it needs frames without any event.
+    fn is_moving(&self) -> bool {
+        false
+    }
+
     /// Returns the selected item as text, or the whole pane if it has no items. None if there is
     /// nothing to copy.
     fn text_to_copy(&self, _cx: &Context) -> Option<String> {

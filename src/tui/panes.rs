@@ -4,6 +4,8 @@
 pub mod charts;
 pub mod checks;
 pub mod clients;
+pub mod cluster;
+pub mod counters;
 pub mod detail;
 pub mod event;
 pub mod execution;
@@ -12,6 +14,7 @@ pub mod graph;
 pub mod instances;
 pub mod lesson;
 pub mod log;
+pub mod logs;
 pub mod messages;
 pub mod metrics;
 pub mod replicas;

@@ -2,6 +2,7 @@
 
 pub mod bottom;
 pub mod header;
+pub(crate) mod hints;
 pub mod timeline;
 
 use ratatui::Frame;
@@ -27,7 +28,7 @@ pub fn render(frame: &mut Frame, app: &App) {
         timeline::render(frame, layout.timeline, cx);
         bottom::render_message(frame, layout.message, app);
         bottom::render(frame, layout.prompt, app);
-        bottom::render_hints(frame, layout.hints, app);
+        hints::render_hints(frame, layout.hints, app);
         if let Some(overlay) = &app.overlay {
             overlay.render(frame, area, cx);
         }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use ratatui::crossterm::event::{KeyEvent, MouseEvent};
+use ratatui::crossterm::event::{KeyEvent, KeyEventKind, MouseEvent, MouseEventKind};
 
 use crate::control::request::Report;
 use crate::tui::command::UiCommand;
@@ -26,4 +26,17 @@ pub enum ScreenEvent {
     Execute(UiCommand),
     /// Time for the next slice of the background job.
     ContinueJob,
+    /// Time for the next picture of a movement.
+    Frame,
+}
+
+impl ScreenEvent {
+    /// Whether the user has pressed a key or a button, or has pasted text.
+    pub(crate) fn is_input(&self) -> bool {
+        match self {
+            Self::Key(key) => key.kind != KeyEventKind::Release,
+            Self::Mouse(mouse) => matches!(mouse.kind, MouseEventKind::Down(_)),
+            other => matches!(other, Self::Paste(_)),
+        }
+    }
 }

@@ -20,6 +20,8 @@ use crate::tui::pane::{Handled, Pane};
 use crate::tui::panes::charts::ChartsPane;
 use crate::tui::panes::checks::ChecksPane;
 use crate::tui::panes::clients::ClientsPane;
+use crate::tui::panes::cluster::{self, ClusterPane};
+use crate::tui::panes::counters::CountersPane;
 use crate::tui::panes::detail::DetailPane;
 use crate::tui::panes::event::EventPane;
 use crate::tui::panes::execution::ExecutionPane;
@@ -28,6 +30,7 @@ use crate::tui::panes::graph::GraphPane;
 use crate::tui::panes::instances::InstancesPane;
 use crate::tui::panes::lesson::LessonPane;
 use crate::tui::panes::log::LogPane;
+use crate::tui::panes::logs::{self, LogsPane};
 use crate::tui::panes::messages::MessagesPane;
 use crate::tui::panes::metrics::MetricsPane;
 use crate::tui::panes::replicas::ReplicasPane;
@@ -63,6 +66,9 @@ pub struct Screens {
 #[derive(Clone, Default)]
 #[expect(missing_docs, reason = "the module of each pane describes it")]
 pub struct Panes {
+    pub cluster: ClusterPane,
+    pub logs: LogsPane,
+    pub counters: CountersPane,
     pub replicas: ReplicasPane,
     pub instances: InstancesPane,
     pub messages: MessagesPane,
@@ -89,6 +95,9 @@ impl Panes {
     /// Returns a pane.
     pub fn get(&self, id: PaneId) -> &dyn Pane {
         match id {
+            PaneId::Cluster => &self.cluster,
+            PaneId::Logs => &self.logs,
+            PaneId::Counters => &self.counters,
             PaneId::Replicas => &self.replicas,
             PaneId::Instances => &self.instances,
             PaneId::Messages => &self.messages,
@@ -115,6 +124,9 @@ impl Panes {
     /// Returns a pane for changes.
     pub fn get_mut(&mut self, id: PaneId) -> &mut dyn Pane {
         match id {
+            PaneId::Cluster => &mut self.cluster,
+            PaneId::Logs => &mut self.logs,
+            PaneId::Counters => &mut self.counters,
             PaneId::Replicas => &mut self.replicas,
             PaneId::Instances => &mut self.instances,
             PaneId::Messages => &mut self.messages,
@@ -151,6 +163,8 @@ struct JumpOrigin {
 pub fn key_bindings() -> KeyBindings {
     KeyBindings::new(&[
         GLOBAL,
+        cluster::KEYS,
+        logs::KEYS,
         replicas::KEYS,
         instances::KEYS,
         messages::KEYS,
@@ -192,7 +206,9 @@ impl Screens {
     pub fn layout_of(&self, area: Rect, cx: &Context) -> Layout {
         let request = LayoutRequest {
             screen: self.shown,
-            focus: self.focuses.get(&self.shown).copied().unwrap_or_default(),
+            focus: self.wanted_focus(cx),
+            is_holding: cx.is_holding(),
+            is_replay: cx.timeline.replay.is_some(),
             zoomed: self.zoomed,
             replicas: u16::try_from(cx.replicas()).unwrap_or(u16::MAX),
             has_sites: cx.view.conditions.topology.is_some(),
@@ -211,13 +227,20 @@ impl Screens {
 
     /// Returns the focused pane.
     pub fn focused(&self, cx: &Context) -> PaneId {
-        self.focus_in(&self.layout(cx))
+        self.focus_in(&self.layout(cx), cx)
     }
 
-    /// Returns the pane that the user focused on this screen, or its first one if the layout does not
-    /// contain that pane.
-    fn focus_in(&self, layout: &Layout) -> PaneId {
-        let focus = self.focuses.get(&self.shown).copied().unwrap_or_default();
+    /// Returns the pane that the user focused on this screen. Until then, the focus on the overview
+    /// goes to the held messages, while there are any.
+    fn wanted_focus(&self, cx: &Context) -> PaneId {
+        let is_running = self.shown == Screen::Overview && !cx.is_holding();
+        let default = if is_running { PaneId::Logs } else { PaneId::default() };
+        self.focuses.get(&self.shown).copied().unwrap_or(default)
+    }
+
+    /// Returns the wanted pane, or the first one if the layout does not contain it.
+    fn focus_in(&self, layout: &Layout, cx: &Context) -> PaneId {
+        let focus = self.wanted_focus(cx);
         match layout.order {
             order if order.contains(&focus) => focus,
             [first, ..] => *first,
@@ -275,7 +298,7 @@ impl Screens {
     pub fn sync(&mut self, cx: &mut Context) {
         cx.sync();
         let layout = self.layout(cx);
-        let focus = self.focus_in(&layout);
+        let focus = self.focus_in(&layout, cx);
         for id in PaneId::ALL.into_iter().filter(|id| !layout.order.contains(id)) {
             self.panes.get_mut(id).sync(layout.place(id, focus), cx);
         }
@@ -296,6 +319,11 @@ impl Screens {
             changed |= self.panes.get_mut(id).changes_with(ticked, cx) && shown.contains(&id);
         }
         changed
+    }
+
+    /// Whether something moves in a pane.
+    pub fn is_moving(&self) -> bool {
+        PaneId::ALL.into_iter().any(|id| self.panes.get(id).is_moving())
     }
 
     /// Returns the panes that can execute a command, in order of precedence. Only the focused pane
@@ -325,7 +353,7 @@ impl Screens {
 
     fn handle_in_panes(&mut self, command: UiCommand, cx: &mut Context) -> bool {
         let layout = self.layout(cx);
-        let focus = self.focus_in(&layout);
+        let focus = self.focus_in(&layout, cx);
         for id in self.candidates(command, cx) {
             match self.panes.get_mut(id).handle(command, layout.place(id, focus), cx) {
                 Handled::Ignored => {}
@@ -458,7 +486,9 @@ impl Screens {
         }
         match (self.shown, self.focused(cx)) {
             (_, PaneId::Why) => self.focus_on(PaneId::default()),
-            (Screen::Overview, PaneId::Detail) => self.focus_on(PaneId::Instances),
+            (Screen::Overview, PaneId::Detail | PaneId::Replicas | PaneId::Instances) => {
+                self.focuses.remove(&Screen::Overview);
+            }
             (Screen::Overview, _) => cx.feedback.message = None,
             (Screen::Lesson, PaneId::Lesson) => {
                 self.handle_in_panes(UiCommand::Lessons, cx);
@@ -494,7 +524,7 @@ impl Screens {
 
     /// Draws the visible panes.
     pub fn render(&self, frame: &mut Frame, layout: &Layout, has_window: bool, cx: &Context) {
-        let focus = self.focus_in(layout);
+        let focus = self.focus_in(layout, cx);
         for (id, _) in &layout.panes {
             let mut place = layout.place(*id, focus);
             place.framed = place.focused && !has_window;

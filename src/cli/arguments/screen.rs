@@ -20,6 +20,9 @@ pub struct ScreenArguments {
     /// Leave the mouse to the terminal
     #[arg(long, help_heading = "Screen")]
     pub no_mouse: bool,
+    /// Start with the keys in the panes, not at the prompt
+    #[arg(long, help_heading = "Screen")]
+    pub start_in_panes: bool,
     /// Read key bindings from FILE; all others keep their defaults
     #[arg(long, value_name = "FILE", help_heading = "Screen")]
     pub keys: Option<PathBuf>,

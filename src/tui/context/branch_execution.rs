@@ -39,8 +39,7 @@ impl Context {
             self.notify(sentence, Severity::Bad);
             return;
         }
-        let needs_branch = self.is_protected(branch) || !self.timeline.is_at_end();
-        if needs_branch && !command.is_read_only() {
+        if self.change_starts_branch() && !command.is_read_only() {
             match self.dry_run(command) {
                 Ok(None) => {}
                 Ok(Some(output)) => {

@@ -33,6 +33,17 @@ impl Context {
     /// Quits the monitor. If other processes keep a paused or disturbed cluster, or if work would be
     /// lost, the monitor first says so, and quits at the second command.
     pub fn leave(&mut self) {
+        self.leave_or_ask(None);
+    }
+
+    /// Quits the monitor at the second command in any case.
+    pub(crate) fn leave_after_question(&mut self) {
+        let fate = if self.view.config.external { "end with" } else { "continue without" };
+        let question = format!("the replicas {fate} the monitor; press q again to leave");
+        self.leave_or_ask(Some(question).filter(|_| !self.feedback.asked_to_leave));
+    }
+
+    fn leave_or_ask(&mut self, otherwise: Option<String>) {
         let replay = self.timeline.replay.as_ref();
         let live = replay.and_then(|replay| replay.live()).map_or(&self.view, |(view, _)| view);
         let legacy = match self.settings.cluster {
@@ -42,10 +53,9 @@ impl Context {
             _ if !self.feedback.asked_to_leave => self.unsaved_work(),
             _ => None,
         };
-        match legacy {
-            Some(legacy) => {
+        match legacy.map(|it| format!("{it}, or press q again to leave")).or(otherwise) {
+            Some(question) => {
                 self.feedback.asked_to_leave = true;
-                let question = format!("{legacy}, or press q again to leave");
                 self.notify(question, Severity::Bad);
             }
             None => self.feedback.effects.push(UiEffect::Quit),

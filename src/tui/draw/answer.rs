@@ -1,6 +1,6 @@
 //! The text of an answer, with a selected clause, and the keys for other questions.
 
-use ratatui::style::{Modifier, Style};
+use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
 use crate::explain::answer::Answer;
@@ -54,11 +54,7 @@ fn paragraph(
     let mut lines: Vec<Vec<Span<'static>>> = vec![Vec::new()];
     let (mut used, mut row) = (0, 0);
     for (index, clause) in answer.clauses.iter().enumerate() {
-        let style = match (focused && index == selected, clause.link) {
-            (true, _) => theme.selection(),
-            (false, Some(_)) => theme.text().add_modifier(Modifier::UNDERLINED),
-            (false, None) => Style::new(),
-        };
+        let style = if focused && index == selected { theme.selection() } else { theme.text() };
         for (number, word) in clause.text.split(' ').enumerate() {
             let word = text::cut(word, columns);
             let width = text::width(&word);

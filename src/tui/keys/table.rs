@@ -85,7 +85,7 @@ pub const GLOBAL: &[TableRow] = &[
     bind(Always, &[ctrl('l')], Redraw, "", "Redraw the screen"),
     bind(Always, &[ctrl('z')], Suspend, "", "Suspend the monitor, and return to the shell"),
     bind(Always, &[ctrl('c')], Quit, "", "Quit the monitor"),
-    bind(Normal, &[char(' ')], PauseOrRun, "pause/run", "Pause the cluster, or run it"),
+    bind(Normal, &[char(' ')], PauseOrRun, "pause", "Pause the cluster, or run it"),
     bind(Normal, &[char('n'), char('.'), RIGHT], Step, "step", "Deliver the oldest message"),
     bind(Normal, &[char('p')], StepBack, "back", "Go one step back in time"),
     bind(
@@ -105,7 +105,7 @@ pub const GLOBAL: &[TableRow] = &[
     ),
     bind(Normal, &[char('}')], NextFork, "", "Go to the next step at which branches fork"),
     bind(Normal, &[char('0')], Start, "", "Go back to the start of the run"),
-    bind(Normal, &[char('$')], Now, "", "Return to the present state of the cluster"),
+    bind(Normal, &[char('$')], Now, "back to live", "Return to the present state of the cluster"),
     bind(Normal, &[char('\'')], Bookmark, "", "Bookmark this step, so that goto returns to it"),
     bind(Normal, &[char('=')], Compare, "", "Compare this branch with the one that it forks from"),
     bind(Normal, &[char('B')], WhatIf, "", "Change the selected step in a new branch"),
@@ -127,7 +127,7 @@ pub const GLOBAL: &[TableRow] = &[
         "",
         "Adapt the monitor to an audience: larger, slower, explained",
     ),
-    bind(Normal, &[char('i'), char('a'), char(':')], OpenPrompt, "command", "Type a command"),
+    bind(Normal, &[char(':'), char('i'), char('a')], OpenPrompt, "command", "Type a command"),
     bind(Normal, &[char('/')], OpenFilter, "filter", "Filter the current list"),
     bind(Normal, &[TAB], FocusNext, "pane", "Go to the next pane"),
     bind(Normal, &[BACK_TAB], FocusBack, "", "Go to the previous pane"),
@@ -162,7 +162,7 @@ pub const GLOBAL: &[TableRow] = &[
         &[char('1')],
         Show(Screen::ALL[0]),
         "",
-        "Go to the overview of replicas, instances and messages",
+        "Go to the overview of logs, dependencies, messages and trace",
     ),
     bind(Normal, &[char('2')], Show(Screen::ALL[1]), "", "Go to the space-time diagram"),
     bind(
@@ -216,7 +216,7 @@ pub const GLOBAL: &[TableRow] = &[
         "",
         "Switch the mouse between the monitor and text selection",
     ),
-    bind(Normal, &[char('?')], OpenPalette, "keys", "Search the available commands and keys"),
+    bind(Normal, &[char('?')], OpenPalette, "help", "Search the available commands and keys"),
     bind(Normal, &[ESC], Back, "", "Go back one level"),
     bind(Normal, &[char('q')], Quit, "quit", "Quit the monitor"),
 ];
@@ -234,12 +234,12 @@ pub const ANSWER: &[TableRow] = &[
 
 /// The bindings for text fields and windows.
 pub const TEXT: &[TableRow] = &[
-    bind(Prompt, &[ENTER], Enter, "run", "Run the command"),
+    bind(Prompt, &[ENTER], Enter, "run", "Run the command; without one, step a paused cluster"),
     bind(Prompt, &[TAB], Complete, "complete", "Complete the word, or try the next completion"),
     bind(Prompt, &[BACK_TAB], CompleteBack, "", "Try the previous completion of the word"),
     bind(Prompt, &[UP], HistoryBack, "history", "Show the previous command of the history"),
     bind(Prompt, &[DOWN], HistoryForward, "", "Show the next command of the history"),
-    bind(Prompt, &[ESC], Back, "leave", "Leave the prompt, and keep its text"),
+    bind(Prompt, &[ESC], Back, "keys", "Give the keys to the panes, and keep the text"),
     bind(Filter, &[ENTER], Enter, "keep", "Keep the filter"),
     bind(Filter, &[ESC], Back, "clear", "Remove the filter"),
     bind(Palette, &[ENTER], Enter, "run", "Run the selected command"),

@@ -3,10 +3,11 @@
 
 mod grid;
 
+use std::ops::Range;
+
 use ratatui::Frame;
-use ratatui::layout::{Position, Rect};
+use ratatui::layout::Position;
 use ratatui::text::{Line, Span};
-use ratatui::widgets::Clear;
 
 use crate::epaxos::id::{InstanceId, ReplicaId};
 use crate::epaxos::instance::Phase;
@@ -14,9 +15,9 @@ use crate::tui::area::{SizeClass, take_top};
 use crate::tui::command::{Movement, UiCommand};
 use crate::tui::context::selection::FocusedItem;
 use crate::tui::context::{Context, Navigation};
-use crate::tui::draw::phases::{COUNTED, counts};
+use crate::tui::draw::phases::counts;
 use crate::tui::draw::text::{brief, cell, number, whole};
-use crate::tui::draw::{draw_lines, framed, instance};
+use crate::tui::draw::{draw_lines, framed, instance, legend};
 use crate::tui::keys::KeyContext;
 use crate::tui::keys::table::{ENTER, RIGHT, TableRow, bind};
 use crate::tui::pane::{Handled, ListFilter, Pane, Placement};
@@ -70,7 +71,7 @@ impl Pane for InstancesPane {
 
     fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<usize> {
         let row = place.row_at(at, HEADINGS)?;
-        let leader = ReplicaId::all(cx.replicas()).nth(row)?;
+        let leader = ReplicaId::from_index(leaders(place, cx).nth(row)?);
         let slot = self.slot_at(at.x, place, cx)?;
         cx.selection.select(InstanceId::new(leader, slot));
         Some(row.saturating_mul(1_000_003).saturating_add(usize::try_from(slot).ok()?))
@@ -99,7 +100,11 @@ impl Pane for InstancesPane {
 
     fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
         let theme = cx.theme();
+        let leaders = leaders(place, cx);
         let seen = match cx.selection.observer {
+            _ if leaders.len() < cx.replicas() => {
+                format!("{} of {} rows", leaders.len(), cx.replicas())
+            }
             Some(observer) => format!("as {observer} sees them"),
             None => "one letter per replica".to_owned(),
         };
@@ -118,10 +123,9 @@ impl Pane for InstancesPane {
         }
         draw_lines(frame, heading, vec![Line::from(titles)]);
         if is_large {
-            render_legend(frame, place.area, cx);
+            legend::render(frame, place.area, legend::phases(theme));
         }
-        let leaders = ReplicaId::all(cx.replicas()).take(usize::from(rows.height));
-        let lines = leaders.map(|leader| {
+        let lines = leaders.map(ReplicaId::from_index).map(|leader| {
             let mut spans = leader_cells(cx, leader, place.size);
             for slot in shown.clone() {
                 let id = InstanceId::new(leader, slot);
@@ -137,20 +141,12 @@ impl Pane for InstancesPane {
     }
 }
 
-/// Draws the meaning of the letters on the lower edge of the frame.
-fn render_legend(frame: &mut Frame, area: Rect, cx: &Context) {
-    let meaning = COUNTED.iter().map(|phase| {
-        Span::styled(format!(" {} {phase} ", phase.letter()), cx.theme().phase(*phase))
-    });
-    let line = Line::from(meaning.collect::<Vec<_>>());
-    let width = u16::try_from(line.width()).unwrap_or(u16::MAX);
-    if width + 4 <= area.width && area.height > 1 {
-        let x = area.right() - width - 2;
-        let edge = Rect { x, y: area.bottom() - 1, width, height: 1 };
-        // Without `Clear`, the letters would keep the dim style of the frame.
-        frame.render_widget(Clear, edge);
-        frame.render_widget(line, edge);
-    }
+/// Returns the indices of the visible rows. They include that of the selected instance.
+fn leaders(place: Placement, cx: &Context) -> Range<usize> {
+    let height = place.height(HEADINGS).min(cx.replicas());
+    let end =
+        cx.selection.instance.map_or(0, |id| id.replica.index() + 1).clamp(height, cx.replicas());
+    end - height..end
 }
 
 fn leader_cells(cx: &Context, leader: ReplicaId, size: SizeClass) -> Vec<Span<'static>> {

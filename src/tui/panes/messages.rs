@@ -20,7 +20,7 @@ use crate::tui::context::selection::FocusedItem;
 use crate::tui::context::{Context, Severity};
 use crate::tui::draw::phases::kind_style;
 use crate::tui::draw::text::{brief, cell, column, number, right, whole};
-use crate::tui::draw::{draw_lines, framed, row_of, text};
+use crate::tui::draw::{draw_lines, framed, row_of};
 use crate::tui::glyphs;
 use crate::tui::keys::KeyContext;
 use crate::tui::keys::table::{ENTER, TableRow, bind, char};
@@ -194,24 +194,20 @@ impl MessagesPane {
     }
 }
 
-/// Returns the text of an empty list, with the keys that help to fill it.
+/// Returns the text of an empty list, with the way to fill it.
 fn nothing(cx: &Context) -> Vec<Line<'static>> {
-    let theme = cx.theme();
-    let advice = |key: &'static str, about: &'static str| {
-        Line::from(vec![
-            Span::styled(text::left(key, 9), theme.accent()),
-            Span::styled(about, theme.dim()),
-        ])
+    let pause = cx.key(KeyContext::Normal, UiCommand::PauseOrRun);
+    let lines = match (cx.view.conditions.paused, cx.is_read_only()) {
+        (_, true) => vec!["Nothing is held.".to_owned()],
+        (true, _) => vec![
+            "Nothing is held yet.".to_owned(),
+            "Propose a command, such as put x 1.".to_owned(),
+        ],
+        (false, _) => {
+            vec!["Nothing is held.".to_owned(), format!("{pause} holds every message from now on.")]
+        }
     };
-    let paused = cx.view.conditions.paused;
-    let state = if paused { "Nothing is held yet." } else { "Nothing is held." };
-    let mut lines = vec![Line::styled(state, theme.dim())];
-    if !paused {
-        lines.push(advice("Space", "hold every message from now on"));
-    }
-    lines.push(advice("i", "propose a command: put x 1"));
-    lines.push(advice("?", "list all commands and keys"));
-    lines
+    lines.into_iter().map(|line| Line::styled(line, cx.theme().dim())).collect()
 }
 
 /// The widths of the columns. They fit the visible rows, so that long names never touch.

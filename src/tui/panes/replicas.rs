@@ -68,8 +68,12 @@ impl Pane for ReplicasPane {
         Handled::Done
     }
 
-    fn can_handle(&self, command: UiCommand, _cx: &Context) -> Option<bool> {
-        matches!(command, UiCommand::Go(_) | UiCommand::Open).then_some(true)
+    fn can_handle(&self, command: UiCommand, cx: &Context) -> Option<bool> {
+        match command {
+            UiCommand::Go(_) => Some(true),
+            UiCommand::Open => Some(!cx.is_read_only()),
+            _ => None,
+        }
     }
 
     fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<usize> {
@@ -139,6 +143,7 @@ impl ReplicasPane {
         }
         match lagging {
             Some(_) => format!("{selected} lags too far, and fetches a snapshot"),
+            None if silent.is_empty() && cx.is_read_only() => String::new(),
             None if silent.is_empty() => format!("proposals go to {target}"),
             None => {
                 let silent = listed(silent);

@@ -1,7 +1,7 @@
-//! The lines at the bottom: the last message, the prompt or the filter, and the keys.
+//! The lines at the bottom: the last message, and the prompt or the filter.
 
 use ratatui::Frame;
-use ratatui::layout::{Position, Rect};
+use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::{Block, Clear};
@@ -15,12 +15,17 @@ use crate::tui::command::UiCommand;
 use crate::tui::completion::KnownNames;
 use crate::tui::context::{Context, Severity};
 use crate::tui::draw::{draw_lines, reason, text};
-use crate::tui::keys::{Binding, KeyContext};
+use crate::tui::keys::KeyContext;
 use crate::tui::prompt::Prompt;
+
+pub use crate::tui::render::hints::{hint_at, render_hints};
 
 /// Draws the last message: an error in the typed line, or the result of a command.
 pub fn render_message(frame: &mut Frame, area: Rect, app: &App) {
     let theme = app.context.theme();
+    if let Some(demo) = &app.context.demo {
+        return render_sentence(frame, area, &demo.sentence, theme.notable().patch(theme.strong()));
+    }
     let (mark, said, style) = match (app.prompt.error(), &app.context.feedback.message) {
         (Some(error), _) if app.mode == Mode::Prompt => ("! ", &*error.message, theme.bad()),
         // In a presentation, the last event matters more than the confirmation of a command.
@@ -109,85 +114,72 @@ pub fn render(frame: &mut Frame, area: Rect, app: &App) {
     if area.is_empty() {
         return;
     }
-    let theme = app.context.theme();
-    let active = app.mode != Mode::Normal && app.overlay.is_none();
-    let (label, line, advice) = if matches!(app.mode, Mode::Filter(_)) {
-        let words = "key: leader: kind: path: replica: instance: event: since:#40 !not word";
-        ("/ ".to_owned(), app.filter_line().unwrap_or(&app.prompt), words.to_owned())
-    } else {
-        let key = |command| app.context.key(KeyContext::Prompt, command);
-        let (up, down) = (key(UiCommand::HistoryBack), key(UiCommand::HistoryForward));
-        let (complete, back) = (key(UiCommand::Complete), key(UiCommand::Back));
-        let advice = format!("{up}{down} history  {complete} complete  {back} leave");
-        (format!("{}> ", app.context.selection.target), &app.prompt, advice)
-    };
-    let mut row = area;
-    if area.height >= 3 {
-        let title = if matches!(app.mode, Mode::Filter(_)) { " Filter " } else { " Command " };
-        let mut block = Block::bordered()
-            .border_style(theme.border(active))
-            .title(Line::styled(title, theme.title(active)));
-        if active {
-            let advice = Line::styled(format!(" {advice} "), theme.dim());
-            block = block.title(advice.right_aligned());
-        }
-        frame.render_widget(block, area);
-        row = inner(area);
+    let cx = &app.context;
+    let theme = cx.theme();
+    if app.mode == Mode::Normal || app.overlay.is_some() {
+        return frame.render_widget(without_keys(app, usize::from(area.width)), area);
     }
-    render_line(frame, row, app, &format!(" {label}"), line, active);
+    frame.buffer_mut().set_style(area, theme.band());
+    match app.filter_line() {
+        Some(line) => render_line(frame, area, app, " / ", line),
+        None => render_line(frame, area, app, &format!(" {}> ", cx.selection.target), &app.prompt),
+    }
 }
 
-fn render_line(
-    frame: &mut Frame,
-    area: Rect,
-    app: &App,
-    label: &str,
-    prompt: &Prompt,
-    active: bool,
-) {
+/// Returns the line of the prompt while it does not have the keys. It must not look like a prompt.
+fn without_keys(app: &App, columns: usize) -> Line<'static> {
+    let key = app.context.key(KeyContext::Normal, UiCommand::OpenPrompt);
+    let sentence = match (&app.overlay, app.prompt.text()) {
+        (Some(_), _) => " The window has the keys.".to_owned(),
+        (None, "") => format!(" The panes have the keys. Press {key} to type a command."),
+        (None, draft) => format!(" The panes have the keys. Press {key} to continue: {draft}"),
+    };
+    Line::styled(text::cut(&sentence, columns), app.context.theme().dim())
+}
+
+/// Returns what an empty text field suggests.
+fn suggestion(app: &App) -> &'static str {
+    let cx = &app.context;
+    match app.mode {
+        Mode::Filter(_) => "key: leader: kind: path: replica: instance: event: since:#40 !not word",
+        _ if cx.demo.is_some() => "",
+        _ if cx.is_read_only() => "ask a question, such as why R0.0 or status",
+        _ if cx.change_starts_branch() => "a command here starts a simulated branch",
+        _ if cx.timeline.replay.is_some() => "commands go to this simulated branch",
+        _ => "type a command, such as put x 1 or burst 20 conflict=30",
+    }
+}
+
+fn render_line(frame: &mut Frame, area: Rect, app: &App, label: &str, prompt: &Prompt) {
     let theme = app.context.theme();
     let room = usize::from(area.width).saturating_sub(text::width(label) + 1);
     let scroll = prompt.scroll(room);
-    let label_style = if active { theme.accent().patch(theme.strong()) } else { theme.dim() };
-    let mut spans = vec![Span::styled(label.to_owned(), label_style)];
-    spans.extend(visible(app, prompt, scroll, room, active));
+    let mut spans = vec![Span::styled(label.to_owned(), theme.title(true))];
+    spans.extend(visible(app, prompt, scroll, room));
     let cursor = prompt.cursor_column().saturating_sub(scroll);
-    if active {
+    if prompt.text().is_empty() && prompt.error().is_none() {
+        spans.push(Span::styled(text::cut(&format!("  {}", suggestion(app)), room), theme.dim()));
+    } else {
         let used: usize = spans.iter().map(Span::width).sum();
         let left = usize::from(area.width).saturating_sub(used + 3);
         spans.push(Span::raw("   "));
         spans.extend(candidates(app, prompt, left));
-    } else if prompt.text().is_empty() {
-        let key = app.context.key(KeyContext::Normal, UiCommand::OpenPrompt);
-        let advice =
-            format!("press {key} and type a command, such as put x 1 or burst 20 conflict=30");
-        spans.push(Span::styled(text::cut(&advice, room), theme.dim()));
     }
     frame.render_widget(Line::from(spans), area);
     let x = text::width(label).saturating_add(cursor);
-    if active && x < usize::from(area.width) {
+    if x < usize::from(area.width) {
         let x = area.x.saturating_add(u16::try_from(x).unwrap_or(u16::MAX));
         frame.set_cursor_position((x, area.y));
     }
 }
 
 /// Returns the visible part of the text, with errors underlined.
-fn visible(
-    app: &App,
-    prompt: &Prompt,
-    scroll: usize,
-    room: usize,
-    active: bool,
-) -> Vec<Span<'static>> {
+fn visible(app: &App, prompt: &Prompt, scroll: usize, room: usize) -> Vec<Span<'static>> {
     let theme = app.context.theme();
     let text = prompt.text();
     let blamed = prompt.error().map(|error| error.span);
     let wrong = theme.bad().add_modifier(ratatui::style::Modifier::UNDERLINED);
-    let usual = match (active, prompt.is_selected()) {
-        (true, true) => theme.selection(),
-        (true, false) => theme.text(),
-        (false, _) => theme.dim(),
-    };
+    let usual = if prompt.is_selected() { theme.selection() } else { theme.text() };
     let mut spans: Vec<Span<'static>> = Vec::new();
     let mut column = 0;
     for (byte, grapheme) in text.grapheme_indices(true) {
@@ -229,69 +221,4 @@ fn candidates(app: &App, prompt: &Prompt, room: usize) -> Vec<Span<'static>> {
         spans.push(Span::raw(" "));
     }
     spans
-}
-
-/// Draws the available keys, as many as fit.
-pub fn render_hints(frame: &mut Frame, area: Rect, app: &App) {
-    let spans = hinted(area, app).into_iter().flat_map(|binding| hint_spans(app, binding));
-    frame.render_widget(std::iter::once(Span::raw(" ")).chain(spans).collect::<Line>(), area);
-}
-
-/// Returns the command whose hint is at a position.
-pub fn hint_at(at: Position, app: &App) -> Option<UiCommand> {
-    let area = Some(app.screens.layout(&app.context).hints).filter(|area| area.contains(at))?;
-    let mut end = usize::from(area.x);
-    let clicked = hinted(area, app).into_iter().find(|binding| {
-        end += hint_spans(app, binding).iter().map(Span::width).sum::<usize>();
-        usize::from(at.x) < end
-    });
-    clicked.map(|binding| binding.command)
-}
-
-fn hint_spans(app: &App, binding: &Binding) -> [Span<'static>; 2] {
-    let theme = app.context.theme();
-    [
-        Span::styled(binding.key(), theme.accent()),
-        Span::styled(format!(" {}  ", hint(app, binding)), theme.dim()),
-    ]
-}
-
-/// Returns the bindings that the key bar shows, in order.
-fn hinted(area: Rect, app: &App) -> Vec<&Binding> {
-    let mut left = usize::from(area.width).saturating_sub(1);
-    let keys = &app.context.settings.keys;
-    let contexts = app.key_contexts();
-    let narrow = contexts.iter().filter(|context| **context != KeyContext::Always);
-    let bindings = narrow.flat_map(|context| keys.of(*context));
-    let worth = |binding: &&Binding| {
-        // Another context may bind the same key to another command, which takes precedence.
-        let first = binding.keys.first().and_then(|key| keys.command(*key, &contexts));
-        !binding.hint.is_empty()
-            && first == Some(binding.command)
-            && app.can_execute(binding.command)
-    };
-    // The key of the palette always appears, because the palette lists all other keys.
-    let (last, others): (Vec<&Binding>, Vec<&Binding>) =
-        bindings.filter(worth).partition(|binding| binding.command == UiCommand::OpenPalette);
-    left = left.saturating_sub(last.iter().map(|binding| width(binding)).sum());
-    let fitting = others.into_iter().filter(|binding| {
-        let fits = width(binding) <= left;
-        left -= if fits { width(binding) } else { 0 };
-        fits
-    });
-    fitting.chain(last).collect()
-}
-
-/// Returns the hint of a binding. It can depend on the selection.
-fn hint(app: &App, binding: &Binding) -> &'static str {
-    let delivers = binding.command == UiCommand::Open
-        && app.context.selection.flight(&app.context.view).is_some();
-    if delivers { "deliver" } else { binding.hint }
-}
-
-/// Returns the maximum width of a key with its hint.
-fn width(binding: &Binding) -> usize {
-    let hint =
-        text::width(binding.hint).max(if binding.command == UiCommand::Open { 7 } else { 0 });
-    text::width(&binding.key()) + hint + 3
 }

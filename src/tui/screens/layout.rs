@@ -1,6 +1,8 @@
 //! The positions of all parts of the screen. Drawing, paging and the mouse use the same layout,
 //! which depends only on the size and on the visible panes.
 
+mod overview;
+
 use ratatui::layout::{Position, Rect};
 
 use crate::observe::former_names::Named;
@@ -10,7 +12,7 @@ use crate::tui::pane::{Placement, ShownElsewhere};
 /// The screens.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Screen {
-    /// Replicas, instances, messages and the trace.
+    /// The cluster, its logs, the dependencies, the messages and the trace.
     #[default]
     Overview,
     /// The space-time diagram: all events, and the messages between the replicas.
@@ -110,11 +112,17 @@ pub enum PaneId {
     Checks,
     /// A lesson, or the list of lessons.
     Lesson,
+    /// The picture of the replicas and their links.
+    Cluster,
+    /// The logs of the replicas, side by side.
+    Logs,
+    /// The counters of messages.
+    Counters,
 }
 
 impl PaneId {
     /// All panes.
-    pub const ALL: [PaneId; 20] = [
+    pub const ALL: [PaneId; 23] = [
         Self::Replicas,
         Self::Instances,
         Self::Messages,
@@ -135,11 +143,15 @@ impl PaneId {
         Self::Faults,
         Self::Checks,
         Self::Lesson,
+        Self::Cluster,
+        Self::Logs,
+        Self::Counters,
     ];
 }
 
 /// The input of a layout.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "the facts are independent")]
 pub struct LayoutRequest {
     /// The screen.
     pub screen: Screen,
@@ -153,6 +165,10 @@ pub struct LayoutRequest {
     pub presenting: bool,
     /// Whether the cluster has a topology.
     pub has_sites: bool,
+    /// Whether messages wait for the user.
+    pub is_holding: bool,
+    /// Whether the screen shows the past or a branch.
+    pub is_replay: bool,
 }
 
 /// The areas of the screen. A part that is not visible has an empty area.
@@ -191,8 +207,7 @@ impl Layout {
         let header = take_top(&mut rest, 1);
         let tabs = take_top(&mut rest, 1);
         let hints = take_bottom(&mut rest, 1);
-        let framed = size == SizeClass::Large;
-        let prompt = take_bottom(&mut rest, if framed { 3 } else { 1 });
+        let prompt = take_bottom(&mut rest, 1);
         let message = match (request.presenting, size) {
             (true, SizeClass::Large) => take_bottom(&mut rest, 5),
             (true, _) => take_bottom(&mut rest, 4),
@@ -200,12 +215,12 @@ impl Layout {
         };
         let is_overview = request.screen == Screen::Overview;
         let timeline = match size {
-            SizeClass::Large if is_overview => take_bottom(&mut rest, 3),
-            SizeClass::Compact if is_overview => take_bottom(&mut rest, 1),
+            SizeClass::Large if is_overview => take_bottom(&mut rest, 1),
+            SizeClass::Compact if is_overview && request.is_replay => take_bottom(&mut rest, 1),
             _ => Rect::ZERO,
         };
         let (order, panes) = match request.screen {
-            Screen::Overview => overview_panes(rest, size, request),
+            Screen::Overview => overview::panes(rest, size, request),
             Screen::SpaceTime => space_time_panes(rest, size, request),
             Screen::Graph => graph_panes(rest, size, request),
             Screen::Metrics => metrics_panes(rest, size, request),
@@ -232,7 +247,10 @@ impl Layout {
             size: self.size,
             focused: pane == focus,
             framed: pane == focus,
-            elsewhere: ShownElsewhere { answer, dependencies: is_graph },
+            elsewhere: ShownElsewhere {
+                answer,
+                dependencies: self.pane(PaneId::Graph).is_some() || is_graph,
+            },
         }
     }
 
@@ -244,49 +262,6 @@ impl Layout {
 
 /// All panes of a screen in the order of the focus, and the visible ones with their areas.
 type Panes = (&'static [PaneId], Vec<(PaneId, Rect)>);
-
-fn overview_panes(area: Rect, size: SizeClass, request: LayoutRequest) -> Panes {
-    const ALL: &[PaneId] = &[
-        PaneId::Replicas,
-        PaneId::Instances,
-        PaneId::Messages,
-        PaneId::Trace,
-        PaneId::Detail,
-        PaneId::Graph,
-        PaneId::Charts,
-    ];
-    // On a smaller screen, the grid of instances also shows the state of the replicas.
-    const FEWER: &[PaneId] = &[PaneId::Instances, PaneId::Messages, PaneId::Trace, PaneId::Detail];
-    let margin = if area.width >= WIDE { (area.width - 120).min(area.width * 2 / 5) } else { 0 };
-    let order = match size {
-        SizeClass::Large if margin > 0 => ALL,
-        SizeClass::Large => &ALL[..5],
-        _ => FEWER,
-    };
-    let focus = if order.contains(&request.focus) { request.focus } else { PaneId::Instances };
-    if request.zoomed || matches!(size, SizeClass::Small | SizeClass::None) {
-        return (order, vec![(focus, area)]);
-    }
-    let list = request.replicas.saturating_add(3);
-    let mut rest = area;
-    if size == SizeClass::Large {
-        let (area, mut charts) = split(rest, area.width - margin);
-        let graph = take_top(&mut charts, area.height * 2 / 5);
-        let (mut left, mut right) = split(area, area.width.saturating_sub(56).max(area.width / 2));
-        let lists = list.min(area.height * 2 / 5);
-        let replicas = take_top(&mut left, lists);
-        let instances = take_top(&mut left, lists);
-        // The description of an instance needs more rows than most lists of messages.
-        let messages = take_top(&mut right, area.height * 3 / 10);
-        let areas = [replicas, instances, messages, left, right, graph, charts];
-        return (order, order.iter().copied().zip(areas).collect());
-    }
-    let top = take_top(&mut rest, list.min(area.height / 2));
-    let (instances, messages) = split(top, area.width * 37 / 80);
-    // Trace and detail share one area. The pane with the focus is visible.
-    let below = if focus == PaneId::Detail { PaneId::Detail } else { PaneId::Trace };
-    (order, vec![(PaneId::Instances, instances), (PaneId::Messages, messages), (below, rest)])
-}
 
 fn space_time_panes(area: Rect, size: SizeClass, request: LayoutRequest) -> Panes {
     const ALL: &[PaneId] = &[PaneId::SpaceTime, PaneId::Event, PaneId::Why, PaneId::TimeScale];
@@ -340,7 +315,7 @@ fn graph_panes(area: Rect, size: SizeClass, request: LayoutRequest) -> Panes {
     let mut rest = area;
     if size == SizeClass::Large {
         let (mut left, mut right) = split(rest, area.width.saturating_sub(46));
-        let graph = take_top(&mut left, area.height / 2);
+        let graph = take_top(&mut left, area.height * 3 / 5);
         let detail = take_top(&mut right, area.height / 2);
         return (ORDER, ORDER.iter().copied().zip([left, graph, detail, right]).collect());
     }

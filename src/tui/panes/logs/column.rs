@@ -1,0 +1,81 @@
+//! The log of one replica as a list: its executed instances in its order of execution, and then the
+//! waiting ones in the order in which it learned of them.
+
+use std::ops::Range;
+
+use crate::epaxos::id::InstanceId;
+use crate::observe::view::ReplicaView;
+
+/// The list of one replica. An executed instance has its position in the order of execution, so the
+/// positions of different replicas can be compared.
+pub(super) struct Column<'a> {
+    pub replica: &'a ReplicaView,
+    /// The first waiting instances.
+    waiting: Vec<InstanceId>,
+}
+
+impl<'a> Column<'a> {
+    pub fn of(replica: &'a ReplicaView) -> Self {
+        let mut waiting: Vec<_> = replica.open.iter().take(WAITING_MAX).copied().collect();
+        waiting
+            .sort_by_cached_key(|id| replica.history.get(*id).and_then(|it| it.first().copied()));
+        Self { replica, waiting }
+    }
+
+    /// Returns the positions that have an instance.
+    pub fn positions(&self) -> Range<u64> {
+        self.replica.executed_truncated..self.replica.executed_total() + self.waiting.len() as u64
+    }
+
+    /// Returns the number of instances from a position on.
+    pub fn count_from(&self, position: u64) -> u64 {
+        (self.replica.executed_total() + self.replica.open.len() as u64).saturating_sub(position)
+    }
+
+    pub fn get(&self, position: u64) -> Option<InstanceId> {
+        let index = usize::try_from(position.checked_sub(self.positions().start)?).ok()?;
+        let executed = &self.replica.executed;
+        executed.get(index).or_else(|| self.waiting.get(index - executed.len())).copied()
+    }
+
+    pub fn position(&self, id: InstanceId) -> Option<u64> {
+        let executed = self.replica.instance(id)?.order.filter(|at| self.get(*at) == Some(id));
+        let waiting = || self.waiting.iter().position(|other| *other == id);
+        executed.or_else(|| Some(self.replica.executed_total() + waiting()? as u64))
+    }
+}
+
+/// Returns the first visible position of each column. Equal positions share a row, except that no
+/// column hides the point up to which it has executed, or the instance `kept`. Without visible
+/// executions, the columns show their ends.
+pub(super) fn tops(
+    columns: &[Column],
+    rows: u64,
+    kept: Option<InstanceId>,
+    sees_executions: bool,
+) -> Vec<u64> {
+    let latest = |column: &Column| column.positions().end.saturating_sub(rows);
+    let front = |column: &Column| {
+        if sees_executions {
+            column.replica.executed_total().saturating_sub(1)
+        } else {
+            latest(column)
+        }
+    };
+    let shared = columns.iter().map(|column| latest(column).min(front(column))).max();
+    let top = |column: &Column| {
+        let top = shared.unwrap_or(0).min(front(column));
+        // The last row may count the instances below it.
+        let is_hidden = |at: &u64| {
+            let visible = if column.count_from(top) > rows { rows.saturating_sub(1) } else { rows };
+            !(top..top + visible).contains(at)
+        };
+        let hidden = kept.and_then(|id| column.position(id)).filter(is_hidden);
+        let top = hidden.map_or(top, |at| at.saturating_sub(rows.saturating_sub(1) / 2));
+        top.max(column.positions().start)
+    };
+    columns.iter().map(top).collect()
+}
+
+/// The most waiting instances in a list. It bounds the cost of a frame.
+const WAITING_MAX: usize = 500;
