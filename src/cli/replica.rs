@@ -209,6 +209,7 @@ fn record(report: &Report, counters: &mut Counters, printer: &mut MessagePrinter
         Report::Event(
             ClusterEvent::Held(..)
             | ClusterEvent::Conditions(_)
+            | ClusterEvent::Load(_)
             | ClusterEvent::Armed
             | ClusterEvent::Throttled { .. }
             | ClusterEvent::Reachability { .. }

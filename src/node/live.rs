@@ -4,6 +4,7 @@
 //! events, and the answers to proposals from this module, arrive in one inbox. An event always
 //! arrives before its effects. Only these reports change the view.
 
+mod load;
 mod lockstep;
 mod quiescence;
 mod replicas;
@@ -23,6 +24,7 @@ use tokio_util::sync::CancellationToken;
 use crate::control::backlog::Backlog;
 use crate::control::cluster::{Cluster, ProposalResult, Proposer, requests};
 use crate::control::error::ControlError;
+use crate::control::load::LoadGenerator;
 use crate::control::pending_input::PendingInput;
 use crate::control::request::Report;
 use crate::control::stepwise::Stepwise;
@@ -38,6 +40,7 @@ use crate::node::live::replicas::LiveReplicas;
 use crate::node::starved;
 use crate::observe::breakpoint::for_replicas;
 use crate::observe::cluster_event::{ClusterEvent, Step};
+use crate::observe::load::LoadSettings;
 use crate::observe::network::NetworkConditions;
 use crate::observe::trace::TraceLine;
 use crate::observe::view::View;
@@ -64,6 +67,9 @@ pub struct LiveCluster {
     /// Each answer with its position in the order of all answers.
     answers: Vec<(u64, ProposalResult)>,
     proposer: Proposer,
+    load: LoadGenerator,
+    /// The start of the clock of the load.
+    began: Instant,
     lockstep: Option<Lockstep>,
     subscribers: LiveSubscribers,
 }
@@ -152,6 +158,13 @@ impl LiveCluster {
         if let Report::Event(ClusterEvent::ChangedBy { by, conditions }) = &report
             && (*by == self.name || *conditions == self.gate_conditions())
         {
+            return;
+        }
+        if let Report::Answer(answer) = &report
+            && self.load.take_answer(&answer.request, &answer.result)
+        {
+            self.quiescence.record_answer(answer);
+            self.quiescence.take_rejected(&answer.request);
             return;
         }
         if let Some(reports) = &self.subscribers.reports {
@@ -398,6 +411,17 @@ impl Cluster for LiveCluster {
         Ok(requests)
     }
 
+    fn set_load(&mut self, load: Option<LoadSettings>) -> Result<(), ControlError> {
+        self.replicas.check_access(ReplicaId(0))?;
+        self.load.begin(self.load_time());
+        self.receive(Report::Event(ClusterEvent::Load(load)));
+        Ok(())
+    }
+
+    fn load_generator(&self) -> Option<&LoadGenerator> {
+        Some(&self.load)
+    }
+
     fn arm_breakpoints(&mut self) {
         self.replicas.arm_breakpoints(self.effective_conditions().paused);
         self.receive(Report::Event(ClusterEvent::Armed));
@@ -484,7 +508,7 @@ impl Cluster for LiveCluster {
         if self.lockstep.is_some() {
             return self.pass_time(duration);
         }
-        self.wait_until(duration, |_| false);
+        self.sleep_with_load(duration);
         Ok(())
     }
 

@@ -101,6 +101,8 @@ fn arguments(command: &str, given: &[&str], word: &str, known: &KnownNames) -> V
         ("put" | "get" | "del", 0) => known.keys.clone(),
         ("put", 2) | ("get" | "del", 1) => replicas("@"),
         ("burst", 1..) => vec!["keys=".to_owned(), "conflict=".to_owned()],
+        ("load", 0) => ["5/s", "1/s", "0.5/s", "off"].map(str::to_owned).to_vec(),
+        ("load", 1) if given[0] != "off" => vec!["conflict=".to_owned()],
         ("topology", 0) => topology::NAMES.into_iter().chain(["none"]).map(str::to_owned).collect(),
         ("step", 0) => vec!["all".to_owned()],
         ("sleep", 0) => vec!["100ms".to_owned(), "1s".to_owned()],
@@ -240,6 +242,9 @@ mod tests {
         assert_eq!(offered("release "), ["kind=Commit to=R1"]);
         assert_eq!(offered("wake "), ["R0", "R1", "R2"]);
         assert_eq!(offered("status "), ["R0.1", "R0.0"]);
+        assert_eq!(offered("load o"), ["off"]);
+        assert_eq!(offered("load 5/s "), ["conflict="]);
+        assert_eq!(offered("load off "), Vec::<String>::new());
         assert_eq!(offered("loss "), ["10", "50", "0"]);
         assert_eq!(offered("loss 5 R0 "), ["R0", "R1", "R2"]);
         assert_eq!(offered("dup 5 "), ["R0", "R1", "R2"]);

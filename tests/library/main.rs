@@ -13,6 +13,7 @@ mod faulty_disk;
 mod fuzzing;
 mod images;
 mod lessons;
+mod load;
 mod mutations;
 mod panes;
 mod recorded_traces;

@@ -8,6 +8,7 @@ mod crashes;
 mod event_throttling;
 mod faults;
 mod leader_kills;
+mod load;
 mod recording;
 mod requests;
 mod stored;

@@ -230,6 +230,15 @@ fn the_simulator_reproduces_a_live_run_with_crashes() {
     assert_eq!(recorded.run_tree.main().len(), len);
 }
 
+#[test]
+fn the_simulator_reproduces_a_live_run_with_a_load() {
+    let script = "load 200/s conflict=50\nsleep 300ms\ncrash R1\nput x 1\nsleep 300ms\nsettle";
+    let text = record_live(&ClusterOptions::new(3), script);
+    assert!(text.contains(r#""client":"load""#), "{text}");
+    let mut recorded = Recorded::read(&text).expect("a recording");
+    assert_eq!((recorded.damage.clone(), recorded.verify()), (None, Ok(())));
+}
+
 /// The same applies if a replica panics during a step.
 #[test]
 fn the_simulator_reproduces_a_live_run_with_a_panic() {

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::control::error::ControlError;
+use crate::control::load::LoadGenerator;
 use crate::control::pending_input::PendingInput;
 use crate::epaxos::command::{Client, Command, Operation, Outcome, RequestId};
 use crate::epaxos::id::{MessageId, ReplicaId};
@@ -11,6 +12,7 @@ use crate::epaxos::quorum::ReplicaSet;
 use crate::epaxos::time::Time;
 use crate::observe::cluster_event::Step;
 use crate::observe::in_flight::{Flight, InFlight};
+use crate::observe::load::LoadSettings;
 use crate::observe::network::NetworkConditions;
 use crate::observe::view::View;
 
@@ -71,6 +73,17 @@ pub trait Cluster {
         Ok(requests)
     }
 
+    /// Starts a load in place of the present one, or stops it. The cluster proposes its commands during
+    /// [`Cluster::sleep`] and while it waits for a monitor, so that every other call comes to an end.
+    fn set_load(&mut self, _load: Option<LoadSettings>) -> Result<(), ControlError> {
+        Err(ControlError::NoLoad)
+    }
+
+    /// Returns the generator of the load, if the cluster has one.
+    fn load_generator(&self) -> Option<&LoadGenerator> {
+        None
+    }
+
     /// Arms the breakpoints: the next matching event stops the cluster. Called before each command
     /// that can advance the cluster.
     fn arm_breakpoints(&mut self);
@@ -114,7 +127,7 @@ pub trait Cluster {
     /// Lets time pass, with messages and timers.
     fn sleep(&mut self, duration: Duration) -> Result<(), ControlError>;
 
-    /// Returns the answers since the last call, in order of arrival.
+    /// Returns the answers since the last call, in order of arrival, except those of the load.
     fn take_answers(&mut self) -> Vec<ProposalResult>;
 }
 

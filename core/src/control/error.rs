@@ -95,6 +95,9 @@ pub enum ControlError {
     /// A preview of the next step of an external replica.
     #[error("external replicas do not support a preview of {0}")]
     ExternalPreview(PendingInput),
+    /// The cluster does not implement [`set_load`](crate::control::cluster::Cluster::set_load).
+    #[error("this cluster cannot run a load; use burst")]
+    NoLoad,
     /// The process of an external replica could not be started, reached or killed.
     #[error("{reason}")]
     Process {

@@ -7,6 +7,7 @@
 //!   The rules are those of [`NetworkConditions`](crate::observe::network::NetworkConditions).
 //! * [`stepwise`] orders messages and timers in clusters that advance only on command. [`free_run`]
 //!   lets such a cluster continue by itself.
+//! * [`load`] generates the commands that a cluster proposes by itself.
 //! * [`request`] contains the messages between a screen and a cluster, and [`backlog`] measures the
 //!   delay of the screen.
 //!
@@ -18,6 +19,7 @@ pub mod delays;
 pub mod error;
 pub mod free_run;
 pub mod gate;
+pub mod load;
 pub mod pending_input;
 pub mod request;
 pub mod stepwise;

@@ -16,6 +16,8 @@ pub enum TimedEvent {
     Message(MessageId),
     /// A timer of a replica fires.
     Timer(ReplicaId),
+    /// The next command of the load is due.
+    Load,
 }
 
 /// A cluster that changes only during a call.
@@ -31,6 +33,11 @@ pub trait Stepwise: Cluster + Sized {
 
     /// Records new delays, unless the cluster does this itself.
     fn note_delays(&mut self) {}
+
+    /// Proposes the command of the load that is due. A cluster with a load must implement this.
+    fn propose_load(&mut self) -> Result<(), ControlError> {
+        Err(ControlError::NoLoad)
+    }
 
     /// Delivers all messages that no rule or delay holds, oldest first, until none is left.
     fn deliver_undelayed(&mut self) -> Result<(), ControlError> {
@@ -72,8 +79,8 @@ pub trait Stepwise: Cluster + Sized {
         }
     }
 
-    /// Advances the time by `duration`, with all messages and timers in order. Does nothing while
-    /// the cluster is paused.
+    /// Advances the time by `duration`, with all messages, timers and commands of the load in order.
+    /// Does nothing while the cluster is paused.
     fn pass_time(&mut self, duration: Duration) -> Result<(), ControlError> {
         if self.view().conditions.paused {
             return Ok(());
@@ -90,13 +97,14 @@ pub trait Stepwise: Cluster + Sized {
         if self.view().breakpoint_hit == broke { self.set_now(until) } else { Ok(()) }
     }
 
-    /// Returns the next delayed message or timer, with its time.
+    /// Returns the next delayed message, timer or command of the load, with its time.
     fn next_due(&self) -> Option<(Time, TimedEvent)> {
         let replicas = ReplicaId::all(self.view().config.replicas());
         let timers = replicas
             .filter_map(|id| Some((self.view().replica(id).timer?.0, TimedEvent::Timer(id))));
         let delayed = self.next_delayed().map(|(time, id)| (time, TimedEvent::Message(id)));
-        timers.chain(delayed).min()
+        let load = self.load_generator().and_then(|load| load.due(self.view()));
+        timers.chain(delayed).chain(load.map(|time| (time, TimedEvent::Load))).min()
     }
 
     /// Sets the time to `time`, and runs the event that is due then.
@@ -105,6 +113,7 @@ pub trait Stepwise: Cluster + Sized {
         match due {
             TimedEvent::Timer(id) => self.wake(id),
             TimedEvent::Message(id) => deliver_with_faults(self, id),
+            TimedEvent::Load => self.propose_load(),
         }
     }
 }

@@ -14,6 +14,7 @@ use crate::epaxos::quorum::ReplicaSet;
 use crate::epaxos::replica::{Input, Options, Output, ReplyOn, StoredState};
 use crate::epaxos::time::Time;
 use crate::kv::Store;
+use crate::observe::load::LoadSettings;
 use crate::observe::network::{HeldBy, NetworkConditions};
 
 /// The configuration of a cluster.
@@ -87,6 +88,9 @@ pub enum ClusterEvent {
         /// The new conditions.
         conditions: NetworkConditions,
     },
+    /// The user has started a load, or stopped it. Replicas never send this event: to them, the load
+    /// is a client like any other.
+    Load(Option<LoadSettings>),
 }
 
 impl ClusterEvent {
@@ -98,6 +102,7 @@ impl ClusterEvent {
             Self::Held(..) | Self::Lost(_) | Self::Throttled { .. } => return 1,
             Self::Conditions(_)
             | Self::Armed
+            | Self::Load(_)
             | Self::Reachability { .. }
             | Self::ChangedBy { .. } => return 0,
         };

@@ -70,6 +70,7 @@ impl InFlight {
             }
             ClusterEvent::Reachability { replica, failure: Some(_) } => self.forget(*replica),
             ClusterEvent::Conditions(_)
+            | ClusterEvent::Load(_)
             | ClusterEvent::Armed
             | ClusterEvent::Throttled { .. }
             | ClusterEvent::Reachability { .. }

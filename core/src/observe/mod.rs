@@ -19,6 +19,7 @@ pub mod filter;
 pub mod former_names;
 pub mod in_flight;
 pub mod links;
+pub mod load;
 pub mod log;
 pub mod network;
 pub mod past_conditions;

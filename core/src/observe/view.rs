@@ -10,6 +10,7 @@ use crate::observe::cluster_event::{ClusterConfig, ClusterEvent, Step, StepInput
 use crate::observe::counters::Counters;
 use crate::observe::fields::EventFields;
 use crate::observe::in_flight::InFlight;
+use crate::observe::load::LoadSettings;
 use crate::observe::log::{Entry, EntryId, Log};
 use crate::observe::network::NetworkConditions;
 use crate::observe::past_conditions::PastConditions;
@@ -32,6 +33,8 @@ pub struct View {
     /// The monitor that has set the network conditions, if it is another one.
     pub conditions_by: Option<Arc<str>>,
     past_conditions: PastConditions,
+    /// The load that this cluster proposes. A replay has only its commands.
+    pub load: Option<LoadSettings>,
     /// The last step that matched a breakpoint.
     pub breakpoint_hit: Option<BreakpointHit>,
     /// Whether the next match counts. False from a match until the breakpoints are armed again.
@@ -62,6 +65,7 @@ impl View {
             conditions: NetworkConditions::default(),
             conditions_by: None,
             past_conditions: PastConditions::default(),
+            load: None,
             breakpoint_hit: None,
             armed: true,
             log: Log::new(entries).inferred(config.external),
@@ -103,6 +107,10 @@ impl View {
             }
             ClusterEvent::Throttled { replica, skipped } => {
                 self.replicas[replica.index()].throttled = Some(skipped);
+                Vec::new()
+            }
+            ClusterEvent::Load(load) => {
+                self.load = load;
                 Vec::new()
             }
             ClusterEvent::Held(..) => Vec::new(),

@@ -16,6 +16,7 @@ use crate::epaxos::command::Operation;
 use crate::epaxos::id::{InstanceId, ReplicaId};
 use crate::observe::former_names::Named;
 use crate::observe::links::Delay;
+use crate::script::load::{ConflictWord, LoadWord};
 use crate::script::topology;
 use crate::script::why::TypedQuestion;
 use crate::script::words::{
@@ -72,6 +73,15 @@ pub enum ScriptCommand {
         /// Number of keys [default: 10]; percentage of the writes to one shared key [default: 0]
         #[arg(value_name = "keys=K|conflict=P")]
         options: Vec<BurstOption>,
+    },
+    /// Propose commands at random times until load off, or describe the load
+    Load {
+        /// Commands per second, from 0.01/s to 1000/s; off stops the load
+        #[arg(value_name = "RATE|off", allow_hyphen_values = true)]
+        rate: Option<LoadWord>,
+        /// Percentage of the commands on one shared key [default: 0]
+        #[arg(value_name = "conflict=P")]
+        conflict: Option<ConflictWord>,
     },
     /// Hold every message and stop the replicas' clocks
     Pause,
@@ -203,7 +213,7 @@ pub enum ScriptCommand {
         #[arg(value_name = "NAME|none|A-B=TIME|jitter=TIME")]
         sites: Vec<String>,
     },
-    /// Set the random seed for loss, dup and delay
+    /// Set the random seed for loss, dup, delay and load
     Seed {
         /// Any number
         seed: u64,
@@ -310,9 +320,11 @@ impl ScriptCommand {
             Self::Topology { sites } if !sites.is_empty() => {
                 return topology::from_words(sites).map(|_| self).map_err(ParseError);
             }
+            Self::Load { rate: Some(LoadWord::Off), conflict: Some(_) } => {
+                return Err(ParseError("load off takes no further argument".to_owned()));
+            }
             Self::Delay { on, .. } => {
-                Scope::from_words(on).map_err(ParseError)?;
-                return Ok(self);
+                return Scope::from_words(on).map(|_| self).map_err(ParseError);
             }
             Self::Cut { from, to } | Self::Uncut { from, to } => {
                 link(Some(*from), Some(*to)).map_err(ParseError)?;
@@ -360,6 +372,7 @@ impl ScriptCommand {
             self,
             Self::Status { .. }
                 | Self::Order
+                | Self::Load { rate: None, .. }
                 | Self::Help { .. }
                 | Self::Why(_)
                 | Self::Preview { .. }
@@ -481,6 +494,9 @@ impl ScriptCommand {
                 let options = options.iter().map(ToString::to_string);
                 ("burst", std::iter::once(count.to_string()).chain(options).collect())
             }
+            Self::Load { rate, conflict } => {
+                ("load", [strings(rate.as_slice()), strings(conflict.as_slice())].concat())
+            }
             Self::Pause => ("pause", vec![]),
             Self::Run => ("run", vec![]),
             Self::Step { count: StepCount::All } => ("step", vec!["all".to_owned()]),
@@ -498,9 +514,7 @@ impl ScriptCommand {
             Self::Release { which } => ("release", strings(which)),
             Self::Wake { replica } => ("wake", vec![replica.to_string()]),
             Self::Clock { replica, time } => ("clock", vec![replica.to_string(), time_word(*time)]),
-            Self::Partition { groups } => {
-                ("partition", groups.iter().map(ToString::to_string).collect())
-            }
+            Self::Partition { groups } => ("partition", strings(groups)),
             Self::Cut { from, to } => ("cut", vec![from.to_string(), to.to_string()]),
             Self::Uncut { from, to } => ("uncut", vec![from.to_string(), to.to_string()]),
             Self::Heal { from, to } => ("heal", ends(from, to)),
@@ -521,9 +535,7 @@ impl ScriptCommand {
             Self::Settle => ("settle", vec![]),
             Self::Answered => ("answered", vec![]),
             Self::Sleep { duration } => ("sleep", vec![time_word(*duration)]),
-            Self::Status { instance } => {
-                ("status", instance.iter().map(ToString::to_string).collect())
-            }
+            Self::Status { instance } => ("status", strings(instance.as_slice())),
             Self::Order => ("order", vec![]),
             Self::Why(question) => ("why", question.written()),
             Self::Help { command } => ("help", command.iter().cloned().collect()),

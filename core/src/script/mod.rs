@@ -3,6 +3,7 @@
 //! * [`grammar`] parses a line to a command, [`words`] its arguments, and [`why`] its questions.
 //!   [`mod@file`] parses a whole script.
 //! * [`session`] executes commands on any cluster with a control interface (`control`).
+//! * [`load`] has the arguments and the output of the command `load`.
 //! * [`conditions`] converts network conditions to commands and back.
 //!
 //! This module has no clock and no I/O; the cluster provides both.
@@ -10,6 +11,7 @@
 pub mod conditions;
 pub mod file;
 pub mod grammar;
+pub mod load;
 pub mod session;
 pub mod topology;
 pub mod why;

@@ -22,6 +22,7 @@ use crate::observe::trace::TraceLine;
 use crate::observe::view::{BreakpointHit, View};
 use crate::script::faults::{self, check_rule_count};
 use crate::script::grammar::{BatchWord, ScriptCommand};
+use crate::script::load;
 use crate::script::topology;
 use crate::script::words::{
     BreakpointTerm, BurstOption, Duplication, MessageSelector, MessageTerm, ProposalWord, StepCount,
@@ -63,6 +64,7 @@ impl Session {
             }
             ScriptCommand::Batch { parts } => self.batch(cluster, parts),
             ScriptCommand::Burst { count, options } => self.burst(cluster, *count, options),
+            ScriptCommand::Load { rate, conflict } => load::perform(cluster, *rate, *conflict),
             ScriptCommand::Pause => Self::set_paused(cluster, true),
             ScriptCommand::Run => Self::set_paused(cluster, false),
             ScriptCommand::Step { count } => Self::step(cluster, *count),

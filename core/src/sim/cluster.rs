@@ -9,6 +9,7 @@ use std::time::Duration;
 use crate::control::cluster::{Cluster, ProposalResult, Proposer};
 use crate::control::delays::Delays;
 use crate::control::error::ControlError;
+use crate::control::load::LoadGenerator;
 use crate::control::pending_input::PendingInput;
 use crate::control::stepwise::Stepwise;
 use crate::epaxos::command::{Command, Operation, RequestId};
@@ -21,6 +22,7 @@ use crate::epaxos::replica::Replica;
 use crate::epaxos::time::Time;
 use crate::kv::Store;
 use crate::observe::cluster_event::{ClusterConfig, ClusterEvent, Effect, Step, StepInput};
+use crate::observe::load::LoadSettings;
 use crate::observe::network::{HeldBy, NetworkConditions};
 use crate::observe::view::View;
 use crate::sim::replicas::Replicas;
@@ -42,6 +44,7 @@ pub struct SimulatedCluster {
     open: Vec<(ReplicaId, RequestId)>,
     /// Numbers the requests of the script.
     proposer: Proposer,
+    load: LoadGenerator,
     /// Recorded events, or `None` if no caller has requested them.
     events: Option<Vec<ClusterEvent>>,
     /// The messages that were on their way to a replica when it showed its state, in a replay. The view
@@ -61,6 +64,7 @@ impl SimulatedCluster {
             answers: Vec::new(),
             open: Vec::new(),
             proposer: Proposer::default(),
+            load: LoadGenerator::default(),
             events: None,
         }
     }
@@ -131,18 +135,14 @@ impl SimulatedCluster {
                 Effect::Send(envelope) => self.arrive(envelope),
                 Effect::Reply(reply) => {
                     self.open.retain(|(_, request)| *request != reply.command.request);
-                    self.answers.push(ProposalResult {
+                    self.answer(ProposalResult {
                         request: reply.command.request.clone(),
                         result: Ok(reply.outcome.clone()),
                     });
                 }
                 // Waiting clients receive an error.
                 Effect::Event(event) if matches!(**event, Event::Lagging { .. }) => {
-                    let lost = self.open.extract_if(.., |(at, _)| *at == id);
-                    let error = HostError::Lagging(id).to_string();
-                    let lost = lost
-                        .map(|(_, request)| ProposalResult { request, result: Err(error.clone()) });
-                    self.answers.extend(lost);
+                    self.fail_requests(id, &HostError::Lagging(id).to_string());
                 }
                 Effect::Event(_) => {}
             }
@@ -159,10 +159,21 @@ impl SimulatedCluster {
 
     /// Sends an error to all clients that wait for an answer of a replica.
     fn fail_open_requests(&mut self, replica: ReplicaId) {
-        let lost = self.open.extract_if(.., |(at, _)| *at == replica);
-        let lost = lost
-            .map(|(at, request)| ProposalResult { request, result: Err(format!("{at} is down")) });
-        self.answers.extend(lost);
+        self.fail_requests(replica, &format!("{replica} is down"));
+    }
+
+    fn fail_requests(&mut self, replica: ReplicaId, error: &str) {
+        let lost: Vec<_> = self.open.extract_if(.., |(at, _)| *at == replica).collect();
+        for (_, request) in lost {
+            self.answer(ProposalResult { request, result: Err(error.to_owned()) });
+        }
+    }
+
+    /// Passes an answer to its client: the load or the script.
+    fn answer(&mut self, answer: ProposalResult) {
+        if !self.load.take_answer(&answer.request, &answer.result) {
+            self.answers.push(answer);
+        }
     }
 
     fn envelope(&self, id: MessageId) -> Result<Envelope, ControlError> {
@@ -182,6 +193,16 @@ impl Stepwise for SimulatedCluster {
 
     fn next_delayed(&self) -> Option<(Time, MessageId)> {
         self.delays.next()
+    }
+
+    fn propose_load(&mut self) -> Result<(), ControlError> {
+        if let Some((at, command)) = self.load.next(&self.view, self.now) {
+            let request = command.request.clone();
+            if let Err(error) = self.propose_commands(at, vec![command]) {
+                self.answer(ProposalResult { request, result: Err(error.to_string()) });
+            }
+        }
+        Ok(())
     }
 }
 
@@ -203,6 +224,16 @@ impl Cluster for SimulatedCluster {
         self.open.extend(commands.iter().map(|command| (at, command.request.clone())));
         self.apply(at, StepInput::Propose(commands));
         Ok(())
+    }
+
+    fn set_load(&mut self, load: Option<LoadSettings>) -> Result<(), ControlError> {
+        self.load.begin(self.now);
+        self.publish(ClusterEvent::Load(load));
+        Ok(())
+    }
+
+    fn load_generator(&self) -> Option<&LoadGenerator> {
+        Some(&self.load)
     }
 
     fn arm_breakpoints(&mut self) {

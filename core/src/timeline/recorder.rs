@@ -39,6 +39,7 @@ impl Recorder {
             | ClusterEvent::Lost(_)
             | ClusterEvent::Held(..)
             | ClusterEvent::Reachability { .. }
+            | ClusterEvent::Load(_)
             | ClusterEvent::Armed => {}
         }
     }

@@ -116,6 +116,7 @@ impl RunTree {
             ClusterEvent::Throttled { .. } => branch.ended = Some(Ended::Skipped),
             ClusterEvent::Step(_)
             | ClusterEvent::Lost(_)
+            | ClusterEvent::Load(_)
             | ClusterEvent::Reachability { .. }
             | ClusterEvent::Held(..) => {}
         }

@@ -35,6 +35,10 @@ impl Stepwise for LiveCluster {
         }
     }
 
+    fn propose_load(&mut self) -> Result<(), ControlError> {
+        self.step_load()
+    }
+
     fn set_now(&mut self, time: Time) -> Result<(), ControlError> {
         if let Some(lockstep) = &mut self.lockstep {
             lockstep.now = lockstep.now.max(time);

@@ -6,6 +6,7 @@ use std::thread::JoinHandle;
 use std::time::Duration;
 
 use tokio::sync::mpsc;
+use tokio::time::sleep_until;
 use tracing::warn;
 
 use crate::control::cluster::Cluster;
@@ -67,6 +68,8 @@ enum Next {
     Request(Option<ScriptRequest>),
     /// A breakpoint has stopped the replicas, but no reported step has met one.
     StaleStop,
+    /// A command of the load is due.
+    Load,
 }
 
 /// Executes requests in order, and forwards every report at once, until the request channel closes.
@@ -87,12 +90,20 @@ pub fn serve(
     loop {
         let is_raised = cluster.replicas.is_stopped();
         let stopped = is_raised && !cluster.effective_conditions().paused;
+        let load = cluster.load_deadline();
+        let load_is_due = async {
+            match load {
+                Some(due) => sleep_until(due).await,
+                None => std::future::pending().await,
+            }
+        };
         let LiveCluster { runtime, inbox, .. } = &mut cluster;
         let next = runtime.block_on(async {
             tokio::select! {
                 biased;
                 // Prefer requests, because a busy cluster always has reports.
                 request = requests.recv() => Next::Request(request),
+                () = load_is_due => Next::Load,
                 report = inbox.recv() => Next::Report(report),
                 () = tokio::time::sleep(STALE_STOP_TIMEOUT), if stopped => Next::StaleStop,
             }
@@ -112,6 +123,13 @@ pub fn serve(
                 let result = session.perform(&mut cluster, &command);
                 cluster.drain_inbox();
                 reports.send(Report::CommandOutput { request: id, result }).ok();
+            }
+            Next::Load => {
+                // At a high rate, the next command may always be due.
+                cluster.drain_inbox();
+                if cluster.view.breakpoint_hit == last_hit {
+                    cluster.submit_load();
+                }
             }
             Next::StaleStop => resume(&mut cluster),
             Next::Report(None) | Next::Request(None) => break,

@@ -5,9 +5,11 @@ use std::time::SystemTime;
 
 use tokio::runtime::Runtime;
 use tokio::sync::mpsc;
+use tokio::time::Instant;
 
 use crate::control::backlog::Backlog;
 use crate::control::cluster::Proposer;
+use crate::control::load::LoadGenerator;
 use crate::control::request::Report;
 use crate::net::client::Connection;
 use crate::net::liveness::Distance;
@@ -46,10 +48,10 @@ impl LiveCluster {
             };
             cluster.config().endpoints.iter().map(connect).collect::<Result<_, _>>()?
         };
-        let proposer = if options.data.is_none() { Proposer::default() } else { unique_proposer() };
+        let clients = clients(options.data.is_some());
         let replicas = LiveReplicas::Embedded(cluster);
         let channels = (answer_sender, inbox, backlog);
-        let mut live = Self::new(runtime, replicas, connections, channels, proposer, own_name());
+        let mut live = Self::new(runtime, replicas, connections, channels, clients, own_name());
         live.lockstep = lockstep.then(Lockstep::default);
         live.receive(Report::Event(ClusterEvent::Conditions(options.network_conditions())));
         Ok(live)
@@ -75,11 +77,11 @@ impl LiveCluster {
             };
             options.endpoints.iter().map(connect).collect::<Result<_, _>>()?
         };
-        let proposer = if lockstep { Proposer::default() } else { unique_proposer() };
+        let clients = clients(!lockstep);
         let replicas = LiveReplicas::Remote(cluster);
         let channels = (answer_sender, inbox, backlog);
         let name = options.name.as_str().into();
-        let mut live = Self::new(runtime, replicas, connections, channels, proposer, name);
+        let mut live = Self::new(runtime, replicas, connections, channels, clients, name);
         live.lockstep = lockstep.then(Lockstep::default);
         let conditions = NetworkConditions { paused: conditions.paused && !lockstep, ..conditions };
         live.receive(Report::Event(ClusterEvent::Conditions(conditions)));
@@ -91,7 +93,7 @@ impl LiveCluster {
         replicas: LiveReplicas,
         connections: Vec<Connection>,
         (answer_sender, inbox, backlog): Channels,
-        proposer: Proposer,
+        (proposer, load): (Proposer, LoadGenerator),
         name: Arc<str>,
     ) -> LiveCluster {
         LiveCluster {
@@ -106,6 +108,8 @@ impl LiveCluster {
             quiescence: Quiescence::default(),
             answers: Vec::new(),
             proposer,
+            load,
+            began: Instant::now(),
             lockstep: None,
             subscribers: LiveSubscribers::default(),
         }
@@ -121,9 +125,12 @@ pub fn own_name() -> Arc<str> {
     format!("{user} (process {})", std::process::id()).into()
 }
 
-/// Returns a proposer with a new client name. The replicas may remember the requests of earlier
-/// processes.
-fn unique_proposer() -> Proposer {
-    let since = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
-    Proposer::with_name(&format!("script-{}", since.as_millis()))
+/// Returns the clients for the script and for the load. They have new names if the replicas may remember
+/// the requests of earlier processes.
+fn clients(has_history: bool) -> (Proposer, LoadGenerator) {
+    if !has_history {
+        return Default::default();
+    }
+    let since = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_millis();
+    (Proposer::with_name(&format!("script-{since}")), LoadGenerator::numbered(since))
 }

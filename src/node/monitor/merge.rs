@@ -125,6 +125,7 @@ impl<T> Merge<T> {
             | ClusterEvent::Lost(_)
             | ClusterEvent::Conditions(_)
             | ClusterEvent::ChangedBy { .. }
+            | ClusterEvent::Load(_)
             | ClusterEvent::Armed => {}
         }
     }

@@ -220,7 +220,7 @@ impl Context {
         let (time, due) = replay.cluster.next_due().filter(|_| !self.view.conditions.paused)?;
         match due {
             TimedEvent::Timer(replica) => Some((replica, time.since(replay.cluster.now()))),
-            TimedEvent::Message(_) => None,
+            TimedEvent::Message(_) | TimedEvent::Load => None,
         }
     }
 

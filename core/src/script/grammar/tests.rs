@@ -27,6 +27,10 @@ fn a_command_prints_as_it_was_typed() {
         "del x",
         "batch 'put x 1' 'get y' 'del z' @R2",
         "burst 20 keys=3 conflict=30",
+        "load",
+        "load off",
+        "load 5/s conflict=20",
+        "load 0.25/s",
         "pause",
         "run",
         "step 3",
@@ -105,6 +109,25 @@ fn an_invalid_line_is_rejected_with_a_reason() {
     assert_eq!(error("heal R2 R2"), "R2 has no link to itself");
     assert!(error("hold kind=Prepare").contains("unknown message kind \"Prepare\""));
     assert!(error("deliver kind=Commit kind=Accept").contains("can each appear only once"));
+}
+
+#[test]
+fn an_invalid_load_is_rejected_with_a_reason() {
+    assert_eq!(parse("load 5 conflict=20%").to_string(), "load 5/s conflict=20");
+    for (line, reason) in [
+        ("load 1001/s", "the maximum is 1000/s; for more, use burst or epaxos-tui bench"),
+        ("load inf", "the maximum is 1000/s; for more, use burst or epaxos-tui bench"),
+        ("load 0/s", "the minimum is 0.01/s; load off stops the load"),
+        ("load -5/s", "the minimum is 0.01/s; load off stops the load"),
+        ("load NaN", "such as 5/s or 0.5/s, or off"),
+        ("load 5/min", "such as 5/s or 0.5/s, or off"),
+        ("load conflict=20", "such as 5/s or 0.5/s, or off"),
+        ("load 5/s 20", "expected conflict=P, such as conflict=20"),
+        ("load 5/s conflict=101", "is not a percentage from 0 to 100"),
+        ("load off conflict=20", "load off takes no further argument"),
+    ] {
+        assert!(error(line).ends_with(reason), "{line}: {}", error(line));
+    }
 }
 
 #[test]

@@ -180,6 +180,7 @@ impl SimulatedCluster {
 
     fn expect_answers(&mut self, at: ReplicaId, commands: &[Command]) {
         self.proposer.note(commands);
+        self.load.note(at, commands);
         self.open.extend(requests(commands).into_iter().map(|request| (at, request)));
     }
 }

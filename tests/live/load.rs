@@ -1,0 +1,107 @@
+//! The command `load` on a live cluster, in real time.
+
+use std::thread::sleep;
+use std::time::Duration;
+
+use epaxos_tui::control::cluster::Cluster;
+use epaxos_tui::control::request::{Report, Request};
+use epaxos_tui::epaxos::id::ReplicaId;
+use epaxos_tui::node::cluster::ClusterOptions;
+use epaxos_tui::node::live::{ClusterHandle, LiveCluster, spawn};
+use epaxos_tui::node::monitor::remote::AttachOptions;
+use epaxos_tui::observe::view::View;
+use epaxos_tui::script::file::Script;
+use epaxos_tui::script::grammar::ScriptCommand;
+use epaxos_tui::script::session::Session;
+
+fn perform(cluster: &mut LiveCluster, script: &str) -> Result<Vec<String>, String> {
+    let (mut session, mut output) = (Session::default(), Vec::new());
+    for (_, command) in Script::parse(script).expect("a script").commands {
+        output.extend(session.perform(cluster, &command)?);
+    }
+    Ok(output)
+}
+
+fn attach(to: &LiveCluster, read_only: bool) -> LiveCluster {
+    let endpoints = to.view().config.endpoints.clone();
+    let options = AttachOptions { endpoints, credentials: None, read_only, name: "guest".into() };
+    LiveCluster::attach(&options, false).expect("the cluster runs")
+}
+
+/// The side of a monitor.
+struct Monitor {
+    cluster: ClusterHandle,
+    view: View,
+    answers: usize,
+}
+
+impl Monitor {
+    /// Processes a report. Returns the output of a command, if the report has it.
+    fn receive(&mut self) -> Option<Vec<String>> {
+        match self.cluster.reports.blocking_recv().expect("the cluster serves") {
+            Report::Event(event) => drop(self.view.apply(event)),
+            Report::Answer(_) => self.answers += 1,
+            Report::CommandOutput { result, .. } => return Some(result.expect("it succeeds")),
+        }
+        None
+    }
+
+    fn command(&mut self, line: &str) -> Vec<String> {
+        let command = ScriptCommand::parse(line).expect(line).expect(line);
+        let request = Request { id: 0, default_replica: ReplicaId(0), command };
+        self.cluster.requests.send(request).expect("the cluster serves");
+        loop {
+            if let Some(output) = self.receive() {
+                return output;
+            }
+        }
+    }
+
+    fn wait_for_proposals(&mut self, count: u64) {
+        while self.view.total().proposals < count {
+            self.receive();
+        }
+    }
+}
+
+#[test]
+fn a_load_runs_between_the_commands_of_a_monitor_and_keeps_its_answers() {
+    let cluster = LiveCluster::start(&ClusterOptions::new(3), false).expect("free ports");
+    let view = View::new(cluster.view().config.clone());
+    let mut monitor = Monitor { cluster: spawn(cluster).expect("a thread"), view, answers: 0 };
+    monitor.command("load 100/s conflict=20");
+    assert_eq!(monitor.view.load.map(|it| it.to_string()).as_deref(), Some("100/s conflict=20"));
+    monitor.wait_for_proposals(10);
+    monitor.command("put y 1");
+    assert_eq!(monitor.command("settle"), ["put y 1 = ok"]);
+
+    for (stop, start) in [("pause", "run"), ("load off", "load 100/s")] {
+        monitor.command(stop);
+        monitor.command("settle");
+        let before = monitor.view.total().proposals;
+        sleep(Duration::from_millis(150));
+        monitor.command("sleep 50ms");
+        assert_eq!(monitor.view.total().proposals, before, "after {stop}");
+        monitor.command(start);
+        monitor.wait_for_proposals(before + 10);
+    }
+    assert_eq!(monitor.answers, 1);
+    drop(monitor.cluster.requests);
+    monitor.cluster.thread.join().expect("the cluster ends");
+}
+
+#[test]
+fn an_attached_script_proposes_a_load_unless_it_is_read_only() {
+    let owner = LiveCluster::start(&ClusterOptions::new(3), false).expect("free ports");
+    let refused = perform(&mut attach(&owner, true), "load 5/s");
+    assert_eq!(refused, Err("this monitor is attached with --read-only".to_owned()));
+    // The second load has the same commands, which must not count as repetitions.
+    for _ in 0..2 {
+        let mut guest = attach(&owner, false);
+        perform(&mut guest, "load 200/s").expect("a load");
+        while guest.view().total().proposals < 10 {
+            assert_eq!(perform(&mut guest, "sleep 50ms\nsettle\nanswered"), Ok(vec![]));
+        }
+        assert_eq!(guest.shutdown().total().repeated, 0);
+    }
+}
