@@ -9,6 +9,7 @@
 #![expect(clippy::disallowed_methods, reason = "has a clock of its own")]
 
 mod inbox;
+mod load;
 mod serve;
 mod violations;
 
@@ -24,6 +25,7 @@ use crate::config::Endpoint;
 use crate::control::cluster::{Cluster, ProposalResult, Proposer, requests};
 use crate::control::error::ControlError;
 use crate::control::gate::Gate;
+use crate::control::load::LoadGenerator;
 use crate::control::pending_input::PendingInput;
 use crate::control::request::Report;
 use crate::epaxos::command::{Command, Operation, RequestId};
@@ -39,6 +41,7 @@ use crate::grade::processes::{Processes, StartCommand};
 use crate::grade::proxies::Proxies;
 use crate::net::client::Connection;
 use crate::observe::cluster_event::{ClusterConfig, ClusterEvent, Effect, Step, StepInput};
+use crate::observe::load::LoadSettings;
 use crate::observe::network::{Delivery, Held, NetworkConditions};
 use crate::observe::view::View;
 use crate::security::credentials::Credentials;
@@ -80,6 +83,7 @@ pub struct ExternalCluster {
     /// Whether time passes during the pause, because a `sleep` runs.
     sleeping: bool,
     proposer: Proposer,
+    load: LoadGenerator,
     answers: Vec<ProposalResult>,
     /// Proposals without an answer, with the replica that received them.
     open: BTreeMap<RequestId, (ReplicaId, Command)>,
@@ -142,11 +146,11 @@ impl ExternalCluster {
             options.endpoints.iter().map(connect).collect::<Result<_, _>>()?
         };
         // Running replicas may already know requests under the default client name.
-        let proposer = if started.is_some() {
-            Proposer::default()
+        let (proposer, load) = if started.is_some() {
+            Default::default()
         } else {
-            let since = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
-            Proposer::with_name(&format!("grade-{}", since.as_nanos()))
+            let since = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_nanos();
+            (Proposer::with_name(&format!("grade-{since}")), LoadGenerator::numbered(since))
         };
         let checker = DecisionChecker::new(config.options.quorums);
         let mut cluster = Self {
@@ -162,6 +166,7 @@ impl ExternalCluster {
             sent_in_pause: BTreeMap::new(),
             sleeping: false,
             proposer,
+            load,
             answers: Vec::new(),
             open: BTreeMap::new(),
             trace: Vec::new(),
@@ -286,8 +291,10 @@ impl ExternalCluster {
             };
             self.step(at, StepInput::Wake, vec![Effect::Reply(reply)]);
         }
-        self.reports.push(Report::Answer(answer.clone()));
-        self.answers.push(answer);
+        if !self.load.take_answer(&answer.request, &answer.result) {
+            self.reports.push(Report::Answer(answer.clone()));
+            self.answers.push(answer);
+        }
     }
 
     /// Sends proposals. Their answers arrive in the inbox.
@@ -353,6 +360,16 @@ impl Cluster for ExternalCluster {
             self.step(at, StepInput::Propose(commands), Vec::new());
         }
         Ok(asked)
+    }
+
+    fn set_load(&mut self, load: Option<LoadSettings>) -> Result<(), ControlError> {
+        self.load.begin(self.now());
+        self.publish(ClusterEvent::Load(load));
+        Ok(())
+    }
+
+    fn load_generator(&self) -> Option<&LoadGenerator> {
+        Some(&self.load)
     }
 
     fn arm_breakpoints(&mut self) {
@@ -468,6 +485,7 @@ impl Cluster for ExternalCluster {
     fn sleep(&mut self, duration: Duration) -> Result<(), ControlError> {
         let until = Instant::now() + duration;
         self.sleeping = true;
+        self.run_load(until);
         loop {
             let left = until.saturating_duration_since(Instant::now());
             if left.is_zero() {

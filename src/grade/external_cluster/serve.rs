@@ -51,6 +51,7 @@ impl ExternalCluster {
     /// Passes messages for a moment. A process that has ended by itself counts as a crash.
     fn run_freely(&mut self) -> Result<(), String> {
         let last_hit = self.view.breakpoint_hit.clone();
+        self.submit_load();
         self.poll();
         if let Some(replica) = self.started.as_mut().and_then(|it| it.processes.exited()) {
             warn!("the process of {replica} has ended by itself");

@@ -70,6 +70,18 @@ fn a_user_steps_replicas_in_python() {
 }
 
 #[test]
+fn a_load_runs_on_replicas_in_python() {
+    with_python(3, "attach", "replica.py", |monitor| {
+        monitor.command("load 10/s");
+        monitor.wait("reply load#5");
+        monitor.command("load off");
+        monitor.command("get nothing");
+        monitor.wait("get nothing = not found");
+        monitor.keys("q");
+    });
+}
+
+#[test]
 fn grade_opens_the_monitor_at_the_step_that_fails() {
     with_python(5, "grade 1-fast-path.lesson --watch", "flawed.py CommitsTooEarly", |monitor| {
         monitor.wait("failed: ");
