@@ -159,6 +159,7 @@ fn facts(cx: &Context, wide: bool) -> (Facts, Facts) {
         };
         facts.push((format!("{stopped}{later}"), theme.bad()));
     }
+    facts.extend(view.load.map(|load| (format!("load {}", load.rate), theme.accent())));
     let holds: Vec<String> = view.conditions.holds.iter().map(name).collect();
     if !holds.is_empty() {
         let shown = format!("holding {}", holds.join(", "));
