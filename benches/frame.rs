@@ -3,11 +3,12 @@
 //!
 //! `cargo bench --bench frame` prints, for each screen, the time to draw a frame after 500
 //! instances and after 110,000 instances (more than a million steps), and the time to process one
-//! more event.
+//! more event. It also measures the overview at 200x60 under load.
 
 use std::hint::black_box;
+use std::time::Duration;
 
-use criterion::Criterion;
+use criterion::{BatchSize, Criterion};
 use epaxos_tui::control::request::Report;
 use epaxos_tui::observe::cluster_event::{ClusterConfig, ClusterEvent};
 use epaxos_tui::script::grammar::ScriptCommand;
@@ -94,7 +95,33 @@ fn frames(criterion: &mut Criterion, name: &str, monitored: &mut MonitoredCluste
             });
         });
     }
+    // The overview shows the view that was chosen last.
+    monitored.app.update(ScreenEvent::Execute(UiCommand::Walk));
     group.finish();
+}
+
+/// Measures a frame of the overview at 200x60 under load: 16 new commands arrive for each frame, as at
+/// 1,000 a second. The time includes the processing of their events.
+fn under_load(criterion: &mut Criterion, name: &str, monitored: &mut MonitoredCluster) {
+    let mut terminal = Terminal::new(TestBackend::new(200, 60)).expect("a terminal");
+    let MonitoredCluster { app, cluster, session } = monitored;
+    app.update(ScreenEvent::Resize(200, 60));
+    app.update(ScreenEvent::Execute(UiCommand::Show(Screen::Overview)));
+    let mut next_reports = || {
+        for line in ["burst 16 keys=1000 conflict=20", "settle"] {
+            let command = ScriptCommand::parse(line).expect("a command").expect("a command");
+            session.perform(cluster, &command).expect("the command is valid");
+        }
+        cluster.take_events().into_iter().map(Report::Event).collect()
+    };
+    criterion.bench_function(&format!("load/{name}"), |bencher| {
+        let frame = |reports| {
+            *app.context.clock.get_or_insert_default() += Duration::from_millis(16);
+            app.update(ScreenEvent::Reports(reports));
+            terminal.draw(|frame| render(frame, black_box(app))).expect("a frame");
+        };
+        bencher.iter_batched(&mut next_reports, frame, BatchSize::PerIteration);
+    });
 }
 
 /// Measures the work between two frames: processing an event and updating the data of the current
@@ -131,6 +158,7 @@ fn main() {
         let name = format!("{instances} instances, {conflict}% conflict");
         frames(&mut criterion, &name, &mut monitored);
         updates(&mut criterion, &name, &mut monitored);
+        under_load(&mut criterion, &name, &mut monitored);
     }
     criterion.final_summary();
 }

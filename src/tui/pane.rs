@@ -94,7 +94,7 @@ pub struct Placement {
     pub size: SizeClass,
     /// Whether the keys act on this pane.
     pub focused: bool,
-    /// Whether the frame shows the focus: not while a window is open.
+    /// Whether the frame shows the focus: not while a window or the prompt has the keys.
     pub framed: bool,
     /// What other panes of the same screen show about the selected instance.
     pub elsewhere: ShownElsewhere,

@@ -122,6 +122,8 @@ enum SymbolKind {
     Ascii,
     /// Other characters that take one column.
     Narrow,
+    /// Braille patterns. Few fonts have them, so the picture draws their dots itself.
+    Dots,
     /// A character that takes two columns, with its column. It always has a separate text.
     Wide(u16),
 }
@@ -142,6 +144,7 @@ fn text_runs(buffer: &Buffer, row: u16, colors: &SvgColors) -> Vec<TextRun> {
         let (style, width) = (CellStyle::of(cell, colors), columns(symbol));
         let kind = match width {
             1 if symbol.is_ascii() => SymbolKind::Ascii,
+            1 if symbol.starts_with(|c| dots(c).is_some()) => SymbolKind::Dots,
             1 => SymbolKind::Narrow,
             _ => SymbolKind::Wide(column),
         };
@@ -199,6 +202,9 @@ impl TextRun {
         if self.text.trim().is_empty() && !underlined {
             return;
         }
+        if self.kind == SymbolKind::Dots {
+            return self.draw_dots(drawing, x, y);
+        }
         put(drawing, format_args!("<text x=\"{x}\" y=\"{}\" textLength=\"{width}\"", y + BASELINE));
         // For letters, `textLength` adjusts only the spacing. Line characters must also be
         // stretched, so that they meet.
@@ -222,7 +228,29 @@ impl TextRun {
         self.text.chars().for_each(|c| escape(drawing, c));
         drawing.push_str("</text>\n");
     }
+
+    /// Draws each dot as a line without length and with round ends.
+    fn draw_dots(&self, drawing: &mut String, x: u32, y: u32) {
+        drawing.push_str("<path d=\"");
+        for (left, bits) in (x..).step_by(CELL.0 as usize).zip(self.text.chars().filter_map(dots)) {
+            let set = (0..).zip(DOTS).filter(|(bit, _)| bits >> bit & 1 == 1);
+            set.for_each(|(_, (dx, dy))| put(drawing, format_args!("M{} {}h0", left + dx, y + dy)));
+        }
+        let color = self.style.foreground;
+        put(
+            drawing,
+            format_args!("\" stroke=\"{color}\" stroke-width=\"3\" stroke-linecap=\"round\"/>\n"),
+        );
+    }
 }
+
+/// Returns the bits of a Braille pattern.
+fn dots(c: char) -> Option<u8> {
+    u8::try_from(u32::from(c).checked_sub(0x2800)?).ok()
+}
+
+/// The place of each bit of a Braille pattern in its cell, in pixels.
+const DOTS: [(u32, u32); 8] = [(2, 2), (2, 7), (2, 11), (7, 2), (7, 7), (7, 11), (2, 16), (7, 16)];
 
 fn put(drawing: &mut String, text: std::fmt::Arguments) {
     drawing.write_fmt(text).expect("writing to a string never fails");
@@ -377,6 +405,13 @@ mod tests {
         let drawn = texts(&svg(&buffer, Theme::Light));
         let drawn: Vec<(u32, &str)> = drawn.iter().map(|(x, _, text)| (*x, &**text)).collect();
         assert_eq!(drawn, [(0, "a"), (1, "漢"), (3, "字"), (5, "b"), (6, "→"), (8, "c  d")]);
+    }
+
+    #[test]
+    fn braille_needs_no_font() {
+        let drawing = svg(&buffer(&[("a⠁⢀b", Style::new())]), Theme::Dark);
+        assert!(drawing.contains("<path d=\"M11 2h0M25 16h0\""), "{drawing}");
+        assert_eq!(texts(&drawing), [(0, 0, "a".to_owned()), (3, 0, "b".to_owned())]);
     }
 
     #[test]

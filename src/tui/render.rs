@@ -9,7 +9,7 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::widgets::{Paragraph, Wrap};
 
-use crate::tui::app::App;
+use crate::tui::app::{App, Mode};
 use crate::tui::area::SizeClass;
 use crate::tui::glyphs;
 use crate::tui::screens::layout::MIN_SIZE;
@@ -24,7 +24,8 @@ pub fn render(frame: &mut Frame, app: &App) {
     } else {
         header::render(frame, layout.header, cx);
         header::render_tabs(frame, layout.tabs, app.screens.shown, cx);
-        app.screens.render(frame, &layout, app.overlay.is_some(), cx);
+        let has_keys = app.overlay.is_none() && app.mode != Mode::Prompt;
+        app.screens.render(frame, &layout, !has_keys, cx);
         timeline::render(frame, layout.timeline, cx);
         bottom::render_message(frame, layout.message, app);
         bottom::render(frame, layout.prompt, app);

@@ -522,12 +522,12 @@ impl Screens {
         self.panes.get(self.focused(cx)).text_to_copy(cx)
     }
 
-    /// Draws the visible panes.
-    pub fn render(&self, frame: &mut Frame, layout: &Layout, has_window: bool, cx: &Context) {
+    /// Draws the visible panes. While a window or the prompt has the keys, no frame shows the focus.
+    pub fn render(&self, frame: &mut Frame, layout: &Layout, keys_elsewhere: bool, cx: &Context) {
         let focus = self.focus_in(layout, cx);
         for (id, _) in &layout.panes {
             let mut place = layout.place(*id, focus);
-            place.framed = place.focused && !has_window;
+            place.framed = place.focused && !keys_elsewhere;
             self.panes.get(*id).render(frame, place, cx);
         }
     }

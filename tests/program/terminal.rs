@@ -10,9 +10,11 @@ use std::time::{Duration, Instant};
 
 mod attach;
 mod external;
+mod first;
 mod itself;
 mod remembered;
 mod stored;
+mod tour;
 
 use portable_pty::{Child, CommandBuilder, MasterPty, PtySize, native_pty_system};
 
@@ -29,7 +31,16 @@ struct Terminal {
 }
 
 impl Terminal {
+    /// Opens a terminal whose user starts with the keys in the panes.
     fn open(columns: u16, rows: u16) -> Self {
+        let terminal = Self::without_settings(columns, rows);
+        let folder = terminal.home.path().join("epaxos-tui");
+        std::fs::create_dir(&folder).expect("a folder");
+        std::fs::write(folder.join("config.toml"), "start-in-panes = true\n").expect("a file");
+        terminal
+    }
+
+    fn without_settings(columns: u16, rows: u16) -> Self {
         let size = PtySize { rows, cols: columns, pixel_width: 0, pixel_height: 0 };
         let pair = native_pty_system().openpty(size).expect("a terminal");
         let mut shell = CommandBuilder::new("/bin/sh");
@@ -169,7 +180,8 @@ fn a_session() {
     // All replicas commit and execute a typed command.
     terminal.command("put x 1");
     terminal.wait("put x 1 = ok");
-    terminal.wait("XXXXX");
+    terminal
+        .wait_until("five executions", |it| it.contents().matches("R0.0 X put x 1").count() >= 5);
 
     // While the cluster is paused, only the user delivers messages.
     terminal.keys(" ");
@@ -224,7 +236,7 @@ fn every_screen_opens_and_the_palette_runs_commands() {
     terminal.keys("6");
     terminal.wait("INFO");
     terminal.keys("1");
-    terminal.wait("Replicas");
+    terminal.wait("Logs");
     // The list of commands can be searched. Enter runs the selected command.
     terminal.keys("?pause");
     terminal.wait("pause");
@@ -337,86 +349,6 @@ fn a_replica_that_panics_is_shown_and_can_restart() {
     terminal.check_restored();
 }
 
-/// Returns the rows of the tour in the README: the keys and commands, and the expected texts.
-fn tour() -> Vec<(Vec<String>, Vec<String>)> {
-    let readme = include_str!("../../README.md");
-    let (_, tour) = readme.split_once("## Tour").expect("a tour");
-    let (tour, _) = tour.split_once("\n## ").expect("the next section");
-    let between = |text: &str, open: &str, close: &str| {
-        let (_, rest) = text.split_once(open)?;
-        Some(rest.split_once(close)?.0.to_owned())
-    };
-    let is_step = |line: &&str| line.starts_with("| ") && !line.starts_with("| do ");
-    let cells = |line: &str| -> Vec<String> {
-        line.trim_matches('|').split('|').map(|cell| cell.trim().to_owned()).collect()
-    };
-    let rows = tour.lines().filter(is_step).map(cells);
-    let steps = rows.map(|row| {
-        // Keys and commands in their order.
-        let mut typed = Vec::new();
-        let mut rest = row[0].as_str();
-        while let Some(at) = rest.find(['<', '`']) {
-            let (open, close) =
-                if rest[at..].starts_with('<') { ("<kbd>", "</kbd>") } else { ("`", "`") };
-            let part = between(&rest[at..], open, close).expect("a key or a line");
-            let end = at + open.len() + part.len() + close.len();
-            typed.push(if open == "`" { format!("`{part}") } else { part });
-            rest = &rest[end..];
-        }
-        let text = row[1].as_str();
-        let expected = text.split("**").skip(1).step_by(2).map(str::to_owned).collect();
-        (typed, expected)
-    });
-    steps.collect()
-}
-
-/// A new user follows the tour of the README.
-#[test]
-fn the_tour_of_the_readme_is_correct() {
-    let mut terminal = Terminal::open(120, 40);
-    let steps = tour();
-    assert!(steps.len() > 25, "{} steps", steps.len());
-    for (index, (typed, expected)) in steps.iter().enumerate() {
-        assert!(!typed.is_empty() && !expected.is_empty(), "step {index}: {typed:?} {expected:?}");
-        for part in typed {
-            let keys = match part.as_str() {
-                "Space" => " ".to_owned(),
-                "Enter" => "\r".to_owned(),
-                "Esc" => "\x1b".to_owned(),
-                line if line.starts_with("`cargo run --release -- ") => {
-                    let arguments = line.trim_start_matches("`cargo run --release -- ");
-                    format!("{} {arguments} --theme dark\r", env!("CARGO_BIN_EXE_epaxos-tui"))
-                }
-                line if line.starts_with('`') => format!("{}\r", &line[1..]),
-                key => {
-                    assert_eq!(key.chars().count(), 1, "{key} is not a key");
-                    key.to_owned()
-                }
-            };
-            if keys == "[" {
-                // Together with the next key, this could be the start of an arrow key.
-                terminal.wait("and type a command");
-            }
-            terminal.keys(&keys);
-            // Without a pause, the terminal would combine Esc with the next key.
-            if keys == "\x1b" {
-                thread::sleep(Duration::from_millis(60));
-            }
-        }
-        for text in expected {
-            // The shell of this test has a different prompt.
-            if text == "$" {
-                terminal.wait_for_shell();
-                continue;
-            }
-            terminal.wait_until(&format!("step {index}, {typed:?}: {text}"), |screen| {
-                screen.contents().contains(text)
-            });
-        }
-    }
-    terminal.check_restored();
-}
-
 #[test]
 fn copying_uses_the_system_tool_or_the_terminal() {
     let folder = tempfile::tempdir().expect("a folder");
@@ -428,7 +360,8 @@ fn copying_uses_the_system_tool_or_the_terminal() {
     let mut terminal = Terminal::in_folder(folder.path(), &variables);
     terminal.command("put x 1 @R1");
     terminal.wait("put x 1 = ok");
-    terminal.wait("XXX");
+    terminal
+        .wait_until("three executions", |it| it.contents().matches("R1.0 X put x 1").count() >= 3);
     terminal.keys("5y");
     terminal.wait("copied 4 lines with xclip");
     let copied = std::fs::read_to_string(folder.path().join("copied.txt")).expect("a copy");
@@ -437,7 +370,7 @@ fn copying_uses_the_system_tool_or_the_terminal() {
     // instead.
     std::fs::write(&tool, "#!/bin/sh\nexec sleep 600\n").expect("a tool");
     terminal.keys("y1");
-    terminal.wait("Replicas");
+    terminal.wait("Logs");
     terminal.wait("copied 4 lines with OSC 52");
     terminal.keys("q");
     terminal.check_restored();
@@ -455,7 +388,7 @@ fn screens_are_saved_without_overwriting_files() {
     terminal.wait("saved the screen to mine.txt");
     let file = folder.path().join("mine.txt");
     let text = std::fs::read_to_string(&file).expect("a picture");
-    assert!(text.contains("Replicas") && text.contains("R0>"), "{text}");
+    assert!(text.contains("Logs") && text.contains("R0>"), "{text}");
     std::fs::write(&file, "precious").expect("a file");
     terminal.keys(":save mine.txt\r");
     terminal.wait("the file mine.txt already exists; use save! mine.txt to replace it");
@@ -476,7 +409,7 @@ fn a_key_file_changes_the_keys() {
     std::fs::write(&keys, "normal P pause-or-run\nnormal none mouse\n").expect("a file");
     let arguments = format!("--replicas 3 --keys {}", keys.display());
     let mut terminal = Terminal::with_monitor(100, 30, &arguments);
-    terminal.wait("P pause/run");
+    terminal.wait("P pause");
     terminal.keys("P");
     terminal.wait("PAUSED");
     terminal.keys("q");

@@ -25,15 +25,14 @@ fn charts_need_neither_colour_nor_unicode() {
 }
 
 #[test]
-fn a_wide_overview_has_the_graph_and_the_charts() {
-    for (size, is_wide) in [(LARGE, false), ((160, 50), true), ((200, 60), true)] {
+fn a_wide_overview_gives_its_room_to_text() {
+    for size in [(160, 50), (200, 60)] {
         let text = User::conflict(size).text();
-        assert_eq!(
-            [text.contains("Dependencies"), text.contains("Charts")],
-            [is_wide; 2],
-            "{text}"
-        );
+        let line = "R3 R4.0 committed seq=2 deps={R0.0} (Commit from R4, slow path)";
+        assert!(text.contains(line) && text.contains("received") && !text.contains("… "), "{text}");
     }
+    let text = User::held((200, 60)).text();
+    assert!(text.contains("┌ Deliverable") && text.contains("┌ Instance R4.0"), "{text}");
 }
 
 #[test]

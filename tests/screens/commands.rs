@@ -211,11 +211,11 @@ fn custom_key_bindings_work_and_appear_in_hints() {
     let before = user.cluster.view().log.len();
     user.press("x Left n");
     assert_eq!(user.cluster.view().log.len(), before + 2, "n has no binding");
-    assert!(user.text().contains("p pause/run"), "{}", user.text());
+    assert!(user.text().contains("p run"), "{}", user.text());
     user.press("s");
     assert_eq!(user.shown(), Screen::Store);
     user.press("i");
-    assert!(user.text().contains("Ctrl-G leave"));
+    assert!(user.text().contains("Ctrl-G keys"));
     user.press("C-g");
     assert_eq!(user.app.mode, Mode::Normal);
     user.press("?");
@@ -231,13 +231,13 @@ fn custom_key_bindings_work_and_appear_in_hints() {
 fn the_copy_key_copies_the_selection() {
     let mut user = User::conflict(LARGE);
     // No message is deliverable, so the pane has no selection to copy.
+    user.focus(PaneId::Messages);
     user.press("y");
     assert!(user.text().contains("nothing is selected here"), "{}", user.text());
     assert_eq!(user.effects, []);
     let line = user.panes().trace.list.selected(user.view()).unwrap().to_string();
     assert_eq!(copied(&mut user, "Tab y"), line);
-    user.press("1 Esc BackTab BackTab");
-    assert_eq!(user.focused(), PaneId::Instances);
+    user.focus(PaneId::Instances);
     let instance = copied(&mut user, "k y");
     assert!(instance.starts_with("R0.0 put x 1\n  R0 executed slow"), "{instance}");
     assert_eq!(instance.lines().count(), 6);

@@ -10,6 +10,8 @@ use epaxos_tui::tui::app::Mode;
 use epaxos_tui::tui::screen_event::ScreenEvent;
 use epaxos_tui::tui::screens::layout::Screen;
 
+use epaxos_tui::tui::screens::layout::PaneId;
+
 use crate::scripted_cluster::ScriptedCluster;
 use crate::user::User;
 
@@ -223,6 +225,8 @@ fn a_panic_appears_in_the_message_the_trace_and_the_header() {
     assert!(text.contains("R3 DOWN"), "{text}");
     assert!(text.contains("R3 fails: index out of bounds: the len is 3"), "{text}");
     // The details of the instance explain why R3 stops reporting on it.
+    user.focus(PaneId::Detail);
+    let text = user.text();
     assert!(text.contains("R3 is down, its program failed: index out of"), "{text}");
     user.press("7");
     let text = user.text();
@@ -260,8 +264,6 @@ fn a_silent_replica_is_named() {
         cluster.run(&["cut R0 R1", "put x 1 @R0", "sleep 300ms"]);
         let text = User::with(cluster, size).text();
         assert!(text.contains("R1 silent"), "the header names the replica: {text}");
-        // Only the large screen has room for the explanation in the pane.
-        let is_explained = text.contains("R0 has no answer from R1; proposals go to R0");
-        assert_eq!(is_explained, size.0 == 120, "{text}");
+        assert!(text.contains("R0 has no answer from R1"), "{text}");
     }
 }

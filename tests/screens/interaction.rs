@@ -121,8 +121,7 @@ fn keys_hold_release_pause_and_run() {
 #[test]
 fn scrolling_back_stops_following_and_the_end_resumes_it() {
     let mut user = User::conflict(LARGE);
-    user.press("Tab");
-    assert_eq!(user.focused(), PaneId::Trace);
+    user.focus(PaneId::Trace);
     assert!(user.panes().trace.list.follow);
     user.press("k k");
     assert!(!user.panes().trace.list.follow);
@@ -179,7 +178,8 @@ fn the_palette_executes_the_chosen_command() {
 #[test]
 fn an_instance_is_explained_without_scrolling() {
     let mut user = User::conflict(LARGE);
-    user.press("BackTab k");
+    user.focus(PaneId::Instances);
+    user.press("k");
     let text = user.text();
     for part in ["┌ Instance R0.0", "DIFFERENT", "same decision on 5/5 replicas", "[R0.0 X]"] {
         assert!(text.contains(part), "{part}: {text}");
@@ -219,7 +219,7 @@ fn escape_never_quits_and_control_c_always_does() {
     assert_eq!(user.effects, []);
     user.press("i ? C-c");
     assert_eq!(user.effects, [UiEffect::Quit]);
-    user.press("Esc q C-z C-l");
+    user.press("Esc Esc q C-z C-l");
     assert_eq!(user.effects[1..], [UiEffect::Quit, UiEffect::Suspend, UiEffect::Redraw]);
 }
 
@@ -275,6 +275,7 @@ fn a_click_selects_and_a_second_click_delivers() {
     user.click(column, row);
     assert_eq!(user.shown(), Screen::Store);
     user.press("1");
+    user.focus(PaneId::Instances);
     let (column, row) = user.find("PP").expect("an instance's cell");
     user.click(column, row);
     assert_eq!(user.focused(), PaneId::Instances);

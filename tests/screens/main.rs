@@ -5,6 +5,7 @@ mod checks;
 mod clients;
 mod commands;
 mod content;
+mod contrast;
 mod emulator;
 mod faults;
 mod filter;
@@ -17,6 +18,7 @@ mod leaving;
 mod lessons;
 mod mockups;
 mod neighbourhood;
+mod overview;
 mod picture;
 mod reading;
 mod scripted_cluster;
@@ -28,12 +30,14 @@ mod stepping;
 mod support;
 mod times;
 mod traps;
+mod typing;
 mod user;
 mod why;
 mod wide;
 
 use std::time::Duration;
 
+use epaxos_tui::tui::screens::layout::PaneId;
 use epaxos_tui::tui::theme::Theme;
 use scripted_cluster::ScriptedCluster;
 use user::User;
@@ -128,8 +132,11 @@ fn graph_and_execution() {
 
 #[test]
 fn overview_of_a_new_cluster() {
-    assert_screen!("overview_empty_120x40", User::new(LARGE));
-    assert_screen!("overview_empty_80x24", User::new(SMALL));
+    for (size, name) in SIZES {
+        let mut user = User::new(size);
+        user.press(":");
+        assert_screen!(format!("overview_empty_{name}"), user);
+    }
 }
 
 #[test]
@@ -145,8 +152,9 @@ fn overview_with_held_messages() {
 fn overview_after_a_conflict() {
     for (size, name) in SIZES {
         let mut user = User::conflict(size);
-        user.press("BackTab");
         assert_screen!(format!("overview_conflict_{name}"), user);
+        user.focus(PaneId::Instances);
+        assert_screen!(format!("overview_tables_{name}"), user);
     }
 }
 
@@ -192,17 +200,18 @@ fn a_small_screen_as_svg() {
 #[test]
 fn details_of_an_instance_on_the_slow_path() {
     let mut user = User::conflict(LARGE);
-    // Selects the grid and R0's instance, opens it, and shows it on the full screen.
-    user.press("BackTab k Enter f");
+    // Selects R0's instance in its log, opens it, and shows it on the full screen.
+    user.press("g j Enter f");
     assert_screen!("instance_120x40", user);
     let mut user = User::conflict(SMALL);
-    user.press("BackTab k Enter");
+    user.press("g j Enter");
     assert_screen!("instance_80x24", user);
 }
 
 #[test]
 fn the_grid_from_the_perspective_of_one_replica() {
     let mut user = User::conflict(LARGE);
+    user.focus(PaneId::Instances);
     user.press("o o");
     assert_screen!("observer_120x40", user);
 }
@@ -228,8 +237,8 @@ fn the_timeline_marks_recovered_instances() {
     let lines = ["hold kind=PreAcceptReply", "put x 1 @R0", "settle", "crash R0", "sleep 10s"];
     let user = User::with(ScriptedCluster::after(&lines), LARGE);
     let text = user.text();
-    let timeline = text.lines().skip_while(|line| !line.contains("Timeline")).nth(1).unwrap();
-    assert!(timeline.contains("●#"), "{text}");
+    let timeline = text.lines().find(|line| line.contains("Timeline")).unwrap();
+    assert!(timeline.contains("●R0.0 recovery"), "{text}");
 }
 
 #[test]

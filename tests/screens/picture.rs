@@ -1,5 +1,7 @@
 //! Text versions of a screen for comparisons.
 
+use epaxos_tui::epaxos::instance::Phase;
+use epaxos_tui::tui::theme::Theme;
 use ratatui::buffer::Buffer;
 use ratatui::style::{Color, Style};
 
@@ -23,7 +25,7 @@ pub fn text(buffer: &Buffer) -> String {
 }
 
 /// Returns the characters, followed by a list of styles. The list has one line per row with styles,
-/// such as `3: 2-5 Cyan bold` for the columns 2 to 5 of row 3.
+/// such as `3: 2-5 blue bold` for the columns 2 to 5 of row 3.
 pub fn with_styles(buffer: &Buffer) -> String {
     let mut lines = vec![text(buffer), "--- styles ---".to_owned()];
     for row in 0..buffer.area.height {
@@ -51,10 +53,29 @@ pub fn with_styles(buffer: &Buffer) -> String {
 fn name(style: Style) -> String {
     let mut words = Vec::new();
     let color = |color: Option<Color>| color.filter(|color| *color != Color::Reset);
-    words.extend(color(style.fg).map(|color| color.to_string()));
-    words.extend(color(style.bg).map(|color| format!("on {color}")));
+    words.extend(color(style.fg).map(color_name));
+    words.extend(color(style.bg).map(|color| format!("on {}", color_name(color))));
     if !style.add_modifier.is_empty() {
         words.push(format!("{:?}", style.add_modifier).to_lowercase().replace(" | ", " "));
     }
     words.join(" ")
+}
+
+/// Names a colour after its use in the themes, since a number says nothing to a reader.
+fn color_name(color: Color) -> String {
+    let uses = [Theme::Dark, Theme::Light, Theme::Contrast].into_iter().flat_map(|theme| {
+        let purple = theme.phase(Phase::Accepted);
+        [
+            ("red", theme.bad()),
+            ("yellow", theme.notable()),
+            ("green", theme.good()),
+            ("blue", theme.accent()),
+            ("purple", purple),
+            ("grey", theme.dim()),
+            ("pale", theme.faint()),
+            ("band", theme.band()),
+        ]
+    });
+    let mut named = uses.filter(|(_, style)| style.fg.or(style.bg) == Some(color));
+    named.next().map_or_else(|| color.to_string(), |(name, _)| name.to_owned())
 }

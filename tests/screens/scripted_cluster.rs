@@ -20,6 +20,8 @@ use epaxos_tui::sim::cluster::SimulatedCluster;
 pub struct ScriptedCluster {
     simulated: SimulatedCluster,
     session: Session,
+    /// Whether the messages that a request of the monitor causes are delivered before its output.
+    pub settles: bool,
 }
 
 impl ScriptedCluster {
@@ -39,7 +41,7 @@ impl ScriptedCluster {
         let endpoints = (0..config.replicas()).map(ports).collect();
         let mut simulated = SimulatedCluster::new(ClusterConfig { endpoints, ..config });
         simulated.record_events();
-        Self { simulated, session: Session::default() }
+        Self { simulated, session: Session::default(), settles: true }
     }
 
     /// Five replicas after these commands.
@@ -117,7 +119,9 @@ impl ScriptedCluster {
         let previous_hit = self.simulated.view().breakpoint_hit.clone();
         let result = self.session.perform(&mut self.simulated, &request.command);
         // Deliver the messages that no rule holds, up to a breakpoint.
-        self.simulated.settle().expect("a simulated cluster settles");
+        if self.settles {
+            self.simulated.settle().expect("a simulated cluster settles");
+        }
         pause_at_breakpoint(&mut self.simulated, previous_hit.as_ref())
             .expect("a simulated cluster can be paused");
         let mut reports = self.take_reports();

@@ -70,7 +70,7 @@ fn the_causal_cone_dims_only_concurrent_events() {
     let mut user = open(ScriptedCluster::held(), (120, 40));
     let label = |user: &User, text: &str| {
         let (x, y) = user.find(text).expect(text);
-        user.buffer()[(x + 3, y)].modifier.contains(Modifier::DIM)
+        Some(user.buffer()[(x + 3, y)].fg) == user.app.context.theme().dim().fg
     };
     // The last event is the delivery of R1's reply to R4. It depends on R4's own proposal and is
     // concurrent with R0's proposal.

@@ -159,17 +159,14 @@ fn what_if_changes_a_step_in_a_new_branch() {
 #[test]
 fn clicks_on_the_timeline_seek() {
     let mut user = User::with(ScriptedCluster::after(&["put x 1", "settle"]), LARGE);
-    let (x, y) = user.find("#3 ").expect("an entry of the timeline").to_owned();
-    let (_, timeline) = user.find("Timeline").expect("the timeline");
-    assert!(y <= timeline + 1, "{x} {y}");
-    let row = timeline + 1;
-    let line = user.text().lines().nth(usize::from(row)).unwrap().to_owned();
-    let column = line[..line.find("#3").unwrap()].chars().count();
-    user.click(u16::try_from(column).unwrap(), row);
+    let (column, row) = user.find("●R0.0 fast").expect("a commit on the timeline");
+    assert_eq!(user.find("Timeline"), Some((1, row)));
+    user.click(column - 2, row);
     assert_eq!(shown_len(&user), 4);
-    user.click(1, row + 1);
+    // The slider takes the last quarter of the line.
+    user.click(90, row);
     assert_eq!(shown_len(&user), 0);
-    user.click(118, row + 1);
+    user.click(119, row);
     assert!(user.app.context.timeline.replay.is_none());
 }
 

@@ -116,7 +116,7 @@ fn every_screen_can_be_read_without_colour() {
     }
 }
 
-/// The light theme uses no light text colours and no background colours.
+/// The light theme uses no light text colours and no background but that of a component.
 #[test]
 fn every_screen_can_be_read_on_a_light_terminal() {
     for size in SIZES {
@@ -128,7 +128,10 @@ fn every_screen_can_be_read_on_a_light_terminal() {
             let unreadable = buffer
                 .content
                 .iter()
-                .filter(|cell| light.contains(&cell.fg) || cell.bg != Color::Reset)
+                .filter(|cell| {
+                    light.contains(&cell.fg)
+                        || ![Some(Color::Reset), Theme::Light.band().bg].contains(&Some(cell.bg))
+                })
                 .count();
             assert_eq!(unreadable, 0, "{keys}");
         }

@@ -105,6 +105,25 @@ impl User {
         self.send(ScreenEvent::Tick(Duration::from_secs(seconds)));
     }
 
+    /// Lets this many milliseconds pass on the clock of the screen.
+    pub fn wait(&mut self, milliseconds: u64) {
+        let clock = self.app.context.clock.get_or_insert_default();
+        *clock += Duration::from_millis(milliseconds);
+        if self.app.is_moving() {
+            self.send(ScreenEvent::Frame);
+        }
+    }
+
+    /// Presses Tab until a pane has the focus.
+    pub fn focus(&mut self, pane: PaneId) {
+        for _ in PaneId::ALL {
+            if self.focused() != pane {
+                self.press("Tab");
+            }
+        }
+        assert_eq!(self.focused(), pane);
+    }
+
     pub fn buffer(&self) -> Buffer {
         let mut terminal = Terminal::new(TestBackend::new(self.size.0, self.size.1)).unwrap();
         terminal.draw(|frame| render(frame, &self.app)).unwrap();

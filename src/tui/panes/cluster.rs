@@ -120,7 +120,6 @@ impl Pane for ClusterPane {
         legend::render(frame, place.area, Line::styled(" ● request  ○ reply ", theme.dim()));
         let map = Map::of(&self.places, area, cx);
         let markers = self.traffic.markers(cx);
-        frame.buffer_mut().set_style(area, theme.faint());
         map.render_links(frame, &markers, cx);
         for cut in &cx.view.conditions.cuts {
             map.put(frame, map.on(*cut, CUT), Span::styled("✗", theme.bad()));
@@ -241,7 +240,8 @@ fn label(cx: &Context, id: ReplicaId, is_selected: bool, site: usize) -> Span<'s
     let name = name.map(|name| format!(" {}", text::cut(name, site))).unwrap_or_default();
     let (mark, style) =
         if is_selected { (glyphs::SELECTED, style.patch(theme.selection())) } else { (" ", style) };
-    Span::styled(format!("{mark}{fault}{id}{name} "), style)
+    let end = if cx.is_replica_changed(id) { '*' } else { ' ' };
+    Span::styled(format!("{mark}{fault}{id}{name}{end}"), style)
 }
 
 /// The most replicas whose links are all drawn.

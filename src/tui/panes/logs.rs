@@ -9,6 +9,7 @@ use ratatui::layout::{Position, Rect};
 use ratatui::text::{Line, Span};
 
 use crate::epaxos::id::{InstanceId, ReplicaId};
+use crate::epaxos::quorum::ReplicaSet;
 use crate::observe::view::{InstanceView, ReplicaView};
 use crate::tui::area::take_top;
 use crate::tui::command::{Movement, UiCommand};
@@ -87,12 +88,8 @@ impl Pane for LogsPane {
     }
 
     fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
-        let remark = if cx.view.config.external {
-            "in order of arrival; executions are unknown"
-        } else {
-            "executed in order, then waiting"
-        };
-        let mut rows = framed(frame, place, cx.theme(), "Logs", remark);
+        let room = usize::from(place.area.width).saturating_sub("┌ Logs ─  ─┐".chars().count());
+        let mut rows = framed(frame, place, cx.theme(), "Logs", &text::cut(&remark(cx), room));
         let headings = take_top(&mut rows, HEADINGS);
         for id in ReplicaId::all(cx.replicas()) {
             let area = share(headings, id.index(), cx);
@@ -185,6 +182,23 @@ fn share(area: Rect, index: usize, cx: &Context) -> Rect {
     Rect { x: area.x + edge(index), width: edge(index + 1) - edge(index), ..area }
 }
 
+/// Returns the first problem that explains why a log is behind, or else the order of the entries.
+fn remark(cx: &Context) -> String {
+    let replicas = || ReplicaId::all(cx.replicas()).zip(&cx.view.replicas);
+    let unreachable = replicas()
+        .find_map(|(id, it)| Some(format!("{id} is unreachable: {}", it.unreachable.as_ref()?)));
+    let silent = replicas().find_map(|(id, it)| {
+        let up: ReplicaSet = it.silent.iter().filter(|peer| cx.view.replica(*peer).up).collect();
+        (!up.is_empty()).then(|| format!("{id} has no answer from {}", text::listed(up)))
+    });
+    let order = if cx.view.config.external {
+        "in order of arrival; executions are unknown"
+    } else {
+        "executed in order, then waiting"
+    };
+    unreachable.or(silent).unwrap_or_else(|| order.to_owned())
+}
+
 fn heading(cx: &Context, id: ReplicaId, is_current: bool, columns: usize) -> Line<'static> {
     let (theme, replica) = (cx.theme(), cx.view.replica(id));
     let fault = match (&replica.unreachable, replica.up, replica.lagging) {
@@ -193,12 +207,14 @@ fn heading(cx: &Context, id: ReplicaId, is_current: bool, columns: usize) -> Lin
         (None, true, lagging) => lagging.map(|_| "LAGGING"),
     };
     let (words, style) = match fault {
-        Some(fault) => (format!(" {id} {fault}"), theme.bad()),
-        None => (format!(" at {id}"), theme.title(is_current)),
+        Some(fault) => (format!("{id} {fault}"), theme.bad()),
+        None => (format!("at {id}"), theme.title(is_current)),
     };
     let style = if is_current { theme.changed(style) } else { style };
-    let words = text::cut(&words, columns);
-    Line::from(vec![Span::raw(" "), Span::styled(words.trim_start().to_owned(), style)])
+    Line::from(vec![
+        Span::raw(" "),
+        Span::styled(text::cut(&words, columns.saturating_sub(1)), style),
+    ])
 }
 
 /// Draws what a person can do with a new cluster.

@@ -115,6 +115,10 @@ impl Pane for TracePane {
     fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
         let title = self.list.filter.title("Trace");
         let rows = framed(frame, place, cx.theme(), &title, &self.remark(cx));
+        if cx.view.trace_len == 0 {
+            let advice = " Each step of each replica appears here.";
+            return draw_lines(frame, rows, vec![Line::styled(advice, cx.theme().dim())]);
+        }
         let position = self.list.place(&cx.view);
         let seen = (position.offset..self.list.len(&cx.view)).take(usize::from(rows.height));
         let lines = seen.filter_map(|index| {

@@ -36,7 +36,7 @@ fn messages_of_the_terminal_are_not_keys() {
     terminal.wait("stores");
     terminal.keys("1");
     terminal.wait("Deliverable");
-    terminal.wait("press i and type a command");
+    terminal.wait("Press : to type a command");
     terminal.wait("Enter deliver");
     let before = terminal.contents();
     for report in REPORTS {
@@ -104,10 +104,10 @@ fn the_theme_follows_a_late_report_of_the_background() {
             colors.any(|cell| cell.fgcolor() == vt100::Color::Idx(color))
         }
     };
-    terminal.wait_until("the cyan of the dark theme", has(6));
+    terminal.wait_until("the cyan of the dark theme", has(81));
     terminal.keys("\x1b]11;rgb:ffff/ffff/ffff\x07");
-    terminal.wait_until("the blue of the light theme", has(4));
-    terminal.wait_until("no cyan", |screen| !has(6)(screen));
+    terminal.wait_until("the blue of the light theme", has(26));
+    terminal.wait_until("no cyan", |screen| !has(81)(screen));
     terminal.keys("q");
     terminal.check_restored();
 }
@@ -123,7 +123,7 @@ fn an_explicit_theme_overrides_no_color() {
         let mut terminal = Terminal::open(120, 40);
         terminal.keys(&format!("NO_COLOR=1 {PROGRAM} --replicas 3 {arguments}\r"));
         terminal.wait("Overview");
-        terminal.wait("Nothing is held");
+        terminal.wait("The logs are empty");
         let screen = terminal.screen.lock().expect("a screen");
         assert_eq!(colored(screen.screen()), expected, "with '{arguments}'");
     }

@@ -1,4 +1,4 @@
-//! One instance in a log: its name, its command and its phase, in as much detail as fits.
+//! One instance in a log: its name, its phase and its command, in as much detail as fits.
 
 use ratatui::text::{Line, Span};
 
@@ -7,7 +7,6 @@ use crate::epaxos::id::InstanceId;
 use crate::epaxos::instance::Phase;
 use crate::observe::view::InstanceView;
 use crate::tui::context::Context;
-use crate::tui::draw::row_of;
 use crate::tui::draw::text::{self, cell, whole};
 use crate::tui::glyphs;
 
@@ -15,7 +14,7 @@ use crate::tui::glyphs;
 pub(super) struct Form {
     /// The width of a name with the blank after it.
     name: usize,
-    /// The width of a command with the blank after it; 0 if none fits.
+    /// The width of a command with the blank before it; 0 if none fits.
     command: usize,
     /// Whether `put x 1` becomes `x=1`.
     is_short: bool,
@@ -30,11 +29,12 @@ impl Form {
         // The mark of the selection and the phase take a column each.
         let room = columns.saturating_sub(2);
         let name = text::column(entries.clone().map(|(id, _)| id.to_string()), 5).min(room);
-        let long = text::column(entries.map(|(_, it)| command(&it.payload, false)), 8);
-        match room - name {
-            0..4 => Self { name, command: 0, is_short: true },
-            left => Self { name, command: long.min(left), is_short: long > left && left < ROOMY },
-        }
+        let width = |is_short| {
+            text::column(entries.clone().map(|(_, it)| command(&it.payload, is_short)), 0)
+        };
+        let left = room - name;
+        let is_short = width(false) > left && left < ROOMY;
+        Self { name, command: if left < 4 { 0 } else { width(is_short).min(left) }, is_short }
     }
 
     /// Returns the line of an entry.
@@ -48,15 +48,17 @@ impl Form {
             (phase, phase)
         };
         let letter = if cx.is_changed(known.since) { theme.changed(phase) } else { phase };
-        let spans = vec![
-            cell(&self.name(id), self.name, name),
-            cell(&command(&known.payload, self.is_short), self.command, words),
-        ];
-        let mut line = row_of(theme, spans, is_selected).spans;
         let mark = if is_selected { glyphs::SELECTED } else { " " };
-        line.insert(0, whole(mark, 1, theme.accent()));
-        line.push(Span::styled(known.phase.letter().to_string(), letter));
-        Line::from(line)
+        let spans = [
+            cell(&self.name(id), self.name, name),
+            Span::styled(known.phase.letter().to_string(), letter),
+            whole(&format!(" {}", command(&known.payload, self.is_short)), self.command, words),
+        ];
+        let mut line = Line::from(whole(mark, 1, theme.accent()));
+        line.extend(
+            spans.map(|span| if is_selected { span.patch_style(theme.selection()) } else { span }),
+        );
+        line
     }
 
     /// Returns the name of an instance. If it is too long, the last digits of its slot remain.

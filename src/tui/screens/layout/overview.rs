@@ -41,7 +41,7 @@ fn large(area: Rect, request: LayoutRequest) -> Vec<(PaneId, Rect)> {
     let top = take_top(&mut middle, (area.height / 3).max(least));
     let mut bottom = take_bottom(&mut middle, area.height * 2 / 7);
     // The commands in the logs matter more than the place of the picture.
-    let ring = (top.height * 3).max(30).min(area.width / 4);
+    let ring = (top.height * 3).min(area.width * 7 / 30);
     let is_crowded = area.width - ring < request.replicas.saturating_mul(LOG) + 2;
     if has_tables {
         let (replicas, instances) = split(top, REPLICAS);

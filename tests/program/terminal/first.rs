@@ -1,0 +1,90 @@
+//! The first minute of a new user.
+
+use super::Terminal;
+
+/// Returns the text within the frame that has this title.
+fn pane(screen: &vt100::Screen, title: &str) -> String {
+    let contents = screen.rows(0, screen.size().1.get());
+    let rows: Vec<Vec<char>> = contents.map(|row| row.chars().collect()).collect();
+    let start: Vec<char> = format!("┌ {title} ").chars().collect();
+    let corner = rows.iter().enumerate().find_map(|(y, row)| {
+        let left = row.windows(start.len()).position(|cells| cells == start)?;
+        Some((y, left, left + row[left..].iter().position(|cell| *cell == '┐')?))
+    });
+    let Some((top, left, right)) = corner else { return String::new() };
+    let inside = rows[top + 1..].iter().take_while(|row| row.get(left) == Some(&'│'));
+    inside.flat_map(|row| row.get(left..right).unwrap_or_default()).collect()
+}
+
+fn wait_in(terminal: &mut Terminal, title: &str, text: &str) {
+    terminal.wait_until(&format!("{text} in {title}"), |screen| pane(screen, title).contains(text));
+}
+
+fn start(columns: u16, rows: u16, arguments: &str) -> Terminal {
+    let mut terminal = Terminal::without_settings(columns, rows);
+    terminal.keys(&format!("{} {arguments}\r", env!("CARGO_BIN_EXE_epaxos-tui")));
+    terminal.wait("R0>");
+    terminal
+}
+
+#[test]
+fn a_new_user_types_at_once_and_sees_logs_graph_counters_and_trace() {
+    for (columns, rows) in [(120, 40), (80, 24)] {
+        let mut terminal = start(columns, rows, "--replicas 5");
+        terminal.wait("epaxos-tui --demo");
+        terminal.keys("put queue 1\r");
+        terminal.wait("put queue 1 = ok");
+        terminal.wait_until("five executions", |screen| {
+            pane(screen, "Logs").matches(" X").count() == 5
+        });
+        terminal.keys(" ");
+        terminal.wait("PAUSED");
+        terminal.keys("put queue 2\r");
+        terminal.wait("2 messages");
+        terminal.keys("\r");
+        wait_in(&mut terminal, "Deliverable", "PreAcceptReply");
+        wait_in(&mut terminal, "Logs", "R0.1");
+        wait_in(&mut terminal, "Dependencies", "R0.0");
+        wait_in(&mut terminal, "Dependencies", "R0.1");
+        wait_in(&mut terminal, "Messages", "Commit");
+        wait_in(&mut terminal, "Trace", "PreAcceptReply R0.1");
+        terminal.keys("\x04");
+        terminal.check_restored();
+    }
+}
+
+#[test]
+fn the_prompt_quits_on_a_word() {
+    for line in ["q\r", "quit\r"] {
+        let mut terminal = start(80, 24, "--replicas 3");
+        terminal.keys(line);
+        terminal.check_restored();
+    }
+}
+
+#[test]
+fn a_command_that_is_typed_into_the_panes_reaches_the_prompt() {
+    let mut terminal = start(120, 40, "--replicas 3");
+    terminal.keys("put x 1\r");
+    terminal.wait("put x 1 = ok");
+    terminal.keys("\x1b");
+    terminal.wait("The panes have the keys");
+    terminal.keys("crash R1\r");
+    terminal.wait("Enter runs it");
+    terminal.keys("\r");
+    terminal.wait("R1 DOWN");
+    assert!(!terminal.contents().contains("R0 DOWN"));
+}
+
+#[test]
+fn the_demo_runs_until_a_key_takes_over() {
+    let mut terminal = start(120, 40, "--demo");
+    terminal.wait("Any key takes over");
+    wait_in(&mut terminal, "Cluster", "●P");
+    terminal.wait("write z at once");
+    terminal.keys("put mine 1\r");
+    terminal.wait("put mine 1 = ok");
+    terminal.wait_gone("load 1/s");
+    terminal.keys("\x04");
+    terminal.check_restored();
+}
