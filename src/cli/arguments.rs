@@ -425,6 +425,7 @@ pub struct ClusterArguments {
 const EXAMPLES: &str = "\
 Examples:
   epaxos-tui                                 watch a cluster of five replicas
+  epaxos-tui --demo                          watch a conflict, a crash and a recovery
   epaxos-tui --replicas 3 --paused           step three replicas from the first message
   epaxos-tui --commit-delay 10s              produce conflicts easily
   epaxos-tui --print-keys > keys.txt         save the key bindings, to edit and load with --keys

@@ -6,6 +6,7 @@
 use std::fmt::Write;
 use std::fs;
 use std::path::Path;
+use std::time::Duration;
 
 use epaxos_tui::check::Property;
 use epaxos_tui::epaxos::event::Rule;
@@ -258,7 +259,11 @@ fn the_film_matches_its_script() {
     let picture = roxmltree::Document::parse(&film).expect("well-formed XML");
     let is_frame = |node: &roxmltree::Node| node.attribute("class") == Some("frame");
     let frames = picture.descendants().filter(is_frame).count();
-    assert_eq!(frames, script.lines().filter(|line| line.starts_with("show ")).count());
+    let recorded = script.lines().filter_map(|line| line.strip_prefix("record "));
+    let seconds = recorded.map(|seconds| Duration::from_secs_f64(seconds.parse().unwrap()));
+    let recorded: u128 = seconds.map(|time| time.as_millis().div_ceil(200)).sum();
+    let shown = script.lines().filter(|line| line.starts_with("show ")).count();
+    assert_eq!((frames - shown) as u128, recorded);
     let text: String = picture.descendants().filter_map(|node| node.text()).collect();
     let expected = script.lines().filter_map(|line| line.strip_prefix("wait "));
     for word in expected.flat_map(|line| line.split(' ')) {
