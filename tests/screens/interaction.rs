@@ -178,8 +178,7 @@ fn the_palette_executes_the_chosen_command() {
 #[test]
 fn an_instance_is_explained_without_scrolling() {
     let mut user = User::conflict(LARGE);
-    user.focus(PaneId::Instances);
-    user.press("k");
+    user.press("g j Enter");
     let text = user.text();
     for part in ["┌ Instance R0.0", "DIFFERENT", "same decision on 5/5 replicas", "[R0.0 X]"] {
         assert!(text.contains(part), "{part}: {text}");

@@ -80,7 +80,7 @@ fn each_log_has_the_order_and_the_knowledge_of_its_replica() {
 #[test]
 fn a_long_log_shows_where_each_replica_stands() {
     let script =
-        ["burst 30", "settle", "crash R3", "burst 30", "sleep 1s", "pause", "burst 50 @R0"];
+        ["burst 30", "settle", "crash R3", "burst 30 @R1", "sleep 1s", "pause", "burst 50 @R0"];
     let mut user = User::with(ScriptedCluster::after(&script), LARGE);
     for (index, replica) in user.view().replicas.iter().enumerate() {
         let last = format!("{} ", replica.executed.back().unwrap());

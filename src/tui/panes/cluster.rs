@@ -10,6 +10,7 @@ use ratatui::layout::{Position, Rect};
 use ratatui::style::{Color, Style};
 use ratatui::symbols;
 use ratatui::text::{Line, Span};
+use ratatui::widgets::Clear;
 use ratatui::widgets::canvas::{self, Canvas};
 
 use crate::epaxos::id::ReplicaId;
@@ -122,11 +123,11 @@ impl Pane for ClusterPane {
         let markers = self.traffic.markers(cx);
         map.render_links(frame, &markers, cx);
         for cut in &cx.view.conditions.cuts {
-            map.put(frame, map.on(*cut, CUT), Span::styled("✗", theme.bad()));
+            map.put(frame, map.on(*cut, CUT), Line::styled("✗", theme.bad()));
         }
         for Marker { link, kind, along } in markers {
             let style = kind_style(theme, kind).patch(theme.strong());
-            map.put(frame, map.on(link, along), Span::styled(sign(kind), style));
+            map.put(frame, map.on(link, along), Line::styled(sign(kind), style));
         }
         for id in ReplicaId::all(cx.replicas()) {
             let is_selected = place.framed && id.index() == self.selected;
@@ -175,10 +176,10 @@ impl Map {
         self.cells(self.points[index], 6)
     }
 
-    fn put(&self, frame: &mut Frame, point: Point, span: Span) {
-        let cells = self.cells(point, u16::try_from(span.width()).unwrap_or(u16::MAX));
-        frame.render_widget(ratatui::widgets::Clear, cells);
-        frame.render_widget(span, cells);
+    fn put(&self, frame: &mut Frame, point: Point, line: Line) {
+        let cells = self.cells(point, u16::try_from(line.width()).unwrap_or(u16::MAX));
+        frame.render_widget(Clear, cells);
+        frame.render_widget(line, cells);
     }
 
     /// Draws the links that work, and the trail of each message. Of many replicas, only neighbours
@@ -229,7 +230,7 @@ fn sign(kind: MessageKind) -> String {
     format!("{}{}", if name.ends_with("Reply") { '○' } else { '●' }, &name[..1])
 }
 
-fn label(cx: &Context, id: ReplicaId, is_selected: bool, site: usize) -> Span<'static> {
+fn label(cx: &Context, id: ReplicaId, is_selected: bool, site: usize) -> Line<'static> {
     let (theme, replica) = (cx.theme(), cx.view.replica(id));
     let (fault, style) = match (&replica.unreachable, replica.up) {
         (Some(_), _) => ("?", theme.bad()),
@@ -240,8 +241,10 @@ fn label(cx: &Context, id: ReplicaId, is_selected: bool, site: usize) -> Span<'s
     let name = name.map(|name| format!(" {}", text::cut(name, site))).unwrap_or_default();
     let (mark, style) =
         if is_selected { (glyphs::SELECTED, style.patch(theme.selection())) } else { (" ", style) };
-    let end = if cx.is_replica_changed(id) { '*' } else { ' ' };
-    Span::styled(format!("{mark}{fault}{id}{name}{end}"), style)
+    let (end, style) =
+        if cx.is_replica_changed(id) { ("*", theme.changed(style)) } else { (" ", style) };
+    let name = Span::styled(format!("{fault}{id}{name}"), style);
+    Line::from(vec![Span::styled(mark, theme.accent()), name, Span::raw(end)])
 }
 
 /// The most replicas whose links are all drawn.

@@ -26,7 +26,7 @@ impl Hint {
         match self.command {
             // The palette lists all other keys.
             UiCommand::OpenPalette | UiCommand::Now => 0,
-            UiCommand::PauseOrRun | UiCommand::Step | UiCommand::Quit => 1,
+            UiCommand::PauseOrRun | UiCommand::Step | UiCommand::FocusNext | UiCommand::Quit => 1,
             _ => 2,
         }
     }

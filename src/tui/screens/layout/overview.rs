@@ -56,6 +56,12 @@ fn large(area: Rect, request: LayoutRequest) -> Vec<(PaneId, Rect)> {
     }
     let (graph, mut side) = split(middle, area.width - SIDE.max(area.width * 3 / 8));
     panes.push((PaneId::Graph, graph));
+    // The whole description of an instance also needs the room of the counters.
+    if request.focus == PaneId::Detail && side.height < BOTH {
+        let (trace, below) = split(bottom, bottom.width - side.width);
+        panes.extend([(PaneId::Trace, trace), (PaneId::Detail, side.union(below))]);
+        return panes;
+    }
     if side.height >= BOTH && (request.is_holding || request.focus == PaneId::Messages) {
         panes.push((PaneId::Messages, take_top(&mut side, middle.height * 2 / 5)));
         panes.push((PaneId::Detail, side));
