@@ -16,6 +16,7 @@ mod interaction;
 mod keyboard;
 mod leaving;
 mod lessons;
+mod load;
 mod mockups;
 mod neighbourhood;
 mod overview;

@@ -85,6 +85,13 @@ impl Context {
             ScriptCommand::Burst { count, .. } if *count > BURST_MAX => {
                 Some(format!("a burst in a branch has at most {BURST_MAX} commands"))
             }
+            ScriptCommand::Sleep { duration } if !self.view.conditions.paused => {
+                let rate = self.view.load?.rate;
+                let commands = duration.as_millis() * u128::from(rate.thousandths) / 1_000_000;
+                (commands > u128::from(BURST_MAX)).then(|| {
+                    format!("a sleep in a branch has at most {BURST_MAX} commands of the load; shorten it")
+                })
+            }
             _ => None,
         }
     }
@@ -122,7 +129,7 @@ impl Context {
         let state = |cluster: &SimulatedCluster| {
             let replicas = ReplicaId::all(cluster.view().config.replicas());
             let clocks: Vec<_> = replicas.map(|id| cluster.replicas().clock(id)).collect();
-            (cluster.view().log.len(), cluster.now(), clocks)
+            (cluster.view().log.len(), cluster.now(), clocks, cluster.view().load)
         };
         let same = state(&cluster) == state(&replay.cluster)
             && cluster.view().conditions == replay.cluster.view().conditions;

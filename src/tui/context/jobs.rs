@@ -192,6 +192,10 @@ impl Context {
                 Some(goal) if self.timeline.replay.is_none() => {
                     Err(format!("{goal} was not reached before the live cluster"))
                 }
+                Some(goal) if self.has_branch_load() => {
+                    let limit = humantime::format_duration(FREE_RUN_MAX);
+                    Err(format!("{goal} was not reached within {limit} of the load"))
+                }
                 Some(goal) if self.next_branch_timer().is_some() => {
                     let limit = humantime::format_duration(FREE_RUN_MAX);
                     Err(format!("{goal} was not reached within {limit}; only timers still fire"))
@@ -224,10 +228,17 @@ impl Context {
         }
     }
 
-    /// If a command has no output and a replica waits for a timer, explains how to fire it: in a
+    /// Whether the displayed branch has a load that waits for time to pass.
+    fn has_branch_load(&self) -> bool {
+        self.view.load.is_some() && !self.view.conditions.paused
+    }
+
+    /// If a command has no output, and a load or a timer waits, explains how to continue: in a
     /// branch, only `sleep` lets time pass.
     fn suggest_sleep(&self, mut output: Vec<String>) -> Vec<String> {
-        if output.is_empty()
+        if output.is_empty() && self.has_branch_load() {
+            output.push("in a branch, the load runs while time passes; try sleep 2s".to_owned());
+        } else if output.is_empty()
             && let Some((replica, wait)) = self.next_branch_timer()
             && let Some((_, timer)) = self.view.replica(replica).timer
         {
