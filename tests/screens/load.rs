@@ -1,5 +1,7 @@
 //! A load on the screen, and in branches.
 
+use epaxos_tui::tui::screen_event::ScreenEvent;
+
 use crate::LARGE;
 use crate::user::User;
 
@@ -23,11 +25,21 @@ fn the_header_shows_a_load_and_its_answers_leave_the_message_alone() {
     assert!(message.as_ref().is_some_and(|(text, _)| text == "put y 1 = ok"), "{message:?}");
     user.cluster.run(&["sleep 20s"]);
     let reports = user.cluster.take_reports();
-    user.send(epaxos_tui::tui::screen_event::ScreenEvent::Reports(reports));
+    user.send(ScreenEvent::Reports(reports));
     assert!(user.view().total().proposals > 5);
     assert_eq!(user.app.context.feedback.message, message);
     run(&mut user, "load off");
     assert!(!header(&user).contains("load"), "{}", header(&user));
+}
+
+#[test]
+fn a_late_answer_names_its_command_after_much_load() {
+    let mut user = User::new(LARGE);
+    for line in ["hold instance=R0.0", "put y 1", "load 1000/s", "sleep 700ms", "release"] {
+        run(&mut user, line);
+    }
+    let message = user.app.context.feedback.message.clone();
+    assert_eq!(message.map(|(text, _)| text).as_deref(), Some("put y 1 = ok"));
 }
 
 #[test]

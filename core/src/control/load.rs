@@ -149,11 +149,7 @@ impl LoadGenerator {
 
     /// Records the commands of a replayed step, which may come from the load of the original run.
     pub(crate) fn note(&mut self, at: ReplicaId, commands: &[Command]) {
-        let is_load = |request: &&RequestId| match &request.client {
-            Client::Named(name) => name.split('-').next() == Some(CLIENT),
-            Client::Anonymous(_) => false,
-        };
-        for request in commands.iter().map(|command| &command.request).filter(is_load) {
+        for request in commands.iter().map(|command| &command.request).filter(|it| is_of_load(it)) {
             if request.client == self.client {
                 self.number = self.number.max(request.number);
             }
@@ -170,6 +166,11 @@ impl LoadGenerator {
     pub fn progress(&self) -> &LoadProgress {
         &self.progress
     }
+}
+
+/// Returns whether a request has the client name of a load.
+pub fn is_of_load(request: &RequestId) -> bool {
+    matches!(&request.client, Client::Named(name) if name.split('-').next() == Some(CLIENT))
 }
 
 /// Returns an exponentially distributed time between two commands.

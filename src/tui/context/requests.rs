@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use crate::control::cluster::ProposalResult;
+use crate::control::load::is_of_load;
 use crate::control::request::Report;
 use crate::control::request::ScriptResult;
 use crate::epaxos::command::{Command, Outcome};
@@ -147,9 +148,8 @@ impl Context {
             if self.selection.follow || self.selection.instance.is_none() {
                 self.selection.instance = Some(*instance);
             }
-            self.requests
-                .recent_proposals
-                .extend(commands.iter().take(RECENT_PROPOSALS_MAX).cloned());
+            let answered = commands.iter().filter(|command| !is_of_load(&command.request));
+            self.requests.recent_proposals.extend(answered.take(RECENT_PROPOSALS_MAX).cloned());
             while self.requests.recent_proposals.len() > RECENT_PROPOSALS_MAX {
                 self.requests.recent_proposals.pop_front();
             }
