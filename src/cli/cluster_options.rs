@@ -49,6 +49,7 @@ pub fn embedded_options(arguments: &ClusterArguments) -> anyhow::Result<ClusterO
     Ok(ClusterOptions {
         endpoints: config.map(|config| config.addresses()),
         paused: arguments.paused,
+        separate_commands: !arguments.behaviour.batch,
         data: arguments.data.clone(),
         access: if arguments.insecure { AccessPolicy::Everyone } else { AccessPolicy::Local },
         ..cluster_options(replicas, REPLICAS_DEFAULT, &arguments.behaviour)?

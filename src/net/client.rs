@@ -6,11 +6,12 @@ use futures::stream::BoxStream;
 use futures::{Stream, StreamExt};
 use tonic::metadata::MetadataValue;
 use tonic::transport::Channel;
-use tonic::{Code, ConnectError, Request, Response, Status};
+use tonic::{Code, ConnectError, Response, Status};
 
 use crate::epaxos::command::{Client, Command, Operation, Outcome, RequestId};
 use crate::net::answer_size;
 use crate::net::batch::Proposals;
+use crate::net::batching::Batching;
 use crate::net::limits::{BATCH_MAX, IDENTITY_MAX, VALUE_MAX};
 use crate::net::link::reason;
 use crate::net::liveness::{Dialer, Distance};
@@ -46,6 +47,7 @@ pub enum CallError {
 #[derive(Clone, Debug)]
 pub struct Connection {
     stub: ReplicaClient<Channel>,
+    batching: Batching,
 }
 
 /// Answers in any order, each with the number of its request.
@@ -70,13 +72,19 @@ impl Connection {
     }
 
     fn from_channel(channel: Channel) -> Self {
-        Self { stub: ReplicaClient::new(channel).max_decoding_message_size(ANSWER_MAX) }
+        let stub = ReplicaClient::new(channel).max_decoding_message_size(ANSWER_MAX);
+        Self { stub, batching: Batching::Allowed }
+    }
+
+    /// Returns the same connection, with this wish for its single calls.
+    pub(crate) fn with_batching(&self, batching: Batching) -> Self {
+        Self { stub: self.stub.clone(), batching }
     }
 
     /// Proposes one command.
     pub async fn propose(&self, command: &Command) -> Result<Outcome, CallError> {
-        let answer =
-            self.call(|mut stub| async move { stub.propose(write(command)).await }).await?;
+        let request = || self.batching.request(write(command));
+        let answer = self.call(|mut stub| async move { stub.propose(request()).await }).await?;
         answer.outcome.map(Into::into).ok_or(CallError::InvalidAnswer)
     }
 
@@ -84,7 +92,7 @@ impl Connection {
     pub async fn propose_batch(&self, commands: &[Command]) -> Result<Vec<Outcome>, CallError> {
         let propose = |mut stub: ReplicaClient<Channel>| async move {
             let proposals = commands.iter().map(write).collect();
-            let mut request = Request::new(Proposals { proposals });
+            let mut request = self.batching.request(Proposals { proposals });
             request.metadata_mut().insert(answer_size::KEY, MetadataValue::from(ANSWER_MAX));
             stub.propose_batch(request).await
         };

@@ -8,6 +8,7 @@
 mod access;
 pub mod answer_size;
 mod batch;
+pub(crate) mod batching;
 pub mod bounds;
 pub mod bytes;
 pub mod client;

@@ -43,6 +43,7 @@ use crate::epaxos::command::{Operation, Outcome, Payload};
 use crate::epaxos::id::ReplicaId;
 use crate::epaxos::message::Envelope;
 use crate::net::batch::Proposals;
+use crate::net::batching::Batching;
 use crate::net::bounds::budget::Charge;
 use crate::net::bounds::calls::{AdmissionLayer, AdmittedCall};
 use crate::net::bounds::{Bounds, Topic, accept};
@@ -73,6 +74,8 @@ pub enum Incoming<C> {
     Connected(ReplicaId),
     /// Requests that become one instance.
     RequestBatch(Vec<PendingRequest>),
+    /// Requests that become one instance, which they share with no others.
+    OwnInstance(Vec<PendingRequest>),
     /// Independent requests that arrived together.
     Requests(Vec<PendingRequest>),
     /// A control request from this process.
@@ -200,6 +203,7 @@ impl<C: Send + 'static> Service<C> {
         &self,
         call: &AdmittedCall,
         requests: Vec<ClientRequest>,
+        batching: Batching,
     ) -> Result<Vec<Charged<Outcome>>, Status> {
         self.check_membership()?;
         let charge = Arc::new(call.client().requests().take(weigh_all(&requests)).await);
@@ -213,8 +217,11 @@ impl<C: Send + 'static> Service<C> {
             })
             .unzip();
         drop(charge);
-        let pushed = self.queue.send(Incoming::RequestBatch(proposals)).await;
-        pushed.map_err(|_| self.stopped())?;
+        let incoming = match batching {
+            Batching::Allowed => Incoming::RequestBatch(proposals),
+            Batching::Refused => Incoming::OwnInstance(proposals),
+        };
+        self.queue.send(incoming).await.map_err(|_| self.stopped())?;
         let mut outcomes = Vec::with_capacity(answers.len());
         for answer in answers {
             outcomes.push(answer.await.map_err(|_| self.stopped())??);
@@ -228,9 +235,10 @@ impl<C: Send + 'static> Service<C> {
         &self,
         call: &AdmittedCall,
         request: Result<ClientRequest, InvalidMessage>,
+        batching: Batching,
     ) -> Result<Outcome, Status> {
         let request = request.map_err(|error| self.reject("request", &error))?;
-        let outcomes = self.propose_all(call, vec![request]).await?;
+        let outcomes = self.propose_all(call, vec![request], batching).await?;
         Ok(outcomes.into_iter().next().expect("one request has one outcome").it)
     }
 
@@ -339,7 +347,7 @@ impl<C: Send + 'static> Kv for Service<C> {
         let wire::PutRequest { key, value, identity, number } = request.into_inner();
         let put = Operation::Put(key.into(), value.into());
         let request = ClientRequest::read(identity, number, Some((&put).into()));
-        let outcome = self.propose_one(&call, request).await?;
+        let outcome = self.propose_one(&call, request, Batching::Allowed).await?;
         check_known(&outcome, put.key())?;
         Ok(Response::new(wire::PutResponse {}))
     }
@@ -352,7 +360,7 @@ impl<C: Send + 'static> Kv for Service<C> {
         let wire::GetRequest { key, identity, number } = request.into_inner();
         let get = Operation::Get(key.into());
         let request = ClientRequest::read(identity, number, Some((&get).into()));
-        match self.propose_one(&call, request).await? {
+        match self.propose_one(&call, request, Batching::Allowed).await? {
             Outcome::Found(value) => Ok(Response::new(wire::GetResponse { value: value.to_vec() })),
             Outcome::NotFound | Outcome::Written | Outcome::Unknown => {
                 Err(Status::not_found(format!("the key {} has no value", quoted(get.key()))))
@@ -368,7 +376,7 @@ impl<C: Send + 'static> Kv for Service<C> {
         let wire::DeleteRequest { key, identity, number } = request.into_inner();
         let delete = Operation::Delete(key.into());
         let request = ClientRequest::read(identity, number, Some((&delete).into()));
-        let outcome = self.propose_one(&call, request).await?;
+        let outcome = self.propose_one(&call, request, Batching::Allowed).await?;
         check_known(&outcome, delete.key())?;
         Ok(Response::new(wire::DeleteResponse {}))
     }
@@ -381,9 +389,10 @@ impl<C: Send + 'static> Replica for Service<C> {
         request: Request<wire::ProposeRequest>,
     ) -> Result<Response<wire::ProposeResponse>, Status> {
         let call = admitted_call(&request);
+        let batching = Batching::read(request.metadata());
         let request = request.into_inner();
         let (identity, number) = (request.identity.clone(), request.number);
-        let outcome = self.propose_one(&call, read(request)).await?;
+        let outcome = self.propose_one(&call, read(request), batching).await?;
         Ok(Response::new(response(identity, number, outcome)))
     }
 
@@ -399,7 +408,7 @@ impl<C: Send + 'static> Replica for Service<C> {
         let named = proposals.iter().map(|request| (request.identity.clone(), request.number));
         let named: Vec<_> = named.collect();
         let requests = read_batch(proposals).map_err(|error| self.reject("batch", &error))?;
-        let outcomes = self.propose_all(&call, requests).await?;
+        let outcomes = self.propose_all(&call, requests, Batching::read(&metadata)).await?;
         let answers = named.into_iter().zip(outcomes);
         let answers =
             answers.map(|((identity, number), outcome)| response(identity, number, outcome.it));

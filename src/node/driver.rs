@@ -252,7 +252,9 @@ impl Driver {
                 self.batcher.add_indivisible(proposals);
             }
             Incoming::Requests(proposals) if self.batch => self.batcher.add_independent(proposals),
-            Incoming::RequestBatch(proposals) => {
+            Incoming::RequestBatch(proposals) | Incoming::OwnInstance(proposals) => {
+                // Requests keep their order.
+                self.propose_collected();
                 self.propose(self.clock.now(), proposals.len(), proposals.into_iter());
             }
             Incoming::Requests(proposals) => self.propose_separately(proposals),

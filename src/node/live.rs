@@ -32,6 +32,7 @@ use crate::epaxos::command::{Command, Operation, RequestId};
 use crate::epaxos::id::{MessageId, ReplicaId};
 use crate::epaxos::quorum::ReplicaSet;
 use crate::epaxos::time::Time;
+use crate::net::batching::Batching;
 use crate::net::client::Connection;
 use crate::node::driver::UserOperation;
 use crate::node::live::lockstep::Lockstep;
@@ -67,6 +68,8 @@ pub struct LiveCluster {
     /// Each answer with its position in the order of all answers.
     answers: Vec<(u64, ProposalResult)>,
     proposer: Proposer,
+    /// Whether our proposals may share an instance.
+    batching: Batching,
     load: LoadGenerator,
     /// The start of the clock of the load.
     began: Instant,
@@ -273,16 +276,21 @@ impl LiveCluster {
     }
 
     /// Sends proposals to a replica without waiting.
-    fn submit(&mut self, at: ReplicaId, commands: Vec<Command>) -> Vec<RequestId> {
+    fn submit(
+        &mut self,
+        at: ReplicaId,
+        commands: Vec<Command>,
+        batching: Batching,
+    ) -> Vec<RequestId> {
         let requests = requests(&commands);
         self.quiescence.submit(at, requests.iter());
-        self.send_proposals(at, commands);
+        self.send_proposals(at, commands, batching);
         requests
     }
 
     /// Sends proposals over gRPC. The answers arrive in the inbox.
-    fn send_proposals(&self, at: ReplicaId, commands: Vec<Command>) {
-        let connection = self.connections[at.index()].clone();
+    fn send_proposals(&self, at: ReplicaId, commands: Vec<Command>, batching: Batching) {
+        let connection = self.connections[at.index()].with_batching(batching);
         let inbox = self.answer_sender.clone();
         self.runtime.spawn(async move {
             // No time limit: a user may keep the cluster paused for any time.
@@ -379,10 +387,11 @@ impl Cluster for LiveCluster {
     ) -> Result<(), ControlError> {
         self.replicas.check_access(at)?;
         self.drain_inbox();
-        let requests = self.submit(at, commands);
+        let requests = self.submit(at, commands, self.batching);
         let is_own_script = self.subscribers.reports.is_none()
             && matches!(self.replicas, LiveReplicas::Embedded(_));
-        if is_own_script && self.view.config.batch && !self.effective_conditions().paused {
+        let forms_batches = self.view.config.batch && self.batching == Batching::Allowed;
+        if is_own_script && forms_batches && !self.effective_conditions().paused {
             // The script has asked for batches. They form only if it does not wait for each proposal.
             self.drain_inbox();
             return Ok(());
@@ -396,13 +405,15 @@ impl Cluster for LiveCluster {
     ) -> Result<Vec<RequestId>, ControlError> {
         let mut requests = Vec::with_capacity(proposals.len());
         let (answered, mut is_paced) = (self.answers.len(), true);
+        let is_large = proposals.len() > SEPARATE_BURST_MAX;
+        let batching = if is_large { Batching::Allowed } else { self.batching };
         for (at, operation) in proposals {
             self.replicas.check_access(at)?;
             if self.effective_conditions().paused {
                 requests.extend(self.propose(at, vec![operation])?);
             } else {
                 let commands = self.make_commands(vec![operation]);
-                requests.extend(self.submit(at, commands));
+                requests.extend(self.submit(at, commands, batching));
                 self.drain_inbox();
                 // Held messages or faults may block all answers. The rest then follows at once.
                 is_paced = is_paced && self.wait_for_room(answered + requests.len());
@@ -522,6 +533,9 @@ impl Cluster for LiveCluster {
 
 /// The time limit for anything that only crosses the loopback interface.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// A longer burst may form batches in any case, because no user can follow its instances.
+const SEPARATE_BURST_MAX: usize = 1_000;
 
 /// The number of commands of a burst that may be in flight.
 const BURST_WINDOW: usize = 500;

@@ -48,6 +48,9 @@ pub struct ClusterOptions {
     pub topology: Option<Arc<Topology>>,
     /// Whether waiting proposals are combined into one instance.
     pub batch: bool,
+    /// Whether the commands of the monitor or the script get one instance each even so. A burst of more
+    /// than a thousand commands is an exception.
+    pub separate_commands: bool,
     /// The event after which a replica answers its clients.
     pub reply_on: ReplyOn,
     /// The delay of every Commit message at its receiver. `None` means no delay.
@@ -94,6 +97,7 @@ impl ClusterOptions {
             single_acceptor: false,
             topology: None,
             batch: false,
+            separate_commands: false,
             reply_on: ReplyOn::default(),
             commit_delay: None,
             recover_after: Timeouts::default().recover,

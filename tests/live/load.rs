@@ -1,11 +1,13 @@
-//! The command `load` on a live cluster, in real time.
+//! The command `load` on a live cluster in real time, and the instances of typed commands.
 
 use std::thread::sleep;
 use std::time::Duration;
 
 use epaxos_tui::control::cluster::Cluster;
 use epaxos_tui::control::request::{Report, Request};
+use epaxos_tui::epaxos::command::Operation;
 use epaxos_tui::epaxos::id::ReplicaId;
+use epaxos_tui::net::client::Connection;
 use epaxos_tui::node::cluster::ClusterOptions;
 use epaxos_tui::node::live::{ClusterHandle, LiveCluster, spawn};
 use epaxos_tui::node::monitor::remote::AttachOptions;
@@ -13,6 +15,7 @@ use epaxos_tui::observe::view::View;
 use epaxos_tui::script::file::Script;
 use epaxos_tui::script::grammar::ScriptCommand;
 use epaxos_tui::script::session::Session;
+use futures::StreamExt;
 
 fn perform(cluster: &mut LiveCluster, script: &str) -> Result<Vec<String>, String> {
     let (mut session, mut output) = (Session::default(), Vec::new());
@@ -104,4 +107,26 @@ fn an_attached_script_proposes_a_load_unless_it_is_read_only() {
         }
         assert_eq!(guest.shutdown().total().repeated, 0);
     }
+}
+
+/// The replicas form batches, as they do by default in their own processes.
+#[test]
+fn only_the_commands_of_monitors_get_an_instance_each() {
+    let options = ClusterOptions { batch: true, separate_commands: true, ..ClusterOptions::new(3) };
+    let mut owner = LiveCluster::start(&options, false).expect("free ports");
+    let mut guest = attach(&owner, false);
+    perform(&mut guest, "burst 100\nsettle").expect("a burst");
+    perform(&mut owner, "burst 100\nsettle").expect("a burst");
+    let total = owner.view().total();
+    assert_eq!((total.proposals, total.aggregated), (200, 0));
+
+    let endpoint = owner.view().config.endpoints[0].clone();
+    tokio::runtime::Runtime::new().expect("a runtime").block_on(async {
+        let connection = Connection::new(&endpoint).expect("an address");
+        let reads = futures::stream::iter((0..100).map(|number| (number, Operation::get("x"))));
+        let answers = connection.propose_stream(reads).await.expect("a stream");
+        assert_eq!(answers.count().await, 100);
+    });
+    perform(&mut owner, "settle").expect("the cluster settles");
+    assert!(owner.view().total().aggregated > 0);
 }

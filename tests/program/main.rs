@@ -25,6 +25,7 @@ mod released;
 mod security;
 mod sharing;
 mod terminal;
+mod typed;
 mod upgrade;
 mod violations;
 mod wide_area;

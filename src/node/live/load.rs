@@ -28,7 +28,7 @@ impl LiveCluster {
         let now = self.load_time();
         while self.load.due(&self.view).is_some_and(|due| due <= now) {
             if let Some((at, command)) = self.load.next(&self.view, now) {
-                self.submit(at, vec![command]);
+                self.submit(at, vec![command], self.batching);
             }
         }
     }
@@ -39,7 +39,7 @@ impl LiveCluster {
         self.wait_until_quiet()?;
         let now = self.load_time();
         let Some((at, command)) = self.load.next(&self.view, now) else { return Ok(()) };
-        let requests = self.submit(at, vec![command]);
+        let requests = self.submit(at, vec![command], self.batching);
         self.wait_for_proposals(at, &requests)
     }
 

@@ -146,7 +146,7 @@ impl LiveCluster {
 
     /// Proposes commands under their original identities.
     fn repeat_proposal(&mut self, at: ReplicaId, commands: &[Command]) -> Result<(), ControlError> {
-        let requests = self.submit(at, commands.to_vec());
+        let requests = self.submit(at, commands.to_vec(), self.batching);
         self.wait_for_proposals(at, &requests)
     }
 

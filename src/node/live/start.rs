@@ -11,6 +11,7 @@ use crate::control::backlog::Backlog;
 use crate::control::cluster::Proposer;
 use crate::control::load::LoadGenerator;
 use crate::control::request::Report;
+use crate::net::batching::Batching;
 use crate::net::client::Connection;
 use crate::net::liveness::Distance;
 use crate::node::cluster::{ClusterOptions, EmbeddedCluster, StartError};
@@ -53,6 +54,8 @@ impl LiveCluster {
         let channels = (answer_sender, inbox, backlog);
         let mut live = Self::new(runtime, replicas, connections, channels, clients, own_name());
         live.lockstep = lockstep.then(Lockstep::default);
+        live.batching =
+            if options.separate_commands { Batching::Refused } else { Batching::Allowed };
         live.receive(Report::Event(ClusterEvent::Conditions(options.network_conditions())));
         Ok(live)
     }
@@ -108,6 +111,7 @@ impl LiveCluster {
             quiescence: Quiescence::default(),
             answers: Vec::new(),
             proposer,
+            batching: Batching::Refused,
             load,
             began: Instant::now(),
             lockstep: None,

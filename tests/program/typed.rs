@@ -1,0 +1,52 @@
+//! Typed commands: their instances, and a load in each kind of front end.
+
+use std::fs;
+
+use assert_cmd::Command;
+use predicates::str::contains;
+use serde_json::Value;
+
+use crate::wide_area::run;
+
+/// Types lines into a plain monitor. Returns its output and the totals of its counters.
+fn typed(options: &[&str], lines: &str) -> (String, Value) {
+    let folder = tempfile::tempdir().unwrap();
+    let mut program = Command::new(env!("CARGO_BIN_EXE_epaxos-tui"));
+    program.current_dir(folder.path()).env("XDG_CONFIG_HOME", folder.path());
+    program.args(["--plain", "--metrics", "m.json"]).args(options).write_stdin(lines);
+    let text = String::from_utf8(program.unwrap().stdout).unwrap();
+    let metrics: Value =
+        serde_json::from_slice(&fs::read(folder.path().join("m.json")).unwrap()).unwrap();
+    (text, metrics["total"].clone())
+}
+
+#[test]
+fn each_typed_command_has_its_own_instance() {
+    let (_, total) = typed(&[], "burst 20 conflict=30\nsettle\n");
+    assert!(total["proposals"] == 20 && total["aggregated"] == 0, "{total}");
+    // Only the six writes of the shared key can conflict.
+    assert!(total["fasts"].as_u64() >= Some(14), "{total}");
+}
+
+#[test]
+fn the_option_and_a_long_burst_form_batches() {
+    for (options, burst) in [("--batch", 1000), ("--replicas=3", 1001)] {
+        let (_, total) = typed(&[options], &format!("burst {burst}\nsettle\n"));
+        assert!(total["aggregated"].as_u64() > Some(0), "{options}: {total}");
+    }
+    let (_, total) = typed(&["--replicas=3", "--no-batch"], "burst 1001\nsettle\n");
+    assert_eq!(total["aggregated"], 0);
+}
+
+#[test]
+fn a_load_runs_in_plain_mode_in_a_script_and_in_a_film() {
+    let script = "load 50/s conflict=20\nsleep 300ms\nsettle\nload\n";
+    let (text, total) = typed(&[], script);
+    assert!(text.contains("load 50/s conflict=20: ") && total["proposals"] != 0, "{text}");
+
+    let folder = tempfile::tempdir().unwrap();
+    fs::write(folder.path().join("s"), script).unwrap();
+    run(folder.path(), "run s --check").success().stdout(contains("reply load#1: "));
+    fs::write(folder.path().join("f"), "type load 50/s\nwait load#3\nshow 1").unwrap();
+    run(folder.path(), "film f --output f.svg").success();
+}
