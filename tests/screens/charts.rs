@@ -1,7 +1,10 @@
 //! Charts, wide terminals, and clicks on hints.
 
+use std::time::Duration;
+
 use epaxos_tui::tui::theme::Theme;
 
+use crate::scripted_cluster::ScriptedCluster;
 use crate::user::User;
 use crate::{LARGE, SIZES, SMALL};
 
@@ -18,9 +21,50 @@ fn charts_need_neither_colour_nor_unicode() {
         (1..4).for_each(|second| user.tick(second));
         let text = user.text();
         assert!(text.is_ascii(), "{text}");
-        for part in ["answers per second", "fast 100%", "slow 0%", "####"] {
+        for part in ["commands per second", "fast 100%", "slow 0%", "####"] {
             assert!(text.contains(part), "{part}\n{text}");
         }
+    }
+}
+
+/// Returns the screen with single spaces between its words.
+fn words(user: &User) -> String {
+    user.text().split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
+#[test]
+fn one_put_is_one_component_also_after_a_restart() {
+    let lines = ["put x 1", "settle", "crash R2", "restart R2", "settle"];
+    for (size, _) in SIZES {
+        let mut user = User::with(ScriptedCluster::after(&lines), size);
+        user.press("4");
+        assert!(words(&user).contains("1 instance 1 "), "{}", user.text());
+        user.press("Tab f");
+        for row in ["component size 1 component 1 1 1 1 instances", "chain depth 1 step at R0 1 "] {
+            assert!(words(&user).contains(row), "{row}\n{}", user.text());
+        }
+    }
+}
+
+#[test]
+fn the_numbers_of_a_batch_name_their_units() {
+    let mut cluster = ScriptedCluster::slow(Duration::from_millis(1));
+    cluster.run(&["batch 'put x 1' 'put y 1' 'put z 1'", "settle"]);
+    let mut user = User::with(cluster, (100, 120));
+    user.press("4");
+    assert!(words(&user).contains("fast commands by latency"), "{}", user.text());
+    user.press("Tab f");
+    let text = words(&user).replace(" │ │", "\n");
+    for part in [
+        "of instances: 1 fast 0 slow",
+        "commit latency 3 commands 2.0ms",
+        "commands sum R0 R1 R2 R3 R4\nproposals 3 3 0",
+        "instances led sum R0 R1 R2 R3 R4\nfasts 1 1 0",
+    ] {
+        assert!(text.contains(part), "{part}\n{text}");
+    }
+    for (name, _) in user.view().total().plain() {
+        assert!(text.contains(&format!("\n{name} ")), "{name} has no unit\n{text}");
     }
 }
 

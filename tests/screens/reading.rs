@@ -100,15 +100,15 @@ fn decisions_while_paused_have_no_latency() {
     let row = |user: &User, name: &str| {
         let screen = user.text();
         let row = screen.lines().find(|line| line.contains(name)).expect(name).to_owned();
-        row.split_whitespace().take(4).collect::<Vec<_>>().join(" ")
+        row.split_whitespace().take(5).collect::<Vec<_>>().join(" ")
     };
-    assert_eq!(row(&user, "commit latency"), "│commit latency 0 -");
-    assert_eq!(row(&user, "execute latency"), "│execute latency 0 -");
+    assert_eq!(row(&user, "commit latency"), "│commit latency 0 commands -");
+    assert_eq!(row(&user, "execute latency"), "│execute latency 0 commands -");
     let mut cluster = ScriptedCluster::slow(Duration::from_millis(2));
     cluster.run(&["put x 1", "settle", "pause", "put x 2", "step all", "run"]);
     let mut user = User::with(cluster, (120, 40));
     user.press("4 Tab f");
-    assert_eq!(row(&user, "commit latency"), "│commit latency 1 4.0ms");
+    assert_eq!(row(&user, "commit latency"), "│commit latency 1 command 4.0ms");
 }
 
 #[test]

@@ -1,5 +1,8 @@
 //! A topology on the screens.
 
+use epaxos_tui::epaxos::round_trips::QuorumOrder;
+use epaxos_tui::observe::cluster_event::ClusterConfig;
+
 use crate::SIZES;
 use crate::scripted_cluster::ScriptedCluster;
 use crate::user::User;
@@ -24,5 +27,30 @@ fn the_screens_show_sites_latencies_and_the_scale_of_time() {
         let (start, commit) = (column("R1 CA", 'P'), column("R1 CA", 'X'));
         assert!(commit > start + 20, "{text}");
         assert_eq!(column("R3 JP", 'P'), start.midpoint(commit), "{text}");
+    }
+}
+
+#[test]
+fn a_median_above_the_best_has_a_reason() {
+    let screen = |order, lines: &[&str], size| {
+        let mut config = ClusterConfig::new(5);
+        (config.options.quorum_order, config.options.adaptive_timeouts) = (order, true);
+        let mut cluster = ScriptedCluster::with_config(config);
+        cluster.run(&[&["topology revisited-5"], lines, &["settle"]].concat());
+        let mut user = User::with(cluster, size);
+        user.press("4");
+        user.text()
+    };
+    for (size, _) in SIZES {
+        // Only the first instance of each leader goes to all peers.
+        let first = screen(QuorumOrder::Nearest, &["burst 20"], size);
+        assert!(first.contains("in ring order until they have measured their peers"), "{first}");
+        assert!(first.contains("3 of 4 instances"), "{first}");
+        let later = screen(QuorumOrder::Nearest, &["burst 20", "settle", "burst 40"], size);
+        assert!(!later.contains("above best") && later.contains("3 of 12 instances"), "{later}");
+        let ring = screen(QuorumOrder::Ring, &["burst 20"], size);
+        assert!(ring.contains("try --quorum nearest"), "{ring}");
+        let delayed = screen(QuorumOrder::Nearest, &["delay 50ms", "put x 1"], size);
+        assert!(delayed.contains("faults add to the distances"), "{delayed}");
     }
 }

@@ -1,6 +1,7 @@
 //! Counters per replica and in total. They have the names of the course project from which the
 //! monitor developed, where it had one.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use hdrhistogram::Histogram;
@@ -11,6 +12,7 @@ use crate::epaxos::command::Payload;
 use crate::epaxos::event::{Cause, Event, Reason, Rule};
 use crate::epaxos::instance::Path;
 use crate::epaxos::message::MessageKind;
+use crate::epaxos::quorum::ReplicaSet;
 use crate::epaxos::time::Time;
 use crate::observe::cluster_event::{Effect, Step, StepInput};
 
@@ -71,6 +73,11 @@ pub struct Counters {
     pub component_size: Histogram<u64>,
     /// The number of components that one step executes, for steps that execute any.
     pub chain_depth: Histogram<u64>,
+    /// The number of executed components with each number of instances, without those that a restart
+    /// executes again.
+    pub components: BTreeMap<u64, u64>,
+    /// The number of instances led here for each set of peers that received the first PreAccepts.
+    pub asked: BTreeMap<ReplicaSet, u64>,
 }
 
 impl Default for Counters {
@@ -105,6 +112,8 @@ impl Default for Counters {
             execute_latency: histogram(),
             component_size: histogram(),
             chain_depth: histogram(),
+            components: BTreeMap::new(),
+            asked: BTreeMap::new(),
         }
     }
 }
@@ -113,7 +122,10 @@ impl Counters {
     /// Counts a step of the replica. `paused_at` is the latest time at which its clock stood still.
     pub fn count(&mut self, step: &Step, paused_at: Option<Time>) {
         match &step.input {
-            StepInput::Propose(commands) => self.proposals += commands.len() as u64,
+            StepInput::Propose(commands) => {
+                self.proposals += commands.len() as u64;
+                self.count_asked(&step.effects);
+            }
             StepInput::Deliver(envelope) => self.receives[envelope.message.kind().index()] += 1,
             StepInput::Drop(_) => self.dropped += 1,
             StepInput::Duplicate(..) => self.duplicated += 1,
@@ -138,7 +150,11 @@ impl Counters {
                     }
                 }
                 Effect::Event(event) => {
-                    components += u64::from(self.count_event(event, step.now, paused_at));
+                    let Some(size) = self.count_event(event, step.now, paused_at) else { continue };
+                    components += 1;
+                    if !matches!(step.input, StepInput::Restart) {
+                        *self.components.entry(size).or_default() += 1;
+                    }
                 }
             }
         }
@@ -147,8 +163,20 @@ impl Counters {
         }
     }
 
-    /// Counts an event. Returns whether it completes the execution of a component.
-    fn count_event(&mut self, event: &Event, now: Time, paused_at: Option<Time>) -> bool {
+    /// Counts the peers that the effects of a proposal ask.
+    fn count_asked(&mut self, effects: &[Effect]) {
+        let asked = effects.iter().filter_map(|effect| match effect {
+            Effect::Send(sent) if sent.message.kind() == MessageKind::PreAccept => Some(sent.to),
+            _ => None,
+        });
+        let asked: ReplicaSet = asked.collect();
+        if !asked.is_empty() {
+            *self.asked.entry(asked).or_default() += 1;
+        }
+    }
+
+    /// Counts an event. If it completes the execution of a component, returns the size of that.
+    fn count_event(&mut self, event: &Event, now: Time, paused_at: Option<Time>) -> Option<u64> {
         match event {
             Event::Proposed { commands, .. } => self.aggregated += commands.len() as u64 - 1,
             Event::Repeated { .. } => self.repeated += 1,
@@ -166,7 +194,7 @@ impl Counters {
                 self.noops += u64::from(*payload == Payload::Noop);
                 if component.last() == Some(instance) {
                     add_value(&mut self.component_size, component.len() as u64);
-                    return true;
+                    return Some(component.len() as u64);
                 }
             }
             // Each instance counts once, even if it then waits for others.
@@ -189,7 +217,7 @@ impl Counters {
             Event::TimerFired(_) => self.timers += 1,
             Event::Ignored { reason, .. } => self.ignored[*reason as usize] += 1,
         }
-        false
+        None
     }
 
     /// Adds another replica's counters.
@@ -217,6 +245,12 @@ impl Counters {
         merge(&mut self.execute_latency, &other.execute_latency);
         merge(&mut self.component_size, &other.component_size);
         merge(&mut self.chain_depth, &other.chain_depth);
+        for (size, count) in &other.components {
+            *self.components.entry(*size).or_default() += count;
+        }
+        for (peers, count) in &other.asked {
+            *self.asked.entry(*peers).or_default() += count;
+        }
     }
 
     /// Returns the counters that are single numbers, with their names.

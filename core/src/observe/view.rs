@@ -1,5 +1,6 @@
 //! The state of a cluster as the monitor sees it, derived from the cluster's events.
 
+use std::cmp::Reverse;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
@@ -204,6 +205,15 @@ impl View {
         let mut total = Counters::default();
         self.replicas.iter().for_each(|replica| total.add(&replica.counters));
         total
+    }
+
+    /// Returns the first of the replicas that have executed the most components. Every replica executes
+    /// the same ones, so a sum over the replicas would count each several times.
+    pub fn furthest_replica(&self) -> ReplicaId {
+        let components =
+            |id: &ReplicaId| self.replica(*id).counters.components.values().sum::<u64>();
+        let replicas = ReplicaId::all(self.replicas.len());
+        replicas.min_by_key(|id| Reverse(components(id))).unwrap_or_default()
     }
 
     /// Returns an instance as each replica has it, by replica.

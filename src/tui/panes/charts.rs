@@ -2,6 +2,8 @@
 
 mod series;
 
+use std::collections::BTreeMap;
+
 use hdrhistogram::Histogram;
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
@@ -92,8 +94,12 @@ impl ChartsPane {
         let limits = latency_limits(&total.commit_latency);
         let latencies =
             |path| classes(values(&total.commit_latency_by_path[path as usize]), &limits);
-        let sizes = [(1, "1"), (3, "2-3"), (15, "4-15"), (u64::MAX, "16+")]
-            .map(|(max, label)| (max, label.to_owned()));
+        let by_size = |counts: &BTreeMap<u64, u64>, one| {
+            let sizes = [(1, one), (3, "2-3"), (15, "4-15"), (u64::MAX, "16+")];
+            let sizes = sizes.map(|(max, label)| (max, label.to_owned()));
+            classes(counts.iter().map(|(size, count)| (*size, *count)), &sizes)
+        };
+        let components = &cx.view.replica(cx.view.furthest_replica()).counters.components;
         let share = |name, count: u64| {
             let all = (total.fasts + total.slows).max(1);
             (format!("{name} {}%", (100 * count + all / 2) / all), count)
@@ -103,7 +109,7 @@ impl ChartsPane {
         });
         [
             (
-                "answers per second",
+                "commands per second",
                 plain,
                 Plot::OverTime((|it| Some(it.answers.into()), |it| text::brief(it, 6))),
             ),
@@ -118,11 +124,11 @@ impl ChartsPane {
                 plain,
                 Plot::Counts(vec![share("fast", total.fasts), share("slow", total.slows)]),
             ),
-            ("fast commits, up to", theme.path(Path::Fast), latencies(Path::Fast)),
-            ("slow commits, up to", theme.path(Path::Slow), latencies(Path::Slow)),
-            ("messages per replica", plain, Plot::Counts(load.collect())),
-            ("batches by size", plain, classes(self.series.batches.clone().into_iter(), &sizes)),
-            ("components by size", plain, classes(values(&total.component_size), &sizes)),
+            ("fast commands by latency", theme.path(Path::Fast), latencies(Path::Fast)),
+            ("slow commands by latency", theme.path(Path::Slow), latencies(Path::Slow)),
+            ("messages sent+received", plain, Plot::Counts(load.collect())),
+            ("instances by size", plain, by_size(&self.series.batches, "1 command")),
+            ("components by size", plain, by_size(components, "1 instance")),
         ]
     }
 
@@ -171,7 +177,8 @@ fn bars(
                     + &text::right(&text::brief(*count, 6), top.to_string().len().min(5) + 2)
             }
             ..=2 => name.trim_start_matches('R').to_owned(),
-            _ => name.clone(),
+            room if text::width(name) < usize::from(room) => name.clone(),
+            _ => name.trim_start_matches("<=").split(' ').next().unwrap_or_default().to_owned(),
         };
         Bar::with_label(label, *count).text_value("")
     });
@@ -206,5 +213,6 @@ fn latency_limits(latencies: &Histogram<u64>) -> [(u64, String); 4] {
     let index = |value| (0..48).find(|index| round(*index) >= value).unwrap_or(48);
     let (first, last) = (index(latencies.min()), index(latencies.max()));
     let stride = last.saturating_sub(first).div_ceil(3).max(1);
-    [0, 1, 2, 3].map(|class| round(first + class * stride)).map(|it| (it, text::micros(it)))
+    let limits = [0, 1, 2, 3].map(|class| round(first + class * stride));
+    limits.map(|it| (it, format!("<={}", text::micros(it))))
 }

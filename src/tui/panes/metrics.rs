@@ -1,8 +1,8 @@
 //! The metrics: counters of messages and events for each replica, and latencies.
 
+mod histograms;
 mod rate;
 
-use hdrhistogram::Histogram;
 use ratatui::Frame;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
@@ -82,14 +82,14 @@ impl Pane for MetricsPane {
 fn lines(rate: &Rate, cx: &Context, columns: usize) -> Vec<Line<'static>> {
     let total = cx.view.total();
     let half = columns.saturating_sub(GAP) / 2;
-    let two = half >= HISTOGRAMS && half >= NAMES + NUMBER + REPLICA * cx.view.replicas.len();
+    let two = half >= NAMES + NUMBER + REPLICA * cx.view.replicas.len();
     let width = if two { half } else { columns };
     let mut lines =
         vec![execution_rate(rate, cx, columns), share(cx, &total), retained(cx), Line::default()];
-    let mut left = histograms(cx, &total);
-    left.push(Line::default());
-    left.extend(message_rows(cx, &total, width));
-    let right = event_rows(cx, &total, width, two);
+    lines.extend(histograms::lines(cx, &total));
+    lines.push(Line::default());
+    let mut left = message_rows(cx, &total, width);
+    let right = event_rows(cx, &total, width);
     if !two {
         lines.extend(left.into_iter().chain(right));
         return lines;
@@ -133,26 +133,20 @@ const NUMBER: usize = 8;
 /// The minimum width of a replica's number.
 const REPLICA: usize = 6;
 
-/// The width of the histograms.
-const HISTOGRAMS: usize = NAMES - 2 + 5 * NUMBER;
+/// The counters that are single numbers, by what they count.
+const UNITS: [(&str, &[&str]); 8] = [
+    ("commands", &["proposals", "repeated", "aggregated"]),
+    ("instances led", &["fasts", "slows"]),
+    ("instances in log", &["exec_candidates", "blips", "executed", "noops", "truncated"]),
+    ("dependencies", &["graph_edges"]),
+    ("snapshots", &["snapshots_installed"]),
+    ("attempts", &["recoveries"]),
+    ("steps", &["timers", "unseen"]),
+    ("messages", &["dropped", "duplicated", "lost"]),
+];
 
 /// The gap between two tables.
 const GAP: usize = 2;
-
-/// Returns the histograms of latencies and sizes.
-fn histograms(cx: &Context, total: &Counters) -> Vec<Line<'static>> {
-    let theme = cx.theme();
-    let names = ["count", "p50", "p90", "p99", "max"];
-    let mut heading = vec![cell("", NAMES - 2, theme.heading())];
-    heading.extend(names.map(|name| number(name, NUMBER, theme.heading())));
-    vec![
-        Line::from(heading),
-        histogram(cx, "commit latency", &total.commit_latency, text::micros),
-        histogram(cx, "execute latency", &total.execute_latency, text::micros),
-        histogram(cx, "component size", &total.component_size, |n| n.to_string()),
-        histogram(cx, "chain depth", &total.chain_depth, |n| n.to_string()),
-    ]
-}
 
 /// Returns the table of messages sent and received, by kind.
 fn message_rows(cx: &Context, total: &Counters, width: usize) -> Vec<Line<'static>> {
@@ -169,14 +163,11 @@ fn message_rows(cx: &Context, total: &Counters, width: usize) -> Vec<Line<'stati
     table.lines
 }
 
-/// Returns the table of the other counters. It has its own heading if `headed`.
-fn event_rows(cx: &Context, total: &Counters, width: usize, headed: bool) -> Vec<Line<'static>> {
+/// Returns the tables of the other counters. The heading of each says what it counts.
+fn event_rows(cx: &Context, total: &Counters, width: usize) -> Vec<Line<'static>> {
     let mut table = MetricsTable::new(cx, total, width);
-    if headed {
-        table.heading("events");
-    }
     table.plain_rows();
-    table.lines.push(Line::styled("ignored messages", cx.theme().heading()));
+    table.heading("ignored messages");
     // These reasons are rare, and appear only after they have occurred.
     let rare = [Reason::TooFarAhead, Reason::NoRoom, Reason::Lagging];
     let shown = |reason: &Reason| !rare.contains(reason) || total.ignored[*reason as usize] > 0;
@@ -184,7 +175,7 @@ fn event_rows(cx: &Context, total: &Counters, width: usize, headed: bool) -> Vec
         table.row(&format!("  {reason}"), |counters| counters.ignored[reason as usize]);
     }
     if total.recoveries > 0 {
-        table.lines.push(Line::styled("recovery rules", cx.theme().heading()));
+        table.heading("recoveries by rule");
     }
     for rule in Rule::ALL.into_iter().filter(|rule| total.rules[*rule as usize] > 0) {
         table.row(&format!("  {}", rule.name()), |counters| counters.rules[rule as usize]);
@@ -209,7 +200,7 @@ impl<'a> MetricsTable<'a> {
 
     fn heading(&mut self, name: &str) {
         let style = self.theme.heading();
-        let mut heading = vec![cell(name, NAMES, style), number("all", NUMBER, style)];
+        let mut heading = vec![cell(name, NAMES, style), number("sum", NUMBER, style)];
         let each = (0..self.each.len()).map(|id| number(&format!("R{id}"), self.width, style));
         heading.extend(each);
         self.lines.push(Line::from(heading));
@@ -220,12 +211,16 @@ impl<'a> MetricsTable<'a> {
         self.push(name, value(self.total), &each);
     }
 
-    /// Adds a row for each counter that is a single number.
+    /// Adds a row for each counter that is a single number, under the heading of its unit.
     fn plain_rows(&mut self) {
         let each: Vec<_> = self.each.iter().map(|counters| counters.plain()).collect();
-        for (index, (name, all)) in self.total.plain().into_iter().enumerate() {
-            let each: Vec<u64> = each.iter().map(|counters| counters[index].1).collect();
-            self.push(name, all, &each);
+        for (unit, names) in UNITS {
+            self.heading(unit);
+            let plain = self.total.plain().into_iter().enumerate();
+            for (index, (name, all)) in plain.filter(|(_, (name, _))| names.contains(name)) {
+                let each: Vec<u64> = each.iter().map(|counters| counters[index].1).collect();
+                self.push(name, all, &each);
+            }
         }
     }
 
@@ -242,32 +237,10 @@ impl<'a> MetricsTable<'a> {
     }
 }
 
-fn histogram(
-    cx: &Context,
-    name: &str,
-    histogram: &Histogram<u64>,
-    show: fn(u64) -> String,
-) -> Line<'static> {
-    let theme = cx.theme();
-    let at = |quantile| {
-        if histogram.is_empty() {
-            "-".to_owned()
-        } else {
-            show(histogram.value_at_quantile(quantile))
-        }
-    };
-    let max = if histogram.is_empty() { "-".to_owned() } else { show(histogram.max()) };
-    let style = if histogram.is_empty() { theme.dim() } else { theme.text() };
-    let values = [text::brief(histogram.len(), NUMBER), at(0.5), at(0.9), at(0.99), max];
-    let mut spans = vec![cell(name, NAMES - 2, theme.text())];
-    spans.extend(values.iter().map(|value| number(value, NUMBER, style)));
-    Line::from(spans)
-}
-
 /// Returns the number of executed instances in each of the last seconds, as bars.
 fn execution_rate(rate: &Rate, cx: &Context, columns: usize) -> Line<'static> {
     let theme = cx.theme();
-    let room = columns.saturating_sub(NAMES + 14);
+    let room = columns.saturating_sub(NAMES + 24);
     let shown: Vec<u64> = rate.seconds().rev().take(room).collect();
     let now = shown.first().copied().unwrap_or(0);
     let most = shown.iter().copied().max().unwrap_or(0).max(1);
@@ -280,6 +253,7 @@ fn execution_rate(rate: &Rate, cx: &Context, columns: usize) -> Line<'static> {
     Line::from(vec![
         cell("executed", NAMES - 2, theme.text()),
         number(&format!("{now}/s"), NUMBER, theme.strong()),
+        Span::styled("  instances", theme.text()),
         Span::styled(format!("  {bars}"), theme.accent()),
     ])
 }
@@ -291,7 +265,8 @@ fn share(cx: &Context, total: &Counters) -> Line<'static> {
     Line::from(vec![
         cell("fast path", NAMES - 2, theme.text()),
         number(&share, NUMBER, theme.strong()),
-        Span::styled(format!("  {} fast", total.fasts), theme.good()),
+        Span::styled("  of instances:", theme.text()),
+        Span::styled(format!(" {} fast", total.fasts), theme.good()),
         Span::styled(format!("  {} slow", total.slows), Style::new().patch(theme.notable())),
     ])
 }
