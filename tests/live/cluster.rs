@@ -344,6 +344,7 @@ fn a_live_cluster_in_lockstep_matches_the_simulator() {
     let scripts = [
         "put x 1 @R0\nput x 2 @R4\nput y 3 @R2\nsettle\nget x @R1\nsettle\nstatus\norder",
         "burst 40 keys=3 conflict=50\nsettle\nstatus\norder",
+        "delay 30ms\nload 40/s conflict=50\nsleep 300ms\ncrash R1\ncrash R2\nsleep 1s\nsettle\nload",
         "hold kind=Commit to=R2\nput x 1\nput x 2 @R2\nsettle\nsleep 1s\nrelease\nsettle\norder",
         "pause\nput x 1\nput x 2 @R3\nstep 3\ndup kind=PreAccept\ndrop kind=PreAcceptReply to=R0\n\
          wake R0\nstep all\nrun\nsleep 6s\nsettle\nstatus\norder",
