@@ -11,7 +11,7 @@ use crate::tui::context::{Context, Severity};
 #[derive(Clone, Debug, Default)]
 pub struct Demo {
     /// The scene, and the time of its start. `None` before the first.
-    scene: Option<(Scene, Duration)>,
+    scene: Option<(DemoScene, Duration)>,
     /// The number of completed rounds of all scenes.
     round: usize,
     /// What happens now.
@@ -19,7 +19,7 @@ pub struct Demo {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Scene {
+enum DemoScene {
     Load,
     Conflict,
     Order,
@@ -41,7 +41,7 @@ impl Context {
     pub fn end_demo(&mut self) {
         let Some(demo) = self.demo.take() else { return };
         self.play_lines(&["load off", "delay 0ms"]);
-        if let Some((Scene::Crash(_) | Scene::Recovery, _)) = demo.scene {
+        if let Some((DemoScene::Crash(_) | DemoScene::Recovery, _)) = demo.scene {
             self.play_lines(&[format!("restart {}", self.victim(&demo))]);
         }
         self.selection.follow_again();
@@ -52,11 +52,11 @@ impl Context {
     pub(super) fn advance_demo(&mut self, now: Duration) {
         let Some(mut demo) = self.demo.take() else { return };
         let next = match demo.scene {
-            None => Some(Scene::Load),
+            None => Some(DemoScene::Load),
             Some((scene, since)) => self.scene_after(scene, now.saturating_sub(since), &demo),
         };
         if let Some(scene) = next {
-            demo.round += usize::from(scene == Scene::Load && demo.scene.is_some());
+            demo.round += usize::from(scene == DemoScene::Load && demo.scene.is_some());
             demo.scene = Some((scene, now));
             demo.sentence = self.begin_scene(scene, &demo);
             self.feedback.revision += 1;
@@ -64,32 +64,34 @@ impl Context {
         self.demo = Some(demo);
     }
 
-    fn scene_after(&self, scene: Scene, elapsed: Duration, demo: &Demo) -> Option<Scene> {
+    fn scene_after(&self, scene: DemoScene, elapsed: Duration, demo: &Demo) -> Option<DemoScene> {
         let is_decided = |id| self.view.best_known(id).is_some_and(|it| it.phase.is_committed());
         let victim = self.victim(demo);
         Some(match (scene, elapsed.as_secs()) {
-            (Scene::Load, 5..) => Scene::Conflict,
-            (Scene::Conflict, 3..) => Scene::Order,
-            (Scene::Order, 4..) => Scene::Proposal,
+            (DemoScene::Load, 5..) => DemoScene::Conflict,
+            (DemoScene::Conflict, 3..) => DemoScene::Order,
+            (DemoScene::Order, 4..) => DemoScene::Proposal,
             // The tick comes before the replies, unless the machine has stalled.
-            (Scene::Proposal, _) => {
+            (DemoScene::Proposal, _) => {
                 let last = self.view.replica(victim).instances.row(victim).next_back();
                 let last = last.map(|(slot, _)| InstanceId::new(victim, slot));
-                Scene::Crash(last.filter(|id| !is_decided(*id)))
+                DemoScene::Crash(last.filter(|id| !is_decided(*id)))
             }
-            (Scene::Crash(Some(id)), 3..) if is_decided(id) => Scene::Recovery,
+            (DemoScene::Crash(Some(id)), 3..) if is_decided(id) => DemoScene::Recovery,
             // If no other replica has learned of the instance, none recovers it.
-            (Scene::Crash(None) | Scene::Recovery, 4..) | (Scene::Crash(_), 20..) => Scene::Restart,
-            (Scene::Restart, 4..) => Scene::Load,
+            (DemoScene::Crash(None) | DemoScene::Recovery, 4..) | (DemoScene::Crash(_), 20..) => {
+                DemoScene::Restart
+            }
+            (DemoScene::Restart, 4..) => DemoScene::Load,
             _ => return None,
         })
     }
 
     /// Sends the commands of a scene, and returns its sentence.
-    fn begin_scene(&mut self, scene: Scene, demo: &Demo) -> String {
+    fn begin_scene(&mut self, scene: DemoScene, demo: &Demo) -> String {
         let (victim, last) = (self.victim(demo), ReplicaId::from_index(self.replicas() - 1));
         match scene {
-            Scene::Load => {
+            DemoScene::Load => {
                 if demo.round == 0 {
                     self.play_lines(&[DELAY, LOAD, "put a 1 @R1"]);
                 }
@@ -97,31 +99,31 @@ impl Context {
                  fast path."
                     .to_owned()
             }
-            Scene::Conflict => {
+            DemoScene::Conflict => {
                 self.play_lines(&[format!("put z 1 @{last}"), "put z 2 @R0".to_owned()]);
                 format!(
                     "R0 and {last} write z at once. A reply that names the other write costs a second \
                      round trip: the slow path."
                 )
             }
-            Scene::Order => {
+            DemoScene::Order => {
                 "The arrows give conflicting commands the same order in every log.".to_owned()
             }
-            Scene::Proposal => {
+            DemoScene::Proposal => {
                 self.play_lines(&[format!("put w 1 @{victim}")]);
                 format!("{victim} proposes a write.")
             }
-            Scene::Crash(open) => {
+            DemoScene::Crash(open) => {
                 self.play_lines(&[format!("crash {victim}")]);
                 open.inspect(|id| self.selection.select_for_program(*id));
                 let when = open.map(|id| format!(" before it commits {id}")).unwrap_or_default();
                 format!("{victim} crashes{when}. The others continue: there is no leader to elect.")
             }
-            Scene::Recovery => format!(
+            DemoScene::Recovery => format!(
                 "Another replica has asked a majority what it knows, and decided the instance of \
                  {victim}: a recovery."
             ),
-            Scene::Restart => {
+            DemoScene::Restart => {
                 self.play_lines(&[format!("restart {victim}")]);
                 format!("{victim} restarts with its log, and takes part again.")
             }
