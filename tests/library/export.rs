@@ -2,6 +2,7 @@
 //! are the scenarios and some runs that are difficult to export.
 
 mod mermaid;
+mod page;
 mod pictures;
 mod runs;
 #[allow(dead_code, reason = "only the tests of the scenarios need all of it")]
@@ -16,6 +17,7 @@ use epaxos_tui::observe::view::View;
 fn check(name: &str, view: &View) {
     shiviz::check(name, view);
     mermaid::check(name, view);
+    page::check(name, view);
     pictures::check(name, view);
     table::check(name, view);
     for format in Format::ALL {

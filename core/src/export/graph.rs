@@ -34,10 +34,15 @@ pub struct DependencyGraph<'a> {
 impl<'a> DependencyGraph<'a> {
     /// Returns the graph of the latest instances, at most `most`.
     pub fn of(view: &'a View, most: usize) -> Self {
-        let observer = view.furthest();
         let known = known(view);
-        let left_out = known.len().saturating_sub(most);
-        let kept = latest(known, most);
+        let missing = missing(view, known.len().saturating_sub(most));
+        Self { missing, ..Self::among(view, latest(known, most)) }
+    }
+
+    /// Returns the graph of some instances, without naming the missing parts. The time does not
+    /// depend on the length of the run.
+    pub fn among(view: &'a View, kept: BTreeMap<InstanceId, &'a InstanceView>) -> Self {
+        let observer = view.furthest();
         let edges = edges(view, &kept);
         let mut nodes: BTreeMap<_, _> = kept.into_iter().map(|(id, own)| (id, Some(own))).collect();
         for unknown in edges.keys() {
@@ -51,8 +56,7 @@ impl<'a> DependencyGraph<'a> {
             let last = members.iter().map(|id| order.get(id).copied());
             last.map(|place| place.unwrap_or(u64::MAX)).max()
         });
-        let missing = missing(view, left_out);
-        Self { nodes, edges, components, observer, order, missing }
+        Self { nodes, edges, components, observer, order, missing: Vec::new() }
     }
 
     /// Returns a smaller set of edges with the same reachability. It keeps one edge between two

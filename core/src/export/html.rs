@@ -11,20 +11,24 @@
 //! | `g` | the dependency graph of the latest instances, component by component |
 //!
 //! Most texts occur many times, so a value has their indices in one list.
+//!
+//! The work for a step depends on what the step has touched, and not on the length of the run.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
 use serde_json::{Map, Value, json};
 
 use crate::epaxos::command::{Key, text as readable};
 use crate::epaxos::event::Event;
-use crate::epaxos::id::{InstanceId, ReplicaId};
+use crate::epaxos::id::{InstanceId, MessageId, ReplicaId};
+use crate::epaxos::message::Envelope;
 use crate::explain::question::Question;
 use crate::explain::{explain, sentence};
 use crate::export::graph::DependencyGraph;
 use crate::export::text::{self, one_line};
 use crate::observe::cluster_event::{ClusterEvent, Effect, StepInput};
-use crate::observe::log::{Entry, instance_of};
+use crate::observe::log::{Entry, EntryId, instance_of};
 use crate::observe::trace::TraceLine;
 use crate::observe::view::View;
 
@@ -33,9 +37,9 @@ pub use crate::export::text::escape;
 /// Returns a page with runs side by side, each with its name. `lesson` is null, or the pages of a
 /// lesson about the first run.
 pub fn page(title: &str, runs: &[(&str, &View)], lesson: &Value) -> String {
-    let runs: Vec<_> = runs.iter().map(|(name, view)| run(name, view)).collect();
+    let runs: Value = runs.iter().map(|(name, view)| run(name, view)).collect();
     // Keys and values come from clients. Without this sign, they cannot end the element.
-    let data = json!({"runs": runs, "lesson": lesson}).to_string().replace('<', "\\u003c");
+    let data = format!("{{\"lesson\":{lesson},\"runs\":{runs}}}").replace('<', "\\u003c");
     let body = format!(
         "{}<script type=\"application/json\" id=\"data\">{data}</script>\n<script>\n{}</script>",
         include_str!("../../../assets/web/run.html"),
@@ -59,28 +63,40 @@ fn run(name: &str, view: &View) -> Value {
     let mut data = PageData::default();
     let mut notes = Vec::from_iter(text::skipped(view));
     let mut steps = Vec::new();
-    if let Some(forgotten) = text::forgotten(view) {
+    let shown = if let Some(forgotten) = text::forgotten(view) {
         notes.push(format!("{forgotten}; the tables show the end of the run"));
         ReplicaId::all(view.config.replicas()).for_each(|at| data.update_replica(view, at));
         data.update_graph(view);
         let last = view.log.iter().rev().take(TAIL_STEPS).rev();
         steps.extend(last.map(|entry| data.step(view, entry.id)));
+        view.log.len() - steps.len() as u64..view.log.len()
     } else {
         let mut past = View::new(view.config.clone());
         for entry in view.log.iter().take(STEPS_MAX) {
+            let at = entry.step.replica;
+            let executed = past.replica(at).executed_total();
             replay(&mut past, view, entry);
+            // A restart normally restores the store, or executes all instances again.
+            if past.replica(at).executed_total() < executed {
+                data.update_replica(&past, at);
+            }
             data.update(&past, entry);
             steps.push(data.step(&past, entry.id));
         }
         if steps.len() < view.log.iter().len() {
             notes.push(format!("the page has the first {STEPS_MAX} of {} steps", view.log.len()));
         }
-    }
+        0..steps.len() as u64
+    };
     let lanes: Vec<_> =
         ReplicaId::all(view.config.replicas()).map(|at| text::lane(view, at)).collect();
+    let messages = data.messages(view, shown);
     let texts: BTreeMap<_, _> = data.texts.into_iter().map(|(text, index)| (index, text)).collect();
     let texts: Vec<_> = texts.into_values().collect();
-    json!({"name": name, "lanes": lanes, "notes": notes, "steps": steps, "texts": texts})
+    let mut run = json!({"name": name, "lanes": lanes, "notes": notes, "texts": texts});
+    // The macro would copy these.
+    (run["steps"], run["messages"]) = (steps.into(), messages.into());
+    run
 }
 
 /// Applies an entry of `view` to an earlier view, under the network conditions of its time.
@@ -109,6 +125,14 @@ struct PageData {
     state: BTreeMap<String, Value>,
     /// The changes of the state since the last step.
     changes: Map<String, Value>,
+    /// The instances of each replica that are in the state.
+    instances: BTreeSet<(ReplicaId, InstanceId)>,
+    /// The keys of each replica that are in the state.
+    keys: BTreeSet<(ReplicaId, Key)>,
+    /// For each known instance, the step that last changed it at the best informed replica.
+    changed_at: BTreeMap<InstanceId, EntryId>,
+    /// The same, in the order of the steps.
+    by_change: BTreeSet<(EntryId, InstanceId)>,
 }
 
 impl PageData {
@@ -146,23 +170,47 @@ impl PageData {
         })
     }
 
+    /// Returns the messages that are in flight after any of the shown steps. Each is a list of the
+    /// step that sent it, the step that ended it or null, the sender, the receiver, and a label.
+    /// Leaves out a message if the monitor has missed its start or its end.
+    fn messages(&mut self, view: &View, shown: Range<EntryId>) -> Vec<Value> {
+        let mut copied: BTreeMap<MessageId, EntryId> = BTreeMap::new();
+        let mut all: Vec<(EntryId, Option<EntryId>, &Envelope)> = Vec::new();
+        for entry in view.log.iter() {
+            if let StepInput::Duplicate(_, copy) = entry.step.input {
+                copied.insert(copy, entry.id);
+            } else if let Some(message) = entry.step.input.message()
+                && let Some(sent) = copied.remove(&message.id).or(entry.cause)
+            {
+                all.push((sent, Some(entry.id), message));
+            }
+        }
+        all.extend(view.in_flight.iter().map(|flight| (flight.entry, None, &flight.envelope)));
+        all.retain(|(sent, end, _)| *sent < shown.end && end.is_none_or(|end| end > shown.start));
+        all.sort_by_key(|(sent, _, message)| (*sent, message.id));
+        let describe = |(sent, end, message): (EntryId, Option<EntryId>, &Envelope)| {
+            let label = self.text(&text::message(message));
+            json!([sent, end, message.id.sender.index(), message.to.index(), label])
+        };
+        all.into_iter().map(describe).collect()
+    }
+
     /// Records what an entry has changed. `view` includes the entry.
     fn update(&mut self, view: &View, entry: &Entry) {
         let at = entry.step.replica;
-        let mut replaces = matches!(
-            entry.step.input,
-            StepInput::Crash
-                | StepInput::Panic(_)
-                | StepInput::Restart
-                | StepInput::Show(_)
-                | StepInput::Load(_)
-        );
+        let mut replaces = matches!(entry.step.input, StepInput::Show(_) | StepInput::Load(_));
         let mut touched = BTreeSet::from_iter(instance_of(entry));
         for event in entry.events() {
             touched.extend(event.instance());
-            replaces |= matches!(event, Event::SnapshotInstalled { .. } | Event::Truncated { .. });
-            if let Event::Executed { payload, .. } = event {
-                payload.operations().for_each(|it| self.update_key(view, at, it.key()));
+            match event {
+                Event::SnapshotInstalled { .. } => replaces = true,
+                Event::Truncated { up_to, .. } => {
+                    up_to.iter().for_each(|last| self.update_row(view, at, last));
+                }
+                Event::Executed { payload, .. } => {
+                    payload.operations().for_each(|it| self.update_key(view, at, it.key()));
+                }
+                _ => {}
             }
         }
         if replaces {
@@ -179,19 +227,33 @@ impl PageData {
         }
     }
 
+    /// Compares the whole state of a replica with the recorded one.
     fn update_replica(&mut self, view: &View, at: ReplicaId) {
-        let own = ["i", "s"].map(|kind| format!("{kind} {} ", at.index()));
-        let stale = self.state.extract_if(.., |key, _| own.iter().any(|own| key.starts_with(own)));
-        let stale: BTreeMap<_, _> = stale.collect();
-        self.changes.extend(stale.keys().map(|key| (key.clone(), Value::Null)));
         let replica = view.replica(at);
-        replica.instances.iter().for_each(|(id, _)| self.update_instance(view, at, id));
-        replica.store.iter().for_each(|(key, _)| self.update_key(view, at, key));
+        let former = self.instances.iter().filter(|(own, _)| *own == at).map(|(_, id)| *id);
+        let ids: BTreeSet<_> = former.chain(replica.instances.iter().map(|(id, _)| id)).collect();
+        for id in ids {
+            self.update_instance(view, at, id);
+        }
+        let former = self.keys.iter().filter(|(own, _)| *own == at).map(|(_, key)| key);
+        let keys = former.chain(replica.store.iter().map(|(key, _)| key)).cloned();
+        for key in keys.collect::<BTreeSet<_>>() {
+            self.update_key(view, at, &key);
+        }
+    }
+
+    /// Updates the recorded instances of a row, up to `last`.
+    fn update_row(&mut self, view: &View, at: ReplicaId, last: InstanceId) {
+        let row = self.instances.range((at, InstanceId::new(last.replica, 0))..=(at, last));
+        for (_, id) in row.copied().collect::<Vec<_>>() {
+            self.update_instance(view, at, id);
+        }
     }
 
     fn update_key(&mut self, view: &View, at: ReplicaId, key: &Key) {
         let value = view.replica(at).store.get(key);
         let value = value.map(|value| self.text(&one_line(&readable(value), 40)));
+        include(&mut self.keys, (at, key.clone()), value.is_some());
         self.set(format!("s {} {}", at.index(), readable(key.as_bytes())), json!(value));
     }
 
@@ -200,7 +262,15 @@ impl PageData {
             [known.phase.name(), &known.attributes.to_string(), &text::payload(&known.payload, 24)]
                 .map(|it| self.text(it))
         });
+        include(&mut self.instances, (at, id), known.is_some());
         self.set(format!("i {} {id}", at.index()), json!(known));
+        if let Some(before) = self.changed_at.remove(&id) {
+            self.by_change.remove(&(before, id));
+        }
+        if let Some(best) = view.best_known(id) {
+            self.changed_at.insert(id, best.since);
+            self.by_change.insert((best.since, id));
+        }
     }
 
     fn update_answers(&mut self, view: &View, id: InstanceId) {
@@ -217,7 +287,9 @@ impl PageData {
     }
 
     fn update_graph(&mut self, view: &View) {
-        let graph = DependencyGraph::of(view, GRAPH_MAX);
+        let latest = self.by_change.iter().rev().take(GRAPH_MAX);
+        let latest = latest.filter_map(|(_, id)| Some((*id, view.best_known(*id)?)));
+        let graph = DependencyGraph::among(view, latest.collect());
         let edges = graph.reduced();
         // A node is its name, followed by those of its dependencies.
         let mut node = |id: &InstanceId| -> Value {
@@ -230,6 +302,15 @@ impl PageData {
             graph.components.iter().map(|it| it.iter().map(&mut node).collect::<Value>());
         let components = components.collect();
         self.set("g".to_owned(), components);
+    }
+}
+
+/// Adds an item to a set, or removes it.
+fn include<T: Ord>(set: &mut BTreeSet<T>, item: T, is_member: bool) {
+    if is_member {
+        set.insert(item);
+    } else {
+        set.remove(&item);
     }
 }
 

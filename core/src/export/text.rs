@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use crate::epaxos::command::Payload;
 use crate::epaxos::id::ReplicaId;
+use crate::epaxos::message::Envelope;
 use crate::observe::cluster_event::StepInput;
 use crate::observe::count::counted;
 use crate::observe::log::Entry;
@@ -36,12 +37,15 @@ pub fn escape(words: &str) -> String {
 pub fn label(entry: &Entry) -> String {
     match (&entry.step.input, entry.step.input.message()) {
         (StepInput::Propose(commands), _) => payload(&Payload::Commands(commands[..].into()), 20),
-        (StepInput::Deliver(_), Some(sent)) => {
-            format!("{} {}", sent.message.kind(), sent.message.instance())
-        }
+        (StepInput::Deliver(_), Some(sent)) => message(sent),
         (input, Some(sent)) => format!("{} {}", input.name(), sent.message.kind()),
         (input, None) => input.name().to_owned(),
     }
+}
+
+/// Returns a short name for a message.
+pub fn message(sent: &Envelope) -> String {
+    format!("{} {}", sent.message.kind(), sent.message.instance())
 }
 
 /// Returns the name of a replica, with its site if it has one.

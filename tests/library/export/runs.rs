@@ -135,3 +135,20 @@ pub fn long() -> View {
     run(&mut cluster, &["burst 600 conflict=20", "settle", "put x 1"]);
     cluster.view().clone()
 }
+
+/// Returns a run in which each write adds a key. If it truncates its log, a replica also restarts often.
+pub fn growing(writes: usize, truncates: bool) -> View {
+    let mut config = ClusterConfig::new(3);
+    if truncates {
+        (config.options.retention.retain, config.options.retention.gossip_every) = (0, 4);
+    }
+    let mut cluster = SimulatedCluster::new(config);
+    for write in 0..writes {
+        run(&mut cluster, &[&format!("put k{write} 1 @R{}", write % 3), "settle"]);
+        if truncates && write % 10 == 9 {
+            run(&mut cluster, &["crash R2", "restart R2", "settle"]);
+        }
+    }
+    assert_eq!(cluster.view().replicas[0].instances_truncated() > 0, truncates);
+    cluster.view().clone()
+}
