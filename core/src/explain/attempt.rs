@@ -90,7 +90,7 @@ impl BallotAttempt {
             _ => false,
         });
         let mut replies = Replies::default();
-        for entry in evidence.after(began?.id())? {
+        for entry in evidence.after(began?.id(), self.id)? {
             match &entry.step.input {
                 StepInput::Restart if entry.step.replica == proposer => {
                     replies.restarted = true;

@@ -258,16 +258,25 @@ impl<'a> Evidence<'a> {
     }
 
     /// Returns the entries after `entry`, oldest first, or `None` if there are more than
-    /// [`SCANNED`].
-    pub(super) fn after(self, entry: EntryId) -> Option<impl Iterator<Item = &'a Arc<Entry>>> {
-        let entries = entry + 1..self.0.log.len();
+    /// [`SCANNED`]. May leave out those that are neither a restart nor a message about `id`.
+    pub(super) fn after(
+        self,
+        entry: EntryId,
+        id: InstanceId,
+    ) -> Option<impl Iterator<Item = &'a Arc<Entry>>> {
+        let indexed = self.0.message_index.as_ref().map(|index| index.after(entry, id));
+        let scanned = if indexed.is_some() { 0..0 } else { entry + 1..self.0.log.len() };
+        let entries = indexed.into_iter().flatten().chain(scanned);
         let few = self.0.log.len().saturating_sub(entry) <= SCANNED;
         few.then(|| entries.filter_map(move |entry| self.0.log.get(entry)))
     }
 
     /// Returns the messages in flight about an instance, among the first [`FLIGHTS`].
     pub(super) fn flights(self, id: InstanceId) -> impl Iterator<Item = &'a Flight> {
-        let flights = self.0.in_flight.iter().take(FLIGHTS);
+        let indexed =
+            self.0.message_index.as_ref().map(|index| index.flights(&self.0.in_flight, id));
+        let scanned = self.0.in_flight.iter().take(if indexed.is_some() { 0 } else { FLIGHTS });
+        let flights = indexed.into_iter().flatten().chain(scanned);
         flights.filter(move |flight| flight.envelope.message.instance() == id)
     }
 

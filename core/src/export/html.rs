@@ -110,6 +110,7 @@ fn replay(past: &mut View, view: &View, entry: &Entry) {
         }
         _ => ClusterEvent::Step(entry.step.clone()),
     });
+    past.message_index.get_or_insert_default().add(entry);
     for effect in &entry.step.effects {
         if let Effect::Send(sent) = effect
             && let Some(why) = past.conditions.held_by(sent, None, entry.step.now)
@@ -328,3 +329,36 @@ const LINES_MAX: usize = 20;
 
 /// The number of characters in a clause of an answer.
 const TEXT_MAX: usize = 600;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::control::cluster::Cluster;
+    use crate::observe::cluster_event::ClusterConfig;
+    use crate::script::grammar::ScriptCommand;
+    use crate::script::session::Session;
+    use crate::sim::cluster::SimulatedCluster;
+
+    #[test]
+    fn the_index_of_messages_changes_no_answer() {
+        let mut cluster = SimulatedCluster::new(ClusterConfig::new(5));
+        let script = "dup 30;loss 20;burst 10 conflict=60;sleep 1s;pause;put x 1 @R3;step 3;\
+                      crash R3;restart R3;run;sleep 8s";
+        for line in script.split(';') {
+            let command = ScriptCommand::parse(line).expect(line).expect(line);
+            Session::default().perform(&mut cluster, &command).expect(line);
+        }
+        let (view, mut past) = (cluster.view(), View::new(ClusterConfig::new(5)));
+        for entry in view.log.iter() {
+            replay(&mut past, view, entry);
+            let Some(id) = instance_of(entry) else { continue };
+            let answers = |view: &View| -> Vec<_> {
+                Question::all(view, id, None).iter().map(|it| explain(view, it)).collect()
+            };
+            let (indexed, index) = (answers(&past), past.message_index.take());
+            assert_eq!(indexed, answers(&past), "at #{}", entry.id);
+            past.message_index = index;
+        }
+        assert!(view.log.len() > 100);
+    }
+}

@@ -21,6 +21,7 @@ pub mod in_flight;
 pub mod links;
 pub mod load;
 pub mod log;
+pub(crate) mod message_index;
 pub mod network;
 pub mod past_conditions;
 pub mod perspective;

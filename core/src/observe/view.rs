@@ -13,6 +13,7 @@ use crate::observe::fields::EventFields;
 use crate::observe::in_flight::InFlight;
 use crate::observe::load::LoadSettings;
 use crate::observe::log::{Entry, EntryId, Log};
+use crate::observe::message_index::MessageIndex;
 use crate::observe::network::NetworkConditions;
 use crate::observe::past_conditions::PastConditions;
 use crate::observe::trace::TraceLine;
@@ -49,6 +50,8 @@ pub struct View {
     /// A number that grows with every change. A screen that shows this version is up to date.
     pub version: u64,
     trace_capacity: usize,
+    /// Speeds up answers. Its owner adds the entries.
+    pub(crate) message_index: Option<MessageIndex>,
 }
 
 impl View {
@@ -74,6 +77,7 @@ impl View {
             trace_len: 0,
             version: 0,
             trace_capacity: lines,
+            message_index: None,
             config,
         }
     }
