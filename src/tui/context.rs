@@ -132,6 +132,9 @@ pub struct LessonProgress {
     pub page: usize,
     /// The chosen answer for each step with an answered question.
     pub answers: BTreeMap<usize, usize>,
+    /// The texts of these answers, which identify them if the order of the choices changes.
+    #[serde(default)]
+    pub answer_texts: BTreeMap<usize, String>,
     /// The score when the user last completed the lesson.
     pub score: Option<usize>,
 }

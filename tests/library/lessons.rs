@@ -1,7 +1,9 @@
 //! The built-in lessons are correct. Incorrect and invalid lessons cause error messages.
 
 use epaxos_tui::lesson::play::LessonReport;
+use epaxos_tui::lesson::side_pane::SidePane;
 use epaxos_tui::lesson::{LESSONS, Lesson, find_lesson};
+use epaxos_tui::tools::lesson_site;
 use proptest::prelude::*;
 
 use crate::support::documents;
@@ -26,6 +28,57 @@ fn every_lesson_is_correct_and_complete() {
         assert!(report.expectations >= report.steps, "{}: {report}", source.name);
         assert!(!lesson.about.is_empty(), "{}", source.name);
     }
+}
+
+#[test]
+fn no_letter_is_a_good_guess() {
+    let mut all = Vec::new();
+    for source in LESSONS {
+        let steps = Lesson::parse(source.text).expect(source.name).steps;
+        let questions = steps.iter().filter_map(|step| step.question.as_ref());
+        let right: Vec<_> =
+            questions.filter_map(|it| it.choices.iter().position(|choice| choice.right)).collect();
+        for letter in &right {
+            let count = right.iter().filter(|other| *other == letter).count();
+            assert!(count <= right.len().div_ceil(2), "{}: {right:?}", source.name);
+        }
+        all.extend(right);
+    }
+    for letter in 0..3 {
+        let percent = 100 * all.iter().filter(|right| **right == letter).count() / all.len();
+        assert!((25..=40).contains(&percent), "choice {letter} is right in {percent} %");
+    }
+}
+
+#[test]
+fn web_lessons_name_no_keys_or_screens_of_the_monitor() {
+    for source in LESSONS {
+        let lesson = Lesson::parse(source.text).expect(source.name);
+        let files = lesson_site::files(&[(source.name.to_owned(), lesson)]).expect(source.name);
+        let data = files[0].1.split("id=\"data\">").nth(1).expect("data");
+        let data = data.split("</script>").next().expect("data").to_lowercase();
+        let words: Vec<_> = data.split(|sign: char| !sign.is_alphanumeric()).collect();
+        for pair in words.windows(2) {
+            let is_key = pair[0] == "key" && pair[1].len() == 1 && !"xyabc".contains(pair[1]);
+            let is_of_monitor = ["press", "screen", "monitor", "pane"].contains(&pair[0]);
+            assert!(!is_key && !is_of_monitor, "{}: {pair:?}", source.name);
+        }
+    }
+}
+
+#[test]
+fn panes_and_notes_for_the_monitor_are_not_text() {
+    let text = "# T\npanes: logs, trace\n## A\nOne.\n\nmonitor: Press\nw.\n\nTwo.\n\
+                ## B\npanes: Space-time cluster\nThree.";
+    let steps = Lesson::parse(text).expect("a lesson").steps;
+    assert_eq!(steps[0].narration, ["One.", "Two."]);
+    assert_eq!(steps[0].monitor_notes, ["Press w."]);
+    assert_eq!(steps[0].panes, [SidePane::Logs, SidePane::Trace]);
+    assert_eq!(steps[1].panes, [SidePane::SpaceTime, SidePane::Cluster]);
+    // In these places, the words are text.
+    let text = "# T\n## A\npanes: look at them\n\nIn the\nmonitor: three\npanes: logs";
+    let steps = Lesson::parse(text).expect("a lesson").steps;
+    assert_eq!(steps[0].narration, ["panes: look at them", "In the monitor: three panes: logs"]);
 }
 
 #[test]
@@ -170,6 +223,11 @@ fn an_invalid_lesson_is_rejected_with_its_line() {
         ("thrifty: no", "points: 1.5", "line 3: points must be a whole number from 0 to 1000"),
         ("thrifty: no", "points: 1001", "line 3: points must be a whole number from 0 to 1000"),
         ("thrifty: no", "colour: red", "line 3: unknown setting \"colour\""),
+        ("thrifty: no", "panes: graph", "line 3: unknown pane \"graph\"; the panes are space-time"),
+        ("Some text.", "panes: logs, log", "line 9: unknown pane \"log\""),
+        ("Some text.", "panes: logs, logs", "line 9: the pane logs is named twice"),
+        ("Some text.", "panes:", "line 9: name 1 to 3 panes"),
+        ("Some text.", "panes: logs trace cluster messages", "line 9: name 1 to 3 panes"),
         ("> put x 1", "> putt x 1", "line 10: unknown command 'putt'"),
         ("> put x 1", ">", "line 10: the command after > is missing"),
         ("expect said: put x 1 = ok", "expect said", "line 12: write an expectation as"),

@@ -92,7 +92,7 @@ const PURE: &[(&str, &[&str])] = &[
             "thiserror",
         ],
     ),
-    ("lesson", &["thiserror"]),
+    ("lesson", &["strum", "thiserror"]),
 ];
 
 /// Paths that a pure module must not name.

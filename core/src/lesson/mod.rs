@@ -6,13 +6,17 @@
 //!
 //! - [`parse`]: parses the text, before anything runs.
 //! - [`expectation`]: claims about the run.
+//! - [`side_pane`]: the panes beside a lesson.
 //! - [`play`]: plays a lesson step by step and checks it.
 
 pub mod expectation;
 pub mod parse;
 pub mod play;
+mod saved_answers;
+pub mod side_pane;
 
 use crate::lesson::expectation::Expectation;
+use crate::lesson::side_pane::SidePane;
 use crate::observe::cluster_event::ClusterConfig;
 use crate::script::grammar::ScriptCommand;
 
@@ -40,6 +44,11 @@ pub struct LessonStep {
     pub heading: String,
     /// The paragraphs of the explanation.
     pub narration: Vec<String>,
+    /// Further paragraphs that only the monitor shows, because they name its keys or screens.
+    pub monitor_notes: Vec<String>,
+    /// The panes beside the step, the most important first. Empty if neither the step nor the lesson
+    /// names any.
+    pub panes: Vec<SidePane>,
     /// The commands that run when the step starts, each with its line.
     pub commands: Vec<(usize, ScriptCommand)>,
     /// The expectations that must hold after the commands.

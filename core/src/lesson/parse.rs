@@ -3,6 +3,7 @@
 use crate::epaxos::quorum::{CLUSTER_SIZES, Quorums};
 use crate::epaxos::replica::ReplyOn;
 use crate::lesson::expectation::Expectation;
+use crate::lesson::side_pane::{self, SidePane};
 use crate::lesson::{CHOICES_MAX, Lesson, LessonChoice, LessonError, LessonQuestion, LessonStep};
 use crate::observe::cluster_event::ClusterConfig;
 use crate::script::grammar::ScriptCommand;
@@ -13,6 +14,7 @@ enum Continuation {
     Nothing,
     About,
     Narration,
+    MonitorNote,
     Question,
     Choice,
     Explanation,
@@ -24,6 +26,7 @@ struct LessonParser {
     about: String,
     config: ClusterConfig,
     points: u32,
+    panes: Vec<SidePane>,
     steps: Vec<LessonStep>,
     continues: Continuation,
 }
@@ -36,6 +39,7 @@ impl Lesson {
             about: String::new(),
             config: ClusterConfig::new(REPLICAS_DEFAULT),
             points: POINTS_DEFAULT,
+            panes: Vec::new(),
             steps: Vec::new(),
             continues: Continuation::Nothing,
         };
@@ -104,13 +108,29 @@ impl LessonParser {
             join(last, text);
             return Ok(());
         }
+        self.paragraph(text)
+    }
+
+    /// Parses a line of a paragraph in a step. Only the first line can begin with a setting.
+    fn paragraph(&mut self, text: &str) -> Result<(), String> {
         let continues = self.continues;
         let step = self.current_step()?;
-        if continues != Continuation::Narration {
-            step.narration.push(String::new());
+        let (paragraphs, text, kind) = match (continues, setting(text)) {
+            (Continuation::Nothing, Some(("panes", list))) if side_pane::is_list(list) => {
+                step.panes = side_pane::parse(list)?;
+                return Ok(());
+            }
+            (Continuation::Nothing, Some(("monitor", note))) => {
+                (&mut step.monitor_notes, note, Continuation::MonitorNote)
+            }
+            (Continuation::MonitorNote, _) => (&mut step.monitor_notes, text, continues),
+            _ => (&mut step.narration, text, Continuation::Narration),
+        };
+        if continues != kind {
+            paragraphs.push(String::new());
         }
-        join(step.narration.last_mut().expect("a paragraph was begun"), text);
-        self.continues = Continuation::Narration;
+        join(paragraphs.last_mut().expect("a paragraph was begun"), text);
+        self.continues = kind;
         Ok(())
     }
 
@@ -131,6 +151,8 @@ impl LessonParser {
             line,
             heading: non_empty("the heading of the step", heading)?,
             narration: Vec::new(),
+            monitor_notes: Vec::new(),
+            panes: self.panes.clone(),
             commands: Vec::new(),
             expectations: Vec::new(),
             question: None,
@@ -165,12 +187,13 @@ impl LessonParser {
                 let range = || format!("points must be a whole number from 0 to {POINTS_MAX}");
                 self.points = number.ok_or_else(range)?;
             }
+            ("panes", list) => self.panes = side_pane::parse(list)?,
             ("thrifty", _) => return Err("thrifty must be yes or no".to_owned()),
             ("reply-on", _) => return Err("reply-on must be execute or commit".to_owned()),
             _ => {
                 return Err(format!(
                     "unknown setting \"{name}\"; the settings are replicas, thrifty, quorum, \
-                     reply-on, max-lag and points"
+                     reply-on, max-lag, points and panes"
                 ));
             }
         }

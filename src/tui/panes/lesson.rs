@@ -7,6 +7,7 @@ mod page;
 use ratatui::Frame;
 use ratatui::layout::Position;
 
+use crate::lesson::side_pane::SidePane;
 use crate::lesson::{Lesson, LessonError, LessonQuestion};
 use crate::observe::cluster_event::ClusterConfig;
 use crate::tui::command::{Movement, UiCommand};
@@ -118,6 +119,26 @@ impl LessonPane {
         self.lessons.as_ref()?.shown()
     }
 
+    /// Returns the panes that the displayed step names. The summary keeps those of the last step.
+    pub(crate) fn side_panes(&self) -> &[SidePane] {
+        let active = self.shown_lesson();
+        let step = active.and_then(|active| active.step().or(active.lesson.steps.last()));
+        step.map_or(&[], |step| &step.panes)
+    }
+
+    /// Returns the height that the pane needs at a width, both with the frame.
+    pub(crate) fn height_needed(&self, width: u16, cx: &Context) -> u16 {
+        let (Some(lessons), Some(active)) = (&self.lessons, self.shown_lesson()) else { return 0 };
+        // The lines of text that come before any other pane. After the answer, the user has read them.
+        let text = match active.question() {
+            None => 11,
+            Some((_, None)) => 6,
+            Some((_, Some(_))) => 1,
+        };
+        let rows = page::of(lessons, cx, usize::from(width.saturating_sub(2))).rows_with(text);
+        u16::try_from(rows + 2).unwrap_or(u16::MAX)
+    }
+
     /// Whether the pane shows the lesson, and the displayed position is that of its current step.
     fn is_in_lesson(&self, cx: &Context) -> bool {
         self.shown_lesson().is_some() && cx.timeline.is_in_lesson()
@@ -153,7 +174,9 @@ impl LessonPane {
         let (branch, at) = active.position();
         cx.timeline.lesson = Some((branch, at));
         cx.show_replay(branch, at, active.scene().cluster.clone());
-        cx.report_position(Ok(()));
+        // The page explains the step. A sentence about its last event would cover the lowest rows.
+        cx.feedback.message = None;
+        cx.navigate(Navigation::LastStep);
         lessons.scroll = ListState::default();
         if active.is_complete()
             && let Some(entry) = entry
@@ -299,21 +322,25 @@ impl Pane for LessonPane {
         if !area.is_empty()
             && let Some(lessons) = &mut self.lessons
         {
-            let lines = page::lines(lessons, cx, usize::from(area.width)).len();
             if lessons.listing {
                 let (selected, rows) = (lessons.place.selected, page::list_rows(place));
                 lessons.scroll.clamp_offset(lessons.entries.len(), rows);
                 let first = (selected + 1).saturating_sub(rows);
                 lessons.scroll.offset = lessons.scroll.offset.clamp(first, selected);
             } else {
-                lessons.scroll.clamp_offset(lines, usize::from(area.height));
+                let (page, height) = (page::of(lessons, cx, area.width.into()), area.height.into());
+                lessons.scroll.clamp_offset(page.scroll_end(height), height);
             }
         }
     }
 
     fn handle(&mut self, command: UiCommand, place: Placement, cx: &mut Context) -> Handled {
         match command {
-            UiCommand::Go(to) => self.go(to, place.height(0)),
+            UiCommand::Go(to) => {
+                let area = place.rows(0);
+                let page = self.lessons.as_ref().map(|it| page::of(it, cx, area.width.into()));
+                self.go(to, page.map_or(1, |page| page.scrolling_rows(area.height.into())));
+            }
             UiCommand::Lesson => self.return_to_lesson(cx),
             UiCommand::Lessons => self.list_lessons(cx),
             UiCommand::Answer(choice) => self.answer_question(usize::from(choice), cx),
@@ -358,7 +385,7 @@ impl Pane for LessonPane {
     }
 
     fn text_to_copy(&self, cx: &Context) -> Option<String> {
-        let lines = |lessons| page::lines(lessons, cx, COPIED_COLUMNS);
+        let lines = |lessons| page::of(lessons, cx, COPIED_COLUMNS).lines;
         Some(plain(&self.lessons.as_ref().map(lines).unwrap_or_default()))
     }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::lesson::play::Scene;
-use crate::lesson::{Lesson, LessonError, LessonQuestion, LessonStep};
+use crate::lesson::{Lesson, LessonChoice, LessonError, LessonQuestion, LessonStep};
 use crate::observe::network::NetworkConditions;
 use crate::observe::view::View;
 use crate::timeline::tree::{BranchId, RunTree};
@@ -52,21 +52,32 @@ impl ActiveLesson {
     /// Takes over the answers of an unfinished attempt. Returns the page at which to continue.
     pub(super) fn resume(&mut self, progress: &LessonProgress) -> usize {
         // The author may have changed the lesson since.
-        let exists = |(step, choice): (&usize, &usize)| {
-            let question = self.lesson.steps.get(*step).and_then(|step| step.question.as_ref());
-            question.is_some_and(|question| *choice < question.choices.len())
+        let present = |(step, choice): (&usize, &usize)| {
+            let text = progress.answer_texts.get(step).map(String::as_str);
+            Some((*step, self.lesson.saved_choice(*step, *choice, text)?))
         };
-        if progress.page >= self.lesson.steps.len() || !progress.answers.iter().all(exists) {
+        let answers: Option<_> = progress.answers.iter().map(present).collect();
+        let Some(answers) = answers.filter(|_| progress.page < self.lesson.steps.len()) else {
             return 0;
-        }
-        self.answers.clone_from(&progress.answers);
+        };
+        self.answers = answers;
         progress.page
     }
 
     /// Updates the progress of the user in this lesson.
     pub(super) fn record(&self, progress: &mut LessonProgress) {
         let score = self.is_complete().then(|| self.score()).or(progress.score);
-        *progress = LessonProgress { page: self.page, answers: self.answers.clone(), score };
+        let answer_texts = self.chosen().map(|(step, it)| (step, it.text.clone())).collect();
+        let (page, answers) = (self.page, self.answers.clone());
+        *progress = LessonProgress { page, answers, answer_texts, score };
+    }
+
+    /// Returns the user's choices, each with its step.
+    fn chosen(&self) -> impl Iterator<Item = (usize, &LessonChoice)> {
+        self.answers.iter().filter_map(|(step, choice)| {
+            let question = self.lesson.steps.get(*step)?.question.as_ref()?;
+            Some((*step, question.choices.get(*choice)?))
+        })
     }
 
     /// Returns the current step. None on the summary.
@@ -92,11 +103,7 @@ impl ActiveLesson {
 
     /// Returns how many questions the user answered correctly at the first attempt.
     pub fn score(&self) -> usize {
-        let right = |(step, choice): (&usize, &usize)| {
-            let question = self.lesson.steps.get(*step).and_then(|step| step.question.as_ref());
-            question.and_then(|it| it.choices.get(*choice)).is_some_and(|choice| choice.right)
-        };
-        self.answers.iter().filter(|answer| right(*answer)).count()
+        self.chosen().filter(|(_, choice)| choice.right).count()
     }
 
     /// Returns the branch of the lesson, and the position of the current step in it.

@@ -1,5 +1,7 @@
 //! Draws a step of a lesson with its question, the summary at the end, or the list of lessons.
 
+use std::ops::Range;
+
 use ratatui::Frame;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
@@ -15,11 +17,57 @@ use crate::tui::pane::Placement;
 use crate::tui::panes::lesson::active::ActiveLesson;
 use crate::tui::panes::lesson::{CONTEXT, LessonEntry, Lessons};
 
+/// The whole text of the pane.
+pub(super) struct Page {
+    pub lines: Vec<Line<'static>>,
+    /// The lines of the question, with its choices and its explanation. They stay on the screen while
+    /// the text above them scrolls.
+    question: Range<usize>,
+}
+
+impl Page {
+    /// Returns how many of `height` rows show the text that scrolls.
+    pub fn scrolling_rows(&self, height: usize) -> usize {
+        match self.question.len() {
+            // One row separates the text from the question.
+            rows @ 1.. if rows + 1 < height => height - rows - 1,
+            _ => height,
+        }
+    }
+
+    /// Returns the number of lines up to which the pane scrolls. A question that fits does not leave
+    /// at the top.
+    pub fn scroll_end(&self, height: usize) -> usize {
+        match self.question.len() {
+            rows @ 1.. if rows <= height => self.lines.len().min(self.question.start + height),
+            _ => self.lines.len(),
+        }
+    }
+
+    /// Returns the number of rows for the question and some lines of the text above it.
+    pub fn rows_with(&self, text: usize) -> usize {
+        self.lines.len().min(self.question.len() + 1 + text)
+    }
+
+    /// Returns the lines that `height` rows show, from the line `offset` on.
+    fn visible(mut self, offset: usize, height: usize, style: Style) -> Vec<Line<'static>> {
+        let scrolling = self.scrolling_rows(height);
+        if scrolling < height && offset + height < self.question.end {
+            // The empty line before the question does not count.
+            let hidden = offset + scrolling..self.question.start;
+            let more = format!("↓ {}", counted(hidden.len() - 1, "more line"));
+            self.lines.splice(hidden, [Line::styled(more, style)]);
+        }
+        self.lines.into_iter().skip(offset).take(height).collect()
+    }
+}
+
 /// Draws the pane.
 pub(super) fn render(frame: &mut Frame, place: Placement, lessons: &Lessons, cx: &Context) {
     let inside = place.rows(0);
-    let mut lines = lines(lessons, cx, usize::from(inside.width));
-    let below = lines.len() > lessons.scroll.offset + usize::from(inside.height);
+    let mut page = of(lessons, cx, usize::from(inside.width));
+    let height = usize::from(inside.height);
+    let below = page.scroll_end(height) > lessons.scroll.offset + height;
     let (title, remark) = match lessons.shown() {
         None => ("Lessons".to_owned(), counted(lessons.entries.len(), "lesson")),
         Some(active) => (format!("Lesson {}", active.index + 1), standing(active)),
@@ -28,10 +76,9 @@ pub(super) fn render(frame: &mut Frame, place: Placement, lessons: &Lessons, cx:
     let rows = framed(frame, place, cx.theme(), &title, &format!("{more}{remark}"));
     if lessons.listing {
         let all = lessons.entries.len();
-        lines.drain(all.min(lessons.scroll.offset + list_rows(place))..all);
+        page.lines.drain(all.min(lessons.scroll.offset + list_rows(place))..all);
     }
-    let seen = lines.into_iter().skip(lessons.scroll.offset).take(usize::from(rows.height));
-    draw_lines(frame, rows, seen.collect());
+    draw_lines(frame, rows, page.visible(lessons.scroll.offset, height, cx.theme().notable()));
 }
 
 /// Returns how many lessons the list shows at once. It leaves room for the summary.
@@ -50,14 +97,15 @@ fn standing(active: &ActiveLesson) -> String {
 }
 
 /// Returns the whole text, in lines of at most `columns`.
-pub(super) fn lines(lessons: &Lessons, cx: &Context, columns: usize) -> Vec<Line<'static>> {
-    match lessons.shown() {
+pub(super) fn of(lessons: &Lessons, cx: &Context, columns: usize) -> Page {
+    let lines = match lessons.shown() {
         None => list(cx, lessons, columns),
         Some(active) => match active.step() {
-            Some(step) => step_lines(cx, active, step, columns),
+            Some(step) => return step_page(cx, active, step, columns),
             None => end(cx, lessons, active, columns),
         },
-    }
+    };
+    Page { lines, question: 0..0 }
 }
 
 /// Breaks a text into lines of one style.
@@ -92,15 +140,10 @@ fn headed(cx: &Context, heading: &str, title: &str, columns: usize) -> Vec<Line<
 }
 
 /// Returns a step: its text, the commands with their output, the question, and the keys.
-fn step_lines(
-    cx: &Context,
-    active: &ActiveLesson,
-    step: &LessonStep,
-    columns: usize,
-) -> Vec<Line<'static>> {
+fn step_page(cx: &Context, active: &ActiveLesson, step: &LessonStep, columns: usize) -> Page {
     let theme = cx.theme();
     let mut lines = headed(cx, &step.heading, &active.lesson.title, columns);
-    for paragraph in &step.narration {
+    for paragraph in step.narration.iter().chain(&step.monitor_notes) {
         lines.push(Line::default());
         lines.extend(wrapped(paragraph, columns, theme.text()));
     }
@@ -108,11 +151,13 @@ fn step_lines(
         lines.push(Line::default());
     }
     lines.extend(done(cx, active, columns));
+    let start = lines.len() + 1;
     if let Some((question, answered)) = active.question() {
         lines.push(Line::default());
         lines.extend(wrapped(&question.text, columns, theme.strong()));
         lines.extend(choices(cx, question, answered, columns));
     }
+    let question = start..lines.len().max(start);
     let on = key(cx, UiCommand::NextPart);
     // The first step has no previous one.
     let back = match active.page {
@@ -129,7 +174,7 @@ fn step_lines(
     };
     lines.push(Line::default());
     lines.extend(wrapped(&leads, columns, theme.dim()));
-    lines
+    Page { lines, question }
 }
 
 /// Returns the commands of a step with their output. Commands without output share a line.
