@@ -43,6 +43,7 @@ use crate::tui::panes::trace::TracePane;
 use crate::tui::panes::why::WhyPane;
 use crate::tui::panes::{checks, execution, faults, graph, instances, lesson, log, messages};
 use crate::tui::panes::{replicas, space_time, trace};
+use crate::tui::screens::layout::lesson::LessonNeeds;
 use crate::tui::screens::layout::{Layout, LayoutRequest, PaneId, Screen};
 
 /// The displayed screen, and the panes of all screens.
@@ -214,7 +215,9 @@ impl Screens {
             has_sites: cx.view.conditions.topology.is_some(),
             presenting: cx.settings.presenting,
         };
-        Layout::of(area, request)
+        let lesson = &self.panes.lesson;
+        let height = &|width| lesson.height_needed(width, cx);
+        Layout::with_lesson(area, request, LessonNeeds { panes: lesson.side_panes(), height })
     }
 
     /// Returns the visible part of the space-time diagram, or the last steps if it is not visible.

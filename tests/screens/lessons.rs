@@ -1,13 +1,17 @@
 //! Lessons: stepping forward and back, answering questions, leaving and returning.
 
-use epaxos_tui::lesson::{LESSONS, Lesson};
+use std::collections::BTreeMap;
+
+use epaxos_tui::lesson::{LESSONS, Lesson, LessonQuestion, find_lesson};
 use epaxos_tui::observe::cluster_event::ClusterConfig;
 use epaxos_tui::tui::app::App;
-use epaxos_tui::tui::context::MonitorSettings;
+use epaxos_tui::tui::area::inner;
+use epaxos_tui::tui::context::{LessonProgress, MonitorSettings};
 use epaxos_tui::tui::screen_event::ScreenEvent;
 use epaxos_tui::tui::screens::key_bindings;
-use epaxos_tui::tui::screens::layout::Screen;
+use epaxos_tui::tui::screens::layout::{PaneId, Screen};
 use epaxos_tui::tui::theme::Theme;
+use serde_json::json;
 
 use crate::user::User;
 
@@ -194,4 +198,171 @@ fn a_small_list_shows_the_selected_lesson_and_its_summary() {
         assert_shows(&user, &lesson.about[..20]);
         user.press("j");
     }
+}
+
+/// Returns the words in the lesson pane, separated by single spaces.
+fn lesson_text(user: &User) -> String {
+    let layout = user.app.screens.layout(&user.app.context);
+    let area = inner(layout.pane(PaneId::Lesson).expect("the lesson is visible"));
+    let screen = user.text();
+    let rows = screen.lines().skip(area.y.into()).take(area.height.into());
+    let own = |row: &str| row.chars().skip(area.x.into()).take(area.width.into()).collect();
+    let rows: Vec<String> = rows.map(own).collect();
+    rows.join(" ").split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
+/// Returns the visible panes other than the lesson.
+fn side_panes(user: &User) -> Vec<PaneId> {
+    let layout = user.app.screens.layout(&user.app.context);
+    layout.panes.iter().map(|(pane, _)| *pane).filter(|pane| *pane != PaneId::Lesson).collect()
+}
+
+/// Opens a lesson of a user, with the progress that the state folder has for it.
+fn open_text(text: &str, progress: Option<LessonProgress>, size: (u16, u16)) -> User {
+    let (mut user, lesson) = (User::new(size), Lesson::parse(text).expect(text));
+    let mut settings = MonitorSettings::new(Theme::Dark, key_bindings());
+    settings.lessons.extend(progress.map(|progress| (lesson.title.clone(), progress)));
+    let app = App::new(ClusterConfig::new(5), settings);
+    user.app = app.with_lessons(vec![("mine".to_owned(), lesson)], Some(0));
+    user.send(ScreenEvent::Resize(size.0, size.1));
+    user
+}
+
+/// Takes a lesson. Checks that scrolling reveals all its text, and never hides a part of a question.
+fn assert_readable(mut user: User) {
+    let assert_question = |user: &User, question: &LessonQuestion| {
+        let choices = ('a'..).zip(&question.choices).map(|(key, it)| format!("{key} {}", it.text));
+        let shown = lesson_text(user);
+        for part in choices.chain([question.text.clone()]) {
+            assert!(shown.contains(&part), "no {part}:\n{}", user.text());
+        }
+    };
+    while let Some(step) = user.panes().lesson.shown_lesson().and_then(|it| it.step()).cloned() {
+        let mut seen = vec![lesson_text(&user)];
+        assert!(seen[0].starts_with(&step.heading), "{}", user.text());
+        loop {
+            step.question.iter().for_each(|question| assert_question(&user, question));
+            user.press("PgDn");
+            if seen.last() == Some(&lesson_text(&user)) {
+                break;
+            }
+            seen.push(lesson_text(&user));
+        }
+        let seen = seen.join(" ");
+        let mut seen = seen.split(' ');
+        for word in step.narration.iter().chain(&step.monitor_notes).flat_map(|it| it.split(' ')) {
+            assert!(seen.any(|other| other == word), "{}: no {word}", step.heading);
+        }
+        if let Some(question) = &step.question {
+            for keys in ["a", "g"] {
+                user.press(keys);
+                assert_question(&user, question);
+                assert!(lesson_text(&user).contains(&question.explanation), "{}", user.text());
+            }
+        }
+        user.press("n");
+    }
+}
+
+#[test]
+fn every_question_is_visible_with_all_its_choices() {
+    for index in 0..LESSONS.len() {
+        for size in [SMALL, LARGE] {
+            assert_readable(open(Some(index), size));
+        }
+    }
+}
+
+#[test]
+fn a_long_question_takes_the_rows_of_other_panes() {
+    let long =
+        "This text needs two lines on a small screen, because it has more than eighty signs.";
+    let choices = format!("+ {long}\n{}", format!("- {long}\n").repeat(4));
+    for panes in ["", "panes: space-time"] {
+        let text = format!(
+            "# T\nreplicas: 3\n{panes}\n## One\n{long}\n\n{long}\n? {long}\n{choices}= So."
+        );
+        assert_readable(open_text(&text, None, SMALL));
+    }
+}
+
+#[test]
+fn the_lesson_on_the_space_time_diagram_shows_it_at_every_step() {
+    for size in [SMALL, LARGE, (200, 60)] {
+        let mut user = open(find_lesson("space-time"), size);
+        while user.panes().lesson.shown_lesson().and_then(|it| it.step()).is_some() {
+            for key in ["a", "n"] {
+                let screen = user.text();
+                let lanes = screen.lines().find_map(|line| line.split_once("  client  "));
+                assert!(lanes.is_some_and(|(_, lanes)| lanes.contains("R2")), "{screen}");
+                assert_shows(&user, &format!("#{} ", user.view().log.len() - 1));
+                user.press(key);
+            }
+        }
+    }
+}
+
+#[test]
+fn a_lesson_or_a_step_names_its_panes() {
+    let usual = [PaneId::Instances, PaneId::Messages, PaneId::Trace];
+    assert_eq!(side_panes(&open_text("# T\n## One\nText.", None, LARGE)), usual);
+    assert_eq!(side_panes(&open_text("# T\n## One\nText.", None, SMALL)), [PaneId::Trace]);
+    for (name, pane) in [
+        ("space-time", PaneId::SpaceTime),
+        ("logs", PaneId::Logs),
+        ("dependencies", PaneId::Graph),
+        ("messages", PaneId::Counters),
+        ("cluster", PaneId::Cluster),
+        ("instances", PaneId::Instances),
+        ("deliverable", PaneId::Messages),
+    ] {
+        for size in [SMALL, LARGE] {
+            let text =
+                format!("# T\npanes: trace\n## A\npanes: {name}\nText.\n> put x 1\n## B\nText.");
+            let mut user = open_text(&text, None, size);
+            assert_eq!(side_panes(&user), [pane]);
+            assert!(user.text().to_lowercase().contains(&format!(" {name} ─")), "{}", user.text());
+            // The focus reaches every pane, and shows it.
+            let order = user.app.screens.layout(&user.app.context).order;
+            assert!(usual.iter().all(|pane| order.contains(pane)));
+            for pane in &order[1..] {
+                user.press("Tab");
+                assert_eq!(side_panes(&user), [*pane]);
+            }
+            user.press("Tab n");
+            assert_eq!(side_panes(&user), [PaneId::Trace]);
+        }
+    }
+}
+
+/// The second release saved the index of an answer. These are the right answers of its lessons.
+#[test]
+fn answers_of_the_second_release_keep_their_score() {
+    let right =
+        ["bacb", "bcac", "bbbc", "bab", "ccba", "abac", "bbbb", "acbb", "bca", "bbb", "bbb"];
+    for (source, right) in LESSONS.iter().zip(right) {
+        let steps = Lesson::parse(source.text).expect(source.name).steps;
+        let asked = || (0..steps.len()).filter(|step| steps[*step].question.is_some());
+        for letter in *b"ab" {
+            let answers: BTreeMap<_, _> = asked().map(|step| (step, letter - b'a')).collect();
+            let mut saved = json!({"page": 1, "answers": answers, "score": null});
+            let score = right.bytes().filter(|right| *right == letter).count();
+            // The second time, the monitor reads what it has saved itself.
+            for _ in 0..2 {
+                let user = open_text(source.text, serde_json::from_value(saved).ok(), LARGE);
+                assert_shows(&user, &format!("step 2 of {}, score {score} of", steps.len()));
+                saved = json!(user.app.context.settings.lessons.values().next());
+            }
+        }
+    }
+}
+
+#[test]
+fn a_saved_answer_follows_its_choice_if_the_author_reorders_them() {
+    let lesson = |choices: &str| format!("# T\n## One\nText.\n? Which?\n{choices}\n= So.");
+    let mut user = open_text(&lesson("+ this\n- that"), None, LARGE);
+    user.press("a");
+    let saved = user.app.context.settings.lessons.get("T").cloned();
+    assert_shows(&open_text(&lesson("- that\n+ this"), saved.clone(), LARGE), "score 1 of 1");
+    assert_shows(&open_text(&lesson("- that\n+ another"), saved, LARGE), "Press a letter");
 }

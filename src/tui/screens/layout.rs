@@ -1,6 +1,7 @@
 //! The positions of all parts of the screen. Drawing, paging and the mouse use the same layout,
 //! which depends only on the size and on the visible panes.
 
+pub(super) mod lesson;
 mod overview;
 
 use ratatui::layout::{Position, Rect};
@@ -8,6 +9,7 @@ use ratatui::layout::{Position, Rect};
 use crate::observe::former_names::Named;
 use crate::tui::area::{SizeClass, split, take_bottom, take_top};
 use crate::tui::pane::{Placement, ShownElsewhere};
+use crate::tui::screens::layout::lesson::{LessonNeeds, lesson_panes};
 
 /// The screens.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -197,6 +199,11 @@ pub struct Layout {
 impl Layout {
     /// Computes the layout of `area`.
     pub fn of(area: Rect, request: LayoutRequest) -> Self {
+        Self::with_lesson(area, request, LessonNeeds::NONE)
+    }
+
+    /// Computes the layout of `area`, for the displayed step of a lesson.
+    pub(super) fn with_lesson(area: Rect, request: LayoutRequest, lesson: LessonNeeds) -> Self {
         let size = match (area.width, area.height) {
             (110.., 34..) => SizeClass::Large,
             (78.., 22..) => SizeClass::Compact,
@@ -228,7 +235,7 @@ impl Layout {
             Screen::Log => (&[PaneId::Log][..], vec![(PaneId::Log, rest)]),
             Screen::Faults => (&[PaneId::Faults][..], vec![(PaneId::Faults, rest)]),
             Screen::Checks => (&[PaneId::Checks][..], vec![(PaneId::Checks, rest)]),
-            Screen::Lesson => lesson_panes(rest, size, request),
+            Screen::Lesson => lesson_panes(rest, size, request, lesson),
         };
         Self { size, header, tabs, panes, order, timeline, message, prompt, hints }
     }
@@ -334,29 +341,6 @@ fn store_panes(area: Rect, size: SizeClass, request: LayoutRequest) -> Panes {
     let mut store = area;
     let clients = take_bottom(&mut store, area.height * 3 / 10);
     (ORDER, vec![(PaneId::Store, store), (PaneId::Clients, clients)])
-}
-
-fn lesson_panes(area: Rect, size: SizeClass, request: LayoutRequest) -> Panes {
-    const ORDER: &[PaneId] = &[PaneId::Lesson, PaneId::Instances, PaneId::Messages, PaneId::Trace];
-    let focus = if ORDER.contains(&request.focus) { request.focus } else { PaneId::Lesson };
-    if request.zoomed || matches!(size, SizeClass::Small | SizeClass::None) {
-        return (ORDER, vec![(focus, area)]);
-    }
-    let list = request.replicas.saturating_add(3);
-    let mut rest = area;
-    if size == SizeClass::Large {
-        let (left, mut right) = split(rest, area.width / 2 + 4);
-        let instances = take_top(&mut right, list.min(area.height * 2 / 5));
-        let messages = take_top(&mut right, area.height * 3 / 10);
-        return (ORDER, ORDER.iter().copied().zip([left, instances, messages, right]).collect());
-    }
-    // The other three panes share one area. The pane with the focus is visible.
-    let (below, height) = match focus {
-        PaneId::Lesson | PaneId::Trace => (PaneId::Trace, 5),
-        other => (other, list.min(area.height / 2)),
-    };
-    let below_area = take_bottom(&mut rest, height);
-    (ORDER, vec![(PaneId::Lesson, rest), (below, below_area)])
 }
 
 /// The minimum size of the terminal, in columns and rows.
