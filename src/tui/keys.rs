@@ -137,9 +137,11 @@ pub struct Binding {
 }
 
 impl Binding {
-    /// Returns the first key as text, or an empty string.
+    /// Returns the first key as text, or an empty string. A colon takes precedence, because the palette
+    /// and the documents begin each command with it.
     pub fn key(&self) -> String {
-        self.keys.first().map(ToString::to_string).unwrap_or_default()
+        let colon = self.keys.iter().find(|key| **key == table::char(':'));
+        colon.or(self.keys.first()).map(ToString::to_string).unwrap_or_default()
     }
 }
 

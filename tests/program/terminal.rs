@@ -102,6 +102,12 @@ impl Terminal {
         self.keys(&format!(":{command}\r\x1b"));
     }
 
+    /// Presses `q` after a pause. Right after other letters, it would count as text.
+    fn quit(&mut self) {
+        thread::sleep(Duration::from_millis(500));
+        self.keys("q");
+    }
+
     fn resize(&mut self, columns: u16, rows: u16) {
         let size = PtySize { rows, cols: columns, pixel_width: 0, pixel_height: 0 };
         self.screen.lock().expect("a screen").screen_mut().set_size(cells(rows), cells(columns));
@@ -218,7 +224,7 @@ fn a_session() {
     terminal.wait("RUN");
     terminal.wait("put y 2 = ok");
 
-    terminal.keys("q");
+    terminal.quit();
     terminal.check_restored();
 }
 
@@ -290,7 +296,7 @@ fn a_busy_cluster_is_shown() {
     terminal.wait("1 waiting");
     terminal.wait("put x 1 = ok");
     terminal.wait_gone("busy");
-    terminal.keys("q");
+    terminal.quit();
     terminal.check_restored();
 }
 
@@ -322,7 +328,7 @@ fn a_key_cuts_and_heals_a_link() {
     // The arrow keys select another link, and L adds 10 % loss there.
     terminal.keys("\x1b[B\x1b[CL");
     terminal.wait("R1→R2: loses 10%.");
-    terminal.keys("q");
+    terminal.quit();
     terminal.check_restored();
 }
 
@@ -345,7 +351,7 @@ fn a_replica_that_panics_is_shown_and_can_restart() {
     terminal.wait_gone("DOWN");
     terminal.keys("6");
     terminal.wait("R2 has failed");
-    terminal.keys("q");
+    terminal.quit();
     terminal.check_restored();
 }
 
@@ -372,7 +378,7 @@ fn copying_uses_the_system_tool_or_the_terminal() {
     terminal.keys("y1");
     terminal.wait("Logs");
     terminal.wait("copied 4 lines with OSC 52");
-    terminal.keys("q");
+    terminal.quit();
     terminal.check_restored();
 }
 
@@ -412,7 +418,7 @@ fn a_key_file_changes_the_keys() {
     terminal.wait("P pause");
     terminal.keys("P");
     terminal.wait("PAUSED");
-    terminal.keys("q");
+    terminal.quit();
     terminal.check_restored();
 }
 
@@ -459,7 +465,7 @@ fn a_whole_lesson_with_a_step_back() {
     terminal.wait("Your score: 3 of 4");
     terminal.keys("l");
     terminal.wait("3 of 4");
-    terminal.keys("q");
+    terminal.quit();
     terminal.check_restored();
 }
 
@@ -491,7 +497,7 @@ fn find_what_if_and_run_live() {
     thread::sleep(Duration::from_millis(60));
     terminal.keys("$");
     terminal.wait("2 in flight");
-    terminal.keys("q");
+    terminal.quit();
     terminal.check_restored();
 }
 
@@ -523,6 +529,6 @@ fn a_damaged_recording_opens_up_to_the_damage() {
     terminal.wait("RECORDED after #2");
     terminal.keys("nn");
     terminal.wait("this is the end of the recording");
-    terminal.keys("q");
+    terminal.quit();
     terminal.check_restored();
 }

@@ -127,7 +127,7 @@ pub const GLOBAL: &[TableRow] = &[
         "",
         "Adapt the monitor to an audience: larger, slower, explained",
     ),
-    bind(Normal, &[char(':'), char('i'), char('a')], OpenPrompt, "command", "Type a command"),
+    bind(Normal, &[char('i'), char('a'), char(':')], OpenPrompt, "command", "Type a command"),
     bind(Normal, &[char('/')], OpenFilter, "filter", "Filter the current list"),
     bind(Normal, &[TAB], FocusNext, "pane", "Go to the next pane"),
     bind(Normal, &[BACK_TAB], FocusBack, "", "Go to the previous pane"),

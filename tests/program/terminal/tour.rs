@@ -62,6 +62,10 @@ fn a_new_user_can_follow_the_tour() {
                 // Together with the next key, this could be the start of an arrow key.
                 terminal.wait("The panes have the keys");
             }
+            if keys == "q" {
+                terminal.quit();
+                continue;
+            }
             terminal.keys(&keys);
             // Without a pause, the terminal would combine Esc with the next key.
             if keys == "\x1b" {
