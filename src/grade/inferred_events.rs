@@ -27,6 +27,10 @@ pub struct InferredEvents {
     /// The replicas whose reply in this phase reached the owner of the ballot: a matching
     /// PreAcceptReply or an AcceptReply.
     voters: BTreeMap<(InstanceId, Ballot, Phase), Vec<ReplicaId>>,
+    /// The PreAcceptReplies that reached the command leader, in order of arrival.
+    replies: BTreeMap<InstanceId, Vec<(ReplicaId, Attributes)>>,
+    /// The sender of the first Commit that reached a replica, for each instance.
+    informed_by: BTreeMap<(ReplicaId, InstanceId), ReplicaId>,
     /// The highest ballot in which a replica (first) has replied to another one (second), for each
     /// instance.
     answered: BTreeMap<(ReplicaId, ReplicaId, InstanceId), Ballot>,
@@ -71,7 +75,8 @@ impl InferredEvents {
                 let (id, ballot) = (message.instance, message.ballot);
                 let voted = (message.payload.clone(), message.attributes);
                 self.ballots.entry((id, ballot)).or_insert(voted);
-                let slow_path = Cause::SlowPath { votes: Vec::new(), timed_out: false };
+                let votes = self.votes_behind(id, message.attributes);
+                let slow_path = Cause::SlowPath { votes, timed_out: false };
                 let cause =
                     if ballot.is_initial() { slow_path } else { Cause::Accept { from: sender } };
                 let record = (Phase::Accepted, ballot, message.attributes);
@@ -147,6 +152,20 @@ impl InferredEvents {
         events
     }
 
+    /// Returns the proposal and the replies that have reached the leader, if they explain its
+    /// Accept: they differ, and their union is `accepted`. Otherwise the reason for the slow path is
+    /// unknown, and the list is empty.
+    fn votes_behind(&self, id: InstanceId, accepted: Attributes) -> Vec<(ReplicaId, Attributes)> {
+        let Some((_, proposal)) = self.proposals.get(&id) else { return Vec::new() };
+        let replies = self.replies.get(&id).into_iter().flatten().copied();
+        let votes: Vec<_> = std::iter::once((id.replica, *proposal)).chain(replies).collect();
+        let mut union = *proposal;
+        for (_, vote) in &votes {
+            union.merge(vote);
+        }
+        if union == accepted && union != *proposal { votes } else { Vec::new() }
+    }
+
     /// Infers a decision from a Commit.
     fn decision(&mut self, sender: ReplicaId, message: &Commit) -> Vec<Event> {
         let id = message.instance;
@@ -156,10 +175,12 @@ impl InferredEvents {
             let voters = self.voters.get(&(id, ballot, phase)).into_iter().flatten();
             voters.copied().chain([sender]).collect::<ReplicaSet>()
         };
-        let cause = match message.path {
-            Path::Fast => Cause::FastQuorum { equal: quorum(Phase::PreAccepted) },
-            Path::Slow => Cause::SlowQuorum { accepted: quorum(Phase::Accepted) },
-            Path::Recovery => Cause::RecoveryQuorum { accepted: quorum(Phase::Accepted) },
+        let cause = match (self.informed_by.get(&(sender, id)), message.path) {
+            // The sender passes on the decision of another replica.
+            (Some(from), path) => Cause::Committed { from: *from, path },
+            (None, Path::Fast) => Cause::FastQuorum { equal: quorum(Phase::PreAccepted) },
+            (None, Path::Slow) => Cause::SlowQuorum { accepted: quorum(Phase::Accepted) },
+            (None, Path::Recovery) => Cause::RecoveryQuorum { accepted: quorum(Phase::Accepted) },
         };
         let record = (Phase::Committed, ballot, message.attributes);
         self.record(sender, id, record, &message.payload, cause)
@@ -168,7 +189,17 @@ impl InferredEvents {
     /// Records the delivery of a message. Only delivered votes count for a quorum.
     pub fn delivered(&mut self, envelope: &Envelope) {
         let (id, ballot, phase) = match &envelope.message {
+            Message::Commit(message) => {
+                self.informed_by
+                    .entry((envelope.to, message.instance))
+                    .or_insert(envelope.id.sender);
+                return;
+            }
             Message::PreAcceptReply(message) => {
+                let replies = self.replies.entry(message.instance).or_default();
+                if replies.iter().all(|(from, _)| *from != envelope.id.sender) {
+                    replies.push((envelope.id.sender, message.attributes));
+                }
                 let proposed = self.proposals.get(&message.instance);
                 if proposed.is_none_or(|(_, attributes)| *attributes != message.attributes) {
                     return;
@@ -257,7 +288,7 @@ mod tests {
     use super::*;
     use crate::epaxos::command::RequestId;
     use crate::epaxos::id::MessageId;
-    use crate::epaxos::message::{PreAcceptReply, RecoverReply};
+    use crate::epaxos::message::{Accept, PreAcceptReply, RecoverReply};
 
     const R: [ReplicaId; 3] = [ReplicaId(0), ReplicaId(1), ReplicaId(2)];
     const ID: InstanceId = InstanceId { replica: R[0], slot: 0 };
@@ -315,6 +346,43 @@ mod tests {
         assert_eq!(send(&mut inferred, R[1], R[0], pre_accepted()), []);
         let back = send(&mut inferred, R[1], R[2], pre_accepted());
         assert_eq!(back, [Event::Joined { instance: ID, ballot: Ballot::initial(R[0]) }]);
+    }
+
+    fn deliver(inferred: &mut InferredEvents, from: ReplicaId, to: ReplicaId, message: Message) {
+        send(inferred, from, to, message.clone());
+        let id = MessageId { sender: from, number: 0, copy: 0 };
+        inferred.delivered(&Envelope { id, to, message });
+    }
+
+    fn cause(events: &[Event]) -> String {
+        let [Event::Status(change)] = events else { panic!("{events:?}") };
+        change.cause.to_string()
+    }
+
+    #[test]
+    fn the_slow_path_has_a_reason_only_if_the_replies_explain_the_accept() {
+        let (instance, ballot) = (ID, Ballot::initial(R[0]));
+        let with = |seq| Attributes { seq, ..Attributes::FIRST };
+        for (replied, accepted, reason) in
+            [(2, 2, "attributes differ"), (1, 1, "reason unknown"), (2, 3, "reason unknown")]
+        {
+            let mut inferred = InferredEvents::default();
+            deliver(&mut inferred, R[0], R[1], pre_accept());
+            let reply = PreAcceptReply { instance, ballot, attributes: with(replied) };
+            deliver(&mut inferred, R[1], R[0], Message::PreAcceptReply(reply));
+            let (payload, attributes) = (payload("1"), with(accepted));
+            let accept = Message::Accept(Accept { instance, ballot, payload, attributes });
+            let events = send(&mut inferred, R[0], R[1], accept);
+            assert_eq!(cause(&events), format!("slow path: {reason}"));
+        }
+    }
+
+    #[test]
+    fn a_replica_that_passes_on_a_decision_has_counted_no_quorum() {
+        let mut inferred = InferredEvents::default();
+        deliver(&mut inferred, R[0], R[1], committed("1"));
+        let events = send(&mut inferred, R[1], R[2], committed("1"));
+        assert_eq!(cause(&events), "Commit from R0, fast path");
     }
 
     #[test]

@@ -271,7 +271,8 @@ pub enum Cause {
     },
     /// The leader gave up the fast path.
     SlowPath {
-        /// All votes in order of arrival, the leader's own first.
+        /// All votes in order of arrival, the leader's own first. Empty if the leader is another
+        /// implementation whose messages do not show its reason.
         votes: Vec<(ReplicaId, Attributes)>,
         /// Whether a fast quorum was still possible when the leader stopped waiting for it.
         timed_out: bool,
@@ -311,6 +312,9 @@ impl fmt::Display for Cause {
                 write!(f, "fast path: {acceptor} is the only acceptor")
             }
             Self::FastQuorum { equal } => write!(f, "fast path: {equal} hold the proposal"),
+            Self::SlowPath { votes, .. } if votes.is_empty() => {
+                f.write_str("slow path: reason unknown")
+            }
             Self::SlowPath { votes, timed_out } => {
                 f.write_str(match SlowPathReason::of(votes, *timed_out) {
                     SlowPathReason::Differ => "slow path: attributes differ",

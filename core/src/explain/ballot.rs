@@ -57,7 +57,7 @@ fn highest(evidence: Evidence<'_>, id: InstanceId) -> ReplicaId {
 }
 
 /// Returns the ballots of all recovery attempts, with the entry that started each.
-fn attempts(evidence: Evidence<'_>, id: InstanceId) -> BTreeMap<Ballot, &Entry> {
+pub(super) fn attempts(evidence: Evidence<'_>, id: InstanceId) -> BTreeMap<Ballot, &Entry> {
     let events = evidence.replicas().flat_map(|at| evidence.events(at, id));
     let attempts = events.filter_map(|event| match event.fact {
         Event::Recovering { ballot, .. } => Some((*ballot, &**event.entry)),

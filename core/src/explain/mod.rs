@@ -82,25 +82,35 @@ pub fn explain(view: &View, question: &Question) -> Answer {
         return builder.build(format!("What about {id}?"));
     }
     if let Some(id) = question.instances().into_iter().find(|id| !evidence.is_known(*id)) {
-        builder.add(format!("No replica knows {id}."), None);
+        let text = if view.config.external { "No message shows" } else { "No replica knows" };
+        builder.add(format!("{text} {id}."), None);
         return builder.build(format!("What about {id}?"));
     }
-    let question = match question.about {
-        About::Instance(id) | About::Path(id) => path::explain(&mut builder, id),
-        About::Dependency(id, on) => dependency::explain(&mut builder, id, on),
-        About::Seq(id) => seq::explain(&mut builder, id),
-        About::Executed(id) => execution::explain(&mut builder, id),
-        About::Before(id, other) => order::explain(&mut builder, id, other),
-        About::Ballot(id) => ballot::explain(&mut builder, id),
-        About::Noop(id) => noop::explain(&mut builder, id),
-        About::Message(id) => message::explain(&mut builder, id),
-        About::Entry(id) => sentence::explain(&mut builder, id),
-        About::Replica(id) => replica::explain(&mut builder, id),
-    };
-    if view.config.external {
-        builder.add(inferred::CAVEAT.to_owned(), None);
+    let about = question.about;
+    if !view.config.external {
+        let question = answer(&mut builder, about);
+        return builder.build(question);
     }
+    let question =
+        inferred::explain(&mut builder, about).unwrap_or_else(|| answer(&mut builder, about));
+    builder.add(inferred::CAVEAT.to_owned(), None);
     builder.build(question)
+}
+
+/// Adds the clauses of the answer, and returns the question as a sentence.
+fn answer(builder: &mut AnswerBuilder<'_>, about: About) -> String {
+    match about {
+        About::Instance(id) | About::Path(id) => path::explain(builder, id),
+        About::Dependency(id, on) => dependency::explain(builder, id, on),
+        About::Seq(id) => seq::explain(builder, id),
+        About::Executed(id) => execution::explain(builder, id),
+        About::Before(id, other) => order::explain(builder, id, other),
+        About::Ballot(id) => ballot::explain(builder, id),
+        About::Noop(id) => noop::explain(builder, id),
+        About::Message(id) => message::explain(builder, id),
+        About::Entry(id) => sentence::explain(builder, id),
+        About::Replica(id) => replica::explain(builder, id),
+    }
 }
 
 /// Returns whether any replica knows or has truncated an instance. Questions about such an instance

@@ -20,6 +20,7 @@ pub fn waits_for(view: &View, request: &RequestId) -> Option<String> {
     }
     let held = evidence.flights(id).filter(|flight| flight.held.is_some()).count();
     Some(match held {
+        0 if view.config.external => format!("{id} is {}", known.phase),
         0 => format!("{id} is {}, and {leader} will ask again after a timeout", known.phase),
         1 => format!("{id} is {}, and 1 message about it is held", known.phase),
         held => format!("{id} is {}, and {held} messages about it are held", known.phase),

@@ -69,16 +69,26 @@ fn explain_unexecuted(
         );
         return builder.add(text, ClauseLink::Instance(one, Some(at)));
     };
-    let text = match (depends(mine, theirs, other), depends(theirs, mine, one)) {
+    let text = required((one, mine), (other, theirs), "will");
+    builder.add(text, ClauseLink::Instance(one, Some(at)));
+}
+
+/// Returns what the attributes of two decided instances say about their order. `will` is the verb for
+/// the future execution.
+pub(super) fn required(
+    (one, mine): (InstanceId, &InstanceView),
+    (other, theirs): (InstanceId, &InstanceView),
+    will: &str,
+) -> String {
+    match (depends(mine, theirs, other), depends(theirs, mine, one)) {
         (true, true) => {
             let (first, why) = lower((one, mine), (other, theirs));
-            format!("They depend on each other, and {first} will be executed first: {why}.")
+            format!("They depend on each other, and {first} {will} be executed first: {why}.")
         }
         (true, false) => format!("{one} depends on {other}."),
         (false, true) => format!("{other} depends on {one}."),
         (false, false) => "Neither depends on the other directly.".to_owned(),
-    };
-    builder.add(text, ClauseLink::Instance(one, Some(at)));
+    }
 }
 
 /// Explains why a replica executed one instance before another.

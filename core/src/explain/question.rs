@@ -58,6 +58,10 @@ impl Question {
     pub fn suggested(view: &View, id: InstanceId, at: Option<ReplicaId>) -> Self {
         let evidence = Evidence(view);
         let about = |about| Self { about, observer: at };
+        // The executions of another implementation are not visible.
+        if view.config.external {
+            return about(About::Path(id));
+        }
         let Some((_, decided)) = evidence.decision(id) else {
             return about(if at.is_none() { About::Path(id) } else { About::Executed(id) });
         };

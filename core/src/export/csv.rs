@@ -8,10 +8,12 @@ use std::fmt::Write;
 use serde_json::Value;
 
 use crate::epaxos::id::ReplicaId;
+use crate::observe::counters::Counters;
 use crate::observe::view::View;
 
 /// Exports the counters. They cover the whole run, including entries that the log no longer keeps.
-/// The last rows give the size of the log and the number of those entries.
+/// The last rows give the size of the log and the number of those entries. An unknown counter has
+/// empty cells.
 pub fn text(view: &View) -> String {
     let total = rows(&view.total().to_json());
     let replicas: Vec<_> =
@@ -19,7 +21,12 @@ pub fn text(view: &View) -> String {
     let names = ReplicaId::all(view.config.replicas()).map(|id| id.to_string());
     let names: Vec<_> = names.collect();
     let mut text = format!("counter,{},total\n", names.join(","));
+    let none = vec![String::new(); names.len()];
     for (index, (name, sum)) in total.iter().enumerate() {
+        if view.config.external && !name.split('.').next().is_some_and(Counters::is_inferable) {
+            line(&mut text, name, &none, "");
+            continue;
+        }
         let own: Vec<_> = replicas.iter().map(|rows| rows[index].1.to_string()).collect();
         line(&mut text, name, &own, &sum.to_string());
     }
@@ -27,7 +34,6 @@ pub fn text(view: &View) -> String {
     line(&mut text, "log.entries", &steps, &view.log.len().to_string());
     // The cluster has one log, so the number of entries that it no longer keeps exists only as a
     // total.
-    let none = vec![String::new(); names.len()];
     line(&mut text, "log.entries_no_longer_kept", &none, &view.log.truncated().to_string());
     text
 }

@@ -27,6 +27,8 @@ pub struct DependencyGraph<'a> {
     pub observer: ReplicaId,
     /// The position of each instance in that order, from 1.
     pub order: BTreeMap<InstanceId, u64>,
+    /// Whether the replicas are another implementation, whose executions are unknown.
+    is_inferred: bool,
     /// The missing parts, one phrase each.
     pub missing: Vec<String>,
 }
@@ -56,7 +58,8 @@ impl<'a> DependencyGraph<'a> {
             let last = members.iter().map(|id| order.get(id).copied());
             last.map(|place| place.unwrap_or(u64::MAX)).max()
         });
-        Self { nodes, edges, components, observer, order, missing: Vec::new() }
+        let is_inferred = view.config.external;
+        Self { nodes, edges, components, observer, order, is_inferred, missing: Vec::new() }
     }
 
     /// Returns a smaller set of edges with the same reachability. It keeps one edge between two
@@ -110,7 +113,8 @@ impl<'a> DependencyGraph<'a> {
     /// Returns the description of an instance, line by line.
     pub fn words(&self, id: InstanceId, most: usize) -> Vec<String> {
         let Some(own) = self.nodes.get(&id).copied().flatten() else {
-            return vec![id.to_string(), "unknown to all replicas".to_owned()];
+            let unknown = if self.is_inferred { "unknown" } else { "unknown to all replicas" };
+            return vec![id.to_string(), unknown.to_owned()];
         };
         let path = own.path.map(|path| format!("{path} path"));
         let place = self.order.get(&id).map(|place| format!("position {place}"));
@@ -131,16 +135,18 @@ impl<'a> DependencyGraph<'a> {
             (Some(first), Some(last)) if places.len() == count => {
                 format!("component of {count}, executed at positions {first} to {last}")
             }
+            _ if self.is_inferred => format!("component of {count}"),
             _ => format!("component of {count}, not executed"),
         }
     }
 
     /// Returns the legend of the graph and its missing parts, one phrase each.
     pub fn about(&self) -> Vec<String> {
-        let mut about = vec![format!(
-            "arrows point to dependencies; positions give the order of execution at {}",
-            self.observer
-        )];
+        let mut about = vec!["arrows point to dependencies".to_owned()];
+        if !self.is_inferred {
+            about[0] += "; positions give the order of execution at ";
+            about[0] += &self.observer.to_string();
+        }
         about.extend(self.missing.iter().cloned());
         about
     }

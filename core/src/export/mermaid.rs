@@ -106,6 +106,9 @@ fn input(block: &mut String, entry: &Arc<Entry>) {
 
 /// Returns the timers that fired when the replica woke up.
 fn timer(entry: &Entry) -> String {
+    if let Some(action) = entry.unprompted() {
+        return action.to_owned();
+    }
     let fired = entry.events().filter_map(|event| match event {
         Event::TimerFired(timer) => Some(format!("timer {timer}")),
         _ => None,

@@ -39,7 +39,7 @@ pub fn label(entry: &Entry) -> String {
         (StepInput::Propose(commands), _) => payload(&Payload::Commands(commands[..].into()), 20),
         (StepInput::Deliver(_), Some(sent)) => message(sent),
         (input, Some(sent)) => format!("{} {}", input.name(), sent.message.kind()),
-        (input, None) => input.name().to_owned(),
+        (input, None) => entry.unprompted().unwrap_or(input.name()).to_owned(),
     }
 }
 
@@ -100,10 +100,13 @@ pub fn forgotten(view: &View) -> Option<String> {
     }
 }
 
-/// Returns how many steps the monitor skipped, if any.
+/// Returns what the monitor has not seen: skipped steps, or the inner state of another
+/// implementation.
 pub fn skipped(view: &View) -> Option<String> {
     match view.total().skipped {
-        0 => None,
+        0 => view.config.external.then(|| {
+            "inferred from messages: executions, stores and timers are unknown".to_owned()
+        }),
         skipped => Some(format!("the monitor skipped {}", counted(skipped, "step"))),
     }
 }

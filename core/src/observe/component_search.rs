@@ -175,7 +175,7 @@ impl Tarjan<'_> {
     fn visit(&mut self, id: InstanceId, path: &mut Vec<Frame>) -> bool {
         let number = self.numbers.len();
         self.numbers.insert(id, number);
-        let known = self.view.replica(self.observer).instances.get(id);
+        let known = self.view.known_at(self.observer, id);
         if !known.is_some_and(|known| known.phase.is_committed()) {
             self.add_move(MoveKind::Blocked(id));
             return false;

@@ -300,6 +300,14 @@ impl Counters {
         ]
     }
 
+    /// Returns whether messages and answers determine the counter with this name in
+    /// [`to_json`](Self::to_json). The others are unknown for replicas of another implementation.
+    pub fn is_inferable(name: &str) -> bool {
+        let of_messages = ["sends", "receives", "dropped", "duplicated", "lost", "unseen"];
+        let of_instances = ["proposals", "aggregated", "fasts", "slows", "recoveries"];
+        of_messages.contains(&name) || of_instances.contains(&name)
+    }
+
     /// Returns the number of messages sent.
     pub fn sends_total(&self) -> u64 {
         self.sends.iter().sum()

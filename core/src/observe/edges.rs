@@ -3,9 +3,12 @@
 //! Dependencies are prefixes of rows. The edges are the members of these prefixes that interfere
 //! (EPaxos paper, 4.3.2). An instance that the replica does not know may interfere, so it counts as
 //! an edge.
+//!
+//! For replicas of another implementation, the graph is the one that the messages of all replicas
+//! show ([`View::known_at`]). An instance that no message shows counts only if a dependency names it.
 
 use crate::epaxos::id::{InstanceId, ReplicaId};
-use crate::observe::view::{ReplicaView, View};
+use crate::observe::view::View;
 
 /// How far back to follow a long prefix, in each row.
 #[derive(Clone, Copy, Debug)]
@@ -32,7 +35,7 @@ pub fn dependencies(
     id: InstanceId,
     limits: EdgeLimits,
 ) -> Vec<InstanceId> {
-    let Some(known) = view.replica(observer).instances.get(id) else { return Vec::new() };
+    let Some(known) = view.known_at(observer, id) else { return Vec::new() };
     let mut found = Vec::new();
     for last in known.attributes.deps.iter() {
         if last.replica.index() >= view.config.replicas() {
@@ -49,11 +52,11 @@ pub fn dependencies(
 /// Whether `id` depends on `on`, as `observer` has them. An unknown instance may interfere, and counts.
 /// A truncated one does not: the prefixes of every later command cover it.
 pub fn depends(view: &View, observer: ReplicaId, id: InstanceId, on: InstanceId) -> bool {
-    let ReplicaView { instances, truncated, .. } = view.replica(observer);
-    let Some(known) = instances.get(id) else { return false };
-    let interferes = match instances.get(on) {
+    let Some(known) = view.known_at(observer, id) else { return false };
+    let interferes = match view.known_at(observer, on) {
         Some(other) => known.payload.interferes_with(&other.payload),
-        None => !truncated.contains(on),
+        None if view.config.external => known.attributes.deps.last(on.replica) == Some(on.slot),
+        None => !view.replica(observer).truncated.contains(on),
     };
     id != on && known.attributes.deps.contains(on) && interferes
 }
@@ -61,17 +64,20 @@ pub fn depends(view: &View, observer: ReplicaId, id: InstanceId, on: InstanceId)
 /// Returns the first instance of each row that depends on `id`, as `observer` has them. Examines
 /// only slots near that of `id`.
 pub fn dependents(view: &View, observer: ReplicaId, id: InstanceId) -> Vec<InstanceId> {
-    let instances = &view.replica(observer).instances;
-    let Some(known) = instances.get(id) else { return Vec::new() };
+    let Some(known) = view.known_at(observer, id) else { return Vec::new() };
     let rows = ReplicaId::all(view.config.replicas());
     let first = rows.filter_map(|row| {
+        // The PreAccept of a leader reveals each instance of its row.
+        let instances = &view.replica(if view.config.external { row } else { observer }).instances;
         let near = instances.row_from(row, id.slot.saturating_sub(EdgeLimits::NEAR.slots));
-        let mut dependents = near.take(2 * DEPENDENTS_NEAR).filter(|(slot, other)| {
-            InstanceId::new(row, *slot) != id
-                && other.attributes.deps.contains(id)
-                && other.payload.interferes_with(&known.payload)
-        });
-        dependents.next().map(|(slot, _)| InstanceId::new(row, slot))
+        let mut near = near.take(2 * DEPENDENTS_NEAR).map(|(slot, _)| InstanceId::new(row, slot));
+        near.find(|other| {
+            *other != id
+                && view.known_at(observer, *other).is_some_and(|other| {
+                    other.attributes.deps.contains(id)
+                        && other.payload.interferes_with(&known.payload)
+                })
+        })
     });
     first.collect()
 }

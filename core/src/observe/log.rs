@@ -193,6 +193,15 @@ impl Entry {
         self.step.effects.iter().filter_map(Effect::event)
     }
 
+    /// Returns what a replica of another implementation does in a step without a visible input: it
+    /// `sends` or `answers`. Such a step is recorded as [`StepInput::Wake`], but no timer need have
+    /// fired. None for all other steps.
+    pub fn unprompted(&self) -> Option<&'static str> {
+        let answers = || matches!(self.step.effects.first(), Some(Effect::Reply(_)));
+        let is_unprompted = self.inferred && matches!(self.step.input, StepInput::Wake);
+        is_unprompted.then(|| if answers() { "answers" } else { "sends" })
+    }
+
     /// Returns the message of the input, if no entry of the log has sent it.
     pub fn unseen_message(&self) -> Option<&Envelope> {
         self.step.input.message().filter(|_| self.cause.is_none())

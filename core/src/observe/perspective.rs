@@ -24,6 +24,12 @@ impl View {
         self.replica(self.best_informed(id)?).instance(id)
     }
 
+    /// Returns an instance as `observer` has it. A replica of another implementation does not reveal
+    /// all that it learns, so the messages of all replicas count there.
+    pub fn known_at(&self, observer: ReplicaId, id: InstanceId) -> Option<&InstanceView> {
+        if self.config.external { self.best_known(id) } else { self.replica(observer).instance(id) }
+    }
+
     /// Returns the replica that knows most about the execution order: the one that has executed the
     /// most instances.
     pub fn furthest(&self) -> ReplicaId {

@@ -173,7 +173,7 @@ impl ReplicaView {
         for event in entry.events() {
             self.record_history(entry.id, event);
             match event {
-                Event::Status(change) => self.change(entry.id, change),
+                Event::Status(change) => self.change(entry, change),
                 Event::Executed { instance, payload, results, order, component } => {
                     self.write(payload, results);
                     self.execute(entry.id, *instance, *order, component.members());
@@ -225,7 +225,7 @@ impl ReplicaView {
         }
     }
 
-    fn change(&mut self, entry: EntryId, change: &StatusChange) {
+    fn change(&mut self, entry: &Entry, change: &StatusChange) {
         self.open.insert(change.instance);
         let before = self.instances.get(change.instance);
         if let Some(before) = before {
@@ -239,11 +239,12 @@ impl ReplicaView {
             payload: change.payload.clone(),
             attributes: change.after,
             path: change.path(),
-            since: entry,
+            since: entry.id,
             cause: Some(change.cause.clone()),
             known,
+            // An inferred step has the time at which the monitor relayed its messages.
             committed_after: Some(known)
-                .filter(|_| change.to.is_committed())
+                .filter(|_| change.to.is_committed() && !entry.inferred)
                 .and_then(|known| self.measured_since(known)),
             executed_after: None,
             order: None,

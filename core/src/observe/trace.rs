@@ -140,6 +140,13 @@ impl fmt::Display for TraceLine {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let replica = self.replica();
         match self.part() {
+            // The protocol requires a durable state, but no message shows it.
+            TracePart::Input(input @ (StepInput::Crash | StepInput::Restart))
+                if self.entry.inferred =>
+            {
+                fmt_input(f, replica, input)?;
+                f.write_str(" [assumed]")
+            }
             TracePart::Input(input) => fmt_input(f, replica, input),
             TracePart::Effect(Effect::Send(Envelope { id, to, message })) => {
                 write!(f, "{replica} → {to} {message} [{id}]")

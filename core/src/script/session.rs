@@ -490,7 +490,11 @@ fn status(view: &View, instance: Option<InstanceId>) -> Vec<String> {
 fn replica_status(view: &View, id: ReplicaId) -> String {
     let replica = view.replica(id);
     let phases = [Phase::PreAccepted, Phase::Accepted, Phase::Committed, Phase::Executed];
-    let phases = phases.map(|phase| format!("{phase}={}", replica.in_phase(phase))).join(" ");
+    let phases = phases.map(|phase| format!("{phase}={}", replica.in_phase(phase)));
+    if view.config.external {
+        return format!("{id} {} executed=? store=? [inferred]", phases[..3].join(" "));
+    }
+    let phases = phases.join(" ");
     let store = replica.store.iter();
     let store: Vec<_> =
         store.map(|(key, value)| format!("{}={}", text(key.as_bytes()), text(value))).collect();
@@ -511,6 +515,9 @@ fn replica_status(view: &View, id: ReplicaId) -> String {
 
 /// Formats the execution order at each replica.
 fn order(view: &View) -> Vec<String> {
+    if view.config.external {
+        return vec!["unknown: the executions of these replicas are not visible".to_owned()];
+    }
     let line = |id: ReplicaId| {
         let instances = view.replica(id).instances.iter();
         let mut executed: Vec<_> =

@@ -21,12 +21,15 @@ pub struct StoreDigests {
     known: Vec<(u64, u64)>,
     /// The time at which large stores were last read.
     read: Option<Duration>,
+    /// Whether the replicas are another implementation, whose stores the monitor cannot see.
+    are_unknown: bool,
 }
 
 impl StoreDigests {
     /// Updates the digests of small stores. `switches` is the number of switches between clusters so
     /// far: the digests of another cluster are discarded.
     pub fn sync(&mut self, view: &View, switches: u64) {
+        self.are_unknown = view.config.external;
         if self.switches != switches {
             self.switches = switches;
             self.keys_at = u64::MAX;
@@ -92,8 +95,11 @@ impl StoreDigests {
         changed
     }
 
-    /// Returns the digest of a replica's store. None if the store is empty.
+    /// Returns the digest of a replica's store: `?` if it is unknown, None if it is empty.
     pub fn of(&self, replica: ReplicaId) -> Option<String> {
+        if self.are_unknown {
+            return Some("?".to_owned());
+        }
         let (_, digest) = self.known.get(replica.index())?;
         (*digest != EMPTY).then(|| format!("{:05x}", digest & 0x000f_ffff))
     }

@@ -20,6 +20,9 @@ pub fn counts(cx: &Context, id: ReplicaId, columns: [usize; COUNTED.len()]) -> V
     let theme = cx.theme();
     let replica = cx.view.replica(id);
     let count = |(phase, columns): (Phase, usize)| {
+        if phase == Phase::Executed && cx.view.config.external {
+            return number("?", columns, theme.dim());
+        }
         let count = replica.in_phase(phase);
         let style = if count == 0 { theme.dim() } else { theme.phase(phase) };
         number(&brief(count, columns), columns, style)

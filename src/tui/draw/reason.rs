@@ -37,6 +37,9 @@ fn sentence(cause: &Cause) -> String {
             format!("fast path, {acceptor} is the only acceptor.")
         }
         Cause::FastQuorum { equal } => format!("fast path, {equal} recorded exactly the proposal."),
+        Cause::SlowPath { votes, .. } if votes.is_empty() => {
+            "slow path, for a reason that no message shows.".to_owned()
+        }
         Cause::SlowPath { votes, timed_out } => match SlowPathReason::of(votes, *timed_out) {
             SlowPathReason::Differ => "slow path, the replies differ from the proposal.",
             SlowPathReason::TimedOut => "slow path, no fast quorum replied in time.",

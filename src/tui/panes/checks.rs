@@ -150,7 +150,9 @@ impl Pane for ChecksPane {
         let mut lines = vec![format!("{}: {}", property.name(), property.summary())];
         lines.extend(cx.checks.violations_of(property).map(line));
         if lines.len() == 1 {
-            lines.push("  no violation found".to_owned());
+            let result =
+                if is_checked(cx, property) { "no violation found" } else { "not checked" };
+            lines.push(format!("  {result}"));
         }
         Some(lines.join("\n"))
     }
@@ -179,6 +181,10 @@ impl Pane for ChecksPane {
         let (columns, height) = (usize::from(detail.width), usize::from(detail.height));
         draw_lines(frame, detail, about(self.selected(cx), cx, columns, height));
     }
+}
+
+fn is_checked(cx: &Context, property: Property) -> bool {
+    !matches!(cx.checks.status(property), PropertyStatus::Unknown | PropertyStatus::HeldAt(0))
 }
 
 /// Returns how many of `height` rows describe the selected property.
@@ -226,9 +232,11 @@ fn about(property: Property, cx: &Context, columns: usize, rows: usize) -> Vec<L
     let styled = |line: String| Line::styled(format!(" {line}"), theme.text());
     let mut violations = cx.checks.violations_of(property).peekable();
     if violations.peek().is_none() {
-        lines.extend(
-            text::wrap(&property.description(), columns.saturating_sub(2)).into_iter().map(styled),
-        );
+        let mut about = property.description();
+        if cx.view.config.external && !is_checked(cx, property) {
+            about.insert_str(0, "Not checked: the executions of these replicas are not visible. ");
+        }
+        lines.extend(text::wrap(&about, columns.saturating_sub(2)).into_iter().map(styled));
     }
     for violation in violations {
         lines.push(Line::styled(format!(" {}", found_at(cx, violation)), theme.bad()));

@@ -47,8 +47,9 @@ struct ClientActivity {
     repeated: u64,
     /// How many requests remained unanswered, because their replica crashed.
     failed: u64,
-    /// The last answers with their latencies, the newest first.
-    answers: VecDeque<(Duration, String)>,
+    /// The last answers with their latencies, the newest first. The steps of another implementation
+    /// have only the times at which the monitor relayed them, so their latencies are unknown.
+    answers: VecDeque<(Option<Duration>, String)>,
 }
 
 impl ClientActivity {
@@ -58,11 +59,11 @@ impl ClientActivity {
         self.replica = replica;
     }
 
-    fn answer(&mut self, reply: &event::Reply, now: Time) {
+    fn answer(&mut self, reply: &event::Reply, now: Option<Time>) {
         let Some((_, since)) = self.waiting.remove(&reply.command.request.number) else { return };
         self.answered += 1;
         let answer = format!("{} = {}", reply.command, reply.outcome);
-        self.answers.push_front((now.since(since), answer));
+        self.answers.push_front((now.map(|now| now.since(since)), answer));
         self.answers.truncate(ANSWERS);
     }
 
@@ -74,9 +75,13 @@ impl ClientActivity {
 
     /// Returns the latencies of the last answers.
     fn latencies(&self) -> String {
-        let latencies = self.answers.iter().map(|(latency, _)| text::duration(*latency));
+        let latencies = self.answers.iter().map(|(latency, _)| took(*latency));
         latencies.collect::<Vec<_>>().join(" ")
     }
+}
+
+fn took(latency: Option<Duration>) -> String {
+    latency.map_or_else(|| "?".to_owned(), text::duration)
 }
 
 impl ClientsPane {
@@ -112,7 +117,7 @@ impl ClientsPane {
             if let Effect::Reply(reply) = effect
                 && let Some(client) = self.clients.get_mut(&reply.command.request.client)
             {
-                client.answer(reply, now);
+                client.answer(reply, (!entry.inferred).then_some(now));
             }
         }
     }
@@ -172,8 +177,7 @@ impl Pane for ClientsPane {
         let (client, history) = listed.get(self.list.selected)?;
         let waiting = counted(history.waiting.len(), "waiting request");
         let answers = history.answers.iter();
-        let answers =
-            answers.map(|(took, answer)| format!("\n  {} {answer}", text::duration(*took)));
+        let answers = answers.map(|(latency, answer)| format!("\n  {} {answer}", took(*latency)));
         Some(format!(
             "{client}: {waiting}, {} answered{}",
             history.answered,

@@ -186,7 +186,12 @@ fn of_entry(cx: &Context, entry: &Entry, columns: usize) -> Vec<Line<'static>> {
 
 fn headline(entry: &Entry) -> Vec<String> {
     let replica = entry.step.replica;
+    if let Some(action) = entry.unprompted() {
+        return vec![format!("{replica} {action}"), "the cause is not visible".to_owned()];
+    }
     match &entry.step.input {
+        StepInput::Crash if entry.inferred => vec![format!("the process of {replica} ends")],
+        StepInput::Restart if entry.inferred => vec![format!("{replica} starts again")],
         StepInput::Propose(commands) => {
             let commands: Vec<String> = commands.iter().map(ToString::to_string).collect();
             vec![format!("client → {replica}"), commands.join("; ")]
@@ -231,7 +236,9 @@ fn times(cx: &Context, entry: &Entry) -> Vec<String> {
 /// Returns the phase, the attributes and the cause of a change.
 fn changed(cx: &Context, change: &StatusChange, columns: usize) -> Vec<Line<'static>> {
     let theme = cx.theme();
-    let mut facts = vec![format!("{} {} → {}", change.instance, change.from, change.to)];
+    // An inferred change has only the phase of the last message before it.
+    let from = if cx.view.config.external { String::new() } else { format!("{} ", change.from) };
+    let mut facts = vec![format!("{} {from}→ {}", change.instance, change.to)];
     if change.from == Phase::Initial {
         facts.push(change.after.to_string());
     } else {

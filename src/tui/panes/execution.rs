@@ -19,6 +19,7 @@ use ratatui::text::{Line, Span};
 use crate::check::Property;
 use crate::epaxos::id::{InstanceId, ReplicaId};
 use crate::epaxos::instance::Phase;
+use crate::observe::count::counted;
 use crate::observe::view::View;
 use crate::tui::area::{take_bottom, take_top};
 use crate::tui::command::UiCommand;
@@ -114,8 +115,13 @@ impl Pane for ExecutionPane {
         let (count, executed) = (list.len(view), list.executed(view));
         // Without a chosen observer, the list shows the replica that has executed the most.
         let chosen = if cx.selection.observer.is_some() { "" } else { ", most advanced" };
-        let title = list.filter.title(&format!("Execution order at {observer}{chosen}"));
-        let remark = format!("{executed} executed, {} waiting", count - executed);
+        let (title, remark) = if view.config.external {
+            ("Execution order unknown".to_owned(), counted(count, "instance"))
+        } else {
+            let remark = format!("{executed} executed, {} waiting", count - executed);
+            (format!("Execution order at {observer}{chosen}"), remark)
+        };
+        let title = list.filter.title(&title);
         let mut rows = framed(frame, place, cx.theme(), &title, &remark);
         let heading = take_top(&mut rows, HEADINGS);
         let below = footer_height(rows.height);
@@ -153,6 +159,7 @@ impl ExecutionPane {
 
 /// Returns an instance with its position in the execution order of a replica.
 fn as_text(view: &View, observer: ReplicaId, id: InstanceId) -> Option<String> {
+    let observer = if view.config.external { view.best_informed(id)? } else { observer };
     let known = view.replica(observer).instances.get(id)?;
     let order = known.order.map(|order| format!("position {order}"));
     let order = order.unwrap_or_else(|| known.phase.to_string());
@@ -194,8 +201,8 @@ struct ExecutionColumns {
 impl ExecutionColumns {
     fn of(cx: &Context, width: usize, lanes: usize, seen: &[InstanceId]) -> Self {
         let replicas = cx.view.config.replicas();
-        let instances = &cx.view.replica(cx.selection.order_observer()).instances;
-        let known = || seen.iter().filter_map(|id| instances.get(*id));
+        let observer = cx.selection.order_observer();
+        let known = || seen.iter().filter_map(|id| cx.view.known_at(observer, *id));
         let orders = known().filter_map(|known| known.order);
         let order = column(orders.map(|order| order.to_string()), ORDER);
         let seq = column(known().map(|known| known.attributes.seq.to_string()), SEQ);
@@ -234,14 +241,14 @@ impl ExecutionColumns {
         let selected = cx.selection.instance == Some(id);
         let observer = cx.selection.order_observer();
         // An instance that the observer does not know appears as another replica knows it.
-        let here = cx.view.replica(observer).instance(id);
+        let here = cx.view.known_at(observer, id);
         let known = here.or_else(|| cx.view.instance(id).into_iter().flatten().next());
         let Some(known) = known else {
             return Line::styled(format!(" {observer} does not know {id}"), theme.dim());
         };
-        let order = here
-            .and_then(|here| here.order)
-            .map_or_else(|| "-".to_owned(), |order| order.to_string());
+        let unexecuted = if cx.view.config.external { "?" } else { "-" };
+        let order = here.and_then(|here| here.order);
+        let order = order.map_or_else(|| unexecuted.to_owned(), |order| order.to_string());
         let mark = if selected { glyphs::SELECTED } else { " " };
         let mut spans = vec![
             whole(mark, 1, theme.accent()),
@@ -287,6 +294,10 @@ fn bracket(component: Option<&[InstanceId]>, id: InstanceId) -> &'static str {
 /// Returns whether all replicas have the same order, and which instances wait.
 fn summary(cx: &Context, columns: usize, rows: usize) -> Vec<Line<'static>> {
     let theme = cx.theme();
+    if cx.view.config.external {
+        let unknown = " the executions of these replicas are not visible";
+        return vec![Line::styled(text::cut(unknown, columns), theme.dim())];
+    }
     let (same, style) = match cx.checks.status(Property::Order) {
         PropertyStatus::Broken => ("interfering commands have DIFFERENT orders", theme.bad()),
         PropertyStatus::HeldAt(0) => ("the orders of the replicas are not compared", theme.dim()),

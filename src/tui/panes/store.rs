@@ -117,6 +117,12 @@ impl Pane for StorePane {
 
     fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
         let theme = cx.theme();
+        if cx.view.config.external {
+            let rows = framed(frame, place, theme, "Stores", "unknown");
+            let lines = text::wrap(UNKNOWN, usize::from(rows.width).saturating_sub(2)).into_iter();
+            let lines = lines.map(|line| Line::styled(format!(" {line}"), theme.dim()));
+            return draw_lines(frame, rows, lines.collect());
+        }
         let keys = self.keys(cx);
         let stores = if cx.digests.all_equal() { "all stores equal" } else { "stores differ" };
         let remark = format!("{}, {stores}", counted(keys.len(), "key"));
@@ -186,6 +192,10 @@ fn row(cx: &Context, key: &Key, selected: bool, columns: &StoreColumns) -> Line<
     }
     Line::from(spans).style(if selected { theme.strong() } else { Style::new() })
 }
+
+/// The text in place of the stores of another implementation.
+const UNKNOWN: &str = "The monitor sees only the messages of these replicas, not their stores. To \
+                       read a key at a replica, type a command such as get x @R1.";
 
 /// The number of rows with the titles of the columns.
 const HEADINGS: u16 = 1;

@@ -120,7 +120,7 @@ impl ExecutionList {
     /// does not know.
     fn find_unknown_here(&mut self, view: &View) {
         self.unknown_here.clear();
-        if self.requested_observer.is_some() {
+        if self.requested_observer.is_some() && !view.config.external {
             return;
         }
         let own = &view.replica(self.observer).instances;
