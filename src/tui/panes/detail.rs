@@ -258,7 +258,9 @@ fn agreement(cx: &Context, known: &[Option<&InstanceView>]) -> Option<Line<'stat
     let same = decided
         .iter()
         .all(|other| other.attributes == first.attributes && other.payload == first.payload);
-    Some(if same {
+    Some(if same && cx.view.config.external {
+        Line::styled("each row is as of the replica's last message", theme.dim())
+    } else if same {
         Line::styled(
             format!("same decision on {}/{} replicas", decided.len(), known.len()),
             theme.dim(),
@@ -274,8 +276,12 @@ fn why(cx: &Context, id: InstanceId, columns: usize) -> Vec<Line<'static>> {
     let Some(replica) = observer(&cx.view, id, cx.selection.observer) else { return Vec::new() };
     let Some(instance) = cx.view.replica(replica).instances.get(id) else {
         let truncated = cx.view.replica(replica).truncated.contains(id);
-        let sentence =
-            if truncated { "has executed and truncated it." } else { "does not know it." };
+        let unknown = if cx.view.config.external {
+            "has not revealed its state."
+        } else {
+            "does not know it."
+        };
+        let sentence = if truncated { "has executed and truncated it." } else { unknown };
         return vec![Line::styled(format!("{replica} {sentence}"), theme.dim())];
     };
     let mut lines = Vec::new();
@@ -285,7 +291,7 @@ fn why(cx: &Context, id: InstanceId, columns: usize) -> Vec<Line<'static>> {
         );
     };
     // For the slow path, the list of votes is clearer than a sentence.
-    if let Some(votes) = slow_votes(cx, id) {
+    if let Some(votes) = slow_votes(cx, id).filter(|votes| !votes.is_empty()) {
         let phase =
             if instance.phase == Phase::Executed { Phase::Committed } else { instance.phase };
         let what = format!("{phase} at {replica}: {}", reason::since(instance));

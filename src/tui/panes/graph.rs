@@ -233,7 +233,7 @@ fn matrix(cx: &Context, id: InstanceId, columns: usize) -> Vec<Line<'static>> {
     heading.extend(shown.iter().map(|id| cell(&id.to_string(), wide, theme.heading())));
     let mut lines = vec![Line::from(heading)];
     for member in shown {
-        let known = cx.view.replica(observer).instances.get(*member);
+        let known = cx.view.known_at(observer, *member);
         let seq = known.map_or(0, |known| known.attributes.seq);
         let name = if *member == id { theme.selection() } else { theme.strong() };
         let mut spans = vec![
@@ -269,6 +269,9 @@ fn matrix(cx: &Context, id: InstanceId, columns: usize) -> Vec<Line<'static>> {
 /// wait for.
 fn waiting(cx: &Context, columns: usize) -> Vec<Line<'static>> {
     let theme = cx.theme();
+    if cx.view.config.external {
+        return vec![Line::styled("Unknown: executions are not visible.", theme.dim())];
+    }
     let mut lines = Vec::new();
     for id in ReplicaId::all(cx.view.config.replicas()) {
         let replica = cx.view.replica(id);
