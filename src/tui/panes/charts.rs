@@ -77,7 +77,8 @@ impl Pane for ChartsPane {
                 Plot::Counts(counts) => bars(frame, area, &counts, style, cx),
             };
             if drawn.is_none() {
-                frame.render_widget(Line::styled("no values yet", theme.dim()), area);
+                let none = if cx.view.config.external { "unknown" } else { "no values yet" };
+                frame.render_widget(Line::styled(none, theme.dim()), area);
             }
         }
     }

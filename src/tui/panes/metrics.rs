@@ -166,7 +166,11 @@ fn message_rows(cx: &Context, total: &Counters, width: usize) -> Vec<Line<'stati
 /// Returns the tables of the other counters. The heading of each says what it counts.
 fn event_rows(cx: &Context, total: &Counters, width: usize) -> Vec<Line<'static>> {
     let mut table = MetricsTable::new(cx, total, width);
-    table.plain_rows();
+    table.plain_rows(cx.view.config.external);
+    if cx.view.config.external {
+        table.lines.push(Line::styled("the other counters are unknown", cx.theme().dim()));
+        return table.lines;
+    }
     table.heading("ignored messages");
     // These reasons are rare, and appear only after they have occurred.
     let rare = [Reason::TooFarAhead, Reason::NoRoom, Reason::Lagging];
@@ -212,10 +216,15 @@ impl<'a> MetricsTable<'a> {
     }
 
     /// Adds a row for each counter that is a single number, under the heading of its unit.
-    fn plain_rows(&mut self) {
+    /// `inferred` omits the unknown ones.
+    fn plain_rows(&mut self, inferred: bool) {
+        let is_known = |name: &str| !inferred || Counters::is_inferable(name);
         let each: Vec<_> = self.each.iter().map(|counters| counters.plain()).collect();
         for (unit, names) in UNITS {
-            self.heading(unit);
+            let names: Vec<_> = names.iter().copied().filter(|name| is_known(name)).collect();
+            if !names.is_empty() {
+                self.heading(unit);
+            }
             let plain = self.total.plain().into_iter().enumerate();
             for (index, (name, all)) in plain.filter(|(_, (name, _))| names.contains(name)) {
                 let each: Vec<u64> = each.iter().map(|counters| counters[index].1).collect();
@@ -249,10 +258,11 @@ fn execution_rate(rate: &Rate, cx: &Context, columns: usize) -> Line<'static> {
         let level = executed.saturating_mul(levels).div_ceil(most);
         glyphs::BARS[usize::try_from(level).unwrap_or(0).min(glyphs::BARS.len() - 1)]
     };
+    let now = if cx.view.config.external { "?".to_owned() } else { format!("{now}/s") };
     let bars: String = shown.iter().rev().map(|executed| bar(*executed)).collect();
     Line::from(vec![
         cell("executed", NAMES - 2, theme.text()),
-        number(&format!("{now}/s"), NUMBER, theme.strong()),
+        number(&now, NUMBER, theme.strong()),
         Span::styled("  instances", theme.text()),
         Span::styled(format!("  {bars}"), theme.accent()),
     ])

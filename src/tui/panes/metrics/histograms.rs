@@ -12,6 +12,9 @@ use crate::tui::theme::Theme;
 /// Returns the table. Only its leader measures a command, so the latencies are those of all replicas.
 /// Every replica executes each component, so the sizes are those of one replica.
 pub fn lines(cx: &Context, total: &Counters) -> Vec<Line<'static>> {
+    if cx.view.config.external {
+        return vec![Line::styled("latencies and components are unknown", cx.theme().dim())];
+    }
     let (theme, at) = (cx.theme(), cx.view.furthest_replica());
     let Counters { components, chain_depth, .. } = &cx.view.replica(at).counters;
     let mut sizes = Histogram::new_from(chain_depth);
