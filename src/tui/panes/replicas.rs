@@ -107,6 +107,7 @@ impl Pane for ReplicasPane {
             (None, false) => "DOWN",
         };
         let phases = Phase::ALL.into_iter().filter(|phase| *phase != Phase::Initial);
+        let phases = phases.filter(|phase| *phase != Phase::Executed || !cx.view.config.external);
         let counts = phases.map(|phase| format!("{} {phase}", replica.in_phase(phase)));
         let inbox = cx.held.to(id);
         let timer = replica.timer.map_or_else(String::new, |(_, timer)| format!(", next {timer}"));
@@ -178,10 +179,12 @@ fn row(cx: &Context, id: ReplicaId, selected: bool, focused: bool) -> Line<'stat
         // The only timer of a lagging replica belongs to its request for a snapshot.
         (Some(_), _) => ("LAGGING".to_owned(), theme.bad()),
         (None, Some((_, timer))) => (timer.to_string(), theme.text()),
+        (None, None) if cx.view.config.external => ("?".to_owned(), theme.dim()),
         (None, None) => ("-".to_owned(), theme.dim()),
     };
     spans.extend([Span::raw(" "), whole(&timer, 14, style)]);
-    spans.push(number(&clock(replica.now.0), 8, theme.dim()));
+    let now = if cx.view.config.external { "?".to_owned() } else { clock(replica.now.0) };
+    spans.push(number(&now, 8, theme.dim()));
     let digest = cx.digests.of(id).unwrap_or_default();
     spans.extend([Span::raw(" "), whole(&digest, 5, theme.dim())]);
     row_of(theme, spans, selected && focused)

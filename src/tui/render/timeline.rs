@@ -130,7 +130,7 @@ fn cell(cx: &Context, number: u64, is_current: bool) -> TimelineCell {
         describe(cx, entry)
     } else {
         let step = cx.timeline.run_tree.step(branch, number);
-        (step.and_then(|step| words(&step.input, step.replica)), theme.dim())
+        (step.and_then(|step| words(cx, &step.input, step.replica)), theme.dim())
     };
     let fork = if cx.timeline.run_tree.is_left_at(branch, number + 1) { "Y " } else { "" };
     let span = match (words, is_current) {
@@ -146,12 +146,14 @@ fn cell(cx: &Context, number: u64, is_current: bool) -> TimelineCell {
 }
 
 /// Returns the words for the input of a replica. `None` for a delivery.
-fn words(input: &ReplayInput, replica: ReplicaId) -> Option<String> {
+fn words(cx: &Context, input: &ReplayInput, replica: ReplicaId) -> Option<String> {
     let event = match input {
         ReplayInput::Deliver(_) => return None,
         ReplayInput::Propose(commands) => return Some(proposal(commands)),
         ReplayInput::Drop(_) | ReplayInput::Lose(_) => return Some("lost".to_owned()),
         ReplayInput::Duplicate(..) => return Some("duplicate".to_owned()),
+        // Another implementation has sent something, for a reason that is not visible.
+        ReplayInput::Wake if cx.view.config.external => return None,
         ReplayInput::Wake => "timer",
         ReplayInput::Crash | ReplayInput::Panic(_) | ReplayInput::Failed(_) => "crash",
         ReplayInput::Restart => "restart",
@@ -198,7 +200,7 @@ fn describe(cx: &Context, entry: &Entry) -> (Option<String>, Style) {
         StepInput::Duplicate(..) | StepInput::Wake | StepInput::Show(_) => theme.notable(),
         StepInput::Restart | StepInput::Reconnect(_) | StepInput::Load(_) => theme.good(),
     };
-    (words(&ReplayInput::of(&entry.step.input), entry.step.replica), style)
+    (words(cx, &ReplayInput::of(&entry.step.input), entry.step.replica), style)
 }
 
 /// Whether the change takes a decision, instead of learning it from another replica.

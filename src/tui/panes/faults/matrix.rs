@@ -139,6 +139,7 @@ fn timer(cx: &Context, id: ReplicaId, room: usize) -> (String, Style) {
     let theme = cx.theme();
     let replica = cx.view.replica(id);
     match (replica.timer, &replica.panic) {
+        _ if replica.up && cx.view.config.external => ("?".to_owned(), theme.dim()),
         _ if replica.up && replica.timer.is_none() => ("-".to_owned(), theme.dim()),
         (_, Some(_)) => ("DOWN, failed".to_owned(), theme.bad()),
         (None, None) => ("DOWN".to_owned(), theme.bad()),

@@ -69,6 +69,7 @@ fn replica(cx: &Context, id: ReplicaId) -> String {
             let key = cx.key(KeyContext::Normal, UiCommand::Wake);
             format!("next timer {timer}, {key} fires it")
         }
+        None if cx.view.config.external => "its timers are unknown".to_owned(),
         None => "no timer".to_owned(),
     };
     let held = match cx.held.to(id) {

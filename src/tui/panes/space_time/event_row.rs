@@ -145,6 +145,9 @@ impl EventDrawing<'_> {
             StepInput::Drop(envelope) => self.message(buffer, envelope, Fate::Dropped),
             StepInput::Duplicate(envelope, _) => self.message(buffer, envelope, Fate::Duplicated),
             StepInput::Lose(envelope) => self.message(buffer, envelope, Fate::Lost),
+            StepInput::Wake if self.entry.inferred => {
+                self.local(buffer, "·", self.entry.unprompted().unwrap_or_default(), true);
+            }
             StepInput::Wake => {
                 let timers = self.entry.events().filter_map(|event| match event {
                     Event::TimerFired(timer) => Some(timer.to_string()),
