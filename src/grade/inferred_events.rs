@@ -75,8 +75,8 @@ impl InferredEvents {
                 let (id, ballot) = (message.instance, message.ballot);
                 let voted = (message.payload.clone(), message.attributes);
                 self.ballots.entry((id, ballot)).or_insert(voted);
-                let votes = self.votes_behind(id, message.attributes);
-                let slow_path = Cause::SlowPath { votes, timed_out: false };
+                let replies = self.votes_behind(id, message.attributes);
+                let slow_path = Cause::SlowPath { votes: replies, timed_out: false };
                 let cause =
                     if ballot.is_initial() { slow_path } else { Cause::Accept { from: sender } };
                 let record = (Phase::Accepted, ballot, message.attributes);

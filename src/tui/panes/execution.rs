@@ -295,8 +295,12 @@ fn bracket(component: Option<&[InstanceId]>, id: InstanceId) -> &'static str {
 fn summary(cx: &Context, columns: usize, rows: usize) -> Vec<Line<'static>> {
     let theme = cx.theme();
     if cx.view.config.external {
-        let unknown = " the executions of these replicas are not visible";
-        return vec![Line::styled(text::cut(unknown, columns), theme.dim())];
+        let notes = [
+            " the executions of these replicas are not visible",
+            " each letter is as of the replica's last message",
+        ];
+        let notes = notes.into_iter().take(rows);
+        return notes.map(|note| Line::styled(text::cut(note, columns), theme.dim())).collect();
     }
     let (same, style) = match cx.checks.status(Property::Order) {
         PropertyStatus::Broken => ("interfering commands have DIFFERENT orders", theme.bad()),

@@ -47,6 +47,9 @@ fn a_user_steps_replicas_in_python() {
         monitor.keys("n");
         monitor.wait("put x 1 = ok");
         monitor.wait("decisions ok");
+        monitor.keys("5");
+        monitor.wait("not their stores");
+        monitor.keys("1");
 
         // The past is visible, but no branch can begin there.
         monitor.command("goto #0");
