@@ -202,7 +202,7 @@ fn compare_names_the_divergence_of_two_branches() {
     assert!(screen.contains("main has no parent branch"), "{screen}");
     command(&mut user, "what-if #2 delay as late");
     let screen = command(&mut user, "compare");
-    assert!(screen.contains("The first 2 steps are identical. At #2"), "{screen}");
+    assert!(screen.contains("The branches diverge after 2 common steps. At #2"), "{screen}");
     assert!(screen.contains("≠ path"), "{screen}");
     user.press("Esc");
     let same = command(&mut user, "compare late main");
@@ -219,6 +219,18 @@ fn compare_names_the_divergence_of_two_branches() {
     }
     let first = first(&user).unwrap_or_else(|| user.text());
     assert_eq!(first.matches(" ← ").count(), 2, "{first}");
+}
+
+#[test]
+fn compare_begins_with_the_differences() {
+    let lines = ["burst 60 keys=60", "settle", "pause", "put x 1 @R0", "put x 2 @R4"];
+    let mut user = User::with(ScriptedCluster::after(&lines), LARGE);
+    let steps = live_len(&user);
+    command(&mut user, "step all");
+    command(&mut user, &format!("what-if #{steps} delay as late"));
+    let screen = command(&mut user, "compare");
+    assert!(screen.contains("R4.12 put x 2") && screen.contains("≠ path"), "{screen}");
+    assert!(screen.contains("60 identical instances: R0.0 R0.1 "), "{screen}");
 }
 
 /// Branches with the same steps at different times are identical.

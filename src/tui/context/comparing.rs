@@ -65,57 +65,58 @@ impl Context {
     }
 }
 
-/// Formats the comparison in two columns, and marks the differences.
+/// Formats the comparison in two columns: the first step that differs, the values that differ, one line
+/// for all that is identical, and the later steps.
 fn lines(comparison: &Comparison, names: &[String; 2], width: usize) -> Vec<String> {
-    let mut lines = match comparison.diverged_at {
-        None => vec!["The branches are identical.".to_owned()],
-        Some(at) => {
-            let steps = comparison
-                .at_divergence
-                .clone()
-                .map(|sentence| sentence.unwrap_or_else(|| "the branch has ended.".to_owned()));
-            let first = match at {
-                0 => "The first step differs.".to_owned(),
-                1 => "The first step is identical.".to_owned(),
-                at => format!("The first {at} steps are identical."),
-            };
-            vec![
-                format!("{first} At #{at}:"),
-                format!("  {}: {}", names[0], steps[0]),
-                format!("  {}: {}", names[1], steps[1]),
-            ]
-        }
-    };
+    let mut lines = divergence(comparison, names);
     let label = 21;
     let column = width.saturating_sub(label + 4) / 2;
     let fit = |words: &str| text::left(&text::cut(words, column), column);
-    let line = |mark: &str, what: &str, values: [&str; 2]| {
-        format!("{mark} {} {} {}", text::left(what, label), fit(values[0]), fit(values[1]))
-            .trim_end()
-            .to_owned()
+    let line = |mark: &str, what: &str, [one, other]: &[String; 2]| {
+        let line = format!("{mark} {} {} {}", text::left(what, label), fit(one), fit(other));
+        line.trim_end().to_owned()
     };
-    lines.push(String::new());
-    lines.push(line(" ", "≠ marks a difference", [&names[0], &names[1]]));
-    let mut instance = None;
-    for row in &comparison.rows {
-        let ComparisonRow { label: what, values, .. } = row;
-        if row.instance != instance {
-            instance = row.instance;
-            let all = comparison.rows.iter().filter(|other| other.instance == instance);
-            let differs = all.filter(|other| other.differs()).count();
-            lines.push(String::new());
-            let same = if differs == 0 { ": identical" } else { "" };
-            lines.push(format!("{}{same}", instance.map(|id| id.to_string()).unwrap_or_default()));
+    let groups = comparison.rows.chunk_by(|one, other| one.instance == other.instance);
+    let first_difference = |rows: &[ComparisonRow]| rows.iter().position(ComparisonRow::differs);
+    let (mut different, same): (Vec<_>, Vec<_>) =
+        groups.partition(|rows| first_difference(rows).is_some());
+    // The rows of an instance begin with its decision, which matters more than its costs.
+    different.sort_by_key(|rows| rows[0].instance.and(first_difference(rows)));
+    if !different.is_empty() {
+        lines.extend([String::new(), line(" ", "≠ marks a difference", names)]);
+    }
+    for rows in different {
+        let (differing, equal): (Vec<_>, Vec<_>) = rows.iter().partition(|row| row.differs());
+        if let Some(id) = rows[0].instance {
+            let command = if rows[0].differs() { "" } else { &rows[0].values[0] };
+            lines.push(text::cut(format!("{id} {command}").trim_end(), width));
         }
-        let all = comparison.rows.iter().filter(|other| other.instance == row.instance);
-        // If all rows of an instance are equal, the heading is enough.
-        if row.instance.is_none() || all.clone().any(ComparisonRow::differs) {
-            let mark = if row.differs() { "≠" } else { " " };
-            lines.push(line(mark, what, [&values[0], &values[1]]));
+        lines.extend(differing.iter().map(|row| line("≠", row.label, &row.values)));
+        let equal: Vec<_> = equal.iter().map(|row| row.label).collect();
+        if !equal.is_empty() {
+            lines.push(text::cut(&format!("  identical: {}", equal.join(", ")), width));
         }
+    }
+    let same: Vec<_> = same.iter().filter_map(|rows| Some(rows[0].instance?.to_string())).collect();
+    if !same.is_empty() && lines.len() > 1 {
+        let folded = format!("{}: {}", counted(same.len(), "identical instance"), same.join(" "));
+        lines.extend([String::new(), text::cut(&folded, width)]);
     }
     lines.extend(entries(comparison, names, width));
     lines
+}
+
+/// Describes the first step that differs.
+fn divergence(comparison: &Comparison, names: &[String; 2]) -> Vec<String> {
+    let before = match comparison.diverged_at {
+        None => return vec!["The branches are identical.".to_owned()],
+        Some(0) => "at their first step".to_owned(),
+        Some(at) => format!("after {}. At #{at}", counted(at, "common step")),
+    };
+    let steps = names.iter().zip(&comparison.at_divergence).map(|(name, sentence)| {
+        format!("  {name}: {}", sentence.as_deref().unwrap_or("the branch has ended."))
+    });
+    std::iter::once(format!("The branches diverge {before}:")).chain(steps).collect()
 }
 
 /// Formats the steps of both branches from the first difference on.
