@@ -78,7 +78,19 @@ pub(super) fn explain_recovery_start(
         Event::Recovering { ballot: other, .. } => *other == ballot,
         _ => false,
     };
-    let Some(began) = evidence.events(recoverer, id).find(wanted) else {
+    let began = evidence.events(recoverer, id).find(wanted);
+    if evidence.0.is_reserved(id) {
+        let leader = id.replica;
+        let text = format!(
+            "{leader} had reserved this slot when its process ended, and found no command for it on \
+             its disk. A proposal for a reserved slot can leave before it is stored, so {leader} \
+             recovers all of them when it restarts."
+        );
+        builder.add(text, ClauseLink::Replica(leader));
+        let text = format!("{recoverer} started ballot {ballot} for it.");
+        return builder.add(text, began.map(|began| ClauseLink::Entry(began.id())));
+    }
+    let Some(began) = began else {
         let text = format!(
             "{recoverer} started to recover {id} in ballot {ballot}. The log no longer shows when."
         );

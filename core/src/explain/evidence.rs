@@ -89,10 +89,11 @@ impl<'a> Evidence<'a> {
         self.0.replica(at).instance(id)
     }
 
-    /// Returns whether any replica has a history of an instance.
+    /// Returns whether any replica has a history of an instance, or has it in a snapshot.
     pub(super) fn is_known(self, id: InstanceId) -> bool {
-        self.exists(id.replica)
-            && self.replicas().any(|at| self.replica(at).history.get(id).is_some())
+        let knows =
+            |at| self.replica(at).history.get(id).is_some() || self.instance(at, id).is_some();
+        self.exists(id.replica) && self.replicas().any(knows)
     }
 
     /// Returns the replicas that have truncated an instance.

@@ -55,7 +55,14 @@ fn unexecuted_at(builder: &AnswerBuilder<'_>, id: InstanceId) -> ReplicaId {
 
 fn executed(builder: &mut AnswerBuilder<'_>, at: ReplicaId, id: InstanceId, known: &InstanceView) {
     let evidence = builder.evidence;
-    let place = match known.order.unwrap_or_default() {
+    let Some(order) = known.order else {
+        let text = format!(
+            "{at} had executed {id} before #{}, in a step that the monitor has not seen.",
+            known.since
+        );
+        return builder.add(text, ClauseLink::Entry(known.since));
+    };
+    let place = match order {
         0 => "as its first instance".to_owned(),
         before => {
             format!("after {}", counted(before, "other instance"))

@@ -43,6 +43,11 @@ pub(super) fn explain(builder: &mut AnswerBuilder<'_>, id: InstanceId) -> String
     });
     if let Some(vote) = vote {
         recovered(builder, id, vote);
+    } else if evidence.0.is_reserved(id) {
+        let ballot = evidence.instance(id.replica, id).map_or(known.ballot, |own| own.ballot);
+        ballot::explain_recovery_start(builder, id, ballot);
+        let text = "The recovery had no command to preserve, and decided a no-op.".to_owned();
+        builder.add(text, ClauseLink::Instance(id, None));
     } else {
         let text = "A recovery decided this. The log no longer shows its rule.".to_owned();
         builder.add(text, ClauseLink::Instance(id, None));

@@ -42,7 +42,7 @@ pub(super) fn explain(
     format!("Why is {} executed before {}?", names.0, names.1)
 }
 
-/// Explains the order of two instances that a replica has not both executed.
+/// Explains the order of two instances whose executions at a replica the monitor has not both seen.
 fn explain_unexecuted(
     builder: &mut AnswerBuilder<'_>,
     at: ReplicaId,
@@ -50,6 +50,17 @@ fn explain_unexecuted(
     other: InstanceId,
 ) {
     let evidence = builder.evidence;
+    // A snapshot says which instances are executed, but not in which order.
+    if evidence.is_executed(at, one) && evidence.is_executed(at, other) {
+        let text = format!("{at} has executed both, but the monitor has not seen in which order.");
+        builder.add(text, ClauseLink::Instance(one, Some(at)));
+        if let (Some(mine), Some(theirs)) =
+            (evidence.instance(at, one), evidence.instance(at, other))
+        {
+            builder.add(required((one, mine), (other, theirs), "must"), None);
+        }
+        return;
+    }
     for (id, later) in [(one, other), (other, one)] {
         if evidence.is_executed(at, id) {
             let text =

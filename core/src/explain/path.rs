@@ -7,7 +7,7 @@ use crate::epaxos::quorum::ReplicaSet;
 use crate::explain::answer::{AnswerBuilder, ClauseLink};
 use crate::explain::phrase::{named, names};
 use crate::explain::rule::explain_rule;
-use crate::explain::{ballot, progress, slow_path};
+use crate::explain::{ballot, noop, progress, slow_path};
 
 /// Adds the clauses of the answer, and returns the question as a sentence.
 pub(super) fn explain(builder: &mut AnswerBuilder<'_>, id: InstanceId) -> String {
@@ -86,6 +86,10 @@ fn recovered(builder: &mut AnswerBuilder<'_>, id: InstanceId) {
         _ => None,
     });
     let Some((count, accepted)) = count else {
+        if evidence.0.is_reserved(id) {
+            noop::explain(builder, id);
+            return;
+        }
         let text = "Another replica finished it in place of the command leader.".to_owned();
         builder.add(text, ClauseLink::Instance(id, None));
         builder.add("The log no longer shows which replica, or how.".to_owned(), None);

@@ -18,7 +18,7 @@ use crate::observe::count::counted;
 use crate::observe::log::{Entry, EntryId};
 use crate::observe::view::View;
 
-/// Describes an entry of the event log in one sentence.
+/// Describes an entry of the event log in one sentence. A second one may give the background.
 pub fn sentence(view: &View, entry: &Entry) -> String {
     line(match &entry.step.input {
         StepInput::Drop(envelope) if !was_up(view, entry) => {
@@ -46,7 +46,7 @@ pub fn sentence(view: &View, entry: &Entry) -> String {
             why.trim_end_matches('.')
         ),
         StepInput::Show(sight) => format!(
-            "The monitor follows {} again after it skipped {} to keep up.",
+            "{} reports its state, after {} that the monitor has not seen.",
             entry.step.replica,
             counted(sight.skipped, "step")
         ),
@@ -58,8 +58,17 @@ pub fn sentence(view: &View, entry: &Entry) -> String {
         | StepInput::Deliver(_)
         | StepInput::Wake
         | StepInput::Restart
-        | StepInput::Reconnect(_) => Sentence::of(Evidence(view), entry).text(),
+        | StepInput::Reconnect(_) => {
+            Sentence::of(Evidence(view), entry).text() + &reserved(view, entry)
+        }
     })
+}
+
+/// Returns a sentence about the reserved slot of a delivered message, or nothing.
+fn reserved(view: &View, entry: &Entry) -> String {
+    let id = entry.step.input.instance().filter(|id| view.is_reserved(*id));
+    let why = id.map(|id| format!(" {} had reserved {id} before a crash.", id.replica));
+    why.unwrap_or_default()
 }
 
 /// Adds the clauses of the answer, and returns the question as a sentence.
@@ -116,6 +125,7 @@ impl<'a> Sentence<'a> {
             StepInput::Deliver(envelope) if !ignored => sentence.add_message(envelope),
             StepInput::Restart => {
                 sentence.add("restarts with its durable state".to_owned());
+                sentence.add_reserved();
                 sentence.add_catch_up();
             }
             StepInput::Reconnect(peers) => {
@@ -149,6 +159,14 @@ impl<'a> Sentence<'a> {
         let asked: Vec<_> = asked.collect();
         if !asked.is_empty() {
             self.add(format!("asks {} for missed decisions", names(&asked)));
+        }
+    }
+
+    /// Adds the reserved slots that a restart recovers.
+    fn add_reserved(&mut self) {
+        let slots = self.entry.events().filter(|it| matches!(it, Event::Recovering { .. })).count();
+        if slots > 0 {
+            self.add(format!("recovers {} reserved before its crash", counted(slots, "slot")));
         }
     }
 
@@ -275,6 +293,8 @@ impl<'a> Sentence<'a> {
                     "cannot execute {instance} until it learns the decision on {on}{unseen}"
                 ));
             }
+            // `add_reserved` names all of them at once.
+            Event::Recovering { .. } if self.entry.step.input == StepInput::Restart => {}
             Event::Recovering { instance, ballot } => {
                 self.add(format!(
                     "asks all other replicas to join {ballot}, its recovery of {instance}"

@@ -29,6 +29,7 @@ pub mod query;
 pub mod replay_step;
 mod replica_view;
 pub mod schema;
+mod silence;
 pub mod topology;
 pub mod trace;
 pub mod view;

@@ -20,6 +20,7 @@ use crate::kv::Store;
 use crate::observe::cluster_event::{Effect, Snapshot, StepInput};
 use crate::observe::counters::{Counters, measured};
 use crate::observe::log::{Entry, EntryId};
+use crate::observe::silence::SignsOfLife;
 
 /// One replica as the monitor sees it.
 #[derive(Clone, Debug)]
@@ -49,8 +50,13 @@ pub struct ReplicaView {
     /// If the replica lags: the replica that reported this, and the first instance that it has
     /// truncated and this replica lacks.
     pub lagging: Option<(ReplicaId, InstanceId)>,
-    /// The replicas that do not answer this one. It sends its requests to others first.
+    /// The replicas that have not answered this one in time. It sends its requests to others first.
+    /// See also [`ReplicaView::unanswering`].
     pub silent: ReplicaSet,
+    pub(super) signs_of_life: SignsOfLife,
+    /// The slots of its row that it had reserved when its process ended, and for which its journal has
+    /// no proposal. It recovers them after its restart.
+    pub(super) reserved: BTreeSet<u64>,
     /// How many untruncated instances are in each phase, by [`Phase`] order.
     pub phases: [u64; Phase::ALL.len()],
     /// Its store.
@@ -124,6 +130,8 @@ impl ReplicaView {
             is_loaded: false,
             lagging: None,
             silent: ReplicaSet::default(),
+            signs_of_life: SignsOfLife::new(options.timeouts.resend),
+            reserved: BTreeSet::new(),
             phases: [0; Phase::ALL.len()],
             store: Store::default(),
             counters: Counters::default(),
@@ -142,6 +150,17 @@ impl ReplicaView {
     /// Returns an instance. `None` if the replica does not know it, or has truncated it.
     pub fn instance(&self, id: InstanceId) -> Option<&InstanceView> {
         self.instances.get(id).map(Box::as_ref)
+    }
+
+    /// Returns the [`silent`](Self::silent) replicas that do not answer now. The others have answered
+    /// late, or have restarted.
+    pub fn unanswering(&self) -> ReplicaSet {
+        self.signs_of_life.missing(self.silent, self.now)
+    }
+
+    /// Returns whether the replica is up, and the monitor can reach it.
+    pub fn is_available(&self) -> bool {
+        self.up && self.unreachable.is_none()
     }
 
     /// Applies a log entry of the replica.
@@ -166,7 +185,7 @@ impl ReplicaView {
                 self.panic = Some(sentence.clone());
             }
             StepInput::Restart => self.restart(),
-            StepInput::Show(snapshot) => self.show(entry.id, snapshot),
+            StepInput::Show(snapshot) => self.show(entry, snapshot),
             StepInput::Load(stored) => self.load(entry.id, stored),
             _ => {}
         }
@@ -185,12 +204,22 @@ impl ReplicaView {
                 }
                 Event::Truncated { up_to, .. } => {
                     self.truncate(up_to);
+                    self.reserved = self.reserved.split_off(&up_to.prefix(step.replica));
                     self.keeps_store = true;
                 }
                 Event::Lagging { by, instance } => self.lagging = Some((*by, *instance)),
                 Event::CaughtUp => self.lagging = None,
                 Event::SnapshotInstalled { state, .. } => self.install(entry.id, state),
-                Event::Silent { peer, .. } => _ = self.silent.insert(*peer),
+                // At its restart, a replica recovers only the slots for which it has no proposal.
+                Event::Recovering { instance, .. }
+                    if matches!(step.input, StepInput::Restart) && !entry.inferred =>
+                {
+                    self.reserved.insert(instance.slot);
+                }
+                Event::Silent { peer, .. } => {
+                    self.silent.insert(*peer);
+                    self.signs_of_life.forget(*peer);
+                }
                 Event::AnswersAgain { peer } => _ = self.silent.remove(*peer),
                 Event::Proposed { .. }
                 | Event::Repeated { .. }
@@ -202,6 +231,7 @@ impl ReplicaView {
                 | Event::Ignored { .. } => {}
             }
         }
+        self.signs_of_life.step(step, self.silent);
     }
 
     /// Applies the commands that the replica has executed to the store.
@@ -275,13 +305,23 @@ impl ReplicaView {
     }
 
     /// Replaces the view of the replica by a snapshot.
-    fn show(&mut self, entry: EntryId, snapshot: &Snapshot) {
+    fn show(&mut self, entry: &Entry, snapshot: &Snapshot) {
         let durable = snapshot.host.durable();
         self.throttled = None;
         self.up = snapshot.host.is_up();
         self.keeps_store = durable.keeps_store();
-        self.replace_log(entry, &durable.truncated, durable.instances.iter());
-        self.silent = snapshot.host.replica().map(Replica::silent).unwrap_or_default();
+        self.replace_log(entry.id, &durable.truncated, durable.instances.iter());
+        let own = durable.instances.row(entry.step.replica);
+        self.reserved = own.filter(|(_, it)| is_reserved(it)).map(|(slot, _)| slot).collect();
+        let silent = snapshot.host.replica().map(Replica::silent).unwrap_or_default();
+        for peer in silent.without(self.silent).iter() {
+            // Without a timer, the replica waits for no answer. The skipped steps may contain some.
+            match entry.step.timer {
+                None => self.signs_of_life.record(peer),
+                Some(_) => self.signs_of_life.forget(peer),
+            }
+        }
+        self.silent = silent;
         if let Some(replica) = snapshot.host.replica() {
             self.store = replica.machine().clone();
             self.executed_truncated = replica.executed();
@@ -423,6 +463,13 @@ impl ReplicaView {
     pub fn in_phase(&self, phase: Phase) -> u64 {
         self.phases[phase as usize]
     }
+}
+
+/// Returns whether an instance in a replica's own row is a reserved slot: the replica has no
+/// proposal for it, and a recovery has found no commands.
+fn is_reserved(own: &Instance) -> bool {
+    let is_empty = own.payload.as_ref().is_none_or(|payload| *payload == Payload::Noop);
+    own.initial.is_none() && is_empty && !own.ballot.is_initial()
 }
 
 impl InstanceView {

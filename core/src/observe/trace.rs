@@ -27,6 +27,8 @@ pub struct TraceLine {
     pub entry: Arc<Entry>,
     /// The part of the entry: 0 for the input, n for the n-th effect.
     part: usize,
+    /// Whether its instance is a reserved slot. Only the view knows that.
+    pub(super) is_reserved: bool,
 }
 
 /// The content of a line.
@@ -86,7 +88,10 @@ impl TraceLine {
     pub fn of(entry: &Arc<Entry>, first: u64) -> Vec<TraceLine> {
         let parts = TracePart::of(&entry.step).enumerate().filter(|(_, part)| !part.is_omitted());
         let parts = parts.map(|(index, _)| index);
-        (first..).zip(parts).map(|(n, part)| TraceLine { n, entry: entry.clone(), part }).collect()
+        (first..)
+            .zip(parts)
+            .map(|(n, part)| TraceLine { n, entry: entry.clone(), part, is_reserved: false })
+            .collect()
     }
 
     /// Returns all lines of an entry as text.
@@ -156,6 +161,12 @@ impl fmt::Display for TraceLine {
             }
             TracePart::Effect(Effect::Event(event)) => {
                 fmt_event(f, replica, event)?;
+                if self.is_reserved
+                    && let Event::Recovering { .. } | Event::Executed { payload: Payload::Noop, .. } =
+                        &**event
+                {
+                    f.write_str(" (slot reserved before a crash)")?;
+                }
                 if self.entry.inferred { f.write_str(" [inferred]") } else { Ok(()) }
             }
         }

@@ -5,6 +5,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use crate::epaxos::command::Payload;
+use crate::epaxos::event::{Cause, Event, StatusChange};
 use crate::epaxos::id::{InstanceId, ReplicaId};
 use crate::epaxos::message::Envelope;
 use crate::observe::cluster_event::{ClusterConfig, ClusterEvent, Step, StepInput};
@@ -41,6 +42,8 @@ pub struct View {
     pub breakpoint_hit: Option<BreakpointHit>,
     /// Whether the next match counts. False from a match until the breakpoints are armed again.
     armed: bool,
+    /// The number of instances that a recovery was the first to decide.
+    pub recovered: u64,
     /// The log of steps.
     pub log: Log,
     /// The trace, one line per event, the oldest first.
@@ -72,6 +75,7 @@ impl View {
             load: None,
             breakpoint_hit: None,
             armed: true,
+            recovered: 0,
             log: Log::new(entries).inferred(config.external),
             trace: VecDeque::new(),
             trace_len: 0,
@@ -102,7 +106,11 @@ impl View {
                 Vec::new()
             }
             ClusterEvent::Reachability { replica, failure } => {
-                self.replicas[replica.index()].unreachable = failure;
+                let before =
+                    std::mem::replace(&mut self.replicas[replica.index()].unreachable, failure);
+                if before.is_some() && self.replica(replica).is_available() {
+                    self.record_return(replica);
+                }
                 Vec::new()
             }
             ClusterEvent::Lost(_) => lost.map_or_else(Vec::new, |envelope| self.lose(envelope)),
@@ -119,6 +127,13 @@ impl View {
                 Vec::new()
             }
             ClusterEvent::Held(..) => Vec::new(),
+        }
+    }
+
+    /// Records that a replica is back. The others have not asked it since.
+    fn record_return(&mut self, id: ReplicaId) {
+        for replica in &mut self.replicas {
+            replica.signs_of_life.record(id);
         }
     }
 
@@ -144,12 +159,21 @@ impl View {
 
     fn apply_step(&mut self, step: Arc<Step>) -> Vec<TraceLine> {
         let entry = self.log.append(step);
+        self.recovered += entry.events().filter(|event| self.is_recovery(event)).count() as u64;
+        if matches!(entry.step.input, StepInput::Restart) {
+            self.record_return(entry.step.replica);
+        }
         let replica = &mut self.replicas[entry.step.replica.index()];
         if self.conditions.paused {
             replica.paused_at = Some(entry.step.now);
         }
         replica.apply(&entry);
-        let lines = TraceLine::of(&entry, self.trace_len);
+        let mut lines = TraceLine::of(&entry, self.trace_len);
+        if self.replicas.iter().any(|replica| !replica.reserved.is_empty()) {
+            for line in &mut lines {
+                line.is_reserved = line.instance().is_some_and(|id| self.is_reserved(id));
+            }
+        }
         self.check_breakpoints(&entry, &lines);
         self.trace_len += lines.len() as u64;
         self.trace.extend(lines.iter().cloned());
@@ -163,6 +187,23 @@ impl View {
             self.trace.pop_front();
         }
         lines
+    }
+
+    /// Returns whether an event is the first decision of an instance, and a recovery has taken it.
+    fn is_recovery(&self, event: &Event) -> bool {
+        let Event::Status(StatusChange { instance, cause: Cause::RecoveryQuorum { .. }, .. }) =
+            event
+        else {
+            return false;
+        };
+        !self.best_known(*instance).is_some_and(|known| known.phase.is_committed())
+    }
+
+    /// Returns whether an instance is a slot that its leader had reserved when its process ended, and
+    /// for which it has no proposal. See [`journal`](crate::epaxos::journal).
+    pub fn is_reserved(&self, id: InstanceId) -> bool {
+        let leader = self.replicas.get(id.replica.index());
+        leader.is_some_and(|leader| leader.reserved.contains(&id.slot))
     }
 
     /// Checks whether an entry matches a breakpoint.
