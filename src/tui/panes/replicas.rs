@@ -7,6 +7,7 @@ use ratatui::text::{Line, Span};
 use crate::epaxos::id::ReplicaId;
 use crate::epaxos::instance::Phase;
 use crate::explain::answer::ClauseLink;
+use crate::observe::view::ReplicaView;
 use crate::tui::area::take_top;
 use crate::tui::command::UiCommand;
 use crate::tui::context::selection::FocusedItem;
@@ -137,7 +138,7 @@ impl ReplicasPane {
         let selected = self.selected();
         let replica = cx.view.replicas.get(self.list.selected);
         let lagging = replica.and_then(|replica| replica.lagging);
-        let silent = replica.map(|replica| replica.silent).unwrap_or_default();
+        let silent = replica.map(ReplicaView::unanswering).unwrap_or_default();
         let target = cx.selection.target;
         if let Some(reason) = replica.and_then(|replica| replica.unreachable.as_ref()) {
             return format!("{selected} is unreachable: {reason}");
