@@ -60,6 +60,7 @@ fn open(cluster: &ClusterArguments, screen: &ScreenArguments, is_demo: bool) -> 
         monitor.is_plain = false;
     }
     monitor.screen.insecure = options.access == AccessPolicy::Everyone;
+    monitor.screen.has_data = options.data.is_some();
     monitor.show(LiveCluster::start(&options, false)?)
 }
 

@@ -110,6 +110,8 @@ pub struct MonitorSettings {
     pub mouse: bool,
     /// Whether processes on other hosts may connect to the replicas without a certificate.
     pub insecure: bool,
+    /// Whether the replicas of this process store their state in a data folder.
+    pub has_data: bool,
     /// The cluster on the screen.
     pub cluster: ShownCluster,
     /// Whether the monitor is in presentation mode.
@@ -161,6 +163,7 @@ impl MonitorSettings {
             ascii: false,
             mouse: true,
             insecure: false,
+            has_data: false,
             cluster: ShownCluster::default(),
             presenting: false,
             has_lessons: false,

@@ -107,6 +107,7 @@ use crate::tui::theme::Theme;
 use crate::tui::workers::{WorkerResult, Workers};
 
 /// The options of the monitor.
+#[expect(clippy::struct_excessive_bools, reason = "the options are independent")]
 pub struct MonitorOptions {
     /// Whether to draw with ASCII only.
     pub ascii: bool,
@@ -116,6 +117,8 @@ pub struct MonitorOptions {
     pub mouse: bool,
     /// Whether processes on other hosts may connect to the replicas without a certificate.
     pub insecure: bool,
+    /// Whether the replicas of this process store their state in a data folder.
+    pub has_data: bool,
     /// The cluster on the screen.
     pub cluster: ShownCluster,
     /// What the monitor does first.
@@ -158,6 +161,7 @@ impl Default for MonitorOptions {
             theme: None,
             mouse: true,
             insecure: false,
+            has_data: false,
             cluster: ShownCluster::default(),
             opening: Opening::default(),
             window: None,
@@ -216,6 +220,7 @@ fn show(
         ascii: options.ascii,
         mouse: options.mouse,
         insecure: options.insecure,
+        has_data: options.has_data,
         cluster: options.cluster,
         lessons: state.lessons.clone(),
         saves_runs: options.state.as_ref().is_some_and(|folder| folder.saved_runs > 0),

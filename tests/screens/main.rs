@@ -12,6 +12,7 @@ mod filter;
 mod finding;
 mod following;
 mod graph;
+mod header;
 mod inferred;
 mod interaction;
 mod keyboard;

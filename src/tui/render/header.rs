@@ -8,6 +8,7 @@ use ratatui::text::{Line, Span};
 use crate::epaxos::id::ReplicaId;
 use crate::epaxos::quorum::ReplicaSet;
 use crate::observe::count::counted;
+use crate::observe::counters::Counters;
 use crate::observe::filter::Filter;
 use crate::observe::links::{Delay, PerLink};
 use crate::observe::view::ReplicaView;
@@ -24,21 +25,9 @@ use crate::tui::screens::layout::Screen;
 pub fn render(frame: &mut Frame, area: Rect, cx: &Context) {
     let theme = cx.theme();
     let wide = area.width >= 100;
-    let name = if wide { " epaxos-tui" } else { "" };
-    let mut spans = vec![Span::styled(name, theme.strong())];
-    let quorums = cx.view.config.options.quorums;
-    let size = if wide {
-        format!(
-            "  N={} F={} fastQ={} slowQ={} ",
-            quorums.replicas(),
-            quorums.failures(),
-            quorums.fast(),
-            quorums.slow()
-        )
-    } else {
-        format!(" N={} F={}", quorums.replicas(), quorums.failures())
-    };
-    spans.push(Span::styled(size, theme.dim()));
+    let name = if wide { " epaxos-tui " } else { "" };
+    let size = format!(" {}", counted(cx.replicas(), "replica"));
+    let mut spans = vec![Span::styled(name, theme.strong()), Span::styled(size, theme.text())];
     let (state, style) = if let Some(place) = place(cx, wide) {
         (format!("  {} {place}", glyphs::BACK), theme.accent())
     } else if cx.playback.on {
@@ -54,32 +43,76 @@ pub fn render(frame: &mut Frame, area: Rect, cx: &Context) {
     frame.render_widget(Line::from(spans), area);
 }
 
-/// Returns the facts that fit into `room` columns. The result of the checks is always among them:
-/// it matters most when there is much else to report.
+/// A fact in the header.
+struct HeaderFact {
+    /// Its wordings, the shortest first.
+    forms: Vec<String>,
+    style: Style,
+    rank: Rank,
+}
+
+/// The order in which facts get room.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Rank {
+    /// The result of the checks. It matters most when there is much else to report.
+    Checks,
+    /// A fault that stops replicas or messages.
+    Fault,
+    /// Anything else that is special about this cluster.
+    Condition,
+    Count,
+    /// A fact that follows from the number of replicas, or that rarely matters.
+    Detail,
+}
+
+impl HeaderFact {
+    fn new(rank: Rank, text: impl Into<String>, style: Style) -> Self {
+        Self { forms: vec![text.into()], style, rank }
+    }
+
+    /// Adds a wording for a header with more room.
+    fn or(mut self, longer: impl Into<String>) -> Self {
+        self.forms.push(longer.into());
+        self
+    }
+}
+
+/// Returns the facts that fit into `room` columns, each in the longest form that fits.
 fn fitting(cx: &Context, wide: bool, room: usize) -> Vec<Span<'static>> {
     let (checks, style) = checks(cx, wide);
-    let needed = |fact: &str| text::width(fact) + 2;
-    let mut left = room.saturating_sub(needed(&checks));
-    let (mut facts, after) = facts(cx, wide);
-    let before = facts.len();
-    facts.extend(after);
-    let mut fits = vec![false; facts.len()];
-    // Faults come first if not all facts fit.
-    for bad in [true, false] {
-        for (fits, (fact, style)) in fits.iter_mut().zip(&facts) {
-            if (*style == cx.theme().bad()) == bad && needed(fact) <= left {
-                left -= needed(fact);
-                *fits = true;
+    let mut facts = facts(cx, wide);
+    facts.push(HeaderFact::new(Rank::Checks, checks, style));
+    facts.extend(counts(cx));
+    let needed = |form: Option<&String>| form.map_or(0, |form| text::width(form) + 2);
+    let (mut chosen, mut left) = (vec![None; facts.len()], room);
+    for (rank, form) in PRIORITIES {
+        for (chosen, fact) in chosen.iter_mut().zip(&facts).filter(|(_, it)| it.rank == rank) {
+            let Some(form) = fact.forms.get(form) else { continue };
+            let free = left + needed(*chosen);
+            if needed(Some(form)) <= free || rank == Rank::Checks {
+                (*chosen, left) = (Some(form), free.saturating_sub(needed(Some(form))));
             }
         }
     }
-    let shown = |(fact, style): (String, Style)| Span::styled(format!("  {fact}"), style);
-    let mut fitting = facts.into_iter().zip(fits).map(|(fact, fits)| fits.then(|| shown(fact)));
-    let mut spans: Vec<_> = fitting.by_ref().take(before).flatten().collect();
-    spans.push(shown((checks, style)));
-    spans.extend(fitting.flatten());
-    spans
+    let shown = chosen.into_iter().zip(&facts);
+    shown
+        .filter_map(|(form, fact)| Some(Span::styled(format!("  {}", form?), fact.style)))
+        .collect()
 }
+
+/// The order in which the forms of the facts get room.
+const PRIORITIES: [(Rank, usize); 10] = [
+    (Rank::Checks, 0),
+    (Rank::Fault, 0),
+    (Rank::Fault, 1),
+    (Rank::Condition, 0),
+    (Rank::Count, 0),
+    (Rank::Condition, 1),
+    (Rank::Count, 1),
+    (Rank::Detail, 0),
+    (Rank::Detail, 1),
+    (Rank::Detail, 2),
+];
 
 /// Returns the result of the checks.
 fn checks(cx: &Context, wide: bool) -> (String, Style) {
@@ -126,30 +159,29 @@ fn place(cx: &Context, wide: bool) -> Option<String> {
     Some(format!("{shown} {last}{playing}"))
 }
 
-/// Facts in the header, each with its style.
-type Facts = Vec<(String, Style)>;
-
-/// Returns the facts to show before and after the result of the checks, the most important first.
-fn facts(cx: &Context, wide: bool) -> (Facts, Facts) {
-    let theme = cx.theme();
-    let view = &cx.view;
+/// Returns the facts to show before the result of the checks.
+fn facts(cx: &Context, wide: bool) -> Vec<HeaderFact> {
+    let (theme, view) = (cx.theme(), &cx.view);
     let mut facts = Vec::new();
+    let notable = |text: String| HeaderFact::new(Rank::Condition, text, theme.notable());
+    let accent = |text: &str| HeaderFact::new(Rank::Condition, text, theme.accent());
     if let Some((command, waiting)) = cx.requests.busy_with() {
         let others = if waiting > 0 { format!(", {waiting} waiting") } else { String::new() };
-        facts.push((format!("busy: {command}{others}"), theme.notable()));
+        facts.push(notable(format!("busy: {command}{others}")));
     }
-    if view.config.external {
-        facts.push(("INFERRED".to_owned(), theme.accent()));
-    }
+    facts.extend(view.config.external.then(|| accent("INFERRED")));
     let steps = match cx.timeline.replay {
         Some(_) => {
             format!("{} of {}", view.log.len(), counted(cx.timeline.branch().len(), "step"))
         }
         None => counted(view.log.len(), "step"),
     };
-    facts.push((steps, theme.text()));
-    let flights = view.in_flight.len();
-    facts.push((format!("{flights} in flight"), theme.text()));
+    facts.push(HeaderFact::new(Rank::Count, steps, theme.text()));
+    facts.push(HeaderFact::new(
+        Rank::Count,
+        format!("{} in flight", view.in_flight.len()),
+        theme.text(),
+    ));
     if let Some(stopped) = cx.timeline.stopped.as_ref().filter(|_| view.conditions.paused) {
         // A live cluster takes a few more steps before it stops.
         let later = view.log.len().saturating_sub(stopped.entry + 1);
@@ -157,115 +189,122 @@ fn facts(cx: &Context, wide: bool) -> (Facts, Facts) {
             0 => String::new(),
             later => format!(", {} ago", counted(later, "step")),
         };
-        facts.push((format!("{stopped}{later}"), theme.bad()));
+        facts.push(HeaderFact::new(Rank::Fault, format!("{stopped}{later}"), theme.bad()));
     }
-    facts.extend(view.load.map(|load| (format!("load {}", load.rate), theme.accent())));
+    facts.extend(view.load.map(|load| accent(&format!("load {}", load.rate))));
     let holds: Vec<String> = view.conditions.holds.iter().map(name).collect();
     if !holds.is_empty() {
         let shown = format!("holding {}", holds.join(", "));
         let most = if wide { 40 } else { 22 };
         let brief = counted(holds.len(), "hold rule");
-        let shown = if text::width(&shown) > most { brief } else { shown };
-        facts.push((shown, theme.notable()));
+        facts.push(notable(if text::width(&shown) > most { brief } else { shown }));
     }
-    if let Some(observer) = cx.selection.observer {
-        facts.push((format!("as {observer} sees it"), theme.accent()));
-    }
+    facts.extend(cx.selection.observer.map(|observer| accent(&format!("as {observer} sees it"))));
     facts.extend(faults(cx));
     if let Some(sites) = &view.conditions.topology {
-        facts
-            .push((topology::name_of(sites).unwrap_or("distant sites").to_owned(), theme.accent()));
+        facts.push(accent(topology::name_of(sites).unwrap_or("distant sites")));
     }
     match cx.settings.cluster {
         ShownCluster::Own => {}
-        ShownCluster::Attached => facts.push(("ATTACHED".to_owned(), theme.accent())),
-        ShownCluster::ReadOnly => facts.push(("READ-ONLY".to_owned(), theme.accent())),
+        ShownCluster::Attached => facts.push(accent("ATTACHED")),
+        ShownCluster::ReadOnly => facts.push(accent("READ-ONLY")),
     }
-    if let Some(by) = &view.conditions_by {
-        facts.push((format!("conditions set by {by}"), theme.notable()));
+    // A branch runs in the simulator, and stores nothing.
+    if cx.settings.has_data && cx.timeline.position().0 == BranchId::MAIN {
+        facts.push(accent("ON DISK").or("DATA ON DISK"));
     }
-    if cx.settings.insecure {
-        facts.push(("INSECURE".to_owned(), theme.notable()));
-    }
+    facts.extend(view.conditions_by.as_ref().map(|by| notable(format!("conditions set by {by}"))));
+    facts.extend(cx.settings.insecure.then(|| notable("INSECURE".to_owned())));
     let skipped = view.replicas.iter().filter_map(|replica| replica.throttled);
     if let Some(steps) = skipped.reduce(|sum, steps| sum + steps) {
-        let shown = format!("EVENTS SKIPPED: {}", counted(steps, "step"));
-        let shown = if wide { shown } else { "EVENTS SKIPPED".to_owned() };
-        facts.push((shown, theme.notable()));
-    }
-    (facts, counts(cx))
-}
-
-/// Returns counters of the run.
-fn counts(cx: &Context) -> Vec<(String, Style)> {
-    let (theme, view) = (cx.theme(), &cx.view);
-    let count = |pick: fn(&crate::observe::counters::Counters) -> u64| -> u64 {
-        view.replicas.iter().map(|replica| pick(&replica.counters)).sum()
-    };
-    let fast = format!("fast {} slow {}", count(|c| c.fasts), count(|c| c.slows));
-    let mut facts = vec![(fast, theme.text())];
-    let truncated = view.replicas.iter().map(ReplicaView::instances_truncated).max().unwrap_or(0);
-    if truncated > 0 {
-        facts.push((format!("{} truncated", counted(truncated, "instance")), theme.dim()));
-    }
-    let truncated = view.log.truncated();
-    if truncated > 0 {
-        facts.push((format!("{} truncated", counted(truncated, "step")), theme.dim()));
+        let long = format!("EVENTS SKIPPED: {}", counted(steps, "step"));
+        facts.push(notable("EVENTS SKIPPED".to_owned()).or(long));
     }
     facts
 }
 
+/// Returns the facts to show after the result of the checks: counters and the sizes of quorums.
+fn counts(cx: &Context) -> Vec<HeaderFact> {
+    let (theme, view) = (cx.theme(), &cx.view);
+    let count = |pick: fn(&Counters) -> u64| -> u64 {
+        view.replicas.iter().map(|replica| pick(&replica.counters)).sum()
+    };
+    let recovered = match view.recovered {
+        0 => String::new(),
+        recovered => format!(" recovered {recovered}"),
+    };
+    let paths = format!("fast {} slow {}{recovered}", count(|c| c.fasts), count(|c| c.slows));
+    let with_unit = format!("instances: {paths}");
+    let mut facts = vec![HeaderFact::new(Rank::Count, paths, theme.text()).or(with_unit)];
+    let detail = |text: String| HeaderFact::new(Rank::Detail, text, theme.dim());
+    let truncated = view.replicas.iter().map(ReplicaView::instances_truncated).max().unwrap_or(0);
+    for (count, unit) in [(truncated, "instance"), (view.log.truncated(), "step")] {
+        facts.extend((count > 0).then(|| detail(format!("{} truncated", counted(count, unit)))));
+    }
+    let quorums = view.config.options.quorums;
+    let (failures, fast, slow) = (quorums.failures(), quorums.fast(), quorums.slow());
+    let short = format!("F={failures} fastQ={fast} slowQ={slow}");
+    let long = format!("{failures} may fail, fast quorum {fast}, slow quorum {slow}");
+    facts.push(detail(format!("F={failures}")).or(short).or(long));
+    facts
+}
+
+/// Returns the faults of replicas.
+fn replica_faults(cx: &Context) -> Vec<HeaderFact> {
+    let those = |has: fn(&ReplicaView) -> bool| -> ReplicaSet {
+        ReplicaId::all(cx.replicas()).filter(|id| has(cx.view.replica(*id))).collect()
+    };
+    let states = [
+        (those(|it| it.lagging.is_some()), "LAGGING"),
+        (those(|it| it.unreachable.is_some()), "UNREACHABLE"),
+        (those(|it| !it.up && it.unreachable.is_none()), "DOWN"),
+    ];
+    let fact = |(replicas, state): (ReplicaSet, &str)| {
+        let named = format!("{} {state}", listed(replicas));
+        let fault = |text| HeaderFact::new(Rank::Fault, text, cx.theme().bad());
+        match replicas.len() {
+            0 => None,
+            1 if state == "LAGGING" => {
+                Some(fault(named.clone()).or(named + ": fetches a snapshot"))
+            }
+            1 => Some(fault(named)),
+            count => Some(fault(format!("{count} {state}")).or(named)),
+        }
+    };
+    states.into_iter().filter_map(fact).collect()
+}
+
 /// Returns the faults of replicas and links.
-fn faults(cx: &Context) -> Vec<(String, Style)> {
-    let theme = cx.theme();
-    let conditions = &cx.view.conditions;
-    let mut faults = Vec::new();
-    let lagging = cx.view.replicas.iter().enumerate().filter(|(_, it)| it.lagging.is_some());
-    for (id, _) in lagging {
-        faults.push((format!("R{id} LAGGING: fetches a snapshot"), theme.bad()));
-    }
-    let unreachable =
-        cx.view.replicas.iter().enumerate().filter(|(_, it)| it.unreachable.is_some());
-    for (id, _) in unreachable {
-        faults.push((format!("R{id} UNREACHABLE"), theme.bad()));
-    }
-    let down = |replica: &ReplicaView| !replica.up && replica.unreachable.is_none();
-    let down: Vec<_> = cx.view.replicas.iter().enumerate().filter(|(_, it)| down(it)).collect();
-    match down.as_slice() {
-        [] => {}
-        [(id, _)] => faults.push((format!("R{id} DOWN"), theme.bad())),
-        several => faults.push((format!("{} DOWN", several.len()), theme.bad())),
-    }
+fn faults(cx: &Context) -> Vec<HeaderFact> {
+    let (theme, conditions) = (cx.theme(), &cx.view.conditions);
+    let bad = |text: String| HeaderFact::new(Rank::Fault, text, theme.bad());
+    let notable = |text: String| HeaderFact::new(Rank::Condition, text, theme.notable());
+    let mut faults = replica_faults(cx);
     match conditions.cuts.first() {
         None => {}
-        Some(link) if conditions.cuts.len() == 1 => {
-            faults.push((format!("{link} cut"), theme.bad()));
-        }
-        Some(_) => faults.push((format!("{} cut", links(conditions.cuts.len())), theme.bad())),
+        Some(link) if conditions.cuts.len() == 1 => faults.push(bad(format!("{link} cut"))),
+        Some(_) => faults.push(bad(format!("{} cut", links(conditions.cuts.len())))),
     }
-    faults.extend(share(&conditions.loss, "lost").map(|share| (share, theme.bad())));
-    let duplicated = share(&conditions.duplicates, "duplicated");
-    faults.extend(duplicated.map(|share| (share, theme.notable())));
+    faults.extend(share(&conditions.loss, "lost").map(bad));
+    faults.extend(share(&conditions.duplicates, "duplicated").map(notable));
     let late =
         |(rule, delay): &(Filter, Delay)| format!("{} {} late", name(rule), delay_word(*delay));
     let delays: Vec<String> = conditions.delays.iter().map(late).collect();
     if !delays.is_empty() {
-        faults.push((delays.join(", "), theme.notable()));
+        faults.push(notable(delays.join(", ")));
     }
     let late = match (conditions.link_delays.all(), conditions.link_delays.exceptions().count()) {
         (all, 0) if all.is_none() => None,
         (all, own) if all.is_none() => Some(format!("{} late", links(own))),
         (all, _) => Some(format!("{} late", delay_word(all))),
     };
-    faults.extend(late.map(|late| (late, theme.notable())));
-    // The header already names the replicas that are down.
-    let silent = ReplicaId::all(cx.view.config.replicas()).filter(|id| {
-        let mut others = cx.view.replicas.iter();
-        cx.view.replica(*id).up && others.any(|other| other.silent.contains(*id))
-    });
-    let silent: ReplicaSet = silent.collect();
+    faults.extend(late.map(notable));
+    // The header already names the replicas that are down or unreachable.
+    let available = cx.view.replicas.iter().filter(|replica| replica.is_available());
+    let silent = available.flat_map(|replica| replica.unanswering().iter());
+    let silent: ReplicaSet = silent.filter(|id| cx.view.replica(*id).is_available()).collect();
     if !silent.is_empty() {
-        faults.push((format!("{} silent", listed(silent)), theme.notable()));
+        faults.push(notable(format!("{} silent", listed(silent))));
     }
     faults
 }

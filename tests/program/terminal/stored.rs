@@ -10,6 +10,7 @@ fn the_monitor_continues_from_its_data_folder() {
     let data = folder.path().join("data");
     let options = format!("--replicas 3 --data {}", data.display());
     let mut terminal = Terminal::with_monitor(120, 40, &options);
+    terminal.wait("DATA ON DISK");
     terminal.command("put colour blue");
     terminal.wait("put colour blue = ok");
     terminal.command("crash R1");
