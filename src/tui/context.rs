@@ -14,6 +14,7 @@ pub mod held;
 pub mod jobs;
 mod leaving;
 pub mod neighbourhood;
+mod outage;
 pub mod playback;
 pub mod preview;
 pub mod questions;

@@ -24,6 +24,7 @@ mod neighbourhood;
 mod overview;
 mod picture;
 mod reading;
+mod restarts;
 mod scripted_cluster;
 mod sites;
 mod sizes;

@@ -8,13 +8,15 @@ use crate::control::request::Report;
 use crate::control::request::ScriptResult;
 use crate::epaxos::command::{Command, Outcome};
 use crate::epaxos::event::Event;
+use crate::epaxos::id::ReplicaId;
 use crate::observe::cluster_event::ClusterEvent;
 use crate::observe::cluster_event::StepInput;
 use crate::observe::log::instance_of;
-use crate::script::grammar::ScriptCommand;
+use crate::script::grammar::{BatchWord, ScriptCommand};
 use crate::script::session;
+use crate::tui::context::outage::Outage;
 use crate::tui::context::preview::Preview;
-use crate::tui::context::{Context, Navigation, Severity};
+use crate::tui::context::{Context, Navigation, Severity, ShownCluster};
 use crate::tui::prompt_command;
 
 /// The commands on their way to the live cluster.
@@ -31,6 +33,10 @@ pub struct PendingCommands {
     busy: bool,
     /// The latest proposals, to show them with their answers.
     recent_proposals: VecDeque<Command>,
+    /// The number of the latest request that proposes at one replica, and this replica.
+    receiver: Option<(u64, ReplicaId)>,
+    /// The last failure, while its message is on the screen.
+    outage: Option<Outage>,
     /// The predicted effect of the selected message or timer.
     pub preview: Preview,
 }
@@ -54,6 +60,7 @@ impl PendingCommands {
 
     /// Processes a tick. Returns whether the cluster has become busy or idle.
     pub(super) fn tick(&mut self) -> bool {
+        self.outage.iter_mut().for_each(Outage::tick);
         let was_busy = self.busy;
         self.busy = self.is_busy();
         self.oldest = self.pending.keys().next().copied();
@@ -75,6 +82,9 @@ impl Context {
             return self.execute_on_branch(&command);
         }
         self.supersede_until(&command);
+        if let Some(at) = receiver(&command, self.selection.target) {
+            self.requests.receiver = Some((self.requests.next, at));
+        }
         self.request(command);
     }
 
@@ -83,10 +93,29 @@ impl Context {
         for report in reports {
             self.on_report(report);
         }
+        self.update_outage();
         self.check_until();
         if let Some(message) = self.feedback.last.take() {
             self.notify(message, Severity::Good);
         }
+    }
+
+    /// Adapts the message about a failure to the state of the replicas.
+    fn update_outage(&mut self) {
+        let Some(mut outage) = self.requests.outage.take() else { return };
+        if self.feedback.message.as_ref().is_none_or(|(shown, _)| *shown != outage.shown) {
+            return;
+        }
+        // The past and the branches have replicas of their own.
+        match self.timeline.replay.is_none().then(|| outage.message(&self.view)) {
+            Some(Ok(over)) => return self.notify(over, Severity::Good),
+            Some(Err(error)) if error != outage.shown => {
+                self.notify(error.clone(), Severity::Bad);
+                outage.shown = error;
+            }
+            Some(Err(_)) | None => {}
+        }
+        self.requests.outage = Some(outage);
     }
 
     fn on_report(&mut self, report: Report) {
@@ -185,6 +214,14 @@ impl Context {
         if self.continue_until(request, &output) {
             return;
         }
+        // A read-only monitor can propose at no replica.
+        if let Err(error) = &output
+            && self.settings.cluster != ShownCluster::ReadOnly
+        {
+            let receiver = self.requests.receiver.filter(|(number, _)| *number == request);
+            let receiver = receiver.map(|(_, at)| at).filter(|at| at.index() < self.replicas());
+            self.requests.outage = Some(Outage::of_command(error, receiver, &self.view));
+        }
         self.show_result(command.unwrap_or_default(), output);
     }
 
@@ -213,9 +250,25 @@ impl Context {
                 self.notify(format!("{name} = {outcome}: {reason}"), Severity::Bad);
             }
             Ok(outcome) => self.notify(format!("{name} = {outcome}"), Severity::Good),
-            Err(error) => self.notify(format!("{name} failed: {error}"), Severity::Bad),
+            Err(error) => {
+                let error = format!("{name} failed: {error}");
+                self.requests.outage = Some(Outage::of_answer(&error, &self.view));
+                self.notify(error, Severity::Bad);
+            }
         }
     }
+}
+
+/// Returns the replica at which a command proposes, if it proposes at one.
+fn receiver(command: &ScriptCommand, target: ReplicaId) -> Option<ReplicaId> {
+    let named = match command {
+        ScriptCommand::Batch { parts } => parts.iter().find_map(|part| match part {
+            BatchWord::At(at) => Some(at.0),
+            BatchWord::Operation(_) => None,
+        }),
+        command => command.proposal()?.1,
+    };
+    Some(named.unwrap_or(target))
 }
 
 /// How many of the latest log entries are searched for the proposal of an answer.

@@ -1,5 +1,6 @@
 //! The reasons for the states of instances and replicas, in words.
 
+use crate::epaxos::command::Payload;
 use crate::epaxos::event::{Cause, SlowPathReason};
 use crate::epaxos::id::ReplicaId;
 use crate::epaxos::instance::Phase;
@@ -17,6 +18,12 @@ pub fn in_short(cx: &Context) -> Option<String> {
     } else {
         instance.phase
     };
+    if cx.view.is_reserved(id) && instance.payload == Payload::Noop {
+        return Some(format!(
+            "{phase} as a no-op: {} had reserved the slot before a crash.",
+            id.replica
+        ));
+    }
     Some(format!("{phase} at {replica}: {}", since(instance)))
 }
 

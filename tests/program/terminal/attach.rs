@@ -92,6 +92,35 @@ fn a_monitor_controls_the_replicas_of_other_processes() {
 }
 
 #[test]
+fn a_monitor_explains_the_return_of_a_killed_leader() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let ports = Ports::reserve(3);
+    let config = config(folder.path(), "config.json", &ports.endpoints());
+    let data = folder.path().join("data");
+    let start = |id| Process::durable(id, &config, &data);
+    let mut replicas: Vec<_> = (0..3).map(start).collect();
+    let mut monitor = attach(&config, "");
+    monitor.command("put x 1");
+    monitor.wait("put x 1 = ok");
+
+    replicas[0].kill();
+    monitor.wait("R0 UNREACHABLE");
+    monitor.command("put x 2");
+    monitor.wait("; try @R1, which is up");
+    replicas[0] = start(0);
+    monitor.wait("R0 is up again");
+    monitor.wait_gone("Connection refused");
+    // The next command of R0 depends on all slots that it had reserved.
+    monitor.command("put x 3");
+    monitor.wait("put x 3 = ok");
+    monitor.wait_until("a header without silent replicas", |screen| {
+        screen.contents().lines().next().is_some_and(|header| !header.contains("silent"))
+    });
+    monitor.keys(":why R0.5\r");
+    monitor.wait("R0 had reserved this slot");
+}
+
+#[test]
 fn a_monitor_explains_why_it_cannot_attach() {
     let folder = tempfile::tempdir().expect("a folder");
     let ports = Ports::reserve(3);
