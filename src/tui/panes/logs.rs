@@ -192,7 +192,7 @@ fn remark(cx: &Context) -> String {
         (!up.is_empty()).then(|| format!("{id} has no answer from {}", text::listed(up)))
     });
     let order = if cx.view.config.external {
-        "in order of arrival; executions are unknown"
+        "as of each replica's last message; executions are unknown"
     } else {
         "executed in order, then waiting"
     };
