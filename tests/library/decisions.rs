@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use epaxos_tui::check::{DecisionChecker, Property};
+use epaxos_tui::check::{DecisionChecker, Property, RunChecker};
 use epaxos_tui::control::cluster::Cluster;
 use epaxos_tui::epaxos::attributes::Attributes;
 use epaxos_tui::epaxos::id::ReplicaId;
@@ -42,6 +42,20 @@ fn a_correct_run_passes_from_any_step_and_without_any_replica() {
             let seen = steps[first..].iter().filter(|step| step.replica != unseen);
             assert_eq!(violated(seen), [], "from #{first}, without {unseen}");
         }
+    }
+}
+
+/// The monitor connects to a restarted process only after it has sent its first messages.
+#[test]
+fn a_message_from_an_unseen_step_is_a_gap_and_no_violation() {
+    let steps = steps(&Rules::STANDARD);
+    let mut config = ClusterConfig::new(5);
+    (config.options.retention.retain, config.options.retention.gossip_every) = (2, 4);
+    for unseen in ReplicaId::all(6) {
+        let mut checker = RunChecker::new(&config);
+        steps.iter().filter(|step| step.replica != unseen).for_each(|step| checker.step(step));
+        assert_eq!(checker.violations(), [], "without {unseen}");
+        assert_eq!(checker.decisions().is_some(), unseen.index() < 5, "without {unseen}");
     }
 }
 

@@ -1,8 +1,11 @@
 //! Checks the events of a cluster, as far as they are visible.
 
+use std::collections::BTreeSet;
+
 use crate::check::{Checker, DecisionChecker, Violation};
+use crate::epaxos::id::MessageId;
 use crate::epaxos::quorum::Quorums;
-use crate::observe::cluster_event::{ClusterConfig, ClusterEvent, Step};
+use crate::observe::cluster_event::{ClusterConfig, ClusterEvent, Effect, Step, StepInput};
 
 /// Checks all properties up to the first gap in the steps of a run, and the decisions after it.
 #[derive(Clone, Debug)]
@@ -11,6 +14,8 @@ pub struct RunChecker {
     checker: Checker,
     /// The checks that continue after `checker` has stopped at a gap.
     decisions: Option<DecisionChecker>,
+    /// The messages in flight, up to the first gap.
+    in_flight: BTreeSet<MessageId>,
 }
 
 impl RunChecker {
@@ -21,12 +26,16 @@ impl RunChecker {
         if config.external {
             checker.skip_from(0);
         }
-        Self { quorums, checker, decisions: config.external.then(|| DecisionChecker::new(quorums)) }
+        let decisions = config.external.then(|| DecisionChecker::new(quorums));
+        Self { quorums, checker, decisions, in_flight: BTreeSet::new() }
     }
 
     /// Checks a step.
     pub fn step(&mut self, step: &Step) {
         let (before, was_complete) = (self.checker.steps(), self.checker.skipped_from().is_none());
+        if was_complete && !self.follows_known_steps(step) {
+            self.checker.skip_from(before + 1);
+        }
         self.checker.step(step);
         if was_complete && self.checker.skipped_from().is_some() {
             let checker = DecisionChecker::after_gap(self.quorums, before, self.violations());
@@ -37,10 +46,32 @@ impl RunChecker {
         }
     }
 
+    /// Records the messages of a step. Returns false if it delivers one that no known step has sent: a
+    /// restarted process works before the monitor has connected to it again.
+    fn follows_known_steps(&mut self, step: &Step) -> bool {
+        for effect in &step.effects {
+            if let Effect::Send(sent) = effect {
+                self.in_flight.insert(sent.id);
+            }
+        }
+        match &step.input {
+            StepInput::Deliver(message) => return self.in_flight.remove(&message.id),
+            StepInput::Drop(message) | StepInput::Lose(message) => {
+                self.in_flight.remove(&message.id);
+            }
+            StepInput::Duplicate(message, copy) if self.in_flight.contains(&message.id) => {
+                self.in_flight.insert(*copy);
+            }
+            _ => {}
+        }
+        true
+    }
+
     /// Checks an event of a live cluster.
     pub fn event(&mut self, event: &ClusterEvent) {
         match (event, &mut self.decisions) {
             (ClusterEvent::Step(step), _) => self.step(step),
+            (ClusterEvent::Lost(id), _) => _ = self.in_flight.remove(id),
             // A killed process may have reported changes that it had not stored yet.
             (ClusterEvent::Reachability { .. }, Some(decisions)) => decisions.record_gap(),
             _ => {}
