@@ -188,7 +188,8 @@ fn remark(cx: &Context) -> String {
     let unreachable = replicas()
         .find_map(|(id, it)| Some(format!("{id} is unreachable: {}", it.unreachable.as_ref()?)));
     let silent = replicas().find_map(|(id, it)| {
-        let up: ReplicaSet = it.silent.iter().filter(|peer| cx.view.replica(*peer).up).collect();
+        let silent = it.unanswering().iter();
+        let up: ReplicaSet = silent.filter(|peer| cx.view.replica(*peer).is_available()).collect();
         (!up.is_empty()).then(|| format!("{id} has no answer from {}", text::listed(up)))
     });
     let order = if cx.view.config.external {
