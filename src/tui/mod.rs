@@ -66,6 +66,7 @@ pub mod theme;
 pub mod timeline_command;
 
 mod asciicast;
+mod options;
 mod suspend;
 mod typing;
 mod workers;
@@ -86,93 +87,25 @@ use tracing_subscriber::registry::LookupSpan;
 use crate::control::backlog::Backlog;
 use crate::control::request::Report;
 use crate::export::Format;
-use crate::files::output::OutputStream;
 use crate::observe::cluster_event::ClusterConfig;
 use crate::observe::view::View;
 use crate::script::session::ScriptRequest;
 use crate::timeline::tree::RunTree;
 use crate::tui::app::{App, Mode};
 use crate::tui::asciicast::Asciicast;
-use crate::tui::context::{MonitorSettings, Severity, ShownCluster};
+use crate::tui::context::{MonitorSettings, Severity};
 use crate::tui::effect::UiEffect;
 use crate::tui::exporting::ExportFormat;
 use crate::tui::input::Inputs;
 use crate::tui::input::parser::TerminalInput;
-use crate::tui::keys::{KeyBindings, Keyboard};
+use crate::tui::keys::Keyboard;
 use crate::tui::screen_event::ScreenEvent;
-use crate::tui::state_folder::StateFolder;
 use crate::tui::suspend::{JobSignal, Signals};
 use crate::tui::terminal::TerminalScreen;
 use crate::tui::theme::Theme;
 use crate::tui::workers::{WorkerResult, Workers};
 
-/// The options of the monitor.
-#[expect(clippy::struct_excessive_bools, reason = "the options are independent")]
-pub struct MonitorOptions {
-    /// Whether to draw with ASCII only.
-    pub ascii: bool,
-    /// The colour theme. With `None`, the monitor chooses one for the terminal's background.
-    pub theme: Option<Theme>,
-    /// Whether the monitor receives mouse events from the start.
-    pub mouse: bool,
-    /// Whether processes on other hosts may connect to the replicas without a certificate.
-    pub insecure: bool,
-    /// Whether the replicas of this process store their state in a data folder.
-    pub has_data: bool,
-    /// The cluster on the screen.
-    pub cluster: ShownCluster,
-    /// What the monitor does first.
-    pub opening: Opening,
-    /// The title and the lines of a window that is open at the start.
-    pub window: Option<(String, Vec<String>)>,
-    /// The folder in which the monitor remembers the user's place, if any.
-    pub state: Option<StateFolder>,
-    /// The file that receives the screen as an asciicast, if any.
-    pub screen_recording: Option<OutputStream>,
-    /// The key bindings.
-    pub keys: KeyBindings,
-    /// Repeats a run on a new gRPC cluster.
-    pub rerun: RerunFn,
-    /// Cancelled when the process must exit.
-    pub ended: CancellationToken,
-}
-
-/// What the monitor does first.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Opening {
-    /// The panes have the keys.
-    #[default]
-    Panes,
-    /// The prompt has the keys.
-    Prompt,
-    /// The demo runs, and the prompt has the keys.
-    Demo,
-}
-
-/// Repeats a run on a new gRPC cluster, and returns the result as a sentence.
-pub type RerunFn = fn(&RunTree) -> Result<String, String>;
-
-impl Default for MonitorOptions {
-    fn default() -> Self {
-        let rerun: RerunFn = |_| Err("this program cannot start another cluster".to_owned());
-        let (keys, ended) = (screens::key_bindings(), CancellationToken::new());
-        Self {
-            ascii: false,
-            theme: None,
-            mouse: true,
-            insecure: false,
-            has_data: false,
-            cluster: ShownCluster::default(),
-            opening: Opening::default(),
-            window: None,
-            state: None,
-            screen_recording: None,
-            keys,
-            rerun,
-            ended,
-        }
-    }
-}
+pub use crate::tui::options::{MonitorOptions, Opening, RerunFn};
 
 /// Runs the monitor until the user quits, and returns the final view. Restores the terminal in
 /// every case. Acknowledges processed reports in `backlog`.
