@@ -194,7 +194,7 @@ impl Context {
         }
         self.report_violation();
         for answer in &answers {
-            self.on_answer(answer);
+            self.on_answer(answer, true);
         }
     }
 }

@@ -135,7 +135,7 @@ impl Context {
                     self.on_command_result(request, result);
                 }
             }
-            Report::Answer(answer) => self.on_answer(&answer),
+            Report::Answer(answer) => self.on_answer(&answer, false),
         }
     }
 
@@ -237,21 +237,24 @@ impl Context {
         })
     }
 
-    pub(super) fn on_answer(&mut self, answer: &ProposalResult) {
+    /// Shows an answer of the live cluster, or of a branch if it `is_simulated`.
+    pub(super) fn on_answer(&mut self, answer: &ProposalResult, is_simulated: bool) {
         let mut proposals = self.requests.recent_proposals.iter().rev();
         let proposal = proposals.find(|command| command.request == answer.request);
         let proposal = proposal.map(Command::to_string);
         // In a branch, a request can have the identifier of another one in the live cluster.
         let in_replay = self.timeline.replay.as_ref().and_then(|_| self.find_request(answer));
         let name = in_replay.or(proposal).unwrap_or_else(|| answer.request.to_string());
+        // A lesson has no live cluster that the user could mistake for the source.
+        let source = if is_simulated && !self.settings.has_lessons { " (simulated)" } else { "" };
         match &answer.result {
             Ok(outcome @ Outcome::Unknown) => {
                 let reason = "an earlier attempt may have taken effect";
-                self.notify(format!("{name} = {outcome}: {reason}"), Severity::Bad);
+                self.notify(format!("{name} = {outcome}: {reason}{source}"), Severity::Bad);
             }
-            Ok(outcome) => self.notify(format!("{name} = {outcome}"), Severity::Good),
+            Ok(outcome) => self.notify(format!("{name} = {outcome}{source}"), Severity::Good),
             Err(error) => {
-                let error = format!("{name} failed: {error}");
+                let error = format!("{name} failed: {error}{source}");
                 self.requests.outage = Some(Outage::of_answer(&error, &self.view));
                 self.notify(error, Severity::Bad);
             }
