@@ -372,7 +372,7 @@ impl Context {
         self.digests.sync(&self.view, self.timeline.switches);
         self.held.sync(&self.view);
         self.selection.sync(&self.view);
-        self.neighbourhood.update(&self.view, self.selection.instance, self.selection.observer);
+        self.neighbourhood.follow(&self.view, self.selection.instance, self.selection.observer);
     }
 
     /// Processes the time since the start. Returns what has changed.

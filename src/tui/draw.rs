@@ -2,6 +2,7 @@
 
 pub mod answer;
 pub mod dependencies;
+pub(crate) mod graph;
 pub mod instance;
 pub(crate) mod legend;
 pub mod phases;

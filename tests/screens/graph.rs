@@ -87,14 +87,6 @@ fn the_list_includes_instances_that_the_furthest_replica_does_not_know() {
 }
 
 #[test]
-fn a_graph_that_does_not_fit_is_described_in_words() {
-    let mut user = open(ScriptedCluster::after(&["burst 20 conflict=100", "settle"]), (120, 40));
-    user.press("k k");
-    let screen = user.text();
-    assert!(screen.contains("component: R") && screen.contains("depends on R"), "{screen}");
-}
-
-#[test]
 fn the_matrix_shows_each_dependency_of_a_component() {
     let mut user = open(ScriptedCluster::conflict(), (120, 40));
     user.press("/");

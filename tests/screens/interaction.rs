@@ -180,7 +180,8 @@ fn an_instance_is_explained_without_scrolling() {
     let mut user = User::conflict(LARGE);
     user.press("g j Enter");
     let text = user.text();
-    for part in ["┌ Instance R0.0", "DIFFERENT", "same decision on 5/5 replicas", "[R0.0 X]"] {
+    for part in ["┌ Instance R0.0", "DIFFERENT", "same decision on 5/5 replicas", "R0.0 put x 1"]
+    {
         assert!(text.contains(part), "{part}: {text}");
     }
 }

@@ -12,6 +12,7 @@ mod filter;
 mod finding;
 mod following;
 mod graph;
+mod graph_picture;
 mod header;
 mod inferred;
 mod interaction;

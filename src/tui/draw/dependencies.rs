@@ -1,11 +1,14 @@
-//! The dependencies between the selected instance and its neighbours, as a picture or in words.
+//! The dependencies of an instance as text.
 
-use ratatui::text::{Line, Span};
+use ratatui::text::Line;
 
 use crate::epaxos::attributes::Dependencies;
 use crate::epaxos::id::InstanceId;
 use crate::observe::view::View;
 use crate::tui::context::Context;
+use crate::tui::context::neighbourhood::observer;
+use crate::tui::draw::graph::paint::as_text;
+use crate::tui::draw::graph::picture::SIZE_MAX;
 use crate::tui::draw::text;
 
 /// Formats dependencies for a table. One word replaces the rows that end with an instance that all
@@ -18,42 +21,18 @@ pub(crate) fn listed(view: &View, deps: &Dependencies) -> String {
     if retained == *deps { deps.to_string() } else { format!("{retained} +truncated") }
 }
 
-/// Returns the instances around one: as a picture if that fits into the columns and rows, otherwise
-/// in words, because a part of a picture is useless.
+/// Returns the picture of the dependency graph around an instance, as text below a heading. Empty if the
+/// instance has no edge.
+#[deprecated(note = "the pane `GraphPane` draws the graph")]
 pub fn picture(cx: &Context, id: InstanceId, columns: usize, rows: usize) -> Vec<Line<'static>> {
-    let theme = cx.theme();
-    let picture = &cx.neighbourhood;
-    let Some(observer) = picture.observer().filter(|_| !picture.lines.is_empty()) else {
+    let Some(observer) = observer(&cx.view, id, cx.selection.observer) else { return Vec::new() };
+    let narrow = |cells: usize| u16::try_from(cells).unwrap_or(u16::MAX);
+    let size = (narrow(columns).min(SIZE_MAX.0), narrow(rows).min(SIZE_MAX.1));
+    let Some(picture) = cx.neighbourhood.picture(&cx.view, id, observer, size) else {
         return Vec::new();
     };
-    let cut = if picture.is_truncated() { ", partial" } else { "" };
-    let title = format!("Dependencies at {observer}{cut} (a → b: a depends on b)");
-    let mut lines = vec![Line::styled(text::cut(&title, columns), theme.heading())];
-    let name = format!("[{id} ");
-    let wide = picture.lines.iter().any(|line| text::width(line) > columns);
-    if wide || picture.lines.len() > rows {
-        let sentences =
-            picture.text_lines().into_iter().flat_map(|line| text::wrap(&line, columns));
-        lines.extend(sentences.map(|line| picture_line(cx, &line, &name)));
-        return lines;
-    }
-    lines.extend(picture.lines.iter().map(|line| picture_line(cx, line, &name)));
-    lines
-}
-
-/// Returns a line of the picture, with the selected instance highlighted.
-fn picture_line(cx: &Context, line: &str, name: &str) -> Line<'static> {
-    let theme = cx.theme();
-    let selected = line.find(name).and_then(|start| {
-        let end = line[start..].find(']')? + start + 1;
-        Some((start, end))
-    });
-    match selected {
-        None => Line::raw(line.to_owned()),
-        Some((start, end)) => Line::from(vec![
-            Span::raw(line[..start].to_owned()),
-            Span::styled(line[start..end].to_owned(), theme.selection()),
-            Span::raw(line[end..].to_owned()),
-        ]),
-    }
+    let title = format!("Dependencies at {observer} (a → b: a depends on b)");
+    let title = Line::styled(text::cut(&title, columns), cx.theme().heading());
+    let lines = as_text(&picture, size, cx.settings.ascii).into_iter().map(Line::raw);
+    std::iter::once(title).chain(lines).collect()
 }

@@ -78,7 +78,7 @@ impl KeyBindings {
 }
 
 /// The commands that got their default keys after the first release. An older file may use these keys.
-const LATER_COMMANDS: [UiCommand; 1] = [UiCommand::ExplainPane];
+const LATER_COMMANDS: [UiCommand; 2] = [UiCommand::ExplainPane, UiCommand::Open];
 
 /// Parses a line. Returns `None` for an empty line or a comment.
 fn parse_line(

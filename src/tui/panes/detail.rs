@@ -1,5 +1,5 @@
-//! The selected instance: its state on each replica, the reason for that state, and its
-//! dependencies. The *observer* is the replica whose knowledge the pane shows.
+//! The selected instance: its state on each replica, and the reason for that state. The *observer*
+//! is the replica whose knowledge the pane shows.
 
 use std::time::Duration;
 
@@ -61,7 +61,12 @@ impl Pane for DetailPane {
     }
 
     fn can_handle(&self, command: UiCommand, _cx: &Context) -> Option<bool> {
-        matches!(command, UiCommand::Go(_)).then_some(true)
+        match command {
+            UiCommand::Go(_) => Some(true),
+            // The key of the graph is bound on its whole screen, but opens only a focused graph.
+            UiCommand::Open => Some(false),
+            _ => None,
+        }
     }
 
     fn focused_item(&self, cx: &Context) -> FocusedItem {
@@ -119,9 +124,6 @@ fn lines(cx: &Context, place: Placement, width: usize) -> Vec<Line<'static>> {
         lines.extend(reason.into_iter().map(|line| Line::styled(line, theme.bad())));
     }
     lines.extend(agreement(cx, &known));
-    if !place.elsewhere.dependencies {
-        lines.extend(dependencies::picture(cx, id, width, PICTURE_ROWS));
-    }
     lines
 }
 
@@ -385,6 +387,3 @@ fn executed(replica: ReplicaId, order: u64, instance: &InstanceView) -> String {
 
 /// The maximum width of tables, in columns.
 const TABLE_MOST: usize = 80;
-
-/// The maximum height of the picture if the pane also shows other facts, in lines.
-const PICTURE_ROWS: usize = 24;

@@ -1,36 +1,43 @@
 //! The dependency graph in four views: a picture, a matrix, the blocked instances, and the search
 //! for components, move by move.
 
+mod diagram;
 mod state;
 
 use ratatui::Frame;
+use ratatui::layout::Position;
 use ratatui::text::{Line, Span};
 
-use crate::epaxos::attributes::Dependencies;
 use crate::epaxos::id::{InstanceId, ReplicaId};
 use crate::epaxos::instance::Phase;
 use crate::epaxos::message::MessageKind;
 use crate::observe::component_search::ComponentSearch;
-use crate::observe::count::counted;
 use crate::observe::edges::depends;
 use crate::observe::network::HeldBy;
 use crate::observe::view::View;
-use crate::tui::command::UiCommand;
+use crate::tui::command::{Movement, UiCommand};
 use crate::tui::context::Context;
 use crate::tui::context::selection::FocusedItem;
 use crate::tui::draw::text::{cell, number, whole};
-use crate::tui::draw::{
-    COPIED_COLUMNS, COPIED_ROWS, dependencies, draw_lines, framed, plain, text,
-};
+use crate::tui::draw::{COPIED_COLUMNS, COPIED_ROWS, draw_lines, framed, plain, text};
 use crate::tui::keys::KeyContext;
-use crate::tui::keys::table::{LEFT, RIGHT, TableRow, bind, char};
+use crate::tui::keys::table::{ENTER, LEFT, RIGHT, TableRow, bind, char};
 use crate::tui::pane::{Handled, Pane, Placement};
+use crate::tui::panes::graph::diagram::GraphDiagram;
 use crate::tui::panes::graph::state::{GraphState, GraphView};
 
 const CONTEXT: KeyContext = KeyContext::Pane("graph");
 
 /// The keys of the pane.
 pub const KEYS: &[TableRow] = &[
+    bind(
+        CONTEXT,
+        &[ENTER],
+        UiCommand::Open,
+        // The frame offers the key. The key bar would offer it in the other panes of the screen too.
+        "",
+        "Show the selected component as a ring, or the lanes again",
+    ),
     bind(
         CONTEXT,
         &[char('m')],
@@ -56,15 +63,15 @@ pub const KEYS: &[TableRow] = &[
         CONTEXT,
         &[char('.'), RIGHT],
         UiCommand::WalkForward,
-        "walk",
-        "Go to the next move of the search",
+        "next",
+        "Go to the next instance, or to the next move of the search",
     ),
     bind(
         CONTEXT,
         &[char(','), LEFT],
         UiCommand::WalkBack,
         "",
-        "Go to the previous move of the search",
+        "Go to the previous instance, or to the previous move of the search",
     ),
     bind(
         CONTEXT,
@@ -86,6 +93,7 @@ pub const KEYS: &[TableRow] = &[
 #[derive(Clone, Debug, Default)]
 pub struct GraphPane {
     state: GraphState,
+    diagram: GraphDiagram,
 }
 
 impl Pane for GraphPane {
@@ -97,19 +105,27 @@ impl Pane for GraphPane {
         &["Dependencies", "Component", "Search for components"]
     }
 
-    fn sync(&mut self, _place: Placement, cx: &mut Context) {
-        self.state.sync(&cx.view, cx.selection.order_observer(), cx.selection.instance);
+    fn sync(&mut self, place: Placement, cx: &mut Context) {
+        if !place.area.is_empty() {
+            self.state.sync(&cx.view, cx.selection.order_observer(), cx.selection.instance);
+        }
+        self.diagram.sync(place, cx);
     }
 
     fn handle(&mut self, command: UiCommand, place: Placement, cx: &mut Context) -> Handled {
+        let is_picture = self.state.shown == GraphView::Picture;
         match command {
+            UiCommand::Go(to) if is_picture => self.diagram.go(to, place, cx),
             UiCommand::Go(to) => self.state.place.scroll(to.by(place.height(0))),
+            UiCommand::Open if is_picture => self.diagram.open_or_close_ring(place, cx),
             UiCommand::Matrix => return self.show(GraphView::Matrix),
             UiCommand::Waiting => return self.show(GraphView::Waiting),
             UiCommand::Walk => return self.show(GraphView::Walk),
-            UiCommand::WalkForward | UiCommand::WalkBack => {
+            UiCommand::WalkForward | UiCommand::WalkBack if self.state.shown == GraphView::Walk => {
                 self.state.move_in_walk(command == UiCommand::WalkForward);
             }
+            UiCommand::WalkForward => self.diagram.go(Movement::Right, place, cx),
+            UiCommand::WalkBack => self.diagram.go(Movement::Left, place, cx),
             UiCommand::ZoomIn | UiCommand::ZoomOut => {
                 cx.neighbourhood.change_depth(command == UiCommand::ZoomIn);
             }
@@ -118,10 +134,11 @@ impl Pane for GraphPane {
         Handled::Done
     }
 
-    fn can_handle(&self, command: UiCommand, _cx: &Context) -> Option<bool> {
+    fn can_handle(&self, command: UiCommand, cx: &Context) -> Option<bool> {
         match command {
-            UiCommand::WalkForward | UiCommand::WalkBack => {
-                Some(self.state.shown == GraphView::Walk)
+            UiCommand::WalkForward | UiCommand::WalkBack => Some(cx.selection.instance.is_some()),
+            UiCommand::Open => {
+                Some(self.state.shown == GraphView::Picture && self.diagram.has_component(cx))
             }
             UiCommand::Go(_)
             | UiCommand::Matrix
@@ -133,12 +150,19 @@ impl Pane for GraphPane {
         }
     }
 
+    fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<usize> {
+        (self.state.shown == GraphView::Picture).then(|| self.diagram.click(at, place, cx))?
+    }
+
     fn focused_item(&self, cx: &Context) -> FocusedItem {
         let replica = Some(cx.selection.order_observer());
         FocusedItem { replica, ..FocusedItem::default() }
     }
 
     fn text_to_copy(&self, cx: &Context) -> Option<String> {
+        if self.state.shown == GraphView::Picture {
+            return Some(self.diagram.as_text(cx));
+        }
         Some(plain(&self.lines(cx, COPIED_COLUMNS, COPIED_ROWS)))
     }
 
@@ -146,9 +170,7 @@ impl Pane for GraphPane {
         let seen = cx.selection.order_observer();
         let (title, remark) = match self.state.shown {
             GraphView::Picture => {
-                let cut = if cx.neighbourhood.is_truncated() { ", partial" } else { "" };
-                let depth = counted(cx.neighbourhood.depth(), "edge");
-                ("Dependencies", format!("within {depth}{cut}  + - radius"))
+                return self.diagram.render(frame, place, &cx.key(CONTEXT, UiCommand::Open), cx);
             }
             GraphView::Matrix => ("Component", format!("row depends on column, at {seen}")),
             GraphView::Waiting => ("Waiting", "blocked instances".to_owned()),
@@ -168,7 +190,7 @@ impl GraphPane {
         Handled::Shown
     }
 
-    /// Returns the chosen view, in lines of at most `columns`.
+    /// Returns the chosen view other than the picture, in lines of at most `columns`.
     fn lines(&self, cx: &Context, columns: usize, rows: usize) -> Vec<Line<'static>> {
         let dim = cx.theme().dim();
         if self.state.shown == GraphView::Waiting {
@@ -177,32 +199,12 @@ impl GraphPane {
         let Some(id) = cx.selection.instance else {
             return vec![Line::styled("Select an instance, or propose a command.", dim)];
         };
-        match self.state.shown {
-            GraphView::Matrix => matrix(cx, id, columns),
-            GraphView::Walk => walk(cx, &self.state, columns, rows),
-            GraphView::Picture | GraphView::Waiting => {
-                let lines = dependencies::picture(cx, id, columns, rows);
-                let mut lines: Vec<Line> = lines.into_iter().skip(1).collect();
-                let note = |it: &str| {
-                    text::wrap(it, columns).into_iter().map(move |line| Line::styled(line, dim))
-                };
-                if lines.is_empty() {
-                    return note(&alone(cx, id)).collect();
-                }
-                let legend = "a → b: a depends on b, so b is executed first";
-                lines.extend(note(legend));
-                lines
-            }
+        if self.state.shown == GraphView::Matrix {
+            matrix(cx, id, columns)
+        } else {
+            walk(cx, &self.state, columns, rows)
         }
     }
-}
-
-/// Describes an instance without edges. It may still list truncated instances.
-fn alone(cx: &Context, id: InstanceId) -> String {
-    let lists_some =
-        cx.view.best_known(id).is_some_and(|it| it.attributes.deps != Dependencies::NONE);
-    let own = if lists_some { "depends on no conflict in the log" } else { "has no dependencies" };
-    format!("{id} {own}, and no instance depends on it.")
 }
 
 /// Returns the members of an instance's component in the order in which a replica executes them.

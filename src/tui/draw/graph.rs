@@ -1,0 +1,25 @@
+//! The picture of the dependency graph: one lane for each leader, from left to right in the order of
+//! execution, and a line of Braille dots for each edge.
+//!
+//! | Step | Files |
+//! |---|---|
+//! | order the instances, and find their dependencies | `order`, `relation` |
+//! | choose the instances that fit, and place their labels | `window`, `label`, `layout` |
+//! | find a line for each edge | `route`, `detour`, `grid`, `geometry` |
+//! | connect these steps | `picture` |
+//! | fill the cells | `paint` |
+
+pub mod geometry;
+pub mod order;
+pub mod paint;
+pub mod picture;
+pub mod window;
+
+mod detour;
+mod grid;
+mod label;
+mod layout;
+mod relation;
+mod route;
+#[cfg(test)]
+mod tests;

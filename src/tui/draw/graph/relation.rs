@@ -1,0 +1,150 @@
+//! The dependencies among at most 64 instances, and the edges that imply all others.
+
+use std::collections::BTreeMap;
+
+use crate::epaxos::id::{InstanceId, ReplicaId};
+use crate::observe::edges::depends;
+use crate::observe::view::{InstanceView, View};
+
+/// An instance, as one replica has it.
+#[derive(Clone, Copy)]
+pub struct KnownInstance<'a> {
+    pub id: InstanceId,
+    /// The replica, and its state of the instance. None if the instance is only known as a dependency.
+    pub known: Option<(ReplicaId, &'a InstanceView)>,
+}
+
+impl<'a> KnownInstance<'a> {
+    /// Returns an instance as `observer` has it, or by default the replica that knows most about it.
+    pub fn of(view: &'a View, observer: Option<ReplicaId>, id: InstanceId) -> Self {
+        let at = observer.or_else(|| view.best_informed(id));
+        Self { id, known: at.and_then(|at| Some((at, view.replica(at).instance(id)?))) }
+    }
+
+    /// Returns the number of commands, and at least 1.
+    pub fn weight(self) -> usize {
+        self.known.map_or(1, |(_, known)| known.payload.commands().len().max(1))
+    }
+
+    /// Whether it depends on another instance that conflicts with it, or whose commands are unknown.
+    pub fn depends_on(self, view: &View, other: Self) -> bool {
+        let Some((at, own)) = self.known else { return false };
+        // `depends` would compare every two commands again.
+        let is_costly = other.known.is_some() && self.weight() * other.weight() > COMPARISONS_MAX;
+        self.id != other.id
+            && own.attributes.deps.contains(other.id)
+            && (is_costly || depends(view, at, self.id, other.id))
+    }
+
+    /// Returns a test for instances that conflict with this one, or whose commands are unknown.
+    pub fn conflict_test(self) -> impl Fn(Self) -> bool {
+        let mut writes: BTreeMap<&[u8], bool> = BTreeMap::new();
+        for operation in self.known.iter().flat_map(|(_, own)| own.payload.operations()) {
+            *writes.entry(operation.key().as_bytes()).or_default() |= operation.is_write();
+        }
+        move |other| {
+            let Some((_, (_, other))) = self.known.zip(other.known) else { return true };
+            other.payload.operations().any(|operation| {
+                writes
+                    .get(operation.key().as_bytes())
+                    .is_some_and(|own| *own || operation.is_write())
+            })
+        }
+    }
+}
+
+/// A directed graph. For each node, it has the set of its successors, with one bit for each node.
+#[derive(Clone, Debug)]
+pub struct Successors(Vec<u64>);
+
+impl Successors {
+    /// Returns the dependencies among instances.
+    pub fn among(view: &View, instances: &[KnownInstance]) -> Self {
+        let conflicts = conflicts(instances);
+        let of = |(from, conflicts): (&KnownInstance, u64)| {
+            let is_edge = |to: &usize| from.depends_on(view, instances[*to]);
+            members(conflicts).filter(is_edge).fold(0, |set, to| set | 1 << to)
+        };
+        Self(instances.iter().zip(conflicts).map(of).collect())
+    }
+
+    /// Whether an edge leads from one node to another.
+    pub fn has(&self, from: usize, to: usize) -> bool {
+        self.0[from] >> to & 1 == 1
+    }
+
+    /// Returns the set of nodes that a path leads to, with the node itself.
+    pub fn reach(&self, from: usize) -> u64 {
+        let (mut reached, mut visited) = (1_u64 << from, 0);
+        while let Some(next) = members(reached & !visited).next() {
+            visited |= 1 << next;
+            reached |= self.0[next];
+        }
+        reached
+    }
+
+    /// Returns the pairs of nodes with an edge in either direction, the nearest first. The earlier node
+    /// of a pair comes first.
+    pub fn pairs(&self) -> Vec<(usize, usize)> {
+        let count = self.0.len();
+        let all = (1..count).flat_map(|apart| (apart..count).map(move |to| (to - apart, to)));
+        all.filter(|(one, other)| self.has(*one, *other) || self.has(*other, *one)).collect()
+    }
+
+    /// Returns the graph without the edges that paths imply. It prefers edges between near nodes, and
+    /// keeps or removes both directions of a pair together.
+    pub fn reduced(&self) -> Self {
+        let mut kept = self.clone();
+        for (one, other) in self.pairs().into_iter().rev() {
+            let before = (kept.0[one], kept.0[other]);
+            kept.0[one] &= !(1 << other);
+            kept.0[other] &= !(1 << one);
+            let is_lost = |from, to| self.has(from, to) && kept.reach(from) >> to & 1 == 0;
+            if is_lost(one, other) || is_lost(other, one) {
+                (kept.0[one], kept.0[other]) = before;
+            }
+        }
+        kept
+    }
+}
+
+/// Returns the members of a set.
+fn members(mut set: u64) -> impl Iterator<Item = usize> {
+    std::iter::from_fn(move || {
+        let first = (set != 0).then(|| set.trailing_zeros() as usize)?;
+        set &= set - 1;
+        Some(first)
+    })
+}
+
+/// Returns for each instance the set of those that may interfere with it. One sort of all keys is
+/// cheaper than a comparison of every two batches.
+fn conflicts(instances: &[KnownInstance]) -> Vec<u64> {
+    let (mut accesses, mut unknown) = (Vec::new(), 0);
+    for (index, instance) in instances.iter().enumerate() {
+        let Some((_, known)) = instance.known else {
+            unknown |= 1 << index;
+            continue;
+        };
+        accesses.extend(known.payload.operations().map(|operation| {
+            let key = operation.key().as_bytes();
+            ((crc32fast::hash(key), key), index, operation.is_write())
+        }));
+    }
+    accesses.sort_unstable_by_key(|(key, ..)| *key);
+    let mut conflicts = vec![unknown; instances.len()];
+    for same_key in accesses.chunk_by(|one, other| one.0 == other.0) {
+        let (mut all, mut writers) = (0, 0);
+        for (_, index, is_write) in same_key {
+            all |= 1 << index;
+            writers |= u64::from(*is_write) << index;
+        }
+        for (_, index, is_write) in same_key {
+            conflicts[*index] |= if *is_write { all } else { writers };
+        }
+    }
+    conflicts
+}
+
+/// The number of pairs of commands from which two batches are not compared directly.
+const COMPARISONS_MAX: usize = 16;
