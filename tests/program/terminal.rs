@@ -108,6 +108,13 @@ impl Terminal {
         self.keys("q");
     }
 
+    /// Quits a monitor whose cluster runs in other processes, and which therefore asks first.
+    fn quit_elsewhere(&mut self) {
+        self.quit();
+        self.wait("press q again to leave");
+        self.keys("q");
+    }
+
     fn resize(&mut self, columns: u16, rows: u16) {
         let size = PtySize { rows, cols: columns, pixel_width: 0, pixel_height: 0 };
         self.screen.lock().expect("a screen").screen_mut().set_size(cells(rows), cells(columns));

@@ -185,3 +185,18 @@ fn tables_shorten_dependencies_on_truncated_instances() {
     let alone = "R2.0 depends on no conflict in the log";
     assert!(user.text().contains(alone), "{}", user.text());
 }
+
+#[test]
+fn nine_replicas_leave_room_for_the_commands() {
+    for size in [(120, 40), (80, 24)] {
+        let mut cluster = ScriptedCluster::new(9);
+        cluster.run(&["burst 20 conflict=30", "settle"]);
+        let text = open(cluster, size).text();
+        let rows: Vec<_> = text.lines().filter(|line| line.contains("XXXXXXXXX")).collect();
+        assert!(rows.len() > 3 && text.contains("012345678"), "{text}");
+        let is_whole = |row: &&str| {
+            row.split_once(" put ").is_some_and(|it| !it.1.chars().take(7).any(|c| c == '…'))
+        };
+        assert!(rows.iter().all(is_whole), "{text}");
+    }
+}

@@ -27,7 +27,7 @@ use crate::tui::keys::KeyContext;
 use crate::tui::keys::table::{ENTER, TableRow, bind};
 use crate::tui::pane::{Handled, Pane, Placement};
 use crate::tui::panes::cluster::places::{Point, between};
-use crate::tui::panes::cluster::traffic::{CUT, Marker, Traffic};
+use crate::tui::panes::cluster::traffic::{CUT, Marker, MovingMessages};
 
 const CONTEXT: KeyContext = KeyContext::Pane("cluster");
 
@@ -47,7 +47,7 @@ pub struct ClusterPane {
     /// The place of each replica, and the topology for which they are computed.
     places: Vec<Point>,
     topology: Option<Arc<Topology>>,
-    traffic: Traffic,
+    traffic: MovingMessages,
 }
 
 impl Pane for ClusterPane {

@@ -109,6 +109,7 @@ fn lines(cx: &Context, place: Placement, width: usize) -> Vec<Line<'static>> {
         return vec![Line::styled(format!("No replica knows {id} yet."), theme.dim())];
     };
     let mut lines = summary(cx, id, best, width);
+    lines.extend(agreement(cx, &known));
     // Longer rows are hard to read.
     let columns = width.min(TABLE_MOST);
     if !place.elsewhere.answer {
@@ -123,7 +124,6 @@ fn lines(cx: &Context, place: Placement, width: usize) -> Vec<Line<'static>> {
         let reason = text::wrap(&reason::down(&cx.view, down), columns);
         lines.extend(reason.into_iter().map(|line| Line::styled(line, theme.bad())));
     }
-    lines.extend(agreement(cx, &known));
     lines
 }
 

@@ -195,7 +195,8 @@ struct ExecutionColumns {
     seq: usize,
     command: usize,
     deps: usize,
-    replicas: usize,
+    /// The phase on one replica. If the commands need the room, the letters touch.
+    letter: usize,
 }
 
 impl ExecutionColumns {
@@ -207,13 +208,21 @@ impl ExecutionColumns {
         let order = column(orders.map(|order| order.to_string()), ORDER);
         let seq = column(known().map(|known| known.attributes.seq.to_string()), SEQ);
         let instance = column(seen.iter().map(ToString::to_string), INSTANCE);
-        let fixed = 1 + order + 1 + lanes + 2 + instance + seq + 1 + 3 * replicas + PATH;
-        let rest = width.saturating_sub(fixed);
-        // A long command takes the room that the dependencies leave.
         let command = column(known().map(|known| known.payload.to_string()), 0);
         let deps = column(known().map(|known| listed(&cx.view, &known.attributes.deps)), 0);
-        let command = (rest / 2).clamp(0, 24).max(command.min(rest.saturating_sub(deps)));
-        Self { order, lanes, instance, seq, command, deps: rest - command, replicas }
+        let free = width.saturating_sub(1 + order + 1 + lanes + 2 + instance + seq + 1 + PATH);
+        let is_tight = free < 3 * replicas + 2 * command.min(COMMAND);
+        let (letter, letters) = if is_tight { (1, 1 + replicas) } else { (3, 3 * replicas) };
+        let rest = free.saturating_sub(letters);
+        // A long command takes the room that the dependencies leave.
+        let command =
+            (rest / 2).clamp(0, 24).max(command.min(rest.saturating_sub(deps.min(rest / 3))));
+        Self { order, lanes, instance, seq, command, deps: rest - command, letter }
+    }
+
+    /// Returns the blank before letters that touch.
+    fn gap(&self) -> Span<'static> {
+        Span::raw(if self.letter == 1 { " " } else { "" })
     }
 
     fn heading(&self, cx: &Context) -> Line<'static> {
@@ -226,10 +235,12 @@ impl ExecutionColumns {
             cell("command", self.command, style),
             number("seq", self.seq, style),
             cell(" deps", 1 + self.deps, style),
+            self.gap(),
         ];
-        for id in ReplicaId::all(self.replicas) {
+        for id in ReplicaId::all(cx.replicas()) {
             let up = cx.view.replica(id).up;
-            spans.push(number(&id.to_string(), 3, if up { style } else { theme.bad() }));
+            let name = if self.letter == 1 { id.0.to_string() } else { format!(" {id}") };
+            spans.push(Span::styled(name, if up { style } else { theme.bad() }));
         }
         spans.push(whole(" path", PATH, style));
         Line::from(spans)
@@ -261,14 +272,15 @@ impl ExecutionColumns {
             number(&known.attributes.seq.to_string(), self.seq, theme.text()),
             Span::raw(" "),
             whole(&listed(&cx.view, &known.attributes.deps), self.deps, theme.text()),
+            self.gap(),
         ];
-        for replica in cx.view.replicas.iter().take(self.replicas) {
+        for replica in &cx.view.replicas {
             let here = replica.instances.get(id);
             let phase = here.map_or(Phase::Initial, |here| here.phase);
             let style = theme.phase(phase);
             let changed = here.is_some_and(|here| cx.is_changed(here.since));
             let style = if changed { theme.changed(style) } else { style };
-            spans.push(Span::raw("  "));
+            spans.push(Span::raw(" ".repeat(self.letter - 1)));
             spans.push(Span::styled(phase.letter().to_string(), style));
         }
         spans.push(match (known.path, cx.view.replica(observer).waits_for(id)) {
@@ -340,6 +352,9 @@ const COPIED_MEMBERS: usize = 8;
 const ORDER: usize = 4;
 
 const INSTANCE: usize = 9;
+
+/// The width of an ordinary command.
+const COMMAND: usize = 10;
 
 const SEQ: usize = 4;
 

@@ -345,12 +345,6 @@ pub fn render_tabs(frame: &mut Frame, area: Rect, shown: Screen, cx: &Context) {
         spans.push(Span::styled(tab, style));
         spans.push(Span::raw(" "));
     }
-    let used = Line::from(spans.clone()).width();
-    let room = usize::from(area.width).saturating_sub(used);
-    let helps = ["? keys   : command   q quit ", "? keys  : command ", "? keys "];
-    if let Some(help) = helps.into_iter().find(|help| room > text::width(help)) {
-        spans.push(Span::styled(text::right(help, room), theme.dim()));
-    }
     frame.render_widget(Line::from(spans), area);
 }
 

@@ -76,7 +76,7 @@ fn a_monitor_controls_the_replicas_of_other_processes() {
     monitor.wait("same decision on 5/5 replicas");
 
     // The cluster continues without its monitors.
-    reader.keys("q");
+    reader.quit_elsewhere();
     reader.check_restored();
     monitor.command("pause");
     monitor.wait("PAUSED");
@@ -84,7 +84,7 @@ fn a_monitor_controls_the_replicas_of_other_processes() {
     monitor.wait("the cluster stays paused");
     monitor.command("run");
     monitor.wait_gone("PAUSED");
-    monitor.keys("q");
+    monitor.quit_elsewhere();
     monitor.check_restored();
     let program = env!("CARGO_BIN_EXE_epaxos-tui");
     monitor.keys(&format!("{program} propose --config {} --at 4 get y\r", config.display()));

@@ -68,7 +68,7 @@ fn a_user_steps_replicas_in_python() {
         monitor.wait("get x = 1");
         monitor.command("restart R2");
         monitor.wait_gone("R2 DOWN");
-        monitor.keys("q");
+        monitor.quit_elsewhere();
     });
 }
 
@@ -80,7 +80,7 @@ fn a_load_runs_on_replicas_in_python() {
         monitor.command("load off");
         monitor.command("get nothing");
         monitor.wait("get nothing = not found");
-        monitor.keys("q");
+        monitor.quit_elsewhere();
     });
 }
 
@@ -96,7 +96,7 @@ fn grade_opens_the_monitor_at_the_step_that_fails() {
         monitor.wait("1 step  1 in flight");
         monitor.command("step all");
         monitor.wait("R3 ← R0 Commit R0.0");
-        monitor.keys("q");
+        monitor.quit_elsewhere();
         monitor.wait("1-fast-path.lesson failed");
     });
 }

@@ -67,7 +67,7 @@ fn a_single_escape_has_an_effect_soon() {
     terminal.wait("Available commands");
     terminal.keys("\x1b");
     terminal.wait_gone("Available commands");
-    terminal.keys("q");
+    terminal.quit();
     terminal.check_restored();
 }
 
@@ -108,7 +108,7 @@ fn the_theme_follows_a_late_report_of_the_background() {
     terminal.keys("\x1b]11;rgb:ffff/ffff/ffff\x07");
     terminal.wait_until("the blue of the light theme", has(26));
     terminal.wait_until("no cyan", |screen| !has(81)(screen));
-    terminal.keys("q");
+    terminal.quit();
     terminal.check_restored();
 }
 
@@ -162,7 +162,7 @@ fn a_late_or_missing_terminal_size_is_tolerated() {
             "stty rows {rows} cols {columns}; {later} {PROGRAM} --theme dark --replicas 3\r"
         ));
         terminal.wait("Overview");
-        terminal.keys("q");
+        terminal.quit();
         terminal.check_restored();
     }
     let mut terminal = Terminal::open(120, 40);
@@ -171,6 +171,6 @@ fn a_late_or_missing_terminal_size_is_tolerated() {
     // Later changes of the size take effect.
     terminal.resize(100, 30);
     terminal.wait("Overview");
-    terminal.keys("q");
+    terminal.quit();
     terminal.check_restored();
 }

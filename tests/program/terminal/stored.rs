@@ -17,7 +17,7 @@ fn the_monitor_continues_from_its_data_folder() {
     terminal.wait("R1 DOWN");
     terminal.command("restart R1");
     terminal.wait_gone("R1 DOWN");
-    terminal.keys("q");
+    terminal.quit();
     terminal.check_restored();
 
     let mut terminal = Terminal::with_monitor(120, 40, &options);
@@ -34,7 +34,7 @@ fn the_monitor_continues_from_its_data_folder() {
     terminal.keys("$");
     terminal.wait_gone("LOOKING BACK");
     terminal.wait("green");
-    terminal.keys("q");
+    terminal.quit();
     terminal.check_restored();
 
     // The program explains the problem before it opens the screen.

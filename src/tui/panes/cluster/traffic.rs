@@ -15,7 +15,7 @@ use crate::tui::context::Context;
 
 /// The messages that move in the picture.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Traffic {
+pub(super) struct MovingMessages {
     ways: BTreeMap<MessageId, Way>,
     /// The displayed cluster, and the first of its steps that is still unread.
     read: (u64, EntryId),
@@ -38,7 +38,7 @@ pub(super) struct Marker {
     pub along: f64,
 }
 
-impl Traffic {
+impl MovingMessages {
     pub fn is_moving(&self) -> bool {
         !self.ways.is_empty()
     }
