@@ -4,6 +4,7 @@ use epaxos_tui::tui::theme::{Theme, fixed_color};
 use ratatui::buffer::Cell;
 use ratatui::style::{Color, Modifier};
 
+use crate::scripted_cluster::ScriptedCluster;
 use crate::user::User;
 use crate::{LARGE, lessons, sizes, space_time};
 
@@ -54,7 +55,8 @@ fn check(user: &mut User, keys: &str) {
 #[test]
 fn every_letter_of_every_screen_is_readable() {
     for keys in sizes::view_keys().into_iter().chain(["1 ?", "1 w", "1 : x", "1 p p", "1 K"]) {
-        for mut user in [User::conflict(LARGE), User::with(space_time::message_outcomes(), LARGE)] {
+        for cluster in [ScriptedCluster::conflict, space_time::message_outcomes] {
+            let mut user = User::with(cluster(), LARGE);
             user.press(keys);
             check(&mut user, keys);
         }

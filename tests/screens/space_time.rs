@@ -2,7 +2,6 @@
 
 use epaxos_tui::observe::log::instance_of;
 use epaxos_tui::tui::screens::layout::{PaneId, Screen};
-use ratatui::style::Modifier;
 
 use crate::scripted_cluster::ScriptedCluster;
 use crate::user::User;

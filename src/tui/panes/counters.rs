@@ -27,12 +27,12 @@ pub struct CountersPane {
     place: ListState,
     /// The messages that were sent in each of the last seconds, the newest last.
     seconds: VecDeque<ByKind>,
-    last: Option<Sample>,
+    last: Option<SentSample>,
 }
 
 /// The counters at a tick.
 #[derive(Clone, Copy, Debug)]
-struct Sample {
+struct SentSample {
     /// See [`Timeline::switches`](crate::tui::context::timeline::Timeline::switches).
     switches: u64,
     second: u64,
@@ -66,7 +66,9 @@ impl Pane for CountersPane {
     fn changes_with(&mut self, ticked: Ticked, cx: &Context) -> bool {
         let (switches, second) = (cx.timeline.switches, ticked.now.as_secs());
         let sent = total(cx, |counters| &counters.sends);
-        let Some(last) = self.last.replace(Sample { switches, second, sent }) else { return false };
+        let Some(last) = self.last.replace(SentSample { switches, second, sent }) else {
+            return false;
+        };
         let before = self.seconds.clone();
         self.seconds.resize(SECONDS, ByKind::default());
         for _ in (last.second..second).take(SECONDS) {

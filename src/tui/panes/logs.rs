@@ -102,8 +102,8 @@ impl Pane for LogsPane {
         }
         legend::render(frame, place.area, legend::phases(cx.theme()));
         let columns = visible(cx, rows.height);
-        let known = columns.iter().flat_map(Visible::entries);
-        let form = Form::of(known, usize::from(rows.width) / cx.replicas());
+        let known: Vec<_> = columns.iter().flat_map(Visible::entries).collect();
+        let form = Form::of(&known, usize::from(rows.width) / cx.replicas());
         for (index, column) in columns.iter().enumerate() {
             let area = share(rows, index, cx);
             let mut lines: Vec<_> =
@@ -143,7 +143,7 @@ struct Visible<'a> {
 }
 
 impl Visible<'_> {
-    fn entries(&self) -> impl Iterator<Item = (InstanceId, &InstanceView)> + Clone {
+    fn entries(&self) -> impl Iterator<Item = (InstanceId, &InstanceView)> {
         self.instances.iter().filter_map(|id| Some((*id, self.replica.instance(*id)?)))
     }
 

@@ -22,15 +22,12 @@ pub(super) struct Form {
 
 impl Form {
     /// Returns the form in which these entries fit into `columns`.
-    pub fn of<'a>(
-        entries: impl Iterator<Item = (InstanceId, &'a InstanceView)> + Clone,
-        columns: usize,
-    ) -> Self {
+    pub fn of(entries: &[(InstanceId, &InstanceView)], columns: usize) -> Self {
         // The mark of the selection and the phase take a column each.
         let room = columns.saturating_sub(2);
-        let name = text::column(entries.clone().map(|(id, _)| id.to_string()), 5).min(room);
+        let name = text::column(entries.iter().map(|(id, _)| id.to_string()), 5).min(room);
         let width = |is_short| {
-            text::column(entries.clone().map(|(_, it)| command(&it.payload, is_short)), 0)
+            text::column(entries.iter().map(|(_, it)| command(&it.payload, is_short)), 0)
         };
         let left = room - name;
         let is_short = width(false) > left && left < ROOMY;

@@ -39,7 +39,7 @@ fn large(area: Rect, request: LayoutRequest) -> Vec<(PaneId, Rect)> {
     let has_tables = matches!(request.focus, PaneId::Replicas | PaneId::Instances);
     let least = if has_tables { request.replicas.saturating_add(3) } else { 0 };
     let top = take_top(&mut middle, (area.height / 3).max(least));
-    let mut bottom = take_bottom(&mut middle, area.height * 2 / 7);
+    let mut bottom = take_bottom(&mut middle, area.height.saturating_sub(6) * 3 / 10);
     // The commands in the logs matter more than the place of the picture.
     let ring = (top.height * 3).min(area.width * 7 / 30);
     let is_crowded = area.width - ring < request.replicas.saturating_mul(LOG) + 2;
