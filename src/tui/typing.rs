@@ -32,7 +32,7 @@ pub struct Stroke {
 
 /// What the monitor must do about a stroke.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum KeyVerdict {
+pub enum StrokeVerdict {
     /// Execute the command of a key.
     Execute(UiCommand),
     /// Ask whether the user meant this key.
@@ -58,17 +58,17 @@ impl Typing {
     }
 
     /// Returns the text, if the last stroke and this character begin a command.
-    pub fn word(&mut self, character: char, now: Duration) -> Option<KeyVerdict> {
+    pub fn word(&mut self, character: char, now: Duration) -> Option<StrokeVerdict> {
         let last = self.last.filter(|last| now <= last.at + WORD_GAP)?;
         let text = String::from_iter([last.character, character]);
         begins_command(&text).then(|| {
             *self = Self::default();
-            KeyVerdict::Text(text)
+            StrokeVerdict::Text(text)
         })
     }
 
     /// Processes a character that has reached the panes.
-    pub fn stroke(&mut self, stroke: Stroke) -> Vec<KeyVerdict> {
+    pub fn stroke(&mut self, stroke: Stroke) -> Vec<StrokeVerdict> {
         let Stroke { character, at, command, risk } = stroke;
         let mut verdicts = self.release_due(at);
         let last = self.last.replace(stroke).filter(|last| at <= last.at + GAP);
@@ -79,9 +79,10 @@ impl Typing {
             Some(last) if last.character == character => {}
             Some(last) => {
                 let doubted = self.waiting.drain(..).next();
-                verdicts.extend(doubted.map(|command| KeyVerdict::Doubt(last.character, command)));
+                verdicts
+                    .extend(doubted.map(|command| StrokeVerdict::Doubt(last.character, command)));
             }
-            None => verdicts.extend(self.waiting.drain(..).map(KeyVerdict::Execute)),
+            None => verdicts.extend(self.waiting.drain(..).map(StrokeVerdict::Execute)),
         }
         let is_amid = self.letters.iter().filter(|other| **other != character).count() >= 2;
         if character.is_alphabetic() && !self.letters.contains(&character) {
@@ -92,21 +93,21 @@ impl Typing {
         match (command, risk) {
             (None, _) => {}
             (Some(command), Risk::Harm) if is_amid => {
-                verdicts.push(KeyVerdict::Doubt(character, command));
+                verdicts.push(StrokeVerdict::Doubt(character, command));
             }
             (Some(command), Risk::Harm | Risk::Change) if may_be_text => self.waiting.push(command),
-            (Some(command), _) => verdicts.push(KeyVerdict::Execute(command)),
+            (Some(command), _) => verdicts.push(StrokeVerdict::Execute(command)),
         }
         verdicts
     }
 
     /// Processes an input that is no character. Releases the keys that wait.
-    pub fn interrupt(&mut self) -> Vec<KeyVerdict> {
-        std::mem::take(self).waiting.into_iter().map(KeyVerdict::Execute).collect()
+    pub fn interrupt(&mut self) -> Vec<StrokeVerdict> {
+        std::mem::take(self).waiting.into_iter().map(StrokeVerdict::Execute).collect()
     }
 
     /// Releases the keys that no other has followed.
-    pub fn release_due(&mut self, now: Duration) -> Vec<KeyVerdict> {
+    pub fn release_due(&mut self, now: Duration) -> Vec<StrokeVerdict> {
         if self.is_waiting() && self.last.is_some_and(|last| now > last.at + GAP) {
             return self.interrupt();
         }

@@ -79,8 +79,9 @@ fn each_log_has_the_order_and_the_knowledge_of_its_replica() {
 
 #[test]
 fn a_long_log_shows_where_each_replica_stands() {
-    let script =
-        ["burst 30", "settle", "crash R3", "burst 30 @R1", "sleep 1s", "pause", "burst 50 @R0"];
+    let mut script = vec!["burst 30", "settle", "crash R3"];
+    script.extend(["put y 1 @R1"; 20].into_iter().chain(["sleep 1s", "pause"]));
+    script.extend(["put z 1 @R0"; 50]);
     let mut user = User::with(ScriptedCluster::after(&script), LARGE);
     for (index, replica) in user.view().replicas.iter().enumerate() {
         let last = format!("{} ", replica.executed.back().unwrap());

@@ -153,3 +153,12 @@ fn presentation_mode_plays_slowly_and_explains_each_step() {
         assert!(!user.app.context.settings.presenting);
     }
 }
+
+#[test]
+fn the_step_key_delivers_messages_between_distant_sites() {
+    let script = ["topology revisited-5", "pause", "put x 1"];
+    let mut user = User::with(ScriptedCluster::after(&script), LARGE);
+    user.press("n n : Enter Enter");
+    assert_eq!(user.view().log.len(), 5, "{}", user.text());
+    assert!(user.text().contains("put x 1 = ok"), "{}", user.text());
+}

@@ -404,7 +404,9 @@ fn preview(cluster: &mut impl Cluster, next: PendingInput) -> ScriptResult {
 const PREVIEW_INSTANCES_MAX: usize = 50_000;
 
 fn nothing_to_deliver(cluster: &impl Cluster) -> String {
-    if cluster.in_flight().held().next().is_some() {
+    if cluster.in_flight().delayed() > 0 {
+        "the remaining messages are delayed; deliver one by name, or run the cluster".to_owned()
+    } else if cluster.in_flight().held().next().is_some() {
         "rules hold all remaining messages; deliver one by name, or release the rule".to_owned()
     } else {
         "no message is held; pause first, then propose".to_owned()

@@ -10,7 +10,7 @@ use crate::tui::keys::{KeyContext, KeyPress};
 use crate::tui::overlay::Overlay;
 use crate::tui::prompt_command::PromptLine;
 use crate::tui::screens::layout::Screen;
-use crate::tui::typing::{KeyVerdict, Risk, Stroke, Typing};
+use crate::tui::typing::{Risk, Stroke, StrokeVerdict, Typing};
 
 /// Protects the cluster from text that is typed into the panes.
 #[derive(Default)]
@@ -163,14 +163,14 @@ fn risk(app: &App, command: UiCommand) -> Risk {
     }
 }
 
-fn follow(app: &mut App, verdicts: Vec<KeyVerdict>) {
+fn follow(app: &mut App, verdicts: Vec<StrokeVerdict>) {
     for verdict in verdicts {
         let asked = app.guard.asked.take();
         match verdict {
-            KeyVerdict::Execute(UiCommand::Quit) if app.context.is_elsewhere() => {
+            StrokeVerdict::Execute(UiCommand::Quit) if app.context.is_elsewhere() => {
                 app.context.leave_after_question();
             }
-            KeyVerdict::Execute(command) => {
+            StrokeVerdict::Execute(command) => {
                 let is_doubtful = app.context.is_elsewhere() && risk(app, command) == Risk::Harm;
                 if is_doubtful && asked != Some(command) {
                     ask(app, command, "the cluster runs in other processes");
@@ -178,10 +178,10 @@ fn follow(app: &mut App, verdicts: Vec<KeyVerdict>) {
                     app.execute(command);
                 }
             }
-            KeyVerdict::Doubt(key, command) => {
+            StrokeVerdict::Doubt(key, command) => {
                 ask(app, command, &format!("'{key}' came amid other letters"));
             }
-            KeyVerdict::Text(text) => {
+            StrokeVerdict::Text(text) => {
                 if let Some((viewpoint, zoomed)) = app.guard.before.take() {
                     app.context.return_to(viewpoint);
                     app.screens.zoomed = zoomed;

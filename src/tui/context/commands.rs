@@ -2,8 +2,9 @@
 
 use crate::epaxos::id::ReplicaId;
 use crate::observe::links::LinkId;
+use crate::observe::network::HeldBy;
 use crate::script::grammar::ScriptCommand;
-use crate::script::words::StepCount;
+use crate::script::words::{MessageTerm, StepCount};
 use crate::tui::command::UiCommand;
 use crate::tui::context::faults::is_faulty;
 use crate::tui::context::{Context, Navigation, Severity};
@@ -18,7 +19,7 @@ impl Context {
             UiCommand::PauseOrRun if self.view.conditions.paused => self.submit(ScriptCommand::Run),
             UiCommand::PauseOrRun => self.submit(ScriptCommand::Pause),
             UiCommand::Step | UiCommand::StepAll if self.waits_for_release(command) => {}
-            UiCommand::Step => self.submit(ScriptCommand::Step { count: StepCount::Some(1) }),
+            UiCommand::Step => self.step_once(),
             UiCommand::StepAll => self.submit(ScriptCommand::Step { count: StepCount::All }),
             UiCommand::Round => self.submit(ScriptCommand::Round),
             UiCommand::Play => self.play_or_stop(),
@@ -160,6 +161,21 @@ impl Context {
         let message = format!("this is the live cluster; release {key} before the next step");
         self.notify(message, Severity::Plain);
         true
+    }
+
+    /// Delivers the oldest message. `step` skips delayed ones, but between distant sites all are.
+    pub(super) fn step_once(&mut self) {
+        let flights = &self.view.in_flight;
+        let may_deliver = self.view.conditions.paused
+            && !self.change_starts_branch()
+            && flights.held().all(|flight| flight.held != Some(HeldBy::Pause));
+        let delayed = flights.held().find(|flight| matches!(flight.held, Some(HeldBy::Delay(_))));
+        self.submit(match delayed.filter(|_| may_deliver) {
+            Some(flight) => {
+                ScriptCommand::Deliver { which: vec![MessageTerm::Id(flight.envelope.id)] }
+            }
+            None => ScriptCommand::Step { count: StepCount::Some(1) },
+        });
     }
 
     fn crash_or_restart(&mut self) {

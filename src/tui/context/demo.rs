@@ -93,7 +93,7 @@ impl Context {
         match scene {
             DemoScene::Load => {
                 if demo.round == 0 {
-                    self.play_lines(&[DELAY, LOAD, "put a 1 @R1"]);
+                    self.play_lines(&[DELAY, LOAD]);
                 }
                 "Every replica leads commands. Without a conflict, one round trip commits them: the \
                  fast path."
@@ -107,7 +107,12 @@ impl Context {
                 )
             }
             DemoScene::Order => {
-                "The arrows give conflicting commands the same order in every log.".to_owned()
+                let mut row = self.view.replica(last).instances.row(last).rev();
+                let own = row.find(|(_, it)| it.payload.operations().any(|it| it.key() == "z"));
+                if let Some(id) = own.map(|(slot, _)| InstanceId::new(last, slot)) {
+                    self.selection.select_for_program(id);
+                }
+                "Dependencies, the arrows of the graph, give the two writes the same order in every log.".to_owned()
             }
             DemoScene::Proposal => {
                 self.play_lines(&[format!("put w 1 @{victim}")]);

@@ -5,7 +5,7 @@ use std::time::Duration;
 use crate::epaxos::id::ReplicaId;
 use crate::observe::log::EntryId;
 use crate::script::grammar::ScriptCommand;
-use crate::script::words::{DupTarget, StepCount};
+use crate::script::words::DupTarget;
 use crate::tui::command::UiCommand;
 use crate::tui::context::{Context, Navigation, Severity};
 use crate::tui::keys::KeyContext;
@@ -152,7 +152,7 @@ impl Context {
             self.notify("no message is left to deliver", Severity::Plain);
             return;
         }
-        self.submit(ScriptCommand::Step { count: StepCount::Some(1) });
+        self.step_once();
     }
 
     /// Turns presentation mode on or off: a slower playback, larger diagrams, and a sentence about

@@ -124,7 +124,8 @@ impl Pane for TracePane {
         let lines = seen.filter_map(|index| {
             let line = self.list.line(&cx.view, index)?;
             let before = index.checked_sub(1).and_then(|before| self.list.line(&cx.view, before));
-            let first = before.is_none_or(|before| before.entry.id != line.entry.id);
+            let first = index == position.offset
+                || before.is_none_or(|before| before.entry.id != line.entry.id);
             let focused = index == position.selected && place.focused;
             Some(row(cx, line, first, focused, usize::from(rows.width)))
         });

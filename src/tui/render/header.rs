@@ -101,14 +101,15 @@ fn fitting(cx: &Context, wide: bool, room: usize) -> Vec<Span<'static>> {
 }
 
 /// The order in which the forms of the facts get room.
-const PRIORITIES: [(Rank, usize); 10] = [
+const PRIORITIES: [(Rank, usize); 11] = [
     (Rank::Checks, 0),
     (Rank::Fault, 0),
     (Rank::Fault, 1),
     (Rank::Condition, 0),
     (Rank::Count, 0),
-    (Rank::Condition, 1),
     (Rank::Count, 1),
+    (Rank::Condition, 1),
+    (Rank::Count, 2),
     (Rank::Detail, 0),
     (Rank::Detail, 1),
     (Rank::Detail, 2),
@@ -233,9 +234,10 @@ fn counts(cx: &Context) -> Vec<HeaderFact> {
         0 => String::new(),
         recovered => format!(" recovered {recovered}"),
     };
-    let paths = format!("fast {} slow {}{recovered}", count(|c| c.fasts), count(|c| c.slows));
-    let with_unit = format!("instances: {paths}");
-    let mut facts = vec![HeaderFact::new(Rank::Count, paths, theme.text()).or(with_unit)];
+    let paths = format!("fast {} slow {}", count(|c| c.fasts), count(|c| c.slows));
+    let all = format!("{paths}{recovered}");
+    let with_unit = format!("instances: {all}");
+    let mut facts = vec![HeaderFact::new(Rank::Count, paths, theme.text()).or(all).or(with_unit)];
     let detail = |text: String| HeaderFact::new(Rank::Detail, text, theme.dim());
     let truncated = view.replicas.iter().map(ReplicaView::instances_truncated).max().unwrap_or(0);
     for (count, unit) in [(truncated, "instance"), (view.log.truncated(), "step")] {

@@ -140,6 +140,7 @@ fn cell(cx: &Context, number: u64, is_current: bool) -> TimelineCell {
             Span::styled(format!(" [#{number}{words}] {fork}"), style)
         }
         (Some(words), false) => Span::styled(format!(" {words} {fork}"), style),
+        (None, false) if cx.settings.ascii => Span::styled(format!(".{fork}"), style),
         (None, false) => Span::styled(format!("•{fork}"), style),
     };
     TimelineCell { at: Some(number + 1), span }

@@ -70,7 +70,7 @@ impl EdgeRole {
 
     fn style(self, theme: Theme) -> Style {
         match self {
-            Self::Other => theme.faint(),
+            Self::Other => theme.dim(),
             Self::Dependent => theme.accent(),
             Self::Dependency => theme.notable(),
         }

@@ -39,7 +39,7 @@ impl Form {
         let theme = cx.theme();
         let is_selected = cx.selection.instance == Some(id);
         let phase = theme.phase(known.phase);
-        let (name, words) = if known.phase == Phase::Executed {
+        let (name, words) = if known.phase == Phase::Executed && !is_selected {
             (theme.dim(), theme.text())
         } else {
             (phase, phase)
