@@ -67,6 +67,8 @@ fn each_log_has_the_order_and_the_knowledge_of_its_replica() {
     assert_eq!(log(&user, 1), ["►R4.0 P put x 2", "R0.0 P put x 1"]);
     assert_eq!(log(&user, 2), ["R0.0 P put x 1"]);
     assert!(log(&user, 3).is_empty());
+    // R0 has added a dependency, which the leader does not know yet.
+    assert!(user.text().contains("R4.0 has no dependencies at R4"), "{}", user.text());
     let user = User::conflict(LARGE);
     for (index, replica) in user.view().replicas.iter().enumerate() {
         let log = log(&user, index);

@@ -19,7 +19,7 @@ mod detour;
 mod grid;
 mod label;
 mod layout;
-mod relation;
+pub mod relation;
 mod route;
 #[cfg(test)]
 mod tests;

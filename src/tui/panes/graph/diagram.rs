@@ -18,6 +18,7 @@ use crate::tui::draw::graph::paint::{as_text, paint};
 use crate::tui::draw::graph::picture::{
     GraphPicture, Omissions, PictureAnchor, PictureRequest, PlacedNode,
 };
+use crate::tui::draw::graph::relation::KnownInstance;
 use crate::tui::draw::{draw_lines, framed, text};
 use crate::tui::glyphs;
 use crate::tui::pane::Placement;
@@ -236,11 +237,14 @@ fn legends(picture: &GraphPicture, cx: &Context) -> Vec<Line<'static>> {
     let Some(&PlacedNode { id, .. }) = picture.selected_node() else { return Vec::new() };
     if picture.is_alone {
         // It may still list instances without a conflict, or truncated ones.
-        let lists_some =
-            cx.view.best_known(id).is_some_and(|it| it.attributes.deps != Dependencies::NONE);
+        let known = KnownInstance::of(&cx.view, cx.selection.observer, id).known;
+        let lists_some = known.is_some_and(|(_, it)| it.attributes.deps != Dependencies::NONE);
         let own =
             if lists_some { "depends on no conflict in the log" } else { "has no dependencies" };
-        return vec![Line::styled(format!(" {id} {own} "), theme.dim())];
+        // Before the decision, other replicas may know more.
+        let undecided = known.filter(|(_, it)| !it.phase.is_committed());
+        let at = undecided.map(|(at, _)| format!(" at {at}")).unwrap_or_default();
+        return vec![Line::styled(format!(" {id} {own}{at} "), theme.dim())];
     }
     let both = |dependencies: String, dependents: String| {
         Line::from(vec![
@@ -255,5 +259,4 @@ fn legends(picture: &GraphPicture, cx: &Context) -> Vec<Line<'static>> {
 }
 
 /// The text of a picture without nodes.
-const EMPTY: &str =
-    "Propose a command. It appears here, with an arrow to each conflict that it waits for.";
+const EMPTY: &str = "Each instance appears here, with an arrow to each conflict that it waits for.";
