@@ -369,10 +369,14 @@ impl Context {
 
     /// Updates what several panes derive from the view.
     pub fn sync(&mut self) {
-        self.digests.sync(&self.view, self.timeline.switches);
         self.held.sync(&self.view);
         self.selection.sync(&self.view);
         self.neighbourhood.follow(&self.view, self.selection.instance, self.selection.observer);
+    }
+
+    /// Updates the digests of the stores. This takes as long as a frame, so only a visible pane asks for it.
+    pub(crate) fn sync_digests(&mut self) {
+        self.digests.sync(&self.view, self.timeline.switches);
     }
 
     /// Processes the time since the start. Returns what has changed.

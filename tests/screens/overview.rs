@@ -103,6 +103,13 @@ fn a_long_log_shows_where_each_replica_stands() {
 }
 
 #[test]
+fn held_messages_show_their_dependencies_whole() {
+    let script = ["put x 1 @R1", "put x 2 @R2", "put x 3 @R3", "settle", "pause", "put x 4"];
+    let user = User::with(ScriptedCluster::after(&script), LARGE);
+    assert!(lines(&user, PaneId::Messages)[1].contains("{R1.0 R2.0 R3.0}"), "{}", user.text());
+}
+
+#[test]
 fn a_click_in_a_log_selects_the_instance_and_the_replica() {
     let mut user = User::held(LARGE);
     let (x, y) = user.find("at R2").unwrap();

@@ -160,7 +160,10 @@ impl Pane for MessagesPane {
         let seen = self.list.rows().iter().enumerate().skip(position.offset);
         let seen = seen.take(usize::from(rows.height));
         let visible = seen.clone().map(|(_, row)| row);
-        let columns = MessageColumns::of(cx, visible, rows.width, place.size);
+        let of = |wide| MessageColumns::of(cx, visible.clone(), rows.width, wide);
+        // The dependencies matter more than the route and the age.
+        let wide = (place.size == SizeClass::Large).then(|| of(true));
+        let columns = wide.filter(|wide| wide.has_whole_deps).unwrap_or_else(|| of(false));
         draw_lines(frame, heading, vec![columns.heading(cx)]);
         let lines = seen.map(|(index, row)| {
             let selected = index == position.selected;
@@ -221,6 +224,7 @@ struct MessageColumns {
     seq: usize,
     /// All columns that the others leave.
     deps: usize,
+    has_whole_deps: bool,
     /// What holds the message; 0 if only the pause holds the visible messages.
     held: usize,
     /// The marks before the name: that of the selected row and, without the column `held`, that of
@@ -233,14 +237,15 @@ impl MessageColumns {
         cx: &Context,
         seen: impl Iterator<Item = &'a Deliverable> + Clone,
         width: u16,
-        size: SizeClass,
+        wide: bool,
     ) -> Self {
-        let wide = size == SizeClass::Large;
         let flights = seen.clone().filter_map(|row| match row {
             Deliverable::Message(id) => cx.view.in_flight.get(*id),
             Deliverable::Timer(_) => None,
         });
         let attributes = flights.clone().filter_map(|flight| flight.envelope.message.attributes());
+        let longest =
+            column(attributes.clone().map(|attributes| attributes.deps.to_string()), 1) - 1;
         let seq = column(attributes.map(|attributes| attributes.seq.to_string()), SEQ);
         let is_held = flights.clone().any(|flight| !held_by(flight).is_empty());
         let held = if wide && is_held { 1 + HELD } else { 0 };
@@ -259,7 +264,7 @@ impl MessageColumns {
         let marks = if !wide && is_held { 3 } else { 2 };
         let used = marks + id + route + KIND + instance + seq + age + held;
         let deps = usize::from(width).saturating_sub(used);
-        Self { wide, id, route, instance, seq, deps, held, marks }
+        Self { wide, id, route, instance, seq, deps, has_whole_deps: longest <= deps, held, marks }
     }
 
     fn heading(&self, cx: &Context) -> Line<'static> {

@@ -54,6 +54,9 @@ impl Pane for ReplicasPane {
     }
 
     fn sync(&mut self, place: Placement, cx: &mut Context) {
+        if !place.area.is_empty() {
+            cx.sync_digests();
+        }
         self.list.keep_in_view(cx.replicas(), place.height(HEADINGS));
     }
 

@@ -61,6 +61,9 @@ impl Pane for StorePane {
     }
 
     fn sync(&mut self, place: Placement, cx: &mut Context) {
+        if !place.area.is_empty() {
+            cx.sync_digests();
+        }
         self.find_matches(cx);
         let rows = place.height(HEADINGS);
         if rows > 0 {
