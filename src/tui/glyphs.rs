@@ -26,17 +26,15 @@ pub const BARS: [&str; 9] = [" ", "▁", "▂", "▃", "▄", "▅", "▆", "▇
 
 /// Replaces every character that is not ASCII.
 pub fn to_ascii(buffer: &mut Buffer) {
+    let mut is_covered = false;
     for cell in &mut buffer.content {
-        if cell.symbol().is_ascii() {
-            continue;
-        }
-        let width = cell.symbol().width();
-        // A wide character takes this cell and the empty one after it.
-        if width > 1 {
-            cell.set_symbol("??");
-        } else {
+        // A wide character takes its cell and the empty one after it.
+        if std::mem::take(&mut is_covered) {
+            cell.set_char('?');
+        } else if !cell.symbol().is_ascii() {
+            is_covered = cell.symbol().width() > 1;
             let first = cell.symbol().chars().next().unwrap_or(' ');
-            cell.set_char(ascii(first));
+            cell.set_char(if is_covered { '?' } else { ascii(first) });
         }
     }
 }

@@ -211,8 +211,11 @@ pub fn log_layer<S>() -> impl Layer<S>
 where
     S: tracing::Subscriber + for<'a> LookupSpan<'a>,
 {
-    // The logger accepts only one initialization. A second call has no effect.
-    let _again = tui_logger::init_logger(tui_logger::LevelFilter::Debug);
+    // `init_logger` would start a thread that collects the entries 100 times a second, which is most of
+    // the cost of an idle monitor. The ticks collect them instead.
+    tui_logger::set_default_level(tui_logger::LevelFilter::Debug);
+    tui_logger::set_hot_buffer_depth(LOG_ENTRIES_PER_TICK);
+    tui_logger::move_events();
     let shown = Targets::new()
         .with_default(LevelFilter::INFO)
         .with_target(env!("CARGO_CRATE_NAME"), LevelFilter::DEBUG);
@@ -334,6 +337,9 @@ impl Monitor {
         // terminal has lost its content.
         if let ScreenEvent::Resize(width, height) = event {
             self.screen.resize(width, height);
+        }
+        if let ScreenEvent::Tick(_) = event {
+            tui_logger::move_events();
         }
         let processed = weight(&event);
         self.app.context.clock = Some(self.start.elapsed());
@@ -532,6 +538,9 @@ const BACKLOG_MAX: u64 = 1_000_000;
 
 /// The interval of [`ScreenEvent::Tick`].
 pub(crate) const TICK: Duration = Duration::from_millis(500);
+
+/// The most entries of the log that survive from one tick to the next.
+const LOG_ENTRIES_PER_TICK: usize = 10_000;
 
 /// The maximum number of reports to process before the next check for input.
 const REPORTS_AT_ONCE: usize = 2_048;

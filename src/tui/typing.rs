@@ -84,7 +84,9 @@ impl Typing {
             }
             None => verdicts.extend(self.waiting.drain(..).map(StrokeVerdict::Execute)),
         }
-        let is_amid = self.letters.iter().filter(|other| **other != character).count() >= 2;
+        let others = self.letters.iter().filter(|other| **other != character).count();
+        let ends_word = character == ' ' && others >= 2;
+        let is_doubtful = ends_word || risk == Risk::Harm && others > 0;
         if character.is_alphabetic() && !self.letters.contains(&character) {
             self.letters.push(character);
         }
@@ -92,7 +94,7 @@ impl Typing {
             && (risk == Risk::Harm || begins_command(character.encode_utf8(&mut [0; 4])));
         match (command, risk) {
             (None, _) => {}
-            (Some(command), Risk::Harm) if is_amid => {
+            (Some(command), _) if is_doubtful => {
                 verdicts.push(StrokeVerdict::Doubt(character, command));
             }
             (Some(command), Risk::Harm | Risk::Change) if may_be_text => self.waiting.push(command),

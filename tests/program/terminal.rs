@@ -111,7 +111,7 @@ impl Terminal {
     /// Quits a monitor whose cluster runs in other processes, and which therefore asks first.
     fn quit_elsewhere(&mut self) {
         self.quit();
-        self.wait("press q again to leave");
+        self.wait("quit again to leave");
         self.keys("q");
     }
 

@@ -110,6 +110,38 @@ fn held_messages_show_their_dependencies_whole() {
 }
 
 #[test]
+fn a_restarted_replica_has_each_instance_once() {
+    let script = ["put a 1", "put b 1", "settle", "crash R2", "restart R2", "settle"];
+    let user = User::with(ScriptedCluster::after(&script), LARGE);
+    assert_eq!(log(&user, 2), ["R0.0 X put a 1", "►R0.1 X put b 1"]);
+    assert_eq!(user.view().replicas[2].executed_total(), 2);
+}
+
+#[test]
+fn a_narrow_log_still_counts_the_commands_of_a_batch() {
+    let user =
+        User::with(ScriptedCluster::after(&["batch 'put alpha 100' 'put b 2'", "settle"]), SMALL);
+    assert!(log(&user, 0)[0].ends_with("… +1"), "{}", user.text());
+}
+
+#[test]
+fn ascii_gives_each_cell_one_character() {
+    let mut user = User::with(ScriptedCluster::after(&["put 日本 値", "settle"]), LARGE);
+    user.app.context.settings.ascii = true;
+    assert!(user.buffer().content.iter().all(|cell| cell.symbol().len() == 1));
+    assert_eq!(log(&user, 0), [">R0.0 X put ???? ??"]);
+}
+
+#[test]
+fn load_off_in_the_past_ends_the_live_load() {
+    let mut user = User::with(ScriptedCluster::after(&["load 5/s", "sleep 1s"]), LARGE);
+    user.press("0 :");
+    user.type_in("load off");
+    user.press("Enter");
+    assert!(user.cluster.view().load.is_none() && user.text().contains("LOOKING BACK"));
+}
+
+#[test]
 fn a_click_in_a_log_selects_the_instance_and_the_replica() {
     let mut user = User::held(LARGE);
     let (x, y) = user.find("at R2").unwrap();
@@ -225,6 +257,8 @@ fn the_demo_does_what_it_says_and_a_key_takes_over() {
         play_until(&mut user, &mut now, "a recovery.");
         assert!(user.view().total().recoveries > 0 && user.text().contains("recovery path"));
         play_until(&mut user, &mut now, "R2 restarts");
+        play_until(&mut user, &mut now, "Every replica leads");
+        assert!(!user.text().contains("silent"), "{}", user.text());
         play_until(&mut user, &mut now, "crashes");
         user.type_in("put");
         assert_eq!(user.app.prompt.text(), "put");

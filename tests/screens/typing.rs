@@ -87,18 +87,21 @@ fn a_command_from_the_panes_runs_as_it_was_meant() {
 
 #[test]
 fn a_harmful_key_counts_only_alone() {
-    for words in ["no doc", "job", "so cz", "occz", "qz", "top ", "my q"] {
+    for words in ["no doc", "job", "so cz", "occz", "qz", "top ", "my q", "db", "x q"] {
         let mut user = person(ScriptedCluster::conflict());
         type_at(&mut user, 100, words);
         assert!(!has_quit(&user) && down(&user).is_empty(), "{words}");
         assert_eq!(user.app.context.timeline.run_tree.iter().count(), 1, "{words}");
     }
     let mut user = person(ScriptedCluster::conflict());
+    type_at(&mut user, 100, "Put x");
+    assert!(!user.view().conditions.paused);
     type_at(&mut user, 100, "jkc");
     assert!(user.text().contains("press the key again to crash R0"), "{}", user.text());
     type_at(&mut user, 100, "c");
     assert_eq!(down(&user), [0]);
-    type_at(&mut user, 100, "pppb");
+    type_at(&mut user, 100, "ppp");
+    type_at(&mut user, 100, "b");
     assert!(user.text().contains("BRANCH alt1"), "{}", user.text());
     type_at(&mut user, 100, "q");
     assert!(has_quit(&user));
@@ -113,7 +116,7 @@ fn a_harmful_key_asks_first_on_a_cluster_in_other_processes() {
     type_at(&mut user, 100, "c");
     assert_eq!(down(&user), [0]);
     type_at(&mut user, 100, "q");
-    assert!(!has_quit(&user) && user.text().contains("press q again"), "{}", user.text());
+    assert!(!has_quit(&user) && user.text().contains("quit again"), "{}", user.text());
     type_at(&mut user, 100, "q");
     assert!(has_quit(&user));
 }

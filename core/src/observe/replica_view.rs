@@ -177,7 +177,6 @@ impl ReplicaView {
             }
             Effect::Reply(_) | Effect::Event(_) => false,
         };
-        self.keeps_store |= self.reports_keep_store && step.effects.iter().any(is_report);
         match &step.input {
             StepInput::Crash => self.stop(),
             StepInput::Panic(sentence) => {
@@ -189,6 +188,8 @@ impl ReplicaView {
             StepInput::Load(stored) => self.load(entry.id, stored),
             _ => {}
         }
+        // The report of a restart comes after it, and so does not keep the store of before.
+        self.keeps_store |= self.reports_keep_store && step.effects.iter().any(is_report);
         for event in entry.events() {
             self.record_history(entry.id, event);
             match event {

@@ -42,14 +42,9 @@ impl SignsOfLife {
         if silent.is_empty() {
             return;
         }
-        if let StepInput::Deliver(reply) = &step.input
-            && let MessageKind::PreAcceptReply
-            | MessageKind::AcceptReply
-            | MessageKind::RecoverReply
-            | MessageKind::ValidateReply
-            | MessageKind::Nack = reply.message.kind()
-        {
-            self.record(reply.id.sender);
+        // Any message counts: a Commit can also be the answer to a request.
+        if let StepInput::Deliver(message) = &step.input {
+            self.record(message.id.sender);
         }
         for effect in &step.effects {
             if let Effect::Send(request) = effect

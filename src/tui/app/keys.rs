@@ -201,6 +201,7 @@ fn ask(app: &mut App, command: UiCommand, reason: &str) {
         UiCommand::Quit => "quit".to_owned(),
         UiCommand::CrashOrRestart if cx.view.replica(replica).up => format!("crash {replica}"),
         UiCommand::CrashOrRestart => format!("restart {replica}"),
+        UiCommand::PauseOrRun if !cx.change_starts_branch() => "pause or run".to_owned(),
         _ => "start a branch".to_owned(),
     };
     app.guard.asked = Some(command);

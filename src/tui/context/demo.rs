@@ -93,7 +93,7 @@ impl Context {
         match scene {
             DemoScene::Load => {
                 if demo.round == 0 {
-                    self.play_lines(&[DELAY, LOAD]);
+                    self.play_lines(&[DELAY, LOAD, "put v 1 @R1"]);
                 }
                 "Every replica leads commands. Without a conflict, one round trip commits them: the \
                  fast path."

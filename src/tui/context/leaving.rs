@@ -39,7 +39,7 @@ impl Context {
     /// Quits the monitor at the second command in any case.
     pub(crate) fn leave_after_question(&mut self) {
         let fate = if self.view.config.external { "end with" } else { "continue without" };
-        let question = format!("the replicas {fate} the monitor; press q again to leave");
+        let question = format!("the replicas {fate} the monitor; quit again to leave");
         self.leave_or_ask(Some(question).filter(|_| !self.feedback.asked_to_leave));
     }
 
@@ -53,7 +53,7 @@ impl Context {
             _ if !self.feedback.asked_to_leave => self.unsaved_work(),
             _ => None,
         };
-        match legacy.map(|it| format!("{it}, or press q again to leave")).or(otherwise) {
+        match legacy.map(|it| format!("{it}, or quit again to leave")).or(otherwise) {
             Some(question) => {
                 self.feedback.asked_to_leave = true;
                 self.notify(question, Severity::Bad);

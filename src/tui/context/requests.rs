@@ -13,6 +13,7 @@ use crate::observe::cluster_event::ClusterEvent;
 use crate::observe::cluster_event::StepInput;
 use crate::observe::log::instance_of;
 use crate::script::grammar::{BatchWord, ScriptCommand};
+use crate::script::load::LoadWord;
 use crate::script::session;
 use crate::tui::context::outage::Outage;
 use crate::tui::context::preview::Preview;
@@ -78,7 +79,14 @@ impl Context {
             return;
         }
         self.mark_step_start(&command);
-        if self.timeline.replay.is_some() {
+        let live = self.timeline.replay.as_ref().and_then(|replay| replay.live());
+        let ends_live_load =
+            matches!(command, ScriptCommand::Load { rate: Some(LoadWord::Off), .. })
+                && self.view.load.is_none()
+                && live.is_some_and(|(live, _)| live.load.is_some());
+        if ends_live_load {
+            self.notify("the load of the live cluster is off", Severity::Plain);
+        } else if self.timeline.replay.is_some() {
             return self.execute_on_branch(&command);
         }
         self.supersede_until(&command);

@@ -227,9 +227,7 @@ fn render_welcome(frame: &mut Frame, mut area: Rect, cx: &Context) {
     let mut lines = Vec::new();
     if usize::from(area.height) > SUGGESTIONS.len() + 1 {
         take_top(&mut area, 1);
-        lines.push(Line::from(
-            " The logs are empty. Type a command at the prompt, and press Enter:",
-        ));
+        lines.push(Line::from(" The logs are empty. Type a command, and press Enter:"));
     }
     let width = text::column(SUGGESTIONS.map(|(line, _)| line), 0) + 1;
     lines.extend(SUGGESTIONS.map(|(line, about)| {
@@ -243,7 +241,7 @@ fn render_welcome(frame: &mut Frame, mut area: Rect, cx: &Context) {
 const SUGGESTIONS: [(&str, &str); 4] = [
     ("put x 1", "write a value"),
     ("load 5/s conflict=20", "keep proposing, until 'load off'"),
-    ("epaxos-tui --demo", "in a shell: watch a conflict and a crash"),
+    ("epaxos-tui --demo", "in a shell: watch it run"),
     ("burst 20 conflict=30", "propose 20 commands at once"),
 ];
 

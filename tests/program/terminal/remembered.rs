@@ -45,7 +45,9 @@ fn resume_opens_the_last_run_with_bookmarks_and_history() {
 fn the_state_folder_keeps_the_chosen_theme() {
     let mut terminal = Terminal::open(120, 40);
     terminal.start_at_home("");
-    terminal.keys("Cq");
+    terminal.keys("C");
+    terminal.wait("theme: ");
+    terminal.quit();
     terminal.wait_for_shell();
     let state = fs::read_to_string(terminal.home.path().join("epaxos-tui/state.json")).unwrap();
     let state: Value = serde_json::from_str(&state).unwrap();

@@ -34,6 +34,9 @@ fn the_monitor_continues_from_its_data_folder() {
     terminal.keys("$");
     terminal.wait_gone("LOOKING BACK");
     terminal.wait("green");
+    // The graph lacks the earlier write, whose place in the order is unknown.
+    terminal.keys("1");
+    terminal.wait("depends on earlier instances");
     terminal.quit();
     terminal.check_restored();
 

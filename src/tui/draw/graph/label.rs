@@ -15,7 +15,7 @@ pub enum LabelForm {
     Whole,
     /// The same, but a long command is cut.
     Command,
-    /// `R0.1 x`
+    /// `R0.1 x` for a write of the key, and `R0.1 x?` for a read.
     Key,
     /// `R0.1`
     Name,
@@ -31,7 +31,7 @@ pub fn labels(instance: KnownInstance, columns: usize) -> [String; LabelForm::CO
     };
     let commands = known.payload.commands();
     let (command, key) = match commands.first() {
-        Some(first) => (brief(&first.operation), start(first.operation.key()).to_owned()),
+        Some(first) => (brief(&first.operation), access(&first.operation)),
         None => (known.payload.to_string(), known.payload.to_string()),
     };
     let is_executed = known.phase == Phase::Executed;
@@ -54,6 +54,12 @@ fn brief(operation: &Operation) -> String {
         Operation::Get(_) => Operation::get(key).to_string(),
         Operation::Delete(_) => Operation::delete(key).to_string(),
     }
+}
+
+/// Returns the key of an operation. A read has a mark, since two reads do not conflict.
+fn access(operation: &Operation) -> String {
+    let mark = if operation.is_write() { "" } else { "?" };
+    text::cut(start(operation.key()), KEY_COLUMNS - mark.len()) + mark
 }
 
 fn start(key: &str) -> &str {

@@ -10,6 +10,7 @@ use ratatui::text::{Line, Span};
 use crate::epaxos::attributes::Dependencies;
 use crate::epaxos::id::InstanceId;
 use crate::observe::count::counted;
+use crate::observe::edges::{EdgeLimits, dependencies};
 use crate::tui::command::Movement;
 use crate::tui::context::{Context, Severity};
 use crate::tui::draw::graph::geometry::point;
@@ -239,8 +240,13 @@ fn legends(picture: &GraphPicture, cx: &Context) -> Vec<Line<'static>> {
         // It may still list instances without a conflict, or truncated ones.
         let known = KnownInstance::of(&cx.view, cx.selection.observer, id).known;
         let lists_some = known.is_some_and(|(_, it)| it.attributes.deps != Dependencies::NONE);
-        let own =
-            if lists_some { "depends on no conflict in the log" } else { "has no dependencies" };
+        // The order lacks the instances that were executed before the monitor began.
+        let has_edge = |(at, _)| !dependencies(&cx.view, at, id, EdgeLimits::NEAR).is_empty();
+        let own = match (known.is_some_and(has_edge), lists_some) {
+            (true, _) => "depends on earlier instances",
+            (false, true) => "depends on no conflict in the log",
+            (false, false) => "has no dependencies",
+        };
         // Before the decision, other replicas may know more.
         let undecided = known.filter(|(_, it)| !it.phase.is_committed());
         let at = undecided.map(|(at, _)| format!(" at {at}")).unwrap_or_default();

@@ -27,7 +27,7 @@ impl Form {
         let room = columns.saturating_sub(2);
         let name = text::column(entries.iter().map(|(id, _)| id.to_string()), 5).min(room);
         let width = |is_short| {
-            text::column(entries.iter().map(|(_, it)| command(&it.payload, is_short)), 0)
+            text::column(entries.iter().map(|(_, it)| command(&it.payload, is_short).concat()), 0)
         };
         let left = room - name;
         let is_short = width(false) > left && left < ROOMY;
@@ -46,10 +46,13 @@ impl Form {
         };
         let letter = if cx.is_changed(known.since) { theme.changed(phase) } else { phase };
         let mark = if is_selected { glyphs::SELECTED } else { " " };
+        let [first, more] = command(&known.payload, self.is_short);
+        // A batch must not look like one command, however little room there is.
+        let first = text::cut(&first, self.command.saturating_sub(1 + more.len()));
         let spans = [
             cell(&self.name(id), self.name, name),
             Span::styled(known.phase.letter().to_string(), letter),
-            whole(&format!(" {}", command(&known.payload, self.is_short)), self.command, words),
+            whole(&format!(" {first}{more}"), self.command, words),
         ];
         let mut line = Line::from(whole(mark, 1, theme.accent()));
         line.extend(
@@ -72,10 +75,10 @@ impl Form {
 }
 
 /// Returns the first command of an instance, and the number of further ones.
-fn command(payload: &Payload, is_short: bool) -> String {
+fn command(payload: &Payload, is_short: bool) -> [String; 2] {
     let mut operations = payload.operations();
     let first = match operations.next() {
-        None => return payload.to_string(),
+        None => return [payload.to_string(), String::new()],
         Some(Operation::Put(key, value)) => {
             let written = |bytes: &[u8]| match bytes.len() {
                 ..=TEXT_MAX => crate::epaxos::command::text(bytes),
@@ -87,8 +90,8 @@ fn command(payload: &Payload, is_short: bool) -> String {
         Some(operation) => operation.to_string(),
     };
     match operations.len() {
-        0 => first,
-        more => format!("{first} +{more}"),
+        0 => [first, String::new()],
+        more => [first, format!(" +{more}")],
     }
 }
 
