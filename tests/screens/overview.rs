@@ -129,7 +129,7 @@ fn ascii_gives_each_cell_one_character() {
     let mut user = User::with(ScriptedCluster::after(&["put 日本 値", "settle"]), LARGE);
     user.app.context.settings.ascii = true;
     assert!(user.buffer().content.iter().all(|cell| cell.symbol().len() == 1));
-    assert_eq!(log(&user, 0), [">R0.0 X put ???? ??"]);
+    assert_eq!(log(&user, 0), [">R0.0 X ????=??"]);
 }
 
 #[test]
