@@ -92,7 +92,7 @@ mod tests {
     fn a_word_a_part_of_a_term_and_a_pane_are_explained() {
         let first = |word| find(word).expect("it is known")[0].clone();
         assert!(first("deps").starts_with("deps: The dependencies"));
-        assert!(first("FastQ=3").starts_with("fastQ=3: The size of a fast quorum"));
+        assert!(first("FastQ=3").starts_with("fast quorum 3, fastQ=3: The size of a fast"));
         assert!(first("Checks").contains(':'));
         assert!(first("vector clock").contains("vector clock"));
         assert!(first("").starts_with("replica: "));
