@@ -86,7 +86,9 @@ impl Typing {
         }
         let others = self.letters.iter().filter(|other| **other != character).count();
         let ends_word = character == ' ' && others >= 2;
-        let is_doubtful = ends_word || risk == Risk::Harm && others > 0;
+        // A person often moves to a replica, and crashes it at once.
+        let has_moved = last.is_some_and(|last| matches!(last.command, Some(UiCommand::Go(_))));
+        let is_doubtful = ends_word || risk == Risk::Harm && others > usize::from(has_moved);
         if character.is_alphabetic() && !self.letters.contains(&character) {
             self.letters.push(character);
         }

@@ -100,7 +100,9 @@ fn a_harmful_key_counts_only_alone() {
     assert!(user.text().contains("press the key again to crash R0"), "{}", user.text());
     type_at(&mut user, 100, "c");
     assert_eq!(down(&user), [0]);
-    type_at(&mut user, 100, "ppp");
+    type_at(&mut user, 100, "7jjc");
+    assert_eq!(down(&user), [0, 2], "a movement is no text");
+    type_at(&mut user, 100, "1ppp");
     type_at(&mut user, 100, "b");
     assert!(user.text().contains("BRANCH alt1"), "{}", user.text());
     type_at(&mut user, 100, "q");
