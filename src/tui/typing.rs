@@ -3,6 +3,7 @@
 //! Two letters that begin a command continue at the prompt. A key whose effect cannot be undone
 //! therefore waits a moment for the next one. A harmful key counts only if it stands alone.
 
+use std::sync::LazyLock;
 use std::time::Duration;
 
 use crate::script::grammar::ScriptCommand;
@@ -121,9 +122,11 @@ impl Typing {
 
 /// Whether a command begins with this text. The commands of keys do not count: a person presses those.
 fn begins_command(text: &str) -> bool {
-    let mut others = usages().map(|usage| usage.name).chain(["quit", "@R"]);
-    others.any(|name| name.starts_with(text))
-        || ScriptCommand::list().iter().any(|(name, _)| name.starts_with(text))
+    // Listing the commands builds the whole grammar, which is too much work for each key.
+    static SCRIPT: LazyLock<Vec<(String, String)>> = LazyLock::new(ScriptCommand::list);
+    let script = SCRIPT.iter().map(|(name, _)| name.as_str());
+    let mut names = script.chain(usages().map(|usage| usage.name)).chain(["quit", "@R"]);
+    names.any(|name| name.starts_with(text))
 }
 
 /// The longest time between two strokes of a sentence. A key waits this long.

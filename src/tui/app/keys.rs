@@ -147,8 +147,7 @@ fn bound_command(app: &mut App, event: &KeyEvent, to_panes: bool) -> Option<UiCo
     }
     // As in a shell, Ctrl-D ends the input. In a line, it deletes a character.
     let is_end = event.code == KeyCode::Char('d') && event.modifiers == KeyModifiers::CONTROL;
-    let own = || app.context.settings.command(key, &app.key_contexts());
-    if is_end && app.is_at_empty_prompt() { own().or(Some(UiCommand::Quit)) } else { bound }
+    if is_end && app.is_at_empty_prompt() { bound.or(Some(UiCommand::Quit)) } else { bound }
 }
 
 fn risk(app: &App, command: UiCommand) -> Risk {

@@ -2,7 +2,7 @@
 
 use crate::epaxos::id::ReplicaId;
 use crate::script::grammar::ScriptCommand;
-use crate::tui::context::{Context, Severity};
+use crate::tui::context::{Context, Navigation, Severity};
 use crate::tui::effect::UiEffect;
 use crate::tui::glossary;
 use crate::tui::prompt_command::ScreenCommand;
@@ -59,6 +59,12 @@ impl Context {
             ScreenCommand::Ui(_) | ScreenCommand::Filter(_) => {}
         }
         Ok(())
+    }
+
+    /// Opens the prompt for commands to a replica.
+    pub(crate) fn open_prompt_at(&mut self, replica: ReplicaId) {
+        self.selection.target = replica;
+        self.navigate(Navigation::Prompt(None));
     }
 
     /// Selects the replica that receives proposals which name none.

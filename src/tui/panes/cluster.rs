@@ -18,8 +18,8 @@ use crate::epaxos::message::MessageKind;
 use crate::observe::links::LinkId;
 use crate::observe::topology::Topology;
 use crate::tui::command::UiCommand;
+use crate::tui::context::Context;
 use crate::tui::context::selection::FocusedItem;
-use crate::tui::context::{Context, Navigation};
 use crate::tui::draw::phases::kind_style;
 use crate::tui::draw::{framed, legend, text};
 use crate::tui::glyphs;
@@ -78,10 +78,7 @@ impl Pane for ClusterPane {
                 self.selected =
                     self.selected.saturating_add_signed(to.by(1)).min(cx.replicas() - 1);
             }
-            UiCommand::Open => {
-                cx.selection.target = ReplicaId::from_index(self.selected);
-                cx.navigate(Navigation::Prompt(None));
-            }
+            UiCommand::Open => cx.open_prompt_at(ReplicaId::from_index(self.selected)),
             _ => return Handled::Ignored,
         }
         Handled::Done

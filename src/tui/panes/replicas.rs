@@ -63,10 +63,7 @@ impl Pane for ReplicasPane {
     fn handle(&mut self, command: UiCommand, place: Placement, cx: &mut Context) -> Handled {
         match command {
             UiCommand::Go(to) => self.list.go(to.by(place.height(HEADINGS)), cx.replicas()),
-            UiCommand::Open => {
-                cx.selection.target = self.selected();
-                cx.navigate(Navigation::Prompt(None));
-            }
+            UiCommand::Open => cx.open_prompt_at(self.selected()),
             _ => return Handled::Ignored,
         }
         Handled::Done
