@@ -9,11 +9,11 @@ use std::hint::black_box;
 use std::time::Duration;
 
 use criterion::{BatchSize, Criterion};
-use epaxos_tui::control::request::Report;
-use epaxos_tui::observe::cluster_event::{ClusterConfig, ClusterEvent};
-use epaxos_tui::script::grammar::ScriptCommand;
-use epaxos_tui::script::session::Session;
-use epaxos_tui::sim::cluster::SimulatedCluster;
+use epaxos_core::control::request::Report;
+use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent};
+use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::session::Session;
+use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_tui::tui::app::App;
 use epaxos_tui::tui::command::UiCommand;
 use epaxos_tui::tui::context::MonitorSettings;

@@ -7,11 +7,11 @@ use std::hint::black_box;
 use std::time::Duration;
 
 use criterion::{Criterion, Throughput};
-use epaxos_tui::epaxos::command::{Command, Operation, Payload, RequestId};
-use epaxos_tui::epaxos::id::{InstanceId, ReplicaId};
-use epaxos_tui::epaxos::index::{ConflictIndex, Interference};
-use epaxos_tui::epaxos::keys::Keys;
-use epaxos_tui::epaxos::rng::random_number;
+use epaxos_protocol::command::{Command, Operation, Payload, RequestId};
+use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::index::{ConflictIndex, Interference};
+use epaxos_protocol::keys::Keys;
+use epaxos_protocol::rng::random_number;
 
 const REPLICAS: usize = 5;
 

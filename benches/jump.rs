@@ -9,8 +9,8 @@ mod long_run;
 use std::hint::black_box;
 
 use criterion::Criterion;
-use epaxos_tui::timeline::tree::{BranchId, RunTree};
-use epaxos_tui::timeline::what_if::StepChange;
+use epaxos_core::timeline::tree::{BranchId, RunTree};
+use epaxos_core::timeline::what_if::StepChange;
 
 fn create_branches(run_tree: &mut RunTree) -> Vec<BranchId> {
     let len = run_tree.main().len();

@@ -16,10 +16,10 @@ mod messages;
 
 use std::hint::black_box;
 
-use epaxos_tui::epaxos::execution::Execution;
-use epaxos_tui::epaxos::id::ReplicaId;
-use epaxos_tui::epaxos::keys::Keys;
-use epaxos_tui::epaxos::replica::Options;
+use epaxos_protocol::execution::Execution;
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::keys::Keys;
+use epaxos_protocol::replica::Options;
 use epaxos_tui::net::bytes::{StreamDecoder, StreamEncoder};
 
 use crate::commands::Commands;

@@ -48,11 +48,11 @@ use crate::cli::error::{UsageError, error_message};
 use crate::cli::interrupt::Interrupted;
 use crate::cli::output::{is_closed_pipe, print};
 use crate::cli::propose::Recipient;
-use crate::epaxos::rules::Rules;
 use crate::grade::supervisor;
-use crate::observe::former_names::Named;
-use crate::sim::plan::DiskModel;
 use crate::tools::simulate::SimulationSearch;
+use epaxos_core::observe::former_names::Named;
+use epaxos_core::sim::plan::DiskModel;
+use epaxos_protocol::rules::Rules;
 
 /// Runs the program with the arguments of the process, and returns its exit status.
 pub fn main() -> ExitCode {

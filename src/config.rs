@@ -11,10 +11,10 @@ use std::path::{Path, PathBuf};
 
 use serde::Deserialize;
 
-use crate::epaxos::quorum::CLUSTER_SIZES;
 use crate::files;
 use crate::files::fields::AnyCase;
 use crate::files::{FileKind, ReadError};
+use epaxos_protocol::quorum::CLUSTER_SIZES;
 
 /// The endpoints of a cluster, in the order of the replicas.
 #[derive(Clone, Debug, PartialEq, Eq)]

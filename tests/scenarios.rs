@@ -8,12 +8,12 @@
 use std::ffi::OsStr;
 use std::path::Path;
 
-use epaxos_tui::epaxos::replica::ReplyOn;
+use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_protocol::replica::ReplyOn;
 use epaxos_tui::node::cluster::ClusterOptions;
 use epaxos_tui::node::live::LiveCluster;
 use epaxos_tui::node::monitor::remote::AttachOptions;
-use epaxos_tui::observe::cluster_event::ClusterConfig;
-use epaxos_tui::sim::cluster::SimulatedCluster;
 
 use crate::support::ports::Ports;
 use crate::support::processes::{self, Process};

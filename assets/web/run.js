@@ -1,5 +1,5 @@
 "use strict";
-// Shows the runs that core/src/export/html.rs has stored. All texts enter the page as text nodes.
+// Shows the runs that crates/core/src/export/html.rs has stored. All texts enter the page as text nodes.
 const byId = (id) => document.getElementById(id);
 const { runs, lesson } = JSON.parse(byId("data").textContent);
 const first = Math.min(...runs.map((run) => run.steps[0]?.id ?? 0));

@@ -2,13 +2,13 @@
 
 use std::collections::VecDeque;
 
-use epaxos_tui::epaxos::command::Command;
-use epaxos_tui::epaxos::id::ReplicaId;
-use epaxos_tui::epaxos::message::Message;
-use epaxos_tui::epaxos::replica::{Input, Options, Output, Replica};
-use epaxos_tui::epaxos::retention::Retention;
-use epaxos_tui::epaxos::time::Time;
-use epaxos_tui::kv::Store;
+use epaxos_protocol::command::Command;
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::kv::Store;
+use epaxos_protocol::message::Message;
+use epaxos_protocol::replica::{Input, Options, Output, Replica};
+use epaxos_protocol::retention::Retention;
+use epaxos_protocol::time::Time;
 
 /// A cluster and its undelivered inputs, in the order in which they were sent.
 #[derive(Clone, Debug)]

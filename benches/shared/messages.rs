@@ -1,10 +1,10 @@
 //! PreAccepts and Commits as one replica of five sends them to another.
 
-use epaxos_tui::epaxos::attributes::Attributes;
-use epaxos_tui::epaxos::command::Payload;
-use epaxos_tui::epaxos::id::{Ballot, InstanceId, MessageId, ReplicaId};
-use epaxos_tui::epaxos::instance::Path;
-use epaxos_tui::epaxos::message::{Commit, Envelope, Message, PreAccept};
+use epaxos_protocol::attributes::Attributes;
+use epaxos_protocol::command::Payload;
+use epaxos_protocol::id::{Ballot, InstanceId, MessageId, ReplicaId};
+use epaxos_protocol::instance::Path;
+use epaxos_protocol::message::{Commit, Envelope, Message, PreAccept};
 use epaxos_tui::net::convert::MessageCodec;
 
 use crate::commands::Commands;

@@ -23,11 +23,11 @@ use tokio_util::sync::CancellationToken;
 use crate::bench::due::{Pace, RequestSchedule};
 use crate::bench::sample::Sample;
 use crate::bench::workload::{RandomOperations, Workload};
-use crate::epaxos::command::{Command, Operation, RequestId};
-use crate::epaxos::id::ReplicaId;
 use crate::net::client::{CallError, Connection};
 use crate::net::echo::EchoConnection;
 use crate::security::credentials::Credentials;
+use epaxos_protocol::command::{Command, Operation, RequestId};
+use epaxos_protocol::id::ReplicaId;
 
 /// How a client calls a server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -9,8 +9,8 @@ use crate::bench::due::Pace;
 use crate::bench::load::{CallMode, Limit, Load};
 use crate::bench::sample::median;
 use crate::bench::{BenchmarkPlan, Measurement, Round};
-use crate::epaxos::instance::Path;
 use crate::node::stats::ReplicaStats;
+use epaxos_protocol::instance::Path;
 
 /// The results of a benchmark. Each figure is the median over all rounds.
 #[derive(Clone, Debug)]

@@ -7,15 +7,15 @@ use serde::Serialize;
 
 use crate::bench::due::Pace;
 use crate::bench::load::{Limit, Load};
-use crate::epaxos::id::ReplicaId;
-use crate::epaxos::instance::Path;
-use crate::epaxos::quorum::Quorums;
-use crate::epaxos::time::Time;
 use crate::node::cluster::{ClusterOptions, StartError};
 use crate::node::stats::{PathLatencies, ReplicaStats};
-use crate::observe::topology::Topology;
-use crate::script::topology::{name_of, to_words};
-use crate::sim::closed_loop::ClosedLoop;
+use epaxos_core::observe::topology::Topology;
+use epaxos_core::script::topology::{name_of, to_words};
+use epaxos_core::sim::closed_loop::ClosedLoop;
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::instance::Path;
+use epaxos_protocol::quorum::Quorums;
+use epaxos_protocol::time::Time;
 
 /// The results of all sites. The names of the fields are those of the JSON output.
 #[derive(Clone, Debug, Serialize)]

@@ -2,7 +2,7 @@
 
 use fastrand::Rng;
 
-use crate::epaxos::command::{Key, Operation, Value};
+use epaxos_protocol::command::{Key, Operation, Value};
 
 /// The kinds of operations and their keys.
 #[derive(Clone, Debug, PartialEq)]

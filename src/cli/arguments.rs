@@ -34,8 +34,8 @@ use crate::cli::arguments::outputs::OutputArguments;
 use crate::cli::arguments::replica::ReplicaArguments;
 use crate::cli::arguments::screen::ScreenArguments;
 use crate::cli::arguments::tls::TlsArguments;
-use crate::epaxos::command::Operation;
-use crate::script::topology;
+use epaxos_core::script::topology;
+use epaxos_protocol::command::Operation;
 
 /// Run an Egalitarian Paxos cluster, and watch, pause and step it
 ///

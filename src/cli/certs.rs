@@ -9,11 +9,11 @@ use anyhow::anyhow;
 use crate::cli::arguments::certs::CertsArguments;
 use crate::cli::cluster_options::read_config;
 use crate::cli::output::print;
-use crate::epaxos::id::ReplicaId;
 use crate::files::output::{Claim, IfExists, create_folder, write_secret};
 use crate::files::{FileKind, read_text};
 use crate::security::authority::{CertificateAuthority, KeyAndCertificate, Validity};
 use crate::security::identity::PeerIdentity;
+use epaxos_protocol::id::ReplicaId;
 
 /// A certificate to issue.
 struct CertificateRequest {

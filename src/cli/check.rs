@@ -9,11 +9,11 @@ use crate::cli::arguments::CheckArguments;
 use crate::cli::files::open_output;
 use crate::cli::monitor;
 use crate::cli::output::print;
-use crate::export::history;
 use crate::files::{FileKind, open_lines};
 use crate::tools::check::{self, CheckReport};
 use crate::tools::jepsen;
 use crate::tui::screens::layout::Screen;
+use epaxos_core::export::history;
 
 /// Checks a file, and prints the result. Fails if the file shows a violation.
 pub fn run(arguments: &CheckArguments) -> anyhow::Result<()> {

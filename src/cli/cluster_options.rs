@@ -7,15 +7,15 @@ use crate::cli::arguments::ClusterArguments;
 use crate::cli::arguments::behaviour::{Behaviour, RecoverAfter};
 use crate::cli::error::UsageError;
 use crate::config::Config;
-use crate::epaxos::retention::Retention;
-use crate::epaxos::round_trips::QuorumOrder;
-use crate::epaxos::rules::Rules;
-use crate::epaxos::thresholds::Thresholds;
 use crate::files::{FileKind, read_text};
 use crate::node::cluster::ClusterOptions;
-use crate::observe::topology::Topology;
-use crate::script::topology;
 use crate::security::credentials::AccessPolicy;
+use epaxos_core::observe::topology::Topology;
+use epaxos_core::script::topology;
+use epaxos_protocol::retention::Retention;
+use epaxos_protocol::round_trips::QuorumOrder;
+use epaxos_protocol::rules::Rules;
+use epaxos_protocol::thresholds::Thresholds;
 
 /// Reads a configuration file named on the command line.
 pub fn read_config(path: &Path) -> Result<Config, UsageError> {

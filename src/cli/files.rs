@@ -8,16 +8,16 @@ use anyhow::{Context, anyhow};
 
 use crate::cli::arguments::outputs::{ExportArgument, OutputArguments};
 use crate::cli::error::UsageError;
-use crate::control::cluster::Cluster;
-use crate::export::{Format, export};
 use crate::files::output::{Claim, IfExists, OutputFile, OutputStream, WriteError};
 use crate::node::live::LiveCluster;
-use crate::observe::cluster_event::{ClusterConfig, ClusterEvent};
-use crate::observe::trace::TraceLine;
-use crate::observe::view::View;
-use crate::timeline::recorder::Recorder;
 use crate::tools::metrics;
 use crate::tools::run::TracePrinter;
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::export::{Format, export};
+use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent};
+use epaxos_core::observe::trace::TraceLine;
+use epaxos_core::observe::view::View;
+use epaxos_core::timeline::recorder::Recorder;
 
 /// The output files of a run. They are opened before the cluster starts, so that an unwritable path
 /// is reported before there are results to lose.

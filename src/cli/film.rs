@@ -16,12 +16,8 @@ use crate::cli::cluster_options::script_options;
 use crate::cli::files::{OutputFiles, open_output};
 use crate::cli::output::print;
 use crate::cli::resources;
-use crate::control::cluster::Cluster;
-use crate::control::request::Report;
 use crate::files::{FileKind, read_text};
 use crate::node::live::{ClusterHandle, LiveCluster, spawn};
-use crate::observe::count::counted;
-use crate::script::session::ScriptRequest;
 use crate::tui::app::{App, Mode};
 use crate::tui::context::MonitorSettings;
 use crate::tui::effect::UiEffect;
@@ -30,6 +26,10 @@ use crate::tui::screen_event::ScreenEvent;
 use crate::tui::screens::key_bindings;
 use crate::tui::theme::Theme;
 use crate::tui::{TICK, picture};
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::control::request::Report;
+use epaxos_core::observe::count::counted;
+use epaxos_core::script::session::ScriptRequest;
 
 /// The monitor of a live cluster, without a terminal.
 struct FilmedMonitor {

@@ -16,13 +16,13 @@ use crate::cli::monitor::MonitorSetup;
 use crate::cli::preferences::Preferences;
 use crate::cli::{learn, resources, terminal};
 use crate::config::Config;
-use crate::control::cluster::Cluster;
 use crate::grade::external_cluster::{ExternalCluster, ExternalClusterOptions};
 use crate::grade::submission::folder_names;
 use crate::grade::{GradeReport, StartCommand, grade, grade_to_first_failure, kill_all};
-use crate::lesson::Lesson;
-use crate::observe::cluster_event::ClusterConfig;
-use crate::observe::network::NetworkConditions;
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::lesson::Lesson;
+use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_core::observe::network::NetworkConditions;
 
 /// Runs the scenarios, and prints a report for each or the gradebook of a class.
 pub fn run(arguments: &GradeArguments) -> anyhow::Result<()> {

@@ -13,11 +13,11 @@ use crate::cli::error::UsageError;
 use crate::cli::files::write_folder;
 use crate::cli::monitor;
 use crate::cli::output::print;
-use crate::export::Format;
 use crate::files::{FileKind, read_text};
-use crate::lesson::{LESSONS, Lesson, find_lesson};
-use crate::observe::count::counted;
 use crate::tools::lesson_site;
+use epaxos_core::export::Format;
+use epaxos_core::lesson::{LESSONS, Lesson, find_lesson};
+use epaxos_core::observe::count::counted;
 
 /// Opens the monitor on a lesson, or lists lessons, or checks them without a screen.
 pub fn run(arguments: &LearnArguments) -> anyhow::Result<()> {

@@ -22,19 +22,19 @@ use crate::cli::output::print;
 use crate::cli::preferences::Preferences;
 use crate::cli::rerun::rerun;
 use crate::cli::{plain, resources, terminal};
-use crate::control::backlog::Backlog;
-use crate::control::cluster::Cluster;
 use crate::files::output::{Claim, IfExists};
 use crate::files::{FileKind, read_text};
 use crate::grade::external_cluster::ExternalCluster;
 use crate::node::live::{self, ClusterHandle, LiveCluster};
-use crate::observe::cluster_event::ClusterConfig;
 use crate::security::credentials::AccessPolicy;
 use crate::tui;
 use crate::tui::app::App;
 use crate::tui::context::MonitorSettings;
 use crate::tui::keys::{FileError, KeyBindings};
 use crate::tui::screens;
+use epaxos_core::control::backlog::Backlog;
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::observe::cluster_event::ClusterConfig;
 
 /// Starts a cluster, and shows it in the monitor until the user quits.
 pub fn run(cluster: &ClusterArguments, screen: &ScreenArguments) -> anyhow::Result<()> {

@@ -9,12 +9,12 @@ use tokio_util::sync::CancellationToken;
 
 use crate::bench::{BenchmarkStage, BenchmarkTarget, WATCHED_STAGE};
 use crate::cli::resources;
-use crate::control::cluster::Cluster;
 use crate::node::cluster::ClusterOptions;
 use crate::node::live::{self, ClusterHandle, LiveCluster, ShutdownReport};
 use crate::node::monitor::remote::AttachOptions;
-use crate::script::session::ScriptRequest;
 use crate::tui::headless::{self, HeadlessReport};
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::script::session::ScriptRequest;
 
 /// A cluster with the threads of the monitor.
 struct MonitoredCluster {

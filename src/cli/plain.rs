@@ -6,18 +6,18 @@ use std::io::{self, Write};
 use tokio::sync::mpsc::{self, UnboundedReceiver, UnboundedSender};
 
 use crate::cli::output::print;
-use crate::control::backlog::Backlog;
-use crate::control::request::Report;
-use crate::epaxos::id::ReplicaId;
-use crate::explain::sentence;
-use crate::lesson::{Lesson, LessonQuestion};
-use crate::observe::cluster_event::{ClusterConfig, ClusterEvent};
-use crate::observe::view::View;
-use crate::script::grammar::ScriptCommand;
-use crate::script::session::ScriptRequest;
 use crate::tui::MonitorOptions;
 use crate::tui::app::App;
 use crate::tui::context::checks::Checks;
+use epaxos_core::control::backlog::Backlog;
+use epaxos_core::control::request::Report;
+use epaxos_core::explain::sentence;
+use epaxos_core::lesson::{Lesson, LessonQuestion};
+use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent};
+use epaxos_core::observe::view::View;
+use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::session::ScriptRequest;
+use epaxos_protocol::id::ReplicaId;
 
 /// Executes the lines of standard input on a live cluster, and prints each step, until `quit` or the
 /// end of the input. Returns the final view.

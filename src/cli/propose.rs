@@ -8,8 +8,8 @@ use crate::cli::arguments::tls::TlsArguments;
 use crate::cli::cluster_options::{check_listed, read_config};
 use crate::cli::output::print;
 use crate::cli::resources;
-use crate::epaxos::command::Outcome;
 use crate::node::client::{ClientError, NamedClient};
+use epaxos_protocol::command::Outcome;
 
 /// The replicas that receive the operation.
 #[derive(Clone, Copy, Debug)]

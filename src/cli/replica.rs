@@ -21,18 +21,18 @@ use crate::cli::error::UsageError;
 use crate::cli::interrupt::Interrupt;
 use crate::cli::{logging, resources};
 use crate::config::Config;
-use crate::control::request::Report;
-use crate::epaxos::id::ReplicaId;
 use crate::net::handshake::admission::{MembershipStatus, RejectionReporter};
 use crate::net::listen::wait_for_name;
 use crate::node::cluster::ClusterOptions;
 #[cfg(feature = "otlp")]
 use crate::node::otlp::OtlpExporter;
 use crate::node::standalone::Standalone;
-use crate::observe::cluster_event::ClusterEvent;
-use crate::observe::counters::Counters;
 use crate::security::credentials::AccessPolicy;
 use crate::tools::metrics;
+use epaxos_core::control::request::Report;
+use epaxos_core::observe::cluster_event::ClusterEvent;
+use epaxos_core::observe::counters::Counters;
+use epaxos_protocol::id::ReplicaId;
 
 /// Runs one replica until a signal ends the process, then prints the counters. Output errors
 /// neither stop the replica nor delay its end.

@@ -2,8 +2,8 @@
 
 use crate::cli::resources;
 use crate::node::live::{LiveCluster, Rerun, RerunError};
-use crate::observe::count::counted;
-use crate::timeline::tree::{BranchId, RunTree};
+use epaxos_core::observe::count::counted;
+use epaxos_core::timeline::tree::{BranchId, RunTree};
 
 /// Replays the main branch of a run on a new gRPC cluster. Returns a summary, or the first
 /// difference.

@@ -6,7 +6,6 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use anyhow::{Context, anyhow};
 
-use crate::check::RunChecker;
 use crate::cli::arguments::ClusterArguments;
 use crate::cli::arguments::tls::TlsArguments;
 use crate::cli::attach;
@@ -16,15 +15,16 @@ use crate::cli::files::OutputFiles;
 use crate::cli::interrupt::Interrupt;
 use crate::cli::output::OutputError;
 use crate::cli::resources;
-use crate::control::cluster::Cluster;
 use crate::files::{FileKind, read_text};
 use crate::node::cluster::ClusterOptions;
 use crate::node::live::LiveCluster;
 use crate::node::monitor::remote::AttachOptions;
-use crate::observe::count::counted;
-use crate::script::file::Script;
 use crate::tools::run;
 use crate::tools::run::{RunError, TracePrinter};
+use epaxos_core::check::RunChecker;
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::observe::count::counted;
+use epaxos_core::script::file::Script;
 
 /// Runs a script on a new cluster, or on the one whose addresses are in the file `running`. Prints the
 /// trace and the output of its commands. With `check`, fails if the run violates a property.

@@ -12,9 +12,9 @@ use crate::cli::output::print;
 use crate::cli::{resources, terminal};
 use crate::files::output::{Claim, IfExists};
 use crate::files::{FileKind, read_text};
-use crate::sim::simulation::Finding;
 use crate::tools::simulate::merge::{SearchResult, SearchVerdict};
 use crate::tools::simulate::{Failure, SimulationSearch};
+use epaxos_core::sim::simulation::Finding;
 
 /// Runs a search, shows its progress, and prints the result.
 pub fn run(search: &SimulationSearch, json: bool) -> anyhow::Result<()> {

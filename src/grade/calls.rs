@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use crate::check::Property;
-use crate::check::history::describe_violation;
-use crate::check::linearization::{Call, OrderVerdict, first_unexplained, verdict};
-use crate::epaxos::command::{Command, Key, Outcome, RequestId};
+use epaxos_core::check::Property;
+use epaxos_core::check::history::describe_violation;
+use epaxos_core::check::linearization::{Call, OrderVerdict, first_unexplained, verdict};
+use epaxos_protocol::command::{Command, Key, Outcome, RequestId};
 
 /// All calls, by key.
 #[derive(Debug, Default)]
@@ -54,7 +54,7 @@ impl Calls {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::epaxos::command::Operation;
+    use epaxos_protocol::command::Operation;
 
     #[test]
     fn a_stale_read_is_a_violation() {

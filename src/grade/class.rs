@@ -9,13 +9,13 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;
 use std::time::Duration;
 
-use crate::epaxos::host::panic_message;
 use crate::grade::external_cluster::{ExternalCluster, ExternalClusterOptions};
 use crate::grade::ports::ReservedPorts;
 use crate::grade::submission::{Submission, folder_names};
 use crate::grade::{GradeReport, grade};
-use crate::lesson::Lesson;
-use crate::observe::cluster_event::ClusterConfig;
+use epaxos_core::lesson::Lesson;
+use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_protocol::host::panic_message;
 
 /// The submissions, and the scenarios that grade them.
 #[derive(Clone, Debug)]

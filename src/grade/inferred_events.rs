@@ -7,13 +7,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use crate::epaxos::attributes::Attributes;
-use crate::epaxos::command::{Command, Operation, Payload};
-use crate::epaxos::event::{Cause, Event, StatusChange};
-use crate::epaxos::id::{Ballot, InstanceId, ReplicaId};
-use crate::epaxos::instance::{Path, Phase};
-use crate::epaxos::message::{Commit, Envelope, Message, PreAccept};
-use crate::epaxos::quorum::ReplicaSet;
+use epaxos_protocol::attributes::Attributes;
+use epaxos_protocol::command::{Command, Operation, Payload};
+use epaxos_protocol::event::{Cause, Event, StatusChange};
+use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};
+use epaxos_protocol::instance::{Path, Phase};
+use epaxos_protocol::message::{Commit, Envelope, Message, PreAccept};
+use epaxos_protocol::quorum::ReplicaSet;
 
 /// The state of all replicas, inferred from their messages so far.
 #[derive(Debug, Default)]
@@ -286,9 +286,9 @@ impl InferredEvents {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::epaxos::command::RequestId;
-    use crate::epaxos::id::MessageId;
-    use crate::epaxos::message::{Accept, PreAcceptReply, RecoverReply};
+    use epaxos_protocol::command::RequestId;
+    use epaxos_protocol::id::MessageId;
+    use epaxos_protocol::message::{Accept, PreAcceptReply, RecoverReply};
 
     const R: [ReplicaId; 3] = [ReplicaId(0), ReplicaId(1), ReplicaId(2)];
     const ID: InstanceId = InstanceId { replica: R[0], slot: 0 };

@@ -6,7 +6,7 @@
 //! other state stays invisible. [`external_cluster`] makes a [`Cluster`] of this, which accepts the
 //! same commands as every other cluster. `processes` starts and kills the replicas.
 //!
-//! A scenario is a [lesson](crate::lesson). `grade` runs its commands and checks all its
+//! A scenario is a [lesson](epaxos_core::lesson). `grade` runs its commands and checks all its
 //! expectations that do not concern invisible state.
 //!
 //! A [`class`] runs every [`submission`] through the same scenarios, and a [`gradebook`] contains the
@@ -29,11 +29,11 @@ use serde_json::{Value, json};
 
 pub use crate::grade::processes::{StartCommand, kill_all};
 
-use crate::control::cluster::Cluster;
 use crate::grade::external_cluster::ExternalCluster;
-use crate::lesson::expectation::Expectation;
-use crate::lesson::{Lesson, LessonStep};
-use crate::script::session::Session;
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::lesson::expectation::Expectation;
+use epaxos_core::lesson::{Lesson, LessonStep};
+use epaxos_core::script::session::Session;
 
 /// The result of an expectation.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -17,10 +17,10 @@ use std::time::{Duration, Instant};
 use serde_json::json;
 
 use crate::config::Endpoint;
-use crate::epaxos::id::ReplicaId;
 use crate::grade::processes::filling::fill_in;
 use crate::grade::proxies::configuration;
 use crate::grade::supervisor::supervised;
+use epaxos_protocol::id::ReplicaId;
 
 /// The command that starts one replica.
 #[derive(Clone, Debug, PartialEq, Eq)]

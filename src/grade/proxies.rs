@@ -13,8 +13,6 @@ use tokio::sync::{mpsc, watch};
 use tokio_util::sync::{CancellationToken, DropGuard};
 
 use crate::config::Endpoint;
-use crate::epaxos::id::ReplicaId;
-use crate::epaxos::message::Envelope;
 use crate::grade::proxies::introductions::{Introductions, ProxyHandshake};
 use crate::net::bounds::{Bounds, Limits};
 use crate::net::convert::MessageCodec;
@@ -22,6 +20,8 @@ use crate::net::health::Health;
 use crate::net::link::{LossReporter, PeerLink};
 use crate::net::liveness::Distance;
 use crate::net::server::{Incoming, Service, serve};
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::message::Envelope;
 
 /// One proxy for each replica: it listens in place of the replica, and sends to it in place of the
 /// others.

@@ -82,7 +82,7 @@ const REQUESTS: [&str; 2] = ["/epaxos.v1.Kv/", "/epaxos.v1.Replica/Propose"];
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::epaxos::id::ReplicaId;
+    use epaxos_protocol::id::ReplicaId;
 
     #[test]
     fn each_identity_may_make_its_own_calls() {

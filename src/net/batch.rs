@@ -13,10 +13,10 @@ use prost::encoding::{
 };
 use prost::{DecodeError, Message};
 
-use crate::epaxos::command::{Client, Command};
 use crate::net::limits::BATCH_MAX;
 use crate::net::operation;
 use crate::net::wire;
+use epaxos_protocol::command::{Client, Command};
 
 /// The message `Batch` of `dispatch.proto`.
 #[derive(Clone, Debug, PartialEq)]
@@ -248,8 +248,8 @@ const COMMAND_BYTES: usize = 32;
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::epaxos::command::{Operation, RequestId};
-    use crate::epaxos::id::ReplicaId;
+    use epaxos_protocol::command::{Operation, RequestId};
+    use epaxos_protocol::id::ReplicaId;
     use proptest::prelude::*;
 
     /// The types that prost generates from the same files.

@@ -2,10 +2,10 @@
 
 use prost::Message as _;
 
-use crate::epaxos::message::Envelope;
 use crate::net::convert::stream_dictionary::{DictionaryDecoder, DictionaryEncoder};
 use crate::net::convert::{InvalidMessage, MessageCodec};
 use crate::net::{framing, wire};
+use epaxos_protocol::message::Envelope;
 
 /// Why bytes cannot be decoded to a message.
 #[derive(Clone, Debug, PartialEq, thiserror::Error)]
@@ -87,8 +87,8 @@ impl StreamDecoder {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::epaxos::id::{Ballot, InstanceId, MessageId, ReplicaId};
-    use crate::epaxos::message::{AcceptReply, Message};
+    use epaxos_protocol::id::{Ballot, InstanceId, MessageId, ReplicaId};
+    use epaxos_protocol::message::{AcceptReply, Message};
 
     const WRITER: MessageCodec = MessageCodec { me: ReplicaId(1), replicas: 3 };
     const READER: MessageCodec = MessageCodec { me: ReplicaId(0), replicas: 3 };

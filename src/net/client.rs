@@ -8,7 +8,6 @@ use tonic::metadata::MetadataValue;
 use tonic::transport::Channel;
 use tonic::{Code, ConnectError, Response, Status};
 
-use crate::epaxos::command::{Client, Command, Operation, Outcome, RequestId};
 use crate::net::answer_size;
 use crate::net::batch::Proposals;
 use crate::net::batching::Batching;
@@ -20,6 +19,7 @@ use crate::net::tls::TrustError;
 use crate::net::wire;
 use crate::net::wire::replica_client::ReplicaClient;
 use crate::security::credentials::Credentials;
+use epaxos_protocol::command::{Client, Command, Operation, Outcome, RequestId};
 
 /// Why a call failed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

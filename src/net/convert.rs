@@ -11,13 +11,6 @@ mod truncation;
 
 use std::sync::Arc;
 
-use crate::epaxos::attributes::{Attributes, Dependencies};
-use crate::epaxos::command::{Client, Command, Key, Operation, Outcome, Payload, RequestId};
-use crate::epaxos::id::{Ballot, InstanceId, MessageId, ReplicaId};
-use crate::epaxos::instance::Path;
-use crate::epaxos::message::{
-    Accept, AcceptReply, Commit, Envelope, Message, PreAccept, PreAcceptReply,
-};
 use crate::net::batch::Batch;
 use crate::net::convert::stream_dictionary::{DictionaryDecoder, DictionaryEncoder};
 use crate::net::invalid_message::{present, within};
@@ -26,6 +19,13 @@ use crate::net::limits::{
 };
 use crate::net::operation;
 use crate::net::wire;
+use epaxos_protocol::attributes::{Attributes, Dependencies};
+use epaxos_protocol::command::{Client, Command, Key, Operation, Outcome, Payload, RequestId};
+use epaxos_protocol::id::{Ballot, InstanceId, MessageId, ReplicaId};
+use epaxos_protocol::instance::Path;
+use epaxos_protocol::message::{
+    Accept, AcceptReply, Commit, Envelope, Message, PreAccept, PreAcceptReply,
+};
 
 pub use crate::net::invalid_message::InvalidMessage;
 

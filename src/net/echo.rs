@@ -16,10 +16,10 @@ use self::wire::operation::Kind;
 use self::wire::propose_response::Outcome;
 use self::wire::replica_client::ReplicaClient;
 use self::wire::replica_server::{Replica, ReplicaServer};
-use crate::epaxos::command::Operation;
 use crate::net::client::CallError;
 use crate::net::limits::WINDOW;
 use crate::net::liveness::{Dialer, Distance};
+use epaxos_protocol::command::Operation;
 
 /// The code that tonic generates from `proto/`.
 mod wire {

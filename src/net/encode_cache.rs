@@ -8,9 +8,9 @@ use std::sync::{Arc, Mutex, OnceLock};
 
 use prost::bytes::Bytes;
 
-use crate::epaxos::command::Command;
 use crate::net::batch::{Batch, encode_batch, encoded_batch_len};
 use crate::net::wire;
+use epaxos_protocol::command::Command;
 
 /// The batches that a replica encoded last. All links of the replica share one cache; clones refer
 /// to the same one.
@@ -81,9 +81,9 @@ const CACHED_MIN: usize = 8;
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::epaxos::command::{Operation, RequestId};
-    use crate::epaxos::id::ReplicaId;
     use crate::net::wire::payload::Kind;
+    use epaxos_protocol::command::{Operation, RequestId};
+    use epaxos_protocol::id::ReplicaId;
 
     fn commands(count: u64, size: usize) -> Arc<[Command]> {
         let operation = Operation::Put("k".into(), vec![0; size].into());

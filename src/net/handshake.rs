@@ -17,7 +17,7 @@ use futures::future::BoxFuture;
 use tonic::Status;
 use tonic::metadata::{Ascii, MetadataMap, MetadataValue};
 
-use crate::epaxos::id::ReplicaId;
+use epaxos_protocol::id::ReplicaId;
 
 /// Metadata key: the id of the sender, such as `R2`.
 pub const REPLICA: &str = "epaxos-replica";

@@ -1,10 +1,10 @@
 //! The reasons why a message or a request is invalid.
 
-use crate::epaxos::id::{Ballot, InstanceId, ReplicaId};
-use crate::epaxos::instance::Phase;
 use crate::net::limits::{
     BATCH_BYTES_MAX, BATCH_MAX, CONFLICTS_MAX, IDENTITY_MAX, KEY_MAX, VALUE_MAX,
 };
+use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};
+use epaxos_protocol::instance::Phase;
 
 /// Why a message or a request is invalid.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

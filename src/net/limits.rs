@@ -1,6 +1,6 @@
 //! The limits for the content of messages and requests. Every replica rejects what exceeds them.
 
-use crate::epaxos::id::Ballot;
+use epaxos_protocol::id::Ballot;
 
 /// Maximum length of a key, in bytes. Every replica indexes the keys.
 pub const KEY_MAX: usize = 4 << 10;

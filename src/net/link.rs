@@ -30,8 +30,6 @@ use tonic::{Code, Request, Status, Streaming};
 use tower::ServiceExt;
 use tracing::{debug, info, warn};
 
-use crate::epaxos::id::{MessageId, ReplicaId};
-use crate::epaxos::message::Envelope;
 use crate::net::bytes::{StreamEncoder, USUAL_MESSAGE};
 use crate::net::convert::MessageCodec;
 use crate::net::convert::stream_dictionary::DictionaryEncoder;
@@ -43,6 +41,8 @@ use crate::net::task_group::TaskGroup;
 use crate::net::wire;
 use crate::net::wire::replica_client::ReplicaClient;
 use crate::security::credentials::Credentials;
+use epaxos_protocol::id::{MessageId, ReplicaId};
+use epaxos_protocol::message::Envelope;
 
 /// The sending end of a link.
 #[derive(Debug)]

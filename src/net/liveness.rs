@@ -22,11 +22,11 @@ use hyper_util::client::legacy::connect::HttpConnector;
 use socket2::{SockRef, TcpKeepalive};
 use tonic::transport::{Channel, Endpoint, Error};
 
-use crate::epaxos::id::ReplicaId;
 use crate::net::limits::WINDOW;
 use crate::net::task_group::TaskGroup;
 use crate::net::tls::SecureConnector;
 use crate::security::credentials::Credentials;
+use epaxos_protocol::id::ReplicaId;
 
 /// What separates the two ends of a connection.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

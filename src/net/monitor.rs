@@ -13,7 +13,6 @@ use tokio_stream::wrappers::ReceiverStream;
 use tokio_util::sync::CancellationToken;
 use tonic::{Request, Response, Status, Streaming};
 
-use crate::epaxos::id::ReplicaId;
 use crate::net::bounds::calls::AdmittedCall;
 use crate::net::client::CallError;
 use crate::net::liveness::{Dialer, Distance};
@@ -22,6 +21,7 @@ use crate::net::wire::monitor_client::MonitorClient;
 use crate::net::wire::monitor_server::Monitor;
 use crate::net::wire::{self, AttachRequest, AttachResponse};
 use crate::security::credentials::Credentials;
+use epaxos_protocol::id::ReplicaId;
 
 /// The introduction of a monitor.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -12,7 +12,7 @@ use prost::encoding::{
 };
 use prost::{DecodeError, Message};
 
-use crate::epaxos::command::{Key, Operation as Decoded, Value};
+use epaxos_protocol::command::{Key, Operation as Decoded, Value};
 
 /// The message `Operation` of `command.proto`. It is empty until its kind is decoded.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]

@@ -39,9 +39,6 @@ pub use self::answers::Answers;
 use self::chunk::{ChunkReader, StreamChunk};
 use self::responder::{AnswerChannel, Charged, StreamAnswer, down, response, value_len};
 pub use self::responder::{PendingRequest, Responder};
-use crate::epaxos::command::{Operation, Outcome, Payload};
-use crate::epaxos::id::ReplicaId;
-use crate::epaxos::message::Envelope;
 use crate::net::batch::Proposals;
 use crate::net::batching::Batching;
 use crate::net::bounds::budget::Charge;
@@ -63,6 +60,9 @@ use crate::net::wire::monitor_server::MonitorServer;
 use crate::net::wire::replica_server::{Replica, ReplicaServer};
 use crate::net::{answer_size, health, wire};
 use crate::security::credentials::Credentials;
+use epaxos_protocol::command::{Operation, Outcome, Payload};
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::message::Envelope;
 
 /// An input of a replica's event loop. `C` is the type of control requests.
 #[derive(Debug)]

@@ -7,13 +7,13 @@ use std::sync::Arc;
 use prost::Message;
 use prost::bytes::Bytes;
 
-use crate::epaxos::command::{Command, Key, Value};
-use crate::epaxos::id::{REPLICAS_MAX, ReplicaId};
-use crate::epaxos::stored_writes::StoredWrites;
 use crate::net::batch::{Batch, encode_batch, encoded_batch_len};
 use crate::net::convert::MessageCodec;
 use crate::net::convert::snapshot::{key_value, key_writes};
 use crate::net::wire;
+use epaxos_protocol::command::{Command, Key, Value};
+use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::stored_writes::StoredWrites;
 
 /// Encodes the commands of an instance.
 pub fn encode_commands(commands: &[Command]) -> Bytes {

@@ -20,10 +20,10 @@ use tokio_rustls::rustls::pki_types::ServerName;
 use tonic::codegen::http::Uri;
 use tower::Service;
 
-use crate::epaxos::id::ReplicaId;
 use crate::security::credentials::Credentials;
 use crate::security::identity::PeerIdentity;
 use crate::security::{identity, tls_error};
+use epaxos_protocol::id::ReplicaId;
 
 /// Two processes do not trust each other, or only one of them uses TLS. A repetition does not help.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

@@ -10,11 +10,11 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU8, Ordering};
 
-use crate::epaxos::host::Host;
-use crate::kv::Store;
-use crate::observe::breakpoint::is_met;
-use crate::observe::cluster_event::Step;
-use crate::observe::query::Query;
+use epaxos_core::observe::breakpoint::is_met;
+use epaxos_core::observe::cluster_event::Step;
+use epaxos_core::observe::query::Query;
+use epaxos_protocol::host::Host;
+use epaxos_protocol::kv::Store;
 
 /// The shared signal that stops all replicas of a cluster at a breakpoint. Replicas read it before
 /// every delivery, but only while breakpoints exist.

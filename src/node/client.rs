@@ -8,9 +8,9 @@ use std::time::Duration;
 
 use tokio::time::{Instant, sleep_until, timeout_at};
 
-use crate::epaxos::command::{Command, Operation, Outcome, RequestId};
 use crate::net::client::{CallError, Connection};
 use crate::security::credentials::Credentials;
+use epaxos_protocol::command::{Command, Operation, Outcome, RequestId};
 
 /// The reason why a proposal failed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

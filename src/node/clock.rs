@@ -3,7 +3,7 @@
 
 use std::time::{Duration, Instant};
 
-use crate::epaxos::time::Time;
+use epaxos_protocol::time::Time;
 
 /// A clock that can be stopped and set forward.
 #[derive(Clone, Debug)]

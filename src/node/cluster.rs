@@ -9,8 +9,6 @@ use std::sync::atomic::Ordering;
 use tokio::runtime::Handle;
 use tokio::sync::mpsc;
 
-use crate::control::error::ControlError;
-use crate::epaxos::id::ReplicaId;
 use crate::net::bounds::Usage;
 use crate::net::handshake::Hello;
 use crate::node::breakpoints::StopSignal;
@@ -20,9 +18,11 @@ use crate::node::launch::ClusterContext;
 use crate::node::replica_handle::ReplicaHandle;
 use crate::node::stats::ReplicaStats;
 use crate::node::tasks::Tasks;
-use crate::observe::cluster_event::ClusterConfig;
 use crate::storage::identity::StorageIdentity;
 use crate::storage::replica_storage::{ReplicaStorage, has_data, replica_folder};
+use epaxos_core::control::error::ControlError;
+use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_protocol::id::ReplicaId;
 
 pub use crate::node::options::{ClusterOptions, StartError};
 

@@ -14,10 +14,10 @@ use std::time::Duration;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
-use crate::control::backlog::Backlog;
-use crate::control::request::Report;
-use crate::epaxos::id::ReplicaId;
-use crate::observe::cluster_event::{ClusterEvent, Step};
+use epaxos_core::control::backlog::Backlog;
+use epaxos_core::control::request::Report;
+use epaxos_core::observe::cluster_event::{ClusterEvent, Step};
+use epaxos_protocol::id::ReplicaId;
 
 /// The receiver of the events of a cluster.
 #[derive(Clone, Debug)]
@@ -227,8 +227,8 @@ const BUSY_STEPS: u64 = 100;
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::epaxos::time::Time;
-    use crate::observe::cluster_event::StepInput;
+    use epaxos_core::observe::cluster_event::StepInput;
+    use epaxos_protocol::time::Time;
 
     impl EventThrottle {
         /// Reports a step without a `before` callback. Returns whether the reports stop now.

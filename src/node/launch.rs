@@ -9,10 +9,6 @@ use tokio::sync::{mpsc, oneshot};
 use tokio_util::sync::CancellationToken;
 use tracing::{error, info};
 
-use crate::epaxos::command::Key;
-use crate::epaxos::id::ReplicaId;
-use crate::epaxos::replica::{Options, StoredState};
-use crate::kv::Store;
 use crate::net::bounds::Limits;
 use crate::net::convert::MessageCodec;
 use crate::net::encode_cache::EncodeCache;
@@ -37,11 +33,15 @@ use crate::node::options::{ClusterOptions, StartError};
 use crate::node::replica_handle::ReplicaHandle;
 use crate::node::storage_thread::StorageThread;
 use crate::node::tasks::Tasks;
-use crate::observe::cluster_event::ClusterConfig;
-use crate::observe::network::NetworkConditions;
 use crate::security::credentials::Credentials;
 use crate::storage::identity::StorageIdentity;
 use crate::storage::replica_storage::{ReplicaStorage, StorageChanges};
+use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_core::observe::network::NetworkConditions;
+use epaxos_protocol::command::Key;
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::kv::Store;
+use epaxos_protocol::replica::{Options, StoredState};
 
 /// The parts that all replicas of a cluster share.
 #[derive(Debug)]

@@ -12,12 +12,12 @@ use prometheus_client::encoding::{DescriptorEncoder, NoLabelSet};
 use prometheus_client::metrics::MetricType;
 use prometheus_client::registry::Registry;
 
-use crate::epaxos::id::ReplicaId;
-use crate::epaxos::instance::Path;
 use crate::net::bounds::Usage;
 use crate::net::health::Health;
 use crate::node::stats::{PathLatencies, ReplicaStats};
 use crate::node::status::ReplicaStatus;
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::instance::Path;
 
 pub use prometheus_client::encoding::prometheus_text::CONTENT_TYPE;
 

@@ -6,26 +6,26 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::epaxos::command::Key;
-use crate::epaxos::id::ReplicaId;
-use crate::epaxos::message::MessageKind;
-use crate::epaxos::quorum::CLUSTER_SIZES;
-use crate::epaxos::replica::{Options as ReplicaOptions, ReplyOn, Timeouts};
-use crate::epaxos::retention::Retention;
-use crate::epaxos::round_trips::QuorumOrder;
-use crate::epaxos::rules::Rules;
-use crate::epaxos::thresholds::Thresholds;
 use crate::net::bounds::Limits;
 use crate::net::handshake::Incarnation;
 use crate::net::listen::ListenAddress;
-use crate::observe::cluster_event::ClusterConfig;
-use crate::observe::filter::Filter;
-use crate::observe::links::Delay;
-use crate::observe::network::NetworkConditions;
-use crate::observe::topology::Topology;
 use crate::security::credentials::{AccessPolicy, Credentials};
 use crate::security::identity::PeerIdentity;
 use crate::storage::error::StorageError;
+use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_core::observe::filter::Filter;
+use epaxos_core::observe::links::Delay;
+use epaxos_core::observe::network::NetworkConditions;
+use epaxos_core::observe::topology::Topology;
+use epaxos_protocol::command::Key;
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::message::MessageKind;
+use epaxos_protocol::quorum::CLUSTER_SIZES;
+use epaxos_protocol::replica::{Options as ReplicaOptions, ReplyOn, Timeouts};
+use epaxos_protocol::retention::Retention;
+use epaxos_protocol::round_trips::QuorumOrder;
+use epaxos_protocol::rules::Rules;
+use epaxos_protocol::thresholds::Thresholds;
 
 /// The options of a cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]

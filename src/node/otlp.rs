@@ -24,10 +24,10 @@ use tracing_subscriber::Layer;
 use tracing_subscriber::filter::{LevelFilter, Targets};
 use tracing_subscriber::registry::LookupSpan;
 
-use crate::epaxos::id::ReplicaId;
-use crate::epaxos::instance::Path;
 use crate::node::metrics::{LatencyBuckets, Metric, MetricValues};
 use crate::node::replica_handle::ReplicaHandle;
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::instance::Path;
 
 /// A connection to a collector.
 #[derive(Clone, Debug)]

@@ -1,7 +1,7 @@
 //! Injected panics, for tests of crash handling.
 
-use crate::epaxos::command::Key;
-use crate::epaxos::replica::Input;
+use epaxos_protocol::command::Key;
+use epaxos_protocol::replica::Input;
 
 /// Returns whether an input contains a command that accesses `key`.
 pub(super) fn accesses(input: &Input, key: &Key) -> bool {

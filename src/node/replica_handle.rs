@@ -9,8 +9,6 @@ use tokio::sync::mpsc;
 use tokio::sync::oneshot;
 use tokio::sync::watch;
 
-use crate::control::error::ControlError;
-use crate::epaxos::id::{MessageId, ReplicaId};
 use crate::net::bounds::{Bounds, Limits};
 use crate::net::handshake::Handshake;
 use crate::net::handshake::admission::PeerAdmission;
@@ -22,6 +20,8 @@ use crate::node::event_throttle::Subscriber;
 use crate::node::metrics::ReplicaMetrics;
 use crate::node::status::ReplicaStatus;
 use crate::node::subscribers::LossSubscribers;
+use epaxos_core::control::error::ControlError;
+use epaxos_protocol::id::{MessageId, ReplicaId};
 
 /// Access to a running replica from outside its event loop.
 #[derive(Clone, Debug)]
@@ -157,12 +157,6 @@ mod tests {
     use tokio_util::sync::CancellationToken;
 
     use super::*;
-    use crate::epaxos::attributes::Attributes;
-    use crate::epaxos::command::{Command, Operation, Payload, RequestId};
-    use crate::epaxos::host::HostError;
-    use crate::epaxos::id::{Ballot, InstanceId};
-    use crate::epaxos::message::{Envelope, Message, PreAccept};
-    use crate::epaxos::replica::Options;
     use crate::net::convert::MessageCodec;
     use crate::net::handshake::admission::RejectionReporter;
     use crate::net::handshake::{Hello, Incarnation};
@@ -173,7 +167,13 @@ mod tests {
     use crate::node::driver::UserOperation;
     use crate::node::driver::{Driver, DriverConfig};
     use crate::node::launch::supervise;
-    use crate::observe::network::NetworkConditions;
+    use epaxos_core::observe::network::NetworkConditions;
+    use epaxos_protocol::attributes::Attributes;
+    use epaxos_protocol::command::{Command, Operation, Payload, RequestId};
+    use epaxos_protocol::host::HostError;
+    use epaxos_protocol::id::{Ballot, InstanceId};
+    use epaxos_protocol::message::{Envelope, Message, PreAccept};
+    use epaxos_protocol::replica::Options;
 
     /// Returns replica R0 of three, whose links lead nowhere. It panics when it receives the key
     /// `trap`.

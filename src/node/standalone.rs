@@ -15,7 +15,6 @@ use tokio::net::TcpListener;
 use tokio::runtime::Handle;
 use tokio::sync::watch;
 
-use crate::epaxos::id::ReplicaId;
 use crate::net::bounds::Usage;
 use crate::net::handshake::admission::{MembershipStatus, RejectionReporter};
 use crate::net::health::Health;
@@ -30,7 +29,8 @@ use crate::node::metrics::CONTENT_TYPE;
 use crate::node::otlp::OtlpExporter;
 use crate::node::replica_handle::ReplicaHandle;
 use crate::node::tasks::Tasks;
-use crate::observe::cluster_event::ClusterConfig;
+use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_protocol::id::ReplicaId;
 
 /// A running replica.
 #[derive(Debug)]

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use hdrhistogram::Histogram;
 
-use crate::epaxos::event::Reply;
-use crate::epaxos::instance::Path;
+use epaxos_protocol::event::Reply;
+use epaxos_protocol::instance::Path;
 
 /// The statistics of one replica since its start, or the sum for several replicas.
 #[derive(Clone, Debug)]

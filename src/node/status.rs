@@ -1,8 +1,8 @@
 //! The state of a replica for health checks and metrics.
 
-use crate::epaxos::log_size::LogSize;
 use crate::net::health::Health;
 use crate::node::storage_stats::StorageStats;
+use epaxos_protocol::log_size::LogSize;
 
 /// The state of a replica at one moment.
 #[derive(Clone, Debug)]

@@ -20,15 +20,15 @@ use std::time::Duration;
 use tokio::sync::mpsc;
 use tracing::error;
 
-use crate::epaxos::id::ReplicaId;
-use crate::epaxos::journal::JournalEntry;
-use crate::epaxos::replica::{Options, StoredState};
-use crate::kv::Store;
 use crate::net::handshake::history::Starts;
 use crate::node::storage_stats::{StorageCounters, StorageStats};
 use crate::node::storage_writer::{StorageWriter, Stored};
 use crate::storage::error::StorageCause;
 use crate::storage::replica_storage::{NewCheckpoint, ReplicaStorage, StorageChanges};
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::journal::JournalEntry;
+use epaxos_protocol::kv::Store;
+use epaxos_protocol::replica::{Options, StoredState};
 
 /// A handle to the thread. Dropping it stores the entries that the thread has received, and closes
 /// the file.

@@ -8,11 +8,11 @@ use std::time::Duration;
 use tokio::time::Instant;
 use tracing::info;
 
-use crate::epaxos::replica::{Options, StoredState};
-use crate::kv::Store;
 use crate::node::storage_stats::StorageCounters;
 use crate::storage::error::{StorageCause, StorageError};
 use crate::storage::replica_storage::{NewCheckpoint, ReplicaStorage, StorageChanges};
+use epaxos_protocol::kv::Store;
+use epaxos_protocol::replica::{Options, StoredState};
 
 /// The result of a write: the number of entries on the disk since the start, or the reason why the
 /// replica can store nothing more.

@@ -5,10 +5,10 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use tokio::time::Instant;
 
-use crate::control::request::Report;
-use crate::epaxos::id::{MessageId, ReplicaId};
 use crate::node::event_throttle::{EventThrottle, Subscriber};
-use crate::observe::cluster_event::{ClusterEvent, Step};
+use epaxos_core::control::request::Report;
+use epaxos_core::observe::cluster_event::{ClusterEvent, Step};
+use epaxos_protocol::id::{MessageId, ReplicaId};
 
 /// The subscribers of one replica.
 #[derive(Debug, Default)]

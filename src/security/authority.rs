@@ -113,8 +113,8 @@ const CLOCK_DIFFERENCE: Duration = Duration::from_hours(1);
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::epaxos::id::ReplicaId;
     use crate::security::credentials::{Credentials, CredentialsError};
+    use epaxos_protocol::id::ReplicaId;
 
     const YEAR: Duration = Duration::from_hours(365 * 24);
 

@@ -2,10 +2,6 @@
 
 use prost::Message;
 
-use crate::epaxos::durable::Durable;
-use crate::epaxos::journal::{LogProgress, StoredContents};
-use crate::epaxos::replica::{DurableStore, Options, StoredState};
-use crate::kv::Store;
 use crate::net::stored::{encode_value, encode_writes};
 use crate::storage::contents::{from_count, from_values, from_writes};
 use crate::storage::error::StorageCause;
@@ -13,6 +9,10 @@ use crate::storage::format::{from_instance, from_progress, to_instance, to_progr
 use crate::storage::invalid_part::InvalidPart;
 use crate::storage::record_file::RecordFile;
 use crate::storage::v1;
+use epaxos_protocol::durable::Durable;
+use epaxos_protocol::journal::{LogProgress, StoredContents};
+use epaxos_protocol::kv::Store;
+use epaxos_protocol::replica::{DurableStore, Options, StoredState};
 
 /// Writes a checkpoint over the old contents of a file. Returns the number of its parts, which are
 /// then on the disk. Stops with an error if `is_cancelled` returns true.

@@ -2,9 +2,9 @@
 
 use std::path::PathBuf;
 
-use crate::epaxos::id::ReplicaId;
-use crate::epaxos::replica::JournalError;
 use crate::storage::invalid_part::InvalidPart;
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::replica::JournalError;
 
 /// An error of the storage. Each one names the folder of the replica.
 #[derive(Debug, thiserror::Error)]

@@ -5,10 +5,10 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::epaxos::id::{REPLICAS_MAX, ReplicaId};
 use crate::storage::error::StorageCause;
 use crate::storage::medium::Medium;
 use crate::storage::record_file::HEAD_BYTES;
+use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
 
 /// The names of the files: first those of the journal, then those of the checkpoints.
 pub(super) const FILES: [&str; 4] = ["journal-0", "journal-1", "checkpoint-0", "checkpoint-1"];

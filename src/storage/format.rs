@@ -1,15 +1,15 @@
 //! Converts the state of a replica to the messages of the storage format, and back.
 
-use crate::epaxos::attributes::{Attributes, Dependencies};
-use crate::epaxos::command::Payload;
-use crate::epaxos::durable::Durable;
-use crate::epaxos::id::{Ballot, InstanceId, REPLICAS_MAX, ReplicaId};
-use crate::epaxos::instance::{Instance, Path, Phase, Proposal};
-use crate::epaxos::journal::{ChangedInstance, JournalEntry, LogProgress};
 use crate::net::stored::{decode_commands, encode_commands};
 use crate::storage::contents::{from_contents, from_count, to_contents};
 use crate::storage::invalid_part::InvalidPart;
 use crate::storage::v1;
+use epaxos_protocol::attributes::{Attributes, Dependencies};
+use epaxos_protocol::command::Payload;
+use epaxos_protocol::durable::Durable;
+use epaxos_protocol::id::{Ballot, InstanceId, REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::instance::{Instance, Path, Phase, Proposal};
+use epaxos_protocol::journal::{ChangedInstance, JournalEntry, LogProgress};
 
 /// Converts an entry of the journal.
 pub fn to_entry(entry: &JournalEntry) -> v1::JournalEntry {

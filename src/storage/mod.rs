@@ -2,7 +2,7 @@
 //! process continues.
 //!
 //! The checkpoint is the complete state of the replica at some time, and the [`journal`] contains
-//! all [changes](crate::epaxos::journal) since then. To load the state, the storage reads the
+//! all [changes](epaxos_protocol::journal) since then. To load the state, the storage reads the
 //! checkpoint and applies the journal. It makes a new checkpoint in the same way, unless the caller
 //! has a copy of the state.
 //!

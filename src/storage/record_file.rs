@@ -28,14 +28,14 @@ use std::sync::Arc;
 use prost::Message;
 use prost::bytes::Buf;
 
-use crate::epaxos::quorum::CLUSTER_SIZES;
-use crate::epaxos::validity::COUNT_MAX;
 use crate::storage::error::{FORMAT_VERSION, StorageCause};
 use crate::storage::format::from_replica;
 use crate::storage::identity::StorageIdentity;
 use crate::storage::invalid_part::InvalidPart;
 use crate::storage::medium::Medium;
 use crate::storage::v1;
+use epaxos_protocol::quorum::CLUSTER_SIZES;
+use epaxos_protocol::validity::COUNT_MAX;
 
 /// A file of records. Clones refer to the same file.
 #[derive(Clone, Debug)]

@@ -6,10 +6,6 @@ use std::sync::Arc;
 
 use tracing::info;
 
-use crate::epaxos::id::ReplicaId;
-use crate::epaxos::journal::JournalEntry;
-use crate::epaxos::replica::{Options, StoredState};
-use crate::kv::Store;
 use crate::net::handshake::history::Starts;
 use crate::storage::error::{FORMAT_VERSION, StorageCause, StorageError};
 use crate::storage::folder::{self, FILES, Media};
@@ -21,6 +17,10 @@ use crate::storage::medium::Medium;
 use crate::storage::opening::OpenFiles;
 use crate::storage::record_file::RecordFile;
 use crate::storage::{checkpoint, v1};
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::journal::JournalEntry;
+use epaxos_protocol::kv::Store;
+use epaxos_protocol::replica::{Options, StoredState};
 
 pub use crate::storage::folder::{has_data, replica_folder, replica_folders};
 

@@ -5,13 +5,13 @@ use std::path::{Path, PathBuf};
 
 use serde_json::{Value, json};
 
-use crate::epaxos::host::Host;
-use crate::epaxos::id::ReplicaId;
-use crate::epaxos::replica::Options;
-use crate::epaxos::time::Time;
 use crate::storage::error::{StorageCause, StorageError};
 use crate::storage::identity::StorageIdentity;
 use crate::storage::replica_storage::ReplicaStorage;
+use epaxos_protocol::host::Host;
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::replica::Options;
+use epaxos_protocol::time::Time;
 
 /// What the folder of a replica contains.
 #[derive(Clone, Debug, PartialEq, Eq)]

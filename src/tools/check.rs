@@ -5,18 +5,18 @@ use std::io::{self, BufRead};
 
 use serde_json::{Value, json};
 
-use crate::check::client_history::{ClientCall, ClientHistory, KeyVerdict};
-use crate::check::history::describe_violation;
-use crate::check::linearization::OrderVerdict;
-use crate::check::recorded::{Finished, NotATrace, Recording};
-use crate::check::{Property, Violation};
-use crate::epaxos::command::Command;
-use crate::epaxos::event::Reply;
-use crate::epaxos::time::Time;
-use crate::observe::cluster_event::{ClusterConfig, Effect, Step, StepInput};
-use crate::observe::count::counted;
-use crate::observe::log::Log;
-use crate::timeline::tree::{BranchId, RunTree};
+use epaxos_core::check::client_history::{ClientCall, ClientHistory, KeyVerdict};
+use epaxos_core::check::history::describe_violation;
+use epaxos_core::check::linearization::OrderVerdict;
+use epaxos_core::check::recorded::{Finished, NotATrace, Recording};
+use epaxos_core::check::{Property, Violation};
+use epaxos_core::observe::cluster_event::{ClusterConfig, Effect, Step, StepInput};
+use epaxos_core::observe::count::counted;
+use epaxos_core::observe::log::Log;
+use epaxos_core::timeline::tree::{BranchId, RunTree};
+use epaxos_protocol::command::Command;
+use epaxos_protocol::event::Reply;
+use epaxos_protocol::time::Time;
 
 /// The result of the check of a trace.
 #[derive(Clone, Debug)]

@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use clojure_reader::edn::{self, Edn};
 use serde_json::Value;
 
-use crate::check::client_history::{ClientCall, ClientHistory};
-use crate::check::linearization::Call;
-use crate::epaxos::command::{Operation, Outcome, RequestId};
-use crate::epaxos::id::ReplicaId;
+use epaxos_core::check::client_history::{ClientCall, ClientHistory};
+use epaxos_core::check::linearization::Call;
+use epaxos_protocol::command::{Operation, Outcome, RequestId};
+use epaxos_protocol::id::ReplicaId;
 
 /// Returns whether a file that begins with these bytes is such a history, and not a trace.
 pub fn is_history(start: &[u8]) -> bool {

@@ -2,11 +2,11 @@
 
 use serde_json::{Value, json};
 
-use crate::epaxos::id::ReplicaId;
-use crate::epaxos::replica::ReplyOn;
-use crate::observe::counters::Counters;
-use crate::observe::former_names::Named;
-use crate::observe::view::View;
+use epaxos_core::observe::counters::Counters;
+use epaxos_core::observe::former_names::Named;
+use epaxos_core::observe::view::View;
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::replica::ReplyOn;
 
 /// Returns the counters of every replica and their sum. The names are stable; `docs/trace.md` lists
 /// them.

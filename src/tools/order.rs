@@ -17,12 +17,12 @@ mod tests;
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
-use crate::epaxos::attributes::Attributes;
-use crate::epaxos::command::Payload;
-use crate::epaxos::execution::Execution;
-use crate::epaxos::id::InstanceId;
-use crate::epaxos::keys::Keys;
 pub use crate::tools::order::file::{OrderError, parse};
+use epaxos_protocol::attributes::Attributes;
+use epaxos_protocol::command::Payload;
+use epaxos_protocol::execution::Execution;
+use epaxos_protocol::id::InstanceId;
+use epaxos_protocol::keys::Keys;
 
 /// A committed instance of a log.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -5,10 +5,10 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use serde_json::json;
 
-use crate::control::cluster::Cluster;
-use crate::observe::trace::TraceLine;
-use crate::script::file::Script;
-use crate::script::session::Session;
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::observe::trace::TraceLine;
+use epaxos_core::script::file::Script;
+use epaxos_core::script::session::Session;
 
 /// Prints the trace during the run, one event per line, as text or JSON.
 #[derive(Debug)]

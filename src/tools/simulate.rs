@@ -16,22 +16,22 @@ use std::thread;
 use serde_json::{Value, json};
 use tokio_util::sync::CancellationToken;
 
-use crate::epaxos::round_trips::QuorumOrder;
-use crate::epaxos::rules::Rules;
-use crate::epaxos::thresholds::Threshold;
-use crate::observe::topology::Topology;
-use crate::observe::view::View;
-use crate::script::file;
-use crate::script::session::Session;
-use crate::script::topology;
-use crate::sim::cluster::SimulatedCluster;
-use crate::sim::coverage::Coverage;
-use crate::sim::plan::{DiskModel, Plan};
-use crate::sim::schedule::{ScriptWriter, flags};
-use crate::sim::shrink::shrink;
-use crate::sim::simulation::{Finding, SimulationRun, check_random_run, random_run, replay};
-use crate::timeline::recorder::Recorder;
 use crate::tools::simulate::kinds::ViolationKind;
+use epaxos_core::observe::topology::Topology;
+use epaxos_core::observe::view::View;
+use epaxos_core::script::file;
+use epaxos_core::script::session::Session;
+use epaxos_core::script::topology;
+use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_core::sim::coverage::Coverage;
+use epaxos_core::sim::plan::{DiskModel, Plan};
+use epaxos_core::sim::schedule::{ScriptWriter, flags};
+use epaxos_core::sim::shrink::shrink;
+use epaxos_core::sim::simulation::{Finding, SimulationRun, check_random_run, random_run, replay};
+use epaxos_core::timeline::recorder::Recorder;
+use epaxos_protocol::round_trips::QuorumOrder;
+use epaxos_protocol::rules::Rules;
+use epaxos_protocol::thresholds::Threshold;
 
 /// A search through simulated runs.
 #[derive(Clone, Debug)]

@@ -13,12 +13,6 @@ use std::sync::atomic::AtomicBool;
 
 use ratatui::layout::Rect;
 
-use crate::lesson::Lesson;
-use crate::observe::cluster_event::ClusterConfig;
-use crate::observe::count::counted;
-use crate::script::grammar::ScriptCommand;
-use crate::timeline::search::SearchOutcome;
-use crate::timeline::tree::RunTree;
 use crate::tui::command::UiCommand;
 use crate::tui::completion::KnownNames;
 use crate::tui::context::{Context, MonitorSettings, Navigation, Severity};
@@ -34,6 +28,12 @@ use crate::tui::saving::Save;
 use crate::tui::screen_event::ScreenEvent;
 use crate::tui::screens::Screens;
 use crate::tui::screens::layout::PaneId;
+use epaxos_core::lesson::Lesson;
+use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_core::observe::count::counted;
+use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::timeline::search::SearchOutcome;
+use epaxos_core::timeline::tree::RunTree;
 
 /// The destination of key presses while no window is open.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

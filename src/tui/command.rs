@@ -1,7 +1,7 @@
 //! The commands of the screen. Keys, clicks, the palette and the prompt execute them.
 
-use crate::observe::former_names::Named;
 use crate::tui::screens::layout::Screen;
+use epaxos_core::observe::former_names::Named;
 
 /// A movement of the selection or of the visible part.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,15 +1,15 @@
 //! Completes words at the prompt.
 
-use crate::epaxos::instance::Path;
-use crate::epaxos::message::MessageKind;
-use crate::observe::view::View;
-use crate::script::grammar::ScriptCommand;
-use crate::script::topology;
 use crate::tui::context::playback::rates;
 use crate::tui::exporting::ExportFormat;
 use crate::tui::prompt_command;
 use crate::tui::screens::layout::Screen;
 use crate::tui::theme::Theme;
+use epaxos_core::observe::view::View;
+use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::topology;
+use epaxos_protocol::instance::Path;
+use epaxos_protocol::message::MessageKind;
 
 /// The names in the current view that can complete a word.
 #[derive(Clone, Debug, Default)]
@@ -29,13 +29,13 @@ pub struct KnownNames {
 impl KnownNames {
     /// Collects the names in a view, up to a maximum of each kind.
     pub fn of(view: &View) -> Self {
-        let latest = |row: crate::epaxos::id::ReplicaId| {
+        let latest = |row: epaxos_protocol::id::ReplicaId| {
             let replica = view.replica(row);
             replica.instances.row(row).rev().take(NAMES_MAX).map(move |(slot, instance)| {
-                (crate::epaxos::id::InstanceId::new(row, slot), instance)
+                (epaxos_protocol::id::InstanceId::new(row, slot), instance)
             })
         };
-        let rows = crate::epaxos::id::ReplicaId::all(view.config.replicas());
+        let rows = epaxos_protocol::id::ReplicaId::all(view.config.replicas());
         let latest: Vec<_> = rows.flat_map(latest).collect();
         let mut keys: Vec<String> = latest
             .iter()

@@ -35,13 +35,6 @@ use std::time::Duration;
 use ratatui::layout::Rect;
 use serde::{Deserialize, Serialize};
 
-use crate::control::request::ScriptResult;
-use crate::epaxos::id::ReplicaId;
-use crate::explain::answer::ClauseLink;
-use crate::observe::cluster_event::ClusterConfig;
-use crate::observe::log::EntryId;
-use crate::observe::view::View;
-use crate::timeline::tree::RunTree;
 use crate::tui::command::UiCommand;
 use crate::tui::context::checks::Checks;
 use crate::tui::context::demo::Demo;
@@ -58,6 +51,13 @@ use crate::tui::draw::text;
 use crate::tui::effect::UiEffect;
 use crate::tui::keys::{KeyBindings, KeyContext, KeyPress, Keyboard};
 use crate::tui::theme::Theme;
+use epaxos_core::control::request::ScriptResult;
+use epaxos_core::explain::answer::ClauseLink;
+use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_core::observe::log::EntryId;
+use epaxos_core::observe::view::View;
+use epaxos_core::timeline::tree::RunTree;
+use epaxos_protocol::id::ReplicaId;
 
 /// The shared state.
 pub struct Context {
@@ -231,7 +231,7 @@ pub enum Navigation {
     /// Show the details of the selected instance on the main screen.
     Violation,
     /// Show the checks, with this number in the list of properties.
-    Checks(crate::check::Property),
+    Checks(epaxos_core::check::Property),
     /// Select an event in every list of events, until the cluster continues.
     Event(EntryId),
     /// Go to the end of every list of events: the last step is there.

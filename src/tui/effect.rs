@@ -2,9 +2,9 @@
 //!
 //! A branch is a run that the user started from an earlier point of the original run, in a simulator.
 
-use crate::script::session::ScriptRequest;
 use crate::tui::exporting::Export;
 use crate::tui::saving::Save;
+use epaxos_core::script::session::ScriptRequest;
 
 /// An action outside the screen.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -2,8 +2,8 @@
 
 use std::fmt;
 
-use crate::export::{Format, UnknownFormat};
-use crate::timeline::branch_format::BranchFormat;
+use epaxos_core::export::{Format, UnknownFormat};
+use epaxos_core::timeline::branch_format::BranchFormat;
 
 /// The format of an exported file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -8,16 +8,16 @@ use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 use tokio::sync::mpsc::UnboundedReceiver;
 
-use crate::control::backlog::Backlog;
-use crate::control::request::Report;
-use crate::epaxos::id::ReplicaId;
-use crate::observe::cluster_event::{ClusterConfig, ClusterEvent, StepInput};
 use crate::tui::app::App;
 use crate::tui::context::MonitorSettings;
 use crate::tui::render::render;
 use crate::tui::screen_event::ScreenEvent;
 use crate::tui::theme::Theme;
 use crate::tui::{BACKLOG_MAX, FRAME, TICK, drain, screens, weight};
+use epaxos_core::control::backlog::Backlog;
+use epaxos_core::control::request::Report;
+use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent, StepInput};
+use epaxos_protocol::id::ReplicaId;
 
 /// The result of a headless monitor.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -84,13 +84,6 @@ use tracing_subscriber::Layer;
 use tracing_subscriber::filter::{LevelFilter, Targets};
 use tracing_subscriber::registry::LookupSpan;
 
-use crate::control::backlog::Backlog;
-use crate::control::request::Report;
-use crate::export::Format;
-use crate::observe::cluster_event::ClusterConfig;
-use crate::observe::view::View;
-use crate::script::session::ScriptRequest;
-use crate::timeline::tree::RunTree;
 use crate::tui::app::{App, Mode};
 use crate::tui::asciicast::Asciicast;
 use crate::tui::context::{MonitorSettings, Severity};
@@ -104,6 +97,13 @@ use crate::tui::suspend::{JobSignal, Signals};
 use crate::tui::terminal::TerminalScreen;
 use crate::tui::theme::Theme;
 use crate::tui::workers::{WorkerResult, Workers};
+use epaxos_core::control::backlog::Backlog;
+use epaxos_core::control::request::Report;
+use epaxos_core::export::Format;
+use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_core::observe::view::View;
+use epaxos_core::script::session::ScriptRequest;
+use epaxos_core::timeline::tree::RunTree;
 
 pub use crate::tui::options::{MonitorOptions, Opening, RerunFn};
 

@@ -3,12 +3,12 @@
 use tokio_util::sync::CancellationToken;
 
 use crate::files::output::OutputStream;
-use crate::timeline::tree::RunTree;
 use crate::tui::context::ShownCluster;
 use crate::tui::keys::KeyBindings;
 use crate::tui::screens;
 use crate::tui::state_folder::StateFolder;
 use crate::tui::theme::Theme;
+use epaxos_core::timeline::tree::RunTree;
 
 /// The options of the monitor.
 #[expect(clippy::struct_excessive_bools, reason = "the options are independent")]

@@ -4,13 +4,13 @@
 use ratatui::Frame;
 use ratatui::layout::{Position, Rect};
 
-use crate::observe::query::Query;
 use crate::tui::area::{SizeClass, inner, take_top};
 use crate::tui::command::UiCommand;
 use crate::tui::context::selection::FocusedItem;
 use crate::tui::context::{Context, Navigation, Severity, Ticked};
 use crate::tui::keys::KeyContext;
 use crate::tui::prompt::Prompt;
+use epaxos_core::observe::query::Query;
 
 /// One part of the screen that can have the focus.
 ///

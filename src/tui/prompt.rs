@@ -358,7 +358,7 @@ mod tests {
         let wrong_part = |line: &str| {
             let mut prompt = Prompt::default();
             type_in(&mut prompt, line);
-            let error = crate::script::grammar::ScriptCommand::parse(line).expect_err(line);
+            let error = epaxos_core::script::grammar::ScriptCommand::parse(line).expect_err(line);
             prompt.reject(error.to_string());
             assert_eq!(prompt.text(), line);
             let (start, end) = prompt.error().expect("the line was rejected").span;

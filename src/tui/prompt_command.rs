@@ -1,8 +1,6 @@
 //! Parses the lines of the prompt: commands of the script language, and commands of the screen.
 //! Each [`UiCommand`] is available by its name. Some commands of the screen also take arguments.
 
-use crate::epaxos::id::{ParseIdError, ReplicaId};
-use crate::script::grammar::ScriptCommand;
 use crate::tui::command::UiCommand;
 use crate::tui::exporting::Export;
 use crate::tui::keys::KeyBindings;
@@ -11,6 +9,8 @@ use crate::tui::screens::layout::Screen;
 use crate::tui::theme::Theme;
 use crate::tui::timeline_command;
 use crate::tui::timeline_command::TimelineCommand;
+use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_protocol::id::{ParseIdError, ReplicaId};
 
 /// A parsed line.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -227,8 +227,8 @@ pub fn explain(name: &str, keys: &KeyBindings) -> Option<Vec<String>> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::export::Format;
     use crate::tui::exporting::ExportFormat;
+    use epaxos_core::export::Format;
 
     fn parsed(line: &str) -> ScreenCommand {
         match parse(line) {

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use ratatui::crossterm::event::{KeyEvent, KeyEventKind, MouseEvent, MouseEventKind};
 
-use crate::control::request::Report;
 use crate::tui::command::UiCommand;
+use epaxos_core::control::request::Report;
 
 /// An event for the screen.
 #[derive(Clone, Debug)]

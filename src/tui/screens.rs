@@ -8,9 +8,6 @@ use std::collections::BTreeMap;
 use ratatui::Frame;
 use ratatui::layout::{Position, Rect};
 
-use crate::explain::answer::ClauseLink;
-use crate::export::space_time::DiagramPart;
-use crate::lesson::Lesson;
 use crate::tui::command::UiCommand;
 use crate::tui::context::selection::Selection;
 use crate::tui::context::{Context, Navigation, Ticked};
@@ -45,6 +42,9 @@ use crate::tui::panes::{checks, execution, faults, graph, instances, lesson, log
 use crate::tui::panes::{replicas, space_time, trace};
 use crate::tui::screens::layout::lesson::LessonNeeds;
 use crate::tui::screens::layout::{Layout, LayoutRequest, PaneId, Screen};
+use epaxos_core::explain::answer::ClauseLink;
+use epaxos_core::export::space_time::DiagramPart;
+use epaxos_core::lesson::Lesson;
 
 /// The displayed screen, and the panes of all screens.
 #[derive(Default)]

@@ -1,12 +1,12 @@
 //! Parses the commands for time travel and branches: going to another step, branching, what-if.
 
-use crate::control::cluster::ProposedOperation;
-use crate::epaxos::command::Operation;
-use crate::epaxos::id::ReplicaId;
-use crate::script::grammar::ScriptCommand;
-use crate::timeline::goal::Goal;
-use crate::timeline::what_if::StepChange;
 use crate::tui::prompt_command::CommandUsage;
+use epaxos_core::control::cluster::ProposedOperation;
+use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::timeline::goal::Goal;
+use epaxos_core::timeline::what_if::StepChange;
+use epaxos_protocol::command::Operation;
+use epaxos_protocol::id::ReplicaId;
 
 /// A command for time travel or branches.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -223,7 +223,7 @@ fn what_if(words: &[&str]) -> Result<TimelineCommand, String> {
 }
 
 fn replica(word: &str) -> Result<ReplicaId, String> {
-    word.parse().map_err(|error: crate::epaxos::id::ParseIdError| error.to_string())
+    word.parse().map_err(|error: epaxos_protocol::id::ParseIdError| error.to_string())
 }
 
 fn operations(words: &[&str]) -> Result<Vec<Operation>, String> {

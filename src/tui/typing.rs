@@ -6,9 +6,9 @@
 use std::sync::LazyLock;
 use std::time::Duration;
 
-use crate::script::grammar::ScriptCommand;
 use crate::tui::command::UiCommand;
 use crate::tui::prompt_command::usages;
+use epaxos_core::script::grammar::ScriptCommand;
 
 /// The damage that a key does if it was not meant as one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

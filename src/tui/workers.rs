@@ -12,16 +12,7 @@ use std::time::{Duration, Instant};
 use ratatui::buffer::Buffer;
 use tokio::sync::mpsc;
 
-use crate::control::cluster::Cluster;
-use crate::export::html;
-use crate::export::space_time::{self, DiagramPart};
-use crate::export::{Format, export};
 use crate::files::output::{Claim, IfExists, WriteError, write_numbered};
-use crate::observe::count::counted;
-use crate::observe::view::View;
-use crate::timeline::branch_format::{BranchFormat, token};
-use crate::timeline::search::{ScheduleSearch, SearchOutcome};
-use crate::timeline::tree::{BranchId, RunTree};
 use crate::tui::RerunFn;
 use crate::tui::clipboard::{copy_with_tool, osc52};
 use crate::tui::context::Severity;
@@ -29,6 +20,15 @@ use crate::tui::exporting::Export;
 use crate::tui::picture;
 use crate::tui::saving::Save;
 use crate::tui::theme::Theme;
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::export::html;
+use epaxos_core::export::space_time::{self, DiagramPart};
+use epaxos_core::export::{Format, export};
+use epaxos_core::observe::count::counted;
+use epaxos_core::observe::view::View;
+use epaxos_core::timeline::branch_format::{BranchFormat, token};
+use epaxos_core::timeline::search::{ScheduleSearch, SearchOutcome};
+use epaxos_core::timeline::tree::{BranchId, RunTree};
 
 /// The result of a worker, or a report of its progress.
 #[derive(Debug)]
@@ -274,8 +274,8 @@ const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::observe::cluster_event::ClusterConfig;
     use crate::tui::exporting::ExportFormat;
+    use epaxos_core::observe::cluster_event::ClusterConfig;
 
     #[test]
     fn an_export_replaces_an_existing_file_only_on_request() {

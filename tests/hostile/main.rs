@@ -11,7 +11,7 @@ mod test_cluster;
 
 use std::time::Duration;
 
-use epaxos_tui::epaxos::id::ReplicaId;
+use epaxos_protocol::id::ReplicaId;
 use epaxos_tui::net::handshake::Hello;
 use proptest::collection::vec;
 use proptest::prelude::*;

@@ -5,12 +5,12 @@ use std::net::{Shutdown, TcpListener, TcpStream};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use epaxos_tui::control::request::Report;
-use epaxos_tui::epaxos::id::ReplicaId;
+use epaxos_core::control::request::Report;
+use epaxos_core::observe::cluster_event::{ClusterEvent, StepInput};
+use epaxos_protocol::id::ReplicaId;
 use epaxos_tui::net::bounds::{Limits, Usage};
 use epaxos_tui::net::handshake::Hello;
 use epaxos_tui::node::cluster::{ClusterOptions, EmbeddedCluster};
-use epaxos_tui::observe::cluster_event::{ClusterEvent, StepInput};
 use tokio::runtime::Handle;
 use tokio::sync::{Mutex as AsyncMutex, MutexGuard, mpsc};
 use tonic::Status;

@@ -1,19 +1,19 @@
 //! A branch can be restored from each of its text formats.
 
-use epaxos_tui::control::cluster::Cluster;
-use epaxos_tui::epaxos::id::ReplicaId;
-use epaxos_tui::observe::cluster_event::ClusterConfig;
-use epaxos_tui::observe::replay_step::ReplayInput;
-use epaxos_tui::script::file::Script;
-use epaxos_tui::script::session::Session;
-use epaxos_tui::sim::cluster::SimulatedCluster;
-use epaxos_tui::timeline::branch_format::{
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_core::observe::replay_step::ReplayInput;
+use epaxos_core::script::file::Script;
+use epaxos_core::script::session::Session;
+use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_core::timeline::branch_format::{
     BranchFormat, is_token, known, of_token, recording, token,
 };
-use epaxos_tui::timeline::digest::Digests;
-use epaxos_tui::timeline::reader::Recorded;
-use epaxos_tui::timeline::tree::{BranchId, RunTree};
-use epaxos_tui::timeline::what_if::StepChange;
+use epaxos_core::timeline::digest::Digests;
+use epaxos_core::timeline::reader::Recorded;
+use epaxos_core::timeline::tree::{BranchId, RunTree};
+use epaxos_core::timeline::what_if::StepChange;
+use epaxos_protocol::id::ReplicaId;
 use proptest::prelude::*;
 
 use crate::support::actions::{Action, actions, perform};
@@ -178,8 +178,8 @@ fn compare_with_file(format: BranchFormat, run_tree: &RunTree, branch: BranchId,
 fn a_branch_that_no_script_can_contain_causes_an_error() {
     let mut cluster = SimulatedCluster::new(ClusterConfig::new(3));
     let mut run_tree = RunTree::new(ClusterConfig::new(3));
-    let odd = epaxos_tui::epaxos::command::Operation::put("x", "two\nlines");
-    cluster.propose(epaxos_tui::epaxos::id::ReplicaId(0), vec![odd]).expect("the replica is up");
+    let odd = epaxos_protocol::command::Operation::put("x", "two\nlines");
+    cluster.propose(epaxos_protocol::id::ReplicaId(0), vec![odd]).expect("the replica is up");
     run_tree.record_steps(BranchId::MAIN, &cluster.view().log);
     let error = BranchFormat::Script.write(&run_tree, BranchId::MAIN).expect_err("two lines");
     assert!(error.starts_with("a script cannot contain #0"), "{error}");

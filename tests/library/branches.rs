@@ -3,8 +3,8 @@
 #[path = "../../benches/shared/long_run.rs"]
 mod long_run;
 
-use epaxos_tui::timeline::tree::BranchId;
-use epaxos_tui::timeline::what_if::StepChange;
+use epaxos_core::timeline::tree::BranchId;
+use epaxos_core::timeline::what_if::StepChange;
 
 /// Creates a hundred branches of a run of 10,000 steps. Each branch changes one step, runs to its
 /// end, and is then visited at another step.

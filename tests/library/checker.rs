@@ -3,19 +3,19 @@
 
 use std::sync::Arc;
 
-use epaxos_tui::check::fact::{Fact, Record};
-use epaxos_tui::check::{Checker, Property};
-use epaxos_tui::control::cluster::Cluster;
-use epaxos_tui::epaxos::attributes::Attributes;
-use epaxos_tui::epaxos::command::{Command, Operation, Outcome, Payload, RequestId};
-use epaxos_tui::epaxos::event::CommandResult;
-use epaxos_tui::epaxos::id::{Ballot, InstanceId, ReplicaId};
-use epaxos_tui::epaxos::instance::{Path, Phase, Proposal};
-use epaxos_tui::epaxos::quorum::Quorums;
-use epaxos_tui::epaxos::replica::ReplyOn;
-use epaxos_tui::observe::cluster_event::ClusterConfig;
-use epaxos_tui::script::session::Session;
-use epaxos_tui::sim::cluster::SimulatedCluster;
+use epaxos_core::check::fact::{Fact, Record};
+use epaxos_core::check::{Checker, Property};
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_core::script::session::Session;
+use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_protocol::attributes::Attributes;
+use epaxos_protocol::command::{Command, Operation, Outcome, Payload, RequestId};
+use epaxos_protocol::event::CommandResult;
+use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};
+use epaxos_protocol::instance::{Path, Phase, Proposal};
+use epaxos_protocol::quorum::Quorums;
+use epaxos_protocol::replica::ReplyOn;
 
 const R: [ReplicaId; 3] = [ReplicaId(0), ReplicaId(1), ReplicaId(2)];
 
@@ -439,7 +439,7 @@ fn trace() -> Vec<String> {
         "settle",
     ] {
         let command =
-            epaxos_tui::script::grammar::ScriptCommand::parse(line).expect(line).expect(line);
+            epaxos_core::script::grammar::ScriptCommand::parse(line).expect(line).expect(line);
         session.perform(&mut cluster, &command).expect(line);
     }
     cluster.view().trace.iter().map(|line| line.to_json(3).to_string()).collect()

@@ -21,10 +21,10 @@ mod in_memory;
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
-use epaxos_tui::epaxos::id::{MessageId, ReplicaId};
-use epaxos_tui::epaxos::message::Envelope;
-use epaxos_tui::epaxos::quorum::CLUSTER_SIZES;
-use epaxos_tui::epaxos::replica::Options;
+use epaxos_protocol::id::{MessageId, ReplicaId};
+use epaxos_protocol::message::Envelope;
+use epaxos_protocol::quorum::CLUSTER_SIZES;
+use epaxos_protocol::replica::Options;
 use epaxos_tui::net::bytes::StreamEncoder;
 use epaxos_tui::net::convert::MessageCodec;
 

@@ -2,16 +2,16 @@
 
 use std::sync::Arc;
 
-use epaxos_tui::check::{DecisionChecker, Property, RunChecker};
-use epaxos_tui::control::cluster::Cluster;
-use epaxos_tui::epaxos::attributes::Attributes;
-use epaxos_tui::epaxos::id::ReplicaId;
-use epaxos_tui::epaxos::quorum::Quorums;
-use epaxos_tui::epaxos::rules::Rules;
-use epaxos_tui::observe::cluster_event::{ClusterConfig, Step};
-use epaxos_tui::script::file::Script;
-use epaxos_tui::script::session::Session;
-use epaxos_tui::sim::cluster::SimulatedCluster;
+use epaxos_core::check::{DecisionChecker, Property, RunChecker};
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::observe::cluster_event::{ClusterConfig, Step};
+use epaxos_core::script::file::Script;
+use epaxos_core::script::session::Session;
+use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_protocol::attributes::Attributes;
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::quorum::Quorums;
+use epaxos_protocol::rules::Rules;
 
 /// Returns the steps of a run with conflicts, truncations, a crash and recoveries.
 fn steps(rules: &'static Rules) -> Vec<Arc<Step>> {

@@ -8,15 +8,15 @@ use std::fs;
 use std::path::Path;
 use std::time::Duration;
 
-use epaxos_tui::check::Property;
-use epaxos_tui::epaxos::event::Rule;
-use epaxos_tui::epaxos::message::MessageKind;
-use epaxos_tui::epaxos::rules::Rules;
-use epaxos_tui::observe::cluster_event::ClusterConfig;
-use epaxos_tui::script::file::Script;
-use epaxos_tui::script::grammar::ScriptCommand;
-use epaxos_tui::script::session::Session;
-use epaxos_tui::sim::cluster::SimulatedCluster;
+use epaxos_core::check::Property;
+use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_core::script::file::Script;
+use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::session::Session;
+use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_protocol::event::Rule;
+use epaxos_protocol::message::MessageKind;
+use epaxos_protocol::rules::Rules;
 use epaxos_tui::tui::glossary;
 use epaxos_tui::tui::glossary::Term;
 use epaxos_tui::tui::screens::key_bindings;
@@ -233,7 +233,7 @@ fn documented_keys_are_bound() {
 /// Introductions must name every module below them.
 #[test]
 fn introductions_name_every_module() {
-    for file in ["src/lib.rs", "core/src/lib.rs", "core/src/epaxos/mod.rs"] {
+    for file in ["src/lib.rs", "crates/core/src/lib.rs", "crates/protocol/src/lib.rs"] {
         let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(file);
         let text = fs::read_to_string(path).unwrap();
         let (comments, code): (Vec<&str>, Vec<&str>) =

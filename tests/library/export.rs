@@ -10,8 +10,8 @@ mod shiviz;
 mod table;
 mod typed;
 
-use epaxos_tui::export::{Format, export};
-use epaxos_tui::observe::view::View;
+use epaxos_core::export::{Format, export};
+use epaxos_core::observe::view::View;
 
 /// Checks that all exports of a run match its view.
 fn check(name: &str, view: &View) {

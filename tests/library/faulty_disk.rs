@@ -3,7 +3,7 @@
 use std::io;
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use epaxos_tui::epaxos::id::ReplicaId;
+use epaxos_protocol::id::ReplicaId;
 use epaxos_tui::storage::error::StorageError;
 use epaxos_tui::storage::identity::StorageIdentity;
 use epaxos_tui::storage::medium::Medium;

@@ -3,21 +3,21 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use epaxos_tui::control::cluster::Cluster;
-use epaxos_tui::epaxos::host::Host;
-use epaxos_tui::epaxos::id::{InstanceId, ReplicaId};
-use epaxos_tui::epaxos::image::{ReplicaImage, StageImage};
-use epaxos_tui::epaxos::replica::Options;
-use epaxos_tui::kv::Store;
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::observe::cluster_event::{Effect, Snapshot};
+use epaxos_core::observe::encoding::{decode, encode};
+use epaxos_core::observe::network::HeldBy;
+use epaxos_core::observe::replay_step::{ReplayInput, ReplayStep};
+use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_core::timeline::reader::Recorded;
+use epaxos_core::timeline::recorder::Recorder;
+use epaxos_core::timeline::tree::{BranchId, RunTree};
+use epaxos_protocol::host::Host;
+use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::image::{ReplicaImage, StageImage};
+use epaxos_protocol::kv::Store;
+use epaxos_protocol::replica::Options;
 use epaxos_tui::net::handshake::history::Footprint;
-use epaxos_tui::observe::cluster_event::{Effect, Snapshot};
-use epaxos_tui::observe::encoding::{decode, encode};
-use epaxos_tui::observe::network::HeldBy;
-use epaxos_tui::observe::replay_step::{ReplayInput, ReplayStep};
-use epaxos_tui::sim::cluster::SimulatedCluster;
-use epaxos_tui::timeline::reader::Recorded;
-use epaxos_tui::timeline::recorder::Recorder;
-use epaxos_tui::timeline::tree::{BranchId, RunTree};
 use epaxos_tui::tools::simulate::SimulationSearch;
 
 pub fn random_run(seed: u64) -> RunTree {

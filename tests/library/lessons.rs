@@ -1,8 +1,8 @@
 //! The built-in lessons are correct. Incorrect and invalid lessons cause error messages.
 
-use epaxos_tui::lesson::play::LessonReport;
-use epaxos_tui::lesson::side_pane::SidePane;
-use epaxos_tui::lesson::{LESSONS, Lesson, find_lesson};
+use epaxos_core::lesson::play::LessonReport;
+use epaxos_core::lesson::side_pane::SidePane;
+use epaxos_core::lesson::{LESSONS, Lesson, find_lesson};
 use epaxos_tui::tools::lesson_site;
 use proptest::prelude::*;
 

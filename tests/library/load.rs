@@ -2,14 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use epaxos_tui::control::cluster::Cluster;
-use epaxos_tui::epaxos::command::Operation;
-use epaxos_tui::epaxos::id::ReplicaId;
-use epaxos_tui::epaxos::time::Time;
-use epaxos_tui::observe::cluster_event::{ClusterConfig, StepInput};
-use epaxos_tui::script::file::Script;
-use epaxos_tui::script::session::Session;
-use epaxos_tui::sim::cluster::SimulatedCluster;
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::observe::cluster_event::{ClusterConfig, StepInput};
+use epaxos_core::script::file::Script;
+use epaxos_core::script::session::Session;
+use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_protocol::command::Operation;
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::time::Time;
 
 use crate::support::scenario::check;
 
@@ -24,7 +24,7 @@ fn run(replicas: usize, script: &str) -> (SimulatedCluster, Vec<String>) {
 }
 
 fn proposals(cluster: &SimulatedCluster) -> Vec<(Time, ReplicaId, Operation)> {
-    let proposal = |step: &epaxos_tui::observe::cluster_event::Step| match &step.input {
+    let proposal = |step: &epaxos_core::observe::cluster_event::Step| match &step.input {
         StepInput::Propose(commands) => {
             Some((step.now, step.replica, commands[0].operation.clone()))
         }

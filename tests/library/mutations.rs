@@ -4,13 +4,13 @@ use std::collections::BTreeSet;
 use std::io::Write;
 use std::panic::catch_unwind;
 
-use epaxos_tui::epaxos::event::Rule;
-use epaxos_tui::epaxos::host::panic_text;
-use epaxos_tui::epaxos::rules::Rules;
-use epaxos_tui::observe::cluster_event::ClusterConfig;
-use epaxos_tui::sim::cluster::SimulatedCluster;
-use epaxos_tui::sim::plan::{DiskModel, Plan};
-use epaxos_tui::sim::simulation::random_run;
+use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_core::sim::plan::{DiskModel, Plan};
+use epaxos_core::sim::simulation::random_run;
+use epaxos_protocol::event::Rule;
+use epaxos_protocol::host::panic_text;
+use epaxos_protocol::rules::Rules;
 use epaxos_tui::tools::simulate::SimulationSearch;
 
 use crate::support::mutations;

@@ -1,16 +1,16 @@
 //! `epaxos-tui check` on trace files. It accepts every trace that the program writes, even if the
 //! trace is cut off, and rejects an invalid line with an error message that names the field.
 
-use epaxos_tui::control::cluster::Cluster;
-use epaxos_tui::epaxos::message::MessageKind;
-use epaxos_tui::epaxos::retention::Retention;
-use epaxos_tui::observe::cluster_event::ClusterConfig;
-use epaxos_tui::observe::view::View;
-use epaxos_tui::script::grammar::ScriptCommand;
-use epaxos_tui::script::session::Session;
-use epaxos_tui::sim::cluster::SimulatedCluster;
-use epaxos_tui::timeline::reader::Recorded;
-use epaxos_tui::timeline::tree::BranchId;
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_core::observe::view::View;
+use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::session::Session;
+use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_core::timeline::reader::Recorded;
+use epaxos_core::timeline::tree::BranchId;
+use epaxos_protocol::message::MessageKind;
+use epaxos_protocol::retention::Retention;
 use epaxos_tui::tools::check::{CheckReport, check};
 use epaxos_tui::tools::simulate::SimulationSearch;
 use serde_json::{Value, json};

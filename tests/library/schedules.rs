@@ -4,15 +4,15 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use epaxos_tui::control::cluster::Cluster;
-use epaxos_tui::epaxos::command::{Key, Operation, Payload};
-use epaxos_tui::epaxos::host::Host;
-use epaxos_tui::epaxos::id::{InstanceId, ReplicaId};
-use epaxos_tui::epaxos::quorum::CLUSTER_SIZES;
-use epaxos_tui::epaxos::replica::{Options, ReplyOn, Timeouts};
-use epaxos_tui::kv::Store;
-use epaxos_tui::observe::cluster_event::{ClusterConfig, Effect, StepInput};
-use epaxos_tui::sim::cluster::SimulatedCluster;
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::observe::cluster_event::{ClusterConfig, Effect, StepInput};
+use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_protocol::command::{Key, Operation, Payload};
+use epaxos_protocol::host::Host;
+use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::kv::Store;
+use epaxos_protocol::quorum::CLUSTER_SIZES;
+use epaxos_protocol::replica::{Options, ReplyOn, Timeouts};
 use proptest::prelude::*;
 use proptest::test_runner::FileFailurePersistence;
 
@@ -267,7 +267,7 @@ fn random_schedules_cover_the_protocol() {
     use proptest::test_runner::TestRunner;
 
     let mut runner = TestRunner::deterministic();
-    let mut total = epaxos_tui::observe::counters::Counters::default();
+    let mut total = epaxos_core::observe::counters::Counters::default();
     for _ in 0..60 {
         let actions =
             proptest::collection::vec(action(), 80..160).new_tree(&mut runner).unwrap().current();

@@ -1,15 +1,15 @@
 //! The schedule search finds a schedule that makes a condition true.
 
-use epaxos_tui::check::Checker;
-use epaxos_tui::control::cluster::Cluster;
-use epaxos_tui::epaxos::rules::Rules;
-use epaxos_tui::observe::cluster_event::ClusterConfig;
-use epaxos_tui::observe::replay_step::ReplayStep;
-use epaxos_tui::script::grammar::ScriptCommand;
-use epaxos_tui::script::session::Session;
-use epaxos_tui::sim::cluster::SimulatedCluster;
-use epaxos_tui::timeline::goal::Goal;
-use epaxos_tui::timeline::search::{ScheduleSearch, SearchOutcome, ShortestAmong};
+use epaxos_core::check::Checker;
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_core::observe::replay_step::ReplayStep;
+use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::session::Session;
+use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_core::timeline::goal::Goal;
+use epaxos_core::timeline::search::{ScheduleSearch, SearchOutcome, ShortestAmong};
+use epaxos_protocol::rules::Rules;
 use epaxos_tui::tui::completion::{KnownNames, candidates};
 use epaxos_tui::tui::timeline_command::USAGES;
 

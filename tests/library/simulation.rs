@@ -1,17 +1,17 @@
 //! A fixed subset of the random runs of `epaxos-tui sim`, and the reproduction of failed runs.
 
-use epaxos_tui::check::Checker;
-use epaxos_tui::control::cluster::Cluster;
-use epaxos_tui::epaxos::event::Rule;
-use epaxos_tui::epaxos::quorum::CLUSTER_SIZES;
-use epaxos_tui::epaxos::rules::Rules;
-use epaxos_tui::observe::cluster_event::ClusterEvent;
-use epaxos_tui::script::file::Script;
-use epaxos_tui::script::session::Session;
-use epaxos_tui::sim::cluster::SimulatedCluster;
-use epaxos_tui::sim::pairs::Forgetting;
-use epaxos_tui::sim::plan::{DiskModel, Plan};
-use epaxos_tui::sim::simulation::{check_random_run, random_run, replay};
+use epaxos_core::check::Checker;
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::observe::cluster_event::ClusterEvent;
+use epaxos_core::script::file::Script;
+use epaxos_core::script::session::Session;
+use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_core::sim::pairs::Forgetting;
+use epaxos_core::sim::plan::{DiskModel, Plan};
+use epaxos_core::sim::simulation::{check_random_run, random_run, replay};
+use epaxos_protocol::event::Rule;
+use epaxos_protocol::quorum::CLUSTER_SIZES;
+use epaxos_protocol::rules::Rules;
 use epaxos_tui::tools::check;
 use epaxos_tui::tools::simulate::{Failure, SimulationSearch};
 

@@ -2,9 +2,9 @@
 
 use std::io::Write;
 
-use epaxos_tui::epaxos::event::Rule;
-use epaxos_tui::epaxos::rules::Rules;
-use epaxos_tui::sim::plan::DiskModel;
+use epaxos_core::sim::plan::DiskModel;
+use epaxos_protocol::event::Rule;
+use epaxos_protocol::rules::Rules;
 use epaxos_tui::tools::simulate::SimulationSearch;
 
 use crate::support::mutations;

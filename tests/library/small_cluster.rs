@@ -2,16 +2,16 @@
 
 use std::collections::VecDeque;
 
-use epaxos_tui::epaxos::command::{Command, Operation, RequestId};
-use epaxos_tui::epaxos::durable::Durable;
-use epaxos_tui::epaxos::id::ReplicaId;
-use epaxos_tui::epaxos::replica::{Options, StoredState};
-use epaxos_tui::epaxos::retention::Retention;
-use epaxos_tui::epaxos::stored_writes::StoredWrites;
-use epaxos_tui::epaxos::time::Time;
-use epaxos_tui::kv::Store;
-use epaxos_tui::observe::cluster_event::{ClusterConfig, Effect, StepInput};
-use epaxos_tui::sim::replicas::Replicas;
+use epaxos_core::observe::cluster_event::{ClusterConfig, Effect, StepInput};
+use epaxos_core::sim::replicas::Replicas;
+use epaxos_protocol::command::{Command, Operation, RequestId};
+use epaxos_protocol::durable::Durable;
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::kv::Store;
+use epaxos_protocol::replica::{Options, StoredState};
+use epaxos_protocol::retention::Retention;
+use epaxos_protocol::stored_writes::StoredWrites;
+use epaxos_protocol::time::Time;
 
 /// Three replicas with a short log, and the messages between them.
 pub struct SmallCluster {

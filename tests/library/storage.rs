@@ -3,8 +3,8 @@
 use std::fs;
 use std::time::Duration;
 
-use epaxos_tui::epaxos::id::ReplicaId;
-use epaxos_tui::epaxos::replica::{Options, Replica, StoredState};
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::replica::{Options, Replica, StoredState};
 use epaxos_tui::node::storage_thread::StorageThread;
 use epaxos_tui::storage::identity::StorageIdentity;
 use epaxos_tui::storage::replica_storage::{ReplicaStorage, StorageChanges, replica_folder};

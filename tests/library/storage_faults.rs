@@ -5,9 +5,9 @@
 //! A replica continues from its files. They must therefore contain every change that the storage has
 //! confirmed. Of the last unconfirmed changes, they contain either all or none.
 
-use epaxos_tui::epaxos::id::ReplicaId;
-use epaxos_tui::epaxos::replica::{Options, StoredState};
-use epaxos_tui::kv::Store;
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::kv::Store;
+use epaxos_protocol::replica::{Options, StoredState};
 use epaxos_tui::storage::error::StorageError;
 use epaxos_tui::storage::replica_storage::{ReplicaStorage, StorageChanges};
 use fastrand::Rng;

@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use epaxos_tui::epaxos::retention::Retention;
-use epaxos_tui::epaxos::thresholds::Threshold;
-use epaxos_tui::sim::plan::{DiskModel, Plan};
+use epaxos_core::sim::plan::{DiskModel, Plan};
+use epaxos_protocol::retention::Retention;
+use epaxos_protocol::thresholds::Threshold;
 
 use crate::tidy::{code, sources};
 
@@ -65,7 +65,7 @@ fn numeric_constant(line: &str) -> Option<&str> {
 fn every_constant_of_the_protocol_is_varied_or_has_a_reason() {
     let varied = fields(Retention::default());
     let mut fixed = BTreeSet::new();
-    for (path, text) in sources("core/src/epaxos").into_iter().chain(sources("core/src/kv")) {
+    for (path, text) in sources("crates/protocol/src") {
         let is_test = path.ends_with("tests.rs") || path.iter().any(|part| part == "tests");
         let constants = code(&text).filter_map(|(_, line)| numeric_constant(line));
         let is_retention = |name: &str| {

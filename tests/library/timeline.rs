@@ -1,15 +1,15 @@
 //! Time travel and branches reproduce past states exactly.
 
-use epaxos_tui::control::cluster::Cluster;
-use epaxos_tui::epaxos::command::Operation;
-use epaxos_tui::epaxos::id::{InstanceId, ReplicaId};
-use epaxos_tui::observe::cluster_event::{ClusterConfig, StepInput};
-use epaxos_tui::observe::view::View;
-use epaxos_tui::script::session::Session;
-use epaxos_tui::sim::cluster::SimulatedCluster;
-use epaxos_tui::timeline::digest::Digests;
-use epaxos_tui::timeline::tree::{BranchId, RunTree};
-use epaxos_tui::timeline::what_if::StepChange;
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::observe::cluster_event::{ClusterConfig, StepInput};
+use epaxos_core::observe::view::View;
+use epaxos_core::script::session::Session;
+use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_core::timeline::digest::Digests;
+use epaxos_core::timeline::tree::{BranchId, RunTree};
+use epaxos_core::timeline::what_if::StepChange;
+use epaxos_protocol::command::Operation;
+use epaxos_protocol::id::{InstanceId, ReplicaId};
 use proptest::prelude::*;
 
 use crate::support::actions::{Action, actions, perform};

@@ -4,28 +4,28 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 
-use epaxos_tui::check::recorded;
-use epaxos_tui::control::cluster::Cluster;
-use epaxos_tui::epaxos::attributes::{Attributes, Dependencies};
-use epaxos_tui::epaxos::command::{Command, Operation, Payload, RequestId};
-use epaxos_tui::epaxos::host::Host;
-use epaxos_tui::epaxos::id::{Ballot, InstanceId, MessageId, ReplicaId};
-use epaxos_tui::epaxos::instance::Path;
-use epaxos_tui::epaxos::message::{Commit, Envelope, Executed, Message, PreAcceptReply, Truncated};
-use epaxos_tui::epaxos::replica::{Input, Options, Output, Replica, StoredState};
-use epaxos_tui::epaxos::retention::Retention;
-use epaxos_tui::epaxos::time::Time;
-use epaxos_tui::kv::Store;
-use epaxos_tui::observe::cluster_event::{
+use epaxos_core::check::recorded;
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::observe::cluster_event::{
     ClusterConfig, ClusterEvent, Effect, Snapshot, Step, StepInput,
 };
-use epaxos_tui::observe::former_names::Named;
-use epaxos_tui::observe::schema;
-use epaxos_tui::observe::trace::TraceLine;
-use epaxos_tui::observe::view::View;
-use epaxos_tui::script::file::Script;
-use epaxos_tui::script::session::Session;
-use epaxos_tui::sim::cluster::SimulatedCluster;
+use epaxos_core::observe::former_names::Named;
+use epaxos_core::observe::schema;
+use epaxos_core::observe::trace::TraceLine;
+use epaxos_core::observe::view::View;
+use epaxos_core::script::file::Script;
+use epaxos_core::script::session::Session;
+use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_protocol::attributes::{Attributes, Dependencies};
+use epaxos_protocol::command::{Command, Operation, Payload, RequestId};
+use epaxos_protocol::host::Host;
+use epaxos_protocol::id::{Ballot, InstanceId, MessageId, ReplicaId};
+use epaxos_protocol::instance::Path;
+use epaxos_protocol::kv::Store;
+use epaxos_protocol::message::{Commit, Envelope, Executed, Message, PreAcceptReply, Truncated};
+use epaxos_protocol::replica::{Input, Options, Output, Replica, StoredState};
+use epaxos_protocol::retention::Retention;
+use epaxos_protocol::time::Time;
 use epaxos_tui::tools::{metrics, order, run};
 use serde_json::{Map, Value, json};
 

@@ -3,18 +3,16 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use epaxos_tui::check::Checker;
-use epaxos_tui::control::cluster::Cluster;
-use epaxos_tui::epaxos::command::Operation;
-use epaxos_tui::epaxos::id::{InstanceId, ReplicaId};
-use epaxos_tui::epaxos::log_size::LogSize;
-use epaxos_tui::epaxos::replica::Replica;
-use epaxos_tui::epaxos::retention::{
-    GOSSIP_BYTES, GOSSIP_EVERY, MAX_LAG_BYTES, RETAIN, RETAIN_BYTES,
-};
-use epaxos_tui::observe::cluster_event::{ClusterConfig, ClusterEvent};
-use epaxos_tui::observe::edges::{EdgeLimits, dependencies};
-use epaxos_tui::sim::cluster::SimulatedCluster;
+use epaxos_core::check::Checker;
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent};
+use epaxos_core::observe::edges::{EdgeLimits, dependencies};
+use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_protocol::command::Operation;
+use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::log_size::LogSize;
+use epaxos_protocol::replica::Replica;
+use epaxos_protocol::retention::{GOSSIP_BYTES, GOSSIP_EVERY, MAX_LAG_BYTES, RETAIN, RETAIN_BYTES};
 
 const MEBIBYTE: u64 = 1 << 20;
 

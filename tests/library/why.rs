@@ -3,20 +3,20 @@
 
 use std::collections::BTreeSet;
 
-use epaxos_tui::control::cluster::Cluster;
-use epaxos_tui::epaxos::id::{InstanceId, MessageId, ReplicaId};
-use epaxos_tui::epaxos::retention::Retention;
-use epaxos_tui::explain::answer::{Answer, ClauseLink};
-use epaxos_tui::explain::explain;
-use epaxos_tui::explain::question::{About, Question};
-use epaxos_tui::observe::cluster_event::{ClusterConfig, Effect, StepInput};
-use epaxos_tui::observe::view::View;
-use epaxos_tui::script::file::Script;
-use epaxos_tui::script::grammar::ScriptCommand;
-use epaxos_tui::script::session::Session;
-use epaxos_tui::sim::cluster::SimulatedCluster;
-use epaxos_tui::sim::plan::Plan;
-use epaxos_tui::sim::simulation;
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::explain::answer::{Answer, ClauseLink};
+use epaxos_core::explain::explain;
+use epaxos_core::explain::question::{About, Question};
+use epaxos_core::observe::cluster_event::{ClusterConfig, Effect, StepInput};
+use epaxos_core::observe::view::View;
+use epaxos_core::script::file::Script;
+use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::session::Session;
+use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_core::sim::plan::Plan;
+use epaxos_core::sim::simulation;
+use epaxos_protocol::id::{InstanceId, MessageId, ReplicaId};
+use epaxos_protocol::retention::Retention;
 
 /// Returns the commands of a random run and the configuration of its cluster.
 fn run(seed: u64, replicas: usize) -> (ClusterConfig, Vec<ScriptCommand>) {

@@ -2,16 +2,16 @@
 
 use std::time::Duration;
 
+use epaxos_core::script::topology::{NAMES, named};
+use epaxos_core::sim::closed_loop::ClosedLoop;
+use epaxos_protocol::command::Operation;
+use epaxos_protocol::round_trips::QuorumOrder;
+use epaxos_protocol::time::Time;
 use epaxos_tui::bench::due::Pace;
 use epaxos_tui::bench::load::{CallMode, Limit, Load};
 use epaxos_tui::bench::wide_area::{SiteResult, WideAreaReport, measure_virtually};
 use epaxos_tui::bench::workload::Workload;
-use epaxos_tui::epaxos::command::Operation;
-use epaxos_tui::epaxos::round_trips::QuorumOrder;
-use epaxos_tui::epaxos::time::Time;
 use epaxos_tui::node::cluster::ClusterOptions;
-use epaxos_tui::script::topology::{NAMES, named};
-use epaxos_tui::sim::closed_loop::ClosedLoop;
 use epaxos_tui::tools::simulate::SimulationSearch;
 
 fn nearest(name: &str) -> ClusterOptions {

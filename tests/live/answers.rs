@@ -4,8 +4,8 @@ use std::future::poll_fn;
 use std::pin::Pin;
 use std::time::Duration;
 
-use epaxos_tui::epaxos::command::{Command, Operation, Outcome, RequestId};
-use epaxos_tui::epaxos::id::ReplicaId;
+use epaxos_protocol::command::{Command, Operation, Outcome, RequestId};
+use epaxos_protocol::id::ReplicaId;
 use epaxos_tui::net::client::Connection;
 use epaxos_tui::node::cluster::{ClusterOptions, EmbeddedCluster};
 use http_body::Body as _;

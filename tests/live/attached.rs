@@ -2,17 +2,17 @@
 
 use std::sync::{Arc, Mutex};
 
-use epaxos_tui::control::cluster::Cluster;
-use epaxos_tui::epaxos::id::ReplicaId;
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::observe::cluster_event::ClusterEvent;
+use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::session::Session;
+use epaxos_core::timeline::branch_format::{BranchFormat, known};
+use epaxos_core::timeline::reader::Recorded;
+use epaxos_core::timeline::tree::{BranchId, RunTree};
+use epaxos_protocol::id::ReplicaId;
 use epaxos_tui::node::cluster::ClusterOptions;
 use epaxos_tui::node::live::LiveCluster;
 use epaxos_tui::node::monitor::remote::AttachOptions;
-use epaxos_tui::observe::cluster_event::ClusterEvent;
-use epaxos_tui::script::grammar::ScriptCommand;
-use epaxos_tui::script::session::Session;
-use epaxos_tui::timeline::branch_format::{BranchFormat, known};
-use epaxos_tui::timeline::reader::Recorded;
-use epaxos_tui::timeline::tree::{BranchId, RunTree};
 
 /// Executes the lines of a script.
 fn perform(cluster: &mut LiveCluster, script: &str) -> Vec<String> {

@@ -1,18 +1,18 @@
 //! Breakpoints of a live cluster: every replica stops before the next step.
 
-use epaxos_tui::control::cluster::Cluster;
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::observe::breakpoint::{for_replicas, is_met};
+use epaxos_core::observe::cluster_event::{ClusterConfig, StepInput};
+use epaxos_core::observe::fields::EventFields;
+use epaxos_core::observe::query::Query;
+use epaxos_core::observe::trace::TraceLine;
+use epaxos_core::observe::view::View;
+use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::session::Session;
+use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_core::timeline::tree::{BranchId, RunTree};
 use epaxos_tui::node::cluster::ClusterOptions;
 use epaxos_tui::node::live::LiveCluster;
-use epaxos_tui::observe::breakpoint::{for_replicas, is_met};
-use epaxos_tui::observe::cluster_event::{ClusterConfig, StepInput};
-use epaxos_tui::observe::fields::EventFields;
-use epaxos_tui::observe::query::Query;
-use epaxos_tui::observe::trace::TraceLine;
-use epaxos_tui::observe::view::View;
-use epaxos_tui::script::grammar::ScriptCommand;
-use epaxos_tui::script::session::Session;
-use epaxos_tui::sim::cluster::SimulatedCluster;
-use epaxos_tui::timeline::tree::{BranchId, RunTree};
 use proptest::prelude::*;
 
 use crate::support::actions::{actions, perform};

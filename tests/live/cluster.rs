@@ -2,21 +2,21 @@
 
 use std::time::Duration;
 
-use epaxos_tui::control::cluster::Cluster;
-use epaxos_tui::control::request::{Report, Request};
-use epaxos_tui::epaxos::command::{Command as ClientCommand, Operation, Outcome, RequestId};
-use epaxos_tui::epaxos::id::ReplicaId;
-use epaxos_tui::epaxos::message::{Envelope, MessageKind};
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::control::request::{Report, Request};
+use epaxos_core::observe::cluster_event::{ClusterConfig, Effect, Step, StepInput};
+use epaxos_core::observe::view::View;
+use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::session::Session;
+use epaxos_core::sim;
+use epaxos_protocol::command::{Command as ClientCommand, Operation, Outcome, RequestId};
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::message::{Envelope, MessageKind};
 use epaxos_tui::node::client::NamedClient;
 use epaxos_tui::node::cluster::{ClusterOptions, EmbeddedCluster, StartError};
 use epaxos_tui::node::driver::UserOperation;
 use epaxos_tui::node::live::{LiveCluster, serve};
 use epaxos_tui::node::standalone::Standalone;
-use epaxos_tui::observe::cluster_event::{ClusterConfig, Effect, Step, StepInput};
-use epaxos_tui::observe::view::View;
-use epaxos_tui::script::grammar::ScriptCommand;
-use epaxos_tui::script::session::Session;
-use epaxos_tui::sim;
 use proptest::prelude::*;
 use tokio::runtime::Handle;
 use tokio::sync::mpsc;

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use epaxos_tui::epaxos::command::{Operation, Outcome};
-use epaxos_tui::epaxos::id::ReplicaId;
+use epaxos_protocol::command::{Operation, Outcome};
+use epaxos_protocol::id::ReplicaId;
 use epaxos_tui::node::client::NamedClient;
 use epaxos_tui::node::cluster::{ClusterOptions, EmbeddedCluster};
 use epaxos_tui::node::driver::UserOperation;

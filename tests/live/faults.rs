@@ -3,15 +3,15 @@
 
 use std::time::Duration;
 
-use epaxos_tui::control::cluster::Cluster;
-use epaxos_tui::control::request::ScriptResult;
-use epaxos_tui::epaxos::id::ReplicaId;
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::control::request::ScriptResult;
+use epaxos_core::observe::cluster_event::StepInput;
+use epaxos_core::observe::counters::Counters;
+use epaxos_core::script::file::Script;
+use epaxos_core::script::session::Session;
+use epaxos_protocol::id::ReplicaId;
 use epaxos_tui::node::cluster::ClusterOptions;
 use epaxos_tui::node::live::LiveCluster;
-use epaxos_tui::observe::cluster_event::StepInput;
-use epaxos_tui::observe::counters::Counters;
-use epaxos_tui::script::file::Script;
-use epaxos_tui::script::session::Session;
 
 /// A live cluster and a script session.
 struct LiveSession {

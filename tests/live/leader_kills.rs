@@ -9,13 +9,13 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use epaxos_tui::epaxos::id::ReplicaId;
-use epaxos_tui::epaxos::message::MessageKind;
+use epaxos_core::observe::filter::Filter;
+use epaxos_core::observe::links::LinkId;
+use epaxos_core::observe::network::NetworkConditions;
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::message::MessageKind;
 use epaxos_tui::node::cluster::{ClusterOptions, EmbeddedCluster};
 use epaxos_tui::node::driver::UserOperation;
-use epaxos_tui::observe::filter::Filter;
-use epaxos_tui::observe::links::LinkId;
-use epaxos_tui::observe::network::NetworkConditions;
 use futures::future::join_all;
 use observer::{Observer, Phase};
 use tokio::runtime::Handle;

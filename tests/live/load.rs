@@ -3,18 +3,18 @@
 use std::thread::sleep;
 use std::time::Duration;
 
-use epaxos_tui::control::cluster::Cluster;
-use epaxos_tui::control::request::{Report, Request};
-use epaxos_tui::epaxos::command::Operation;
-use epaxos_tui::epaxos::id::ReplicaId;
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::control::request::{Report, Request};
+use epaxos_core::observe::view::View;
+use epaxos_core::script::file::Script;
+use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::session::Session;
+use epaxos_protocol::command::Operation;
+use epaxos_protocol::id::ReplicaId;
 use epaxos_tui::net::client::Connection;
 use epaxos_tui::node::cluster::ClusterOptions;
 use epaxos_tui::node::live::{ClusterHandle, LiveCluster, spawn};
 use epaxos_tui::node::monitor::remote::AttachOptions;
-use epaxos_tui::observe::view::View;
-use epaxos_tui::script::file::Script;
-use epaxos_tui::script::grammar::ScriptCommand;
-use epaxos_tui::script::session::Session;
 use futures::StreamExt;
 
 fn perform(cluster: &mut LiveCluster, script: &str) -> Result<Vec<String>, String> {

@@ -2,18 +2,18 @@
 
 use std::sync::{Arc, Mutex};
 
-use epaxos_tui::control::cluster::Cluster;
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_core::observe::replay_step::ExpectedStep;
+use epaxos_core::observe::view::View;
+use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::session::Session;
+use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_core::timeline::reader::{Difference, NotARecording, Recorded};
+use epaxos_core::timeline::recorder::Recorder;
+use epaxos_core::timeline::tree::BranchId;
 use epaxos_tui::node::cluster::ClusterOptions;
 use epaxos_tui::node::live::{LiveCluster, Rerun};
-use epaxos_tui::observe::cluster_event::ClusterConfig;
-use epaxos_tui::observe::replay_step::ExpectedStep;
-use epaxos_tui::observe::view::View;
-use epaxos_tui::script::grammar::ScriptCommand;
-use epaxos_tui::script::session::Session;
-use epaxos_tui::sim::cluster::SimulatedCluster;
-use epaxos_tui::timeline::reader::{Difference, NotARecording, Recorded};
-use epaxos_tui::timeline::recorder::Recorder;
-use epaxos_tui::timeline::tree::BranchId;
 use epaxos_tui::tools::simulate::SimulationSearch;
 use proptest::prelude::*;
 
@@ -62,7 +62,7 @@ proptest! {
         prop_assert_eq!(recorded.verify(), Ok(()));
         let replayed = recorded.run_tree.at(BranchId::MAIN, u64::MAX).expect("the run has an end");
         prop_assert_eq!(replayed.view().log.len(), cluster.view().log.len());
-        for id in epaxos_tui::epaxos::id::ReplicaId::all(3) {
+        for id in epaxos_protocol::id::ReplicaId::all(3) {
             prop_assert_eq!(replayed.host(id), cluster.host(id));
         }
     }
@@ -243,7 +243,7 @@ fn the_simulator_reproduces_a_live_run_with_a_load() {
 #[test]
 fn the_simulator_reproduces_a_live_run_with_a_panic() {
     let options = ClusterOptions {
-        panic_at: Some((epaxos_tui::epaxos::id::ReplicaId(2), "boom".into())),
+        panic_at: Some((epaxos_protocol::id::ReplicaId(2), "boom".into())),
         ..ClusterOptions::new(3)
     };
     let text = record_live(

@@ -2,14 +2,12 @@
 
 use std::time::Duration;
 
-use epaxos_tui::epaxos::command::{
-    Command, Key, Operation, Outcome, RequestId, StateMachine, Value,
-};
-use epaxos_tui::epaxos::event::{Event, Reply};
-use epaxos_tui::epaxos::id::ReplicaId;
-use epaxos_tui::epaxos::replica::{Input, Options, Output, REMEMBERED_WRITES, Replica, ReplyOn};
-use epaxos_tui::epaxos::time::Time;
-use epaxos_tui::kv::Store;
+use epaxos_protocol::command::{Command, Key, Operation, Outcome, RequestId, StateMachine, Value};
+use epaxos_protocol::event::{Event, Reply};
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::kv::Store;
+use epaxos_protocol::replica::{Input, Options, Output, REMEMBERED_WRITES, Replica, ReplyOn};
+use epaxos_protocol::time::Time;
 use epaxos_tui::node::client::NamedClient;
 use epaxos_tui::node::cluster::{self, EmbeddedCluster};
 use tokio::runtime::Handle;

@@ -3,18 +3,18 @@
 use std::path::Path;
 use std::sync::{Arc, Mutex};
 
-use epaxos_tui::control::cluster::Cluster;
-use epaxos_tui::epaxos::command::Value;
-use epaxos_tui::epaxos::id::ReplicaId;
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::observe::view::View;
+use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::session::Session;
+use epaxos_core::timeline::branch_format::{BranchFormat, known};
+use epaxos_core::timeline::reader::Recorded;
+use epaxos_core::timeline::tree::{BranchId, RunTree};
+use epaxos_protocol::command::Value;
+use epaxos_protocol::id::ReplicaId;
 use epaxos_tui::node::cluster::{ClusterOptions, StartError};
 use epaxos_tui::node::live::{LiveCluster, RerunError};
-use epaxos_tui::observe::view::View;
-use epaxos_tui::script::grammar::ScriptCommand;
-use epaxos_tui::script::session::Session;
 use epaxos_tui::storage::replica_storage::replica_folder;
-use epaxos_tui::timeline::branch_format::{BranchFormat, known};
-use epaxos_tui::timeline::reader::Recorded;
-use epaxos_tui::timeline::tree::{BranchId, RunTree};
 use tempfile::TempDir;
 
 fn start(folder: &Path, replicas: usize) -> Result<LiveCluster, StartError> {

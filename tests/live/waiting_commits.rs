@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use epaxos_tui::epaxos::command::Operation;
-use epaxos_tui::epaxos::id::ReplicaId;
+use epaxos_protocol::command::Operation;
+use epaxos_protocol::id::ReplicaId;
 use epaxos_tui::net::client::Connection;
 use epaxos_tui::node::cluster::{ClusterOptions, EmbeddedCluster};
 use epaxos_tui::node::driver::ControlOperation;

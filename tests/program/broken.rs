@@ -6,10 +6,10 @@ use std::io;
 use std::path::Path;
 use std::process::{self, Command, Stdio};
 
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::rules::Rules;
 use epaxos_tui::cli;
 use epaxos_tui::config::Config;
-use epaxos_tui::epaxos::id::ReplicaId;
-use epaxos_tui::epaxos::rules::Rules;
 use epaxos_tui::node::cluster::ClusterOptions;
 use epaxos_tui::node::standalone::Standalone;
 use epaxos_tui::tools::simulate::SimulationSearch;

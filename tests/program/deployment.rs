@@ -7,7 +7,7 @@ use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::path::{Path, PathBuf};
 
-use epaxos_tui::epaxos::command::Operation;
+use epaxos_protocol::command::Operation;
 use epaxos_tui::node::client::NamedClient;
 use tempfile::TempDir;
 use tokio::runtime::Runtime;

@@ -12,8 +12,8 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use assert_cmd::cargo::cargo_bin;
-use epaxos_tui::check::linearization::{Call, OrderVerdict, verdict};
-use epaxos_tui::epaxos::command::{Operation, Outcome};
+use epaxos_core::check::linearization::{Call, OrderVerdict, verdict};
+use epaxos_protocol::command::{Operation, Outcome};
 use tempfile::TempDir;
 use tokio::runtime::Runtime;
 use tonic::Code;

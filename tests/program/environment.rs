@@ -7,9 +7,8 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
 use std::time::Duration;
 
-use epaxos_tui::epaxos;
-use epaxos_tui::epaxos::command::{Operation, RequestId};
-use epaxos_tui::epaxos::id::ReplicaId;
+use epaxos_protocol::command::{self, Operation, RequestId};
+use epaxos_protocol::id::ReplicaId;
 use epaxos_tui::net::client::{CallError, Connection};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
@@ -106,7 +105,7 @@ impl Cluster {
     fn send_invalid_request(&self) {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
         let request = RequestId::anonymous(ReplicaId(0), 0);
-        let invalid = epaxos::command::Command { request, operation: Operation::put("", "1") };
+        let invalid = command::Command { request, operation: Operation::put("", "1") };
         let answer = runtime.block_on(async {
             let connection = Connection::new(&self.endpoints[0]).expect("the endpoint is valid");
             connection.propose(&invalid).await

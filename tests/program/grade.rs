@@ -7,7 +7,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
-use epaxos_tui::lesson::Lesson;
+use epaxos_core::lesson::Lesson;
 use serde_json::Value;
 use tempfile::TempDir;
 

@@ -14,7 +14,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use epaxos_tui::check::linearization::{OrderVerdict, verdict};
+use epaxos_core::check::linearization::{OrderVerdict, verdict};
 use tokio::runtime::{Handle, Runtime};
 use tokio::task::JoinHandle;
 use tonic::transport::{Channel, Endpoint};

@@ -9,8 +9,8 @@ use std::path::Path;
 use std::process::Command;
 
 use assert_cmd::cargo::cargo_bin;
-use epaxos_tui::observe::schema::EVENTS;
-use epaxos_tui::script::grammar::ScriptCommand;
+use epaxos_core::observe::schema::EVENTS;
+use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_tui::tui::command::UiCommand;
 use serde_json::Value;
 

@@ -256,11 +256,11 @@ fn a_second_process_for_the_same_replica_is_rejected() {
 /// the other replicas could confuse them with requests of the old process.
 #[test]
 fn anonymous_requests_have_new_numbers_after_a_restart() {
-    use epaxos_tui::control::request::Report;
-    use epaxos_tui::epaxos::id::ReplicaId;
+    use epaxos_core::control::request::Report;
+    use epaxos_core::observe::cluster_event::{ClusterEvent, StepInput};
+    use epaxos_protocol::id::ReplicaId;
     use epaxos_tui::node::cluster::ClusterOptions;
     use epaxos_tui::node::standalone::Standalone;
-    use epaxos_tui::observe::cluster_event::{ClusterEvent, StepInput};
 
     let test = TestConfig::new(3);
     let options =

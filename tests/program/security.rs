@@ -9,7 +9,7 @@ use std::process::{Command, Output, Stdio};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
-use epaxos_tui::epaxos::id::ReplicaId;
+use epaxos_protocol::id::ReplicaId;
 use epaxos_tui::net::handshake::{Hello, Incarnation};
 use epaxos_tui::security::authority::{CertificateAuthority, KeyAndCertificate, Validity};
 use epaxos_tui::security::credentials::Credentials;

@@ -3,12 +3,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use epaxos_tui::check::Property;
-use epaxos_tui::control::request::Report;
-use epaxos_tui::epaxos::host::Host;
-use epaxos_tui::epaxos::id::{InstanceId, ReplicaId};
-use epaxos_tui::epaxos::time::Time;
-use epaxos_tui::observe::cluster_event::{ClusterConfig, ClusterEvent, Snapshot, Step, StepInput};
+use epaxos_core::check::Property;
+use epaxos_core::control::request::Report;
+use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent, Snapshot, Step, StepInput};
+use epaxos_protocol::host::Host;
+use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::time::Time;
 use epaxos_tui::tui::context::checks::PropertyStatus;
 use epaxos_tui::tui::screen_event::ScreenEvent;
 use epaxos_tui::tui::screens::layout::PaneId;

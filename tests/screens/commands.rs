@@ -1,6 +1,6 @@
 //! Typed screen commands, custom key bindings, copied text, saved pictures and exports.
 
-use epaxos_tui::export::Format;
+use epaxos_core::export::Format;
 use epaxos_tui::tui::app::Mode;
 use epaxos_tui::tui::command::UiCommand;
 use epaxos_tui::tui::effect::UiEffect;

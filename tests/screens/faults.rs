@@ -1,11 +1,11 @@
 //! The faults screen. Keys and clicks execute or draft the equivalent script commands.
 
-use epaxos_tui::control::request::Report;
-use epaxos_tui::epaxos::id::ReplicaId;
-use epaxos_tui::epaxos::time::Time;
-use epaxos_tui::observe::cluster_event::{ClusterEvent, Step, StepInput};
-use epaxos_tui::observe::links::{Delay, LinkId};
-use epaxos_tui::observe::network::NetworkConditions;
+use epaxos_core::control::request::Report;
+use epaxos_core::observe::cluster_event::{ClusterEvent, Step, StepInput};
+use epaxos_core::observe::links::{Delay, LinkId};
+use epaxos_core::observe::network::NetworkConditions;
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::time::Time;
 use epaxos_tui::tui::app::Mode;
 use epaxos_tui::tui::screen_event::ScreenEvent;
 use epaxos_tui::tui::screens::layout::Screen;

@@ -1,7 +1,7 @@
 //! Filters of the trace.
 
-use epaxos_tui::observe::fields::EventFields;
-use epaxos_tui::observe::query::Query;
+use epaxos_core::observe::fields::EventFields;
+use epaxos_core::observe::query::Query;
 
 use crate::scripted_cluster::ScriptedCluster;
 

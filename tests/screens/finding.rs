@@ -1,6 +1,6 @@
 //! Schedule searches, `until`, and background jobs. None of them blocks or interrupts the user.
 
-use epaxos_tui::epaxos::message::MessageKind;
+use epaxos_protocol::message::MessageKind;
 use epaxos_tui::tui::screens::layout::Screen;
 
 use crate::checks::before_lost_choice;
@@ -113,7 +113,7 @@ fn a_condition_that_already_holds_starts_no_search() {
     let screen = command(&mut user, "cancel");
     assert!(screen.contains("cancelled the search for banana"), "{screen}");
     // The app ignores the result of a cancelled search.
-    user.app.finish_search(&cancelled, Ok(epaxos_tui::timeline::search::SearchOutcome::Nothing));
+    user.app.finish_search(&cancelled, Ok(epaxos_core::timeline::search::SearchOutcome::Nothing));
     assert!(user.text().contains("cancelled the search for banana"), "{}", user.text());
 }
 
@@ -306,6 +306,6 @@ fn the_starting_branch_of_a_search_cannot_be_deleted() {
     let (_, stale) = user.app.context.prepare_search().expect("an active search");
     command(&mut user, "cancel");
     command(&mut user, "find component>1");
-    user.app.finish_search(&stale, Ok(epaxos_tui::timeline::search::SearchOutcome::Nothing));
+    user.app.finish_search(&stale, Ok(epaxos_core::timeline::search::SearchOutcome::Nothing));
     assert!(user.app.context.jobs.search.is_some(), "the current search continues");
 }

@@ -1,7 +1,7 @@
 //! Lists follow new steps. They pause while the app displays something else, and stop when the user
 //! scrolls.
 
-use epaxos_tui::epaxos::id::{InstanceId, ReplicaId};
+use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_tui::tui::screens::layout::PaneId;
 use epaxos_tui::tui::screens::layout::Screen;
 

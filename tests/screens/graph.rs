@@ -1,8 +1,8 @@
 //! The dependency graph, the execution order, and the animated component search.
 
-use epaxos_tui::epaxos::id::{InstanceId, ReplicaId};
-use epaxos_tui::observe::cluster_event::ClusterConfig;
-use epaxos_tui::observe::component_search::{ComponentSearch, MoveKind};
+use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_core::observe::component_search::{ComponentSearch, MoveKind};
+use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_tui::tui::screens::layout::PaneId;
 use proptest::prelude::*;
 

@@ -1,6 +1,6 @@
 //! The picture of the dependency graph in its pane. `src/tui/draw/graph/tests.rs` checks its edges.
 
-use epaxos_tui::observe::cluster_event::ClusterConfig;
+use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_tui::tui::screen_event::ScreenEvent;
 use epaxos_tui::tui::screens::key_bindings;
 use epaxos_tui::tui::screens::layout::PaneId;

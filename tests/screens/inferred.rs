@@ -1,13 +1,13 @@
 //! Replicas of another implementation: screens, answers and exports claim only what messages show.
 
-use epaxos_tui::control::request::Report;
-use epaxos_tui::epaxos::event::{Cause, Event};
-use epaxos_tui::epaxos::id::{InstanceId, ReplicaId};
-use epaxos_tui::explain::explain;
-use epaxos_tui::explain::question::{About, Question};
-use epaxos_tui::export::{Format, export};
-use epaxos_tui::observe::cluster_event::{ClusterConfig, ClusterEvent, Effect, Step, StepInput};
-use epaxos_tui::observe::edges::{EdgeLimits, dependencies, dependents};
+use epaxos_core::control::request::Report;
+use epaxos_core::explain::explain;
+use epaxos_core::explain::question::{About, Question};
+use epaxos_core::export::{Format, export};
+use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent, Effect, Step, StepInput};
+use epaxos_core::observe::edges::{EdgeLimits, dependencies, dependents};
+use epaxos_protocol::event::{Cause, Event};
+use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_tui::tui::screen_event::ScreenEvent;
 
 use crate::scripted_cluster::ScriptedCluster;

@@ -1,7 +1,7 @@
 //! Effects of keys, clicks and typed commands.
 
-use epaxos_tui::epaxos::id::ReplicaId;
-use epaxos_tui::observe::filter::Filter;
+use epaxos_core::observe::filter::Filter;
+use epaxos_protocol::id::ReplicaId;
 use epaxos_tui::tui::app::Mode;
 use epaxos_tui::tui::command::UiCommand;
 use epaxos_tui::tui::effect::UiEffect;

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use epaxos_tui::lesson::{LESSONS, Lesson, LessonQuestion, find_lesson};
-use epaxos_tui::observe::cluster_event::ClusterConfig;
+use epaxos_core::lesson::{LESSONS, Lesson, LessonQuestion, find_lesson};
+use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_tui::tui::app::App;
 use epaxos_tui::tui::area::inner;
 use epaxos_tui::tui::context::{LessonProgress, MonitorSettings};

@@ -8,13 +8,13 @@ use std::collections::VecDeque;
 use std::path::Path;
 use std::time::Duration;
 
-use epaxos_tui::control::cluster::Cluster;
-use epaxos_tui::control::request::Report;
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::control::request::Report;
+use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_core::script::file::Script;
+use epaxos_core::script::session::ScriptRequest;
 use epaxos_tui::node::cluster::ClusterOptions;
 use epaxos_tui::node::live::{ClusterHandle, LiveCluster, ShutdownReport, spawn};
-use epaxos_tui::observe::cluster_event::ClusterConfig;
-use epaxos_tui::script::file::Script;
-use epaxos_tui::script::session::ScriptRequest;
 use epaxos_tui::tui::app::App;
 use epaxos_tui::tui::context::MonitorSettings;
 use epaxos_tui::tui::effect::UiEffect;

@@ -2,7 +2,7 @@
 
 #![expect(deprecated, reason = "released items keep working")]
 
-use epaxos_tui::epaxos::id::{InstanceId, ReplicaId};
+use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_tui::tui::context::neighbourhood::Neighbourhood;
 use epaxos_tui::tui::draw::{dependencies, plain};
 

@@ -1,6 +1,6 @@
 //! Text versions of a screen for comparisons.
 
-use epaxos_tui::epaxos::instance::Phase;
+use epaxos_protocol::instance::Phase;
 use epaxos_tui::tui::theme::Theme;
 use ratatui::buffer::Buffer;
 use ratatui::style::{Color, Style};

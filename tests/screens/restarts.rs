@@ -2,19 +2,19 @@
 
 use std::sync::Arc;
 
-use epaxos_tui::control::cluster::Cluster;
-use epaxos_tui::control::request::Report;
-use epaxos_tui::epaxos::command::Operation;
-use epaxos_tui::epaxos::id::{InstanceId, ReplicaId};
-use epaxos_tui::epaxos::replica::StoredState;
-use epaxos_tui::epaxos::time::Time;
-use epaxos_tui::explain::question::{About, Question};
-use epaxos_tui::explain::{explain, sentence};
-use epaxos_tui::observe::cluster_event::{ClusterConfig, ClusterEvent, Snapshot, Step, StepInput};
-use epaxos_tui::observe::replay_step::{ReplayInput, ReplayStep};
-use epaxos_tui::observe::view::View;
-use epaxos_tui::script::grammar::ScriptCommand;
-use epaxos_tui::sim::cluster::SimulatedCluster;
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::control::request::Report;
+use epaxos_core::explain::question::{About, Question};
+use epaxos_core::explain::{explain, sentence};
+use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent, Snapshot, Step, StepInput};
+use epaxos_core::observe::replay_step::{ReplayInput, ReplayStep};
+use epaxos_core::observe::view::View;
+use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_protocol::command::Operation;
+use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::replica::StoredState;
+use epaxos_protocol::time::Time;
 use epaxos_tui::tui::screen_event::ScreenEvent;
 
 use crate::header::header;

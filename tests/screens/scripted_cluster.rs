@@ -3,18 +3,18 @@
 
 use std::time::Duration;
 
-use epaxos_tui::control::cluster::Cluster;
-use epaxos_tui::control::request::Report;
-use epaxos_tui::epaxos::rules::Rules;
-use epaxos_tui::observe::cluster_event::ClusterConfig;
-use epaxos_tui::observe::filter::Filter;
-use epaxos_tui::observe::links::Delay;
-use epaxos_tui::observe::network::NetworkConditions;
-use epaxos_tui::observe::view::View;
-use epaxos_tui::script::grammar::ScriptCommand;
-use epaxos_tui::script::session::ScriptRequest;
-use epaxos_tui::script::session::{Session, pause_at_breakpoint};
-use epaxos_tui::sim::cluster::SimulatedCluster;
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::control::request::Report;
+use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_core::observe::filter::Filter;
+use epaxos_core::observe::links::Delay;
+use epaxos_core::observe::network::NetworkConditions;
+use epaxos_core::observe::view::View;
+use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::session::ScriptRequest;
+use epaxos_core::script::session::{Session, pause_at_breakpoint};
+use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_protocol::rules::Rules;
 
 /// A simulated cluster and the script session that controls it.
 pub struct ScriptedCluster {

@@ -1,7 +1,7 @@
 //! A topology on the screens.
 
-use epaxos_tui::epaxos::round_trips::QuorumOrder;
-use epaxos_tui::observe::cluster_event::ClusterConfig;
+use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_protocol::round_trips::QuorumOrder;
 
 use crate::SIZES;
 use crate::scripted_cluster::ScriptedCluster;

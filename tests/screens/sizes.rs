@@ -1,9 +1,9 @@
 //! Every screen at every size, for many kinds of clusters: drawing does not fail, and no areas
 //! overlap.
 
-use epaxos_tui::script::file::Script;
-use epaxos_tui::sim::plan::Plan;
-use epaxos_tui::sim::simulation;
+use epaxos_core::script::file::Script;
+use epaxos_core::sim::plan::Plan;
+use epaxos_core::sim::simulation;
 use epaxos_tui::tui::context::Severity;
 use epaxos_tui::tui::screens::layout::PaneId;
 use epaxos_tui::tui::screens::layout::Screen;

@@ -1,6 +1,6 @@
 //! The space-time diagram: its layout and navigation.
 
-use epaxos_tui::observe::log::instance_of;
+use epaxos_core::observe::log::instance_of;
 use epaxos_tui::tui::screens::layout::{PaneId, Screen};
 
 use crate::scripted_cluster::ScriptedCluster;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use epaxos_tui::control::pending_input::PendingInput;
+use epaxos_core::control::pending_input::PendingInput;
 use epaxos_tui::tui::screen_event::ScreenEvent;
 use epaxos_tui::tui::screens::layout::Screen;
 use ratatui::style::Modifier;
@@ -138,7 +138,7 @@ fn presentation_mode_plays_slowly_and_explains_each_step() {
         assert_eq!(rate, "1 step in 2s");
         user.press("n");
         let entry = user.view().log.iter().next_back().unwrap().clone();
-        let sentence = epaxos_tui::explain::sentence(user.view(), &entry);
+        let sentence = epaxos_core::explain::sentence(user.view(), &entry);
         let first: Vec<&str> = sentence.split(' ').take(3).collect();
         assert!(user.text().contains(&first.join(" ")), "{sentence}\n{}", user.text());
         // Playback also explains each step.
@@ -146,7 +146,7 @@ fn presentation_mode_plays_slowly_and_explains_each_step() {
         tick(&mut user, 10_000);
         assert!(user.text().contains("PLAY"), "{}", user.text());
         let entry = user.view().log.iter().next_back().unwrap().clone();
-        let sentence = epaxos_tui::explain::sentence(user.view(), &entry);
+        let sentence = epaxos_core::explain::sentence(user.view(), &entry);
         let first: Vec<&str> = sentence.split(' ').take(3).collect();
         assert!(user.text().contains(&first.join(" ")), "{sentence}\n{}", user.text());
         user.press("s V");

@@ -1,9 +1,9 @@
 //! Time travel, branches and what-if runs. None of them changes the live cluster.
 
-use epaxos_tui::observe::cluster_event::ClusterConfig;
-use epaxos_tui::script::grammar::ScriptCommand;
-use epaxos_tui::timeline::branch_format::known;
-use epaxos_tui::timeline::tree::{BranchId, RunTree};
+use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::timeline::branch_format::known;
+use epaxos_core::timeline::tree::{BranchId, RunTree};
 use epaxos_tui::tui::app::{App, Mode};
 use epaxos_tui::tui::context::MonitorSettings;
 use epaxos_tui::tui::screens::key_bindings;
@@ -145,7 +145,7 @@ fn what_if_changes_a_step_in_a_new_branch() {
     assert!(user.view().total().dropped == 1 && user.cluster.view().total().dropped == 0);
     user.press("$");
     command(&mut user, "what-if #0 change 'put x 2' as other");
-    let store = &user.view().replica(epaxos_tui::epaxos::id::ReplicaId(0)).store;
+    let store = &user.view().replica(epaxos_protocol::id::ReplicaId(0)).store;
     assert_eq!(store.get("x").map(|value| &value[..]), Some(&b"2"[..]));
     let screen = command(&mut user, "what-if #0 drop");
     assert!(screen.contains("#0 delivers no message"), "{screen}");

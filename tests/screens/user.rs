@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use epaxos_tui::observe::view::View;
+use epaxos_core::observe::view::View;
 use epaxos_tui::tui::app::App;
 use epaxos_tui::tui::context::MonitorSettings;
 use epaxos_tui::tui::effect::UiEffect;

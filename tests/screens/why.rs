@@ -1,6 +1,6 @@
 //! Why-questions: answers, their clauses, and the links of the clauses.
 
-use epaxos_tui::epaxos::id::{InstanceId, ReplicaId};
+use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_tui::tui::overlay::Overlay;
 use epaxos_tui::tui::screens::layout::PaneId;
 use epaxos_tui::tui::screens::layout::Screen;
@@ -62,7 +62,7 @@ fn a_clause_leads_to_the_event_that_proves_it() {
     user.press("Enter g w j");
     let answer = user.app.context.answer().expect("an answer").2;
     let link = answer.clauses[1].link.expect("a proof");
-    let epaxos_tui::explain::answer::ClauseLink::Entry(entry) = link else { panic!("{link:?}") };
+    let epaxos_core::explain::answer::ClauseLink::Entry(entry) = link else { panic!("{link:?}") };
     let selected = user.app.context.selection.instance;
     user.press("Enter");
     assert_eq!(user.shown(), Screen::SpaceTime);

@@ -1,10 +1,10 @@
 //! Random runs with faults.
 
-use epaxos_tui::control::cluster::Cluster;
-use epaxos_tui::epaxos::id::ReplicaId;
-use epaxos_tui::script::grammar::ScriptCommand;
-use epaxos_tui::script::session::Session;
-use epaxos_tui::sim::cluster::SimulatedCluster;
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::session::Session;
+use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_protocol::id::ReplicaId;
 use proptest::prelude::*;
 
 /// An action on a cluster. Impossible actions have no effect.

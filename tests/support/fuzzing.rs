@@ -7,20 +7,20 @@ use std::sync::{Arc, Mutex};
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use epaxos_tui::epaxos::command::{Command, Operation, RequestId};
-use epaxos_tui::epaxos::host::Host;
-use epaxos_tui::epaxos::id::ReplicaId;
-use epaxos_tui::epaxos::replica::Options;
-use epaxos_tui::epaxos::time::Time;
-use epaxos_tui::observe::cluster_event::ClusterConfig;
-use epaxos_tui::observe::replay_step::{ReplayInput, ReplayStep};
+use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_core::observe::replay_step::{ReplayInput, ReplayStep};
+use epaxos_core::timeline::reader::Recorded;
+use epaxos_core::timeline::recorder::Recorder;
+use epaxos_core::timeline::tree::BranchId;
+use epaxos_protocol::command::{Command, Operation, RequestId};
+use epaxos_protocol::host::Host;
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::replica::Options;
+use epaxos_protocol::time::Time;
 use epaxos_tui::storage::identity::StorageIdentity;
 use epaxos_tui::storage::medium::Medium;
 use epaxos_tui::storage::record_file::RecordFile;
 use epaxos_tui::storage::replica_storage::ReplicaStorage;
-use epaxos_tui::timeline::reader::Recorded;
-use epaxos_tui::timeline::recorder::Recorder;
-use epaxos_tui::timeline::tree::BranchId;
 use serde_json::json;
 
 /// Splits an input into pieces: a byte for the kind, two for the length, and the body.

@@ -4,16 +4,16 @@
 
 use std::collections::BTreeSet;
 
-use epaxos_core::epaxos::attributes::{Attributes, Dependencies};
-use epaxos_core::epaxos::durable::Durable;
-use epaxos_core::epaxos::event::{Reason, Rule};
-use epaxos_core::epaxos::id::{Ballot, InstanceId, ReplicaId};
-use epaxos_core::epaxos::instance::{Instance, Path, Phase};
-use epaxos_core::epaxos::keys::KeyAccess;
-use epaxos_core::epaxos::message::{Commit, MessageKind, SnapshotContent};
-use epaxos_core::epaxos::quorum::{PreAcceptTally, Quorums, ReplicaSet, Verdict};
-use epaxos_core::epaxos::rules::recovery::{RecoveredValue, Recovery};
-use epaxos_core::epaxos::rules::{KnownInstances, Rules};
+use epaxos_protocol::attributes::{Attributes, Dependencies};
+use epaxos_protocol::durable::Durable;
+use epaxos_protocol::event::{Reason, Rule};
+use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};
+use epaxos_protocol::instance::{Instance, Path, Phase};
+use epaxos_protocol::keys::KeyAccess;
+use epaxos_protocol::message::{Commit, MessageKind, SnapshotContent};
+use epaxos_protocol::quorum::{PreAcceptTally, Quorums, ReplicaSet, Verdict};
+use epaxos_protocol::rules::recovery::{RecoveredValue, Recovery};
+use epaxos_protocol::rules::{KnownInstances, Rules};
 
 const STANDARD: Rules = Rules::STANDARD;
 

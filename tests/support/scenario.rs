@@ -4,14 +4,14 @@ use std::error::Error;
 use std::fmt::Write;
 use std::time::Duration;
 
-use epaxos_tui::check::Checker;
-use epaxos_tui::control::cluster::Cluster;
-use epaxos_tui::epaxos::id::ReplicaId;
-use epaxos_tui::epaxos::replica::{Replica, ReplyOn};
-use epaxos_tui::observe::cluster_event::ClusterConfig;
-use epaxos_tui::script::grammar::ScriptCommand;
-use epaxos_tui::script::session::Session;
-use epaxos_tui::sim::cluster::SimulatedCluster;
+use epaxos_core::check::Checker;
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::session::Session;
+use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::replica::{Replica, ReplyOn};
 use goldenscript::{Argument, Context};
 
 /// Panics if a replica violates an invariant or the run violates a property.

@@ -8,14 +8,14 @@ use clap::{Args, ValueEnum, ValueHint};
 
 use crate::cli::arguments::known::KnownValues;
 use crate::cli::arguments::size::Size;
-use crate::epaxos::command::Key;
-use crate::epaxos::id::{ParseIdError, ReplicaId};
-use crate::epaxos::replica::ReplyOn;
-use crate::epaxos::retention::{
+use epaxos_core::script::topology;
+use epaxos_protocol::command::Key;
+use epaxos_protocol::id::{ParseIdError, ReplicaId};
+use epaxos_protocol::replica::ReplyOn;
+use epaxos_protocol::retention::{
     FETCH_AFTER, GOSSIP_BYTES, GOSSIP_EVERY, MAX_LAG, MAX_LAG_BYTES, RETAIN, RETAIN_BYTES,
 };
-use crate::epaxos::round_trips::QuorumOrder;
-use crate::script::topology;
+use epaxos_protocol::round_trips::QuorumOrder;
 
 /// The options of a replica.
 #[derive(Clone, Debug, Args)]

@@ -6,8 +6,8 @@ use std::ffi::OsStr;
 use clap::builder::{PossibleValue, TypedValueParser};
 use clap::{Arg, Command, Error};
 
-use crate::epaxos::quorum::CLUSTER_SIZES;
-use crate::lesson::LESSONS;
+use epaxos_core::lesson::LESSONS;
+use epaxos_protocol::quorum::CLUSTER_SIZES;
 
 /// A parser that behaves like `P` and also lists known values.
 #[derive(Clone, Debug)]
@@ -63,7 +63,7 @@ pub const EXPORTS: [&str; 8] =
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::export::Format;
+    use epaxos_core::export::Format;
 
     #[test]
     fn known_values_match_the_accepted_ones() {

@@ -8,8 +8,8 @@ use clap::builder::{OsStringValueParser, TypedValueParser};
 use clap::{Args, ValueHint};
 
 use crate::cli::arguments::known::{EXPORTS, KnownValues};
-use crate::export::{Format, UnknownFormat};
-use crate::timeline::branch_format::BranchFormat;
+use epaxos_core::export::{Format, UnknownFormat};
+use epaxos_core::timeline::branch_format::BranchFormat;
 
 /// The output files of a run.
 #[derive(Clone, Debug, Default, Args)]

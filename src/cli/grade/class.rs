@@ -19,7 +19,7 @@ use crate::grade::class::Class;
 use crate::grade::gradebook::Gradebook;
 use crate::grade::submission::{Submission, distinct, submissions_in};
 use crate::grade::{StartCommand, kill_all};
-use crate::observe::count::counted;
+use epaxos_core::observe::count::counted;
 
 /// Runs all submissions through all scenarios, and prints and writes the gradebook.
 pub fn run(arguments: &GradeArguments) -> anyhow::Result<()> {

@@ -3,8 +3,8 @@
 use std::fmt::Write;
 
 use crate::cli::background_writer::BackgroundWriter;
-use crate::epaxos::message::Envelope;
-use crate::observe::cluster_event::{Effect, Step};
+use epaxos_core::observe::cluster_event::{Effect, Step};
+use epaxos_protocol::message::Envelope;
 
 /// Prints one line per sent message.
 #[derive(Debug)]

@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
-use crate::control::gate::Gate;
-use crate::epaxos::id::ReplicaId;
-use crate::epaxos::message::{Envelope, MessageKind};
 use crate::grade::external_cluster::{ExternalCluster, InboxItem, PATIENCE};
-use crate::observe::cluster_event::{Effect, StepInput};
+use epaxos_core::control::gate::Gate;
+use epaxos_core::observe::cluster_event::{Effect, StepInput};
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::message::{Envelope, MessageKind};
 
 impl ExternalCluster {
     /// Processes the inbox until it has been empty for `quiet`. Attributes the messages of the

@@ -3,7 +3,7 @@
 use std::time::Instant;
 
 use crate::grade::external_cluster::ExternalCluster;
-use crate::observe::cluster_event::StepInput;
+use epaxos_core::observe::cluster_event::StepInput;
 
 impl ExternalCluster {
     /// Proposes the commands that are due. As in a burst, their messages count as steps of their own.

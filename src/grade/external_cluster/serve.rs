@@ -6,11 +6,11 @@ use tokio::sync::mpsc::error::TryRecvError;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender};
 use tracing::warn;
 
-use crate::control::cluster::Cluster;
-use crate::control::request::Report;
 use crate::grade::external_cluster::ExternalCluster;
 use crate::node::live::{ClusterHandle, ShutdownReport};
-use crate::script::session::{ScriptRequest, Session, pause_at_breakpoint};
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::control::request::Report;
+use epaxos_core::script::session::{ScriptRequest, Session, pause_at_breakpoint};
 
 impl ExternalCluster {
     /// Serves a monitor on a separate thread. The monitor first receives all events so far. The

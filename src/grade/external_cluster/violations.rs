@@ -1,8 +1,8 @@
 //! Violations that do not depend on the expectations of a scenario.
 
-use crate::epaxos::replica::ReplyOn;
 use crate::grade::external_cluster::{ExternalCluster, StartedReplicas};
-use crate::observe::count::counted;
+use epaxos_core::observe::count::counted;
+use epaxos_protocol::replica::ReplyOn;
 
 impl ExternalCluster {
     /// Returns the invariants that this run violated.

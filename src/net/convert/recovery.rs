@@ -1,14 +1,14 @@
 //! Conversion of the messages of recovery.
 
-use crate::epaxos::id::InstanceId;
-use crate::epaxos::instance::{Phase, Proposal};
-use crate::epaxos::message::{
-    Conflict, Nack, Recover, RecoverReply, Validate, ValidateReply, Waiting,
-};
 use crate::net::convert::MessageCodec;
 use crate::net::invalid_message::{InvalidMessage, present};
 use crate::net::limits::CONFLICTS_MAX;
 use crate::net::wire;
+use epaxos_protocol::id::InstanceId;
+use epaxos_protocol::instance::{Phase, Proposal};
+use epaxos_protocol::message::{
+    Conflict, Nack, Recover, RecoverReply, Validate, ValidateReply, Waiting,
+};
 
 impl MessageCodec {
     pub(super) fn recover(self, message: wire::Recover) -> Result<Recover, InvalidMessage> {

@@ -7,15 +7,15 @@
 
 use prost::encoding::WireType;
 
-use crate::epaxos::attributes::{Attributes, Dependencies};
-use crate::epaxos::command::Payload;
-use crate::epaxos::id::{Ballot, InstanceId, MessageId, ReplicaId};
-use crate::epaxos::message::{
-    Accept, AcceptReply, Commit, Envelope, Message, PreAccept, PreAcceptReply,
-};
 use crate::net::convert::stream_dictionary::{DictionaryDecoder, DictionaryEncoder};
 use crate::net::convert::{MessageCodec, SLOT_LIMIT, path};
 use crate::net::{batch, wire};
+use epaxos_protocol::attributes::{Attributes, Dependencies};
+use epaxos_protocol::command::Payload;
+use epaxos_protocol::id::{Ballot, InstanceId, MessageId, ReplicaId};
+use epaxos_protocol::message::{
+    Accept, AcceptReply, Commit, Envelope, Message, PreAccept, PreAcceptReply,
+};
 
 /// Field numbers of the kinds of messages in `Envelope`.
 const PRE_ACCEPT: u8 = 3;

@@ -1,14 +1,16 @@
 //! Conversion of the messages with snapshots.
 
-use crate::epaxos::command::{Key, Value};
-use crate::epaxos::message::{
-    Commit, FetchSnapshot, SnapshotContent, SnapshotPart, SnapshotProgress,
-};
-use crate::epaxos::stored_writes::{ClientNumbers, RecentWrite, StoredWrites, ranges_from_bounds};
 use crate::net::convert::{MessageCodec, check_key, check_value, identity, path};
 use crate::net::invalid_message::{InvalidMessage, within};
 use crate::net::limits::SLOT_LIMIT;
 use crate::net::wire;
+use epaxos_protocol::command::{Key, Value};
+use epaxos_protocol::message::{
+    Commit, FetchSnapshot, SnapshotContent, SnapshotPart, SnapshotProgress,
+};
+use epaxos_protocol::stored_writes::{
+    ClientNumbers, RecentWrite, StoredWrites, ranges_from_bounds,
+};
 
 impl MessageCodec {
     pub(super) fn fetch_snapshot(

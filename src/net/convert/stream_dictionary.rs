@@ -13,13 +13,13 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use crate::epaxos::command::{Command, Payload};
-use crate::epaxos::id::{InstanceId, ReplicaId};
-use crate::epaxos::space::Row;
 use crate::net::encode_cache::EncodeCache;
 use crate::net::invalid_message::InvalidMessage;
 use crate::net::wire;
 use crate::net::wire::payload::Kind;
+use epaxos_protocol::command::{Command, Payload};
+use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::space::Row;
 
 /// Maximum number of batches in a dictionary.
 pub const BATCHES: usize = 4096;
@@ -217,13 +217,13 @@ impl DictionaryDecoder {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::epaxos::attributes::Attributes;
-    use crate::epaxos::command::{Operation, RequestId};
-    use crate::epaxos::id::{Ballot, MessageId};
-    use crate::epaxos::instance::Path;
-    use crate::epaxos::message::{Commit, Envelope, Message, PreAccept};
     use crate::net::bytes::{DecodeError, StreamDecoder, StreamEncoder};
     use crate::net::convert::MessageCodec;
+    use epaxos_protocol::attributes::Attributes;
+    use epaxos_protocol::command::{Operation, RequestId};
+    use epaxos_protocol::id::{Ballot, MessageId};
+    use epaxos_protocol::instance::Path;
+    use epaxos_protocol::message::{Commit, Envelope, Message, PreAccept};
     use proptest::prelude::*;
     use prost::Message as _;
 

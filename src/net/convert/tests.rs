@@ -5,13 +5,13 @@ use proptest::prelude::*;
 use prost::Message as _;
 
 use super::*;
-use crate::epaxos::instance::{Phase, Proposal};
-use crate::epaxos::message::{
+use crate::net::bytes::StreamEncoder;
+use epaxos_protocol::instance::{Phase, Proposal};
+use epaxos_protocol::message::{
     Conflict, FetchSnapshot, Nack, Recover, RecoverReply, SnapshotContent, SnapshotPart,
     SnapshotProgress, Validate, ValidateReply, Waiting,
 };
-use crate::epaxos::stored_writes::{ClientNumbers, RecentWrite, StoredWrites};
-use crate::net::bytes::StreamEncoder;
+use epaxos_protocol::stored_writes::{ClientNumbers, RecentWrite, StoredWrites};
 
 const REPLICAS: usize = 5;
 
@@ -48,7 +48,7 @@ fn attributes() -> impl Strategy<Value = Attributes> {
 }
 
 fn operation() -> impl Strategy<Value = Operation> {
-    let key = || ".{1,9}".prop_map(crate::epaxos::command::Key::from);
+    let key = || ".{1,9}".prop_map(epaxos_protocol::command::Key::from);
     prop_oneof![
         (key(), vec(any::<u8>(), 0..20)).prop_map(|(key, value)| Operation::Put(key, value.into())),
         key().prop_map(Operation::Get),

@@ -1,10 +1,10 @@
 //! Conversion of the messages about progress: executed, requested and truncated instances.
 
-use crate::epaxos::message::{Executed, Fetch, Truncated};
 use crate::net::convert::MessageCodec;
 use crate::net::invalid_message::{InvalidMessage, within};
 use crate::net::limits::SLOT_LIMIT;
 use crate::net::wire;
+use epaxos_protocol::message::{Executed, Fetch, Truncated};
 
 impl MessageCodec {
     pub(super) fn executed(self, message: &wire::Executed) -> Result<Executed, InvalidMessage> {

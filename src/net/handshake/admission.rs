@@ -31,13 +31,13 @@ use tonic::metadata::MetadataMap;
 use tonic::{Code, Status};
 use tracing::warn;
 
-use crate::epaxos::id::{REPLICAS_MAX, ReplicaId};
 use crate::net::handshake::admission::peers::{Introduction, Peer, PeerRejection, Peers};
 use crate::net::handshake::history::{FEATURES, Footprint, Starts};
 use crate::net::handshake::{
     Admitted, AnswerError, Handshake, Hello, HelloError, Incarnation, KNOWN_AS, OUTDATED,
     REJECTION, REPLICAS, RESTARTED, Rejection, SECOND, insert,
 };
+use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
 
 pub use self::peers::MembershipStatus;
 

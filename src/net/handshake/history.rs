@@ -12,11 +12,11 @@ use std::collections::BTreeSet;
 
 use tonic::metadata::MetadataMap;
 
-use crate::epaxos::attributes::Dependencies;
-use crate::epaxos::durable::Durable;
-use crate::epaxos::id::{InstanceId, REPLICAS_MAX, ReplicaId};
-use crate::epaxos::instance::Phase;
 use crate::net::handshake::{HelloError, Incarnation, insert, single_value};
+use epaxos_protocol::attributes::Dependencies;
+use epaxos_protocol::durable::Durable;
+use epaxos_protocol::id::{InstanceId, REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::instance::Phase;
 
 /// Metadata key: the features of the sender, separated by one space.
 pub const SUPPORTS: &str = "epaxos-supports";

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::task::{Context, Poll, Waker};
 
-use crate::epaxos::message::Envelope;
+use epaxos_protocol::message::Envelope;
 
 /// Messages in order.
 pub(super) type QueuedMessages = Vec<Envelope>;

@@ -8,16 +8,16 @@ use tokio::sync::{mpsc, watch};
 
 use super::queue::{QUEUE, QUEUE_BYTES};
 use super::*;
-use crate::epaxos::attributes::Attributes;
-use crate::epaxos::command::{Command, Operation, Payload, RequestId};
-use crate::epaxos::id::{Ballot, InstanceId};
-use crate::epaxos::instance::Path;
-use crate::epaxos::message::{AcceptReply, Commit, Message};
 use crate::net::bounds::{Bounds, Limits};
 use crate::net::handshake::admission::{PeerAdmission, RejectionReporter};
 use crate::net::handshake::{Hello, Incarnation};
 use crate::net::health::Health;
 use crate::net::server::{Incoming, Service, serve};
+use epaxos_protocol::attributes::Attributes;
+use epaxos_protocol::command::{Command, Operation, Payload, RequestId};
+use epaxos_protocol::id::{Ballot, InstanceId};
+use epaxos_protocol::instance::Path;
+use epaxos_protocol::message::{AcceptReply, Commit, Message};
 
 const FROM: MessageCodec = MessageCodec { me: ReplicaId(1), replicas: 3 };
 const TO: MessageCodec = MessageCodec { me: ReplicaId(0), replicas: 3 };

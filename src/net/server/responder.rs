@@ -7,13 +7,13 @@ use tokio::sync::mpsc;
 use tokio::sync::oneshot;
 use tonic::Status;
 
-use crate::epaxos::command::Outcome;
-use crate::epaxos::id::ReplicaId;
 use crate::net::bounds::ConnectionHandle;
 use crate::net::bounds::budget::Charge;
 use crate::net::bounds::calls::UNCHARGED_MAX;
 use crate::net::convert::ClientRequest;
 use crate::net::wire;
+use epaxos_protocol::command::Outcome;
+use epaxos_protocol::id::ReplicaId;
 
 /// A client's request, with the responder for its answer.
 #[derive(Debug)]

@@ -2,19 +2,19 @@
 
 use std::sync::Arc;
 
-use crate::epaxos::command::{Client, Command, RequestId};
-use crate::epaxos::event::Reply;
-use crate::epaxos::host::HostError;
-use crate::epaxos::prefetch::{PREFETCHED, PrefetchedKeys};
-use crate::epaxos::replica::Input;
-use crate::epaxos::space::Row;
-use crate::epaxos::time::Time;
 use crate::net::server::PendingRequest;
 use crate::net::{convert, limits};
 use crate::node::batcher::Capacity;
 use crate::node::driver::Driver;
 use crate::node::driver::outbox::Outbox;
-use crate::observe::cluster_event::StepInput;
+use epaxos_core::observe::cluster_event::StepInput;
+use epaxos_protocol::command::{Client, Command, RequestId};
+use epaxos_protocol::event::Reply;
+use epaxos_protocol::host::HostError;
+use epaxos_protocol::prefetch::{PREFETCHED, PrefetchedKeys};
+use epaxos_protocol::replica::Input;
+use epaxos_protocol::space::Row;
+use epaxos_protocol::time::Time;
 
 impl Driver {
     /// Returns the number of proposed requests without an answer.

@@ -1,13 +1,13 @@
 //! The control operations of users and scripts on one replica and its gate.
 
-use crate::control::error::ControlError;
-use crate::control::pending_input::PendingInput;
 use crate::net::handshake::history::Footprint;
 use crate::node::driver::Driver;
 use crate::node::driver::operation::{ControlOperation, UserOperation};
 use crate::node::driver::outbox::Outbox;
-use crate::observe::cluster_event::{ClusterEvent, Effect, Step, StepInput};
-use crate::observe::network::NetworkConditions;
+use epaxos_core::control::error::ControlError;
+use epaxos_core::control::pending_input::PendingInput;
+use epaxos_core::observe::cluster_event::{ClusterEvent, Effect, Step, StepInput};
+use epaxos_core::observe::network::NetworkConditions;
 
 impl Driver {
     pub(super) fn on_control(&mut self, operation: ControlOperation) -> Result<(), ControlError> {

@@ -9,10 +9,10 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use crate::epaxos::id::{REPLICAS_MAX, ReplicaId};
-use crate::epaxos::instance::Path;
-use crate::epaxos::message::{Commit, Envelope, Message};
-use crate::epaxos::quorum::ReplicaSet;
+use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::instance::Path;
+use epaxos_protocol::message::{Commit, Envelope, Message};
+use epaxos_protocol::quorum::ReplicaSet;
 
 /// The links of one replica that have buffered messages.
 #[derive(Debug, Default)]
@@ -122,10 +122,10 @@ const CONFLICT_PERIOD: Duration = Duration::from_secs(1);
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::epaxos::attributes::{Attributes, Dependencies};
-    use crate::epaxos::command::Payload;
-    use crate::epaxos::id::{InstanceId, MessageId};
-    use crate::epaxos::message::Executed;
+    use epaxos_protocol::attributes::{Attributes, Dependencies};
+    use epaxos_protocol::command::Payload;
+    use epaxos_protocol::id::{InstanceId, MessageId};
+    use epaxos_protocol::message::Executed;
 
     const LEADER: ReplicaId = ReplicaId(0);
     const PEERS: [ReplicaId; 2] = [ReplicaId(1), ReplicaId(2)];

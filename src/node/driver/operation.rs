@@ -5,17 +5,17 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 use tokio::sync::{mpsc, oneshot};
 
-use crate::control::error::ControlError;
-use crate::control::pending_input::PendingInput;
-use crate::epaxos::id::MessageId;
-use crate::epaxos::quorum::ReplicaSet;
-use crate::epaxos::time::Time;
 use crate::net::handshake::history::Footprint;
 use crate::node::event_throttle::Subscriber;
 use crate::node::stats::ReplicaStats;
 use crate::node::status::ReplicaStatus;
-use crate::observe::cluster_event::Step;
-use crate::observe::network::NetworkConditions;
+use epaxos_core::control::error::ControlError;
+use epaxos_core::control::pending_input::PendingInput;
+use epaxos_core::observe::cluster_event::Step;
+use epaxos_core::observe::network::NetworkConditions;
+use epaxos_protocol::id::MessageId;
+use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::time::Time;
 
 /// A control operation on a replica, from a user or a script.
 #[derive(Debug)]

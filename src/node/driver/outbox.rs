@@ -7,15 +7,15 @@ use std::time::Duration;
 use tokio::time::Instant;
 use tracing::error;
 
-use crate::epaxos::durable::Durable;
-use crate::epaxos::journal::{EarlyProposals, JournalEntry};
-use crate::epaxos::replica::StoredState;
-use crate::kv::Store;
 use crate::net::handshake::admission::PeerAdmission;
 use crate::node::storage_stats::StorageStats;
 use crate::node::storage_thread::StorageThread;
 use crate::node::storage_writer::Stored;
-use crate::observe::cluster_event::Effect;
+use epaxos_core::observe::cluster_event::Effect;
+use epaxos_protocol::durable::Durable;
+use epaxos_protocol::journal::{EarlyProposals, JournalEntry};
+use epaxos_protocol::kv::Store;
+use epaxos_protocol::replica::StoredState;
 
 /// The storage of a replica.
 #[derive(Debug)]

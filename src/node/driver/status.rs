@@ -1,13 +1,13 @@
 //! The state of the replica for health checks and metrics.
 
-use crate::epaxos::attributes::Dependencies;
-use crate::epaxos::log_size::LogSize;
-use crate::epaxos::replica::Replica;
 use crate::net::health::Health;
 use crate::net::link::PeerLink;
 use crate::node::driver::Driver;
 use crate::node::driver::outbox::Outbox;
 use crate::node::status::ReplicaStatus;
+use epaxos_protocol::attributes::Dependencies;
+use epaxos_protocol::log_size::LogSize;
+use epaxos_protocol::replica::Replica;
 
 impl Driver {
     /// Returns the state of the replica.

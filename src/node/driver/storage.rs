@@ -5,12 +5,12 @@ use std::sync::Arc;
 
 use tokio::runtime::Handle;
 
-use crate::epaxos::replica::{Replica, StoredState};
-use crate::kv::Store;
 use crate::node::driver::Driver;
 use crate::node::driver::outbox::Outbox;
 use crate::node::storage_writer::Stored;
-use crate::observe::cluster_event::StepInput;
+use epaxos_core::observe::cluster_event::StepInput;
+use epaxos_protocol::kv::Store;
+use epaxos_protocol::replica::{Replica, StoredState};
 
 impl Driver {
     /// Restarts the replica from the state that an earlier process has stored, if there is one.

@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use crate::control::error::ControlError;
-use crate::control::stepwise::Stepwise;
-use crate::epaxos::time::Time;
 use crate::node::live::LiveCluster;
+use epaxos_core::control::error::ControlError;
+use epaxos_core::control::stepwise::Stepwise;
+use epaxos_protocol::time::Time;
 
 impl LiveCluster {
     /// Returns the time on the clock of the load.

@@ -1,13 +1,13 @@
 //! Lockstep: the cluster delivers one message at a time in the order of sending, and time passes
 //! only on command. The messages are real and use real connections, but every run is the same.
 
-use crate::control::delays::Delays;
-use crate::control::error::ControlError;
-use crate::control::stepwise::Stepwise;
-use crate::epaxos::id::{MessageId, ReplicaId};
-use crate::epaxos::time::Time;
 use crate::node::driver::UserOperation;
 use crate::node::live::LiveCluster;
+use epaxos_core::control::delays::Delays;
+use epaxos_core::control::error::ControlError;
+use epaxos_core::control::stepwise::Stepwise;
+use epaxos_protocol::id::{MessageId, ReplicaId};
+use epaxos_protocol::time::Time;
 
 /// The state of a cluster in lockstep.
 #[derive(Debug, Default)]

@@ -2,14 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::control::cluster::ProposalResult;
-use crate::epaxos::command::RequestId;
-use crate::epaxos::id::ReplicaId;
-use crate::epaxos::quorum::ReplicaSet;
-use crate::observe::cluster_event::{ClusterEvent, Effect, StepInput};
-use crate::observe::count::counted;
-use crate::observe::in_flight::{Flight, InFlight};
-use crate::observe::network::HeldBy;
+use epaxos_core::control::cluster::ProposalResult;
+use epaxos_core::observe::cluster_event::{ClusterEvent, Effect, StepInput};
+use epaxos_core::observe::count::counted;
+use epaxos_core::observe::in_flight::{Flight, InFlight};
+use epaxos_core::observe::network::HeldBy;
+use epaxos_protocol::command::RequestId;
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::quorum::ReplicaSet;
 
 /// The pending activity of a cluster: messages and proposals that will have an effect without any
 /// further input. [`InFlight`] has the messages. Every event arrives before its effects, so both are
@@ -161,9 +161,9 @@ impl Quiescence {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::epaxos::command::{Command, Operation, Outcome};
-    use crate::epaxos::time::Time;
-    use crate::observe::cluster_event::Step;
+    use epaxos_core::observe::cluster_event::Step;
+    use epaxos_protocol::command::{Command, Operation, Outcome};
+    use epaxos_protocol::time::Time;
 
     fn note(quiescence: &mut Quiescence, replica: u8, input: StepInput) {
         let (replica, now) = (ReplicaId(replica), Time(0));

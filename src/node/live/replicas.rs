@@ -4,13 +4,13 @@ use std::sync::Arc;
 
 use tokio::sync::mpsc;
 
-use crate::control::error::ControlError;
-use crate::control::pending_input::PendingInput;
-use crate::epaxos::id::ReplicaId;
 use crate::node::cluster::EmbeddedCluster;
 use crate::node::driver::{ControlOperation, UserOperation};
 use crate::node::monitor::remote::RemoteCluster;
-use crate::observe::cluster_event::{ClusterConfig, Step};
+use epaxos_core::control::error::ControlError;
+use epaxos_core::control::pending_input::PendingInput;
+use epaxos_core::observe::cluster_event::{ClusterConfig, Step};
+use epaxos_protocol::id::ReplicaId;
 
 /// The replicas of a live cluster.
 #[derive(Debug)]

@@ -1,14 +1,14 @@
 //! Repeats a recorded run on a new gRPC cluster, and checks whether the results are identical.
 
-use crate::control::error::ControlError;
-use crate::epaxos::command::Command;
-use crate::epaxos::id::ReplicaId;
-use crate::epaxos::replica::Options;
 use crate::node::cluster::ClusterOptions;
 use crate::node::driver::UserOperation;
 use crate::node::live::LiveCluster;
-use crate::observe::cluster_event::{ClusterConfig, Step, StepInput};
-use crate::observe::replay_step::ExpectedStep;
+use epaxos_core::control::error::ControlError;
+use epaxos_core::observe::cluster_event::{ClusterConfig, Step, StepInput};
+use epaxos_core::observe::replay_step::ExpectedStep;
+use epaxos_protocol::command::Command;
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::replica::Options;
 
 /// The result of a rerun.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -9,14 +9,14 @@ use tokio::sync::mpsc;
 use tokio::time::sleep_until;
 use tracing::warn;
 
-use crate::control::cluster::Cluster;
-use crate::control::request::Report;
 use crate::node::live::LiveCluster;
-use crate::observe::cluster_event::ClusterEvent;
-use crate::observe::network::NetworkConditions;
-use crate::observe::view::View;
-use crate::script::session::ScriptRequest;
-use crate::script::session::{Session, pause_at_breakpoint};
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::control::request::Report;
+use epaxos_core::observe::cluster_event::ClusterEvent;
+use epaxos_core::observe::network::NetworkConditions;
+use epaxos_core::observe::view::View;
+use epaxos_core::script::session::ScriptRequest;
+use epaxos_core::script::session::{Session, pause_at_breakpoint};
 
 /// A cluster that serves a monitor on a separate thread.
 #[derive(Debug)]

@@ -7,10 +7,6 @@ use tokio::runtime::Runtime;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
-use crate::control::backlog::Backlog;
-use crate::control::cluster::Proposer;
-use crate::control::load::LoadGenerator;
-use crate::control::request::Report;
 use crate::net::batching::Batching;
 use crate::net::client::Connection;
 use crate::net::liveness::Distance;
@@ -21,9 +17,13 @@ use crate::node::live::quiescence::Quiescence;
 use crate::node::live::replicas::LiveReplicas;
 use crate::node::live::{LiveCluster, LiveSubscribers};
 use crate::node::monitor::remote::{AttachError, AttachOptions, RemoteCluster};
-use crate::observe::cluster_event::ClusterEvent;
-use crate::observe::network::NetworkConditions;
-use crate::observe::view::View;
+use epaxos_core::control::backlog::Backlog;
+use epaxos_core::control::cluster::Proposer;
+use epaxos_core::control::load::LoadGenerator;
+use epaxos_core::control::request::Report;
+use epaxos_core::observe::cluster_event::ClusterEvent;
+use epaxos_core::observe::network::NetworkConditions;
+use epaxos_core::observe::view::View;
 
 impl LiveCluster {
     /// Starts a cluster.

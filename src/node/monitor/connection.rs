@@ -8,18 +8,18 @@ use futures::StreamExt;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, MissedTickBehavior, interval, sleep_until};
 
-use crate::control::backlog::Backlog;
-use crate::control::error::ControlError;
-use crate::control::pending_input::PendingInput;
-use crate::epaxos::id::ReplicaId;
 use crate::net::monitor::{MonitorHello, MonitorStream, attach};
 use crate::node::driver::UserOperation;
 use crate::node::monitor::messages::{MonitorReport, MonitorRequest, Welcome};
 use crate::node::monitor::packing::unpack;
-use crate::observe::cluster_event::{ClusterEvent, Step};
-use crate::observe::encoding::encode;
-use crate::observe::network::NetworkConditions;
 use crate::security::credentials::Credentials;
+use epaxos_core::control::backlog::Backlog;
+use epaxos_core::control::error::ControlError;
+use epaxos_core::control::pending_input::PendingInput;
+use epaxos_core::observe::cluster_event::{ClusterEvent, Step};
+use epaxos_core::observe::encoding::encode;
+use epaxos_core::observe::network::NetworkConditions;
+use epaxos_protocol::id::ReplicaId;
 
 /// The result of a request: a preview, if the request asked for one.
 pub(super) type RequestResult = Result<Option<Box<Step>>, ControlError>;

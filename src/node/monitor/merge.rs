@@ -9,8 +9,8 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use crate::epaxos::id::{MessageId, ReplicaId};
-use crate::observe::cluster_event::{ClusterEvent, Effect, StepInput};
+use epaxos_core::observe::cluster_event::{ClusterEvent, Effect, StepInput};
+use epaxos_protocol::id::{MessageId, ReplicaId};
 
 /// Merges events and other items of type `T`, which wait only for the events before them.
 #[derive(Debug)]
@@ -156,10 +156,10 @@ const PATIENCE_MAX: Duration = Duration::from_secs(20);
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::epaxos::id::InstanceId;
-    use crate::epaxos::message::{Envelope, Message, Waiting};
-    use crate::epaxos::time::Time;
-    use crate::observe::cluster_event::Step;
+    use epaxos_core::observe::cluster_event::Step;
+    use epaxos_protocol::id::InstanceId;
+    use epaxos_protocol::message::{Envelope, Message, Waiting};
+    use epaxos_protocol::time::Time;
 
     fn message(number: u64) -> Envelope {
         let id = MessageId { sender: ReplicaId(0), number, copy: 0 };

@@ -1,14 +1,14 @@
 //! The messages between a replica and a monitor in another process. The names of their fields and
-//! variants belong to the [encoding](crate::observe::encoding).
+//! variants belong to the [encoding](epaxos_core::observe::encoding).
 
 use serde::{Deserialize, Serialize};
 
-use crate::control::pending_input::PendingInput;
-use crate::epaxos::id::ReplicaId;
 use crate::node::driver::UserOperation;
-use crate::observe::cluster_event::{ClusterConfig, ClusterEvent, Step};
-use crate::observe::encoding::FORMAT;
-use crate::observe::network::NetworkConditions;
+use epaxos_core::control::pending_input::PendingInput;
+use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent, Step};
+use epaxos_core::observe::encoding::FORMAT;
+use epaxos_core::observe::network::NetworkConditions;
+use epaxos_protocol::id::ReplicaId;
 
 /// Returns the version of these messages. Both ends of a session need the same.
 pub(super) fn format() -> String {

@@ -8,12 +8,12 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use crate::epaxos::command::{Command, Payload};
-use crate::epaxos::event::{Event, StatusChange};
-use crate::epaxos::message::{Accept, Commit, Message, PreAccept};
 use crate::node::monitor::messages::MonitorReport;
-use crate::observe::cluster_event::{ClusterEvent, Effect, StepInput};
-use crate::observe::encoding::{decode, encode};
+use epaxos_core::observe::cluster_event::{ClusterEvent, Effect, StepInput};
+use epaxos_core::observe::encoding::{decode, encode};
+use epaxos_protocol::command::{Command, Payload};
+use epaxos_protocol::event::{Event, StatusChange};
+use epaxos_protocol::message::{Accept, Commit, Message, PreAccept};
 
 /// Reports whose batches are stored separately.
 #[derive(Serialize, Deserialize)]
@@ -90,11 +90,11 @@ fn in_message(message: &mut Message) -> Option<&mut Arc<[Command]>> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::control::cluster::Cluster;
-    use crate::epaxos::command::Operation;
-    use crate::epaxos::id::ReplicaId;
-    use crate::observe::cluster_event::ClusterConfig;
-    use crate::sim::cluster::SimulatedCluster;
+    use epaxos_core::control::cluster::Cluster;
+    use epaxos_core::observe::cluster_event::ClusterConfig;
+    use epaxos_core::sim::cluster::SimulatedCluster;
+    use epaxos_protocol::command::Operation;
+    use epaxos_protocol::id::ReplicaId;
 
     /// Returns the steps of two conflicting commands with 100 kB each.
     fn reports() -> Vec<MonitorReport> {

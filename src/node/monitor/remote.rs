@@ -7,10 +7,6 @@ use std::time::Duration;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, sleep_until, timeout_at};
 
-use crate::control::error::ControlError;
-use crate::control::pending_input::PendingInput;
-use crate::control::request::Report;
-use crate::epaxos::id::ReplicaId;
 use crate::net::monitor::MonitorHello;
 use crate::node::driver::UserOperation;
 use crate::node::event_throttle::Subscriber;
@@ -21,9 +17,13 @@ use crate::node::monitor::merge::{Merge, MergeItem};
 use crate::node::monitor::messages;
 use crate::node::monitor::messages::Welcome;
 use crate::node::tasks::Tasks;
-use crate::observe::cluster_event::{ClusterConfig, ClusterEvent, Step};
-use crate::observe::network::NetworkConditions;
 use crate::security::credentials::Credentials;
+use epaxos_core::control::error::ControlError;
+use epaxos_core::control::pending_input::PendingInput;
+use epaxos_core::control::request::Report;
+use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent, Step};
+use epaxos_core::observe::network::NetworkConditions;
+use epaxos_protocol::id::ReplicaId;
 
 /// How to attach to a cluster.
 #[derive(Clone, Debug)]

@@ -9,8 +9,6 @@ use futures::future::BoxFuture;
 use tokio::sync::mpsc;
 use tracing::info;
 
-use crate::control::request::Report;
-use crate::epaxos::id::ReplicaId;
 use crate::net::monitor::{MonitorHello, MonitorHost, MonitorStream};
 use crate::node::driver::{ControlOperation, UserOperation};
 use crate::node::event_throttle::Subscriber;
@@ -18,8 +16,10 @@ use crate::node::monitor::messages;
 use crate::node::monitor::messages::{MonitorReport, MonitorRequest, Welcome};
 use crate::node::monitor::packing::pack;
 use crate::node::replica_handle::ReplicaHandle;
-use crate::observe::cluster_event::ClusterConfig;
-use crate::observe::encoding::decode;
+use epaxos_core::control::request::Report;
+use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_core::observe::encoding::decode;
+use epaxos_protocol::id::ReplicaId;
 
 /// Serves the monitors of one replica.
 #[derive(Clone)]
@@ -167,7 +167,7 @@ fn to_messages(reports: impl IntoIterator<Item = Report>) -> Vec<MonitorReport> 
     events.collect()
 }
 
-/// The largest backlog of a monitor, in [`weight`](crate::observe::cluster_event::ClusterEvent::weight).
+/// The largest backlog of a monitor, in [`weight`](epaxos_core::observe::cluster_event::ClusterEvent::weight).
 /// The events of a backlog take memory in the process of the replica.
 const BACKLOG_MAX: u64 = 1 << 20;
 

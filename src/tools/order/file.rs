@@ -5,11 +5,11 @@ use std::collections::BTreeSet;
 use serde::Deserialize;
 use serde_json::Value;
 
-use crate::epaxos::attributes::{Attributes, Dependencies};
-use crate::epaxos::command::{Command, Key, Operation, Payload, RequestId};
-use crate::epaxos::id::{InstanceId, ParseIdError, REPLICAS_MAX, ReplicaId};
 use crate::files::fields::AnyCase;
 use crate::tools::order::Committed;
+use epaxos_protocol::attributes::{Attributes, Dependencies};
+use epaxos_protocol::command::{Command, Key, Operation, Payload, RequestId};
+use epaxos_protocol::id::{InstanceId, ParseIdError, REPLICAS_MAX, ReplicaId};
 
 /// An error in a committed log.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

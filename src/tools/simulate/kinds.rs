@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::sim::simulation::SimulationRun;
+use epaxos_core::sim::simulation::SimulationRun;
 
 /// The runs that violate one property after one recovery rule. Different bugs mostly differ in these.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

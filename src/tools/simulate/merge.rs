@@ -3,8 +3,8 @@
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
-use crate::observe::former_names::Named;
 use crate::tools::simulate::kinds::ViolationKind;
+use epaxos_core::observe::former_names::Named;
 
 /// The result of a search, as `sim --json` prints it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -5,13 +5,13 @@ use std::fmt::Write;
 use indicatif::HumanCount;
 use serde_json::{Map, Value, json};
 
-use crate::epaxos::event::Rule;
-use crate::observe::count::counted;
-use crate::observe::former_names::Named;
-use crate::sim::coverage::Coverage;
-use crate::sim::pairs::Forgetting;
 use crate::tools::simulate::kinds::ViolationKind;
 use crate::tools::simulate::{Failure, SearchReport};
+use epaxos_core::observe::count::counted;
+use epaxos_core::observe::former_names::Named;
+use epaxos_core::sim::coverage::Coverage;
+use epaxos_core::sim::pairs::Forgetting;
+use epaxos_protocol::event::Rule;
 
 impl SearchReport {
     /// Summarizes the result in one line.

@@ -1,17 +1,17 @@
 //! Executes commands while a replay is shown, on the simulated cluster.
 
-use crate::control::cluster::Cluster;
-use crate::control::stepwise::Stepwise;
-use crate::epaxos::id::ReplicaId;
-use crate::observe::cluster_event::ClusterEvent;
-use crate::script::grammar::ScriptCommand;
-use crate::script::session::Session;
-use crate::script::words::StepCount;
-use crate::sim::cluster::SimulatedCluster;
-use crate::timeline::tree::BranchId;
 use crate::tui::context::jobs::BackgroundJob;
 use crate::tui::context::jobs::BranchAdvance;
 use crate::tui::context::{Context, Severity};
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::control::stepwise::Stepwise;
+use epaxos_core::observe::cluster_event::ClusterEvent;
+use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::session::Session;
+use epaxos_core::script::words::StepCount;
+use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_core::timeline::tree::BranchId;
+use epaxos_protocol::id::ReplicaId;
 
 impl Context {
     /// Executes a command on the displayed replay. If the command has an effect, and the branch is

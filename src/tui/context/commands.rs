@@ -1,16 +1,16 @@
 //! Executes the key commands that act on the cluster, on the displayed time, and on the settings.
 
-use crate::epaxos::id::ReplicaId;
-use crate::observe::links::LinkId;
-use crate::observe::network::HeldBy;
-use crate::script::grammar::ScriptCommand;
-use crate::script::words::{MessageTerm, StepCount};
 use crate::tui::command::UiCommand;
 use crate::tui::context::faults::is_faulty;
 use crate::tui::context::{Context, Navigation, Severity};
 use crate::tui::effect::UiEffect;
 use crate::tui::keys::KeyContext;
 use crate::tui::timeline_command::{Destination, TimelineCommand};
+use epaxos_core::observe::links::LinkId;
+use epaxos_core::observe::network::HeldBy;
+use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::words::{MessageTerm, StepCount};
+use epaxos_protocol::id::ReplicaId;
 
 impl Context {
     /// Executes a command of the shared state. Returns false for all other commands.

@@ -1,12 +1,12 @@
 //! Lists the branches, and compares two of them side by side.
 
-use crate::observe::count::counted;
-use crate::timeline::compare::{Comparison, ComparisonRow, compare};
-use crate::timeline::tree::BranchId;
 use crate::tui::area;
 use crate::tui::context::Context;
 use crate::tui::draw::text;
 use crate::tui::timeline_command::TimelineCommand;
+use epaxos_core::observe::count::counted;
+use epaxos_core::timeline::compare::{Comparison, ComparisonRow, compare};
+use epaxos_core::timeline::tree::BranchId;
 
 impl Context {
     /// Lists all branches.
@@ -53,7 +53,7 @@ impl Context {
         for branch in [one, other] {
             ends.push(run_tree.at(branch, u64::MAX).map_err(|error| error.to_string())?);
         }
-        let views = [0, 1].map(|run| crate::control::cluster::Cluster::view(&ends[run]));
+        let views = [0, 1].map(|run| epaxos_core::control::cluster::Cluster::view(&ends[run]));
         let comparison = compare(views);
         let names = [one, other].map(|id: BranchId| {
             run_tree.get(id).map_or_else(String::new, |branch| branch.name.clone())

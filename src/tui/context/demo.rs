@@ -3,9 +3,9 @@
 
 use std::time::Duration;
 
-use crate::epaxos::id::{InstanceId, ReplicaId};
-use crate::script::grammar::ScriptCommand;
 use crate::tui::context::{Context, Severity};
+use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_protocol::id::{InstanceId, ReplicaId};
 
 /// The state of the demo.
 #[derive(Clone, Debug, Default)]

@@ -3,9 +3,9 @@
 
 use std::time::Duration;
 
-use crate::epaxos::command::Key;
-use crate::epaxos::id::ReplicaId;
-use crate::observe::view::{ReplicaView, View};
+use epaxos_core::observe::view::{ReplicaView, View};
+use epaxos_protocol::command::Key;
+use epaxos_protocol::id::ReplicaId;
 
 /// The keys and digests of the stores.
 #[derive(Clone, Debug, Default)]

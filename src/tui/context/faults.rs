@@ -1,7 +1,7 @@
 //! The faults of links, as the network conditions describe them.
 
-use crate::observe::links::LinkId;
-use crate::observe::network::NetworkConditions;
+use epaxos_core::observe::links::LinkId;
+use epaxos_core::observe::network::NetworkConditions;
 
 /// Whether a link has a fault: a cut, losses, duplicates or delays.
 pub fn is_faulty(conditions: &NetworkConditions, link: LinkId) -> bool {

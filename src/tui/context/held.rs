@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use crate::epaxos::id::ReplicaId;
-use crate::observe::links::LinkId;
-use crate::observe::view::View;
+use epaxos_core::observe::links::LinkId;
+use epaxos_core::observe::view::View;
+use epaxos_protocol::id::ReplicaId;
 
 /// The number of held messages.
 #[derive(Clone, Debug, Default)]

@@ -2,19 +2,19 @@
 
 use std::time::Duration;
 
-use crate::control::cluster::Cluster;
-use crate::control::free_run::{self, FREE_RUN_MAX};
-use crate::control::stepwise::{Stepwise, TimedEvent};
-use crate::epaxos::id::ReplicaId;
-use crate::epaxos::time::Time;
-use crate::observe::count::counted;
-use crate::timeline::goal::Goal;
-use crate::timeline::tree::{Branch, BranchId, Seek};
-use crate::timeline::what_if::WhatIf;
 use crate::tui::context::run_until::RunUntil;
 use crate::tui::context::schedule_search::ActiveSearch;
 use crate::tui::context::{Context, Severity};
 use crate::tui::timeline_command::TimelineCommand;
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::control::free_run::{self, FREE_RUN_MAX};
+use epaxos_core::control::stepwise::{Stepwise, TimedEvent};
+use epaxos_core::observe::count::counted;
+use epaxos_core::timeline::goal::Goal;
+use epaxos_core::timeline::tree::{Branch, BranchId, Seek};
+use epaxos_core::timeline::what_if::WhatIf;
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::time::Time;
 
 /// Background work on the displayed run.
 #[derive(Debug, Default)]

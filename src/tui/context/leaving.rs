@@ -1,12 +1,12 @@
 //! The end of the monitor. Replicas in other processes continue without it, under the conditions that
 //! it leaves behind.
 
-use crate::observe::count::counted;
-use crate::observe::network::NetworkConditions;
-use crate::observe::view::View;
-use crate::timeline::saved_run::SavedRun;
 use crate::tui::context::{Context, Severity, ShownCluster};
 use crate::tui::effect::UiEffect;
+use epaxos_core::observe::count::counted;
+use epaxos_core::observe::network::NetworkConditions;
+use epaxos_core::observe::view::View;
+use epaxos_core::timeline::saved_run::SavedRun;
 
 impl Context {
     /// Returns whether the monitor saves this run when it ends. The data of other clusters stays

@@ -1,10 +1,10 @@
 //! How much of the dependency graph around the selected instance the monitor shows.
 
-use crate::epaxos::id::{InstanceId, ReplicaId};
-use crate::observe::view::View;
 use crate::tui::draw::graph::paint::as_text;
 use crate::tui::draw::graph::picture::{GraphPicture, PictureAnchor, PictureRequest};
 use crate::tui::draw::graph::window::{ZOOM, ZOOM_MAX};
+use epaxos_core::observe::view::View;
+use epaxos_protocol::id::{InstanceId, ReplicaId};
 
 /// The part of the dependency graph around the selected instance.
 #[derive(Clone, Debug, Default)]

@@ -1,10 +1,10 @@
 //! Keeps the message about a failed command true while replicas fail and return: it suggests a replica
 //! that is up, and goes when the cause is over.
 
-use crate::epaxos::id::ReplicaId;
-use crate::epaxos::quorum::ReplicaSet;
-use crate::observe::view::View;
 use crate::tui::draw::text::listed;
+use epaxos_core::observe::view::View;
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::quorum::ReplicaSet;
 
 /// A failure that an unavailable replica may have caused.
 #[derive(Debug)]

@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
-use crate::epaxos::id::ReplicaId;
-use crate::observe::log::EntryId;
-use crate::script::grammar::ScriptCommand;
-use crate::script::words::DupTarget;
 use crate::tui::command::UiCommand;
 use crate::tui::context::{Context, Navigation, Severity};
 use crate::tui::keys::KeyContext;
+use epaxos_core::observe::log::EntryId;
+use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::words::DupTarget;
+use epaxos_protocol::id::ReplicaId;
 
 /// The playback: automatic steps at a fixed rate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,11 +1,11 @@
 //! Predicts the effect of the selected message or timer.
 
-use crate::control::pending_input::PendingInput;
-use crate::control::request::ScriptResult;
-use crate::script::grammar::ScriptCommand;
-use crate::script::session::ScriptRequest;
 use crate::tui::context::Context;
 use crate::tui::effect::UiEffect;
+use epaxos_core::control::pending_input::PendingInput;
+use epaxos_core::control::request::ScriptResult;
+use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::session::ScriptRequest;
 
 /// The prediction for the selected message or timer.
 #[derive(Clone, Debug, Default)]

@@ -1,12 +1,12 @@
 //! Questions about the selection, and their answers: the selected question and the selected clause.
 
-use crate::epaxos::id::{InstanceId, MessageId, ReplicaId};
-use crate::explain::answer::Answer;
-use crate::explain::explain;
-use crate::explain::question::{About, Question};
-use crate::observe::log::EntryId;
 use crate::tui::command::Movement;
 use crate::tui::context::{Context, Navigation, Severity};
+use epaxos_core::explain::answer::Answer;
+use epaxos_core::explain::explain;
+use epaxos_core::explain::question::{About, Question};
+use epaxos_core::observe::log::EntryId;
+use epaxos_protocol::id::{InstanceId, MessageId, ReplicaId};
 
 /// The selected question and clause.
 #[derive(Clone, Copy, Debug, Default)]

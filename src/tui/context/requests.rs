@@ -2,23 +2,23 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use crate::control::cluster::ProposalResult;
-use crate::control::load::is_of_load;
-use crate::control::request::Report;
-use crate::control::request::ScriptResult;
-use crate::epaxos::command::{Command, Outcome};
-use crate::epaxos::event::Event;
-use crate::epaxos::id::ReplicaId;
-use crate::observe::cluster_event::ClusterEvent;
-use crate::observe::cluster_event::StepInput;
-use crate::observe::log::instance_of;
-use crate::script::grammar::{BatchWord, ScriptCommand};
-use crate::script::load::LoadWord;
-use crate::script::session;
 use crate::tui::context::outage::Outage;
 use crate::tui::context::preview::Preview;
 use crate::tui::context::{Context, Navigation, Severity, ShownCluster};
 use crate::tui::prompt_command;
+use epaxos_core::control::cluster::ProposalResult;
+use epaxos_core::control::load::is_of_load;
+use epaxos_core::control::request::Report;
+use epaxos_core::control::request::ScriptResult;
+use epaxos_core::observe::cluster_event::ClusterEvent;
+use epaxos_core::observe::cluster_event::StepInput;
+use epaxos_core::observe::log::instance_of;
+use epaxos_core::script::grammar::{BatchWord, ScriptCommand};
+use epaxos_core::script::load::LoadWord;
+use epaxos_core::script::session;
+use epaxos_protocol::command::{Command, Outcome};
+use epaxos_protocol::event::Event;
+use epaxos_protocol::id::ReplicaId;
 
 /// The commands on their way to the live cluster.
 #[derive(Debug, Default)]

@@ -1,16 +1,16 @@
 //! The command `until`: runs the live cluster or a branch until it reaches a goal.
 
-use crate::control::request::ScriptResult;
-use crate::observe::network::HeldBy;
-use crate::observe::view::{BreakpointHit, View};
-use crate::script::grammar::{ParseError, ScriptCommand};
-use crate::script::session::ScriptRequest;
-use crate::script::words::StepCount;
-use crate::timeline::goal::Goal;
 use crate::tui::context::jobs::BranchAdvance;
 use crate::tui::context::schedule_search::already_met_message;
 use crate::tui::context::{Checks, Context, Severity};
 use crate::tui::effect::UiEffect;
+use epaxos_core::control::request::ScriptResult;
+use epaxos_core::observe::network::HeldBy;
+use epaxos_core::observe::view::{BreakpointHit, View};
+use epaxos_core::script::grammar::{ParseError, ScriptCommand};
+use epaxos_core::script::session::ScriptRequest;
+use epaxos_core::script::words::StepCount;
+use epaxos_core::timeline::goal::Goal;
 
 /// A run of the live cluster until it reaches a goal.
 #[derive(Clone, Debug)]
@@ -65,7 +65,7 @@ impl Context {
         if goal.is_breakpoint() {
             breakpoint = ScriptCommand::parse(&format!("break {words}")).map_err(sentence)?;
             if let Some(ScriptCommand::Break { terms }) = &breakpoint {
-                let wanted = crate::script::words::BreakpointTerm::together(terms);
+                let wanted = epaxos_core::script::words::BreakpointTerm::together(terms);
                 let own = !self.view.conditions.breakpoints.contains(&wanted);
                 unbreak = own.then(|| ScriptCommand::Unbreak { terms: terms.clone() });
             }

@@ -3,14 +3,14 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use crate::control::cluster::Cluster;
-use crate::observe::count::counted;
-use crate::timeline::goal::Goal;
-use crate::timeline::search::{ScheduleSearch, SearchOutcome};
-use crate::timeline::tree::BranchId;
 use crate::tui::context::{Context, Severity};
 use crate::tui::effect::UiEffect;
 use crate::tui::timeline_command::TimelineCommand;
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::observe::count::counted;
+use epaxos_core::timeline::goal::Goal;
+use epaxos_core::timeline::search::{ScheduleSearch, SearchOutcome};
+use epaxos_core::timeline::tree::BranchId;
 
 /// A search that runs outside the screen.
 #[derive(Clone, Debug)]

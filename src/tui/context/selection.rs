@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use crate::control::pending_input::PendingInput;
-use crate::epaxos::id::{InstanceId, MessageId, ReplicaId};
-use crate::observe::in_flight::Flight;
-use crate::observe::log::{Entry, EntryId};
-use crate::observe::trace::TraceLine;
-use crate::observe::view::View;
+use epaxos_core::control::pending_input::PendingInput;
+use epaxos_core::observe::in_flight::Flight;
+use epaxos_core::observe::log::{Entry, EntryId};
+use epaxos_core::observe::trace::TraceLine;
+use epaxos_core::observe::view::View;
+use epaxos_protocol::id::{InstanceId, MessageId, ReplicaId};
 
 /// The selected items.
 #[derive(Clone, Debug)]

@@ -3,23 +3,23 @@
 
 use std::collections::BTreeMap;
 
-use crate::control::cluster::Cluster;
-use crate::control::stepwise::Stepwise;
-use crate::control::stepwise::next_to_deliver;
-use crate::observe::cluster_event::{ClusterConfig, ClusterEvent};
-use crate::observe::count::counted;
-use crate::observe::log::EntryId;
-use crate::observe::log::proposed_instance;
-use crate::observe::replay_step::ReplayInput;
-use crate::observe::view::{BreakpointHit, View};
-use crate::script::session::Session;
-use crate::sim::cluster::SimulatedCluster;
-use crate::timeline::tree::{Branch, BranchId, RunTree};
-use crate::timeline::what_if::StepChange;
 use crate::tui::context::jobs::AfterSeek;
 use crate::tui::context::{Checks, Context, Navigation, Selection, Severity};
 use crate::tui::effect::UiEffect;
 use crate::tui::timeline_command::{Destination, TimelineCommand};
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::control::stepwise::Stepwise;
+use epaxos_core::control::stepwise::next_to_deliver;
+use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent};
+use epaxos_core::observe::count::counted;
+use epaxos_core::observe::log::EntryId;
+use epaxos_core::observe::log::proposed_instance;
+use epaxos_core::observe::replay_step::ReplayInput;
+use epaxos_core::observe::view::{BreakpointHit, View};
+use epaxos_core::script::session::Session;
+use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_core::timeline::tree::{Branch, BranchId, RunTree};
+use epaxos_core::timeline::what_if::StepChange;
 
 /// The run, its branches, and the displayed position.
 pub struct Timeline {
@@ -353,7 +353,7 @@ impl Context {
         }
         let (_, at) = self.timeline.position();
         let sentence = at.checked_sub(1).and_then(|last| self.view.log.get(last));
-        let sentence = sentence.map(|entry| crate::explain::sentence(&self.view, entry));
+        let sentence = sentence.map(|entry| epaxos_core::explain::sentence(&self.view, entry));
         let sentence = sentence.unwrap_or_else(|| "before the first step".to_owned());
         self.notify(sentence, Severity::Plain);
         self.navigate(Navigation::LastStep);

@@ -1,11 +1,11 @@
 //! Executes the commands that the user types at the prompt, as far as they concern the shared state.
 
-use crate::epaxos::id::ReplicaId;
-use crate::script::grammar::ScriptCommand;
 use crate::tui::context::{Context, Navigation, Severity};
 use crate::tui::effect::UiEffect;
 use crate::tui::glossary;
 use crate::tui::prompt_command::ScreenCommand;
+use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_protocol::id::ReplicaId;
 
 impl Context {
     /// Executes a typed script command, or returns why it is invalid.

@@ -1,8 +1,8 @@
 //! What the user looks at, so that the monitor can take back a key that was meant as a letter.
 
-use crate::timeline::tree::BranchId;
 use crate::tui::context::selection::Selection;
 use crate::tui::context::{Context, Navigation};
+use epaxos_core::timeline::tree::BranchId;
 
 /// The displayed position and the selection.
 pub struct Viewpoint {

@@ -3,11 +3,11 @@
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
-use crate::explain::answer::Answer;
 use crate::tui::command::{Movement, UiCommand};
 use crate::tui::context::Context;
 use crate::tui::draw::text;
 use crate::tui::keys::KeyContext;
+use epaxos_core::explain::answer::Answer;
 
 /// Returns the question and its answer in lines of at most `columns`. If they exceed `rows`, the
 /// first lines are omitted so that the selected clause is visible.

@@ -2,14 +2,14 @@
 
 use ratatui::text::Line;
 
-use crate::epaxos::attributes::Dependencies;
-use crate::epaxos::id::InstanceId;
-use crate::observe::view::View;
 use crate::tui::context::Context;
 use crate::tui::context::neighbourhood::observer;
 use crate::tui::draw::graph::paint::as_text;
 use crate::tui::draw::graph::picture::SIZE_MAX;
 use crate::tui::draw::text;
+use epaxos_core::observe::view::View;
+use epaxos_protocol::attributes::Dependencies;
+use epaxos_protocol::id::InstanceId;
 
 /// Formats dependencies for a table. One word replaces the rows that end with an instance that all
 /// running replicas have truncated: every new instance has such rows, and they would hide its conflicts.

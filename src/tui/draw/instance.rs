@@ -1,7 +1,7 @@
 //! An instance as plain text, for the clipboard.
 
-use crate::epaxos::id::{InstanceId, ReplicaId};
-use crate::observe::view::View;
+use epaxos_core::observe::view::View;
+use epaxos_protocol::id::{InstanceId, ReplicaId};
 
 /// Returns an instance with its state at each replica, one replica a line. None if no replica knows
 /// the instance.

@@ -5,9 +5,9 @@ use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Clear;
 
-use crate::epaxos::instance::Phase;
 use crate::tui::draw::phases::COUNTED;
 use crate::tui::theme::Theme;
+use epaxos_protocol::instance::Phase;
 
 /// Draws a legend at the right end of the lower edge, if it fits.
 pub fn render(frame: &mut Frame, area: Rect, legend: Line) {

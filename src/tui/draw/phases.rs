@@ -4,12 +4,12 @@
 use ratatui::style::Style;
 use ratatui::text::Span;
 
-use crate::epaxos::id::ReplicaId;
-use crate::epaxos::instance::Phase;
-use crate::epaxos::message::MessageKind;
 use crate::tui::context::Context;
 use crate::tui::draw::text::{brief, number};
 use crate::tui::theme::Theme;
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::instance::Phase;
+use epaxos_protocol::message::MessageKind;
 
 /// The phases with a column each.
 pub const COUNTED: [Phase; 4] =

@@ -1,12 +1,12 @@
 //! The reasons for the states of instances and replicas, in words.
 
-use crate::epaxos::command::Payload;
-use crate::epaxos::event::{Cause, SlowPathReason};
-use crate::epaxos::id::ReplicaId;
-use crate::epaxos::instance::Phase;
-use crate::observe::view::{InstanceView, View};
 use crate::tui::context::Context;
 use crate::tui::context::neighbourhood::observer;
+use epaxos_core::observe::view::{InstanceView, View};
+use epaxos_protocol::command::Payload;
+use epaxos_protocol::event::{Cause, SlowPathReason};
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::instance::Phase;
 
 /// Returns the reason for the state of the selected instance in one sentence.
 pub fn in_short(cx: &Context) -> Option<String> {

@@ -7,9 +7,9 @@ use ratatui::text::Span;
 use unicode_segmentation::UnicodeSegmentation;
 use unicode_width::UnicodeWidthStr;
 
-use crate::epaxos::message::Message;
-use crate::epaxos::quorum::ReplicaSet;
 use crate::tui::glyphs;
+use epaxos_protocol::message::Message;
+use epaxos_protocol::quorum::ReplicaSet;
 
 /// Returns the number of terminal columns that a text takes.
 pub fn width(text: &str) -> usize {

@@ -4,7 +4,6 @@ use std::fmt;
 
 use ratatui::crossterm::event::KeyEvent;
 
-use crate::script::grammar::ScriptCommand;
 use crate::tui::command::{Movement, UiCommand};
 use crate::tui::context::Context;
 use crate::tui::draw::text;
@@ -12,6 +11,7 @@ use crate::tui::keys::KeyContext;
 use crate::tui::list::ListState;
 use crate::tui::prompt::Prompt;
 use crate::tui::prompt_command::usages;
+use epaxos_core::script::grammar::ScriptCommand;
 
 /// The open palette.
 #[derive(Clone, Debug)]

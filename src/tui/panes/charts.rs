@@ -12,7 +12,6 @@ use ratatui::symbols::Marker;
 use ratatui::text::Line;
 use ratatui::widgets::{Axis, Bar, BarChart, Chart, Dataset, GraphType};
 
-use crate::epaxos::instance::Path;
 use crate::tui::area::take_top;
 use crate::tui::command::UiCommand;
 use crate::tui::context::{Context, ShownCluster};
@@ -20,6 +19,7 @@ use crate::tui::draw::{framed, text};
 use crate::tui::keys::KeyContext;
 use crate::tui::pane::{Pane, Placement};
 use crate::tui::panes::charts::series::{Second, Series};
+use epaxos_protocol::instance::Path;
 
 /// The pane.
 #[derive(Clone, Debug, Default)]

@@ -4,9 +4,6 @@ use ratatui::Frame;
 use ratatui::layout::Position;
 use ratatui::text::{Line, Span};
 
-use crate::check::{Property, Violation};
-use crate::observe::count::counted;
-use crate::observe::fields::EventFields;
 use crate::tui::area::take_bottom;
 use crate::tui::command::UiCommand;
 use crate::tui::context::checks::PropertyStatus;
@@ -18,6 +15,9 @@ use crate::tui::keys::KeyContext;
 use crate::tui::keys::table::{ENTER, TableRow, bind};
 use crate::tui::list::ListState;
 use crate::tui::pane::{Handled, ListFilter, Pane, Placement};
+use epaxos_core::check::{Property, Violation};
+use epaxos_core::observe::count::counted;
+use epaxos_core::observe::fields::EventFields;
 
 const CONTEXT: KeyContext = KeyContext::Pane("checks");
 

@@ -7,14 +7,6 @@ use ratatui::Frame;
 use ratatui::layout::Position;
 use ratatui::text::Line;
 
-use crate::epaxos::command::{Client, Command};
-use crate::epaxos::event;
-use crate::epaxos::id::ReplicaId;
-use crate::epaxos::time::Time;
-use crate::observe::cluster_event::{Effect, StepInput};
-use crate::observe::count::counted;
-use crate::observe::fields::EventFields;
-use crate::observe::log::{Entry, EntryId};
 use crate::tui::area::take_top;
 use crate::tui::command::UiCommand;
 use crate::tui::context::Context;
@@ -23,6 +15,14 @@ use crate::tui::draw::{draw_lines, framed, row_of, text};
 use crate::tui::glyphs;
 use crate::tui::list::ListState;
 use crate::tui::pane::{Handled, ListFilter, Pane, Placement};
+use epaxos_core::observe::cluster_event::{Effect, StepInput};
+use epaxos_core::observe::count::counted;
+use epaxos_core::observe::fields::EventFields;
+use epaxos_core::observe::log::{Entry, EntryId};
+use epaxos_protocol::command::{Client, Command};
+use epaxos_protocol::event;
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::time::Time;
 
 /// The list of clients.
 #[derive(Clone, Debug, Default)]

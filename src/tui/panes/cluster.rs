@@ -13,10 +13,6 @@ use ratatui::text::{Line, Span};
 use ratatui::widgets::Clear;
 use ratatui::widgets::canvas::{self, Canvas};
 
-use crate::epaxos::id::ReplicaId;
-use crate::epaxos::message::MessageKind;
-use crate::observe::links::LinkId;
-use crate::observe::topology::Topology;
 use crate::tui::command::UiCommand;
 use crate::tui::context::Context;
 use crate::tui::context::selection::FocusedItem;
@@ -28,6 +24,10 @@ use crate::tui::keys::table::{ENTER, TableRow, bind};
 use crate::tui::pane::{Handled, Pane, Placement};
 use crate::tui::panes::cluster::places::{Point, between};
 use crate::tui::panes::cluster::traffic::{CUT, Marker, MovingMessages};
+use epaxos_core::observe::links::LinkId;
+use epaxos_core::observe::topology::Topology;
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::message::MessageKind;
 
 const CONTEXT: KeyContext = KeyContext::Pane("cluster");
 

@@ -6,9 +6,6 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 
-use crate::epaxos::id::ReplicaId;
-use crate::epaxos::message::MessageKind;
-use crate::observe::counters::Counters;
 use crate::tui::command::UiCommand;
 use crate::tui::context::{Context, Ticked};
 use crate::tui::draw::phases::kind_style;
@@ -17,6 +14,9 @@ use crate::tui::draw::{COPIED_COLUMNS, COPIED_ROWS, draw_lines, framed, plain};
 use crate::tui::glyphs;
 use crate::tui::list::ListState;
 use crate::tui::pane::{Handled, Pane, Placement};
+use epaxos_core::observe::counters::Counters;
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::message::MessageKind;
 
 /// A number for each kind of message.
 type ByKind = [u64; MessageKind::ALL.len()];

@@ -7,13 +7,6 @@ use ratatui::Frame;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
-use crate::epaxos::attributes::Attributes;
-use crate::epaxos::event::{Cause, Event};
-use crate::epaxos::id::{InstanceId, ReplicaId};
-use crate::epaxos::instance::Phase;
-use crate::explain::explain;
-use crate::explain::question::Question;
-use crate::observe::view::InstanceView;
 use crate::tui::command::UiCommand;
 use crate::tui::context::Context;
 use crate::tui::context::neighbourhood::observer;
@@ -22,6 +15,13 @@ use crate::tui::draw::text::{cell, column, number, whole};
 use crate::tui::draw::{dependencies, draw_lines, framed, instance, reason, text};
 use crate::tui::list::ListState;
 use crate::tui::pane::{Handled, Pane, Placement};
+use epaxos_core::explain::explain;
+use epaxos_core::explain::question::Question;
+use epaxos_core::observe::view::InstanceView;
+use epaxos_protocol::attributes::Attributes;
+use epaxos_protocol::event::{Cause, Event};
+use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::instance::Phase;
 
 /// The pane with the selected instance.
 #[derive(Clone, Debug, Default)]

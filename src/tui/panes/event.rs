@@ -6,22 +6,22 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::Line;
 
-use crate::control::pending_input::PendingInput;
-use crate::epaxos::event::{Event, StatusChange};
-use crate::epaxos::instance::Phase;
-use crate::epaxos::message::Envelope;
-use crate::observe::causality::CausalOrder;
-use crate::observe::cluster_event::{Effect, StepInput};
-use crate::observe::count::counted;
-use crate::observe::in_flight::Flight;
-use crate::observe::log::{Entry, EntryId};
-use crate::observe::network::HeldBy;
 use crate::tui::command::UiCommand;
 use crate::tui::context::Context;
 use crate::tui::context::selection::{FocusedItem, SelectedEvent};
 use crate::tui::draw::{draw_lines, framed, text};
 use crate::tui::list::ListState;
 use crate::tui::pane::{Handled, Pane, Placement};
+use epaxos_core::control::pending_input::PendingInput;
+use epaxos_core::observe::causality::CausalOrder;
+use epaxos_core::observe::cluster_event::{Effect, StepInput};
+use epaxos_core::observe::count::counted;
+use epaxos_core::observe::in_flight::Flight;
+use epaxos_core::observe::log::{Entry, EntryId};
+use epaxos_core::observe::network::HeldBy;
+use epaxos_protocol::event::{Event, StatusChange};
+use epaxos_protocol::instance::Phase;
+use epaxos_protocol::message::Envelope;
 
 /// The description of the selected event.
 ///

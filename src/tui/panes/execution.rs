@@ -16,11 +16,6 @@ use ratatui::Frame;
 use ratatui::layout::Position;
 use ratatui::text::{Line, Span};
 
-use crate::check::Property;
-use crate::epaxos::id::{InstanceId, ReplicaId};
-use crate::epaxos::instance::Phase;
-use crate::observe::count::counted;
-use crate::observe::view::View;
 use crate::tui::area::{take_bottom, take_top};
 use crate::tui::command::UiCommand;
 use crate::tui::context::checks::PropertyStatus;
@@ -35,6 +30,11 @@ use crate::tui::keys::table::{ENTER, TableRow, bind};
 use crate::tui::pane::{Handled, ListFilter, Pane, Placement};
 use crate::tui::panes::execution::lanes::DependencyLanes;
 use crate::tui::panes::execution::list::ExecutionList;
+use epaxos_core::check::Property;
+use epaxos_core::observe::count::counted;
+use epaxos_core::observe::view::View;
+use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::instance::Phase;
 
 const CONTEXT: KeyContext = KeyContext::Pane("execution");
 

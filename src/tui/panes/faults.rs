@@ -24,10 +24,6 @@ use ratatui::layout::Position;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
-use crate::epaxos::id::ReplicaId;
-use crate::observe::links::{Delay, LinkId};
-use crate::script::grammar::ScriptCommand;
-use crate::script::words::{DupTarget, ScopeWord};
 use crate::tui::area::{take_bottom, take_top};
 use crate::tui::command::{Movement, UiCommand};
 use crate::tui::context::faults::is_faulty;
@@ -40,6 +36,10 @@ use crate::tui::pane::{Handled, Pane, Placement};
 use crate::tui::panes::faults::keys::CONTEXT;
 use crate::tui::panes::faults::matrix::LinkMatrix;
 use crate::tui::theme::Theme;
+use epaxos_core::observe::links::{Delay, LinkId};
+use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::words::{DupTarget, ScopeWord};
+use epaxos_protocol::id::ReplicaId;
 
 /// The matrix of links and replicas.
 #[derive(Clone, Debug)]

@@ -8,13 +8,6 @@ use ratatui::Frame;
 use ratatui::layout::Position;
 use ratatui::text::{Line, Span};
 
-use crate::epaxos::id::{InstanceId, ReplicaId};
-use crate::epaxos::instance::Phase;
-use crate::epaxos::message::MessageKind;
-use crate::observe::component_search::ComponentSearch;
-use crate::observe::edges::depends;
-use crate::observe::network::HeldBy;
-use crate::observe::view::View;
 use crate::tui::command::{Movement, UiCommand};
 use crate::tui::context::Context;
 use crate::tui::context::selection::FocusedItem;
@@ -25,6 +18,13 @@ use crate::tui::keys::table::{ENTER, LEFT, RIGHT, TableRow, bind, char};
 use crate::tui::pane::{Handled, Pane, Placement};
 use crate::tui::panes::graph::diagram::GraphDiagram;
 use crate::tui::panes::graph::state::{GraphState, GraphView};
+use epaxos_core::observe::component_search::ComponentSearch;
+use epaxos_core::observe::edges::depends;
+use epaxos_core::observe::network::HeldBy;
+use epaxos_core::observe::view::View;
+use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::instance::Phase;
+use epaxos_protocol::message::MessageKind;
 
 const CONTEXT: KeyContext = KeyContext::Pane("graph");
 

@@ -9,8 +9,6 @@ use ratatui::Frame;
 use ratatui::layout::Position;
 use ratatui::text::{Line, Span};
 
-use crate::epaxos::id::{InstanceId, ReplicaId};
-use crate::epaxos::instance::Phase;
 use crate::tui::area::{SizeClass, take_top};
 use crate::tui::command::{Movement, UiCommand};
 use crate::tui::context::selection::FocusedItem;
@@ -22,6 +20,8 @@ use crate::tui::keys::KeyContext;
 use crate::tui::keys::table::{ENTER, RIGHT, TableRow, bind};
 use crate::tui::pane::{Handled, ListFilter, Pane, Placement};
 use crate::tui::panes::instances::grid::{lead, width};
+use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::instance::Phase;
 
 const CONTEXT: KeyContext = KeyContext::Pane("instances");
 

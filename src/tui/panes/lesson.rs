@@ -7,9 +7,6 @@ mod page;
 use ratatui::Frame;
 use ratatui::layout::Position;
 
-use crate::lesson::side_pane::SidePane;
-use crate::lesson::{Lesson, LessonError, LessonQuestion};
-use crate::observe::cluster_event::ClusterConfig;
 use crate::tui::command::{Movement, UiCommand};
 use crate::tui::context::{Context, Navigation, Severity};
 use crate::tui::draw::{COPIED_COLUMNS, plain};
@@ -18,6 +15,9 @@ use crate::tui::keys::table::{ENTER, LEFT, RIGHT, TableRow, bind, char};
 use crate::tui::list::ListState;
 use crate::tui::pane::{Handled, Pane, Placement};
 use crate::tui::panes::lesson::active::ActiveLesson;
+use epaxos_core::lesson::side_pane::SidePane;
+use epaxos_core::lesson::{Lesson, LessonError, LessonQuestion};
+use epaxos_core::observe::cluster_event::ClusterConfig;
 
 const CONTEXT: KeyContext = KeyContext::Pane("lesson");
 

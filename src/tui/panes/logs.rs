@@ -8,9 +8,6 @@ use ratatui::Frame;
 use ratatui::layout::{Position, Rect};
 use ratatui::text::{Line, Span};
 
-use crate::epaxos::id::{InstanceId, ReplicaId};
-use crate::epaxos::quorum::ReplicaSet;
-use crate::observe::view::{InstanceView, ReplicaView};
 use crate::tui::area::take_top;
 use crate::tui::command::{Movement, UiCommand};
 use crate::tui::context::selection::FocusedItem;
@@ -23,6 +20,9 @@ use crate::tui::keys::table::{ENTER, RIGHT, TableRow, bind};
 use crate::tui::pane::{Handled, Pane, Placement};
 use crate::tui::panes::logs::column::{Column, tops};
 use crate::tui::panes::logs::entry::Form;
+use epaxos_core::observe::view::{InstanceView, ReplicaView};
+use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::quorum::ReplicaSet;
 
 const CONTEXT: KeyContext = KeyContext::Pane("logs");
 

@@ -7,13 +7,6 @@ use ratatui::layout::Position;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
-use crate::epaxos::id::ReplicaId;
-use crate::epaxos::message::Message;
-use crate::observe::count::counted;
-use crate::observe::in_flight::Flight;
-use crate::observe::network::HeldBy;
-use crate::script::grammar::ScriptCommand;
-use crate::script::words::{DupTarget, MessageTerm};
 use crate::tui::area::{SizeClass, take_top};
 use crate::tui::command::UiCommand;
 use crate::tui::context::selection::FocusedItem;
@@ -26,6 +19,13 @@ use crate::tui::keys::KeyContext;
 use crate::tui::keys::table::{ENTER, TableRow, bind, char};
 use crate::tui::pane::{Handled, ListFilter, Pane, Placement};
 use crate::tui::panes::messages::deliverables::{Deliverable, Deliverables};
+use epaxos_core::observe::count::counted;
+use epaxos_core::observe::in_flight::Flight;
+use epaxos_core::observe::network::HeldBy;
+use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::words::{DupTarget, MessageTerm};
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::message::Message;
 
 const CONTEXT: KeyContext = KeyContext::Pane("messages");
 

@@ -7,10 +7,6 @@ use ratatui::Frame;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
-use crate::epaxos::event::{Reason, Rule};
-use crate::epaxos::message::MessageKind;
-use crate::observe::count::counted;
-use crate::observe::counters::Counters;
 use crate::tui::command::UiCommand;
 use crate::tui::context::{Context, Ticked};
 use crate::tui::draw::text::{cell, number};
@@ -20,6 +16,10 @@ use crate::tui::list::ListState;
 use crate::tui::pane::{Handled, Pane, Placement};
 use crate::tui::panes::metrics::rate::Rate;
 use crate::tui::theme::Theme;
+use epaxos_core::observe::count::counted;
+use epaxos_core::observe::counters::Counters;
+use epaxos_protocol::event::{Reason, Rule};
+use epaxos_protocol::message::MessageKind;
 
 /// The pane.
 #[derive(Clone, Debug, Default)]

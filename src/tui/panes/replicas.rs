@@ -4,10 +4,6 @@ use ratatui::Frame;
 use ratatui::layout::Position;
 use ratatui::text::{Line, Span};
 
-use crate::epaxos::id::ReplicaId;
-use crate::epaxos::instance::Phase;
-use crate::explain::answer::ClauseLink;
-use crate::observe::view::ReplicaView;
 use crate::tui::area::take_top;
 use crate::tui::command::UiCommand;
 use crate::tui::context::selection::FocusedItem;
@@ -20,6 +16,10 @@ use crate::tui::keys::KeyContext;
 use crate::tui::keys::table::{ENTER, TableRow, bind};
 use crate::tui::list::ListState;
 use crate::tui::pane::{Handled, Pane, Placement};
+use epaxos_core::explain::answer::ClauseLink;
+use epaxos_core::observe::view::ReplicaView;
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::instance::Phase;
 
 const CONTEXT: KeyContext = KeyContext::Pane("replicas");
 

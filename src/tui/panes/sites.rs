@@ -5,18 +5,18 @@ use std::time::Duration;
 use ratatui::Frame;
 use ratatui::text::{Line, Span};
 
-use crate::epaxos::id::ReplicaId;
-use crate::epaxos::instance::Path;
-use crate::epaxos::round_trips::QuorumOrder;
-use crate::observe::count::counted;
-use crate::observe::network::NetworkConditions;
-use crate::observe::topology::{ClosedForm, Topology};
-use crate::observe::view::View;
-use crate::script::topology::table;
 use crate::tui::area::take_bottom;
 use crate::tui::context::Context;
 use crate::tui::draw::{draw_lines, framed, plain, text};
 use crate::tui::pane::{Pane, Placement};
+use epaxos_core::observe::count::counted;
+use epaxos_core::observe::network::NetworkConditions;
+use epaxos_core::observe::topology::{ClosedForm, Topology};
+use epaxos_core::observe::view::View;
+use epaxos_core::script::topology::table;
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::instance::Path;
+use epaxos_protocol::round_trips::QuorumOrder;
 
 /// The pane.
 #[derive(Clone, Debug, Default)]

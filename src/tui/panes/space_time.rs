@@ -24,15 +24,6 @@ use std::collections::BTreeSet;
 use ratatui::Frame;
 use ratatui::layout::Position;
 
-use crate::control::pending_input::PendingInput;
-use crate::epaxos::id::InstanceId;
-use crate::explain::answer::ClauseLink;
-use crate::export::space_time::DiagramPart;
-use crate::observe::count::counted;
-use crate::observe::log::instance_of;
-use crate::observe::view::View;
-use crate::script::grammar::ScriptCommand;
-use crate::script::words::{DupTarget, MessageTerm};
 use crate::tui::area::{SizeClass, take_top};
 use crate::tui::command::{Movement, UiCommand};
 use crate::tui::context::selection::{FocusedItem, SelectedEvent};
@@ -44,6 +35,15 @@ use crate::tui::pane::{Handled, ListFilter, Pane, Placement};
 use crate::tui::panes::space_time::diagram::Diagram;
 use crate::tui::panes::space_time::lanes::Lanes;
 use crate::tui::panes::space_time::rows::{DiagramItem, OVERVIEW_EVENTS, SpaceTime, Zoom};
+use epaxos_core::control::pending_input::PendingInput;
+use epaxos_core::explain::answer::ClauseLink;
+use epaxos_core::export::space_time::DiagramPart;
+use epaxos_core::observe::count::counted;
+use epaxos_core::observe::log::instance_of;
+use epaxos_core::observe::view::View;
+use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::words::{DupTarget, MessageTerm};
+use epaxos_protocol::id::InstanceId;
 
 const CONTEXT: KeyContext = KeyContext::Pane("space-time");
 

@@ -5,11 +5,6 @@ use ratatui::layout::Position;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
-use crate::epaxos::command;
-use crate::epaxos::command::{Key, Value};
-use crate::epaxos::id::ReplicaId;
-use crate::observe::count::counted;
-use crate::observe::fields::EventFields;
 use crate::tui::area::take_top;
 use crate::tui::command::UiCommand;
 use crate::tui::context::{Context, Ticked};
@@ -18,6 +13,11 @@ use crate::tui::draw::{draw_lines, framed, text};
 use crate::tui::glyphs;
 use crate::tui::list::ListState;
 use crate::tui::pane::{Handled, ListFilter, Pane, Placement};
+use epaxos_core::observe::count::counted;
+use epaxos_core::observe::fields::EventFields;
+use epaxos_protocol::command;
+use epaxos_protocol::command::{Key, Value};
+use epaxos_protocol::id::ReplicaId;
 
 /// The table of keys, with a column for each replica.
 #[derive(Clone, Debug, Default)]

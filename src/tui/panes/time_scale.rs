@@ -11,15 +11,15 @@ use std::time::Duration;
 use ratatui::Frame;
 use ratatui::text::{Line, Span};
 
-use crate::epaxos::event::Event;
-use crate::epaxos::id::{InstanceId, ReplicaId};
-use crate::epaxos::instance::Phase;
-use crate::epaxos::time::Time;
-use crate::observe::links::LinkId;
-use crate::observe::log::Entry;
 use crate::tui::context::{Context, ShownCluster};
 use crate::tui::draw::{COPIED_COLUMNS, draw_lines, framed, plain, text};
 use crate::tui::pane::{Pane, Placement};
+use epaxos_core::observe::links::LinkId;
+use epaxos_core::observe::log::Entry;
+use epaxos_protocol::event::Event;
+use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::instance::Phase;
+use epaxos_protocol::time::Time;
 
 /// The pane.
 #[derive(Clone, Debug, Default)]

@@ -7,11 +7,6 @@ use ratatui::layout::Position;
 use ratatui::style::Style;
 use ratatui::text::Line;
 
-use crate::epaxos::event::Event;
-use crate::epaxos::instance::Phase;
-use crate::observe::cluster_event::{Effect, StepInput};
-use crate::observe::count::counted;
-use crate::observe::trace::{TraceLine, TracePart};
 use crate::tui::command::UiCommand;
 use crate::tui::context::selection::FocusedItem;
 use crate::tui::context::{Context, Navigation, Severity};
@@ -23,6 +18,11 @@ use crate::tui::keys::table::{ENTER, TableRow, bind};
 use crate::tui::pane::{Handled, ListFilter, Pane, Placement};
 use crate::tui::panes::trace::list::TraceList;
 use crate::tui::theme::Theme;
+use epaxos_core::observe::cluster_event::{Effect, StepInput};
+use epaxos_core::observe::count::counted;
+use epaxos_core::observe::trace::{TraceLine, TracePart};
+use epaxos_protocol::event::Event;
+use epaxos_protocol::instance::Phase;
 
 const CONTEXT: KeyContext = KeyContext::Pane("trace");
 

@@ -7,8 +7,6 @@ use ratatui::text::{Line, Span};
 use ratatui::widgets::{Block, Clear};
 use unicode_segmentation::UnicodeSegmentation;
 
-use crate::control::pending_input::PendingInput;
-use crate::explain::sentence;
 use crate::tui::app::{App, Mode};
 use crate::tui::area::inner;
 use crate::tui::command::UiCommand;
@@ -17,6 +15,8 @@ use crate::tui::context::{Context, Severity};
 use crate::tui::draw::{draw_lines, reason, text};
 use crate::tui::keys::KeyContext;
 use crate::tui::prompt::Prompt;
+use epaxos_core::control::pending_input::PendingInput;
+use epaxos_core::explain::sentence;
 
 pub use crate::tui::render::hints::{hint_at, render_hints};
 

@@ -5,21 +5,21 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
-use crate::epaxos::id::ReplicaId;
-use crate::epaxos::quorum::ReplicaSet;
-use crate::observe::count::counted;
-use crate::observe::counters::Counters;
-use crate::observe::filter::Filter;
-use crate::observe::links::{Delay, PerLink};
-use crate::observe::view::ReplicaView;
-use crate::script::topology;
-use crate::script::words::delay_word;
-use crate::timeline::tree::BranchId;
 use crate::tui::context::{Context, ShownCluster};
 use crate::tui::draw::text;
 use crate::tui::draw::text::listed;
 use crate::tui::glyphs;
 use crate::tui::screens::layout::Screen;
+use epaxos_core::observe::count::counted;
+use epaxos_core::observe::counters::Counters;
+use epaxos_core::observe::filter::Filter;
+use epaxos_core::observe::links::{Delay, PerLink};
+use epaxos_core::observe::view::ReplicaView;
+use epaxos_core::script::topology;
+use epaxos_core::script::words::delay_word;
+use epaxos_core::timeline::tree::BranchId;
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::quorum::ReplicaSet;
 
 /// Draws the state of the cluster.
 pub fn render(frame: &mut Frame, area: Rect, cx: &Context) {

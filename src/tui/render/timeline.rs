@@ -5,17 +5,17 @@ use ratatui::layout::{Position, Rect};
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
-use crate::epaxos::command::{Command, Operation};
-use crate::epaxos::event::{Cause, Event, StatusChange};
-use crate::epaxos::id::ReplicaId;
-use crate::observe::cluster_event::StepInput;
-use crate::observe::count::counted;
-use crate::observe::log::Entry;
-use crate::observe::replay_step::ReplayInput;
 use crate::tui::context::Context;
 use crate::tui::draw::phases::kind_style;
 use crate::tui::draw::text;
 use crate::tui::glyphs;
+use epaxos_core::observe::cluster_event::StepInput;
+use epaxos_core::observe::count::counted;
+use epaxos_core::observe::log::Entry;
+use epaxos_core::observe::replay_step::ReplayInput;
+use epaxos_protocol::command::{Command, Operation};
+use epaxos_protocol::event::{Cause, Event, StatusChange};
+use epaxos_protocol::id::ReplicaId;
 
 /// Draws as many steps as fit around the current position, and in the past a slider for the whole run.
 pub fn render(frame: &mut Frame, area: Rect, cx: &Context) {

@@ -6,10 +6,10 @@ mod overview;
 
 use ratatui::layout::{Position, Rect};
 
-use crate::observe::former_names::Named;
 use crate::tui::area::{SizeClass, split, take_bottom, take_top};
 use crate::tui::pane::{Placement, ShownElsewhere};
 use crate::tui::screens::layout::lesson::{LessonNeeds, lesson_panes};
+use epaxos_core::observe::former_names::Named;
 
 /// The screens.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]

@@ -3,9 +3,9 @@
 
 use std::collections::BTreeSet;
 
-use epaxos_tui::export::{Format, export};
-use epaxos_tui::observe::cluster_event::StepInput;
-use epaxos_tui::observe::view::View;
+use epaxos_core::export::{Format, export};
+use epaxos_core::observe::cluster_event::StepInput;
+use epaxos_core::observe::view::View;
 
 /// A statement.
 enum Statement {

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use epaxos_tui::epaxos::command::text;
-use epaxos_tui::export::{Format, export};
-use epaxos_tui::observe::cluster_event::{ClusterEvent, StepInput};
-use epaxos_tui::observe::view::View;
+use epaxos_core::export::{Format, export};
+use epaxos_core::observe::cluster_event::{ClusterEvent, StepInput};
+use epaxos_core::observe::view::View;
+use epaxos_protocol::command::text;
 use serde_json::Value;
 
 /// Checks the messages in flight after each step, and the tables after the last one.

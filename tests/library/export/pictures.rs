@@ -3,9 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use epaxos_tui::epaxos::id::InstanceId;
-use epaxos_tui::export::{Format, export};
-use epaxos_tui::observe::view::{InstanceView, View};
+use epaxos_core::export::{Format, export};
+use epaxos_core::observe::view::{InstanceView, View};
+use epaxos_protocol::id::InstanceId;
 use layout::gv::DotParser;
 use layout::gv::parser::ast;
 use petgraph::algo::tarjan_scc;
@@ -121,7 +121,7 @@ fn key(id: InstanceId) -> (u8, u64) {
 }
 
 fn instance(row: u8, slot: u64) -> InstanceId {
-    InstanceId::new(epaxos_tui::epaxos::id::ReplicaId(row), slot)
+    InstanceId::new(epaxos_protocol::id::ReplicaId(row), slot)
 }
 
 /// Returns the size of the largest component.

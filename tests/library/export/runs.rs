@@ -3,14 +3,14 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use epaxos_tui::control::cluster::Cluster;
-use epaxos_tui::epaxos::command::Operation;
-use epaxos_tui::epaxos::id::ReplicaId;
-use epaxos_tui::observe::cluster_event::ClusterConfig;
-use epaxos_tui::observe::view::View;
-use epaxos_tui::script::grammar::ScriptCommand;
-use epaxos_tui::script::session::Session;
-use epaxos_tui::sim::cluster::SimulatedCluster;
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_core::observe::view::View;
+use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::session::Session;
+use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_protocol::command::Operation;
+use epaxos_protocol::id::ReplicaId;
 
 use crate::support::scenario::Scenario;
 

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use epaxos_tui::export::{Format, export};
-use epaxos_tui::observe::cluster_event::StepInput;
-use epaxos_tui::observe::view::View;
+use epaxos_core::export::{Format, export};
+use epaxos_core::observe::cluster_event::StepInput;
+use epaxos_core::observe::view::View;
 
 type Clock = BTreeMap<String, u64>;
 

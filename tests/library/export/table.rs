@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use epaxos_tui::export::{Format, export};
-use epaxos_tui::observe::former_names::Named;
-use epaxos_tui::observe::view::View;
+use epaxos_core::export::{Format, export};
+use epaxos_core::observe::former_names::Named;
+use epaxos_core::observe::view::View;
 use epaxos_tui::tools::metrics;
 use serde_json::Value;
 

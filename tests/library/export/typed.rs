@@ -1,13 +1,13 @@
 //! Every format shows keys and values as the user typed them. The tests read the text of an
 //! operation back as the program for this format shows it.
 
-use epaxos_tui::control::cluster::Cluster;
-use epaxos_tui::epaxos::command::Operation;
-use epaxos_tui::epaxos::id::ReplicaId;
-use epaxos_tui::export::{Format, export};
-use epaxos_tui::observe::cluster_event::ClusterConfig;
-use epaxos_tui::observe::view::View;
-use epaxos_tui::sim::cluster::SimulatedCluster;
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::export::{Format, export};
+use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_core::observe::view::View;
+use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_protocol::command::Operation;
+use epaxos_protocol::id::ReplicaId;
 use layout::gv::DotParser;
 use layout::gv::parser::ast;
 

@@ -2,15 +2,15 @@
 
 use std::collections::BTreeSet;
 
-use epaxos_tui::check::Checker;
-use epaxos_tui::control::request::Report;
-use epaxos_tui::epaxos::command::RequestId;
-use epaxos_tui::epaxos::event::{Cause, Event};
-use epaxos_tui::epaxos::id::{InstanceId, ReplicaId};
-use epaxos_tui::epaxos::instance;
-use epaxos_tui::epaxos::message::MessageKind;
-use epaxos_tui::observe::cluster_event::{ClusterConfig, ClusterEvent, Step, StepInput};
-use epaxos_tui::observe::view::View;
+use epaxos_core::check::Checker;
+use epaxos_core::control::request::Report;
+use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent, Step, StepInput};
+use epaxos_core::observe::view::View;
+use epaxos_protocol::command::RequestId;
+use epaxos_protocol::event::{Cause, Event};
+use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::instance;
+use epaxos_protocol::message::MessageKind;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 

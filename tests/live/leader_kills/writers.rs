@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use epaxos_tui::epaxos::command::RequestId;
-use epaxos_tui::epaxos::id::ReplicaId;
+use epaxos_protocol::command::RequestId;
+use epaxos_protocol::id::ReplicaId;
 use epaxos_tui::node::cluster::EmbeddedCluster;
 use tokio::sync::{mpsc, watch};
 use tokio::time::timeout;

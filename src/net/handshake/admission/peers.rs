@@ -7,9 +7,9 @@ use std::time::Duration;
 use tokio::time::Instant;
 use tonic::metadata::MetadataMap;
 
-use crate::epaxos::id::ReplicaId;
 use crate::net::handshake::history::{FEATURES, Footprint, PeerHistory, Roster, Starts};
 use crate::net::handshake::{Hello, HelloError, Incarnation, KnownPeer, Rejection, known_as};
+use epaxos_protocol::id::ReplicaId;
 
 /// Whether the other replicas accept this one.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -2,11 +2,11 @@
 
 use strum::EnumCount;
 
-use crate::epaxos::command::Operation;
-use crate::epaxos::instance::Phase;
 use crate::tui::draw::graph::relation::KnownInstance;
 use crate::tui::draw::text;
 use crate::tui::glyphs;
+use epaxos_protocol::command::Operation;
+use epaxos_protocol::instance::Phase;
 
 /// How much a label says about its instance.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, EnumCount)]

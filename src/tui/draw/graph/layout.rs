@@ -4,9 +4,9 @@ use std::f64::consts::TAU;
 
 use strum::EnumCount;
 
-use crate::epaxos::id::{InstanceId, REPLICAS_MAX, ReplicaId};
 use crate::tui::draw::graph::geometry::{LabelArea, Point, signed};
 use crate::tui::draw::graph::label::LabelForm;
+use epaxos_protocol::id::{InstanceId, REPLICAS_MAX, ReplicaId};
 
 /// What the layout knows about a node.
 #[derive(Clone, Copy, Debug)]

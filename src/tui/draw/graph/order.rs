@@ -3,9 +3,9 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
-use crate::epaxos::id::{InstanceId, ReplicaId};
-use crate::observe::view::{ReplicaView, View};
 use crate::tui::draw::graph::relation::{KnownInstance, Successors};
+use epaxos_core::observe::view::{ReplicaView, View};
+use epaxos_protocol::id::{InstanceId, ReplicaId};
 
 /// The instances of a cluster in order. Of many waiting ones, it has those near the selected one.
 pub struct InstanceOrder<'a> {

@@ -2,14 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use crate::epaxos::id::{InstanceId, ReplicaId};
-use crate::epaxos::instance::Phase;
-use crate::observe::view::View;
 use crate::tui::draw::graph::geometry::{LabelArea, Point, point};
 use crate::tui::draw::graph::order::InstanceOrder;
 use crate::tui::draw::graph::relation::Successors;
 use crate::tui::draw::graph::route::{EdgeNeed, EdgeRouter, Route};
 use crate::tui::draw::graph::window::GraphWindow;
+use epaxos_core::observe::view::View;
+use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::instance::Phase;
 
 /// The indexes of two nodes with an edge in either direction, the lower one first.
 type NodePair = (usize, usize);

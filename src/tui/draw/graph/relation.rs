@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use crate::epaxos::id::{InstanceId, ReplicaId};
-use crate::observe::edges::depends;
-use crate::observe::view::{InstanceView, View};
+use epaxos_core::observe::edges::depends;
+use epaxos_core::observe::view::{InstanceView, View};
+use epaxos_protocol::id::{InstanceId, ReplicaId};
 
 /// An instance, as one replica has it.
 #[derive(Clone, Copy)]

@@ -6,19 +6,19 @@ use fastrand::Rng;
 use ratatui::buffer::{Buffer, Cell};
 use ratatui::layout::Rect;
 
-use crate::epaxos::attributes::Attributes;
-use crate::epaxos::command::{Command, Operation, Payload, RequestId};
-use crate::epaxos::id::{Ballot, InstanceId, ReplicaId};
-use crate::epaxos::instance::Phase;
-use crate::epaxos::time::Time;
-use crate::observe::cluster_event::ClusterConfig;
-use crate::observe::edges::depends;
-use crate::observe::view::{InstanceView, View};
 use crate::tui::draw::graph::geometry::{LabelArea, Point, point, signed};
 use crate::tui::draw::graph::paint::paint;
 use crate::tui::draw::graph::picture::{GraphPicture, PictureAnchor, PictureRequest};
 use crate::tui::draw::graph::window::{ZOOM, ZOOM_MAX};
 use crate::tui::theme::Theme;
+use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_core::observe::edges::depends;
+use epaxos_core::observe::view::{InstanceView, View};
+use epaxos_protocol::attributes::Attributes;
+use epaxos_protocol::command::{Command, Operation, Payload, RequestId};
+use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};
+use epaxos_protocol::instance::Phase;
+use epaxos_protocol::time::Time;
 
 const AT: ReplicaId = ReplicaId(0);
 

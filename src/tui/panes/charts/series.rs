@@ -4,10 +4,10 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use crate::epaxos::event::Event;
-use crate::epaxos::id::ReplicaId;
-use crate::observe::cluster_event::{Effect, StepInput};
-use crate::observe::log::{EntryId, Log};
+use epaxos_core::observe::cluster_event::{Effect, StepInput};
+use epaxos_core::observe::log::{EntryId, Log};
+use epaxos_protocol::event::Event;
+use epaxos_protocol::id::ReplicaId;
 
 /// The values of the entries so far.
 #[derive(Clone, Debug, Default)]

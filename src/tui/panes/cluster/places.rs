@@ -2,8 +2,8 @@
 
 use std::f64::consts::TAU;
 
-use crate::epaxos::id::ReplicaId;
-use crate::observe::topology::Topology;
+use epaxos_core::observe::topology::Topology;
+use epaxos_protocol::id::ReplicaId;
 
 /// A point, as its distances from the left and from the top.
 pub(super) type Point = [f64; 2];

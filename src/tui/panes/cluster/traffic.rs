@@ -4,14 +4,14 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use crate::epaxos::id::MessageId;
-use crate::epaxos::message::{Envelope, MessageKind};
-use crate::observe::cluster_event::{Effect, StepInput};
-use crate::observe::in_flight::Flight;
-use crate::observe::links::LinkId;
-use crate::observe::log::{Entry, EntryId};
-use crate::observe::network::HeldBy;
 use crate::tui::context::Context;
+use epaxos_core::observe::cluster_event::{Effect, StepInput};
+use epaxos_core::observe::in_flight::Flight;
+use epaxos_core::observe::links::LinkId;
+use epaxos_core::observe::log::{Entry, EntryId};
+use epaxos_core::observe::network::HeldBy;
+use epaxos_protocol::id::MessageId;
+use epaxos_protocol::message::{Envelope, MessageKind};
 
 /// The messages that move in the picture.
 #[derive(Clone, Debug, Default)]

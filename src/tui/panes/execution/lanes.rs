@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::epaxos::id::{InstanceId, ReplicaId};
-use crate::observe::edges::{EdgeLimits, dependencies};
-use crate::observe::view::View;
+use epaxos_core::observe::edges::{EdgeLimits, dependencies};
+use epaxos_core::observe::view::View;
+use epaxos_protocol::id::{InstanceId, ReplicaId};
 
 /// The lanes of the visible rows, as text.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

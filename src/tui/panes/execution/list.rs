@@ -1,11 +1,11 @@
 //! The list of instances on the Graph screen: executed ones in order, then the others.
 
-use crate::epaxos::id::{InstanceId, ReplicaId};
-use crate::observe::fields::EventFields;
-use crate::observe::view::View;
 use crate::tui::context::selection::Selection;
 use crate::tui::list::ListState;
 use crate::tui::pane::ListFilter;
+use epaxos_core::observe::fields::EventFields;
+use epaxos_core::observe::view::View;
+use epaxos_protocol::id::{InstanceId, ReplicaId};
 
 /// The list of instances and the position in it. It shows the instances that one replica has
 /// executed, in its execution order, and then by name the other instances that this replica knows.

@@ -4,12 +4,12 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
-use crate::epaxos::id::ReplicaId;
-use crate::observe::links::LinkId;
 use crate::tui::context::Context;
 use crate::tui::draw::text::{self, cell, left, whole};
 use crate::tui::glyphs;
 use crate::tui::theme::Theme;
+use epaxos_core::observe::links::LinkId;
+use epaxos_protocol::id::ReplicaId;
 
 /// The width of a row's name with its mark.
 const LABEL: usize = 5;

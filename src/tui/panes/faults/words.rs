@@ -2,17 +2,17 @@
 
 use std::collections::BTreeSet;
 
-use crate::epaxos::id::ReplicaId;
-use crate::observe::count::counted;
-use crate::observe::filter::Filter;
-use crate::observe::links::{Delay, LinkId};
-use crate::script::words::delay_word;
 use crate::tui::command::UiCommand;
 use crate::tui::context::Context;
 use crate::tui::context::faults::is_faulty;
 use crate::tui::draw::reason;
 use crate::tui::keys::KeyContext;
 use crate::tui::panes::faults::keys::CONTEXT;
+use epaxos_core::observe::count::counted;
+use epaxos_core::observe::filter::Filter;
+use epaxos_core::observe::links::{Delay, LinkId};
+use epaxos_core::script::words::delay_word;
+use epaxos_protocol::id::ReplicaId;
 
 /// Returns the number of faulty links and of replicas that are down.
 pub fn in_short(cx: &Context) -> String {

@@ -7,10 +7,6 @@ use ratatui::Frame;
 use ratatui::layout::{Position, Rect};
 use ratatui::text::{Line, Span};
 
-use crate::epaxos::attributes::Dependencies;
-use crate::epaxos::id::InstanceId;
-use crate::observe::count::counted;
-use crate::observe::edges::{EdgeLimits, dependencies};
 use crate::tui::command::Movement;
 use crate::tui::context::{Context, Severity};
 use crate::tui::draw::graph::geometry::point;
@@ -23,6 +19,10 @@ use crate::tui::draw::graph::relation::KnownInstance;
 use crate::tui::draw::{draw_lines, framed, text};
 use crate::tui::glyphs;
 use crate::tui::pane::Placement;
+use epaxos_core::observe::count::counted;
+use epaxos_core::observe::edges::{EdgeLimits, dependencies};
+use epaxos_protocol::attributes::Dependencies;
+use epaxos_protocol::id::InstanceId;
 
 /// The picture of the graph. The pane lays it out when it draws it, and keeps it until its input
 /// changes: reports can arrive far more often than frames.

@@ -1,10 +1,10 @@
 //! The views of the dependency graph: a picture, a matrix, the waiting instances, or the component
 //! search step by step.
 
-use crate::epaxos::id::{InstanceId, ReplicaId};
-use crate::observe::component_search::{ComponentSearch, SearchMove};
-use crate::observe::view::View;
 use crate::tui::list::ListState;
+use epaxos_core::observe::component_search::{ComponentSearch, SearchMove};
+use epaxos_core::observe::view::View;
+use epaxos_protocol::id::{InstanceId, ReplicaId};
 
 /// A view of the graph.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

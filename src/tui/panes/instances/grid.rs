@@ -2,14 +2,14 @@
 
 use std::ops::Range;
 
-use crate::epaxos::id::{InstanceId, ReplicaId};
-use crate::observe::fields::EventFields;
-use crate::observe::view::View;
 use crate::tui::area::{SizeClass, inner};
 use crate::tui::command::Movement;
 use crate::tui::context::Context;
 use crate::tui::pane::Placement;
 use crate::tui::panes::instances::InstancesPane;
+use epaxos_core::observe::fields::EventFields;
+use epaxos_core::observe::view::View;
+use epaxos_protocol::id::{InstanceId, ReplicaId};
 
 impl InstancesPane {
     /// Scrolls the grid so that the selected instance is visible.

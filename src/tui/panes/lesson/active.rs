@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use crate::lesson::play::Scene;
-use crate::lesson::{Lesson, LessonChoice, LessonError, LessonQuestion, LessonStep};
-use crate::observe::network::NetworkConditions;
-use crate::observe::view::View;
-use crate::timeline::tree::{BranchId, RunTree};
 use crate::tui::context::LessonProgress;
+use epaxos_core::lesson::play::Scene;
+use epaxos_core::lesson::{Lesson, LessonChoice, LessonError, LessonQuestion, LessonStep};
+use epaxos_core::observe::network::NetworkConditions;
+use epaxos_core::observe::view::View;
+use epaxos_core::timeline::tree::{BranchId, RunTree};
 
 /// A lesson in progress.
 #[derive(Clone, Debug)]

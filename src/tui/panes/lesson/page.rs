@@ -6,8 +6,6 @@ use ratatui::Frame;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
-use crate::lesson::{LessonQuestion, LessonStep};
-use crate::observe::count::counted;
 use crate::tui::command::UiCommand;
 use crate::tui::context::Context;
 use crate::tui::draw::text::cell;
@@ -16,6 +14,8 @@ use crate::tui::glyphs;
 use crate::tui::pane::Placement;
 use crate::tui::panes::lesson::active::ActiveLesson;
 use crate::tui::panes::lesson::{CONTEXT, LessonEntry, Lessons};
+use epaxos_core::lesson::{LessonQuestion, LessonStep};
+use epaxos_core::observe::count::counted;
 
 /// The whole text of the pane.
 pub(super) struct Page {

@@ -3,8 +3,8 @@
 
 use std::ops::Range;
 
-use crate::epaxos::id::InstanceId;
-use crate::observe::view::ReplicaView;
+use epaxos_core::observe::view::ReplicaView;
+use epaxos_protocol::id::InstanceId;
 
 /// The list of one replica. An executed instance has its position in the order of execution, so the
 /// positions of different replicas can be compared.

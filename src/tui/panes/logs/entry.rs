@@ -2,13 +2,13 @@
 
 use ratatui::text::{Line, Span};
 
-use crate::epaxos::command::{Operation, Payload};
-use crate::epaxos::id::InstanceId;
-use crate::epaxos::instance::Phase;
-use crate::observe::view::InstanceView;
 use crate::tui::context::Context;
 use crate::tui::draw::text::{self, cell, whole};
 use crate::tui::glyphs;
+use epaxos_core::observe::view::InstanceView;
+use epaxos_protocol::command::{Operation, Payload};
+use epaxos_protocol::id::InstanceId;
+use epaxos_protocol::instance::Phase;
 
 /// The form of all entries of a frame. One form keeps equal entries equal.
 pub(super) struct Form {
@@ -81,7 +81,7 @@ fn command(payload: &Payload, is_short: bool) -> [String; 2] {
         None => return [payload.to_string(), String::new()],
         Some(Operation::Put(key, value)) => {
             let written = |bytes: &[u8]| match bytes.len() {
-                ..=TEXT_MAX => crate::epaxos::command::text(bytes),
+                ..=TEXT_MAX => epaxos_protocol::command::text(bytes),
                 length => format!("<{length} bytes>"),
             };
             let (key, value) = (written(key.as_bytes()), written(value));

@@ -1,12 +1,12 @@
 //! The list of held messages, and of the timers of paused replicas.
 
-use crate::control::pending_input::PendingInput;
-use crate::epaxos::id::{MessageId, ReplicaId};
-use crate::observe::fields::EventFields;
-use crate::observe::in_flight::Flight;
-use crate::observe::query::Query;
-use crate::observe::view::View;
 use crate::tui::list::ListState;
+use epaxos_core::control::pending_input::PendingInput;
+use epaxos_core::observe::fields::EventFields;
+use epaxos_core::observe::in_flight::Flight;
+use epaxos_core::observe::query::Query;
+use epaxos_core::observe::view::View;
+use epaxos_protocol::id::{MessageId, ReplicaId};
 
 /// A row of the list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

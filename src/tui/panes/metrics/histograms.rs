@@ -3,11 +3,11 @@
 use hdrhistogram::Histogram;
 use ratatui::text::{Line, Span};
 
-use crate::observe::count::noun;
-use crate::observe::counters::Counters;
 use crate::tui::context::Context;
 use crate::tui::draw::text::{self, cell, number};
 use crate::tui::theme::Theme;
+use epaxos_core::observe::count::noun;
+use epaxos_core::observe::counters::Counters;
 
 /// Returns the table. Only its leader measures a command, so the latencies are those of all replicas.
 /// Every replica executes each component, so the sizes are those of one replica.

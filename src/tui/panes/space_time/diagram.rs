@@ -4,9 +4,6 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Modifier;
 
-use crate::epaxos::id::ReplicaId;
-use crate::observe::in_flight::Flight;
-use crate::observe::network::HeldBy;
 use crate::tui::context::Context;
 use crate::tui::draw::phases::kind_style;
 use crate::tui::draw::text;
@@ -15,6 +12,9 @@ use crate::tui::panes::space_time::arrow::{self, Fate, Look};
 use crate::tui::panes::space_time::lanes::{End, Lanes, gutter};
 use crate::tui::panes::space_time::rows::{DiagramItem, SpaceTime};
 use crate::tui::panes::space_time::words;
+use epaxos_core::observe::in_flight::Flight;
+use epaxos_core::observe::network::HeldBy;
+use epaxos_protocol::id::ReplicaId;
 
 /// The diagram, with everything that drawing it needs.
 pub struct Diagram<'a> {

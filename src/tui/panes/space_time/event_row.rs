@@ -4,14 +4,6 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::{Modifier, Style};
 
-use crate::epaxos::command::Payload;
-use crate::epaxos::event::Event;
-use crate::epaxos::id::ReplicaId;
-use crate::epaxos::message::Envelope;
-use crate::observe::causality::CausalOrder;
-use crate::observe::cluster_event::{Effect, StepInput};
-use crate::observe::count::counted;
-use crate::observe::log::{Entry, EntryId};
 use crate::tui::area::take_top;
 use crate::tui::draw::phases::kind_style;
 use crate::tui::draw::text;
@@ -21,6 +13,14 @@ use crate::tui::panes::space_time::diagram::Diagram;
 use crate::tui::panes::space_time::lanes::{End, SPACING_LEAST, gutter};
 use crate::tui::panes::space_time::rows::{EventRow, Zoom};
 use crate::tui::panes::space_time::words;
+use epaxos_core::observe::causality::CausalOrder;
+use epaxos_core::observe::cluster_event::{Effect, StepInput};
+use epaxos_core::observe::count::counted;
+use epaxos_core::observe::log::{Entry, EntryId};
+use epaxos_protocol::command::Payload;
+use epaxos_protocol::event::Event;
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::message::Envelope;
 
 /// Draws as many events as fit, from the first visible one.
 pub fn render(buffer: &mut Buffer, area: Rect, diagram: &Diagram) {

@@ -3,9 +3,9 @@
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
-use crate::epaxos::id::ReplicaId;
-use crate::observe::view::View;
 use crate::tui::panes::space_time::rows::SpaceTime;
+use epaxos_core::observe::view::View;
+use epaxos_protocol::id::ReplicaId;
 
 /// The columns of the lanes, for one size of the pane.
 #[derive(Clone, Debug)]

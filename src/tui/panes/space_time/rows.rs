@@ -3,15 +3,15 @@
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 
-use crate::epaxos::id::{MessageId, ReplicaId};
-use crate::observe::cluster_event::{Effect, StepInput};
-use crate::observe::fields::EventFields;
-use crate::observe::in_flight::Flight;
-use crate::observe::log::{Entry, EntryId};
-use crate::observe::query::Query;
-use crate::observe::trace::TraceLine;
-use crate::observe::view::View;
 use crate::tui::list::ListState;
+use epaxos_core::observe::cluster_event::{Effect, StepInput};
+use epaxos_core::observe::fields::EventFields;
+use epaxos_core::observe::in_flight::Flight;
+use epaxos_core::observe::log::{Entry, EntryId};
+use epaxos_core::observe::query::Query;
+use epaxos_core::observe::trace::TraceLine;
+use epaxos_core::observe::view::View;
+use epaxos_protocol::id::{MessageId, ReplicaId};
 
 /// The size of an event in the diagram.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]

@@ -1,12 +1,12 @@
 //! The labels along the arrows, and the notes on the outcome of events.
 
-use crate::epaxos::event::{Cause, Event, StatusChange};
-use crate::epaxos::instance::{Path, Phase};
-use crate::epaxos::message::{Envelope, Message, MessageKind};
-use crate::explain::proposal;
-use crate::observe::log::Entry;
-use crate::observe::view::View;
 use crate::tui::draw::text;
+use epaxos_core::explain::proposal;
+use epaxos_core::observe::log::Entry;
+use epaxos_core::observe::view::View;
+use epaxos_protocol::event::{Cause, Event, StatusChange};
+use epaxos_protocol::instance::{Path, Phase};
+use epaxos_protocol::message::{Envelope, Message, MessageKind};
 
 /// Returns the possible labels for the arrow of a message, the most detailed first. A label shows
 /// all attributes or none.

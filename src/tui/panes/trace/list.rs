@@ -2,12 +2,12 @@
 
 use std::collections::VecDeque;
 
-use crate::observe::fields::EventFields;
-use crate::observe::log::EntryId;
-use crate::observe::trace::TraceLine;
-use crate::observe::view::View;
 use crate::tui::list::ListState;
 use crate::tui::pane::ListFilter;
+use epaxos_core::observe::fields::EventFields;
+use epaxos_core::observe::log::EntryId;
+use epaxos_core::observe::trace::TraceLine;
+use epaxos_core::observe::view::View;
 
 /// The displayed lines and the selection. The list identifies lines by their numbers, so that the
 /// position does not change when older lines are truncated.

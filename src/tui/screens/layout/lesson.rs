@@ -4,9 +4,9 @@ use std::sync::LazyLock;
 
 use ratatui::layout::Rect;
 
-use crate::lesson::side_pane::SidePane;
 use crate::tui::area::{SizeClass, split, take_bottom, take_top};
 use crate::tui::screens::layout::{LayoutRequest, PaneId, Panes};
+use epaxos_core::lesson::side_pane::SidePane;
 
 /// What the displayed step of a lesson asks of the layout.
 #[derive(Clone, Copy)]

@@ -1,0 +1,150 @@
+//! What clients have observed, with the evidence for the verdict on it: a linear order, or the
+//! longest prefix that has one and the answer that ends it.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use crate::check::compare_and_set;
+use crate::check::linearization::{self, Call, OrderVerdict, bisect};
+use crate::observe::count::counted;
+use epaxos_protocol::command::{Key, Operation, Outcome, RequestId, text};
+use epaxos_protocol::id::ReplicaId;
+
+/// The calls of all clients, and the faults in the meantime. Times count events.
+#[derive(Clone, Debug, Default)]
+pub struct ClientHistory {
+    /// The calls, in the order of their requests.
+    pub calls: Vec<ClientCall>,
+    /// The time and the description of each fault.
+    pub faults: Vec<(u64, String)>,
+}
+
+/// A call with its origin.
+#[derive(Clone, Debug)]
+pub struct ClientCall {
+    /// The client and its number for the call.
+    pub request: RequestId,
+    /// The replica that received the call.
+    pub replica: ReplicaId,
+    /// The operation, its times and its answer.
+    pub call: Call,
+    /// For a compare-and-set, what a read must return just before the write.
+    pub condition: Option<Outcome>,
+}
+
+/// The verdict on the calls of one key. Calls are indices into [`ClientHistory::calls`].
+#[derive(Clone, Debug)]
+pub struct KeyVerdict {
+    /// The key.
+    pub key: Key,
+    /// Whether its calls are linearizable.
+    pub verdict: OrderVerdict,
+    /// A linear order of the calls, or of the longest prefix that has one.
+    pub order: Vec<usize>,
+    /// The call with the first answer that no order explains.
+    pub offender: Option<usize>,
+}
+
+impl fmt::Display for ClientCall {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} {}", self.request, self.call.operation)?;
+        if let Some(condition) = &self.condition {
+            write!(f, " if {condition}")?;
+        }
+        match &self.call.answer {
+            Some((_, outcome)) => write!(f, " = {outcome}"),
+            None => f.write_str(", no answer"),
+        }
+    }
+}
+
+impl ClientCall {
+    /// Returns the time of the answer; [`u64::MAX`] without one.
+    pub fn end(&self) -> u64 {
+        self.call.answer.as_ref().map_or(u64::MAX, |(time, _)| *time)
+    }
+}
+
+impl ClientHistory {
+    /// Checks the calls of each key.
+    pub fn verdicts(&self) -> Vec<KeyVerdict> {
+        let mut keys: BTreeMap<&Key, Vec<usize>> = BTreeMap::new();
+        for (index, call) in self.calls.iter().enumerate() {
+            keys.entry(call.call.operation.key()).or_default().push(index);
+        }
+        keys.into_iter().map(|(key, indices)| self.verdict(key, &indices)).collect()
+    }
+
+    fn verdict(&self, key: &Key, indices: &[usize]) -> KeyVerdict {
+        let own = indices.iter().map(|index| &self.calls[*index]);
+        let (calls, conditions): (Vec<_>, Vec<_>) =
+            own.map(|it| (it.call.clone(), it.condition.as_ref())).unzip();
+        let search = |answers| {
+            if conditions.iter().any(Option::is_some) {
+                compare_and_set::order(&calls, &conditions, answers)
+            } else {
+                linearization::order(&calls, answers)
+            }
+        };
+        let found = hinted_order(&calls, &conditions).map_or_else(|| search(usize::MAX), Ok);
+        let verdict = found.as_ref().err().copied().unwrap_or(OrderVerdict::Holds);
+        let unexplained =
+            (verdict == OrderVerdict::Violated).then(|| bisect(&calls, search)).flatten();
+        let order = unexplained.map_or(found, |it| search(it.explained)).unwrap_or_default();
+        let order = order.into_iter().map(|index| indices[index]).collect();
+        KeyVerdict {
+            key: key.clone(),
+            verdict,
+            order,
+            offender: unexplained.map(|it| indices[it.call]),
+        }
+    }
+
+    /// Describes a violation: the end of the prefix, the offending call, and the calls at its time.
+    /// Returns no line if the verdict names no such call.
+    pub fn describe(&self, KeyVerdict { key, order, offender, .. }: &KeyVerdict) -> Vec<String> {
+        let Some(offender) = offender.map(|index| &self.calls[index]) else { return Vec::new() };
+        let (name, length) = (text(key.as_bytes()), counted(order.len(), "operation"));
+        let mut lines = vec![format!("the longest linearizable prefix on {name} has {length}:")];
+        let last = order.iter().zip(1..).skip(order.len().saturating_sub(NEIGHBOURS));
+        lines.extend(last.map(|(index, place)| format!("  {place}. {}", self.calls[*index])));
+        lines.push(format!("no order explains the next answer: {offender}"));
+        let overlaps = |other: &&ClientCall| {
+            !std::ptr::eq(*other, offender)
+                && other.call.operation.key() == key
+                && other.call.asked < offender.end()
+                && other.end() > offender.call.asked
+        };
+        let concurrent = self.calls.iter().rev().filter(overlaps).take(NEIGHBOURS);
+        lines.extend(concurrent.map(|other| format!("  at the same time: {other}")));
+        lines
+    }
+}
+
+/// Returns the order of the hints if it is a linearization. Of all valid orders, a reader expects
+/// the one in which the replicas have executed the calls.
+fn hinted_order(calls: &[Call], conditions: &[Option<&Outcome>]) -> Option<Vec<usize>> {
+    let has_effect = |call: &Call| call.answer.is_some() || call.hint != usize::MAX;
+    let mut order: Vec<_> = (0..calls.len()).filter(|index| has_effect(&calls[*index])).collect();
+    order.sort_by_key(|index| calls[*index].hint);
+    let (mut content, mut latest_request) = (Outcome::NotFound, 0);
+    for index in &order {
+        let Call { operation, asked, answer, .. } = &calls[*index];
+        latest_request = latest_request.max(*asked);
+        let result = if operation.is_write() { &Outcome::Written } else { &content };
+        if answer.as_ref().is_some_and(|(time, it)| *time <= latest_request || it != result)
+            || conditions[*index].is_some_and(|it| *it != content)
+        {
+            return None;
+        }
+        match operation {
+            Operation::Put(_, value) => content = Outcome::Found(value.clone()),
+            Operation::Delete(_) => content = Outcome::NotFound,
+            Operation::Get(_) => {}
+        }
+    }
+    Some(order)
+}
+
+/// The number of calls that a description shows before the offending one, and beside it.
+const NEIGHBOURS: usize = 5;

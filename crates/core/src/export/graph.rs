@@ -1,0 +1,259 @@
+//! The dependency graph, as far as any replica knows it.
+//!
+//! The state of each instance comes from the replica that knows it best: a replica that has
+//! committed it, if any has. Dependencies are prefixes of rows. The edges lead to the members of a
+//! prefix that interfere, and to the last member of a row if no replica knows that instance.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+
+use crate::export::components::{Edges, components};
+use crate::export::text;
+use crate::observe::count::counted;
+use crate::observe::view::{InstanceView, ReplicaView, View};
+use epaxos_protocol::attributes::Dependencies;
+use epaxos_protocol::command::Key;
+use epaxos_protocol::id::{InstanceId, ReplicaId};
+
+/// A part of the dependency graph.
+pub struct DependencyGraph<'a> {
+    /// The instances with their best known state. The state is `None` if no replica knows the
+    /// instance and another instance depends on it.
+    pub nodes: BTreeMap<InstanceId, Option<&'a InstanceView>>,
+    /// The dependencies of each instance.
+    pub edges: Edges,
+    /// The components, in order of execution if they were executed.
+    pub components: Vec<Vec<InstanceId>>,
+    /// The replica whose order of execution the export shows.
+    pub observer: ReplicaId,
+    /// The position of each instance in that order, from 1.
+    pub order: BTreeMap<InstanceId, u64>,
+    /// Whether the replicas are another implementation, whose executions are unknown.
+    is_inferred: bool,
+    /// The missing parts, one phrase each.
+    pub missing: Vec<String>,
+}
+
+impl<'a> DependencyGraph<'a> {
+    /// Returns the graph of the latest instances, at most `most`.
+    pub fn of(view: &'a View, most: usize) -> Self {
+        let known = known(view);
+        let missing = missing(view, known.len().saturating_sub(most));
+        Self { missing, ..Self::among(view, latest(known, most)) }
+    }
+
+    /// Returns the graph of some instances, without naming the missing parts. The time does not
+    /// depend on the length of the run.
+    pub fn among(view: &'a View, kept: BTreeMap<InstanceId, &'a InstanceView>) -> Self {
+        let observer = view.furthest();
+        let edges = edges(view, &kept);
+        let mut nodes: BTreeMap<_, _> = kept.into_iter().map(|(id, own)| (id, Some(own))).collect();
+        for unknown in edges.keys() {
+            nodes.entry(*unknown).or_insert(None);
+        }
+        let order = order(view, observer, &nodes);
+        let mut components = components(&edges);
+        // Independent components can be in any order, so sort them by execution. Executed
+        // components come first; they depend on no unexecuted one.
+        components.sort_by_key(|members| {
+            let last = members.iter().map(|id| order.get(id).copied());
+            last.map(|place| place.unwrap_or(u64::MAX)).max()
+        });
+        let is_inferred = view.config.external;
+        Self { nodes, edges, components, observer, order, is_inferred, missing: Vec::new() }
+    }
+
+    /// Returns a smaller set of edges with the same reachability. It keeps one edge between two
+    /// components, all edges within a small component, and enough edges within a large component
+    /// for all its members to reach each other.
+    pub fn reduced(&self) -> Edges {
+        // Each component follows all its dependencies.
+        let components = components(&self.edges);
+        let mut part = BTreeMap::new();
+        for (index, members) in components.iter().enumerate() {
+            part.extend(members.iter().map(|id| (*id, index)));
+        }
+        let mut reach: Vec<BTreeSet<usize>> = Vec::new();
+        let mut reduced: Edges = self.edges.keys().map(|id| (*id, BTreeSet::new())).collect();
+        for (index, members) in components.iter().enumerate() {
+            let mut out = BTreeMap::new();
+            for (from, to) in members.iter().flat_map(|id| self.edges_of(*id)) {
+                if part[&to] != index {
+                    out.entry(part[&to]).or_insert((from, to));
+                }
+            }
+            let is_implied = |to: &usize| out.keys().any(|via| reach[*via].contains(to));
+            let between = out.iter().filter(|(to, _)| !is_implied(to)).map(|(_, edge)| *edge);
+            for (from, to) in between.chain(self.within(members)) {
+                reduced.entry(from).or_default().insert(to);
+            }
+            let further = out.keys().flat_map(|to| reach[*to].iter()).copied();
+            let all = further.chain(out.keys().copied()).collect();
+            reach.push(all);
+        }
+        reduced
+    }
+
+    fn edges_of(&self, id: InstanceId) -> impl Iterator<Item = (InstanceId, InstanceId)> {
+        self.edges.get(&id).into_iter().flatten().map(move |to| (id, *to))
+    }
+
+    /// Returns edges within a component along which all its members reach each other.
+    fn within(&self, members: &[InstanceId]) -> Vec<(InstanceId, InstanceId)> {
+        let all = members.iter().flat_map(|id| self.edges_of(*id));
+        let all: Vec<_> = all.filter(|(_, to)| members.contains(to)).collect();
+        if members.len() <= SMALL_COMPONENT {
+            return all;
+        }
+        let back: Vec<_> = all.iter().map(|(from, to)| (*to, *from)).collect();
+        let back = spanning(members[0], &back).into_iter().map(|(to, from)| (from, to));
+        let kept: BTreeSet<_> = spanning(members[0], &all).into_iter().chain(back).collect();
+        kept.into_iter().collect()
+    }
+
+    /// Returns the description of an instance, line by line.
+    pub fn words(&self, id: InstanceId, most: usize) -> Vec<String> {
+        let Some(own) = self.nodes.get(&id).copied().flatten() else {
+            let unknown = if self.is_inferred { "unknown" } else { "unknown to all replicas" };
+            return vec![id.to_string(), unknown.to_owned()];
+        };
+        let path = own.path.map(|path| format!("{path} path"));
+        let place = self.order.get(&id).map(|place| format!("position {place}"));
+        let how: Vec<String> = path.into_iter().chain(place).collect();
+        vec![
+            format!("{id} {}", text::payload(&own.payload, most)),
+            format!("seq={}, {}", own.attributes.seq, own.phase),
+            how.join(", "),
+        ]
+    }
+
+    /// Returns the description of a component with several members.
+    pub fn caption(&self, members: &[InstanceId]) -> String {
+        let places: Vec<u64> =
+            members.iter().filter_map(|id| self.order.get(id).copied()).collect();
+        let count = members.len();
+        match (places.iter().min(), places.iter().max()) {
+            (Some(first), Some(last)) if places.len() == count => {
+                format!("component of {count}, executed at positions {first} to {last}")
+            }
+            _ if self.is_inferred => format!("component of {count}"),
+            _ => format!("component of {count}, not executed"),
+        }
+    }
+
+    /// Returns the legend of the graph and its missing parts, one phrase each.
+    pub fn about(&self) -> Vec<String> {
+        let mut about = vec!["arrows point to dependencies".to_owned()];
+        if !self.is_inferred {
+            about[0] += "; positions give the order of execution at ";
+            about[0] += &self.observer.to_string();
+        }
+        about.extend(self.missing.iter().cloned());
+        about
+    }
+}
+
+/// Returns the edges of a spanning tree of all instances that `root` reaches.
+fn spanning(root: InstanceId, edges: &[(InstanceId, InstanceId)]) -> Vec<(InstanceId, InstanceId)> {
+    let mut seen = BTreeSet::from([root]);
+    let mut tree = Vec::new();
+    let mut front = VecDeque::from([root]);
+    while let Some(id) = front.pop_front() {
+        for (from, to) in edges.iter().filter(|(from, _)| *from == id) {
+            if seen.insert(*to) {
+                tree.push((*from, *to));
+                front.push_back(*to);
+            }
+        }
+    }
+    tree
+}
+
+/// Returns every known instance, in the state of the replica that knows it best.
+fn known(view: &View) -> BTreeMap<InstanceId, &InstanceView> {
+    let rows = view.replicas.iter().flat_map(|replica| replica.instances.iter());
+    let ids: BTreeSet<InstanceId> = rows.map(|(id, _)| id).collect();
+    ids.into_iter().filter_map(|id| Some((id, view.best_known(id)?))).collect()
+}
+
+/// Returns the instances that changed last.
+fn latest(
+    known: BTreeMap<InstanceId, &InstanceView>,
+    most: usize,
+) -> BTreeMap<InstanceId, &InstanceView> {
+    if known.len() <= most {
+        return known;
+    }
+    let mut known: Vec<_> = known.into_iter().collect();
+    known.sort_by_key(|(id, own)| (own.since, *id));
+    known.split_off(known.len() - most).into_iter().collect()
+}
+
+fn edges(view: &View, kept: &BTreeMap<InstanceId, &InstanceView>) -> Edges {
+    let mut truncated = Dependencies::NONE;
+    view.replicas.iter().for_each(|replica| truncated.merge(&replica.truncated));
+    let accessed: BTreeMap<_, _> = kept.iter().map(|(id, own)| (*id, accessed_keys(own))).collect();
+    let known_to_any =
+        |id: InstanceId| view.replicas.iter().any(|replica| replica.instances.get(id).is_some());
+    let mut edges: Edges = kept.keys().map(|id| (*id, BTreeSet::new())).collect();
+    for (id, own) in kept {
+        let mut found = BTreeSet::new();
+        for last in own.attributes.deps.iter() {
+            let first = InstanceId::new(last.replica, 0);
+            let members = accessed.range(first..=last).filter(|(other, _)| *other != id);
+            let met = members.filter(|(_, theirs)| interfere(&accessed[id], theirs));
+            found.extend(met.map(|(other, _)| *other));
+            let is_there = last.replica.index() < view.config.replicas();
+            if last != *id && is_there && !known_to_any(last) && !truncated.contains(last) {
+                found.insert(last);
+                edges.entry(last).or_default();
+            }
+        }
+        edges.insert(*id, found);
+    }
+    edges
+}
+
+/// Returns the keys that an instance accesses, and whether it may write each of them.
+fn accessed_keys(own: &InstanceView) -> BTreeMap<&Key, bool> {
+    let mut keys = BTreeMap::new();
+    for operation in own.payload.operations() {
+        *keys.entry(operation.key()).or_insert(false) |= operation.is_write();
+    }
+    keys
+}
+
+/// Returns whether two instances interfere. Equals [`Payload::interferes_with`], but is fast if
+/// both carry many commands.
+///
+/// [`Payload::interferes_with`]: epaxos_protocol::command::Payload::interferes_with
+fn interfere(mine: &BTreeMap<&Key, bool>, theirs: &BTreeMap<&Key, bool>) -> bool {
+    let (few, many) = if mine.len() < theirs.len() { (mine, theirs) } else { (theirs, mine) };
+    few.iter().any(|(key, write)| many.get(key).is_some_and(|other| *write || *other))
+}
+
+fn order(
+    view: &View,
+    observer: ReplicaId,
+    nodes: &BTreeMap<InstanceId, Option<&InstanceView>>,
+) -> BTreeMap<InstanceId, u64> {
+    let instances = &view.replica(observer).instances;
+    let place = |id: &InstanceId| Some((*id, instances.get(*id)?.order? + 1));
+    nodes.keys().filter_map(place).collect()
+}
+
+fn missing(view: &View, left_out: usize) -> Vec<String> {
+    let truncated = view.replicas.iter().map(ReplicaView::instances_truncated).max().unwrap_or(0);
+    let truncated = (truncated > 0).then(|| {
+        let (instances, are) = (counted(truncated, "instance"), text::are(truncated));
+        format!("{instances} {are} truncated and not shown, with their edges")
+    });
+    let left_out = (left_out > 0).then(|| {
+        let (instances, are) = (counted(left_out, "earlier instance"), text::are(left_out));
+        format!("{instances} {are} left out, with their edges")
+    });
+    let log = text::forgotten(view).into_iter().chain(text::skipped(view));
+    log.chain(truncated).chain(left_out).collect()
+}
+
+/// The largest component that keeps all its edges, in instances.
+const SMALL_COMPONENT: usize = 4;

@@ -1,0 +1,122 @@
+//! The fields that queries can test, of trace lines, steps, messages and instances.
+
+mod step;
+mod view;
+
+use crate::observe::causality::EntryId;
+use epaxos_protocol::command::{Command, Payload};
+use epaxos_protocol::event::{Event, Timer};
+use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::instance::{Path, Phase};
+use epaxos_protocol::message::{Envelope, Message, MessageKind};
+
+/// The fields of something. A query on a field without values never matches.
+#[derive(Clone, Debug, Default)]
+pub struct EventFields<'a> {
+    /// The instances that it is about.
+    pub instances: Vec<InstanceId>,
+    /// The kinds of its messages.
+    pub kinds: Vec<MessageKind>,
+    /// The paths of its commits.
+    pub paths: Vec<Path>,
+    /// The phases that it mentions.
+    pub phases: Vec<Phase>,
+    /// The replicas that took part.
+    pub replicas: Vec<ReplicaId>,
+    /// The names of its events.
+    pub events: Vec<&'static str>,
+    /// The sequence numbers that it mentions.
+    pub seqs: Vec<u64>,
+    /// The number of instances in the largest component that it mentions.
+    pub component: Option<u64>,
+    /// The log entry that it belongs to, or that last changed it.
+    pub entry: Option<EntryId>,
+    /// The key of a store entry.
+    key: Option<&'a str>,
+    payloads: Vec<&'a Payload>,
+    commands: Vec<&'a Command>,
+}
+
+impl<'a> EventFields<'a> {
+    /// Returns the fields of an entry of the store.
+    pub fn of_key(key: &'a str) -> Self {
+        Self { key: Some(key), ..Self::default() }
+    }
+
+    /// Returns the fields of a replica's timer.
+    pub fn of_timer(replica: ReplicaId, timer: Timer) -> Self {
+        Self {
+            instances: vec![timer.instance],
+            replicas: vec![replica],
+            events: vec!["timer"],
+            ..Self::default()
+        }
+    }
+
+    fn add_message(&mut self, envelope: &'a Envelope, other: ReplicaId) {
+        let message = &envelope.message;
+        self.instances.push(message.instance());
+        self.kinds.push(message.kind());
+        self.replicas.push(other);
+        self.payloads.extend(message.payload());
+        self.seqs.extend(message.attributes().map(|attributes| attributes.seq));
+        if let Message::Commit(commit) = message {
+            self.paths.push(commit.path);
+        }
+    }
+
+    /// If there are no payloads yet, adds those that `payload` knows for the instances.
+    pub(super) fn add_payloads(&mut self, payload: impl Fn(InstanceId) -> Option<&'a Payload>) {
+        if self.payloads.is_empty() && self.commands.is_empty() {
+            self.payloads.extend(self.instances.iter().filter_map(|id| payload(*id)));
+        }
+    }
+
+    fn add_event(&mut self, event: &'a Event) {
+        self.instances.extend(event.instance());
+        match event {
+            Event::Proposed { commands, attributes, .. } => {
+                self.commands.extend(commands.iter());
+                self.seqs.push(attributes.seq);
+            }
+            Event::Status(change) => {
+                self.paths.extend(change.path());
+                self.phases.push(change.to);
+                self.seqs.push(change.after.seq);
+                self.payloads.push(&change.payload);
+            }
+            Event::Executed { payload, component, .. } => {
+                self.phases.push(Phase::Executed);
+                self.payloads.push(payload);
+                self.component = self.component.max(Some(component.len() as u64));
+            }
+            Event::Ignored { from, kind, .. } => {
+                self.kinds.push(*kind);
+                self.replicas.push(*from);
+            }
+            Event::Lagging { by: other, .. }
+            | Event::SnapshotInstalled { from: other, .. }
+            | Event::Silent { peer: other, .. }
+            | Event::AnswersAgain { peer: other } => self.replicas.push(*other),
+            Event::Blocked { .. }
+            | Event::Repeated { .. }
+            | Event::Searched { .. }
+            | Event::Recovering { .. }
+            | Event::Joined { .. }
+            | Event::RuleApplied { .. }
+            | Event::Truncated { .. }
+            | Event::CaughtUp
+            | Event::TimerFired(_) => {}
+        }
+    }
+
+    /// Whether it is an entry of this key, or one of its commands reads or writes the key.
+    pub fn accesses_key(&self, key: &str) -> bool {
+        if self.key == Some(key) {
+            return true;
+        }
+        let commands = self.commands.iter().map(|command| &command.operation);
+        let mut all = self.payloads.iter().flat_map(|payload| payload.operations()).chain(commands);
+        all.any(|operation| &**operation.key() == key)
+    }
+}

@@ -1,0 +1,83 @@
+//! The replica whose knowledge is shown if the user has not chosen one.
+//!
+//! Replicas learn of the same instance at different times. Screens, exports and answers therefore
+//! describe the state at one replica. All of them use this rule: the replica that knows most, and
+//! of several the one with the lowest number. For one instance, its command leader comes before
+//! equally informed replicas.
+
+use std::cmp::Reverse;
+
+use crate::observe::view::{InstanceView, View};
+use epaxos_protocol::id::{InstanceId, ReplicaId};
+
+impl View {
+    /// Returns the replica that knows most about an instance: the one with the latest phase. None if
+    /// no replica knows the instance.
+    pub fn best_informed(&self, id: InstanceId) -> Option<ReplicaId> {
+        let phase = |at: ReplicaId| self.replica(at).instances.get(id).map(|known| known.phase);
+        let known = ReplicaId::all(self.replicas.len()).filter(|at| phase(*at).is_some());
+        most(known, |at| (phase(at), at == id.replica))
+    }
+
+    /// Returns an instance as [`best_informed`](Self::best_informed) has it.
+    pub fn best_known(&self, id: InstanceId) -> Option<&InstanceView> {
+        self.replica(self.best_informed(id)?).instance(id)
+    }
+
+    /// Returns an instance as `observer` has it. A replica of another implementation does not reveal
+    /// all that it learns, so the messages of all replicas count there.
+    pub fn known_at(&self, observer: ReplicaId, id: InstanceId) -> Option<&InstanceView> {
+        if self.config.external { self.best_known(id) } else { self.replica(observer).instance(id) }
+    }
+
+    /// Returns the replica that knows most about the execution order: the one that has executed the
+    /// most instances.
+    pub fn furthest(&self) -> ReplicaId {
+        let all = ReplicaId::all(self.replicas.len());
+        self.furthest_of(all).expect("a cluster has replicas")
+    }
+
+    /// Returns the [`furthest`](Self::furthest) of some replicas. None if there are none.
+    pub fn furthest_of(&self, replicas: impl Iterator<Item = ReplicaId>) -> Option<ReplicaId> {
+        most(replicas, |at| self.replica(at).executed_total())
+    }
+}
+
+/// Returns the replica with the most knowledge, and of several the one with the lowest number.
+fn most<K: Ord>(
+    replicas: impl Iterator<Item = ReplicaId>,
+    knowledge: impl Fn(ReplicaId) -> K,
+) -> Option<ReplicaId> {
+    replicas.max_by_key(|at| (knowledge(*at), Reverse(*at)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::control::cluster::Cluster;
+    use crate::observe::cluster_event::ClusterConfig;
+    use crate::script::grammar::ScriptCommand;
+    use crate::script::session::Session;
+    use crate::sim::cluster::SimulatedCluster;
+
+    #[test]
+    fn the_leader_and_then_the_lowest_number_come_first() {
+        let mut cluster = SimulatedCluster::new(ClusterConfig::new(5));
+        let mut session = Session::default();
+        let mut run = |line: &str| {
+            let command = ScriptCommand::parse(line).expect(line).expect(line);
+            session.perform(&mut cluster, &command).expect(line);
+            let view = cluster.view();
+            (view.best_informed(InstanceId::new(ReplicaId(3), 0)), view.furthest())
+        };
+        assert_eq!(run("pause"), (None, ReplicaId(0)));
+        assert_eq!(run("put x 1 @R3"), (Some(ReplicaId(3)), ReplicaId(0)));
+        // The leader commits and executes first.
+        assert_eq!(run("hold kind=Commit"), (Some(ReplicaId(3)), ReplicaId(0)));
+        assert_eq!(run("step all"), (Some(ReplicaId(3)), ReplicaId(3)));
+        // All replicas have executed it.
+        run("release");
+        run("step all");
+        assert_eq!(run("run"), (Some(ReplicaId(3)), ReplicaId(0)));
+    }
+}

@@ -1,0 +1,289 @@
+//! The state of a cluster as the monitor sees it, derived from the cluster's events.
+
+use std::cmp::Reverse;
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use crate::observe::cluster_event::{ClusterConfig, ClusterEvent, Step, StepInput};
+use crate::observe::counters::Counters;
+use crate::observe::fields::EventFields;
+use crate::observe::in_flight::InFlight;
+use crate::observe::load::LoadSettings;
+use crate::observe::log::{Entry, EntryId, Log};
+use crate::observe::message_index::MessageIndex;
+use crate::observe::network::NetworkConditions;
+use crate::observe::past_conditions::PastConditions;
+use crate::observe::trace::TraceLine;
+use epaxos_protocol::command::Payload;
+use epaxos_protocol::event::{Cause, Event, StatusChange};
+use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::message::Envelope;
+
+pub use crate::observe::breakpoint::BreakpointHit;
+pub use crate::observe::replica_view::{InstanceView, ReplicaView};
+
+/// Everything that a screen, a trace or a report shows.
+#[derive(Clone, Debug)]
+pub struct View {
+    /// The cluster configuration.
+    pub config: ClusterConfig,
+    /// The replicas, by index.
+    pub replicas: Vec<ReplicaView>,
+    /// The messages in flight.
+    pub in_flight: InFlight,
+    /// The network conditions.
+    pub conditions: NetworkConditions,
+    /// The monitor that has set the network conditions, if it is another one.
+    pub conditions_by: Option<Arc<str>>,
+    past_conditions: PastConditions,
+    /// The load that this cluster proposes. A replay has only its commands.
+    pub load: Option<LoadSettings>,
+    /// The last step that matched a breakpoint.
+    pub breakpoint_hit: Option<BreakpointHit>,
+    /// Whether the next match counts. False from a match until the breakpoints are armed again.
+    armed: bool,
+    /// The number of instances that a recovery was the first to decide.
+    pub recovered: u64,
+    /// The log of steps.
+    pub log: Log,
+    /// The trace, one line per event, the oldest first.
+    pub trace: VecDeque<TraceLine>,
+    /// The number of trace lines so far, including truncated ones.
+    pub trace_len: u64,
+    /// A number that grows with every change. A screen that shows this version is up to date.
+    pub version: u64,
+    trace_capacity: usize,
+    /// Speeds up answers. Its owner adds the entries.
+    pub(crate) message_index: Option<MessageIndex>,
+}
+
+impl View {
+    /// Returns the view of a cluster before its first step.
+    pub fn new(config: ClusterConfig) -> Self {
+        Self::with_capacity(config, LOG_CAPACITY, TRACE_CAPACITY)
+    }
+
+    /// Returns a view that keeps up to `entries` log entries and `lines` trace lines.
+    pub fn with_capacity(config: ClusterConfig, entries: usize, lines: usize) -> Self {
+        let replicas = config.replicas();
+        Self {
+            replicas: (0..replicas).map(|_| ReplicaView::new(&config.options)).collect(),
+            in_flight: InFlight::default(),
+            conditions: NetworkConditions::default(),
+            conditions_by: None,
+            past_conditions: PastConditions::default(),
+            load: None,
+            breakpoint_hit: None,
+            armed: true,
+            recovered: 0,
+            log: Log::new(entries).inferred(config.external),
+            trace: VecDeque::new(),
+            trace_len: 0,
+            version: 0,
+            trace_capacity: lines,
+            message_index: None,
+            config,
+        }
+    }
+
+    /// Applies an event, and returns the new lines of the trace.
+    pub fn apply(&mut self, event: ClusterEvent) -> Vec<TraceLine> {
+        self.version += 1;
+        let lost = match event {
+            ClusterEvent::Lost(id) => self.in_flight.get(id).map(|flight| flight.envelope.clone()),
+            _ => None,
+        };
+        self.in_flight.apply(&event);
+        match event {
+            ClusterEvent::Step(step) => self.apply_step(step),
+            ClusterEvent::Conditions(conditions) => {
+                self.change_conditions(conditions);
+                Vec::new()
+            }
+            ClusterEvent::ChangedBy { by, conditions } => {
+                self.change_conditions(conditions);
+                self.conditions_by = Some(by);
+                Vec::new()
+            }
+            ClusterEvent::Reachability { replica, failure } => {
+                let before =
+                    std::mem::replace(&mut self.replicas[replica.index()].unreachable, failure);
+                if before.is_some() && self.replica(replica).is_available() {
+                    self.record_return(replica);
+                }
+                Vec::new()
+            }
+            ClusterEvent::Lost(_) => lost.map_or_else(Vec::new, |envelope| self.lose(envelope)),
+            ClusterEvent::Armed => {
+                self.armed = true;
+                Vec::new()
+            }
+            ClusterEvent::Throttled { replica, skipped } => {
+                self.replicas[replica.index()].throttled = Some(skipped);
+                Vec::new()
+            }
+            ClusterEvent::Load(load) => {
+                self.load = load;
+                Vec::new()
+            }
+            ClusterEvent::Held(..) => Vec::new(),
+        }
+    }
+
+    /// Records that a replica is back. The others have not asked it since.
+    fn record_return(&mut self, id: ReplicaId) {
+        for replica in &mut self.replicas {
+            replica.signs_of_life.record(id);
+        }
+    }
+
+    fn change_conditions(&mut self, conditions: NetworkConditions) {
+        if self.conditions.paused || conditions.paused {
+            for replica in &mut self.replicas {
+                replica.paused_at = Some(replica.now);
+            }
+        }
+        self.conditions_by = None;
+        let replaced = std::mem::replace(&mut self.conditions, conditions);
+        self.past_conditions.replace(replaced, self.log.len());
+    }
+
+    /// Records a message that its sender gave up. The sender takes no step, but the log has an
+    /// entry.
+    fn lose(&mut self, envelope: Envelope) -> Vec<TraceLine> {
+        let replica = envelope.id.sender;
+        let ReplicaView { now, timer, .. } = *self.replica(replica);
+        let input = StepInput::Lose(envelope);
+        self.apply_step(Step { replica, now, input, effects: Vec::new(), timer }.into())
+    }
+
+    fn apply_step(&mut self, step: Arc<Step>) -> Vec<TraceLine> {
+        let entry = self.log.append(step);
+        self.recovered += entry.events().filter(|event| self.is_recovery(event)).count() as u64;
+        if matches!(entry.step.input, StepInput::Restart) {
+            self.record_return(entry.step.replica);
+        }
+        let replica = &mut self.replicas[entry.step.replica.index()];
+        if self.conditions.paused {
+            replica.paused_at = Some(entry.step.now);
+        }
+        replica.apply(&entry);
+        let mut lines = TraceLine::of(&entry, self.trace_len);
+        if self.replicas.iter().any(|replica| !replica.reserved.is_empty()) {
+            for line in &mut lines {
+                line.is_reserved = line.instance().is_some_and(|id| self.is_reserved(id));
+            }
+        }
+        self.check_breakpoints(&entry, &lines);
+        self.trace_len += lines.len() as u64;
+        self.trace.extend(lines.iter().cloned());
+        // A trace line keeps its log entry in memory, so it goes with the entry.
+        let first = self.log.truncated();
+        let is_too_long = |trace: &VecDeque<TraceLine>| {
+            let is_truncated = trace.front().is_some_and(|line| line.entry.id < first);
+            is_truncated || trace.len() > self.trace_capacity
+        };
+        while is_too_long(&self.trace) {
+            self.trace.pop_front();
+        }
+        lines
+    }
+
+    /// Returns whether an event is the first decision of an instance, and a recovery has taken it.
+    fn is_recovery(&self, event: &Event) -> bool {
+        let Event::Status(StatusChange { instance, cause: Cause::RecoveryQuorum { .. }, .. }) =
+            event
+        else {
+            return false;
+        };
+        !self.best_known(*instance).is_some_and(|known| known.phase.is_committed())
+    }
+
+    /// Returns whether an instance is a slot that its leader had reserved when its process ended, and
+    /// for which it has no proposal. See [`journal`](epaxos_protocol::journal).
+    pub fn is_reserved(&self, id: InstanceId) -> bool {
+        let leader = self.replicas.get(id.replica.index());
+        leader.is_some_and(|leader| leader.reserved.contains(&id.slot))
+    }
+
+    /// Checks whether an entry matches a breakpoint.
+    fn check_breakpoints(&mut self, entry: &Entry, lines: &[TraceLine]) {
+        // Only the first match counts: other replicas may take further steps before the cluster
+        // pauses.
+        if self.conditions.breakpoints.is_empty() || !self.armed {
+            return;
+        }
+        let fields = self.entry_fields(entry);
+        let text = || lines.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n");
+        let met = self.conditions.breakpoints.iter().find(|at| at.matches(&fields, text));
+        if let Some(at) = met.cloned() {
+            self.breakpoint_hit = Some(BreakpointHit { entry: entry.id, at });
+            self.armed = false;
+        }
+    }
+
+    /// Returns the fields of a log entry: of its input and its effects, except sent messages. Each
+    /// sent message has a later entry.
+    pub fn entry_fields<'a>(&'a self, entry: &'a Entry) -> EventFields<'a> {
+        let own = |id| self.payload_at(entry.step.replica, id);
+        let (mut fields, is_complete) = EventFields::of_step(&entry.step, own);
+        fields.entry = Some(entry.id);
+        if !is_complete {
+            fields.add_payloads(|id| self.payload(id));
+        }
+        fields
+    }
+
+    /// Returns the payload of an instance, if any replica knows it.
+    pub fn payload(&self, id: InstanceId) -> Option<&Payload> {
+        ReplicaId::all(self.replicas.len()).find_map(|at| self.payload_at(at, id))
+    }
+
+    fn payload_at(&self, at: ReplicaId, id: InstanceId) -> Option<&Payload> {
+        let exists = id.replica.index() < self.replicas.len();
+        let known = exists.then(|| self.replica(at).instances.get(id)).flatten();
+        known.map(|known| &known.payload)
+    }
+
+    /// Returns the sum of all replicas' counters.
+    pub fn total(&self) -> Counters {
+        let mut total = Counters::default();
+        self.replicas.iter().for_each(|replica| total.add(&replica.counters));
+        total
+    }
+
+    /// Returns the first of the replicas that have executed the most components. Every replica executes
+    /// the same ones, so a sum over the replicas would count each several times.
+    pub fn furthest_replica(&self) -> ReplicaId {
+        let components =
+            |id: &ReplicaId| self.replica(*id).counters.components.values().sum::<u64>();
+        let replicas = ReplicaId::all(self.replicas.len());
+        replicas.min_by_key(|id| Reverse(components(id))).unwrap_or_default()
+    }
+
+    /// Returns an instance as each replica has it, by replica.
+    pub fn instance(&self, id: InstanceId) -> Vec<Option<&InstanceView>> {
+        self.replicas.iter().map(|replica| replica.instance(id)).collect()
+    }
+
+    /// Returns the network conditions at an entry. None if too many changes followed.
+    pub fn conditions_at(&self, entry: EntryId) -> Option<&NetworkConditions> {
+        self.past_conditions.at(entry, &self.conditions)
+    }
+
+    /// Returns one replica.
+    pub fn replica(&self, id: ReplicaId) -> &ReplicaView {
+        &self.replicas[id.index()]
+    }
+
+    /// Returns how many trace lines are truncated.
+    pub fn trace_truncated(&self) -> u64 {
+        self.trace_len - self.trace.len() as u64
+    }
+}
+
+/// How many log entries a view keeps by default.
+const LOG_CAPACITY: usize = 100_000;
+
+/// How many trace lines a view keeps by default.
+const TRACE_CAPACITY: usize = 200_000;

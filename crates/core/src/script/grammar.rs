@@ -1,0 +1,583 @@
+//! The commands and their parser. The prompt, `run`, scenarios and lessons all use it.
+
+#[cfg(test)]
+mod tests;
+
+use std::borrow::Cow;
+use std::fmt;
+use std::str::FromStr;
+use std::time::Duration;
+
+use clap::{CommandFactory, Parser, Subcommand};
+
+use crate::control::cluster::ProposedOperation;
+use crate::control::pending_input::PendingInput;
+use crate::observe::former_names::Named;
+use crate::observe::links::Delay;
+use crate::script::load::{ConflictWord, LoadWord};
+use crate::script::topology;
+use crate::script::why::TypedQuestion;
+use crate::script::words::{
+    At, BreakpointTerm, BurstOption, DupTarget, Duplication, MessageSelector, MessageTerm,
+    PartitionWord, ProposalWord, Scope, ScopeWord, StepCount, delay, delay_word, duration, link,
+    percent, time_word,
+};
+use epaxos_protocol::command::Operation;
+use epaxos_protocol::id::{InstanceId, ReplicaId};
+
+/// A command of the script language. The doc comments are the texts of `help`.
+#[derive(Clone, Debug, PartialEq, Eq, Subcommand)]
+#[command(disable_help_subcommand = true)]
+pub enum ScriptCommand {
+    /// Set a key to a value
+    Put {
+        /// Key, any text
+        #[arg(allow_hyphen_values = true)]
+        key: String,
+        /// Value, any text
+        #[arg(allow_hyphen_values = true)]
+        value: String,
+        /// Replica, such as @R3 [default: the current one]; name of the request, such as as=alice#7
+        #[arg(value_name = "@R|as=CLIENT#N")]
+        to: Vec<ProposalWord>,
+    },
+    /// Read a key
+    Get {
+        /// Key
+        #[arg(allow_hyphen_values = true)]
+        key: String,
+        /// Replica, such as @R3 [default: the current one]; name of the request, such as as=alice#7
+        #[arg(value_name = "@R|as=CLIENT#N")]
+        to: Vec<ProposalWord>,
+    },
+    /// Delete a key
+    Del {
+        /// Key
+        #[arg(allow_hyphen_values = true)]
+        key: String,
+        /// Replica, such as @R3 [default: the current one]; name of the request, such as as=alice#7
+        #[arg(value_name = "@R|as=CLIENT#N")]
+        to: Vec<ProposalWord>,
+    },
+    /// Propose several operations as one instance
+    Batch {
+        /// Operations, each in quotation marks; replica, such as @R3 [default: the current one]
+        #[arg(required = true, value_name = "OPERATION|@R")]
+        parts: Vec<BatchWord>,
+    },
+    /// Propose many writes at once, spread over all replicas
+    Burst {
+        /// Number of writes, 1 to 100000
+        #[arg(value_parser = clap::value_parser!(u32).range(1..=100_000))]
+        count: u32,
+        /// Number of keys [default: 10]; percentage of the writes to one shared key [default: 0]
+        #[arg(value_name = "keys=K|conflict=P")]
+        options: Vec<BurstOption>,
+    },
+    /// Propose commands at random times until load off, or describe the load
+    Load {
+        /// Commands per second, from 0.01/s to 1000/s; off stops the load
+        #[arg(value_name = "RATE|off", allow_hyphen_values = true)]
+        rate: Option<LoadWord>,
+        /// Percentage of the commands on one shared key [default: 0]
+        #[arg(value_name = "conflict=P")]
+        conflict: Option<ConflictWord>,
+    },
+    /// Hold every message and stop the replicas' clocks
+    Pause,
+    /// Resume messages and clocks; messages held by a rule stay held
+    Run,
+    /// Deliver the oldest held messages, one after another
+    Step {
+        /// Number of messages, or all [default: 1]
+        #[arg(default_value = "1")]
+        count: StepCount,
+    },
+    /// Deliver every message that is held now, but no later ones
+    Round,
+    /// Pause when an event matches a description, or list the breakpoints
+    Break {
+        /// Terms; an event must match all of them
+        #[arg(value_name = "path=P|kind=K|key=K|instance=I|component>N|seq>N|WORD")]
+        terms: Vec<BreakpointTerm>,
+    },
+    /// Remove one breakpoint, or all
+    Unbreak {
+        /// Description of the breakpoint
+        #[arg(value_name = "path=P|kind=K|key=K|instance=I|component>N|seq>N|WORD")]
+        terms: Vec<BreakpointTerm>,
+    },
+    /// Show the effect of a message or of a replica's next timer in advance
+    Preview {
+        /// Message, such as R0-5, or replica, such as R3
+        #[arg(value_name = "MESSAGE|REPLICA")]
+        next: PendingInput,
+    },
+    /// Deliver held messages
+    Deliver {
+        /// Message, such as R0-5, or description of messages, such as kind=Accept to=R1
+        #[arg(required = true, value_name = "ID|kind=K|from=R|to=R|instance=I")]
+        which: Vec<MessageTerm>,
+    },
+    /// Discard held messages
+    Drop {
+        /// Message, such as R0-5, or description of messages, such as kind=Accept to=R1
+        #[arg(required = true, value_name = "ID|kind=K|from=R|to=R|instance=I")]
+        which: Vec<MessageTerm>,
+    },
+    /// Duplicate held messages, or a percentage of all future messages
+    Dup {
+        /// Message, such as R0-5, or description; percentage of future messages, 0 for none
+        #[arg(value_name = "MESSAGE|PERCENT")]
+        first: DupTarget,
+        /// Further terms of the description; link for the percentage [default: all links]
+        #[arg(value_name = "MORE|FROM TO")]
+        rest: Vec<ScopeWord>,
+    },
+    /// Hold matching messages at their receivers, or all messages
+    Hold {
+        /// Description of messages
+        #[arg(value_name = "kind=K|from=R|to=R|instance=I")]
+        which: Vec<MessageTerm>,
+    },
+    /// Remove one rule of hold, or all
+    Release {
+        /// Description of the rule
+        #[arg(value_name = "kind=K|from=R|to=R|instance=I")]
+        which: Vec<MessageTerm>,
+    },
+    /// Fire the next timer of a replica now
+    Wake {
+        /// Replica
+        replica: ReplicaId,
+    },
+    /// Set a replica's clock forward; wake then fires the timers that are due
+    Clock {
+        /// Replica
+        replica: ReplicaId,
+        /// Time since the start of the run, such as 350ms; no effect if the clock is past it
+        #[arg(value_parser = duration)]
+        time: Duration,
+    },
+    /// Cut all links between sides, such as: partition R0 R1 / R2 R3 R4
+    Partition {
+        /// Replicas of each side, with / between sides; all others form one more side
+        #[arg(required = true, value_name = "R|/")]
+        groups: Vec<PartitionWord>,
+    },
+    /// Cut a link in one direction
+    Cut {
+        /// Sender
+        from: ReplicaId,
+        /// Receiver
+        to: ReplicaId,
+    },
+    /// Restore a cut link, without other faults
+    Uncut {
+        /// Sender
+        from: ReplicaId,
+        /// Receiver
+        to: ReplicaId,
+    },
+    /// Remove cuts, loss, duplication and delay from one link, or from all
+    Heal {
+        /// Sender of the link [default: all links]
+        #[arg(requires = "to")]
+        from: Option<ReplicaId>,
+        /// Receiver of the link
+        to: Option<ReplicaId>,
+    },
+    /// Lose a percentage of the messages on one link, or on all
+    Loss {
+        /// Percentage of messages, 0 for none
+        #[arg(value_parser = percent)]
+        percent: u32,
+        /// Sender of the link [default: all links]
+        #[arg(requires = "to")]
+        from: Option<ReplicaId>,
+        /// Receiver of the link
+        to: Option<ReplicaId>,
+    },
+    /// Delay all messages, those on one link, or matching ones
+    Delay {
+        /// Time, such as 20ms, or range, such as 5ms..40ms; 0ms removes the delay
+        #[arg(value_parser = delay, value_name = "TIME|A..B")]
+        delay: Delay,
+        /// Link, such as R0 R3, or description of messages [default: all messages]
+        #[arg(value_name = "FROM TO|kind=K|from=R|to=R|instance=I")]
+        on: Vec<ScopeWord>,
+    },
+    /// Place the replicas at distant sites, or print the sites with their latencies
+    Topology {
+        /// Name, such as revisited-5; none; or the round-trip time of each pair, such as VA-CA=64ms
+        #[arg(value_name = "NAME|none|A-B=TIME|jitter=TIME")]
+        sites: Vec<String>,
+    },
+    /// Set the random seed for loss, dup, delay and load
+    Seed {
+        /// Any number
+        seed: u64,
+    },
+    /// Stop a replica; it keeps only its durable state
+    Crash {
+        /// Replica
+        replica: ReplicaId,
+    },
+    /// Restart a crashed replica from its durable state
+    Restart {
+        /// Replica
+        replica: ReplicaId,
+    },
+    /// Make a replica ask others for missed decisions
+    Reconnect {
+        /// Replica
+        replica: ReplicaId,
+        /// Replicas to ask [default: all others]
+        from: Vec<ReplicaId>,
+    },
+    /// Wait until all messages are delivered or held, and print the answers
+    Settle,
+    /// Fail if a proposal has no answer yet
+    Answered,
+    /// Let time pass
+    Sleep {
+        /// Time, such as 200ms or 1s
+        #[arg(value_parser = duration)]
+        duration: Duration,
+    },
+    /// Print the state of all replicas, or of one instance at each replica
+    Status {
+        /// Instance, such as R0.1
+        instance: Option<InstanceId>,
+    },
+    /// Print the execution order at each replica, with components in parentheses
+    Order,
+    /// Explain a part of the run from the log
+    Why(TypedQuestion),
+    /// List the commands, or explain one
+    Help {
+        /// Command
+        command: Option<String>,
+    },
+}
+
+/// An invalid line, with the reason as one sentence.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
+pub struct ParseError(String);
+
+/// The clap parser for the words of a line.
+#[derive(Debug, Parser)]
+#[command(multicall = true, disable_help_subcommand = true, disable_help_flag = true)]
+struct Words {
+    #[command(subcommand)]
+    command: ScriptCommand,
+}
+
+impl ScriptCommand {
+    /// Parses one line. Returns `None` for an empty line or a comment, which starts with `#`.
+    pub fn parse(line: &str) -> Result<Option<ScriptCommand>, ParseError> {
+        let line = line.trim();
+        if line.is_empty() || line.starts_with('#') {
+            return Ok(None);
+        }
+        let words = shlex::split(line)
+            .ok_or_else(|| ParseError("a quotation mark is not closed".to_owned()))?;
+        Self::from_words(words).map(Some)
+    }
+
+    /// Parses a command from its words.
+    pub fn from_words(
+        words: impl IntoIterator<Item = String>,
+    ) -> Result<ScriptCommand, ParseError> {
+        let mut words = words.into_iter();
+        let name = words.next().map(|name| Named::ScriptCommand.present(&name).to_owned());
+        let words = name.into_iter().chain(words);
+        let words = Words::try_parse_from(words).map_err(|error| ParseError(sentence(&error)))?;
+        words.command.checked()
+    }
+
+    /// Checks conditions that involve several arguments.
+    fn checked(self) -> Result<ScriptCommand, ParseError> {
+        let terms = match &self {
+            Self::Hold { which } | Self::Release { which } => {
+                let is_id = |term: &&MessageTerm| matches!(term, MessageTerm::Id(_));
+                if let Some(MessageTerm::Id(id)) = which.iter().find(is_id) {
+                    let advice = "describe future messages, such as kind=Commit";
+                    return Err(ParseError(format!("{id} names one message; {advice}")));
+                }
+                which
+            }
+            Self::Deliver { which } | Self::Drop { which } => which,
+            Self::Dup { first, rest } => {
+                Duplication::from_words(*first, rest).map_err(ParseError)?;
+                return Ok(self);
+            }
+            Self::Why(question) => {
+                question.question().map_err(ParseError)?;
+                return Ok(self);
+            }
+            Self::Topology { sites } if !sites.is_empty() => {
+                return topology::from_words(sites).map(|_| self).map_err(ParseError);
+            }
+            Self::Load { rate: Some(LoadWord::Off), conflict: Some(_) } => {
+                return Err(ParseError("load off takes no further argument".to_owned()));
+            }
+            Self::Delay { on, .. } => {
+                return Scope::from_words(on).map(|_| self).map_err(ParseError);
+            }
+            Self::Cut { from, to } | Self::Uncut { from, to } => {
+                link(Some(*from), Some(*to)).map_err(ParseError)?;
+                return Ok(self);
+            }
+            Self::Loss { from, to, .. } | Self::Heal { from, to } => {
+                link(*from, *to).map_err(ParseError)?;
+                return Ok(self);
+            }
+            Self::Reconnect { replica, from } => {
+                if from.contains(replica) {
+                    return Err(ParseError(format!("{replica} has no link to itself")));
+                }
+                return Ok(self);
+            }
+            Self::Put { to, .. } | Self::Get { to, .. } | Self::Del { to, .. } => {
+                let at = |it: &&ProposalWord| matches!(it, ProposalWord::At(_));
+                return match to.iter().partition::<Vec<_>, _>(at) {
+                    (ats, _) if ats.len() > 1 => {
+                        Err(ParseError("a proposal goes to one replica only".to_owned()))
+                    }
+                    (_, names) if names.len() > 1 => {
+                        Err(ParseError("a request has one name only".to_owned()))
+                    }
+                    _ => Ok(self),
+                };
+            }
+            Self::Batch { parts } => {
+                let ats = parts.iter().filter(|part| matches!(part, BatchWord::At(_))).count();
+                return match parts.len() - ats {
+                    0 => Err(ParseError("a batch needs at least one operation".to_owned())),
+                    _ if ats > 1 => Err(ParseError("a batch goes to one replica only".to_owned())),
+                    _ => Ok(self),
+                };
+            }
+            _ => return Ok(self),
+        };
+        MessageSelector::from_terms(terms).map_err(ParseError)?;
+        Ok(self)
+    }
+
+    /// Returns whether the command only prints, and cannot change the cluster.
+    pub fn is_read_only(&self) -> bool {
+        matches!(
+            self,
+            Self::Status { .. }
+                | Self::Order
+                | Self::Load { rate: None, .. }
+                | Self::Help { .. }
+                | Self::Why(_)
+                | Self::Preview { .. }
+        ) || matches!(self, Self::Topology { sites } if sites.is_empty())
+    }
+
+    /// Returns the proposed operation and its replica, for a command that proposes one operation.
+    pub fn proposal(&self) -> Option<(ProposedOperation, Option<ReplicaId>)> {
+        let (operation, to) = match self {
+            Self::Put { key, value, to } => (Operation::put(key, value), to),
+            Self::Get { key, to } => (Operation::get(key), to),
+            Self::Del { key, to } => (Operation::delete(key), to),
+            _ => return None,
+        };
+        let request = to.iter().find_map(ProposalWord::request).cloned();
+        Some((ProposedOperation { operation, request }, to.iter().find_map(ProposalWord::replica)))
+    }
+
+    /// Returns the command that proposes an operation to the current replica.
+    pub(super) fn proposing(proposal: &ProposedOperation) -> ScriptCommand {
+        let ProposedOperation { operation, request } = proposal;
+        let key = operation.key().to_string();
+        let to = request.iter().cloned().map(ProposalWord::As).collect();
+        match operation {
+            Operation::Put(_, value) => {
+                let value = String::from_utf8_lossy(value).into_owned();
+                Self::Put { key, value, to }
+            }
+            Operation::Get(_) => Self::Get { key, to },
+            Operation::Delete(_) => Self::Del { key, to },
+        }
+    }
+
+    /// Returns the names of all commands, each with its description.
+    pub fn list() -> Vec<(String, String)> {
+        Words::command()
+            .get_subcommands()
+            .map(|command| (command.get_name().to_owned(), about(command)))
+            .collect()
+    }
+
+    /// Returns the syntax of a command and an explanation of its arguments, or `None` for an
+    /// unknown command.
+    pub fn explain(name: &str) -> Option<Vec<String>> {
+        let mut words = Words::command();
+        let command = words.find_subcommand_mut(Named::ScriptCommand.present(name))?;
+        let mut lines = vec![format!("{}: {}", usage(command), about(command))];
+        let own =
+            |argument: &&clap::Arg| !["help", "version"].contains(&argument.get_id().as_str());
+        for argument in command.get_arguments().filter(own) {
+            let help = argument.get_help().map(ToString::to_string).unwrap_or_default();
+            lines.push(format!("  {}: {help}", argument.get_id().as_str().to_uppercase()));
+        }
+        Some(lines)
+    }
+}
+
+fn about(command: &clap::Command) -> String {
+    command.get_about().map(ToString::to_string).unwrap_or_default()
+}
+
+/// Returns the syntax of a command, without clap's heading.
+fn usage(command: &mut clap::Command) -> String {
+    let usage = command.render_usage().to_string();
+    usage.trim_start_matches("Usage: ").trim().to_owned()
+}
+
+/// Shortens clap's error message to one sentence.
+fn sentence(error: &clap::Error) -> String {
+    let message = error.to_string();
+    let mut paragraphs = message.split("\n\n");
+    let first = paragraphs.next().unwrap_or_default().trim_start_matches("error: ");
+    let first = first.split_whitespace().collect::<Vec<_>>().join(" ");
+    let usage = paragraphs.find_map(|paragraph| paragraph.trim().strip_prefix("Usage: "));
+    match usage {
+        Some(usage) if error.kind() != clap::error::ErrorKind::InvalidSubcommand => {
+            format!("{first}; usage: {usage}")
+        }
+        _ => first.replace("unrecognized subcommand", "unknown command"),
+    }
+}
+
+impl fmt::Display for ScriptCommand {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let words: Vec<String> = self.words().iter().map(|word| quoted(word)).collect();
+        f.write_str(&words.join(" "))
+    }
+}
+
+/// Quotes a word if necessary, so that it parses as one word.
+fn quoted(word: &str) -> String {
+    let plain = |c: char| c.is_ascii_alphanumeric() || "_-./@=%:+,<>!#".contains(c);
+    // An unquoted word that starts with # is a comment.
+    if !word.is_empty() && !word.starts_with('#') && word.chars().all(plain) {
+        return word.to_owned();
+    }
+    // shlex cannot quote a NUL. A parsed line contains none.
+    shlex::try_quote(word).map_or_else(|_| word.replace('\0', ""), Cow::into_owned)
+}
+
+impl ScriptCommand {
+    /// Returns the words of the command. They parse to the same command.
+    fn words(&self) -> Vec<String> {
+        let ends = |from: &Option<ReplicaId>, to: &Option<ReplicaId>| {
+            from.iter().chain(to).map(ToString::to_string).collect::<Vec<_>>()
+        };
+        let (name, rest) = match self {
+            Self::Put { key, value, to } => {
+                ("put", [key.clone(), value.clone()].into_iter().chain(strings(to)).collect())
+            }
+            Self::Get { key, to } => {
+                ("get", std::iter::once(key.clone()).chain(strings(to)).collect())
+            }
+            Self::Del { key, to } => {
+                ("del", std::iter::once(key.clone()).chain(strings(to)).collect())
+            }
+            Self::Batch { parts } => ("batch", parts.iter().map(ToString::to_string).collect()),
+            Self::Burst { count, options } => {
+                let options = options.iter().map(ToString::to_string);
+                ("burst", std::iter::once(count.to_string()).chain(options).collect())
+            }
+            Self::Load { rate, conflict } => {
+                ("load", [strings(rate.as_slice()), strings(conflict.as_slice())].concat())
+            }
+            Self::Pause => ("pause", vec![]),
+            Self::Run => ("run", vec![]),
+            Self::Step { count: StepCount::All } => ("step", vec!["all".to_owned()]),
+            Self::Step { count: StepCount::Some(count) } => ("step", vec![count.to_string()]),
+            Self::Round => ("round", vec![]),
+            Self::Break { terms } => ("break", strings(terms)),
+            Self::Unbreak { terms } => ("unbreak", strings(terms)),
+            Self::Preview { next } => ("preview", vec![next.to_string()]),
+            Self::Deliver { which } => ("deliver", strings(which)),
+            Self::Drop { which } => ("drop", strings(which)),
+            Self::Dup { first, rest } => {
+                ("dup", std::iter::once(first.to_string()).chain(strings(rest)).collect())
+            }
+            Self::Hold { which } => ("hold", strings(which)),
+            Self::Release { which } => ("release", strings(which)),
+            Self::Wake { replica } => ("wake", vec![replica.to_string()]),
+            Self::Clock { replica, time } => ("clock", vec![replica.to_string(), time_word(*time)]),
+            Self::Partition { groups } => ("partition", strings(groups)),
+            Self::Cut { from, to } => ("cut", vec![from.to_string(), to.to_string()]),
+            Self::Uncut { from, to } => ("uncut", vec![from.to_string(), to.to_string()]),
+            Self::Heal { from, to } => ("heal", ends(from, to)),
+            Self::Loss { percent, from, to } => {
+                ("loss", std::iter::once(percent.to_string()).chain(ends(from, to)).collect())
+            }
+            Self::Delay { delay, on } => {
+                ("delay", std::iter::once(delay_word(*delay)).chain(strings(on)).collect())
+            }
+            Self::Topology { sites } => ("topology", sites.clone()),
+            Self::Seed { seed } => ("seed", vec![seed.to_string()]),
+            Self::Crash { replica } => ("crash", vec![replica.to_string()]),
+            Self::Restart { replica } => ("restart", vec![replica.to_string()]),
+            Self::Reconnect { replica, from } => (
+                "reconnect",
+                std::iter::once(replica).chain(from).map(ToString::to_string).collect(),
+            ),
+            Self::Settle => ("settle", vec![]),
+            Self::Answered => ("answered", vec![]),
+            Self::Sleep { duration } => ("sleep", vec![time_word(*duration)]),
+            Self::Status { instance } => ("status", strings(instance.as_slice())),
+            Self::Order => ("order", vec![]),
+            Self::Why(question) => ("why", question.written()),
+            Self::Help { command } => ("help", command.iter().cloned().collect()),
+        };
+        std::iter::once(name.to_owned()).chain(rest).collect()
+    }
+}
+
+/// Formats each item.
+fn strings<T: ToString>(items: &[T]) -> Vec<String> {
+    items.iter().map(ToString::to_string).collect()
+}
+
+/// An argument of `batch`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum BatchWord {
+    /// An operation.
+    Operation(ProposedOperation),
+    /// The replica that receives the proposal.
+    At(At),
+}
+
+impl FromStr for BatchWord {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        if text.starts_with('@') || text.starts_with("at=") {
+            return text.parse().map(Self::At);
+        }
+        let command = ScriptCommand::parse(text).map_err(|error| error.to_string())?;
+        match command.as_ref().and_then(ScriptCommand::proposal) {
+            Some((proposal, None)) => Ok(Self::Operation(proposal)),
+            _ => Err("expected a put, get or del in quotation marks, without a replica".to_owned()),
+        }
+    }
+}
+
+impl fmt::Display for BatchWord {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Operation(proposal) => ScriptCommand::proposing(proposal).fmt(f),
+            Self::At(At(replica)) => write!(f, "@{replica}"),
+        }
+    }
+}

@@ -1,0 +1,559 @@
+//! Executes script commands on a cluster.
+
+use std::collections::BTreeMap;
+
+use crate::control::cluster::{Cluster, ProposedOperation};
+use crate::control::error::ControlError;
+use crate::control::pending_input::PendingInput;
+use crate::control::request::{Request, ScriptResult};
+use crate::control::stepwise::{deliver_with_faults, next_to_deliver};
+use crate::explain::question::Question;
+use crate::explain::{explain, is_known, sentence, waits_for};
+use crate::observe::filter::Filter;
+use crate::observe::in_flight::Flight;
+use crate::observe::log::Log;
+use crate::observe::network::{HeldBy, NetworkConditions};
+use crate::observe::trace::TraceLine;
+use crate::observe::view::{BreakpointHit, View};
+use crate::script::faults::{self, check_rule_count};
+use crate::script::grammar::{BatchWord, ScriptCommand};
+use crate::script::load;
+use crate::script::topology;
+use crate::script::words::{
+    BreakpointTerm, BurstOption, Duplication, MessageSelector, MessageTerm, ProposalWord, StepCount,
+};
+use epaxos_protocol::command::{self as epaxos, Operation, RequestId, text};
+use epaxos_protocol::id::{InstanceId, MessageId, ReplicaId};
+use epaxos_protocol::instance::Phase;
+use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::time::Time;
+
+/// A script command that a user interface sends to a cluster.
+pub type ScriptRequest = Request<ScriptCommand>;
+
+/// The state of a user or script between commands.
+#[derive(Debug, Default)]
+pub struct Session {
+    /// The current replica, which receives proposals without `@R`.
+    pub at: ReplicaId,
+    /// The proposals without an answer.
+    open: BTreeMap<RequestId, Operation>,
+    /// The number of writes in all bursts so far. It is the next value, so all values differ.
+    bursts: u64,
+}
+
+impl Session {
+    /// Executes a command. If an event matches a breakpoint in the meantime, pauses the cluster.
+    pub fn perform(&mut self, cluster: &mut impl Cluster, command: &ScriptCommand) -> ScriptResult {
+        self.check(cluster.view(), command)?;
+        // Read-only commands do not continue the run, so the last match stays current.
+        if !command.is_read_only() && !cluster.view().conditions.breakpoints.is_empty() {
+            cluster.arm_breakpoints();
+        }
+        let broke = cluster.view().breakpoint_hit.clone();
+        let mut output = self.execute(cluster, command)?;
+        output.extend(pause_at_breakpoint(cluster, broke.as_ref())?);
+        Ok(output)
+    }
+
+    fn execute(&mut self, cluster: &mut impl Cluster, command: &ScriptCommand) -> ScriptResult {
+        match command {
+            ScriptCommand::Put { .. } | ScriptCommand::Get { .. } | ScriptCommand::Del { .. } => {
+                let (proposal, at) = command.proposal().expect("these three propose");
+                self.propose(cluster, at.unwrap_or(self.at), vec![proposal])
+            }
+            ScriptCommand::Batch { parts } => self.batch(cluster, parts),
+            ScriptCommand::Burst { count, options } => self.burst(cluster, *count, options),
+            ScriptCommand::Load { rate, conflict } => load::perform(cluster, *rate, *conflict),
+            ScriptCommand::Pause => Self::set_paused(cluster, true),
+            ScriptCommand::Run => Self::set_paused(cluster, false),
+            ScriptCommand::Step { count } => Self::step(cluster, *count),
+            ScriptCommand::Round => Self::round(cluster),
+            ScriptCommand::Preview { next } => preview(cluster, *next),
+            ScriptCommand::Break { terms } => Self::set_breakpoint(cluster, terms),
+            ScriptCommand::Unbreak { terms } => Self::remove_breakpoint(cluster, terms),
+            ScriptCommand::Deliver { which } => for_each(cluster, which, Cluster::deliver),
+            ScriptCommand::Drop { which } => for_each(cluster, which, Cluster::drop),
+            ScriptCommand::Dup { first, rest } => match Duplication::from_words(*first, rest)? {
+                Duplication::Messages(which) => act_on(cluster, which, Cluster::duplicate),
+                Duplication::Share(..) => Self::change_links(cluster, command),
+            },
+            ScriptCommand::Hold { which } => Self::hold(cluster, filter(which)?),
+            ScriptCommand::Release { which } => Self::release(cluster, filter(which)?),
+            ScriptCommand::Wake { replica } => no_output(cluster.wake(*replica)),
+            ScriptCommand::Clock { replica, time } => {
+                no_output(cluster.set_clock(*replica, Time::default() + *time))
+            }
+            ScriptCommand::Topology { sites } if sites.is_empty() => {
+                Ok(topology::table(cluster.view()))
+            }
+            ScriptCommand::Topology { .. }
+            | ScriptCommand::Partition { .. }
+            | ScriptCommand::Cut { .. }
+            | ScriptCommand::Uncut { .. }
+            | ScriptCommand::Heal { .. }
+            | ScriptCommand::Loss { .. }
+            | ScriptCommand::Delay { .. }
+            | ScriptCommand::Seed { .. } => Self::change_links(cluster, command),
+            ScriptCommand::Crash { replica } => no_output(cluster.crash(*replica)),
+            ScriptCommand::Restart { replica } => no_output(cluster.restart(*replica)),
+            ScriptCommand::Reconnect { replica, from } => {
+                let others = replica.successors(cluster.view().config.replicas());
+                let from: ReplicaSet = match from.as_slice() {
+                    [] => others.collect(),
+                    named => named.iter().copied().collect(),
+                };
+                no_output(cluster.reconnect(*replica, from))
+            }
+            ScriptCommand::Settle => {
+                cluster.settle()?;
+                Ok(self.answers(cluster))
+            }
+            ScriptCommand::Answered => match self.open_proposals(cluster.view()).next() {
+                None => Ok(vec![]),
+                Some(open) => Err(open),
+            },
+            ScriptCommand::Sleep { duration } => no_output(cluster.sleep(*duration)),
+            ScriptCommand::Status { instance } => Ok(status(cluster.view(), *instance)),
+            ScriptCommand::Order => Ok(order(cluster.view())),
+            ScriptCommand::Why(question) => why(cluster.view(), &question.question()?),
+            ScriptCommand::Help { command } => help(command.as_deref()),
+        }
+    }
+
+    /// Checks that the cluster has all replicas named in a command.
+    fn check(&self, view: &View, command: &ScriptCommand) -> Result<(), String> {
+        let named = match command {
+            ScriptCommand::Put { to, .. }
+            | ScriptCommand::Get { to, .. }
+            | ScriptCommand::Del { to, .. } => {
+                vec![to.iter().find_map(ProposalWord::replica).unwrap_or(self.at)]
+            }
+            ScriptCommand::Batch { parts } => {
+                let at = parts.iter().find_map(|part| match part {
+                    BatchWord::At(at) => Some(at.0),
+                    BatchWord::Operation(_) => None,
+                });
+                vec![at.unwrap_or(self.at)]
+            }
+            ScriptCommand::Wake { replica }
+            | ScriptCommand::Clock { replica, .. }
+            | ScriptCommand::Crash { replica }
+            | ScriptCommand::Restart { replica }
+            | ScriptCommand::Preview { next: PendingInput::Wake(replica) } => vec![*replica],
+            ScriptCommand::Reconnect { replica, from } => [&[*replica], from.as_slice()].concat(),
+            ScriptCommand::Status { instance } => {
+                instance.iter().map(|instance| instance.replica).collect()
+            }
+            ScriptCommand::Why(question) => question.question()?.replicas(),
+            other => faults::named(other),
+        };
+        named.into_iter().try_for_each(|replica| check_exists(view, replica))
+    }
+
+    /// Proposes operations to a replica, as one instance.
+    fn propose(
+        &mut self,
+        cluster: &mut impl Cluster,
+        at: ReplicaId,
+        proposals: Vec<ProposedOperation>,
+    ) -> ScriptResult {
+        let mut command = |proposal: ProposedOperation| match proposal.request {
+            Some(request) => {
+                vec![epaxos::Command { request, operation: proposal.operation }]
+            }
+            None => cluster.make_commands(vec![proposal.operation]),
+        };
+        let commands: Vec<_> = proposals.into_iter().flat_map(&mut command).collect();
+        cluster.propose_commands(at, commands.clone())?;
+        self.open.extend(commands.into_iter().map(|it| (it.request, it.operation)));
+        Ok(vec![])
+    }
+
+    fn batch(&mut self, cluster: &mut impl Cluster, parts: &[BatchWord]) -> ScriptResult {
+        let mut proposals = Vec::new();
+        let mut at = self.at;
+        for part in parts {
+            match part {
+                BatchWord::Operation(proposal) => proposals.push(proposal.clone()),
+                BatchWord::At(replica) => at = replica.0,
+            }
+        }
+        self.propose(cluster, at, proposals)
+    }
+
+    /// Proposes many writes to the replicas in turn. The result is deterministic, and the writes to
+    /// the shared key are evenly spread.
+    fn burst(
+        &mut self,
+        cluster: &mut impl Cluster,
+        count: u32,
+        options: &[BurstOption],
+    ) -> ScriptResult {
+        let (mut keys, mut percent) = (10, 0);
+        for option in options {
+            match option {
+                BurstOption::Keys(given) => keys = *given,
+                BurstOption::Conflict(given) => percent = *given,
+            }
+        }
+        let replicas = cluster.view().config.replicas();
+        let mut proposals = Vec::new();
+        let mut positions = [0u32; 2];
+        for index in 0..count {
+            let shared = (u64::from(index) + 1) * u64::from(percent) / 100
+                > u64::from(index) * u64::from(percent) / 100;
+            // With a common position, writes to the shared key might always go to the same replica.
+            let position = &mut positions[usize::from(shared)];
+            let key = if shared { "hot".to_owned() } else { format!("k{}", *position % keys) };
+            let at = ReplicaId::from_index(*position as usize % replicas);
+            *position += 1;
+            proposals.push((at, Operation::put(&key, &self.bursts.to_string())));
+            self.bursts += 1;
+        }
+        let operations: Vec<_> = proposals.iter().map(|(_, operation)| operation.clone()).collect();
+        let requests = cluster.propose_all(proposals)?;
+        self.open.extend(requests.into_iter().zip(operations));
+        Ok(vec![])
+    }
+
+    /// Applies a command for faults. Replicas with healed links fetch missed decisions.
+    fn change_links(cluster: &mut impl Cluster, command: &ScriptCommand) -> ScriptResult {
+        let View { conditions: before, config, .. } = cluster.view();
+        let replicas = config.replicas();
+        let changed = faults::changed(command, before, replicas)?;
+        let healed = faults::healed(before, &changed, replicas);
+        cluster.set_conditions(changed)?;
+        for (to, from) in healed {
+            if cluster.view().replica(to).up {
+                cluster.reconnect(to, from)?;
+            }
+        }
+        Ok(vec![])
+    }
+
+    /// Changes the network conditions.
+    fn change_conditions(
+        cluster: &mut impl Cluster,
+        change: impl FnOnce(&mut NetworkConditions),
+    ) -> ScriptResult {
+        let mut conditions = cluster.view().conditions.clone();
+        change(&mut conditions);
+        no_output(cluster.set_conditions(conditions))
+    }
+
+    fn set_paused(cluster: &mut impl Cluster, paused: bool) -> ScriptResult {
+        Self::change_conditions(cluster, |conditions| conditions.paused = paused)
+    }
+
+    fn hold(cluster: &mut impl Cluster, rule: Filter) -> ScriptResult {
+        let holds = &cluster.view().conditions.holds;
+        let exists = holds.contains(&rule);
+        if !exists {
+            check_rule_count(holds.len())?;
+        }
+        Self::change_conditions(cluster, |conditions| {
+            conditions.holds.extend((!exists).then_some(rule));
+        })
+    }
+
+    fn release(cluster: &mut impl Cluster, rule: Filter) -> ScriptResult {
+        let holds = &cluster.view().conditions.holds;
+        if !rule.is_any() && !holds.contains(&rule) {
+            return Err(format!("no rule \"{rule}\" is set"));
+        }
+        Self::change_conditions(cluster, |conditions| {
+            conditions.holds.retain(|hold| !rule.is_any() && *hold != rule);
+        })
+    }
+
+    /// Delivers the oldest messages that no rule holds. Each message takes full effect before the
+    /// next one moves.
+    fn step(cluster: &mut impl Cluster, count: StepCount) -> ScriptResult {
+        let mut left = match count {
+            StepCount::Some(count) => u64::from(count),
+            StepCount::All => u64::MAX,
+        };
+        let mut delivered = 0;
+        let broke = cluster.view().breakpoint_hit.clone();
+        while left > 0
+            && cluster.view().breakpoint_hit == broke
+            && let Some(id) = next_to_deliver(cluster)
+        {
+            deliver_with_faults(cluster, id)?;
+            delivered += 1;
+            left -= 1;
+        }
+        match (delivered, count) {
+            (0, StepCount::Some(1..)) => Err(nothing_to_deliver(cluster)),
+            _ => Ok(vec![]),
+        }
+    }
+
+    /// Delivers every message that is held now and not held by a rule. Later messages stay held.
+    fn round(cluster: &mut impl Cluster) -> ScriptResult {
+        let held = |flight: &&Flight| flight.held == Some(HeldBy::Pause);
+        let ids: Vec<_> =
+            cluster.in_flight().held().filter(held).map(|flight| flight.envelope.id).collect();
+        if ids.is_empty() {
+            return Err(nothing_to_deliver(cluster));
+        }
+        let broke = cluster.view().breakpoint_hit.clone();
+        for id in ids {
+            if cluster.view().breakpoint_hit == broke {
+                deliver_with_faults(cluster, id)?;
+            }
+        }
+        Ok(vec![])
+    }
+
+    /// Adds a breakpoint. Without terms, lists the breakpoints.
+    fn set_breakpoint(cluster: &mut impl Cluster, terms: &[BreakpointTerm]) -> ScriptResult {
+        let query = BreakpointTerm::together(terms);
+        let breaks = &cluster.view().conditions.breakpoints;
+        if query.is_empty() {
+            let none = || vec!["no breakpoint is set".to_owned()];
+            let listed: Vec<_> = breaks.iter().map(|at| format!("break {at}")).collect();
+            return Ok(if listed.is_empty() { none() } else { listed });
+        }
+        if breaks.contains(&query) {
+            return Ok(vec![]);
+        }
+        Self::change_conditions(cluster, |conditions| conditions.breakpoints.push(query))
+    }
+
+    /// Removes a breakpoint. Without terms, removes all breakpoints.
+    fn remove_breakpoint(cluster: &mut impl Cluster, terms: &[BreakpointTerm]) -> ScriptResult {
+        let query = BreakpointTerm::together(terms);
+        if !query.is_empty() && !cluster.view().conditions.breakpoints.contains(&query) {
+            return Err(format!("no breakpoint \"{query}\" is set"));
+        }
+        Self::change_conditions(cluster, |conditions| {
+            conditions.breakpoints.retain(|at| !query.is_empty() && *at != query);
+        })
+    }
+
+    /// Formats the new answers, followed by the open proposals.
+    fn answers(&mut self, cluster: &mut impl Cluster) -> Vec<String> {
+        let mut lines = Vec::new();
+        for answer in cluster.take_answers() {
+            let Some(operation) = self.open.remove(&answer.request) else { continue };
+            lines.push(match answer.result {
+                Ok(outcome) => format!("{operation} = {outcome}"),
+                Err(error) => format!("{operation} failed: {error}"),
+            });
+        }
+        lines.extend(self.open_proposals(cluster.view()));
+        lines
+    }
+
+    /// Formats the proposals without an answer, each with the reason.
+    fn open_proposals(&self, view: &View) -> impl Iterator<Item = String> {
+        self.open.iter().map(|(request, operation)| match waits_for(view, request) {
+            None => format!("{operation} is open"),
+            Some(reason) => format!("{operation} is open: {reason}"),
+        })
+    }
+}
+
+/// Pauses the cluster if an event has matched a breakpoint since `before`. Returns the match.
+pub fn pause_at_breakpoint(
+    cluster: &mut impl Cluster,
+    before: Option<&BreakpointHit>,
+) -> ScriptResult {
+    let broke = cluster.view().breakpoint_hit.clone();
+    match broke.filter(|broke| Some(broke) != before) {
+        None => Ok(vec![]),
+        Some(broke) => {
+            if !cluster.view().conditions.paused {
+                Session::set_paused(cluster, true)?;
+            }
+            Ok(vec![broke.to_string()])
+        }
+    }
+}
+
+/// Returns the output of a command that prints nothing.
+fn no_output(done: Result<(), ControlError>) -> ScriptResult {
+    done?;
+    Ok(vec![])
+}
+
+/// Describes the effect of an input without applying it.
+fn preview(cluster: &mut impl Cluster, next: PendingInput) -> ScriptResult {
+    let named = match next {
+        PendingInput::Deliver(id) => cluster.flight(id)?.envelope.to,
+        PendingInput::Wake(replica) => replica,
+    };
+    let instances = cluster.view().replica(named).instances.len();
+    if instances > PREVIEW_INSTANCES_MAX {
+        return Err(format!(
+            "{named} has {instances} instances; a preview is limited to {PREVIEW_INSTANCES_MAX}"
+        ));
+    }
+    let step = cluster.preview(next)?;
+    let mut log = Log::new(1);
+    let entry = log.append(step);
+    let lines = TraceLine::of(&entry, 0);
+    let summary = std::iter::once(sentence(cluster.view(), &entry));
+    Ok(summary.chain(lines.iter().map(ToString::to_string)).collect())
+}
+
+/// The maximum number of instances for a preview. It copies the replica, which takes too long
+/// beyond this.
+const PREVIEW_INSTANCES_MAX: usize = 50_000;
+
+fn nothing_to_deliver(cluster: &impl Cluster) -> String {
+    if cluster.in_flight().delayed() > 0 {
+        "the remaining messages are delayed; deliver one by name, or run the cluster".to_owned()
+    } else if cluster.in_flight().held().next().is_some() {
+        "rules hold all remaining messages; deliver one by name, or release the rule".to_owned()
+    } else {
+        "no message is held; pause first, then propose".to_owned()
+    }
+}
+
+/// Applies an action to each matching held message, oldest first.
+fn for_each<W: Cluster>(
+    cluster: &mut W,
+    which: &[MessageTerm],
+    act: impl FnMut(&mut W, MessageId) -> Result<(), ControlError>,
+) -> ScriptResult {
+    act_on(cluster, MessageSelector::from_terms(which)?, act)
+}
+
+fn act_on<W: Cluster>(
+    cluster: &mut W,
+    which: MessageSelector,
+    mut act: impl FnMut(&mut W, MessageId) -> Result<(), ControlError>,
+) -> ScriptResult {
+    let ids = match which {
+        MessageSelector::Id(id) => vec![id],
+        MessageSelector::Filter(filter) => {
+            let ids: Vec<_> =
+                cluster.in_flight().matching(filter).map(|flight| flight.envelope.id).collect();
+            if ids.is_empty() {
+                return Err(format!("no held message matches \"{filter}\""));
+            }
+            ids
+        }
+    };
+    for id in ids {
+        if cluster.flight(id)?.held.is_none() {
+            return Err(format!("{id} is not held; use pause or hold first"));
+        }
+        act(cluster, id)?;
+    }
+    Ok(vec![])
+}
+
+fn filter(which: &[MessageTerm]) -> Result<Filter, String> {
+    match MessageSelector::from_terms(which)? {
+        MessageSelector::Filter(filter) => Ok(filter),
+        MessageSelector::Id(id) => Err(format!("{id} is a message, not a rule")),
+    }
+}
+
+/// Checks that the cluster has a replica.
+fn check_exists(view: &View, replica: ReplicaId) -> Result<(), String> {
+    let replicas = view.config.replicas();
+    if replica.index() < replicas {
+        return Ok(());
+    }
+    let last = ReplicaId::from_index(replicas - 1);
+    Err(format!("unknown replica {replica}; the cluster has R0 to {last}"))
+}
+
+/// Formats the state of each replica, or of one instance at each replica.
+fn status(view: &View, instance: Option<InstanceId>) -> Vec<String> {
+    let replicas = ReplicaId::all(view.config.replicas());
+    let Some(id) = instance else {
+        return replicas.map(|id| replica_status(view, id)).collect();
+    };
+    let known = replicas.zip(view.instance(id)).map(|(replica, instance)| match instance {
+        None if view.replica(replica).truncated.contains(id) => {
+            format!("{replica} {id} executed and truncated")
+        }
+        None => format!("{replica} {id} unknown"),
+        Some(instance) => {
+            let path = instance.path.map(|path| format!(" {path}")).unwrap_or_default();
+            let blocked = view
+                .replica(replica)
+                .waits_for(id)
+                .map(|on| format!(" waits for {on}"))
+                .unwrap_or_default();
+            let (phase, attributes) = (instance.phase, instance.attributes);
+            format!("{replica} {id} {phase} {attributes}{path} {}{blocked}", instance.payload)
+        }
+    });
+    known.collect()
+}
+
+fn replica_status(view: &View, id: ReplicaId) -> String {
+    let replica = view.replica(id);
+    let phases = [Phase::PreAccepted, Phase::Accepted, Phase::Committed, Phase::Executed];
+    let phases = phases.map(|phase| format!("{phase}={}", replica.in_phase(phase)));
+    if view.config.external {
+        return format!("{id} {} executed=? store=? [inferred]", phases[..3].join(" "));
+    }
+    let phases = phases.join(" ");
+    let store = replica.store.iter();
+    let store: Vec<_> =
+        store.map(|(key, value)| format!("{}={}", text(key.as_bytes()), text(value))).collect();
+    let truncated = match replica.instances_truncated() {
+        0 => String::new(),
+        count => format!(" truncated={count}"),
+    };
+    let lagging = replica.lagging.map(|(by, _)| {
+        format!(" lagging: {by} has truncated instances that it lacks; it fetches a snapshot")
+    });
+    let lagging = lagging.unwrap_or_default();
+    let silent = match replica.silent {
+        silent if silent.is_empty() => String::new(),
+        silent => format!(" silent={silent}"),
+    };
+    format!("{id} {phases}{truncated}{silent} store={{{}}}{lagging}", store.join(" "))
+}
+
+/// Formats the execution order at each replica.
+fn order(view: &View) -> Vec<String> {
+    if view.config.external {
+        return vec!["unknown: the executions of these replicas are not visible".to_owned()];
+    }
+    let line = |id: ReplicaId| {
+        let instances = view.replica(id).instances.iter();
+        let mut executed: Vec<_> =
+            instances.filter_map(|(id, instance)| Some((instance.order?, id, instance))).collect();
+        executed.sort_by_key(|(order, ..)| *order);
+        let names = executed.into_iter().map(|(_, id, instance)| {
+            let component = instance.component.as_deref().unwrap_or_default();
+            let open = if component.len() > 1 && component.first() == Some(&id) { "(" } else { "" };
+            let close = if component.len() > 1 && component.last() == Some(&id) { ")" } else { "" };
+            format!(" {open}{id}{close}")
+        });
+        format!("{id}:{}", names.collect::<String>())
+    };
+    ReplicaId::all(view.config.replicas()).map(line).collect()
+}
+
+/// Formats a question and its answer.
+fn why(view: &View, question: &Question) -> ScriptResult {
+    if let Some(id) = question.instances().into_iter().find(|id| !is_known(view, *id)) {
+        return Err(format!("no replica knows {id}"));
+    }
+    let answer = explain(view, question);
+    Ok(vec![answer.question.clone(), answer.paragraph()])
+}
+
+/// Lists the commands, or explains one.
+pub fn help(command: Option<&str>) -> ScriptResult {
+    match command {
+        None => Ok(ScriptCommand::list()
+            .into_iter()
+            .map(|(name, about)| format!("{name:8} {about}"))
+            .collect()),
+        Some(name) => {
+            ScriptCommand::explain(name).ok_or_else(|| format!("unknown command '{name}'"))
+        }
+    }
+}

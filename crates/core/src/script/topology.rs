@@ -1,0 +1,168 @@
+//! Topologies as text. A script, a recording and a file use the same words:
+//! `CA-VA=85ms CA-EU=156ms VA-EU=90ms jitter=2ms`, or the name of a built-in topology.
+
+use std::fmt::Write;
+use std::sync::LazyLock;
+use std::time::Duration;
+
+use crate::observe::links::LinkId;
+use crate::observe::topology::{ClosedForm, Topology};
+use crate::observe::view::View;
+use crate::script::words::{duration, time_word};
+use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::instance::Path;
+use epaxos_protocol::quorum::CLUSTER_SIZES;
+use epaxos_protocol::round_trips::ROUND_TRIP_MAX;
+
+/// The names of the built-in topologies.
+pub const NAMES: [&str; 4] = ["revisited-5", "sosp-5", "sosp-3", "fantoch-aws-5"];
+
+static BUILT_IN: LazyLock<[Topology; NAMES.len()]> = LazyLock::new(|| {
+    let texts = [
+        include_str!("../../assets/topologies/revisited-5.topology"),
+        include_str!("../../assets/topologies/sosp-5.topology"),
+        include_str!("../../assets/topologies/sosp-3.topology"),
+        include_str!("../../assets/topologies/fantoch-aws-5.topology"),
+    ];
+    texts.map(|text| parse(text).expect("a test reads the built-in topologies"))
+});
+
+/// Returns the built-in topology with this name.
+pub fn named(name: &str) -> Option<Topology> {
+    NAMES.iter().position(|own| *own == name).map(|index| BUILT_IN[index].clone())
+}
+
+/// Returns the name of a topology, if it is a built-in one.
+pub fn name_of(topology: &Topology) -> Option<&'static str> {
+    BUILT_IN.iter().position(|own| own == topology).map(|index| NAMES[index])
+}
+
+/// Parses the text of a file. `#` begins a comment. An error names its line.
+pub fn parse(text: &str) -> Result<Topology, String> {
+    let mut topology = Topology::default();
+    for (line, number) in text.lines().zip(1..) {
+        for word in line.split('#').next().unwrap_or_default().split_whitespace() {
+            add(&mut topology, word).map_err(|reason| format!("line {number}: {reason}"))?;
+        }
+    }
+    complete(topology)
+}
+
+/// Parses the arguments of the command `topology`. Returns `None` for the word `none`.
+pub(super) fn from_words(words: &[String]) -> Result<Option<Topology>, String> {
+    match words {
+        [none] if none == "none" => Ok(None),
+        [name] if !name.contains('=') => named(name).map(Some).ok_or_else(|| {
+            format!("unknown topology \"{name}\"; use {} or none", NAMES.join(", "))
+        }),
+        words => {
+            let mut topology = Topology::default();
+            words.iter().try_for_each(|word| add(&mut topology, word))?;
+            complete(topology).map(Some)
+        }
+    }
+}
+
+/// Returns the arguments of the command `topology` for a topology.
+pub fn to_words(topology: &Topology) -> String {
+    if let Some(name) = name_of(topology) {
+        return name.to_owned();
+    }
+    let pairs = LinkId::all(topology.sites.len()).filter(|link| link.from < link.to);
+    let pairs = pairs.map(|LinkId { from, to }| {
+        let time = time_word(topology.round_trip(from, to));
+        format!("{}-{}={time}", topology.site(from), topology.site(to))
+    });
+    let jitter = Some(topology.jitter).filter(|jitter| !jitter.is_zero());
+    let jitter = jitter.map(|jitter| format!("jitter={}", time_word(jitter)));
+    pairs.chain(jitter).collect::<Vec<_>>().join(" ")
+}
+
+fn add(topology: &mut Topology, word: &str) -> Result<(), String> {
+    let expected = || format!("expected two sites and a time, such as VA-CA=64ms, not \"{word}\"");
+    let (name, time) = word.split_once('=').ok_or_else(expected)?;
+    let time = duration(time).map_err(|reason| format!("{word}: {reason}"))?;
+    if time > ROUND_TRIP_MAX {
+        return Err(format!("{word}: the maximum is {}", time_word(ROUND_TRIP_MAX)));
+    }
+    if name == "jitter" {
+        topology.jitter = time;
+        return Ok(());
+    }
+    let (from, to) = name.split_once('-').filter(|(from, to)| from != to).ok_or_else(expected)?;
+    let link = LinkId { from: site(topology, from)?, to: site(topology, to)? };
+    if time.is_zero() || !topology.round_trips.of(link).is_zero() {
+        return Err(format!("{name} needs exactly one round-trip time, above zero"));
+    }
+    topology.round_trips.set(Some(link), time);
+    topology.round_trips.set(Some(link.reversed()), time);
+    Ok(())
+}
+
+/// Returns the replica at a site. A new site gets the next replica.
+fn site(topology: &mut Topology, name: &str) -> Result<ReplicaId, String> {
+    if !(1..=NAME_MAX).contains(&name.len()) || !name.chars().all(|c| c.is_ascii_alphanumeric()) {
+        return Err(format!(
+            "\"{name}\" cannot name a site: use 1 to {NAME_MAX} letters or digits"
+        ));
+    }
+    let sites = &mut topology.sites;
+    let index = sites.iter().position(|own| own == name).unwrap_or(sites.len());
+    if index == REPLICAS_MAX {
+        return Err(format!("a topology has at most {REPLICAS_MAX} sites"));
+    }
+    sites.extend((index == sites.len()).then(|| name.to_owned()));
+    Ok(ReplicaId::from_index(index))
+}
+
+fn complete(topology: Topology) -> Result<Topology, String> {
+    let sites = topology.sites.len();
+    if !CLUSTER_SIZES.contains(&sites) {
+        return Err(format!("a topology has 3, 5, 7 or 9 sites, not {sites}"));
+    }
+    match LinkId::all(sites).find(|link| topology.round_trips.of(*link).is_zero()) {
+        Some(LinkId { from, to }) => Err(format!(
+            "the round-trip time {}-{} is missing",
+            topology.site(from),
+            topology.site(to)
+        )),
+        None => Ok(topology),
+    }
+}
+
+/// Returns a table of the sites, in milliseconds: the median commit latency on each path with its
+/// closed form, and the round-trip times. The first line has the headings.
+pub fn table(view: &View) -> Vec<String> {
+    let Some(topology) = &view.conditions.topology else {
+        return vec!["no topology is set".to_owned()];
+    };
+    let replicas = || ReplicaId::all(view.config.replicas());
+    let width = topology.sites.iter().map(String::len).fold(4, usize::max);
+    let mut heading = format!("ms {:width$}  fast  best  slow  best ", "site");
+    for site in &topology.sites {
+        write!(heading, " {site:>width$}").expect("infallible");
+    }
+    let rows = replicas().map(|id| {
+        let ClosedForm { fast, slow } = topology.closed_form(id, view.config.options.quorums);
+        let mut row = format!("{id} {:width$}", topology.site(id));
+        for (path, best) in [(Path::Fast, fast), (Path::Slow, slow)] {
+            let latencies = &view.replica(id).counters.commit_latency_by_path[path as usize];
+            let median = latencies.median_equivalent(latencies.value_at_quantile(0.5));
+            let (median, best) = (millis(Duration::from_micros(median)), millis(best));
+            write!(row, " {median:>5} {best:>5}").expect("infallible");
+        }
+        row.push(' ');
+        for to in replicas() {
+            write!(row, " {:>width$}", millis(topology.round_trip(id, to))).expect("infallible");
+        }
+        row
+    });
+    std::iter::once(heading).chain(rows).collect()
+}
+
+fn millis(time: Duration) -> String {
+    if time.is_zero() { "-".to_owned() } else { ((time.as_micros() + 500) / 1000).to_string() }
+}
+
+/// The longest name of a site. It must fit into the columns of the screens.
+const NAME_MAX: usize = 5;

@@ -1,0 +1,335 @@
+//! A cluster of replicas in one thread. Messages in flight are the only connection between them.
+
+pub mod replay;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use crate::control::cluster::{Cluster, ProposalResult, Proposer};
+use crate::control::delays::Delays;
+use crate::control::error::ControlError;
+use crate::control::load::LoadGenerator;
+use crate::control::pending_input::PendingInput;
+use crate::control::stepwise::Stepwise;
+use crate::observe::cluster_event::{ClusterConfig, ClusterEvent, Effect, Step, StepInput};
+use crate::observe::load::LoadSettings;
+use crate::observe::network::{HeldBy, NetworkConditions};
+use crate::observe::view::View;
+use crate::sim::replicas::Replicas;
+use epaxos_protocol::command::{Command, Operation, RequestId};
+use epaxos_protocol::event::Event;
+use epaxos_protocol::host::{Host, HostError};
+use epaxos_protocol::id::{MessageId, ReplicaId};
+use epaxos_protocol::kv::Store;
+use epaxos_protocol::message::Envelope;
+use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::replica::Replica;
+use epaxos_protocol::time::Time;
+
+/// A simulated cluster, which a script controls.
+///
+/// Every message waits in flight. Two script commands deliver messages: `settle` delivers all
+/// messages that no `hold` rule holds, and `wait` also lets time pass, so that timers fire.
+#[derive(Clone, Debug)]
+pub struct SimulatedCluster {
+    replicas: Replicas,
+    /// The common clock. Every replica uses it until its own clock is set forward.
+    now: Time,
+    view: View,
+    /// The time at which each delayed message continues.
+    delays: Delays,
+    answers: Vec<ProposalResult>,
+    /// Requests without an answer, each with its replica.
+    open: Vec<(ReplicaId, RequestId)>,
+    /// Numbers the requests of the script.
+    proposer: Proposer,
+    load: LoadGenerator,
+    /// Recorded events, or `None` if no caller has requested them.
+    events: Option<Vec<ClusterEvent>>,
+    /// The messages that were on their way to a replica when it showed its state, in a replay. The view
+    /// forgets them, but they may still arrive.
+    set_aside: BTreeMap<MessageId, Envelope>,
+}
+
+impl SimulatedCluster {
+    /// Creates a cluster whose replicas have received no input.
+    pub fn new(config: ClusterConfig) -> Self {
+        Self {
+            set_aside: BTreeMap::new(),
+            replicas: Replicas::new(&config),
+            now: Time::default(),
+            view: View::new(config),
+            delays: Delays::default(),
+            answers: Vec::new(),
+            open: Vec::new(),
+            proposer: Proposer::default(),
+            load: LoadGenerator::default(),
+            events: None,
+        }
+    }
+
+    /// Records all events from now on, for [`SimulatedCluster::take_events`].
+    pub fn record_events(&mut self) {
+        self.events.get_or_insert_default();
+    }
+
+    /// Returns the events since the last call. Empty without [`SimulatedCluster::record_events`].
+    pub fn take_events(&mut self) -> Vec<ClusterEvent> {
+        self.events.as_mut().map(std::mem::take).unwrap_or_default()
+    }
+
+    /// Records an event, and applies it to the view.
+    fn publish(&mut self, event: ClusterEvent) {
+        if let Some(events) = &mut self.events {
+            events.push(event.clone());
+        }
+        match &event {
+            ClusterEvent::Step(step) => {
+                if let StepInput::Deliver(envelope) | StepInput::Drop(envelope) = &step.input {
+                    self.delays.forget(envelope.id);
+                }
+            }
+            ClusterEvent::Lost(id) => self.delays.forget(*id),
+            _ => {}
+        }
+        self.view.apply(event);
+    }
+
+    /// Loses a message on its link, as if the link were down or overloaded.
+    pub fn lose(&mut self, id: MessageId) {
+        self.publish(ClusterEvent::Lost(id));
+    }
+
+    /// Returns the host of a replica.
+    pub fn host(&self, id: ReplicaId) -> &Host<Store> {
+        self.replicas.host(id)
+    }
+
+    /// Returns the replicas.
+    pub fn replicas(&self) -> &Replicas {
+        &self.replicas
+    }
+
+    /// Returns the proposer, which numbers the proposals.
+    pub fn proposer(&self) -> &Proposer {
+        &self.proposer
+    }
+
+    /// Checks the invariants of all replicas. Panics if one is violated.
+    pub fn check_invariants(&self) {
+        self.replicas.hosts().filter_map(Host::replica).for_each(Replica::check_invariants);
+    }
+
+    /// Applies an input at the current time.
+    fn apply(&mut self, id: ReplicaId, input: StepInput) {
+        self.apply_at(id, input, self.now);
+    }
+
+    /// Applies an input. All changes of the replicas go through this method.
+    fn apply_at(&mut self, id: ReplicaId, input: StepInput, now: Time) {
+        let step = Arc::new(self.replicas.apply(id, input, now));
+        self.publish(ClusterEvent::Step(step.clone()));
+        for effect in &step.effects {
+            match effect {
+                Effect::Send(envelope) => self.arrive(envelope),
+                Effect::Reply(reply) => {
+                    self.open.retain(|(_, request)| *request != reply.command.request);
+                    self.answer(ProposalResult {
+                        request: reply.command.request.clone(),
+                        result: Ok(reply.outcome.clone()),
+                    });
+                }
+                // Waiting clients receive an error.
+                Effect::Event(event) if matches!(**event, Event::Lagging { .. }) => {
+                    self.fail_requests(id, &HostError::Lagging(id).to_string());
+                }
+                Effect::Event(_) => {}
+            }
+        }
+    }
+
+    /// Publishes why a message that was just sent waits.
+    fn arrive(&mut self, envelope: &Envelope) {
+        let held = self.delays.held_by(&self.view.conditions, envelope, self.now);
+        // If nothing holds the message, it waits for delivery, as in a paused cluster.
+        let why = held.unwrap_or(HeldBy::Pause);
+        self.publish(ClusterEvent::Held(envelope.clone(), why));
+    }
+
+    /// Sends an error to all clients that wait for an answer of a replica.
+    fn fail_open_requests(&mut self, replica: ReplicaId) {
+        self.fail_requests(replica, &format!("{replica} is down"));
+    }
+
+    fn fail_requests(&mut self, replica: ReplicaId, error: &str) {
+        let lost: Vec<_> = self.open.extract_if(.., |(at, _)| *at == replica).collect();
+        for (_, request) in lost {
+            self.answer(ProposalResult { request, result: Err(error.to_owned()) });
+        }
+    }
+
+    /// Passes an answer to its client: the load or the script.
+    fn answer(&mut self, answer: ProposalResult) {
+        if !self.load.take_answer(&answer.request, &answer.result) {
+            self.answers.push(answer);
+        }
+    }
+
+    fn envelope(&self, id: MessageId) -> Result<Envelope, ControlError> {
+        Ok(self.flight(id)?.envelope.clone())
+    }
+}
+
+impl Stepwise for SimulatedCluster {
+    fn now(&self) -> Time {
+        self.now
+    }
+
+    fn set_now(&mut self, time: Time) -> Result<(), ControlError> {
+        self.now = self.now.max(time);
+        Ok(())
+    }
+
+    fn next_delayed(&self) -> Option<(Time, MessageId)> {
+        self.delays.next()
+    }
+
+    fn propose_load(&mut self) -> Result<(), ControlError> {
+        if let Some((at, command)) = self.load.next(&self.view, self.now) {
+            let request = command.request.clone();
+            if let Err(error) = self.propose_commands(at, vec![command]) {
+                self.answer(ProposalResult { request, result: Err(error.to_string()) });
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Cluster for SimulatedCluster {
+    fn view(&self) -> &View {
+        &self.view
+    }
+
+    fn make_commands(&mut self, operations: Vec<Operation>) -> Vec<Command> {
+        self.proposer.commands(operations)
+    }
+
+    fn propose_commands(
+        &mut self,
+        at: ReplicaId,
+        commands: Vec<Command>,
+    ) -> Result<(), ControlError> {
+        self.host(at).check_leads()?;
+        self.open.extend(commands.iter().map(|command| (at, command.request.clone())));
+        self.apply(at, StepInput::Propose(commands));
+        Ok(())
+    }
+
+    fn set_load(&mut self, load: Option<LoadSettings>) -> Result<(), ControlError> {
+        self.load.begin(self.now);
+        self.publish(ClusterEvent::Load(load));
+        Ok(())
+    }
+
+    fn load_generator(&self) -> Option<&LoadGenerator> {
+        Some(&self.load)
+    }
+
+    fn arm_breakpoints(&mut self) {
+        self.publish(ClusterEvent::Armed);
+    }
+
+    fn deliver(&mut self, id: MessageId) -> Result<(), ControlError> {
+        let envelope = self.envelope(id)?;
+        // A crashed replica receives nothing.
+        let is_up = self.host(envelope.to).is_up();
+        let input = if is_up { StepInput::Deliver } else { StepInput::Drop };
+        self.apply(envelope.to, input(envelope));
+        Ok(())
+    }
+
+    fn drop(&mut self, id: MessageId) -> Result<(), ControlError> {
+        let envelope = self.envelope(id)?;
+        self.apply(envelope.to, StepInput::Drop(envelope));
+        Ok(())
+    }
+
+    fn duplicate(&mut self, id: MessageId) -> Result<(), ControlError> {
+        let envelope = self.envelope(id)?;
+        let copy = self.view.in_flight.next_copy_id(id);
+        self.apply(envelope.to, StepInput::Duplicate(envelope.clone(), copy));
+        self.arrive(&Envelope { id: copy, ..envelope });
+        Ok(())
+    }
+
+    fn wake(&mut self, replica: ReplicaId) -> Result<(), ControlError> {
+        self.host(replica).due()?;
+        self.apply(replica, StepInput::Wake);
+        Ok(())
+    }
+
+    fn set_clock(&mut self, replica: ReplicaId, time: Time) -> Result<(), ControlError> {
+        self.replicas.set_clock(replica, time);
+        Ok(())
+    }
+
+    fn preview(&mut self, next: PendingInput) -> Result<Step, ControlError> {
+        let (id, input) = match next {
+            PendingInput::Deliver(id) => {
+                let envelope = self.envelope(id)?;
+                (envelope.to, StepInput::Deliver(envelope))
+            }
+            PendingInput::Wake(replica) => {
+                self.host(replica).due()?;
+                (replica, StepInput::Wake)
+            }
+        };
+        self.host(id).check_up()?;
+        Ok(self.replicas.preview(id, input, self.now))
+    }
+
+    fn crash(&mut self, replica: ReplicaId) -> Result<(), ControlError> {
+        self.host(replica).check_up()?;
+        self.apply(replica, StepInput::Crash);
+        self.fail_open_requests(replica);
+        Ok(())
+    }
+
+    fn restart(&mut self, replica: ReplicaId) -> Result<(), ControlError> {
+        self.host(replica).check_down()?;
+        self.apply(replica, StepInput::Restart);
+        Ok(())
+    }
+
+    fn reconnect(&mut self, replica: ReplicaId, peers: ReplicaSet) -> Result<(), ControlError> {
+        self.host(replica).check_up()?;
+        self.apply(replica, StepInput::Reconnect(peers));
+        Ok(())
+    }
+
+    fn set_conditions(&mut self, conditions: NetworkConditions) -> Result<(), ControlError> {
+        self.publish(ClusterEvent::Conditions(conditions));
+        let flights: Vec<_> =
+            self.view.in_flight.iter().map(|flight| flight.envelope.clone()).collect();
+        for envelope in &flights {
+            self.arrive(envelope);
+        }
+        Ok(())
+    }
+
+    fn settle(&mut self) -> Result<(), ControlError> {
+        if self.view.conditions.paused {
+            return Ok(());
+        }
+        self.deliver_everything()
+    }
+
+    fn sleep(&mut self, duration: Duration) -> Result<(), ControlError> {
+        self.pass_time(duration)
+    }
+
+    fn take_answers(&mut self) -> Vec<ProposalResult> {
+        std::mem::take(&mut self.answers)
+    }
+}

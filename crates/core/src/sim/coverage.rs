@@ -1,0 +1,136 @@
+//! Counts what simulated runs have covered. Runs that never apply a rule do not test it.
+
+use crate::sim::pairs::PairCounts;
+use epaxos_protocol::command::Payload;
+use epaxos_protocol::event::{Cause, Event, Rule};
+
+/// The coverage of any number of runs.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Coverage {
+    /// Completed runs.
+    pub schedules: u64,
+    /// Steps of all replicas.
+    pub steps: u64,
+    /// Instances committed on the fast path.
+    pub fasts: u64,
+    /// Instances committed on the slow path.
+    pub slows: u64,
+    /// Recoveries started.
+    pub recoveries: u64,
+    /// Instances that a recovery committed.
+    pub recovered: u64,
+    /// How often each recovery rule applied, in the order of [`Rule::ALL`].
+    pub rules: [u64; Rule::ALL.len()],
+    /// The runs in which a rule was followed by a way to forget, and then by a late message.
+    pub pairs: PairCounts,
+    /// Executions of no-ops, at any replica.
+    pub noops: u64,
+    /// Instances that repeat commands whose first instance was committed as a no-op.
+    pub led_again: u64,
+    /// Executions of components with more than one instance, at any replica.
+    pub components: u64,
+    /// The size of the largest component.
+    pub largest_component: u64,
+    /// Times that an instance waited for another one of which the replica had received no message.
+    pub blips: u64,
+    /// Lost messages.
+    pub dropped: u64,
+    /// Duplicated messages.
+    pub duplicated: u64,
+    /// Crashes.
+    pub crashes: u64,
+    /// Restarts.
+    pub restarts: u64,
+    /// Fired timers.
+    pub timers: u64,
+    /// Truncations.
+    pub truncations: u64,
+    /// Truncations that did not wait for all replicas.
+    pub partial_truncations: u64,
+    /// Times that a replica discovered that it lags.
+    pub lagging: u64,
+    /// Times that such a replica caught up.
+    pub caught_up: u64,
+    /// Snapshots that lagging replicas installed.
+    pub installed: u64,
+    /// Requests that a replica received again.
+    pub repeated: u64,
+    /// Fetch messages for missing decisions.
+    pub fetches: u64,
+    /// Histories of a key for which the linearizability check reached no verdict.
+    pub undecided: u64,
+    /// The longest time from the end of the faults until a cluster was idle, in microseconds.
+    pub longest_settling_us: u64,
+}
+
+impl Coverage {
+    /// Counts an event of a replica.
+    pub(super) fn count_event(&mut self, event: &Event) {
+        match event {
+            Event::Status(change) => match change.cause {
+                Cause::FastQuorum { .. } | Cause::SingleAcceptor { .. } => self.fasts += 1,
+                Cause::SlowQuorum { .. } => self.slows += 1,
+                Cause::RecoveryQuorum { .. } => self.recovered += 1,
+                _ => {}
+            },
+            Event::Repeated { .. } => self.repeated += 1,
+            Event::Executed { instance, payload, component, results, .. } => {
+                self.repeated += results.iter().filter(|result| result.repeated).count() as u64;
+                self.noops += u64::from(*payload == Payload::Noop);
+                if component.len() > 1 && component.first() == Some(instance) {
+                    self.components += 1;
+                    self.largest_component = self.largest_component.max(component.len() as u64);
+                }
+            }
+            Event::Truncated { lagging, .. } => {
+                self.truncations += 1;
+                self.partial_truncations += u64::from(!lagging.is_empty());
+            }
+            Event::Lagging { .. } => self.lagging += 1,
+            Event::CaughtUp => self.caught_up += 1,
+            Event::SnapshotInstalled { .. } => self.installed += 1,
+            Event::Recovering { .. } => self.recoveries += 1,
+            Event::RuleApplied { rule, .. } => self.rules[*rule as usize] += 1,
+            Event::Proposed { instead_of: Some(_), .. } => self.led_again += 1,
+            Event::Blocked { unseen: true, again: false, .. } => self.blips += 1,
+            _ => {}
+        }
+    }
+
+    /// Adds the coverage of other runs.
+    pub fn add(&mut self, other: &Coverage) {
+        let Self { schedules, steps, fasts, slows, recoveries, recovered, rules, .. } = self;
+        *schedules += other.schedules;
+        *steps += other.steps;
+        *fasts += other.fasts;
+        *slows += other.slows;
+        *recoveries += other.recoveries;
+        *recovered += other.recovered;
+        rules.iter_mut().zip(other.rules).for_each(|(mine, theirs)| *mine += theirs);
+        self.pairs.add(&other.pairs);
+        self.noops += other.noops;
+        self.led_again += other.led_again;
+        self.components += other.components;
+        self.largest_component = self.largest_component.max(other.largest_component);
+        self.blips += other.blips;
+        self.dropped += other.dropped;
+        self.duplicated += other.duplicated;
+        self.crashes += other.crashes;
+        self.restarts += other.restarts;
+        self.timers += other.timers;
+        self.truncations += other.truncations;
+        self.partial_truncations += other.partial_truncations;
+        self.lagging += other.lagging;
+        self.caught_up += other.caught_up;
+        self.installed += other.installed;
+        self.repeated += other.repeated;
+        self.fetches += other.fetches;
+        self.undecided += other.undecided;
+        self.longest_settling_us = self.longest_settling_us.max(other.longest_settling_us);
+    }
+
+    /// Returns the rules of EPaxos* that never applied. Rule Q6 belongs to an option.
+    pub fn missing(&self) -> impl Iterator<Item = Rule> {
+        Rule::ALL.into_iter().filter(|rule| *rule != Rule::Q6 && self.rules[*rule as usize] == 0)
+    }
+}

@@ -1,0 +1,71 @@
+//! Limits so low that a run of a few commands reaches them.
+
+use fastrand::Rng;
+
+use crate::sim::plan::choice::one_of;
+use epaxos_protocol::retention::{GOSSIP_BYTES, MAX_LAG, MAX_LAG_BYTES, RETAIN_BYTES, Retention};
+use epaxos_protocol::thresholds::{Threshold, Thresholds};
+
+/// Returns limits with which replicas truncate executed instances early, stop waiting for lagging
+/// replicas early, and can fetch only a few missing decisions.
+pub(super) fn random_retention(rng: &mut Rng) -> Retention {
+    Retention {
+        gossip_every: rng.u64(1..=3),
+        retain: one_of(rng, [0, 0, 1, 2]),
+        max_lag: one_of(rng, [MAX_LAG, 2, 5]),
+        fetch_after: rng.u64(1..=4),
+        ..Retention::default()
+    }
+}
+
+/// Like [`random_retention`], with a wider range of lags, and sometimes with low limits in bytes. A command has about three.
+pub(super) fn random_retention_in_bytes(rng: &mut Rng) -> Retention {
+    Retention {
+        gossip_bytes: one_of(rng, [GOSSIP_BYTES, GOSSIP_BYTES, 4]),
+        retain_bytes: one_of(rng, [RETAIN_BYTES, RETAIN_BYTES, 4]),
+        max_lag_bytes: one_of(rng, [MAX_LAG_BYTES, MAX_LAG_BYTES, MAX_LAG_BYTES, 12]),
+        max_lag: one_of(rng, [MAX_LAG, MAX_LAG, MAX_LAG, 0, 1, 2, 5]),
+        ..random_retention(rng)
+    }
+}
+
+/// Lowers each threshold with the same random chance.
+pub(super) fn random_thresholds(rng: &mut Rng) -> Thresholds {
+    let chance = one_of(rng, [20, 50, 90]);
+    let lowered = Threshold::ALL.map(|_| rng.u8(..100) < chance);
+    let mut thresholds = Thresholds::default();
+    for threshold in Threshold::ALL {
+        // A leader must not have more undecided slots than the others accept.
+        let is_implied = lowered[Threshold::SlotsAhead as usize]
+            && matches!(threshold, Threshold::BacklogBytes | Threshold::ReservedSlots);
+        if lowered[threshold as usize] || is_implied {
+            let value = one_of(rng, low_values(threshold));
+            thresholds.set(threshold, value).expect("the value is in the range");
+        }
+    }
+    thresholds
+}
+
+fn low_values(threshold: Threshold) -> [u64; 3] {
+    match threshold {
+        Threshold::KeyGrowth => [0, 0, 1],
+        Threshold::Postponements | Threshold::ReservedSlots => [0, 1, 2],
+        Threshold::TruncationSize
+        | Threshold::RememberedWrites
+        | Threshold::RememberedClients
+        | Threshold::RememberedRanges
+        | Threshold::RememberedReads
+        | Threshold::Loaded
+        | Threshold::RecoveryResends
+        | Threshold::RecoveredAtOnce
+        | Threshold::FetchSize
+        | Threshold::NearSlots
+        | Threshold::ProbeSlots => [1, 2, 3],
+        Threshold::RememberedReadBytes | Threshold::FetchBytes => [1, 4, 12],
+        // One, two or four items.
+        Threshold::SnapshotPartBytes => [1, 250, 500],
+        Threshold::SlotsAhead => [10, 12, 16],
+        // Two, four or eight instances.
+        Threshold::BacklogBytes | Threshold::LaggingBytes => [1500, 3000, 6000],
+    }
+}

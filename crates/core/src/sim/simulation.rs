@@ -1,0 +1,540 @@
+//! One simulated run. In the fault phase, random faults occur. In the settling phase, all messages
+//! arrive and the cluster must finish all work. The checkers check every step.
+//!
+//! The order of messages, faults and timers is free. The only clock is a number that timers use. In
+//! the fault phase, a timer may fire at any time: the simulator sets the clock of its replica
+//! forward, as if that clock were fast. In the settling phase, timers fire in order of time.
+
+mod disks;
+mod flights;
+mod freezer;
+mod outputs;
+mod random_actions;
+mod rounds;
+mod settling;
+mod unwatched;
+
+use std::collections::BTreeMap;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::time::Duration;
+
+use fastrand::Rng;
+
+use crate::check::Checker;
+use crate::check::fact::Fact;
+use crate::control::cluster::ProposedOperation;
+use crate::control::cluster::{Proposer, requests};
+use crate::sim::coverage::Coverage;
+use crate::sim::pairs::{Forgetting, PairTracker};
+use crate::sim::plan::{DiskModel, Plan};
+use crate::sim::schedule::{MessageChoice, ScheduledAction, ScriptWriter};
+use crate::sim::simulation::disks::Disks;
+use crate::sim::simulation::flights::Flights;
+use crate::sim::simulation::freezer::Freezer;
+use epaxos_protocol::attributes::Dependencies;
+use epaxos_protocol::command::{Key, RequestId};
+use epaxos_protocol::event::{Event, Rule};
+use epaxos_protocol::host::{Host, panic_text};
+use epaxos_protocol::id::{InstanceId, MessageId, REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::kv::Store;
+use epaxos_protocol::message::Envelope;
+use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::replica::{Input, Options, Output, Replica};
+use epaxos_protocol::time::Time;
+
+/// A violation in a run.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Finding {
+    /// The name of the violated property: a [`crate::check::Property`], [`INVARIANT`],
+    /// [`DURABILITY`], [`UNWATCHED`] or [`LIVENESS`].
+    pub property: &'static str,
+    /// The evidence, as a sentence.
+    pub sentence: String,
+    /// Whether the violation occurred after the end of the faults.
+    pub after_faults: bool,
+}
+
+/// The name of the property that every replica satisfies its own invariants.
+pub const INVARIANT: &str = "invariant";
+
+/// The name of the property that a replica stores every promise and vote before it sends it.
+pub const DURABILITY: &str = "durability";
+
+/// The name of the property that a replica acts in the same way with and without events.
+pub const UNWATCHED: &str = "unwatched";
+
+/// The name of the property that after the faults all commands are decided, executed and answered.
+pub const LIVENESS: &str = "liveness";
+
+/// The result of a run.
+#[derive(Clone, Debug)]
+pub struct SimulationRun {
+    /// The executed actions of the fault phase.
+    pub actions: Vec<ScheduledAction>,
+    /// The coverage of the run.
+    pub coverage: Coverage,
+    /// The violation, or `None`.
+    pub finding: Option<Finding>,
+    /// The last recovery rule that chose a value for the instance of the violation, if any did.
+    pub rule: Option<Rule>,
+    /// The run as a script, if requested.
+    pub script: Option<ScriptWriter>,
+}
+
+/// A run in progress.
+struct Simulation<'a> {
+    plan: &'a Plan,
+    rng: Rng,
+    hosts: Vec<Host<Store>>,
+    /// The clock of each replica. It is ahead of `now` after a timer has fired early.
+    clocks: [Time; REPLICAS_MAX],
+    /// The disks of the replicas. `None` if each step is stored at once.
+    disks: Option<Disks>,
+    /// A copy without events of each unwatched replica that is up.
+    unwatched: BTreeMap<ReplicaId, Host<Store>>,
+    flights: Flights,
+    freezer: Freezer,
+    pairs: PairTracker,
+    copies: BTreeMap<(ReplicaId, u64), u32>,
+    /// With a topology, the earliest arrival of each message that a replica has sent.
+    arrivals: BTreeMap<MessageId, Time>,
+    now: Time,
+    proposer: Proposer,
+    /// The proposals of clients that repeat their requests.
+    repeatable: Vec<ProposedOperation>,
+    /// The replica that last received a proposal.
+    last_leader: Option<ReplicaId>,
+    /// Messages that are lost next, because their sender has crashed.
+    next_losses: Vec<MessageChoice>,
+    /// Requests without an answer, each with its replica.
+    open: Vec<(ReplicaId, RequestId)>,
+    /// The outputs of the current step.
+    outputs: Vec<Output>,
+    /// For each replica, the number of messages that it has created.
+    sent: [u64; REPLICAS_MAX],
+    checker: Checker,
+    coverage: Coverage,
+    /// The executed actions. `None` if the run does not record them.
+    actions: Option<Vec<ScheduledAction>>,
+    script: Option<ScriptWriter>,
+    /// The replicas on one side of the current partition.
+    partition: ReplicaSet,
+    proposals: u8,
+    /// The keys of the plan, and then the other keys of all proposals so far.
+    keys: Vec<Key>,
+    /// The number of anonymous requests so far.
+    anonymous: u64,
+    /// The number of the current action. An action that is impossible counts too.
+    action_count: u16,
+    after_faults: bool,
+}
+
+/// Executes the random run of a plan.
+pub fn random_run(plan: &Plan) -> SimulationRun {
+    Simulation::new(plan, RecordedParts::Actions).run_at_random()
+}
+
+/// Like [`random_run`], but returns the actions only of a run with a violation. This is faster: to
+/// record a message, the simulator must compare it with all older ones.
+pub fn check_random_run(plan: &Plan) -> SimulationRun {
+    let run = Simulation::new(plan, RecordedParts::Nothing).run_at_random();
+    if run.finding.is_none() {
+        return run;
+    }
+    let recorded = random_run(plan);
+    assert_eq!(recorded.finding, run.finding, "seed {} does not determine its run", plan.seed);
+    recorded
+}
+
+/// Repeats the given actions under the conditions of a plan. With `write_script`, also writes the
+/// run as a script.
+pub fn replay(plan: &Plan, actions: &[ScheduledAction], write_script: bool) -> SimulationRun {
+    let mut simulation = Simulation::new(
+        plan,
+        if write_script { RecordedParts::Script } else { RecordedParts::Actions },
+    );
+    let finding = simulation.catch_panic(|simulation| {
+        for action in actions {
+            let find = |choice: MessageChoice| choice.find(simulation.flights.iter());
+            if let Some(action) = action.clone().with_selector(find) {
+                simulation.execute(action)?;
+            }
+        }
+        simulation.settling_phase()
+    });
+    simulation.end(finding)
+}
+
+/// What a run records about itself.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum RecordedParts {
+    Nothing,
+    Actions,
+    /// The actions, and a script.
+    Script,
+}
+
+/// An action that selects its message by the position among those in flight.
+type ChosenAction = ScheduledAction<usize>;
+
+type Checked = Result<(), Finding>;
+
+impl<'a> Simulation<'a> {
+    fn new(plan: &'a Plan, record: RecordedParts) -> Self {
+        let mut config = plan.config.clone();
+        config.options.journaled = plan.disks != DiskModel::Immediate;
+        let options = &config.options;
+        let mut checker = Checker::for_options(options);
+        if options.journaled {
+            checker.expect_stored_state();
+        }
+        let script = (record == RecordedParts::Script).then(|| {
+            let mut script = ScriptWriter::new();
+            script.command("pause");
+            script
+        });
+        let host = |id| Host::new(Options { id, ..options.clone() });
+        let mut simulation = Self {
+            plan,
+            // A different sequence from the one that created the plan.
+            rng: Rng::with_seed(!plan.seed),
+            disks: options.journaled.then(|| Disks::new(&config, plan.seed)),
+            hosts: ReplicaId::all(config.replicas()).map(host).collect(),
+            clocks: [Time::default(); REPLICAS_MAX],
+            unwatched: BTreeMap::new(),
+            flights: Flights::new(),
+            freezer: Freezer::default(),
+            pairs: PairTracker::default(),
+            copies: BTreeMap::new(),
+            arrivals: BTreeMap::new(),
+            now: Time::default(),
+            proposer: Proposer::default(),
+            repeatable: Vec::new(),
+            last_leader: None,
+            next_losses: Vec::new(),
+            open: Vec::new(),
+            outputs: Vec::with_capacity(32),
+            sent: [0; REPLICAS_MAX],
+            checker,
+            coverage: Coverage { schedules: 1, ..Coverage::default() },
+            actions: (record != RecordedParts::Nothing).then(Vec::new),
+            script,
+            partition: ReplicaSet::default(),
+            proposals: 0,
+            keys: (0..plan.keys).map(|number| key(number.into())).collect(),
+            anonymous: 0,
+            action_count: 0,
+            after_faults: false,
+        };
+        plan.unwatched.iter().for_each(|id| simulation.copy_unwatched(id));
+        simulation
+    }
+
+    fn run_at_random(mut self) -> SimulationRun {
+        let finding = self.catch_panic(|simulation| {
+            simulation.fault_phase()?;
+            simulation.settling_phase()
+        });
+        self.end(finding)
+    }
+
+    /// Executes a part of the run. A panic of a replica is an invariant violation.
+    fn catch_panic(&mut self, phase: impl FnOnce(&mut Self) -> Checked) -> Option<Finding> {
+        let result = catch_unwind(AssertUnwindSafe(|| phase(self)));
+        match result {
+            Ok(result) => result.err(),
+            Err(panic) => {
+                let sentence = panic_text(&*panic).unwrap_or("a replica panicked").to_owned();
+                Some(Finding { property: INVARIANT, sentence, after_faults: self.after_faults })
+            }
+        }
+    }
+
+    fn end(self, finding: Option<Finding>) -> SimulationRun {
+        let Self { actions, coverage, script, checker, pairs, .. } = self;
+        let instance = checker.violations().first().and_then(|violation| violation.instance);
+        let rule = instance.and_then(|instance| pairs.last_choice(instance));
+        SimulationRun { actions: actions.unwrap_or_default(), coverage, finding, rule, script }
+    }
+
+    fn replica_count(&self) -> usize {
+        self.plan.config.replicas()
+    }
+
+    fn finding(&self, property: &'static str, sentence: String) -> Finding {
+        Finding { property, sentence, after_faults: self.after_faults }
+    }
+
+    fn fault_phase(&mut self) -> Checked {
+        let plan = self.plan;
+        if plan.rounds.is_empty() {
+            return self.random_actions();
+        }
+        plan.rounds.iter().try_for_each(|round| self.play_round(round))
+    }
+
+    fn random_actions(&mut self) -> Checked {
+        self.proposals = self.plan.proposals;
+        for action_count in 0..self.plan.actions {
+            self.action_count = action_count;
+            if let Some(action) = self.next_action() {
+                self.execute(action)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn host(&self, id: ReplicaId) -> &Host<Store> {
+        &self.hosts[id.index()]
+    }
+
+    /// Sets the clock of a replica forward to `time`, unless it is later. Returns its time.
+    fn set_clock(&mut self, id: ReplicaId, time: Time) -> Time {
+        let clock = &mut self.clocks[id.index()];
+        *clock = time.max(*clock);
+        *clock
+    }
+
+    fn is_up(&self, id: ReplicaId) -> bool {
+        self.host(id).is_up()
+    }
+
+    fn serves(&self, id: ReplicaId) -> bool {
+        self.host(id).check_serves().is_ok()
+    }
+
+    fn leads(&self, id: ReplicaId) -> bool {
+        self.host(id).check_leads().is_ok()
+    }
+
+    /// Returns the replicas that are up, do not lag, and are not considered lagging by any other
+    /// replica.
+    fn working_replicas(&self) -> ReplicaSet {
+        let is_lagging = |id| {
+            let mut replicas = self.hosts.iter().filter_map(Host::replica);
+            replicas.any(|other| other.id() != id && other.is_lagging(id))
+        };
+        let replicas = ReplicaId::all(self.replica_count());
+        replicas.filter(|id| self.serves(*id) && !is_lagging(*id)).collect()
+    }
+
+    /// Returns whether enough replicas are up to decide all commands. Then lagging replicas catch up,
+    /// too: one of the others has executed all truncated instances.
+    ///
+    /// A replica that has installed a snapshot does not count while another one has not executed the
+    /// same instances: it takes no part in some recoveries.
+    fn has_quorum(&self) -> bool {
+        let helps =
+            |host: &&Host<Store>| host.is_up() && host.durable().installed == Dependencies::NONE;
+        let helping = self.hosts.iter().filter(helps);
+        helping.count() >= self.plan.config.options.quorums.slow()
+    }
+
+    fn random_replica(&mut self, filter: impl Fn(&Host<Store>) -> bool) -> Option<ReplicaId> {
+        let matching = self.hosts.iter().filter(|host| filter(host));
+        let count = matching.clone().count();
+        (count > 0).then(|| {
+            let nth = self.rng.usize(..count);
+            matching.clone().nth(nth).expect("the index is below the count").id()
+        })
+    }
+
+    /// Executes an action if it is possible.
+    fn execute(&mut self, action: ChosenAction) -> Checked {
+        let is_possible = match &action {
+            ChosenAction::Propose(id, _) => self.leads(*id),
+            ChosenAction::Crash(id) => self.is_up(*id),
+            ChosenAction::Deliver(_) | ChosenAction::Duplicate(_) | ChosenAction::Drop(_) => true,
+            ChosenAction::Wake(id) => self.host(*id).next_timer().is_some(),
+            ChosenAction::Restart(id) => !self.is_up(*id),
+        };
+        if !is_possible {
+            return Ok(());
+        }
+        if let Some(actions) = &mut self.actions {
+            let choice = |index| Some(MessageChoice::of(self.flights.iter(), index));
+            actions.extend(action.clone().with_selector(choice));
+        }
+        match action {
+            ChosenAction::Propose(at, proposals) => self.propose(at, proposals),
+            ChosenAction::Deliver(index) => self.deliver(index),
+            ChosenAction::Duplicate(index) => self.duplicate(index),
+            ChosenAction::Drop(index) => self.drop(index),
+            ChosenAction::Wake(id) => self.wake(id),
+            ChosenAction::Crash(id) => self.crash(id),
+            ChosenAction::Restart(id) => self.restart(id),
+        }
+    }
+
+    fn write_command(&mut self, command: impl std::fmt::Display) {
+        if let Some(script) = &mut self.script {
+            script.command(command);
+        }
+    }
+
+    fn propose(&mut self, at: ReplicaId, mut proposals: Vec<ProposedOperation>) -> Checked {
+        if let Some(script) = &mut self.script {
+            script.propose(at, &proposals);
+        }
+        for ProposedOperation { operation, .. } in &proposals {
+            if !self.keys.contains(operation.key()) {
+                self.keys.push(operation.key().clone());
+            }
+        }
+        for proposal in proposals.iter_mut().filter(|_| self.plan.anonymous) {
+            self.anonymous += 1;
+            proposal.request.get_or_insert(RequestId::anonymous(at, self.anonymous));
+        }
+        let commands = self.proposer.name(proposals);
+        self.open.extend(requests(&commands).into_iter().map(|request| (at, request)));
+        self.step(at, Input::Propose(commands))
+    }
+
+    fn deliver(&mut self, index: usize) -> Checked {
+        let Envelope { id, to, .. } = self.flights[index];
+        if let Some(arrival) = self.arrivals.remove(&id).filter(|_| !self.after_faults) {
+            self.write_command(format_args!("clock {to} {}us", arrival.0));
+            self.set_clock(to, arrival);
+        }
+        self.write_command(format_args!("deliver {id}"));
+        if self.is_up(to) {
+            let message = self.flights.remove(index);
+            if !self.is_decided(to, message.instance()) {
+                self.pairs.record_message(id, to, message.instance(), &mut self.coverage.pairs);
+            }
+            return self.step(to, Input::Receive { from: id.sender, message });
+        }
+        // A crashed replica receives nothing.
+        self.flights.remove(index);
+        self.coverage.dropped += 1;
+        self.end_network_step(to)
+    }
+
+    fn is_decided(&self, at: ReplicaId, id: InstanceId) -> bool {
+        let durable = self.host(at).durable();
+        durable.truncated.contains(id)
+            || durable.instances.get(id).is_some_and(|known| known.phase.is_committed())
+    }
+
+    fn drop(&mut self, index: usize) -> Checked {
+        let Envelope { id, to, .. } = self.flights[index];
+        self.flights.remove(index);
+        self.write_command(format_args!("drop {id}"));
+        self.coverage.dropped += 1;
+        self.end_network_step(to)
+    }
+
+    fn duplicate(&mut self, index: usize) -> Checked {
+        let Envelope { id, to, mut message } = self.flights[index].clone();
+        self.write_command(format_args!("dup {id}"));
+        let copies = self.copies.entry((id.sender, id.number)).or_default();
+        *copies += 1;
+        self.flights.push(MessageId { copy: *copies, ..id }, to, &mut message);
+        self.coverage.duplicated += 1;
+        self.end_network_step(to)
+    }
+
+    fn wake(&mut self, id: ReplicaId) -> Checked {
+        self.write_command(format_args!("wake {id}"));
+        self.coverage.timers += 1;
+        let due = self.host(id).due().expect("the replica has a timer");
+        self.set_clock(id, due);
+        self.step(id, Input::Wake)
+    }
+
+    fn crash(&mut self, id: ReplicaId) -> Checked {
+        self.write_command(format_args!("crash {id}"));
+        // Its clients receive an error.
+        self.open.retain(|(at, _)| *at != id);
+        self.check_journal(id)?;
+        self.compare_unwatched(id)?;
+        self.coverage.crashes += 1;
+        self.set_clock(id, self.now);
+        assert!(self.hosts[id.index()].crash(), "{id} is already down");
+        self.end_step(id, Some(&Fact::Crashed))
+    }
+
+    fn restart(&mut self, id: ReplicaId) -> Checked {
+        self.write_command(format_args!("restart {id}"));
+        self.coverage.restarts += 1;
+        let now = self.set_clock(id, self.now);
+        self.pairs.record_forgetting(id, Forgetting::Restart, self.sent);
+        self.copy_unwatched(id);
+        assert!(self.hosts[id.index()].restart(now, &mut self.outputs), "{id} is up");
+        self.repeat_unwatched(id, |copy, out| assert!(copy.restart(now, out)))?;
+        self.end_step(id, Some(&Fact::Restarted))
+    }
+
+    /// Passes an input to a replica, and checks all properties.
+    #[inline]
+    fn step(&mut self, id: ReplicaId, input: Input) -> Checked {
+        let now = self.set_clock(id, self.now);
+        let repeated = self.plan.unwatched.contains(id).then(|| input.clone());
+        let keys = self.known_keys(id);
+        self.hosts[id.index()].step(now, input, &mut self.outputs);
+        if self.known_keys(id) < keys && !self.outputs.iter().any(is_installation) {
+            self.pairs.record_forgetting(id, Forgetting::Keys, self.sent);
+        }
+        if let Some(input) = repeated {
+            self.repeat_unwatched(id, |copy, out| copy.step(now, input, out))?;
+        }
+        self.end_step(id, None)
+    }
+
+    fn known_keys(&self, id: ReplicaId) -> usize {
+        self.host(id).replica().map_or(0, Replica::known_keys)
+    }
+
+    /// Carries out the outputs of a step, and checks all properties. `input` is a crash or a restart.
+    fn end_step(&mut self, id: ReplicaId, input: Option<&'static Fact<'static>>) -> Checked {
+        self.coverage.steps += 1;
+        self.carry_out(id, input)?;
+        // In the settling phase a violated invariant stays violated, and half of all steps occur
+        // there, so fewer checks suffice.
+        if !self.after_faults || self.coverage.steps.is_multiple_of(8) {
+            self.check_invariants(id);
+        }
+        Ok(())
+    }
+
+    /// Ends a step that has lost or duplicated a message to a replica. Disks continue meanwhile.
+    fn end_network_step(&mut self, to: ReplicaId) -> Checked {
+        self.coverage.steps += 1;
+        self.set_clock(to, self.now);
+        self.carry_out(to, None)
+    }
+
+    fn check_invariants(&self, id: ReplicaId) {
+        if let Some(replica) = self.host(id).replica() {
+            replica.check_invariants();
+        }
+    }
+
+    /// Checks that the journal of a replica rebuilds its state.
+    fn check_journal(&self, id: ReplicaId) -> Checked {
+        let compared = self.disks.iter().map(|disks| disks.compare(self.host(id)));
+        compared.collect::<Result<_, _>>().map_err(|sentence| self.finding(DURABILITY, sentence))
+    }
+
+    fn check(&self) -> Checked {
+        match self.checker.violations().first() {
+            Some(violation) => {
+                Err(self.finding(violation.property.name(), violation.sentence.clone()))
+            }
+            None => Ok(()),
+        }
+    }
+}
+
+/// Whether an output reports the installation of a snapshot, which is a way to forget of its own.
+fn is_installation(output: &Output) -> bool {
+    matches!(output, Output::Observe(event) if matches!(**event, Event::SnapshotInstalled { .. }))
+}
+
+fn key(number: usize) -> Key {
+    let letter = ["x", "y", "z", "a", "b", "c", "d", "e"].get(number);
+    letter.map_or_else(|| format!("k{number}").as_str().into(), |letter| (*letter).into())
+}
+
+/// The time limit for the settling phase, by the replicas' clocks.
+pub const SETTLING_MAX: Duration = Duration::from_mins(10);

@@ -1,0 +1,170 @@
+//! The settling phase of a run: the faults have ended, and the cluster must finish all work.
+
+use crate::sim::simulation::{Checked, DURABILITY, LIVENESS, SETTLING_MAX, Simulation};
+use epaxos_protocol::attributes::Dependencies;
+use epaxos_protocol::command::{Operation, Payload};
+use epaxos_protocol::durable::Durable;
+use epaxos_protocol::event::{Timer, TimerKind};
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::instance::Phase;
+use epaxos_protocol::time::Time;
+
+impl Simulation<'_> {
+    pub(super) fn settling_phase(&mut self) -> Checked {
+        self.after_faults = true;
+        let waiting = self.disks.as_mut().map(|disks| disks.store(true)).transpose();
+        let waiting = waiting.map_err(|error| self.finding(DURABILITY, error.to_string()))?;
+        for step in waiting.into_iter().flatten() {
+            self.release(step)?;
+        }
+        for id in ReplicaId::all(self.replica_count()) {
+            if !self.is_up(id) && self.plan.all_restart {
+                self.restart(id)?;
+            }
+        }
+        let start = self.clocks.into_iter().max().unwrap_or_default();
+        self.write_command("run");
+        if let Err(finding) = self.settle(start) {
+            // If too many replicas are down, the cluster need not finish its work.
+            return if finding.property == LIVENESS && !self.has_quorum() {
+                Ok(())
+            } else {
+                Err(finding)
+            };
+        }
+        // An instance that is left to others has kept its timer running until the end of the time
+        // limit. The following requests then need a limit of their own.
+        let is_idle = self.hosts.iter().all(|host| host.next_timer().is_none());
+        let start = if is_idle { start } else { start.max(self.now) };
+        // A replica that has received no message about an instance learns of it only when it
+        // executes something that depends on it. These reads depend on every write.
+        for id in
+            ReplicaId::all(self.replica_count()).filter(|id| self.leads(*id)).collect::<Vec<_>>()
+        {
+            self.propose(id, self.keys.iter().map(|key| Operation::get(key).into()).collect())?;
+        }
+        let settled = self
+            .settle(start)
+            .and_then(|()| self.overwrite_left_reads(start))
+            .and_then(|()| self.check_end());
+        match settled {
+            Err(finding) if finding.property == LIVENESS && !self.has_quorum() => {}
+            settled => settled?,
+        }
+        for id in ReplicaId::all(self.replica_count()) {
+            self.check_invariants(id);
+            self.check_journal(id)?;
+            self.compare_unwatched(id)?;
+        }
+        self.checker.finish();
+        self.coverage.undecided += self.checker.undecided().len() as u64;
+        self.check()
+    }
+
+    /// Writes the keys of reads that a replica [leaves to others](Self::is_left_to_others). The
+    /// protocol decides such an instance only if a command depends on it, and no read does.
+    fn overwrite_left_reads(&mut self, start: Time) -> Checked {
+        for id in ReplicaId::all(self.replica_count()) {
+            let known = self.host(id).durable().instances.iter();
+            let left = known.filter(|(instance, state)| {
+                let timer = Timer { instance: *instance, kind: TimerKind::Recover };
+                !state.phase.is_committed() && self.is_left_to_others(id, timer)
+            });
+            let operations =
+                left.flat_map(|(_, state)| &state.payload).flat_map(Payload::operations);
+            let reads = operations.filter(|operation| !operation.is_write());
+            let writes: Vec<_> = reads.map(|read| Operation::delete(read.key()).into()).collect();
+            if !writes.is_empty() && self.leads(id) {
+                self.propose(id, writes)?;
+                self.settle(start.max(self.now))?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Delivers all messages and fires all timers in order of time, until the cluster is idle.
+    fn settle(&mut self, start: Time) -> Checked {
+        // In the script, two commands stand for the whole phase.
+        self.write_command("settle");
+        self.write_command(format_args!("sleep {}s", SETTLING_MAX.as_secs()));
+        let script = self.script.take();
+        let settled = self.settle_without_script(start);
+        self.script = script;
+        settled
+    }
+
+    fn settle_without_script(&mut self, start: Time) -> Checked {
+        let mut end = self.now;
+        loop {
+            while !self.flights.is_empty() {
+                self.deliver(0)?;
+            }
+            let timers = || {
+                let hosts = self.hosts.iter();
+                hosts.filter_map(|host| Some((host.next_timer()?, host.id())))
+            };
+            let next = timers().min_by_key(|((time, _), id)| (*time, *id));
+            let Some(((time, timer), id)) = next else { break };
+            if time > start + SETTLING_MAX {
+                let waiting =
+                    timers().find(|((_, timer), id)| !self.is_left_to_others(*id, *timer));
+                let Some(((_, timer), id)) = waiting else { break };
+                let sentence = format!(
+                    "{id} still waits to {timer}, {} s after the faults",
+                    SETTLING_MAX.as_secs()
+                );
+                return Err(self.finding(LIVENESS, sentence));
+            }
+            self.now = self.now.max(time);
+            // The timer of an instance that is left to others repeats until the time limit, and is no work.
+            if !self.is_left_to_others(id, timer) {
+                end = self.now;
+            }
+            self.wake(id)?;
+        }
+        let took = u64::try_from(end.max(start).since(start).as_micros()).unwrap_or(u64::MAX);
+        self.coverage.longest_settling_us = self.coverage.longest_settling_us.max(took);
+        Ok(())
+    }
+
+    /// Whether a replica cannot recover an instance because it has installed a snapshot, and a
+    /// replica that is down has not executed the same instances. If any command depends on the
+    /// instance, the other replicas learn about it and recover it.
+    fn is_left_to_others(&self, id: ReplicaId, timer: Timer) -> bool {
+        let Durable { instances, installed, .. } = self.host(id).durable();
+        let may_hide_conflict = self.plan.config.options.rules.may_hide_conflict;
+        timer.kind == TimerKind::Recover
+            && *installed != Dependencies::NONE
+            && instances
+                .get(timer.instance)
+                .is_some_and(|known| may_hide_conflict(installed, known))
+    }
+
+    fn check_end(&self) -> Checked {
+        if let Some((at, request)) = self.open.iter().find(|(at, _)| self.is_up(*at)) {
+            return Err(self.finding(LIVENESS, format!("{at} does not answer {request}")));
+        }
+        let mut up = ReplicaId::all(self.replica_count()).filter(|id| self.is_up(*id));
+        if let Some(lagging) = up.find(|id| !self.serves(*id)) {
+            return Err(self.finding(LIVENESS, format!("{lagging} still lags at the end")));
+        }
+        let mut stores = self.hosts.iter().filter_map(|host| Some((host.id(), host.replica()?)));
+        let Some((first, one)) = stores.next() else { return Ok(()) };
+        for (id, replica) in stores {
+            if replica.machine() != one.machine() {
+                let sentence = format!("{first} and {id} have different stores at the end");
+                return Err(self.finding(LIVENESS, sentence));
+            }
+        }
+        for host in self.hosts.iter().filter(|host| host.is_up()) {
+            for (instance, state) in host.durable().instances.iter() {
+                if state.phase != Phase::Executed {
+                    let sentence =
+                        format!("{instance} is {} at {} at the end", state.phase, host.id());
+                    return Err(self.finding(LIVENESS, sentence));
+                }
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,341 @@
+//! Exports a branch as text that reproduces it: a recording, a script, a test, or a token of one
+//! line.
+
+use std::borrow::Cow;
+use std::fmt::Write;
+
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use strum::{EnumCount, EnumString, IntoStaticStr, VariantArray};
+
+use crate::control::cluster::{Cluster, Proposer};
+use crate::observe::cluster_event::{ClusterEvent, Effect, Step, StepInput};
+use crate::observe::replay_step::{ReplayInput, ReplayStep};
+use crate::observe::view::View;
+use crate::script::grammar;
+use crate::script::session::Session;
+use crate::sim::cluster::SimulatedCluster;
+use crate::sim::schedule::flags;
+use crate::timeline::recorder::Recorder;
+use crate::timeline::tree::{BranchId, RunTree};
+use epaxos_protocol::command::{self, Client, Command, Operation};
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::retention::Retention;
+use epaxos_protocol::rules::Rules;
+use epaxos_protocol::time::Time;
+
+/// The file format of an exported branch.
+#[derive(EnumCount, VariantArray, IntoStaticStr, EnumString)]
+#[strum(serialize_all = "kebab-case")]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum BranchFormat {
+    /// A recording, as `--record` writes it.
+    Recording,
+    /// A script for `run` with the same steps at the same times.
+    Script,
+    /// A Rust test that replays the run and compares its effects.
+    Rust,
+}
+
+impl BranchFormat {
+    /// All formats.
+    pub const ALL: [Self; Self::COUNT] = *Self::VARIANTS.first_chunk().unwrap();
+
+    /// Returns the name that commands use.
+    pub fn name(self) -> &'static str {
+        self.into()
+    }
+
+    /// Returns the file name extension.
+    pub fn extension(self) -> &'static str {
+        match self {
+            Self::Recording => "jsonl",
+            Self::Script => "script",
+            Self::Rust => "rs",
+        }
+    }
+
+    /// Describes the format in one line.
+    pub fn about(self) -> &'static str {
+        match self {
+            Self::Recording => "the branch as a recording, for replay",
+            Self::Script => "the branch as a script, for run",
+            Self::Rust => "the branch as a Rust test",
+        }
+    }
+
+    /// Returns the branch in this format.
+    pub fn write(self, run_tree: &RunTree, branch: BranchId) -> Result<String, String> {
+        match self {
+            Self::Recording => recording(run_tree, branch),
+            Self::Script => script(run_tree, branch),
+            Self::Rust => rust(run_tree, branch),
+        }
+    }
+}
+
+/// Returns a branch as a recording.
+pub fn recording(run_tree: &RunTree, branch: BranchId) -> Result<String, String> {
+    run_tree.check_reproducible()?;
+    let mut cluster = run_tree.start();
+    cluster.record_events();
+    let config = run_tree.config();
+    let (mut recorder, mut text) = Recorder::new(config);
+    text.push('\n');
+    let mut view = View::new(config.clone());
+    for at in 0..run_tree.get(branch).map_or(0, crate::timeline::tree::Branch::len) {
+        run_tree.replay_step(branch, at, &mut cluster).map_err(|it| it.to_string())?;
+        for event in cluster.take_events() {
+            // A recording does not say where messages are held.
+            if matches!(event, ClusterEvent::Held(..)) {
+                continue;
+            }
+            recorder.record_event(&event);
+            view.apply(event);
+            for line in recorder.lines(&view.log) {
+                writeln!(text, "{line}").expect("strings take any text");
+            }
+        }
+    }
+    writeln!(text, "{}", recorder.end()).expect("strings take any text");
+    Ok(text)
+}
+
+/// Returns a branch as a script that replays it message by message, at the same times. The function
+/// runs the script as it writes it, and fails if a command has other effects than the step.
+fn script(run_tree: &RunTree, branch: BranchId) -> Result<String, String> {
+    run_tree.check_reproducible()?;
+    let mut config = run_tree.config().clone();
+    if config.options.rules.is_first_release {
+        // No option selects these rules. Many runs have the same steps with the next ones.
+        let Retention { gossip_every, retain, max_lag, .. } = config.options.retention;
+        config.options.retention =
+            Retention { gossip_every, retain, max_lag, ..Retention::default() };
+        config.options.rules = &Rules::UNSAFE_FORGETTING;
+    }
+    let flags = flags(&config);
+    let mut lines = vec![
+        "# Replays a run step by step, at the recorded times.".to_owned(),
+        format!("# epaxos-tui run FILE {flags}"),
+        "pause".to_owned(),
+    ];
+    let (mut original, mut played) = (run_tree.start(), SimulatedCluster::new(config));
+    let mut session = Session::default();
+    session.perform(&mut played, &grammar::ScriptCommand::Pause)?;
+    for (at, step) in (0..).zip(run_tree.steps(branch, 0)) {
+        let fails = |reason: String| format!("a script cannot contain #{at}: {reason}");
+        for line in commands(step, &played).map_err(fails)? {
+            let command = grammar::ScriptCommand::parse(&line);
+            let command = command.map_err(|error| fails(error.to_string()))?;
+            let command = command.ok_or_else(|| fails("the line is empty".to_owned()))?;
+            session.perform(&mut played, &command).map_err(fails)?;
+            lines.push(line);
+        }
+        run_tree.replay_step(branch, at, &mut original).map_err(|it| it.to_string())?;
+        let last = |cluster: &SimulatedCluster| cluster.view().log.iter().next_back().cloned();
+        let same = match (last(&played), last(&original)) {
+            (Some(is), Some(expected)) => is_alike(&is.step, &expected.step),
+            _ => false,
+        };
+        if !same {
+            return Err(fails("its commands have other effects".to_owned()));
+        }
+    }
+    lines.push("status".to_owned());
+    Ok(lines.join("\n") + "\n")
+}
+
+/// Whether two steps have the same effects, apart from request names. A script cannot lose a
+/// message at its sender, so it drops the message at the receiver.
+fn is_alike(is: &Step, expected: &Step) -> bool {
+    if let StepInput::Lose(envelope) = &expected.input {
+        return matches!(&is.input, StepInput::Drop(other) if other.id == envelope.id);
+    }
+    let sent = |step: &Step| -> Vec<_> {
+        let sent = step.effects.iter().filter_map(|effect| match effect {
+            Effect::Send(it) => Some((it.id, it.to, it.message.kind(), it.message.instance())),
+            Effect::Event(_) | Effect::Reply(_) => None,
+        });
+        sent.collect()
+    };
+    (is.replica, is.now, is.input.name(), sent(is), is.timer)
+        == (expected.replica, expected.now, expected.input.name(), sent(expected), expected.timer)
+}
+
+/// Returns the commands that have the effects of a step, in a cluster that has replayed the steps
+/// before it.
+fn commands(step: &ReplayStep, played: &SimulatedCluster) -> Result<Vec<String>, String> {
+    let replica = step.replica;
+    let line = match &step.input {
+        ReplayInput::Propose(commands) => proposal(replica, commands)?,
+        ReplayInput::Deliver(id) => format!("deliver {id}"),
+        ReplayInput::Drop(id) => format!("drop {id}"),
+        // The command `drop` acts on the receiver, which has another clock.
+        ReplayInput::Lose(id) => return Ok(vec![format!("drop {id}")]),
+        ReplayInput::Duplicate(id, _) => format!("dup {id}"),
+        ReplayInput::Wake => format!("wake {replica}"),
+        ReplayInput::Crash => format!("crash {replica}"),
+        ReplayInput::Restart => format!("restart {replica}"),
+        ReplayInput::Reconnect(peers) => {
+            grammar::ScriptCommand::Reconnect { replica, from: peers.iter().collect() }.to_string()
+        }
+        ReplayInput::Load(_) | ReplayInput::Show(_) => return Err(STORED.to_owned()),
+        ReplayInput::Panic(_) | ReplayInput::Failed(_) => {
+            return Err("the replica panicked".to_owned());
+        }
+    };
+    let due = played.host(replica).next_timer().map(|(due, _)| due);
+    let shows = match step.input {
+        // `wake` sets the clock forward.
+        ReplayInput::Wake => due.into_iter().chain([played.replicas().clock(replica)]).max(),
+        _ => Some(played.replicas().clock(replica)),
+    };
+    let mut lines = Vec::new();
+    if shows.is_none_or(|shows| shows < step.now) {
+        let time = step.now.since(Time::default());
+        lines.push(grammar::ScriptCommand::Clock { replica, time }.to_string());
+    }
+    lines.push(line);
+    Ok(lines)
+}
+
+fn proposal(at: ReplicaId, commands: &[Command]) -> Result<String, String> {
+    let typed: Vec<String> = commands.iter().map(one_command).collect::<Result<_, _>>()?;
+    let quoted = |text: &String| shlex::try_quote(text).map(Cow::into_owned);
+    let line = match typed.as_slice() {
+        [operation] => format!("{operation} @{at}"),
+        several => {
+            let quoted: Result<Vec<_>, _> = several.iter().map(quoted).collect();
+            format!("batch {} @{at}", quoted.map_err(|error| error.to_string())?.join(" "))
+        }
+    };
+    // A line that parses to other operations would be another run.
+    let read = grammar::ScriptCommand::parse(&line).map_err(|error| error.to_string())?;
+    let one = read.as_ref().and_then(grammar::ScriptCommand::proposal);
+    let same = match (commands, one) {
+        ([command], Some((proposal, _))) => proposal.operation == command.operation,
+        (_, None) => !line.contains('\n'),
+        _ => false,
+    };
+    if same { Ok(line) } else { Err("a line cannot contain this text".to_owned()) }
+}
+
+/// Quotes a word if necessary.
+fn word(text: &str) -> Result<String, String> {
+    let fits = !text.contains(['\n', '\r', '\0']);
+    let quoted = fits.then(|| shlex::try_quote(text).ok()).flatten();
+    quoted.map(Cow::into_owned).ok_or_else(|| format!("a line cannot contain {text:?}"))
+}
+
+fn one_command(command: &Command) -> Result<String, String> {
+    let Command { request, operation: asked } = command;
+    let typed = operation(asked)?;
+    match request.client {
+        // The script chooses the same names for all other requests.
+        Client::Named(_) if !Proposer::default().is_own(request) => {
+            Ok(format!("{typed} {}", word(&format!("as={request}"))?))
+        }
+        _ => Ok(typed),
+    }
+}
+
+fn operation(operation: &Operation) -> Result<String, String> {
+    Ok(match operation {
+        Operation::Put(key, value) => {
+            let value = std::str::from_utf8(value).map_err(|_| "a value is not text".to_owned())?;
+            format!("put {} {}", word(key)?, word(value)?)
+        }
+        Operation::Get(key) => format!("get {}", word(key)?),
+        Operation::Delete(key) => format!("del {}", word(key)?),
+    })
+}
+
+/// Returns a branch as a Rust test. The test replays the run, compares the digest after each step,
+/// and then compares the instances of each replica.
+fn rust(run_tree: &RunTree, branch: BranchId) -> Result<String, String> {
+    let recording = recording(run_tree, branch)?;
+    let end = run_tree.clone().at(branch, u64::MAX).map_err(|it| it.to_string())?;
+    let known = known(end.view());
+    let mut ended = String::new();
+    for line in &known {
+        writeln!(ended, "    {line:?},").expect("strings take any text");
+    }
+    let fence = "#".repeat(longest_run_of_hashes(&recording) + 1);
+    let count = known.len().to_string();
+    let parts =
+        [("count", &count), ("ended", &ended), ("fence", &fence), ("recording", &recording)];
+    let fill =
+        |text: String, (name, value): (&str, &String)| text.replace(&format!("{{{name}}}"), value);
+    // The recording comes last, because it may contain the name of a placeholder.
+    Ok(parts.into_iter().fold(TEST.to_owned(), fill))
+}
+
+/// The test, with placeholders.
+const TEST: &str = include_str!("../../assets/exported_test.rs.txt");
+
+fn longest_run_of_hashes(text: &str) -> usize {
+    text.split(|c| c != '#').map(str::len).max().unwrap_or(0)
+}
+
+/// Lists each instance at each replica, and each replica's store, one per line.
+pub fn known(view: &View) -> Vec<String> {
+    let mut lines = Vec::new();
+    for id in ReplicaId::all(view.config.replicas()) {
+        let replica = view.replica(id);
+        for (instance, own) in replica.instances.iter() {
+            let (phase, attributes, payload) = (own.phase, own.attributes, &own.payload);
+            lines.push(format!("{id} {instance} {phase} {attributes} {payload}"));
+        }
+        for (key, value) in replica.store.iter() {
+            lines.push(format!(
+                "{id} {} = {}",
+                command::text(key.as_bytes()),
+                command::text(value)
+            ));
+        }
+    }
+    lines
+}
+
+/// Returns a short branch as one line, which people can paste anywhere.
+pub fn token(run_tree: &RunTree, branch: BranchId) -> Result<String, String> {
+    let len = run_tree.get(branch).map_or(0, crate::timeline::tree::Branch::len);
+    if len > TOKEN_STEPS {
+        return Err(format!(
+            "a token holds {TOKEN_STEPS} steps, and the branch has {len}; use export recording FILE"
+        ));
+    }
+    let recording = recording(run_tree, branch)?;
+    let packed = miniz_oxide::deflate::compress_to_vec(recording.as_bytes(), COMPRESSION);
+    Ok(format!("{TOKEN}{}", URL_SAFE_NO_PAD.encode(packed)))
+}
+
+/// Whether a text starts like a token.
+pub fn is_token(text: &str) -> bool {
+    text.trim_start().starts_with(TOKEN)
+}
+
+/// Returns the recording in a token.
+pub fn of_token(token: &str) -> Result<String, String> {
+    let damaged = || "the token is damaged: it must be copied whole, as one line".to_owned();
+    let packed = token.trim().strip_prefix(TOKEN).ok_or_else(damaged)?;
+    let packed = URL_SAFE_NO_PAD.decode(packed).map_err(|_| damaged())?;
+    let text = miniz_oxide::inflate::decompress_to_vec_with_limit(&packed, TOKEN_BYTES_MAX);
+    String::from_utf8(text.map_err(|_| damaged())?).map_err(|_| damaged())
+}
+
+/// Why no format contains a run that begins with stored state.
+const STORED: &str = "this run continues from an earlier state";
+
+/// The start of every token. The recording in the token has its own version.
+const TOKEN: &str = "epaxos:";
+
+/// How many steps a token may hold: about ten kilobytes.
+const TOKEN_STEPS: u64 = 300;
+
+/// The largest recording that a token may hold, in bytes. The limit protects against decompression
+/// bombs.
+const TOKEN_BYTES_MAX: usize = 4_000_000;
+
+/// The compression level, from 0 to 10.
+const COMPRESSION: u8 = 9;

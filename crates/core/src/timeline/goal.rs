@@ -1,0 +1,265 @@
+//! The goal of a search.
+
+use std::fmt;
+use std::sync::Arc;
+
+use crate::observe::fields::EventFields;
+use crate::observe::log::{Entry, EntryId};
+use crate::observe::query;
+use crate::observe::query::Query;
+use crate::observe::trace::TraceLine;
+use crate::observe::view::View;
+use crate::sim::replicas::Replicas;
+use epaxos_protocol::command::Payload;
+use epaxos_protocol::event::{Event, StatusChange};
+use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::instance::Phase;
+
+/// A goal, which a run reaches at the first entry that meets all its conditions.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Goal {
+    /// What the entry must match.
+    query: Query,
+    /// Whether the entry must commit a no-op.
+    noop: bool,
+    phases: Vec<(InstanceId, InstanceGoal)>,
+    /// Whether the run must violate a property.
+    pub violation: bool,
+    /// The words to search for in the lines of the trace, because they mean nothing else.
+    pub words: Vec<String>,
+    text: String,
+}
+
+/// The state that an instance must have reached at one replica.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum InstanceGoal {
+    /// This phase or a later one.
+    Phase(Phase),
+    /// Committed as a no-op.
+    Noop,
+}
+
+impl InstanceGoal {
+    fn is_met(self, phase: Phase, payload: Option<&Payload>) -> bool {
+        match self {
+            Self::Phase(wanted) => phase >= wanted,
+            Self::Noop => phase.is_committed() && matches!(payload, Some(Payload::Noop)),
+        }
+    }
+}
+
+impl Goal {
+    /// Parses a goal: the terms of filters, `phase(R0.0)=noop` or another phase, `noop`, and
+    /// `violation`.
+    pub fn parse(text: &str) -> Result<Self, String> {
+        let mut goal = Self {
+            query: Query::default(),
+            noop: false,
+            phases: Vec::new(),
+            violation: false,
+            words: Vec::new(),
+            text: text.split_whitespace().collect::<Vec<_>>().join(" "),
+        };
+        for word in text.split_whitespace() {
+            if word == "violation" {
+                goal.violation = true;
+            } else if ["noop", "no-op"].contains(&word) {
+                goal.noop = true;
+            } else if let Some(rest) = word.strip_prefix("phase(") {
+                goal.phases.push(instance_goal(rest).ok_or_else(|| invalid_phase(word))?);
+            } else {
+                if !word.contains([':', '=', '>', '<']) {
+                    check_spelling(word)?;
+                    goal.words.push(word.to_owned());
+                }
+                goal.query = goal.query.and(Query::term(word)?);
+            }
+        }
+        if goal.text.is_empty() {
+            return Err("enter a goal, such as path=slow".to_owned());
+        }
+        Ok(goal)
+    }
+
+    /// Whether an entry meets all conditions except `violation`, given the replicas after it.
+    /// `view` must have the same number of replicas, and may be empty.
+    pub fn is_met(&self, entry: &Arc<Entry>, replicas: &Replicas, view: &View) -> bool {
+        let holds = |(id, wanted): &(InstanceId, InstanceGoal)| {
+            let mut known = replicas.hosts().filter_map(|host| host.durable().instances.get(*id));
+            known.any(|instance| wanted.is_met(instance.phase, instance.payload.as_ref()))
+        };
+        let exists =
+            |(id, _): &(InstanceId, InstanceGoal)| id.replica.index() < view.config.replicas();
+        self.phases.iter().all(|wanted| exists(wanted) && holds(wanted))
+            && self.matches(entry, view)
+    }
+
+    /// Whether an entry meets all conditions except `violation`, given the view after it.
+    pub fn is_seen(&self, entry: &Arc<Entry>, view: &View) -> bool {
+        self.phases_are_met(view) && self.matches(entry, view)
+    }
+
+    /// Returns the entry at which a view reached the goal, except `violation`: the last entry that
+    /// matches, or the one at which the last instance reached its phase. None if the view has not
+    /// reached the goal.
+    pub fn already(&self, view: &View) -> Option<EntryId> {
+        if !self.phases_are_met(view) {
+            return None;
+        }
+        if self.noop || !self.query.is_empty() {
+            let mut entries = view.log.iter().rev().take(ENTRIES_MAX);
+            return entries.find(|entry| self.matches(entry, view)).map(|entry| entry.id);
+        }
+        let became = |(id, wanted): &(InstanceId, InstanceGoal)| {
+            let becomes = |change: &StatusChange| {
+                change.instance == *id && wanted.is_met(change.to, Some(&change.payload))
+            };
+            let mut entries = view.log.iter();
+            let first = entries.find(|entry| {
+                entry.events().any(|event| match event {
+                    Event::Status(change) => becomes(change),
+                    Event::Executed { instance, .. } => instance == id,
+                    _ => false,
+                })
+            });
+            first.map_or_else(|| view.log.len().saturating_sub(1), |entry| entry.id)
+        };
+        self.phases.iter().map(became).max()
+    }
+
+    /// Whether all instances have reached their phases.
+    fn phases_are_met(&self, view: &View) -> bool {
+        self.phases.iter().all(|(id, wanted)| {
+            let mut known = view.replicas.iter().filter_map(|it| it.instances.get(*id));
+            known.any(|instance| wanted.is_met(instance.phase, Some(&instance.payload)))
+        })
+    }
+
+    /// Whether an entry meets the conditions on entries.
+    fn matches(&self, entry: &Arc<Entry>, view: &View) -> bool {
+        let text = || TraceLine::texts(entry);
+        (!self.noop || entry.events().any(commits_noop))
+            && (self.query.is_empty()
+                || self.query.matches(&EventFields::of_entry(entry, view), text))
+    }
+
+    /// Whether `violation` is the only condition.
+    pub fn is_violation(&self) -> bool {
+        self.violation && !self.noop && self.phases.is_empty() && self.query.is_empty()
+    }
+
+    /// Whether a breakpoint can express the goal.
+    pub fn is_breakpoint(&self) -> bool {
+        self.phases.is_empty() && !self.noop && !self.violation
+    }
+
+    /// Returns the replicas that lead the named instances.
+    pub fn replicas(&self) -> impl Iterator<Item = ReplicaId> {
+        self.phases.iter().map(|(id, _)| id.replica)
+    }
+}
+
+impl fmt::Display for Goal {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.text)
+    }
+}
+
+fn commits_noop(event: &Event) -> bool {
+    let Event::Status(change) = event else { return false };
+    let commits = change.to.is_committed() && !change.from.is_committed();
+    commits && matches!(change.payload, Payload::Noop)
+}
+
+fn instance_goal(rest: &str) -> Option<(InstanceId, InstanceGoal)> {
+    let (instance, wanted) = rest.split_once(")=")?;
+    let wanted = match wanted.to_lowercase().as_str() {
+        "noop" | "no-op" => InstanceGoal::Noop,
+        name => {
+            let mut phases = Phase::ALL.into_iter();
+            InstanceGoal::Phase(phases.find(|phase| phase.name().to_lowercase() == name)?)
+        }
+    };
+    Some((instance.parse().ok()?, wanted))
+}
+
+fn invalid_phase(word: &str) -> String {
+    let names: Vec<String> = Phase::ALL.iter().map(|phase| phase.name().to_lowercase()).collect();
+    format!("{word:?} must have the form phase(R0.0)=PHASE; PHASE is noop, {}", names.join(", "))
+}
+
+/// Rejects a word that resembles a known one, because a search for it as text would find nothing.
+fn check_spelling(word: &str) -> Result<(), String> {
+    let lower = word.to_lowercase();
+    let forms = ["violation", "noop", "no-op"].map(str::to_owned);
+    // A part of a known word, or an extension of one, is likely text: "R1 crashes".
+    let (forms, words): (Vec<_>, Vec<_>) = (forms.into(), query::words());
+    if forms.contains(&lower) || words.iter().any(|known| known.contains(&lower)) {
+        return Ok(());
+    }
+    let other = words.into_iter().filter(|known| !lower.starts_with(known.as_str()));
+    let near = forms.into_iter().chain(other).map(|known| (distance(&lower, &known), known));
+    match near.min() {
+        Some((far, known)) if far <= MISSPELT_MAX && 2 * far < lower.chars().count() => {
+            Err(format!(
+                "\"{word}\" is not known. Did you mean {known}? (Other words are searched for as text.)"
+            ))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Returns how many letters must be inserted, deleted or replaced to turn one word into the other.
+fn distance(one: &str, other: &str) -> usize {
+    let other: Vec<char> = other.chars().collect();
+    let mut row: Vec<usize> = (0..=other.len()).collect();
+    for (index, mine) in one.chars().enumerate() {
+        let mut diagonal = std::mem::replace(&mut row[0], index + 1);
+        for (place, theirs) in other.iter().enumerate() {
+            let changed = diagonal + usize::from(mine != *theirs);
+            diagonal = row[place + 1];
+            row[place + 1] = changed.min(diagonal + 1).min(row[place] + 1);
+        }
+    }
+    row[other.len()]
+}
+
+/// How many letters of a misspelt word may differ.
+const MISSPELT_MAX: usize = 2;
+
+/// How many entries [`Goal::already`] examines.
+const ENTRIES_MAX: usize = 100_000;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_distance_counts_changed_letters() {
+        for (one, other, far) in
+            [("", "abc", 3), ("abc", "abc", 0), ("violations", "violation", 1), ("slwo", "slow", 2)]
+        {
+            assert_eq!((distance(one, other), distance(other, one)), (far, far), "{one} {other}");
+        }
+    }
+
+    #[test]
+    fn a_misspelt_word_is_an_error_and_any_other_is_text() {
+        for (word, meant) in [
+            ("violations", "violation"),
+            ("Violaton", "violation"),
+            ("nop", "noop"),
+            ("PreAcept", "preaccept"),
+            ("comitted", "committed"),
+            ("recvery", "recovery"),
+        ] {
+            let refused = Goal::parse(word).expect_err(word);
+            assert!(refused.contains(&format!("Did you mean {meant}?")), "{refused}");
+        }
+        for word in ["color", "crashes", "commits", "R0.1", "wake", "x", "hot", "durable", "pre"] {
+            let goal = Goal::parse(word).expect(word);
+            assert_eq!(goal.words, [word]);
+        }
+        assert!(Goal::parse("noop violation path=slow phase(R0.0)=noop").unwrap().words.is_empty());
+    }
+}

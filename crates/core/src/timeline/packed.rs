@@ -1,0 +1,81 @@
+//! States and messages in a recording, as text: the version of their encoding, a colon, and the
+//! compressed value in Base64.
+
+mod version_1;
+
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+use crate::observe::cluster_event::Snapshot;
+use crate::observe::encoding::{FORMAT, encode, try_decode};
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::kv::Store;
+use epaxos_protocol::message::Envelope;
+use epaxos_protocol::replica::StoredState;
+use epaxos_protocol::validity::{COUNT_MAX, ClusterRange};
+
+/// Writes a value as text.
+pub(super) fn pack(value: &impl Serialize) -> String {
+    let packed = miniz_oxide::deflate::compress_to_vec(&encode(value), COMPRESSION);
+    format!("{FORMAT}:{}", STANDARD.encode(packed))
+}
+
+/// Reads the message of a step in a cluster of `replicas`.
+pub(super) fn unpack_message(text: &str, replicas: usize) -> Result<Envelope, String> {
+    let is_valid = |envelope: &Envelope| ClusterRange(replicas).envelope(envelope);
+    unpack(text, "message", version_1::envelope, is_valid)
+}
+
+/// Reads the state that the replica `id` of `replicas` has loaded.
+pub(super) fn unpack_stored(
+    text: &str,
+    id: ReplicaId,
+    replicas: usize,
+) -> Result<StoredState<Store>, String> {
+    unpack(text, "state", version_1::stored_state, |state: &StoredState<Store>| {
+        state.store.replica() == id && state.durable.instances.rows() == replicas
+    })
+}
+
+/// Reads the state that the replica `id` of `replicas` has shown.
+pub(super) fn unpack_shown(text: &str, id: ReplicaId, replicas: usize) -> Result<Snapshot, String> {
+    unpack(text, "state", version_1::snapshot, |Snapshot { skipped, host, sent, held }| {
+        host.id() == id
+            && host.options().quorums.replicas() == replicas
+            && *skipped.max(sent) < COUNT_MAX
+            && held.iter().all(|(it, _)| it.to == id && ClusterRange(replicas).envelope(it))
+    })
+}
+
+fn unpack<T: DeserializeOwned>(
+    text: &str,
+    name: &str,
+    read_version_1: fn(&[u8]) -> Result<T, String>,
+    fits_step: impl FnOnce(&T) -> bool,
+) -> Result<T, String> {
+    let damaged = |reason: &str| format!("the {name} is damaged: {reason}");
+    let (version, packed) = text.split_once(':').ok_or_else(|| damaged("it has no version"))?;
+    let read = match version {
+        FORMAT => try_decode,
+        version_1::NAME => read_version_1,
+        _ => {
+            let version: String = version.chars().take(version_1::NAME.len()).collect();
+            return Err(format!(
+                "the {name} has version {version:?}, and this program reads versions up to {FORMAT}"
+            ));
+        }
+    };
+    let packed = STANDARD.decode(packed).map_err(|_| damaged("it is not Base64"))?;
+    let bytes = miniz_oxide::inflate::decompress_to_vec_with_limit(&packed, UNPACKED_BYTES_MAX);
+    let value = read(&bytes.map_err(|error| damaged(&error.to_string()))?);
+    let value = value.map_err(|reason| damaged(&reason))?;
+    if fits_step(&value) { Ok(value) } else { Err(damaged("it is impossible in this step")) }
+}
+
+/// The level of compression, from 1 (fast) to 10.
+const COMPRESSION: u8 = 1;
+
+/// The maximum size of an encoded value, in bytes.
+const UNPACKED_BYTES_MAX: usize = 1 << 30;

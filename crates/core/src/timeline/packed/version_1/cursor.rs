@@ -1,0 +1,146 @@
+//! Reads Postcard, and the small values that all parts of the format contain.
+
+use std::time::Duration;
+
+use serde::Deserialize;
+
+use epaxos_protocol::attributes::{Attributes, Dependencies};
+use epaxos_protocol::command::{Client, Command, Key, Operation, Payload, RequestId, Value};
+use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};
+use epaxos_protocol::instance::{Path, Phase, Proposal};
+use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::time::Time;
+
+/// A value, or the reason why the bytes contain none.
+pub type Parsed<T> = Result<T, String>;
+
+/// The bytes that are not read yet.
+pub struct PostcardCursor<'a>(&'a [u8]);
+
+impl<'a> PostcardCursor<'a> {
+    /// Reads a value that takes all bytes.
+    pub fn read_all<T>(bytes: &'a [u8], read: impl FnOnce(&mut Self) -> Parsed<T>) -> Parsed<T> {
+        let mut cursor = Self(bytes);
+        let value = read(&mut cursor)?;
+        if cursor.0.is_empty() { Ok(value) } else { Err("bytes follow its end".to_owned()) }
+    }
+
+    /// Reads a value that consists of types of the standard library.
+    pub fn plain<T: Deserialize<'a>>(&mut self) -> Parsed<T> {
+        let (value, rest) = postcard::take_from_bytes(self.0).map_err(|it| it.to_string())?;
+        self.0 = rest;
+        Ok(value)
+    }
+
+    /// Reads the index of one of `count` variants.
+    pub fn variant(&mut self, count: usize) -> Parsed<usize> {
+        let index = self.plain()?;
+        if index < count { Ok(index) } else { Err(format!("variant {index} is unknown")) }
+    }
+
+    /// Reads a variant without fields.
+    pub fn one_of<T: Copy>(&mut self, variants: &[T]) -> Parsed<T> {
+        self.variant(variants.len()).map(|index| variants[index])
+    }
+
+    pub fn option<T>(&mut self, read: impl FnOnce(&mut Self) -> Parsed<T>) -> Parsed<Option<T>> {
+        self.plain::<bool>()?.then(|| read(self)).transpose()
+    }
+
+    /// Reads a sequence, a set or a map. Each item takes at least one byte.
+    pub fn list<T, C: FromIterator<T>>(
+        &mut self,
+        mut read: impl FnMut(&mut Self) -> Parsed<T>,
+    ) -> Parsed<C> {
+        (0..self.plain::<usize>()?).map(|_| read(self)).collect()
+    }
+
+    /// Reads a sequence, and discards it.
+    pub fn skip<T>(&mut self, mut read: impl FnMut(&mut Self) -> Parsed<T>) -> Parsed<()> {
+        self.list(|cursor| read(cursor).map(drop))
+    }
+
+    pub fn time(&mut self) -> Parsed<Time> {
+        self.plain().map(Time)
+    }
+
+    pub fn duration(&mut self) -> Parsed<Duration> {
+        self.plain()
+    }
+
+    pub fn replica(&mut self) -> Parsed<ReplicaId> {
+        self.plain().map(ReplicaId)
+    }
+
+    pub fn replicas(&mut self) -> Parsed<ReplicaSet> {
+        let bits: u16 = self.plain()?;
+        Ok((0..16).filter(|id| bits >> id & 1 == 1).map(ReplicaId).collect())
+    }
+
+    pub fn id(&mut self) -> Parsed<InstanceId> {
+        Ok(InstanceId { replica: self.replica()?, slot: self.plain()? })
+    }
+
+    pub fn ballot(&mut self) -> Parsed<Ballot> {
+        Ok(Ballot { round: self.plain()?, replica: self.replica()? })
+    }
+
+    pub fn prefixes(&mut self) -> Parsed<Dependencies> {
+        let prefixes: [u64; 9] = self.plain()?;
+        Ok(Dependencies::from_prefixes(|row| prefixes[row.index()], prefixes.len()))
+    }
+
+    pub fn attributes(&mut self) -> Parsed<Attributes> {
+        Ok(Attributes { seq: self.plain()?, deps: self.prefixes()? })
+    }
+
+    pub fn phase(&mut self) -> Parsed<Phase> {
+        self.one_of(&[
+            Phase::Initial,
+            Phase::PreAccepted,
+            Phase::Accepted,
+            Phase::Committed,
+            Phase::Executed,
+        ])
+    }
+
+    pub fn path(&mut self) -> Parsed<Path> {
+        self.one_of(&[Path::Fast, Path::Slow, Path::Recovery])
+    }
+
+    pub fn key(&mut self) -> Parsed<Key> {
+        self.plain::<&str>().map(Key::from)
+    }
+
+    pub fn value(&mut self) -> Parsed<Value> {
+        self.plain::<&[u8]>().map(Value::from)
+    }
+
+    pub fn operation(&mut self) -> Parsed<Operation> {
+        Ok(match self.variant(3)? {
+            0 => Operation::Put(self.key()?, self.value()?),
+            1 => Operation::Get(self.key()?),
+            _ => Operation::Delete(self.key()?),
+        })
+    }
+
+    pub fn command(&mut self) -> Parsed<Command> {
+        let client = match self.variant(2)? {
+            0 => Client::Named(self.plain::<&str>()?.into()),
+            _ => Client::Anonymous(self.replica()?),
+        };
+        let request = RequestId { client, number: self.plain()? };
+        Ok(Command { request, operation: self.operation()? })
+    }
+
+    pub fn payload(&mut self) -> Parsed<Payload> {
+        Ok(match self.variant(2)? {
+            0 => Payload::Noop,
+            _ => Payload::Commands(self.list(Self::command)?),
+        })
+    }
+
+    pub fn proposal(&mut self) -> Parsed<Proposal> {
+        Ok(Proposal { payload: self.payload()?, attributes: self.attributes()? })
+    }
+}

@@ -1,0 +1,88 @@
+//! The key-value store with the outcomes of client requests, as it survives a crash.
+
+use crate::command::{Command, Outcome, Payload, StateMachine};
+use crate::id::ReplicaId;
+use crate::journal::StoredContents;
+use crate::replica::requests::Requests;
+use crate::rules::Rules;
+use crate::stored_writes::StoredWrites;
+use crate::thresholds::Thresholds;
+
+/// The part of the state that must survive a crash only if
+/// [`Durable::keeps_store`](crate::durable::Durable::keeps_store) holds. The
+/// replica cannot execute instances again that are missing from its log. It must not execute the
+/// others again either: after a truncation, other replicas may recover commands that do not depend on
+/// them.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct DurableStore<M> {
+    pub(super) machine: M,
+    pub(super) requests: Requests,
+    /// The number of executed instances.
+    pub(super) executed: u64,
+}
+
+impl<M: StateMachine> DurableStore<M> {
+    /// Returns the store of a new replica. `machine` must be empty.
+    pub fn new(id: ReplicaId, machine: M) -> Self {
+        Self { machine, requests: Requests::new(id), executed: 0 }
+    }
+
+    /// Returns the store of the replica `id` with these contents. `None` if a record of writes is
+    /// invalid. The store remembers no reads: a repeated one is executed again.
+    pub fn from_contents(id: ReplicaId, contents: StoredContents) -> Option<Self> {
+        let StoredContents { executed, values, writes } = contents;
+        let requests = Requests::from_stored_writes(id, writes)?;
+        Some(Self { machine: M::from_contents(values), requests, executed })
+    }
+
+    /// Returns the replica whose store this is.
+    pub fn replica(&self) -> ReplicaId {
+        self.requests.owner()
+    }
+
+    /// Returns the state machine.
+    pub fn machine(&self) -> &M {
+        &self.machine
+    }
+
+    /// Returns the number of executed instances.
+    pub fn executed(&self) -> u64 {
+        self.executed
+    }
+
+    /// Returns the writes of named clients, in key order.
+    pub fn writes(&self) -> Vec<StoredWrites> {
+        self.requests.stored_writes()
+    }
+
+    /// Applies the commands of an instance, with the default thresholds.
+    pub fn execute(&mut self, payload: &Payload, rules: &Rules) {
+        self.execute_with(payload, rules, &Thresholds::default());
+    }
+
+    /// Applies the commands of an instance.
+    pub fn execute_with(&mut self, payload: &Payload, rules: &Rules, thresholds: &Thresholds) {
+        for command in payload.commands() {
+            apply(&mut self.machine, &mut self.requests, rules, thresholds, command);
+        }
+        self.executed += 1;
+    }
+}
+
+/// Applies a command, unless its request has taken effect before or may have. Returns the outcome,
+/// and whether the command is such a repetition.
+pub(super) fn apply(
+    machine: &mut impl StateMachine,
+    requests: &mut Requests,
+    rules: &Rules,
+    thresholds: &Thresholds,
+    command: &Command,
+) -> (Outcome, bool) {
+    let known = requests.outcome(command);
+    if let Some(outcome) = known.filter(rules.settles_request) {
+        return (outcome, true);
+    }
+    let outcome = machine.apply(&command.operation);
+    requests.remember(command, &outcome, thresholds);
+    (outcome, false)
+}

@@ -1,0 +1,172 @@
+//! Postponed timers under load.
+//!
+//! While thousands of instances are undecided, replies take longer than the timers of a single
+//! instance allow, although no message is lost. If a loaded replica repeated all requests and
+//! recovered all instances, the extra messages would increase the delay further. It therefore
+//! postpones both a few times while the replicas concerned are up, that is, while it has recently
+//! received a message from them. A replica that is down sends nothing, so its instances are not
+//! postponed.
+
+use std::time::Duration;
+
+use crate::command::StateMachine;
+use crate::id::{InstanceId, ReplicaId};
+use crate::replica::{Attempt, Replica, Stage};
+use crate::thresholds::Threshold;
+use crate::time::Time;
+
+impl<M: StateMachine> Replica<M> {
+    /// Whether so many instances are undecided here that replies may take long.
+    pub(super) fn is_loaded(&self) -> bool {
+        let undecided = self.attempts.len() + self.recovery_timers.len();
+        undecided as u64 >= self.options.thresholds[Threshold::Loaded]
+            && !self.options.rules.is_first_release
+    }
+
+    /// Returns the number of undecided instances whose commands this replica knows.
+    pub fn undecided_count(&self) -> usize {
+        self.accesses.len()
+    }
+
+    /// Records when a message from `from` arrived. Only a loaded replica needs this time.
+    pub(super) fn record_received(&mut self, now: Time, from: ReplicaId) {
+        if self.is_loaded() {
+            let replicas = self.options.quorums.replicas();
+            self.last_received.resize(replicas, Time::default());
+            self.last_received[from.index()] = now;
+        }
+    }
+
+    /// Whether this replica is loaded and has received a message from `other` within the last
+    /// `within`.
+    fn is_slow(&self, now: Time, other: ReplicaId, within: Duration) -> bool {
+        let received = self.last_received.get(other.index()).copied().unwrap_or_default();
+        self.is_loaded() && received != Time::default() && now.since(received) <= within
+    }
+
+    /// Whether to postpone a request that was repeated or postponed `resends` times, including this
+    /// time. This requires that all replicas with missing replies are up.
+    pub(super) fn can_postpone_resend(&self, now: Time, id: InstanceId, resends: u32) -> bool {
+        if u64::from(resends) > self.options.thresholds[Threshold::Postponements]
+            || !self.is_loaded()
+        {
+            return false;
+        }
+        let within = self.options.timeouts.resend_max;
+        match self.attempts.get(id) {
+            Some(Attempt { stage: Stage::PreAccepting(_) | Stage::Accepting { .. }, .. }) => {
+                self.unanswered(id).iter().all(|peer| self.is_slow(now, peer, within))
+            }
+            _ => false,
+        }
+    }
+
+    /// Whether to postpone the recovery of an instance whose timer has fired `times` times. This
+    /// requires that its leader is up.
+    pub(super) fn can_postpone_recovery(&self, now: Time, id: InstanceId, times: u32) -> bool {
+        let within = self.options.timeouts.resend_max;
+        u64::from(times) <= self.options.thresholds[Threshold::Postponements]
+            && self.is_slow(now, id.replica, within)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::attributes::{Attributes, Dependencies};
+    use crate::command::{Command, Operation, Payload, RequestId};
+    use crate::id::Ballot;
+    use crate::kv::Store;
+    use crate::message::{Executed, Message, PreAccept};
+    use crate::replica::{Input, Options, Output};
+
+    const LOADED: usize = 1_024;
+    const SECOND: Duration = Duration::from_secs(1);
+
+    fn command(number: u64) -> Command {
+        let operation = Operation::put(&format!("key-{number}"), "1");
+        Command { request: RequestId::named("ann", number), operation }
+    }
+
+    fn replica() -> Replica<Store> {
+        Replica::new(Options::new(ReplicaId(0), 3), Store::default())
+    }
+
+    /// Runs a step and returns the instances about which the replica sends PreAccept or Recover.
+    fn step(replica: &mut Replica<Store>, now: Time, input: Input) -> Vec<InstanceId> {
+        let mut out = Vec::new();
+        replica.step(now, input, &mut out);
+        let asked = out.into_iter().filter_map(|output| match output {
+            Output::Send { message: Message::PreAccept(message), .. } => Some(message.instance),
+            Output::Send { message: Message::Recover(message), .. } => Some(message.instance),
+            _ => None,
+        });
+        asked.collect()
+    }
+
+    /// Delivers a message that changes nothing.
+    fn receive(replica: &mut Replica<Store>, now: Time, from: ReplicaId) {
+        let (instance, executed) = (InstanceId::new(from, 0), Dependencies::NONE);
+        let message = Message::Executed(Box::new(Executed {
+            instance,
+            executed,
+            decided: executed,
+            truncated: executed,
+            catching_up: false,
+        }));
+        step(replica, now, Input::Receive { from, message });
+    }
+
+    /// Returns how many requests R0 repeats when `count` are open and the replicas in `up` are up.
+    fn repeated(count: usize, up: &[u8]) -> usize {
+        let mut replica = replica();
+        for number in 0..count as u64 {
+            step(&mut replica, Time(1), Input::Propose(vec![command(number)]));
+        }
+        for peer in up {
+            receive(&mut replica, Time(2), ReplicaId(*peer));
+        }
+        let due = Time(1) + replica.options.timeouts.resend;
+        step(&mut replica, due, Input::Wake).len()
+    }
+
+    #[test]
+    fn a_loaded_leader_postpones_requests_while_the_others_are_up() {
+        assert_eq!(repeated(LOADED, &[1, 2]), 0);
+        assert!(repeated(LOADED, &[]) >= LOADED, "without messages from them, they may be down");
+        assert!(repeated(LOADED - 1, &[1, 2]) >= LOADED - 1, "without load, nothing is postponed");
+    }
+
+    /// Returns the second in which the replica recovers the first of `count` instances that R1
+    /// leads, or `None`. `up` says whether R1 keeps sending messages.
+    fn recovered(count: usize, up: bool) -> Option<u64> {
+        let mut replica = replica();
+        let leader = ReplicaId(1);
+        for slot in 0..count as u64 {
+            let message = Message::PreAccept(PreAccept {
+                instance: InstanceId::new(leader, slot),
+                ballot: Ballot::initial(leader),
+                payload: Payload::one(command(slot)),
+                attributes: Attributes::FIRST,
+            });
+            step(&mut replica, Time(1), Input::Receive { from: leader, message });
+        }
+        (1..200).find(|second| {
+            let now = Time(1) + SECOND * u32::try_from(*second).expect("it is below 200");
+            if up {
+                receive(&mut replica, now, leader);
+            }
+            !step(&mut replica, now, Input::Wake).is_empty()
+        })
+    }
+
+    #[test]
+    fn a_loaded_replica_postpones_recovery_while_the_leader_is_up() {
+        let soon = 3..=6;
+        assert!(recovered(LOADED, false).is_some_and(|second| soon.contains(&second)));
+        assert!(recovered(LOADED - 1, true).is_some_and(|second| soon.contains(&second)));
+        // The replica postpones the recovery three times, and each delay is twice as long as the
+        // one before.
+        assert!(recovered(LOADED, true).is_some_and(|second| (20..100).contains(&second)));
+    }
+}

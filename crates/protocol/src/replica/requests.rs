@@ -1,0 +1,297 @@
+//! Requests of clients: which clients wait for an answer, and the outcomes of requests that a
+//! client may repeat.
+
+mod numbers;
+mod remembered;
+mod writes;
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use crate::command::{Client, Command, Operation, Outcome, RequestId, StateMachine};
+use crate::event::{Event, Reply};
+use crate::id::ReplicaId;
+use crate::image::RequestImage;
+use crate::instance::Path;
+use crate::replica::{Output, Replica};
+use crate::space::Row;
+use crate::stored_writes::StoredWrites;
+use crate::thresholds::Thresholds;
+use crate::time::Time;
+
+use self::remembered::RequestOutcomes;
+
+pub use self::writes::REMEMBERED_WRITES;
+
+/// The open and the past requests that a replica knows.
+///
+/// A request is a repetition only if its client, its number *and* its operation match. Two
+/// operations under one number are two requests: nothing orders them, so if replicas dropped the
+/// second one, some would drop one operation and some the other.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Requests {
+    me: ReplicaId,
+    /// The outcomes of executed commands of named clients. All replicas that have executed the same
+    /// commands know the same outcomes of writes, so a repeated write has no effect at any of them.
+    remembered: RequestOutcomes,
+    /// The commands of named clients that arrived here and are not executed. A crash loses them,
+    /// like the next field, together with the connections of the clients.
+    named: BTreeMap<Command, OpenRequest>,
+    /// The commands of anonymous clients, by request number.
+    anonymous: Row<(Operation, OpenRequest)>,
+}
+
+/// A command that arrived at this replica and is not executed.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct OpenRequest {
+    proposed: Time,
+    committed: Option<(Time, Path)>,
+    /// The answer, if the client received it before execution.
+    answered: Option<Outcome>,
+}
+
+impl OpenRequest {
+    /// Returns the answer to the client. `executed` is `None` before execution.
+    fn reply(&self, command: &Command, outcome: Outcome, executed: Option<Time>) -> Reply {
+        let latency = |time: Time| time.since(self.proposed);
+        Reply {
+            command: command.clone(),
+            outcome,
+            commit_latency: self.committed.map(|(time, _)| latency(time)),
+            execute_latency: executed.map(latency),
+            path: self.committed.map(|(_, path)| path),
+        }
+    }
+}
+
+impl Requests {
+    /// Returns an empty record for the replica `me`.
+    pub(super) fn new(me: ReplicaId) -> Self {
+        let remembered = RequestOutcomes::default();
+        Self { me, remembered, named: BTreeMap::new(), anonymous: Row::default() }
+    }
+
+    fn open(&mut self, command: &Command, now: Time) {
+        let open = OpenRequest { proposed: now, committed: None, answered: None };
+        match command.request.client {
+            Client::Named(_) => drop(self.named.insert(command.clone(), open)),
+            Client::Anonymous(_) => {
+                let Command { request, operation } = command;
+                self.anonymous.insert(request.number, (operation.clone(), open));
+            }
+        }
+    }
+
+    fn get(&self, command: &Command) -> Option<&OpenRequest> {
+        match command.request.client {
+            Client::Named(_) => self.named.get(command),
+            Client::Anonymous(at) if at != self.me => None,
+            Client::Anonymous(_) => {
+                let (operation, open) = self.anonymous.get(command.request.number)?;
+                (*operation == command.operation).then_some(open)
+            }
+        }
+    }
+
+    fn get_mut(&mut self, command: &Command) -> Option<&mut OpenRequest> {
+        match command.request.client {
+            Client::Named(_) => self.named.get_mut(command),
+            Client::Anonymous(at) if at != self.me => None,
+            Client::Anonymous(_) => {
+                let (operation, open) = self.anonymous.get_mut(command.request.number)?;
+                (*operation == command.operation).then_some(open)
+            }
+        }
+    }
+
+    fn close(&mut self, command: &Command) -> Option<OpenRequest> {
+        match command.request.client {
+            Client::Named(_) => self.named.remove(command),
+            Client::Anonymous(_) => {
+                self.get(command)?;
+                self.anonymous.remove(command.request.number).map(|(_, open)| open)
+            }
+        }
+    }
+
+    /// Returns the record of the replica `me` with these writes, or `None` if a record is invalid.
+    pub(super) fn from_stored_writes(me: ReplicaId, writes: Vec<StoredWrites>) -> Option<Self> {
+        let remembered = RequestOutcomes::from_stored_writes(writes)?;
+        Some(Self { remembered, ..Self::new(me) })
+    }
+
+    /// Returns the replica.
+    pub(super) fn owner(&self) -> ReplicaId {
+        self.me
+    }
+
+    /// Returns the remembered reads, oldest first.
+    pub(super) fn reads(&self) -> Vec<(Command, Outcome)> {
+        self.remembered.reads()
+    }
+
+    /// Remembers the result of [`Requests::reads`].
+    pub(super) fn restore_reads(&mut self, reads: Vec<(Command, Outcome)>) {
+        for (command, outcome) in reads {
+            if !command.operation.is_write() && self.outcome(&command).is_none() {
+                self.remember(&command, &outcome, &Thresholds::default());
+            }
+        }
+    }
+
+    /// Returns the open requests.
+    pub(super) fn open_images(&self) -> Vec<RequestImage> {
+        let named = self.named.iter().map(|(command, open)| (command.clone(), open));
+        let anonymous = self.anonymous.iter().map(|(number, (operation, open))| {
+            let request = RequestId::anonymous(self.me, number);
+            (Command { request, operation: operation.clone() }, open)
+        });
+        let images = named.chain(anonymous).map(|(command, open)| {
+            let OpenRequest { proposed, committed, answered } = open.clone();
+            RequestImage { command, proposed, committed, answered }
+        });
+        images.collect()
+    }
+
+    /// Opens the result of [`Requests::open_images`].
+    pub(super) fn restore_open(&mut self, images: Vec<RequestImage>) {
+        for RequestImage { command, proposed, committed, answered } in images {
+            self.open(&command, proposed);
+            if let Some(open) = self.get_mut(&command) {
+                (open.committed, open.answered) = (committed, answered);
+            }
+        }
+    }
+
+    /// Returns a copy of what a host stores: the writes of named clients.
+    pub(super) fn copy_writes(&self) -> Self {
+        Self { remembered: self.remembered.without_reads(), ..Self::new(self.me) }
+    }
+
+    /// Returns the number of keys that named clients have written.
+    pub(super) fn written_keys(&self) -> usize {
+        self.remembered.written_keys()
+    }
+
+    /// Returns the writes of named clients in their stored form, in key order.
+    pub(super) fn stored_writes(&self) -> Vec<StoredWrites> {
+        self.remembered.stored_writes()
+    }
+
+    /// Closes all requests without an answer.
+    pub(super) fn close_all(&mut self) {
+        self.named.clear();
+        self.anonymous = Row::default();
+    }
+
+    /// Records the commit of a command, if it is open here.
+    pub(super) fn committed(&mut self, command: &Command, path: Path, now: Time) {
+        if let Some(open) = self.get_mut(command) {
+            open.committed.get_or_insert((now, path));
+        }
+    }
+
+    /// Answers the client of a command that is committed but not executed, if it waits here.
+    pub(super) fn answer_early(
+        &mut self,
+        command: &Command,
+        outcome: Outcome,
+        out: &mut Vec<Output>,
+    ) {
+        if let Some(open) = self.get_mut(command)
+            && open.answered.is_none()
+        {
+            open.answered = Some(outcome.clone());
+            out.push(Output::Reply(open.reply(command, outcome, None)));
+        }
+    }
+
+    /// Whether a command arrived here and is not executed.
+    pub(super) fn is_open(&self, command: &Command) -> bool {
+        self.get(command).is_some()
+    }
+
+    /// Returns the time since a command arrived here, or `None` if it is not open here.
+    pub(super) fn age(&self, command: &Command, now: Time) -> Option<Duration> {
+        self.get(command).map(|open| now.since(open.proposed))
+    }
+
+    /// Returns the outcome of an executed command of a named client. [`Outcome::Unknown`] means
+    /// that a write may have taken effect, too long ago to tell; it stays unknown, at every replica
+    /// that has executed the same writes of its key. `None` means that the command has not taken
+    /// effect.
+    pub(super) fn outcome(&self, command: &Command) -> Option<Outcome> {
+        self.remembered.get(command)
+    }
+
+    /// Records the outcome of a command, if its client can repeat it.
+    pub(super) fn remember(
+        &mut self,
+        command: &Command,
+        outcome: &Outcome,
+        thresholds: &Thresholds,
+    ) {
+        self.remembered.insert(command, outcome, thresholds);
+    }
+}
+
+impl<M: StateMachine> Replica<M> {
+    /// Handles commands from clients. All new commands become one instance. A repeated command gets
+    /// the answer of the first one, at once or after its execution.
+    pub(super) fn on_propose(&mut self, now: Time, commands: Vec<Command>, out: &mut Vec<Output>) {
+        if self.missing().is_some() {
+            // The host has checked this and has rejected the commands.
+            return;
+        }
+        let mut commands = commands;
+        commands.retain(|command| {
+            let new = self.is_new(command, out);
+            if new {
+                self.requests.open(command, now);
+            }
+            new
+        });
+        if !commands.is_empty() {
+            self.lead(now, commands.into(), None, out);
+        }
+    }
+
+    /// Whether the replica must order this command. Otherwise the command is a repetition: the
+    /// replica sends the answer if it is known, which may be that the outcome is unknown.
+    fn is_new(&self, command: &Command, out: &mut Vec<Output>) -> bool {
+        let open = self.requests.get(command);
+        let outcome = match open {
+            Some(open) => open.answered.clone(),
+            None => self.requests.outcome(command),
+        };
+        if outcome.is_none() && open.is_none() {
+            return true;
+        }
+        self.emit(out, || Event::Repeated { request: command.request.clone() });
+        if let Some(outcome) = outcome {
+            out.push(Output::Reply(Reply {
+                command: command.clone(),
+                outcome,
+                commit_latency: None,
+                execute_latency: None,
+                path: None,
+            }));
+        }
+        false
+    }
+
+    /// Closes the request of an executed command, and answers its client if it waits here.
+    pub(super) fn answer(
+        &mut self,
+        now: Time,
+        command: &Command,
+        outcome: Outcome,
+        out: &mut Vec<Output>,
+    ) {
+        if let Some(open) = self.requests.close(command)
+            && open.answered.is_none()
+        {
+            out.push(Output::Reply(open.reply(command, outcome, Some(now))));
+        }
+    }
+}

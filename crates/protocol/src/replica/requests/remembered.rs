@@ -1,0 +1,186 @@
+//! The outcomes of commands that a named client may repeat.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
+
+use crate::command::{Client, Command, Outcome};
+use crate::keys::KeyMap;
+use crate::replica::requests::writes::{WriteStatus, Writes};
+use crate::stored_writes::StoredWrites;
+use crate::thresholds::{Threshold, Thresholds};
+
+/// The outcomes of executed commands of named clients.
+///
+/// A repeated write must have no effect and the same answer at every replica: see [`Writes`]. Reads
+/// have no effect and no order among each other. Each replica therefore keeps the outcomes of its
+/// own latest reads, and executes an older read again if a client repeats it.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(super) struct RequestOutcomes {
+    writes: KeyMap<Writes>,
+    reads: Reads,
+}
+
+/// The outcomes of the latest reads.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+struct Reads {
+    outcomes: BTreeMap<Arc<Command>, Outcome>,
+    /// The reads in order of execution.
+    recent: VecDeque<Arc<Command>>,
+    /// The size of all keys and values, in bytes.
+    bytes: usize,
+}
+
+impl RequestOutcomes {
+    /// Returns the outcome of a command, which may be unknown, or `None` if the command is new.
+    pub(super) fn get(&self, command: &Command) -> Option<Outcome> {
+        let Command { request, operation } = command;
+        let Client::Named(client) = &request.client else { return None };
+        if !operation.is_write() {
+            return self.reads.outcomes.get(command).cloned();
+        }
+        let writes = self.writes.get(operation.key())?;
+        match writes.status(client, request.number, operation) {
+            WriteStatus::New => None,
+            WriteStatus::Written => Some(Outcome::Written),
+            WriteStatus::Unknown => Some(Outcome::Unknown),
+        }
+    }
+
+    /// Records the outcome of a new command.
+    pub(super) fn insert(&mut self, command: &Command, outcome: &Outcome, thresholds: &Thresholds) {
+        let Command { request, operation } = command;
+        let Client::Named(client) = &request.client else { return };
+        if operation.is_write() {
+            let writes = self.writes.get_or_insert_with(operation.key(), |_| Writes::default());
+            writes.insert(client, request.number, operation, thresholds);
+        } else {
+            self.reads.insert(command, outcome.clone(), thresholds);
+        }
+    }
+}
+
+impl RequestOutcomes {
+    /// Returns the reads with their outcomes, oldest first.
+    pub(super) fn reads(&self) -> Vec<(Command, Outcome)> {
+        let Reads { outcomes, recent, .. } = &self.reads;
+        recent.iter().filter_map(|it| Some(((**it).clone(), outcomes.get(it)?.clone()))).collect()
+    }
+
+    /// Returns a copy without the reads.
+    pub(super) fn without_reads(&self) -> Self {
+        Self { writes: self.writes.clone(), reads: Reads::default() }
+    }
+
+    /// Returns the number of keys with remembered writes.
+    pub(super) fn written_keys(&self) -> usize {
+        self.writes.len()
+    }
+
+    /// Returns the records of all written keys in their stored form, in key order.
+    pub(super) fn stored_writes(&self) -> Vec<StoredWrites> {
+        self.writes.sorted().into_iter().map(|(key, writes)| writes.to_stored(key)).collect()
+    }
+
+    /// Returns the outcomes with these writes and without reads. `None` if a record is invalid.
+    pub(super) fn from_stored_writes(stored: Vec<StoredWrites>) -> Option<Self> {
+        let mut writes = KeyMap::default();
+        for stored in stored {
+            writes.insert(stored.key.clone(), Writes::from_stored(stored)?);
+        }
+        Some(Self { writes, reads: Reads::default() })
+    }
+}
+
+impl Reads {
+    fn insert(&mut self, command: &Command, outcome: Outcome, thresholds: &Thresholds) {
+        let command = Arc::new(command.clone());
+        self.bytes += size(&command, &outcome);
+        self.recent.push_back(Arc::clone(&command));
+        self.outcomes.insert(command, outcome);
+        while self.recent.len() as u64 > thresholds[Threshold::RememberedReads]
+            || self.bytes as u64 > thresholds[Threshold::RememberedReadBytes]
+        {
+            let Some(oldest) = self.recent.pop_front() else { return };
+            if let Some(outcome) = self.outcomes.remove(&oldest) {
+                self.bytes -= size(&oldest, &outcome);
+            }
+        }
+    }
+}
+
+/// Returns the size of a read and its outcome, in bytes.
+fn size(command: &Command, outcome: &Outcome) -> usize {
+    let value = match outcome {
+        Outcome::Found(value) => value.len(),
+        Outcome::NotFound | Outcome::Written | Outcome::Unknown => 0,
+    };
+    command.operation.size() + value
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::command::{Operation, RequestId};
+    use crate::replica::REMEMBERED_WRITES;
+
+    const READS_MAX: usize = 1000;
+    const READ_BYTES_MAX: usize = 4 << 20;
+
+    fn write(key: &str, number: usize) -> Command {
+        let request = RequestId::named("ann", number as u64);
+        Command { request, operation: Operation::put(key, "1") }
+    }
+
+    fn read(key: &str, number: usize) -> Command {
+        Command { operation: Operation::get(key), ..write(key, number) }
+    }
+
+    #[test]
+    fn only_later_writes_of_its_key_make_a_write_unknown() {
+        let mut remembered = RequestOutcomes::default();
+        remembered.insert(&write("x", 0), &Outcome::Written, &Thresholds::default());
+        for number in 1..=3 * REMEMBERED_WRITES {
+            remembered.insert(&write("y", number), &Outcome::Written, &Thresholds::default());
+            remembered.insert(&read("x", number), &Outcome::NotFound, &Thresholds::default());
+        }
+        for number in 1..REMEMBERED_WRITES {
+            remembered.insert(&write("x", number), &Outcome::Written, &Thresholds::default());
+        }
+        assert_eq!(remembered.get(&write("x", 0)), Some(Outcome::Written));
+        remembered.insert(
+            &write("x", REMEMBERED_WRITES),
+            &Outcome::Written,
+            &Thresholds::default(),
+        );
+        assert_eq!(remembered.get(&write("x", 0)), Some(Outcome::Unknown));
+        assert_eq!(remembered.get(&write("x", 1)), Some(Outcome::Written));
+        assert_eq!(remembered.get(&write("x", REMEMBERED_WRITES + 1)), None);
+    }
+
+    #[test]
+    fn the_latest_reads_are_remembered() {
+        let mut remembered = RequestOutcomes::default();
+        for number in 0..=READS_MAX {
+            remembered.insert(&read("x", number), &Outcome::NotFound, &Thresholds::default());
+        }
+        assert_eq!(remembered.get(&read("x", 0)), None);
+        assert_eq!(remembered.get(&read("x", 1)), Some(Outcome::NotFound));
+        assert_eq!(remembered.reads.outcomes.len(), READS_MAX);
+    }
+
+    #[test]
+    fn reads_of_large_values_are_bounded_in_bytes() {
+        let mut remembered = RequestOutcomes::default();
+        let value = Outcome::Found(vec![b'v'; READ_BYTES_MAX / 4].into());
+        for number in 0..10 {
+            remembered.insert(&read("x", number), &value, &Thresholds::default());
+            assert!(remembered.reads.bytes <= READ_BYTES_MAX);
+        }
+        assert_eq!(remembered.get(&read("x", 9)), Some(value));
+        assert_eq!(remembered.get(&read("x", 6)), None);
+        assert_eq!(remembered.reads.outcomes.len(), 3);
+        let bytes: usize =
+            remembered.reads.outcomes.iter().map(|(command, outcome)| size(command, outcome)).sum();
+        assert_eq!(remembered.reads.bytes, bytes);
+    }
+}

@@ -1,0 +1,279 @@
+//! Detects repeated writes of named clients, for one key.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
+
+use crate::command::Operation;
+use crate::fnv::{OFFSET, fnv};
+use crate::replica::requests::numbers::Numbers;
+use crate::thresholds::{Threshold, Thresholds};
+
+mod stored;
+
+/// Whether a write of a named client has taken effect.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum WriteStatus {
+    /// It has not taken effect.
+    New,
+    /// It has taken effect.
+    Written,
+    /// It may have taken effect.
+    Unknown,
+}
+
+/// A bounded record of the writes of one key by named clients.
+///
+/// All replicas execute the writes of one key in the same order, but agree on no order across keys.
+/// The record of a key is therefore a function of its own writes only: replicas that have executed
+/// the same writes have the same record, and answer the next write in the same way.
+///
+/// The record contains the latest [`REMEMBERED_WRITES`] writes individually. Of older ones it keeps
+/// only the request numbers, as a set for each client. If these sets have too many ranges, the
+/// record merges the lowest two ranges of a client; the numbers between them then count as possibly
+/// used. If it has too many clients, it drops the client whose set was extended longest ago. From
+/// then on, all numbers up to the highest one of that client count as possibly used by every client
+/// without a set.
+///
+/// So a write that has taken effect never counts as new. A new write counts as new unless its
+/// number is much lower than others.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(super) struct Writes {
+    /// The latest writes, in order of execution.
+    recent: VecDeque<Write>,
+    older: Option<Box<Older>>,
+}
+
+/// One write of the key.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct Write {
+    client: Arc<str>,
+    number: u64,
+    /// A digest of the operation, since two operations under one number are two requests.
+    digest: u64,
+}
+
+/// The numbers of writes that are no longer in `recent`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+struct Older {
+    clients: BTreeMap<Arc<str>, UsedNumbers>,
+    /// The clients in the order of `UsedNumbers::since`.
+    by_age: BTreeMap<u64, Arc<str>>,
+    /// The number of writes that were added.
+    count: u64,
+    /// The number of ranges in all sets.
+    ranges: usize,
+    /// The highest number of all clients that were dropped.
+    floor: Option<u64>,
+}
+
+/// The request numbers that one client has used.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct UsedNumbers {
+    numbers: Numbers,
+    /// The value of `Older::count` when the last number was added.
+    since: u64,
+}
+
+impl Writes {
+    /// Returns whether a write of the key has taken effect.
+    pub(super) fn status(&self, client: &str, number: u64, operation: &Operation) -> WriteStatus {
+        let mut same = self.recent.iter().filter(|it| it.number == number && *it.client == *client);
+        if let Some(first) = same.next() {
+            let digest = digest(operation);
+            if first.digest == digest || same.any(|it| it.digest == digest) {
+                return WriteStatus::Written;
+            }
+        }
+        match &self.older {
+            Some(older) if older.may_contain(client, number) => WriteStatus::Unknown,
+            _ => WriteStatus::New,
+        }
+    }
+
+    /// Records that a write of the key takes effect.
+    pub(super) fn insert(
+        &mut self,
+        client: &Arc<str>,
+        number: u64,
+        operation: &Operation,
+        thresholds: &Thresholds,
+    ) {
+        if self.recent.len() as u64 == thresholds[Threshold::RememberedWrites]
+            && let Some(Write { client, number, .. }) = self.recent.pop_front()
+        {
+            self.older.get_or_insert_default().insert(client, number, thresholds);
+        }
+        let digest = digest(operation);
+        self.recent.push_back(Write { client: client.clone(), number, digest });
+    }
+}
+
+impl Older {
+    fn may_contain(&self, client: &str, number: u64) -> bool {
+        match self.clients.get(client) {
+            Some(used) => used.numbers.contains(number),
+            None => self.floor.is_some_and(|floor| number <= floor),
+        }
+    }
+
+    fn insert(&mut self, client: Arc<str>, number: u64, thresholds: &Thresholds) {
+        self.count += 1;
+        // A client that was dropped earlier may have used any number up to `floor`.
+        let floor = self.floor;
+        let numbers = || floor.map_or_else(Numbers::default, Numbers::up_to);
+        let new = || UsedNumbers { numbers: numbers(), since: 0 };
+        let used = self.clients.entry(client.clone()).or_insert_with(new);
+        if used.since == 0 {
+            self.ranges += used.numbers.ranges();
+        } else {
+            self.by_age.remove(&used.since);
+        }
+        used.since = self.count;
+        self.by_age.insert(self.count, client);
+        let before = used.numbers.ranges();
+        used.numbers.insert(number);
+        let ranges = self.ranges - before + used.numbers.ranges();
+        if ranges as u64 > thresholds[Threshold::RememberedRanges] {
+            used.numbers.close_lowest_gap();
+        }
+        self.ranges = self.ranges - before + used.numbers.ranges();
+        if self.clients.len() as u64 > thresholds[Threshold::RememberedClients] {
+            self.drop_oldest_client();
+        }
+    }
+
+    fn drop_oldest_client(&mut self) {
+        let Some((_, client)) = self.by_age.pop_first() else { return };
+        if let Some(used) = self.clients.remove(&client) {
+            self.ranges -= used.numbers.ranges();
+            self.floor = self.floor.max(used.numbers.highest());
+        }
+    }
+}
+
+/// Returns a number that distinguishes operations on the same key.
+fn digest(operation: &Operation) -> u64 {
+    match operation {
+        Operation::Put(_, value) => fnv(fnv(OFFSET, b"p"), value),
+        Operation::Get(_) => fnv(OFFSET, b"g"),
+        Operation::Delete(_) => fnv(OFFSET, b"d"),
+    }
+}
+
+/// The default of [`Threshold::RememberedWrites`].
+#[expect(clippy::cast_possible_truncation, reason = "the value is small")]
+pub const REMEMBERED_WRITES: usize = Threshold::RememberedWrites.default_value() as usize;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const CLIENTS_MAX: usize = 1000;
+    const RANGES_MAX: usize = 1000;
+
+    /// Executes a write if it is new. Returns its status before that.
+    fn execute(writes: &mut Writes, client: &str, number: u64) -> WriteStatus {
+        let operation = Operation::put("x", "1");
+        let status = writes.status(client, number, &operation);
+        if status == WriteStatus::New {
+            writes.insert(&client.into(), number, &operation, &Thresholds::default());
+        }
+        status
+    }
+
+    /// Executes `count` writes, each by a new client.
+    fn execute_others(writes: &mut Writes, count: usize, number: u64) {
+        for index in 0..count {
+            let client = format!("other-{number}-{index}");
+            assert_eq!(execute(writes, &client, number), WriteStatus::New);
+        }
+    }
+
+    #[test]
+    fn a_write_is_never_new_again() {
+        let mut writes = Writes::default();
+        assert_eq!(execute(&mut writes, "alice", 7), WriteStatus::New);
+        for round in 0..30 {
+            let expected = if round == 0 { WriteStatus::Written } else { WriteStatus::Unknown };
+            assert_eq!(execute(&mut writes, "alice", 7), expected, "in round {round}");
+            execute_others(&mut writes, REMEMBERED_WRITES, 1_000 + round);
+        }
+    }
+
+    /// Alice is dropped, writes with a higher number, and then repeats an old request.
+    #[test]
+    fn old_requests_of_a_dropped_client_have_no_effect() {
+        let mut writes = Writes::default();
+        assert_eq!(execute(&mut writes, "alice", 7), WriteStatus::New);
+        execute_others(&mut writes, REMEMBERED_WRITES + CLIENTS_MAX, 5);
+        assert!(writes.older.as_ref().is_some_and(|older| !older.clients.contains_key("alice")));
+        assert_eq!(execute(&mut writes, "alice", 7), WriteStatus::Unknown);
+        assert_eq!(execute(&mut writes, "alice", 8), WriteStatus::New);
+        execute_others(&mut writes, REMEMBERED_WRITES, 9);
+        assert!(writes.older.as_ref().is_some_and(|older| older.clients.contains_key("alice")));
+        assert_eq!(execute(&mut writes, "alice", 7), WriteStatus::Unknown);
+        assert_eq!(execute(&mut writes, "alice", 9), WriteStatus::New);
+    }
+
+    /// One client uses two replicas, and one of them is much slower than the other.
+    #[test]
+    fn late_numbers_are_new() {
+        let mut writes = Writes::default();
+        for number in (0..1_000).filter(|number| number % 2 == 0) {
+            assert_eq!(execute(&mut writes, "alice", number), WriteStatus::New);
+        }
+        for number in (0..1_000).filter(|number| number % 2 == 1) {
+            assert_eq!(execute(&mut writes, "alice", number), WriteStatus::New, "number {number}");
+        }
+        for number in 0..1_000 {
+            assert_ne!(execute(&mut writes, "alice", number), WriteStatus::New, "number {number}");
+        }
+    }
+
+    #[test]
+    fn numbers_in_a_closed_gap_are_unknown() {
+        let mut writes = Writes::default();
+        let count = (RANGES_MAX + REMEMBERED_WRITES) as u64;
+        for number in 0..=count {
+            assert_eq!(execute(&mut writes, "alice", 10 * number + 5), WriteStatus::New);
+        }
+        let status = execute(&mut writes, "alice", 10);
+        assert_eq!(status, WriteStatus::Unknown, "the lowest gap is closed");
+        assert_eq!(execute(&mut writes, "alice", 20), WriteStatus::New);
+        assert_eq!(execute(&mut writes, "alice", 1), WriteStatus::New, "below all used numbers");
+    }
+
+    #[test]
+    fn two_operations_under_one_number_are_two_requests_while_remembered() {
+        let mut writes = Writes::default();
+        assert_eq!(execute(&mut writes, "alice", 7), WriteStatus::New);
+        let delete = Operation::delete("x");
+        assert_eq!(writes.status("alice", 7, &delete), WriteStatus::New);
+        writes.insert(&"alice".into(), 7, &delete, &Thresholds::default());
+        assert_eq!(writes.status("alice", 7, &delete), WriteStatus::Written);
+        assert_eq!(execute(&mut writes, "alice", 7), WriteStatus::Written);
+        execute_others(&mut writes, REMEMBERED_WRITES, 1);
+        assert_eq!(writes.status("alice", 7, &Operation::put("x", "2")), WriteStatus::Unknown);
+    }
+
+    #[test]
+    fn the_record_is_bounded() {
+        let mut writes = Writes::default();
+        for index in 0..5_000_u64 {
+            // Many clients, and one client whose numbers have gaps.
+            execute(&mut writes, &format!("client-{index}"), index);
+            execute(&mut writes, "alice", 2 * index);
+            if index.is_power_of_two() {
+                let stored = writes.to_stored(&"x".into());
+                assert_eq!(Writes::from_stored(stored).as_ref(), Some(&writes), "after {index}");
+            }
+        }
+        let older = writes.older.expect("some writes are no longer in `recent`");
+        assert_eq!(writes.recent.len(), REMEMBERED_WRITES);
+        assert_eq!(older.clients.len(), CLIENTS_MAX);
+        assert_eq!(older.by_age.len(), CLIENTS_MAX);
+        let ranges: usize = older.clients.values().map(|used| used.numbers.ranges()).sum();
+        assert_eq!(older.ranges, ranges);
+        assert!(ranges <= RANGES_MAX + CLIENTS_MAX, "{ranges} ranges");
+    }
+}

@@ -1,0 +1,71 @@
+//! Converts the record of the writes of a key to its stored form, and back.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use crate::command::Key;
+use crate::replica::requests::numbers::Numbers;
+use crate::replica::requests::writes::{Older, UsedNumbers, Write, Writes};
+use crate::stored_writes::{ClientNumbers, RecentWrite, StoredWrites};
+use crate::validity::COUNT_MAX;
+
+impl StoredWrites {
+    /// Returns whether this is a possible record: no two clients have the same age, and no ranges
+    /// overlap.
+    pub fn is_valid(&self) -> bool {
+        Writes::from_stored(self.clone()).is_some()
+    }
+}
+
+impl Writes {
+    /// Returns the record of `key` in its stored form.
+    pub(in crate::replica::requests) fn to_stored(&self, key: &Key) -> StoredWrites {
+        let recent = self.recent.iter().map(|Write { client, number, digest }| RecentWrite {
+            client: client.clone(),
+            number: *number,
+            digest: *digest,
+        });
+        let recent = recent.collect();
+        let Some(older) = &self.older else {
+            return StoredWrites { key: key.clone(), recent, ..StoredWrites::default() };
+        };
+        let clients = older.clients.iter().map(|(client, used)| ClientNumbers {
+            client: client.clone(),
+            ranges: used.numbers.as_ranges().to_vec(),
+            since: used.since,
+        });
+        StoredWrites {
+            key: key.clone(),
+            recent,
+            older: clients.collect(),
+            count: older.count,
+            floor: older.floor,
+        }
+    }
+
+    /// Returns the record with this stored form. `None` if the form is invalid: two clients have
+    /// the same age, or ranges overlap.
+    pub(in crate::replica::requests) fn from_stored(stored: StoredWrites) -> Option<Self> {
+        let StoredWrites { key: _, recent, older, count, floor } = stored;
+        let recent = recent.into_iter();
+        let recent =
+            recent.map(|RecentWrite { client, number, digest }| Write { client, number, digest });
+        let recent: VecDeque<_> = recent.collect();
+        if count > COUNT_MAX {
+            return None;
+        }
+        if count == 0 {
+            return (older.is_empty() && floor.is_none()).then_some(Self { recent, older: None });
+        }
+        let (mut clients, mut by_age, mut ranges) = (BTreeMap::new(), BTreeMap::new(), 0);
+        for ClientNumbers { client, ranges: used, since } in older {
+            let numbers = Numbers::from_ranges(used)?;
+            ranges += numbers.ranges();
+            if by_age.insert(since, client.clone()).is_some() || since > count {
+                return None;
+            }
+            clients.insert(client, UsedNumbers { numbers, since });
+        }
+        let older = Older { clients, by_age, count, ranges, floor };
+        Some(Self { recent, older: Some(Box::new(older)) })
+    }
+}

@@ -1,0 +1,233 @@
+//! Crash and restart: which state survives, and how a replica rebuilds the rest.
+
+use crate::command::StateMachine;
+use crate::durable::Durable;
+use crate::id::{InstanceId, ReplicaId};
+use crate::instance::{Phase, Proposal};
+use crate::log_size::LogSize;
+use crate::quorum::{PreAcceptTally, ReplicaSet};
+use crate::replica::requests::Requests;
+use crate::replica::unstored::Unstored;
+use crate::replica::{DurableStore, Options, Output, Replica, Stage};
+use crate::time::Time;
+
+impl<M: StateMachine> Replica<M> {
+    /// Returns the state that survives a crash. This includes the store only if the log cannot
+    /// rebuild it: see [`Durable::keeps_store`].
+    pub fn crash(self) -> (Durable, Option<DurableStore<M>>) {
+        let Self { durable, machine, mut requests, executed, options, .. } = self;
+        let rules = options.rules;
+        let durable = (rules.survives)(options.id, durable);
+        if (rules.keeps_outcomes)(&durable) {
+            requests.close_all();
+        } else {
+            requests = Requests::new(options.id);
+        }
+        let store = DurableStore { machine, requests, executed };
+        let store = (rules.keeps_store)(&durable).then_some(store);
+        (durable, store)
+    }
+
+    /// Returns the store, with the outcomes of requests, as it survives a crash.
+    pub fn into_store(self) -> DurableStore<M> {
+        let Self { machine, mut requests, executed, .. } = self;
+        requests.close_all();
+        DurableStore { machine, requests, executed }
+    }
+
+    /// Restarts a replica from the state that survived its crash. `machine` must be empty. It
+    /// replaces the store if the store did not survive.
+    ///
+    /// Votes and promises are unchanged. The replica rebuilds the conflict index from the log, and
+    /// executes the committed instances that the store lacks: all of them, if the store did not
+    /// survive. The crash has lost the counts of replies and the connections of clients. The
+    /// replica counts again for the instances that it still leads in its initial ballot. It asks
+    /// the other replicas for decisions that it missed.
+    pub fn restart(
+        options: Options,
+        (durable, store): (Durable, Option<DurableStore<M>>),
+        machine: M,
+        now: Time,
+        out: &mut Vec<Output>,
+    ) -> Self {
+        let has_store = store.is_some();
+        let store = store.unwrap_or_else(|| DurableStore::new(options.id, machine));
+        let mut replica = Self::rebuild(options, durable, store, has_store);
+        replica.start(now, out);
+        replica
+    }
+
+    /// Returns a replica with this state that has done nothing yet. Without `has_store`, the store is
+    /// empty, and the replica will execute its whole log.
+    pub(super) fn rebuild(
+        options: Options,
+        durable: Durable,
+        store: DurableStore<M>,
+        has_store: bool,
+    ) -> Self {
+        let unstored =
+            options.journaled.then(|| Box::new(Unstored::since(&durable, &options.thresholds)));
+        let DurableStore { machine, requests, executed } = store;
+        let new = Self::new(options, machine);
+        let mut replica = Self { durable, requests, executed, unstored, ..new };
+        if !has_store {
+            replica.unstored.iter_mut().for_each(|unstored| unstored.empty_store());
+        }
+        if !replica.options.rules.is_first_release {
+            // The index no longer contains truncated instances, but a late proposal may conflict with them.
+            let truncated = replica.durable.truncated;
+            replica.durable.fence.merge(&truncated);
+        }
+        replica.restore_log(has_store);
+        replica
+    }
+
+    /// Builds the state that is derived from the log.
+    pub(super) fn restore_log(&mut self, has_store: bool) {
+        for row in ReplicaId::all(self.options.quorums.replicas()) {
+            self.execution.restore_prefix(row, self.durable.truncated.prefix(row));
+        }
+        self.lagging = self.find_lagging();
+        let ids: Vec<_> = self.durable.instances.iter().map(|(id, _)| id).collect();
+        for id in ids {
+            self.restore_instance(id, has_store);
+        }
+    }
+
+    /// Begins the work of a rebuilt replica: executes what is ready, resumes undecided instances, and
+    /// asks the others for missed decisions.
+    pub(super) fn start(&mut self, now: Time, out: &mut Vec<Output>) {
+        if !self.options.rules.is_first_release {
+            self.hurries_until = now + self.options.timeouts.recover.unwrap_or_default();
+        }
+        self.execute(now, out);
+        for id in self.undecided().collect::<Vec<_>>() {
+            self.resume(now, id);
+        }
+        // The next commands of this replica depend on them.
+        for id in self.forgotten() {
+            self.recover_instance(now, id, out);
+        }
+        self.request_progress(self.peers().collect(), out);
+    }
+
+    /// Returns the undecided instances that this replica may have proposed before it could store them.
+    /// Its log contains none of them, or only promises.
+    fn forgotten(&self) -> Vec<InstanceId> {
+        let Durable { instances, truncated, next_slot, .. } = &self.durable;
+        let own = self.options.id;
+        let last = instances.row(own).next_back();
+        let end = last.map_or(truncated.prefix(own), |(slot, _)| slot + 1);
+        let promised = instances.row(own).filter(|(_, known)| known.phase == Phase::Initial);
+        let slots = promised.map(|(slot, _)| slot).chain(end..*next_slot);
+        slots.map(|slot| InstanceId::new(own, slot)).collect()
+    }
+
+    /// Adds an instance of the log to the state that is derived from the log.
+    fn restore_instance(&mut self, id: InstanceId, has_store: bool) {
+        let instance = self.durable.instances.get_mut(id).expect("the log contains the instance");
+        // The cluster may still decide the leader's proposal instead of the recorded payload. Until
+        // then the proposal counts as a conflict for other instances.
+        if let Some(Proposal { payload, attributes }) = &instance.initial
+            && !self.options.rules.is_first_release
+        {
+            self.index.record(id, self.keys.accesses(payload).as_slice(), attributes.seq);
+        }
+        let Some(payload) = &instance.payload else { return };
+        let accesses = self.keys.accesses(payload);
+        self.index.record(id, accesses.as_slice(), instance.attributes.seq);
+        if instance.phase == Phase::Executed && has_store {
+            self.retained[id.replica.index()] += LogSize::of(instance);
+            return self.execution.restore(id);
+        }
+        self.unexecuted_bytes += instance.bytes();
+        if instance.phase.is_committed() {
+            // The new store is empty, so the replica executes this instance again.
+            instance.phase = Phase::Committed;
+            return self.make_executable(id, accesses);
+        }
+        if payload.commands().is_empty() {
+            self.undecided_noops.insert(id);
+        }
+        self.accesses.insert(id, accesses);
+    }
+
+    /// Resumes work on an undecided instance: as its leader, or by setting a recovery timer.
+    pub(super) fn resume(&mut self, now: Time, id: InstanceId) {
+        let instance = self.durable.instances.get(id).expect("the log contains the instance");
+        let (leader, ballot) = (self.options.id, instance.ballot);
+        let stage = match instance.phase {
+            Phase::Committed | Phase::Executed => return,
+            _ if id.replica != leader || !ballot.is_initial() => {
+                return self.schedule_recovery(now, id);
+            }
+            // Lost replies come again, since acceptors repeat their replies.
+            Phase::PreAccepted => {
+                Stage::PreAccepting(PreAcceptTally::new(leader, instance.attributes))
+            }
+            Phase::Accepted => {
+                let voters = ReplicaSet::from_iter([leader]);
+                Stage::Accepting { asked: voters, voters }
+            }
+            Phase::Initial => unreachable!("a leader records its instance first"),
+        };
+        self.begin_attempt(now, id, ballot, stage);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::attributes::Attributes;
+    use crate::command::{Command, Operation, Payload, RequestId};
+    use crate::id::Ballot;
+    use crate::kv::Store;
+    use crate::message::{Accept, Message, PreAccept, Recover, Validate};
+    use crate::replica::Input;
+
+    fn put(value: &str) -> Payload {
+        let request = RequestId::named("ann", value.len() as u64);
+        Payload::one(Command { request, operation: Operation::put("x", value) })
+    }
+
+    /// A replica votes for a no-op in place of a command and then crashes. The cluster may still
+    /// decide the command, so the command conflicts with proposals that do not depend on it.
+    #[test]
+    fn a_proposal_stays_a_conflict_after_a_vote_for_a_no_op() {
+        let options = Options::new(ReplicaId(2), 5);
+        let mut replica = Replica::new(options.clone(), Store::default());
+        let [one, other] = [0, 1].map(|replica| InstanceId::new(ReplicaId(replica), 0));
+        let ballot = |replica| Ballot { round: 1, replica: ReplicaId(replica) };
+        let attributes = Attributes::FIRST;
+        let noop = Attributes { seq: 0, ..attributes };
+        let mut out = Vec::new();
+        let mut receive = |replica: &mut Replica<Store>, from, message| {
+            let input = Input::Receive { from: ReplicaId(from), message };
+            out.clear();
+            replica.step(Time(0), input, &mut out);
+            out.clone()
+        };
+        let payload = put("1");
+        let initial = Ballot::initial(one.replica);
+        let first = PreAccept { instance: one, ballot: initial, payload, attributes };
+        receive(&mut replica, 0, Message::PreAccept(first));
+        receive(&mut replica, 3, Message::Recover(Recover { instance: one, ballot: ballot(3) }));
+        let vote =
+            Accept { instance: one, ballot: ballot(3), payload: Payload::Noop, attributes: noop };
+        receive(&mut replica, 3, Message::Accept(vote));
+
+        let mut replica =
+            Replica::restart(options, replica.crash(), Store::default(), Time(0), &mut Vec::new());
+        replica.check_invariants();
+        receive(&mut replica, 4, Message::Recover(Recover { instance: other, ballot: ballot(4) }));
+        let proposal = Proposal { payload: put("22"), attributes };
+        let asked = Validate { instance: other, ballot: ballot(4), proposal };
+        let out = receive(&mut replica, 4, Message::Validate(asked));
+        let replies = out.iter().filter_map(|output| match output {
+            Output::Send { message: Message::ValidateReply(reply), .. } => Some(&reply.conflicts),
+            _ => None,
+        });
+        let conflicts: Vec<_> = replies.flatten().map(|conflict| conflict.instance).collect();
+        assert_eq!(conflicts, [one]);
+    }
+}

@@ -1,0 +1,192 @@
+//! The installation of a snapshot: the store and the executed instances of another replica replace
+//! those of this one. Its votes, its promises and its own next slot stay, so that it contradicts
+//! nothing that it has said.
+//!
+//! The snapshot must contain every instance that this replica has executed. Otherwise this replica
+//! would have to execute some of them again, and could no longer determine their order: others may
+//! have recovered them after the truncation of the earlier ones.
+
+use std::sync::Arc;
+
+use crate::attributes::Dependencies;
+use crate::command::StateMachine;
+use crate::durable::Durable;
+use crate::event::Event;
+use crate::id::{InstanceId, ReplicaId};
+use crate::instance::{Instance, Phase};
+use crate::journal::StoredContents;
+use crate::message::{Commit, SnapshotContent, SnapshotProgress};
+use crate::replica::{DurableStore, Output, Replica};
+use crate::snapshot::InstalledState;
+use crate::time::Time;
+
+/// Why a replica cannot install a snapshot.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Unusable {
+    /// This replica has executed an instance that the snapshot does not contain.
+    TooOld,
+    /// The parts do not fit together: the sender has restarted between them.
+    Inconsistent,
+}
+
+impl<M: StateMachine> Replica<M> {
+    /// Replaces the state of this replica by a snapshot of `from`, and resumes normal operation if it
+    /// contains all missing instances. On an error, nothing changes.
+    pub(super) fn install(
+        &mut self,
+        now: Time,
+        from: ReplicaId,
+        number: u64,
+        content: SnapshotContent,
+        out: &mut Vec<Output>,
+    ) -> Result<(), Unusable> {
+        let executed = executed_prefixes(&content, number).ok_or(Unusable::Inconsistent)?;
+        let unknown = self.executed_beyond(&executed, &content.executed);
+        if !unknown.is_empty() || !executed.covers(&self.durable.truncated) {
+            // The sender may be unable to decide them alone, and then its snapshots never contain them.
+            self.send_decisions(from, unknown.into_iter(), out);
+            return Err(Unusable::TooOld);
+        }
+        let content = (self.options.rules.takes_over)(content);
+        let SnapshotContent { progress, executed: decisions, values, writes } = content;
+        let progress = progress.ok_or(Unusable::Inconsistent)?;
+        self.take_over_log(from, &executed, &progress, decisions);
+
+        let durable = std::mem::replace(&mut self.durable, Durable::new(0));
+        let retained = durable.instances.iter().filter(|(_, it)| it.phase == Phase::Executed);
+        let truncated = durable.truncated.slots_beyond(&Dependencies::NONE);
+        let executed = truncated + retained.count() as u64;
+        let state = self.options.observed.then(|| InstalledState {
+            truncated: durable.truncated,
+            instances: durable.instances.iter().map(|(id, it)| (id, it.clone())).collect(),
+            values: values.clone(),
+            executed,
+        });
+        let contents = StoredContents { executed, values, writes };
+        let journaled = self.options.journaled.then(|| Box::new(contents.clone()));
+        let store = DurableStore::from_contents(self.options.id, contents);
+        let store = store.expect("the network rejects invalid records");
+
+        let mut replica = Self::rebuild(self.options.clone(), durable, store, true);
+        replica.truncated_by = std::mem::take(&mut self.truncated_by);
+        replica.truncated_by[from.index()].merge(&progress.truncated);
+        replica.silent = std::mem::take(&mut self.silent);
+        replica.installed_snapshots = self.installed_snapshots + 1;
+        replica.note_installation(journaled);
+        let missing = *self.missing().expect("only a lagging replica installs a snapshot");
+        *self = replica;
+        if let Some(state) = state {
+            self.emit(out, || Event::SnapshotInstalled { from, number, state: Arc::new(state) });
+        }
+        if self.executed_prefixes().covers(&missing) {
+            self.emit(out, || Event::CaughtUp);
+            self.start(now, out);
+        } else {
+            // Others have truncated even more.
+            self.await_decisions(now, from, missing);
+            self.execute(now, out);
+            self.request_progress(self.peers().collect(), out);
+        }
+        Ok(())
+    }
+
+    /// Returns the instances in the log that this replica has executed and a snapshot does not contain.
+    /// `decisions` are those of the snapshot beyond its truncated prefixes, in order.
+    fn executed_beyond(
+        &self,
+        executed: &Dependencies,
+        decisions: &[Commit],
+    ) -> Vec<(InstanceId, &Instance)> {
+        let is_in_snapshot = |id| {
+            executed.contains(id) || decisions.binary_search_by_key(&id, |it| it.instance).is_ok()
+        };
+        let own = self.durable.instances.iter().filter(|(_, it)| it.phase == Phase::Executed);
+        own.filter(|(id, _)| !is_in_snapshot(*id)).collect()
+    }
+
+    /// Adds the executed instances of a snapshot to the log, and what its sender knows about the
+    /// progress of the others.
+    fn take_over_log(
+        &mut self,
+        from: ReplicaId,
+        executed: &Dependencies,
+        progress: &SnapshotProgress,
+        decisions: Vec<Commit>,
+    ) {
+        let own = self.options.id;
+        let Durable { instances, truncated, executed_by, has_reported, installed, .. } =
+            &mut self.durable;
+        truncated.merge(&progress.truncated);
+        for row in ReplicaId::all(executed_by.len()) {
+            instances.remove_before(row, truncated.prefix(row));
+            if row != own {
+                executed_by[row.index()].merge(&progress.executed_by[row.index()]);
+            }
+        }
+        executed_by[from.index()].merge(executed);
+        *has_reported = true;
+        installed.merge(truncated);
+        for Commit { instance: id, payload, attributes, path } in decisions {
+            if truncated.contains(id) {
+                continue;
+            }
+            let instance = instances.get_or_insert_with(id, || Instance::new(id));
+            if !instance.phase.is_committed() {
+                instance.commit(payload, attributes, path);
+            }
+            if instance.phase == Phase::Committed {
+                instance.execute();
+            }
+        }
+        self.forget_installed();
+    }
+
+    /// Whether a recovery of an instance could miss a conflict because this replica has installed a
+    /// snapshot. Suppose that this replica holds a proposal unchanged from before its gap, and that a
+    /// truncated instance conflicts with the proposal. This replica cannot report the conflict, so the
+    /// recovery could decide the proposal. That is harmless only if all replicas have executed the
+    /// truncated instance: they then execute the recovered one after it.
+    pub(in crate::replica) fn may_hide_conflict(&self, id: InstanceId) -> bool {
+        let Durable { instances, installed, .. } = &self.durable;
+        let may_hide = self.options.rules.may_hide_conflict;
+        *installed != Dependencies::NONE
+            && instances.get(id).is_some_and(|known| may_hide(installed, known))
+    }
+
+    /// Asks the replicas that may not have executed all installed instances for their progress. They
+    /// reply with a report, or learn that they lag.
+    pub(in crate::replica) fn ask_for_installed(&self, out: &mut Vec<Output>) {
+        for peer in self.peers().filter(|peer| self.is_lagging(*peer)) {
+            self.send_truncated(peer, out);
+        }
+    }
+
+    /// Forgets which instances this replica has taken over with a snapshot, if all replicas have
+    /// executed them.
+    pub(in crate::replica) fn forget_installed(&mut self) {
+        let Durable { installed, executed_by, .. } = &self.durable;
+        let has_executed = |peer: ReplicaId| executed_by[peer.index()].covers(installed);
+        if *installed != Dependencies::NONE && self.peers().all(has_executed) {
+            self.durable.installed = Dependencies::NONE;
+        }
+    }
+}
+
+/// Returns the executed prefixes of a snapshot. `None` if its parts do not fit together.
+fn executed_prefixes(content: &SnapshotContent, number: u64) -> Option<Dependencies> {
+    let SnapshotContent { progress, executed, .. } = content;
+    let truncated = progress.as_ref()?.truncated;
+    let count = truncated.slots_beyond(&Dependencies::NONE) + executed.len() as u64;
+    let is_in_order = executed.is_sorted_by(|one, next| one.instance < next.instance);
+    if !is_in_order || count != number || executed.iter().any(|it| truncated.contains(it.instance))
+    {
+        return None;
+    }
+    let mut prefixes = truncated;
+    for Commit { instance, .. } in executed {
+        if instance.slot == prefixes.prefix(instance.replica) {
+            prefixes.add(*instance);
+        }
+    }
+    Some(prefixes)
+}

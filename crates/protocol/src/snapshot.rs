@@ -1,0 +1,31 @@
+//! The state of a replica after the installation of a snapshot, for observers. The messages that
+//! carry a snapshot are in [`message`](crate::message).
+
+use serde::{Deserialize, Serialize};
+
+use crate::attributes::Dependencies;
+use crate::command::{Key, Value};
+use crate::id::InstanceId;
+use crate::instance::Instance;
+
+/// The state of a replica right after it has installed a snapshot, before it executes anything.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct InstalledState {
+    /// For each row, the slots that are no longer in the log.
+    pub truncated: Dependencies,
+    /// The complete log.
+    pub instances: Vec<(InstanceId, Instance)>,
+    /// All keys and their values, in key order.
+    pub values: Vec<(Key, Value)>,
+    /// The number of instances whose effects the values contain.
+    pub executed: u64,
+}
+
+impl InstalledState {
+    /// Returns the bytes of all keys and values, in the log and in the store.
+    pub fn bytes(&self) -> u64 {
+        let instances: u64 = self.instances.iter().map(|(_, instance)| instance.bytes()).sum();
+        let values: usize = self.values.iter().map(|(key, value)| key.len() + value.len()).sum();
+        instances + values as u64
+    }
+}

@@ -1,0 +1,71 @@
+//! The record of the writes of a key by named clients, in a form that a host can store and a snapshot
+//! can contain.
+
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use crate::command::Key;
+
+/// The writes of one key by named clients. A replica uses them to recognize repeated requests.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct StoredWrites {
+    /// The key.
+    pub key: Key,
+    /// The latest writes, in order of execution.
+    pub recent: Vec<RecentWrite>,
+    /// The request numbers of older writes, by client, in client order.
+    pub older: Vec<ClientNumbers>,
+    /// The number of older writes.
+    pub count: u64,
+    /// The highest number of the clients that are no longer in `older`.
+    pub floor: Option<u64>,
+}
+
+/// A write of a named client.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct RecentWrite {
+    /// The client.
+    pub client: Arc<str>,
+    /// The number of the request.
+    pub number: u64,
+    /// A digest of the operation.
+    pub digest: u64,
+}
+
+/// The request numbers that one client has used.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct ClientNumbers {
+    /// The client.
+    pub client: Arc<str>,
+    /// The first and the last number of each range, in ascending order.
+    pub ranges: Vec<(u64, u64)>,
+    /// The value of [`StoredWrites::count`] when the last number was added.
+    pub since: u64,
+}
+
+impl StoredWrites {
+    /// Returns the approximate size of the record in bytes.
+    pub fn bytes(&self) -> u64 {
+        let recent = self.recent.iter().map(|write| write.client.len() + size_of::<RecentWrite>());
+        let older = self.older.iter().map(|numbers| {
+            let ranges = size_of_val(numbers.ranges.as_slice());
+            numbers.client.len() + size_of::<ClientNumbers>() + ranges
+        });
+        (self.key.len() + recent.chain(older).sum::<usize>()) as u64
+    }
+}
+
+impl ClientNumbers {
+    /// Returns the first and the last number of each range in one list, as the storage and the
+    /// messages contain them.
+    pub fn bounds(&self) -> Vec<u64> {
+        self.ranges.iter().flat_map(|(first, last)| [*first, *last]).collect()
+    }
+}
+
+/// Returns the ranges with these [bounds](ClientNumbers::bounds). `None` if the last bound is missing.
+pub fn ranges_from_bounds(bounds: &[u64]) -> Option<Vec<(u64, u64)>> {
+    let (pairs, rest) = bounds.as_chunks();
+    rest.is_empty().then(|| pairs.iter().map(|[first, last]| (*first, *last)).collect())
+}
