@@ -1,5 +1,6 @@
 //! A load on the screen, and in branches.
 
+use epaxos_core::control::request::Report;
 use epaxos_tui::tui::screen_event::ScreenEvent;
 
 use crate::LARGE;
@@ -62,4 +63,21 @@ fn a_branch_has_its_own_load() {
     run(&mut user, "delay 50ms");
     run(&mut user, "until path=slow");
     assert!(user.text().contains("path=slow at #"), "{}", user.text());
+}
+
+#[test]
+fn a_late_answer_of_the_demo_leaves_that_of_the_user_alone() {
+    let mut user = User::new(LARGE);
+    user.cluster.run(&["hold instance=R4.0"]);
+    user.app.context.start_demo();
+    user.tick(0);
+    user.tick(5);
+    assert!(user.text().contains("write z at once"), "{}", user.text());
+    run(&mut user, "put mine 1");
+    assert!(user.text().contains("put mine 1 = ok"), "{}", user.text());
+    user.cluster.run(&["release", "sleep 5s"]);
+    let reports = user.cluster.take_reports_and_answers();
+    assert!(reports.iter().any(|report| matches!(report, Report::Answer(_))));
+    user.send(ScreenEvent::Reports(reports));
+    assert!(user.text().contains("put mine 1 = ok"), "{}", user.text());
 }

@@ -130,6 +130,13 @@ impl ScriptedCluster {
         reports
     }
 
+    /// Returns the events and then the answers since the last call.
+    pub fn take_reports_and_answers(&mut self) -> Vec<Report> {
+        let mut reports = self.take_reports();
+        reports.extend(self.simulated.take_answers().into_iter().map(Report::Answer));
+        reports
+    }
+
     /// Returns the events since the last call.
     pub fn take_reports(&mut self) -> Vec<Report> {
         self.simulated.take_events().into_iter().map(Report::Event).collect()

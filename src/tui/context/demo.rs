@@ -145,6 +145,7 @@ impl Context {
             let command = ScriptCommand::parse(line.as_ref()).ok().flatten();
             self.submit(command.expect("the demo has only valid commands"));
         }
+        self.requests.demo_end = self.requests.next;
     }
 }
 

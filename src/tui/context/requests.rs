@@ -1,6 +1,6 @@
 //! Sends commands to the cluster, and processes its reports.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use crate::tui::context::outage::Outage;
 use crate::tui::context::preview::Preview;
@@ -16,7 +16,7 @@ use epaxos_core::observe::log::instance_of;
 use epaxos_core::script::grammar::{BatchWord, ScriptCommand};
 use epaxos_core::script::load::LoadWord;
 use epaxos_core::script::session;
-use epaxos_protocol::command::{Command, Outcome};
+use epaxos_protocol::command::{Command, Outcome, RequestId};
 use epaxos_protocol::event::Event;
 use epaxos_protocol::id::ReplicaId;
 
@@ -34,6 +34,10 @@ pub struct PendingCommands {
     busy: bool,
     /// The latest proposals, to show them with their answers.
     recent_proposals: VecDeque<Command>,
+    /// The requests below this number come from the demo.
+    pub(super) demo_end: u64,
+    /// The proposals of the demo without an answer. Their answers would replace those of the user.
+    of_demo: BTreeSet<RequestId>,
     /// The number of the latest request that proposes at one replica, and this replica.
     receiver: Option<(u64, ReplicaId)>,
     /// The last failure, while its message is on the screen.
@@ -186,6 +190,12 @@ impl Context {
                 self.selection.instance = Some(*instance);
             }
             let answered = commands.iter().filter(|command| !is_of_load(&command.request));
+            // The events of a request come before its result, so this one is of the oldest request.
+            let oldest = self.requests.pending.keys().next();
+            if oldest.is_some_and(|request| *request < self.requests.demo_end) {
+                self.requests.of_demo.extend(answered.map(|command| command.request.clone()));
+                continue;
+            }
             self.requests.recent_proposals.extend(answered.take(RECENT_PROPOSALS_MAX).cloned());
             while self.requests.recent_proposals.len() > RECENT_PROPOSALS_MAX {
                 self.requests.recent_proposals.pop_front();
@@ -247,6 +257,9 @@ impl Context {
 
     /// Shows an answer of the live cluster, or of a branch if it `is_simulated`.
     pub(super) fn on_answer(&mut self, answer: &ProposalResult, is_simulated: bool) {
+        if !is_simulated && self.requests.of_demo.remove(&answer.request) {
+            return;
+        }
         let mut proposals = self.requests.recent_proposals.iter().rev();
         let proposal = proposals.find(|command| command.request == answer.request);
         let proposal = proposal.map(Command::to_string);
