@@ -3,15 +3,14 @@
 //! ```text
 //!   clients ──Propose──┐                         ┌──► link ──Dispatch──► R1
 //!                      ├─► queue ─► event loop ──┼──► link ──Dispatch──► R2
-//!   peers ──Dispatch───┘     gate ┘ step         └──► ...
+//!   peers ──Dispatch───┘            with a node  └──► storage, subscribers
 //! ```
 //!
 //! Every input of a replica goes through one queue to one event loop ([`driver`]). Only this loop
-//! accesses the protocol state, the clock and the gate, so no locks are necessary. Outgoing
+//! accesses the [node](epaxos_protocol::node) and its clock, so no locks are necessary. Outgoing
 //! messages go through one queue and one writer task per peer. Read [`driver`] first, then
 //! [`cluster`] and [`live`].
 
-mod batcher;
 pub mod breakpoints;
 pub mod client;
 pub mod clock;
@@ -25,7 +24,6 @@ pub mod monitor;
 mod options;
 #[cfg(feature = "otlp")]
 pub mod otlp;
-mod panic_injection;
 mod replica_handle;
 pub mod standalone;
 mod starved;

@@ -3,17 +3,14 @@
 //! The thread adds all entries that have arrived during a write to the next write. The slower the
 //! disk, the more entries share one write (group commit).
 //!
-//! A replica that has nothing else to do gains nothing from the thread, and would wait until the system
-//! has woken it and then the event loop. It writes the entry itself
-//! ([`StorageThread::append_idle`]).
-//!
 //! When the journal has become long, another thread makes a checkpoint. It writes a copy of the
 //! replica's state, which the event loop passes between two entries. If the state is large, a copy
-//! would hold up the event loop. The checkpoint is then made from the files.
+//! would hold up the event loop. The checkpoint is then made from the files, which executes the journal
+//! again. With 5,000 commands in flight, the copy gains a fifth of the throughput.
 
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc as sync_mpsc;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
@@ -28,7 +25,7 @@ use crate::storage::replica_storage::{NewCheckpoint, ReplicaStorage, StorageChan
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::journal::JournalEntry;
 use epaxos_protocol::kv::Store;
-use epaxos_protocol::replica::{Options, StoredState};
+use epaxos_protocol::replica::{Options, Replica, StoredState};
 
 /// A handle to the thread. Dropping it stores the entries that the thread has received, and closes
 /// the file.
@@ -39,10 +36,6 @@ pub struct StorageThread {
     counters: StorageCounters,
     /// Whether the thread waits for [`StorageThread::begin_checkpoint`].
     is_checkpoint_due: Arc<AtomicBool>,
-    /// The files. The thread locks them while it works.
-    writer: Arc<Mutex<StorageWriter>>,
-    /// The caller writes an entry itself only if the last write took less time.
-    blocking_max: Duration,
     thread: Option<JoinHandle<()>>,
 }
 
@@ -64,21 +57,12 @@ enum StorageRequest {
 
 /// The requests to the thread.
 #[derive(Clone, Debug)]
-struct RequestQueue {
-    sender: sync_mpsc::Sender<StorageRequest>,
-    /// The number of requests that the thread has not carried out.
-    unfinished: Arc<AtomicUsize>,
-}
+struct RequestQueue(sync_mpsc::Sender<StorageRequest>);
 
 impl RequestQueue {
     fn send(&self, request: StorageRequest) {
-        self.unfinished.fetch_add(1, Ordering::AcqRel);
         // After an error the thread has ended, and its last result is the error.
-        self.sender.send(request).ok();
-    }
-
-    fn is_finished(&self) -> bool {
-        self.unfinished.load(Ordering::Acquire) == 0
+        self.0.send(request).ok();
     }
 }
 
@@ -109,19 +93,15 @@ impl StorageThread {
         let is_checkpoint_due = Arc::new(AtomicBool::new(false));
         let writer =
             StorageWriter::new(storage, counters.clone(), options, is_checkpoint_due.clone());
-        let writer = Arc::new(Mutex::new(writer));
-        let requests = RequestQueue { sender, unfinished: Arc::default() };
-        let work = StorageWork { writer: writer.clone(), requests: requests.clone(), received };
+        let requests = RequestQueue(sender);
+        let work = StorageWork { writer, requests: requests.clone(), received };
         let thread = thread::Builder::new().name(name).spawn(move || work.run(&results))?;
-        let thread = Some(thread);
-        let blocking_max = BLOCKING_MAX;
-        Ok(Self { requests, stored, counters, is_checkpoint_due, writer, blocking_max, thread })
+        Ok(Self { requests, stored, counters, is_checkpoint_due, thread: Some(thread) })
     }
 
-    /// Sets the duration of a write below which [`StorageThread::append_idle`] considers the disk fast.
-    pub fn set_blocking_max(&mut self, duration: Duration) {
-        self.blocking_max = duration;
-    }
+    /// Has no effect.
+    #[deprecated = "the thread makes all writes"]
+    pub fn set_blocking_max(&mut self, _duration: Duration) {}
 
     /// Returns a handle that stores incarnations.
     pub fn peers(&self) -> PeerStorage {
@@ -138,18 +118,9 @@ impl StorageThread {
         self.requests.send(StorageRequest::Append(Box::new(entry)));
     }
 
-    /// Stores an entry, after all earlier ones. If the thread has nothing to do, and the disk is fast,
-    /// returns after the entry is on the disk. Returns `None` if the thread stores the entry.
+    /// Like [`StorageThread::append`]. Returns `None`, because the thread stores the entry.
+    #[deprecated = "use `append`"]
     pub fn append_idle(&self, entry: JournalEntry) -> Option<Stored> {
-        if self.requests.is_finished() {
-            let mut writer = lock(&self.writer);
-            if writer.last_duration() < self.blocking_max {
-                let entries = vec![entry];
-                return Some(
-                    writer.write(&StorageChanges { entries, ..StorageChanges::default() }),
-                );
-            }
-        }
         self.append(entry);
         None
     }
@@ -164,6 +135,15 @@ impl StorageThread {
     pub fn begin_checkpoint(&self, copy: Option<Box<StoredState<Store>>>) {
         self.is_checkpoint_due.store(false, Ordering::Relaxed);
         self.requests.send(StorageRequest::BeginCheckpoint(copy));
+    }
+
+    /// Begins a checkpoint if one is due. All changes of the replica must have been appended.
+    pub(super) fn begin_due_checkpoint(&self, replica: Option<&Replica<Store>>) {
+        if self.is_checkpoint_due() {
+            let small =
+                replica.filter(|it| it.journaled_items() + it.machine().len() <= COPIED_MAX);
+            self.begin_checkpoint(small.and_then(Replica::copy_journaled).map(Box::new));
+        }
     }
 
     /// Returns the result of the next write of the thread.
@@ -190,21 +170,20 @@ impl Drop for StorageThread {
 
 /// What the thread needs.
 struct StorageWork {
-    writer: Arc<Mutex<StorageWriter>>,
+    writer: StorageWriter,
     requests: RequestQueue,
     received: sync_mpsc::Receiver<StorageRequest>,
 }
 
 impl StorageWork {
     /// Stores what arrives until the handle is dropped, or until an error.
-    fn run(self, results: &mpsc::UnboundedSender<Stored>) {
+    fn run(mut self, results: &mpsc::UnboundedSender<Stored>) {
         let mut ends = false;
         while !ends && let Ok(first) = self.received.recv() {
             let (mut changes, mut failure) = (StorageChanges::default(), None);
-            let (mut begun, mut count) = (None, 0);
+            let mut begun = None;
             for request in std::iter::once(first).chain(self.received.try_iter().take(ENTRIES_MAX))
             {
-                count += 1;
                 match request {
                     StorageRequest::Append(entry) => changes.entries.push(*entry),
                     StorageRequest::SetPeers(known) => changes.peers = Some(known),
@@ -219,7 +198,7 @@ impl StorageWork {
                     StorageRequest::End => ends = true,
                 }
             }
-            let mut writer = lock(&self.writer);
+            let writer = &mut self.writer;
             let mut result = match failure {
                 Some(cause) => writer.fail_checkpoint(cause),
                 None => writer.write(&changes),
@@ -229,23 +208,17 @@ impl StorageWork {
                 let on_end = move |new| requests.send(StorageRequest::EndCheckpoint(new));
                 result = writer.begin_checkpoint(copy, on_end);
             }
-            drop(writer);
             ends |= result.is_err();
-            self.requests.unfinished.fetch_sub(count, Ordering::AcqRel);
             // The replica may have stopped in the meantime.
             results.send(result).ok();
         }
-        lock(&self.writer).cancel_checkpoint();
+        self.writer.cancel_checkpoint();
     }
-}
-
-/// Locks the files. A panic leaves them like an interrupted write, and the next one replaces it.
-fn lock(writer: &Mutex<StorageWriter>) -> MutexGuard<'_, StorageWriter> {
-    writer.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// The maximum number of further requests in one write.
 const ENTRIES_MAX: usize = 1000;
 
-/// By default, the event loop waits for a write itself only if the last write took less time.
-const BLOCKING_MAX: Duration = Duration::from_millis(1);
+/// The number of keys and instances up to which the event loop copies its state for a checkpoint. The
+/// copy takes a few milliseconds.
+const COPIED_MAX: usize = 100_000;

@@ -1,9 +1,8 @@
-//! Writes the files of a replica, for the thread of its storage or for its event loop.
+//! Writes the files of a replica, for the thread of its storage.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::{self, JoinHandle};
-use std::time::Duration;
 
 use tokio::time::Instant;
 use tracing::info;
@@ -26,8 +25,6 @@ pub struct StorageWriter {
     options: Options,
     /// The number of entries on the disk since the start.
     stored: u64,
-    /// The time that the last write took.
-    last: Duration,
     /// The reason why the replica can store nothing more.
     failure: Option<Arc<str>>,
     /// Whether the event loop should begin a checkpoint.
@@ -59,7 +56,6 @@ impl StorageWriter {
             counters,
             options,
             stored: 0,
-            last: Duration::ZERO,
             failure: None,
             is_checkpoint_due,
             checkpoint: CheckpointStage::None,
@@ -93,11 +89,6 @@ impl StorageWriter {
         self.failure.clone().map_or(Ok(self.stored), Err)
     }
 
-    /// Returns the time that the last write took.
-    pub fn last_duration(&self) -> Duration {
-        self.last
-    }
-
     /// Asks for a checkpoint if the journal is long after the write.
     fn try_write(&mut self, changes: &StorageChanges) -> Result<(), StorageError> {
         if changes.is_empty() {
@@ -105,9 +96,8 @@ impl StorageWriter {
         }
         let begin = Instant::now();
         self.storage.write(changes)?;
-        self.last = begin.elapsed();
         self.stored += changes.entries.len() as u64;
-        self.counters.add(self.last, self.storage.journal_bytes());
+        self.counters.add(begin.elapsed(), self.storage.journal_bytes());
         if changes.checkpoint.is_some() {
             self.checkpoint = CheckpointStage::None;
         }

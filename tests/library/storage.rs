@@ -1,7 +1,6 @@
 //! The storage of a replica returns the state that the replica had, whenever its folder is opened.
 
 use std::fs;
-use std::time::Duration;
 
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::replica::{Options, Replica, StoredState};
@@ -102,30 +101,23 @@ fn a_checkpoint_from_a_copy_equals_one_from_the_files() {
     assert!(replica.installed_snapshots() > 0);
 }
 
-/// Both write the same files. The state for a checkpoint comes between two entries.
+/// The state for a checkpoint comes between two entries.
 #[test]
-fn the_storage_thread_and_the_event_loop_store_changes_in_order() {
+fn the_storage_thread_stores_changes_in_order() {
     let (folder, id) = (TempDir::new().expect("a folder"), ReplicaId(1));
     let mut cluster = SmallCluster::new(3);
     let identity = StorageIdentity { replica: id, replicas: 3, incarnation: 7 };
     let storage = ReplicaStorage::open(folder.path(), identity).expect("a new folder");
     let options = Options { id, ..cluster.options.clone() };
     let mut thread = StorageThread::start(storage, options).expect("a thread");
-    // A busy disk would otherwise leave all writes to the thread.
-    thread.set_blocking_max(Duration::MAX);
-    let (mut rounds, mut at_once, mut bytes, mut is_shorter) = (0, 0, 0, false);
+    let (mut rounds, mut bytes, mut is_shorter) = (0, 0, false);
     while rounds < 600 || !is_shorter {
         cluster.work();
         let entry = cluster.replicas.take_journal_entry(id);
+        thread.append(entry);
         if rounds % 50 == 0 {
             // Otherwise one write could add more to the journal than the checkpoint removes.
-            thread.append(entry);
             while futures::executor::block_on(thread.stored()).expect("a write") <= rounds {}
-        } else if rounds % 50 == 1 || cluster.rng.bool() {
-            // After the wait above, the thread has nothing to do.
-            at_once += usize::from(thread.append_idle(entry).is_some());
-        } else {
-            thread.append(entry);
         }
         if rounds == 300 {
             let replica = cluster.replicas.host(id).replica().expect("it is up");
@@ -139,7 +131,6 @@ fn the_storage_thread_and_the_event_loop_store_changes_in_order() {
     }
     drop(thread);
     let storage = ReplicaStorage::open(folder.path(), identity).expect("a valid folder");
-    assert!(at_once > 0, "the event loop has written nothing");
     assert!(storage.checkpoint_bytes() > 0, "the checkpoint is missing");
     check_state(&cluster, &storage);
 }

@@ -18,11 +18,12 @@ const FIXED: &[(&str, &[&str])] = &[
         "it limits what a file may contain, far beyond any run",
         &["COUNT_MAX", "UNUSED_SLOTS_MAX", "DURATION_MAX", "REPETITIONS_MAX"],
     ),
+    ("it only lets inputs wait, and runs delay them at random", &["WAITING_MAX", "ENTRIES_MAX"]),
     ("it changes only what an observer sees", &["CONFLICTS_SHOWN", "NEIGHBOURS"]),
     ("it is the unit of a threshold in bytes", &["INSTANCE_BYTES", "ITEM_BYTES"]),
     (
         "it is a time, and runs let clocks jump and timers fire at any moment",
-        &["UNMEASURED", "ROUND_TRIP_MAX", "FRESH", "PROBE_INTERVAL"],
+        &["UNMEASURED", "ROUND_TRIP_MAX", "FRESH", "PROBE_INTERVAL", "POSTPONED_MAX"],
     ),
     (
         "it changes the layout in memory, and no result",

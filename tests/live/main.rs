@@ -7,12 +7,12 @@ mod cluster;
 mod crashes;
 mod event_throttling;
 mod faults;
+mod last_commits;
 mod leader_kills;
 mod load;
 mod recording;
 mod requests;
 mod stored;
-mod waiting_commits;
 
 #[path = "../support/mod.rs"]
 mod support;

@@ -2,9 +2,9 @@
 //!
 //! # Contract
 //!
-//! A replica decides, and the program around it acts. A program that runs a [`Replica`] must follow
-//! these rules. Rules 2, 4, 7 and 8 keep the protocol safe. The others keep it live, and its reports
-//! in order.
+//! A replica decides, and the program around it acts. A [node](crate::node) follows the rules below for
+//! its program. A program that runs a [`Replica`] itself must follow them, too. Rules 2, 4, 7 and 8 keep the
+//! protocol safe. The others keep it live, and its reports in order.
 //!
 //! 1. **Input.** Call [`Replica::step`] with one input at a time, and with a time that never
 //!    decreases. The clocks of different replicas need not agree.

@@ -11,6 +11,7 @@
 //! *figure 3* in "Making Democracy Work: Fixing and Simplifying Egalitarian Paxos" (OPODIS 2025),
 //! which defines EPaxos*. `docs/protocol.md` gives the reasons for all rules.
 
+pub mod node;
 pub mod recovery;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -27,6 +28,7 @@ use crate::instance::{Instance, Phase, Proposal};
 use crate::keys::KeyAccess;
 use crate::message::{Commit, Conflict, MessageKind, RecoverReply, SnapshotContent};
 use crate::quorum::{PreAcceptTally, Quorums, ReplicaSet, Verdict};
+use crate::rules::node::NodeRules;
 use crate::rules::recovery::{RecoveredValue, Recovery, Validation, WaitingRecoveries};
 
 /// A set of rules. Comparison, hashing and debug output use only its name.
@@ -133,6 +135,9 @@ pub struct Rules {
     /// `installed` are the instances that another replica may not have executed.
     pub may_hide_conflict: fn(installed: &Dependencies, known: &Instance) -> bool,
 
+    /// The rules of the node around the replica.
+    pub node: NodeRules,
+
     // Crashes.
     /// The durable state survives a crash unchanged.
     pub survives: fn(own: ReplicaId, durable: Durable) -> Durable,
@@ -177,6 +182,7 @@ impl Rules {
         ends_fence: |_| false,
         takes_over: |content| content,
         may_hide_conflict,
+        node: NodeRules::STANDARD,
         survives: |_, durable| durable,
         keeps_store: Durable::keeps_store,
         keeps_outcomes: Durable::keeps_store,

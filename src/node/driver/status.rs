@@ -3,7 +3,6 @@
 use crate::net::health::Health;
 use crate::net::link::PeerLink;
 use crate::node::driver::Driver;
-use crate::node::driver::outbox::Outbox;
 use crate::node::status::ReplicaStatus;
 use epaxos_protocol::attributes::Dependencies;
 use epaxos_protocol::log_size::LogSize;
@@ -12,8 +11,8 @@ use epaxos_protocol::replica::Replica;
 impl Driver {
     /// Returns the state of the replica.
     pub(super) fn status(&self) -> ReplicaStatus {
-        let durable = self.host.durable();
-        let replica = self.host.replica();
+        let durable = self.node.host().durable();
+        let replica = self.node.host().replica();
         let mut executed = Dependencies::NONE;
         durable.executed_by.iter().for_each(|prefixes| executed.merge(prefixes));
         let lag = replica.map_or(0, |replica| executed.slots_beyond(&replica.executed_prefixes()));
@@ -26,17 +25,18 @@ impl Driver {
             instances: durable.instances.len(),
             retained: replica.map_or(LogSize::NONE, Replica::retained),
             keys: replica.map_or(0, |replica| replica.machine().len()),
-            storage: self.outbox.as_ref().map(Outbox::storage_stats),
+            storage: self.storage.as_ref().map(|storage| storage.thread.stats()),
         }
     }
 
     /// Returns whether the replica serves clients. It needs a majority for that.
     fn health(&self) -> Health {
-        if let Some(reason) = self.reason_not_serving().or_else(|| self.reason_not_leading()) {
-            return Health::Unready(reason);
-        }
-        if let Err(error) = self.host.check_up() {
-            return Health::Failed(error.to_string().into());
+        match self.node.check_leads() {
+            Err(reason) if self.node.host().is_up() || self.node.exclusion().is_some() => {
+                return Health::Unready(reason);
+            }
+            Err(reason) => return Health::Failed(reason),
+            Ok(()) => {}
         }
         // The replica itself belongs to the majority.
         let (connected, needed) = (self.connected_peers(), self.links.len() / 2);

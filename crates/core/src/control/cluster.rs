@@ -173,7 +173,7 @@ impl Proposer {
         operations.into_iter().map(command).collect()
     }
 
-    fn next_request(&mut self) -> RequestId {
+    pub(crate) fn next_request(&mut self) -> RequestId {
         self.proposals += 1;
         RequestId { client: Client::Named(self.name.clone()), number: self.proposals }
     }

@@ -9,9 +9,9 @@ use epaxos_protocol::id::MessageId;
 use epaxos_protocol::message::Envelope;
 use epaxos_protocol::time::Time;
 
-/// The gate of one replica. The event loop owns it. It is plain data without a clock. The cost per
+/// The gate of one replica. It is plain data without a clock. The cost per
 /// message stays low with any number of held messages.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Gate {
     /// The current network conditions.
     conditions: NetworkConditions,

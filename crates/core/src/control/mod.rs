@@ -5,6 +5,7 @@
 //! * [`pending_input`] names the deliveries and timers that a user can trigger.
 //! * [`gate`] holds the messages that have reached a replica, and [`delays`] measures their delays.
 //!   The rules are those of [`NetworkConditions`](crate::observe::network::NetworkConditions).
+//!   [`node_gate`] puts such a gate in front of a node.
 //! * [`stepwise`] orders messages and timers in clusters that advance only on command. [`free_run`]
 //!   lets such a cluster continue by itself.
 //! * [`load`] generates the commands that a cluster proposes by itself.
@@ -20,6 +21,7 @@ pub mod error;
 pub mod free_run;
 pub mod gate;
 pub mod load;
+pub mod node_gate;
 pub mod pending_input;
 pub mod request;
 pub mod stepwise;

@@ -20,6 +20,8 @@ use epaxos_protocol::id::MessageId;
 use epaxos_protocol::message::Envelope;
 use epaxos_protocol::time::Time;
 
+pub use epaxos_protocol::step::HeldBy;
+
 /// A message held at a gate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Held {
@@ -27,18 +29,6 @@ pub struct Held {
     pub id: MessageId,
     /// Why the gate holds it.
     pub why: HeldBy,
-}
-
-/// Why a gate holds a message.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum HeldBy {
-    /// The cluster is paused. The message continues when the cluster does.
-    Pause,
-    /// A rule holds the message, which continues when the rule is released.
-    Rule,
-    /// The message is delayed, and continues on its own after this time, unless the cluster is
-    /// paused.
-    Delay(Duration),
 }
 
 /// How often a message that leaves its gate reaches the receiver.

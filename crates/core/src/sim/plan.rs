@@ -102,11 +102,11 @@ pub enum DiskModel {
     /// The disk stores the changes of each step at once.
     #[default]
     Immediate,
-    /// The disk stores changes late, and a crash loses the others. The outputs of a step wait until
-    /// its changes are stored.
+    /// The disk stores changes late, and a crash loses the others. In such runs, inputs also wait and
+    /// form batches, and the gates hold, delay, lose and duplicate messages.
     Late,
-    /// Like [`DiskModel::Late`], but the outputs do not wait. Such a host breaks its contract, and
-    /// tests show the consequences.
+    /// Like [`DiskModel::Late`], but the disk confirms a write before it has stored it. Tests show the
+    /// consequences.
     NotAwaited,
 }
 

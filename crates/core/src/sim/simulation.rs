@@ -1,6 +1,9 @@
 //! One simulated run. In the fault phase, random faults occur. In the settling phase, all messages
 //! arrive and the cluster must finish all work. The checkers check every step.
 //!
+//! The simulator drives the same [node](epaxos_protocol::node) as a live replica. It stands in for the
+//! network, the disks, the clocks and the clients.
+//!
 //! The order of messages, faults and timers is free. The only clock is a number that timers use. In
 //! the fault phase, a timer may fire at any time: the simulator sets the clock of its replica
 //! forward, as if that clock were fast. In the settling phase, timers fire in order of time.
@@ -8,11 +11,12 @@
 mod disks;
 mod flights;
 mod freezer;
+mod machine;
 mod outputs;
 mod random_actions;
 mod rounds;
 mod settling;
-mod unwatched;
+mod surroundings;
 
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -21,32 +25,31 @@ use std::time::Duration;
 use fastrand::Rng;
 
 use crate::check::Checker;
-use crate::check::fact::Fact;
-use crate::control::cluster::ProposedOperation;
-use crate::control::cluster::{Proposer, requests};
+use crate::control::cluster::{ProposedOperation, Proposer};
 use crate::sim::coverage::Coverage;
 use crate::sim::pairs::{Forgetting, PairTracker};
 use crate::sim::plan::{DiskModel, Plan};
 use crate::sim::schedule::{MessageChoice, ScheduledAction, ScriptWriter};
-use crate::sim::simulation::disks::Disks;
 use crate::sim::simulation::flights::Flights;
 use crate::sim::simulation::freezer::Freezer;
+use crate::sim::simulation::machine::{Habits, Machine, OpenRequest, Ticket};
 use epaxos_protocol::attributes::Dependencies;
-use epaxos_protocol::command::{Key, RequestId};
-use epaxos_protocol::event::{Event, Rule};
+use epaxos_protocol::command::Key;
+use epaxos_protocol::event::Rule;
 use epaxos_protocol::host::{Host, panic_text};
 use epaxos_protocol::id::{InstanceId, MessageId, REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::kv::Store;
 use epaxos_protocol::message::Envelope;
+use epaxos_protocol::node::{Action, Grouping, NodeOptions, Request};
 use epaxos_protocol::quorum::ReplicaSet;
-use epaxos_protocol::replica::{Input, Options, Output, Replica};
+use epaxos_protocol::replica::Options;
 use epaxos_protocol::time::Time;
 
 /// A violation in a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Finding {
     /// The name of the violated property: a [`crate::check::Property`], [`INVARIANT`],
-    /// [`DURABILITY`], [`UNWATCHED`] or [`LIVENESS`].
+    /// [`DURABILITY`], [`NODE`], [`UNWATCHED`] or [`LIVENESS`].
     pub property: &'static str,
     /// The evidence, as a sentence.
     pub sentence: String,
@@ -59,6 +62,10 @@ pub const INVARIANT: &str = "invariant";
 
 /// The name of the property that a replica stores every promise and vote before it sends it.
 pub const DURABILITY: &str = "durability";
+
+/// The name of the property that a node passes each message and request on once, keeps the batches of
+/// clients together, and answers the right client.
+pub const NODE: &str = "node";
 
 /// The name of the property that a replica acts in the same way with and without events.
 pub const UNWATCHED: &str = "unwatched";
@@ -85,13 +92,12 @@ pub struct SimulationRun {
 struct Simulation<'a> {
     plan: &'a Plan,
     rng: Rng,
-    hosts: Vec<Host<Store>>,
+    machines: Vec<Machine>,
+    habits: Habits,
+    /// The random numbers for the habits.
+    surroundings: Rng,
     /// The clock of each replica. It is ahead of `now` after a timer has fired early.
     clocks: [Time; REPLICAS_MAX],
-    /// The disks of the replicas. `None` if each step is stored at once.
-    disks: Option<Disks>,
-    /// A copy without events of each unwatched replica that is up.
-    unwatched: BTreeMap<ReplicaId, Host<Store>>,
     flights: Flights,
     freezer: Freezer,
     pairs: PairTracker,
@@ -106,10 +112,8 @@ struct Simulation<'a> {
     last_leader: Option<ReplicaId>,
     /// Messages that are lost next, because their sender has crashed.
     next_losses: Vec<MessageChoice>,
-    /// Requests without an answer, each with its replica.
-    open: Vec<(ReplicaId, RequestId)>,
-    /// The outputs of the current step.
-    outputs: Vec<Output>,
+    /// A reusable buffer.
+    node_actions: Vec<Action<Ticket>>,
     /// For each replica, the number of messages that it has created.
     sent: [u64; REPLICAS_MAX],
     checker: Checker,
@@ -122,8 +126,8 @@ struct Simulation<'a> {
     proposals: u8,
     /// The keys of the plan, and then the other keys of all proposals so far.
     keys: Vec<Key>,
-    /// The number of anonymous requests so far.
-    anonymous: u64,
+    /// The number of requests so far.
+    tickets: u64,
     /// The number of the current action. An action that is impossible counts too.
     action_count: u16,
     after_faults: bool,
@@ -193,16 +197,23 @@ impl<'a> Simulation<'a> {
             script.command("pause");
             script
         });
-        let host = |id| Host::new(Options { id, ..options.clone() });
-        let mut simulation = Self {
+        let mut surroundings = Rng::with_seed(plan.seed.rotate_left(32));
+        let habits =
+            if options.journaled { Habits::random(&mut surroundings) } else { Habits::SCRIPTED };
+        let machine = |id| {
+            let host = Host::new(Options { id, ..options.clone() });
+            let options = NodeOptions { batch: habits.batch, ..NodeOptions::default() };
+            Machine::new(host, options, plan.unwatched.contains(id))
+        };
+        Self {
             plan,
             // A different sequence from the one that created the plan.
             rng: Rng::with_seed(!plan.seed),
-            disks: options.journaled.then(|| Disks::new(&config, plan.seed)),
-            hosts: ReplicaId::all(config.replicas()).map(host).collect(),
+            machines: ReplicaId::all(config.replicas()).map(machine).collect(),
+            habits,
+            surroundings,
             clocks: [Time::default(); REPLICAS_MAX],
-            unwatched: BTreeMap::new(),
-            flights: Flights::new(),
+            flights: Flights::default(),
             freezer: Freezer::default(),
             pairs: PairTracker::default(),
             copies: BTreeMap::new(),
@@ -212,8 +223,7 @@ impl<'a> Simulation<'a> {
             repeatable: Vec::new(),
             last_leader: None,
             next_losses: Vec::new(),
-            open: Vec::new(),
-            outputs: Vec::with_capacity(32),
+            node_actions: Vec::new(),
             sent: [0; REPLICAS_MAX],
             checker,
             coverage: Coverage { schedules: 1, ..Coverage::default() },
@@ -222,12 +232,10 @@ impl<'a> Simulation<'a> {
             partition: ReplicaSet::default(),
             proposals: 0,
             keys: (0..plan.keys).map(|number| key(number.into())).collect(),
-            anonymous: 0,
+            tickets: 0,
             action_count: 0,
             after_faults: false,
-        };
-        plan.unwatched.iter().for_each(|id| simulation.copy_unwatched(id));
-        simulation
+        }
     }
 
     fn run_at_random(mut self) -> SimulationRun {
@@ -285,7 +293,11 @@ impl<'a> Simulation<'a> {
     }
 
     fn host(&self, id: ReplicaId) -> &Host<Store> {
-        &self.hosts[id.index()]
+        self.machines[id.index()].host()
+    }
+
+    fn hosts(&self) -> impl Iterator<Item = &Host<Store>> + Clone {
+        self.machines.iter().map(Machine::host)
     }
 
     /// Sets the clock of a replica forward to `time`, unless it is later. Returns its time.
@@ -311,7 +323,7 @@ impl<'a> Simulation<'a> {
     /// replica.
     fn working_replicas(&self) -> ReplicaSet {
         let is_lagging = |id| {
-            let mut replicas = self.hosts.iter().filter_map(Host::replica);
+            let mut replicas = self.hosts().filter_map(Host::replica);
             replicas.any(|other| other.id() != id && other.is_lagging(id))
         };
         let replicas = ReplicaId::all(self.replica_count());
@@ -326,12 +338,12 @@ impl<'a> Simulation<'a> {
     fn has_quorum(&self) -> bool {
         let helps =
             |host: &&Host<Store>| host.is_up() && host.durable().installed == Dependencies::NONE;
-        let helping = self.hosts.iter().filter(helps);
+        let helping = self.hosts().filter(helps);
         helping.count() >= self.plan.config.options.quorums.slow()
     }
 
     fn random_replica(&mut self, filter: impl Fn(&Host<Store>) -> bool) -> Option<ReplicaId> {
-        let matching = self.hosts.iter().filter(|host| filter(host));
+        let matching = self.machines.iter().map(Machine::host).filter(|host| filter(host));
         let count = matching.clone().count();
         (count > 0).then(|| {
             let nth = self.rng.usize(..count);
@@ -372,7 +384,7 @@ impl<'a> Simulation<'a> {
         }
     }
 
-    fn propose(&mut self, at: ReplicaId, mut proposals: Vec<ProposedOperation>) -> Checked {
+    fn propose(&mut self, at: ReplicaId, proposals: Vec<ProposedOperation>) -> Checked {
         if let Some(script) = &mut self.script {
             script.propose(at, &proposals);
         }
@@ -381,13 +393,22 @@ impl<'a> Simulation<'a> {
                 self.keys.push(operation.key().clone());
             }
         }
-        for proposal in proposals.iter_mut().filter(|_| self.plan.anonymous) {
-            self.anonymous += 1;
-            proposal.request.get_or_insert(RequestId::anonymous(at, self.anonymous));
+        let is_independent = self.habits.busy > 0 && !self.after_faults && self.happens(50);
+        let mut requests = Vec::with_capacity(proposals.len());
+        for ProposedOperation { operation, request } in proposals {
+            let id =
+                request.or_else(|| (!self.plan.anonymous).then(|| self.proposer.next_request()));
+            let ticket = Ticket(self.tickets);
+            self.tickets += 1;
+            let is_bound = !is_independent && !requests.is_empty();
+            let open =
+                OpenRequest { ticket, operation: operation.clone(), is_bound, is_proposed: false };
+            self.machines[at.index()].open.push(open);
+            requests.push(Request { id, operation, client: ticket });
         }
-        let commands = self.proposer.name(proposals);
-        self.open.extend(requests(&commands).into_iter().map(|request| (at, request)));
-        self.step(at, Input::Propose(commands))
+        let grouping = if is_independent { Grouping::Independent } else { Grouping::Together };
+        self.call(at, |node| node.request(requests, grouping))?;
+        self.end_action(at)
     }
 
     fn deliver(&mut self, index: usize) -> Checked {
@@ -397,17 +418,14 @@ impl<'a> Simulation<'a> {
             self.set_clock(to, arrival);
         }
         self.write_command(format_args!("deliver {id}"));
-        if self.is_up(to) {
-            let message = self.flights.remove(index);
-            if !self.is_decided(to, message.instance()) {
-                self.pairs.record_message(id, to, message.instance(), &mut self.coverage.pairs);
-            }
-            return self.step(to, Input::Receive { from: id.sender, message });
+        let envelope = self.flights.remove(index);
+        let instance = envelope.message.instance();
+        if self.is_up(to) && !self.is_decided(to, instance) {
+            self.pairs.record_message(id, to, instance, &mut self.coverage.pairs);
         }
-        // A crashed replica receives nothing.
-        self.flights.remove(index);
-        self.coverage.dropped += 1;
-        self.end_network_step(to)
+        self.machines[to.index()].at_gate.insert(id);
+        self.call(to, |node| node.receive(envelope))?;
+        self.end_action(to)
     }
 
     fn is_decided(&self, at: ReplicaId, id: InstanceId) -> bool {
@@ -417,19 +435,20 @@ impl<'a> Simulation<'a> {
     }
 
     fn drop(&mut self, index: usize) -> Checked {
-        let Envelope { id, to, .. } = self.flights[index];
-        self.flights.remove(index);
+        let Envelope { id, to, .. } = self.flights.remove(index);
         self.write_command(format_args!("drop {id}"));
         self.coverage.dropped += 1;
         self.end_network_step(to)
     }
 
     fn duplicate(&mut self, index: usize) -> Checked {
-        let Envelope { id, to, mut message } = self.flights[index].clone();
+        let Envelope { id, to, message } = self.flights[index].clone();
         self.write_command(format_args!("dup {id}"));
-        let copies = self.copies.entry((id.sender, id.number)).or_default();
+        // The first copy number belongs to the duplicate that a gate may make.
+        let reserved = u32::from(self.habits.gate_changes > 0);
+        let copies = self.copies.entry((id.sender, id.number)).or_insert(reserved);
         *copies += 1;
-        self.flights.push(MessageId { copy: *copies, ..id }, to, &mut message);
+        self.flights.push(Envelope { id: MessageId { copy: *copies, ..id }, to, message });
         self.coverage.duplicated += 1;
         self.end_network_step(to)
     }
@@ -438,20 +457,25 @@ impl<'a> Simulation<'a> {
         self.write_command(format_args!("wake {id}"));
         self.coverage.timers += 1;
         let due = self.host(id).due().expect("the replica has a timer");
-        self.set_clock(id, due);
-        self.step(id, Input::Wake)
+        let now = self.set_clock(id, due.max(self.now));
+        self.call(id, |node| node.wake(now))?;
+        self.end_action(id)
     }
 
     fn crash(&mut self, id: ReplicaId) -> Checked {
         self.write_command(format_args!("crash {id}"));
-        // Its clients receive an error.
-        self.open.retain(|(at, _)| *at != id);
-        self.check_journal(id)?;
-        self.compare_unwatched(id)?;
+        self.check_copies(id)?;
         self.coverage.crashes += 1;
-        self.set_clock(id, self.now);
-        assert!(self.hosts[id.index()].crash(), "{id} is already down");
-        self.end_step(id, Some(&Fact::Crashed))
+        let now = self.set_clock(id, self.now);
+        // The checker expects that the store of a replica with a disk survives every crash.
+        let keeps_store = self.host(id).durable().keeps_store();
+        let has_disk = self.machines[id.index()].disk.is_some();
+        if !has_disk || keeps_store && self.happens(self.habits.mild_crashes) {
+            self.call(id, |node| node.crash(now))?;
+        } else {
+            self.kill(id)?;
+        }
+        self.end_action(id)
     }
 
     fn restart(&mut self, id: ReplicaId) -> Checked {
@@ -459,49 +483,15 @@ impl<'a> Simulation<'a> {
         self.coverage.restarts += 1;
         let now = self.set_clock(id, self.now);
         self.pairs.record_forgetting(id, Forgetting::Restart, self.sent);
-        self.copy_unwatched(id);
-        assert!(self.hosts[id.index()].restart(now, &mut self.outputs), "{id} is up");
-        self.repeat_unwatched(id, |copy, out| assert!(copy.restart(now, out)))?;
-        self.end_step(id, Some(&Fact::Restarted))
+        let restarted = self.call(id, |node| node.restart(now))?;
+        restarted.map_err(|sentence| self.finding(INVARIANT, sentence))?;
+        self.end_action(id)
     }
 
-    /// Passes an input to a replica, and checks all properties.
-    #[inline]
-    fn step(&mut self, id: ReplicaId, input: Input) -> Checked {
-        let now = self.set_clock(id, self.now);
-        let repeated = self.plan.unwatched.contains(id).then(|| input.clone());
-        let keys = self.known_keys(id);
-        self.hosts[id.index()].step(now, input, &mut self.outputs);
-        if self.known_keys(id) < keys && !self.outputs.iter().any(is_installation) {
-            self.pairs.record_forgetting(id, Forgetting::Keys, self.sent);
-        }
-        if let Some(input) = repeated {
-            self.repeat_unwatched(id, |copy, out| copy.step(now, input, out))?;
-        }
-        self.end_step(id, None)
-    }
-
-    fn known_keys(&self, id: ReplicaId) -> usize {
-        self.host(id).replica().map_or(0, Replica::known_keys)
-    }
-
-    /// Carries out the outputs of a step, and checks all properties. `input` is a crash or a restart.
-    fn end_step(&mut self, id: ReplicaId, input: Option<&'static Fact<'static>>) -> Checked {
-        self.coverage.steps += 1;
-        self.carry_out(id, input)?;
-        // In the settling phase a violated invariant stays violated, and half of all steps occur
-        // there, so fewer checks suffice.
-        if !self.after_faults || self.coverage.steps.is_multiple_of(8) {
-            self.check_invariants(id);
-        }
-        Ok(())
-    }
-
-    /// Ends a step that has lost or duplicated a message to a replica. Disks continue meanwhile.
+    /// Ends a step in which the network has lost or duplicated a message to a replica.
     fn end_network_step(&mut self, to: ReplicaId) -> Checked {
         self.coverage.steps += 1;
-        self.set_clock(to, self.now);
-        self.carry_out(to, None)
+        self.end_action(to)
     }
 
     fn check_invariants(&self, id: ReplicaId) {
@@ -510,10 +500,15 @@ impl<'a> Simulation<'a> {
         }
     }
 
-    /// Checks that the journal of a replica rebuilds its state.
-    fn check_journal(&self, id: ReplicaId) -> Checked {
-        let compared = self.disks.iter().map(|disks| disks.compare(self.host(id)));
-        compared.collect::<Result<_, _>>().map_err(|sentence| self.finding(DURABILITY, sentence))
+    /// Checks that the journal of a replica rebuilds its state, and that its unwatched copy has this state.
+    fn check_copies(&self, id: ReplicaId) -> Checked {
+        let machine = &self.machines[id.index()];
+        let compared = machine.disk.iter().try_for_each(|disk| disk.compare(machine.host()));
+        compared.map_err(|sentence| self.finding(DURABILITY, sentence))?;
+        if machine.equals_unwatched() {
+            return Ok(());
+        }
+        Err(self.finding(UNWATCHED, format!("{id} has another state without its events")))
     }
 
     fn check(&self) -> Checked {
@@ -524,11 +519,6 @@ impl<'a> Simulation<'a> {
             None => Ok(()),
         }
     }
-}
-
-/// Whether an output reports the installation of a snapshot, which is a way to forget of its own.
-fn is_installation(output: &Output) -> bool {
-    matches!(output, Output::Observe(event) if matches!(**event, Event::SnapshotInstalled { .. }))
 }
 
 fn key(number: usize) -> Key {

@@ -1,138 +1,112 @@
-//! The simulated disks of the replicas. A disk stores the journal of its replica some steps late,
-//! and a crash loses the changes that it has not stored.
+//! The simulated disk of a replica. It stores the journal some steps late, and a crash of the process
+//! loses the entries that it has not stored.
 //!
-//! What is not on the disk has not happened for the rest of the cluster: the messages and the answers
-//! of a step leave when its changes are stored, as the [contract](epaxos_protocol::host) of a host
-//! requires.
+//! What is not on the disk has not happened for the rest of the cluster. The steps of a replica therefore
+//! wait here, and reach the checker when their changes are stored.
 
 use std::collections::VecDeque;
 
-use fastrand::Rng;
-
-use crate::check::fact::Fact;
-use crate::observe::cluster_event::ClusterConfig;
-use epaxos_protocol::durable::Durable;
 use epaxos_protocol::event::Event;
 use epaxos_protocol::host::Host;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::id::MessageId;
 use epaxos_protocol::journal::{EarlyProposals, JournalEntry};
 use epaxos_protocol::kv::Store;
-use epaxos_protocol::replica::{JournalError, Options, Output, StoredState};
-use epaxos_protocol::time::Time;
-
-/// The disks of all replicas.
-#[derive(Debug)]
-pub(super) struct Disks {
-    options: Options,
-    replicas: Vec<Disk>,
-    rng: Rng,
-    /// The chance that a disk stores its waiting changes during a step of any replica, in percent.
-    promptness: u8,
-}
+use epaxos_protocol::replica::{JournalError, Options, StoredState};
+use epaxos_protocol::step::{Effect, Step};
 
 /// The disk of one replica.
 #[derive(Debug)]
-struct Disk {
+pub(super) struct Disk {
+    options: Options,
     /// The state that the disk contains.
     stored: StoredState<Store>,
-    /// The proposals that need not wait for the disk.
-    early: Option<EarlyProposals>,
-    /// The changes that the disk has not stored, oldest first, each with the step whose outputs wait
-    /// for them.
-    waiting: VecDeque<(JournalEntry, Option<StepOutputs>)>,
+    /// The entries that it has not stored, oldest first.
+    unstored: VecDeque<JournalEntry>,
+    /// The number of entries from the present process.
+    pub entries: u64,
+    /// The number of these that the disk has confirmed.
+    pub confirmed: u64,
+    /// What the confirmed entries permit.
+    pub early: Option<EarlyProposals>,
+    /// The steps that are not confirmed, each with the number of the entry that has its changes. `None`
+    /// while the node keeps them.
+    steps: VecDeque<(Option<u64>, Step)>,
 }
 
-/// The outputs of a step, while they wait for a disk.
-#[derive(Debug)]
-pub(super) struct StepOutputs {
-    pub replica: ReplicaId,
-    /// The time of the step.
-    pub now: Time,
-    /// The input, if it is a crash or a restart.
-    pub input: Option<&'static Fact<'static>>,
-    /// Each output with the number of messages that the replica has created before it.
-    pub outputs: Vec<(u64, Output)>,
-}
-
-impl Disks {
-    /// Returns the disks of a new cluster.
-    pub(super) fn new(config: &ClusterConfig, seed: u64) -> Self {
-        let count = config.replicas();
-        let disk = |id| {
-            let stored = StoredState::new(id, count);
-            Disk { stored, early: None, waiting: VecDeque::new() }
-        };
-        let mut rng = Rng::with_seed(seed.rotate_left(32));
-        let promptness = [5, 20, 60, 100][rng.usize(..4)];
-        let replicas = ReplicaId::all(count).map(disk).collect();
-        Self { options: config.options.clone(), replicas, rng, promptness }
-    }
-
-    /// Takes the proposals that need not wait for the disk out of a step. `durable` is the state after
-    /// the step. Returns them with the event that announces them, as a step of their own, or `None` if
-    /// there are none.
-    pub(super) fn take_early(
-        &self,
-        step: &mut StepOutputs,
-        durable: &Durable,
-    ) -> Option<StepOutputs> {
-        let early = self.replicas[step.replica.index()].early?;
-        let is_permitted = |output: &Output| match output {
-            Output::Send { message, .. } => early.permit(message, durable),
-            _ => false,
-        };
-        if !step.outputs.iter().any(|(_, output)| is_permitted(output)) {
-            return None;
+impl Disk {
+    /// Returns an empty disk for the replica with these options.
+    pub fn new(options: Options) -> Self {
+        Self {
+            stored: StoredState::new(options.id, options.quorums.replicas()),
+            options,
+            unstored: VecDeque::new(),
+            entries: 0,
+            confirmed: 0,
+            early: None,
+            steps: VecDeque::new(),
         }
-        let is_early = |(_, output): &mut (u64, Output)| match output {
-            Output::Observe(event) => matches!(**event, Event::Proposed { .. }),
-            _ => is_permitted(output),
-        };
-        let outputs = step.outputs.extract_if(.., is_early).collect();
-        Some(StepOutputs { input: None, outputs, ..*step })
     }
 
-    /// Writes changes to the disk of a replica. The outputs of `step` wait for them.
-    pub(super) fn write(&mut self, id: ReplicaId, entry: JournalEntry, step: Option<StepOutputs>) {
-        self.replicas[id.index()].waiting.push_back((entry, step));
+    pub fn add_step(&mut self, step: Step) {
+        self.steps.push_back((None, step));
     }
 
-    /// Lets some disks store their waiting changes, or all of them. Returns the steps whose outputs
-    /// may leave, in order for each replica.
-    pub(super) fn store(&mut self, all: bool) -> Result<Vec<StepOutputs>, JournalError> {
-        let mut steps = Vec::new();
-        for id in ReplicaId::all(self.replicas.len()) {
-            if all || self.rng.u8(..100) < self.promptness {
-                let waiting = self.replicas[id.index()].waiting.len();
-                steps.extend(self.store_first(id, waiting)?);
-            }
+    /// Adds an entry with the changes of all steps so far.
+    pub fn write(&mut self, entry: JournalEntry) {
+        self.unstored.push_back(entry);
+        self.entries += 1;
+        self.cover_steps();
+    }
+
+    /// Records that the entries so far contain the changes of all steps.
+    pub fn cover_steps(&mut self) {
+        for (entry, _) in self.steps.iter_mut().rev().take_while(|(entry, _)| entry.is_none()) {
+            *entry = Some(self.entries);
         }
-        Ok(steps)
     }
 
-    /// Lets a disk store the changes of the first `count` waiting steps.
-    fn store_first(
-        &mut self,
-        id: ReplicaId,
-        count: usize,
-    ) -> Result<Vec<StepOutputs>, JournalError> {
-        let options = Options { id, ..self.options.clone() };
-        let Disk { stored, early, waiting } = &mut self.replicas[id.index()];
-        let steps = waiting.drain(..count).map(|(entry, step)| {
-            *early = EarlyProposals::after(&entry).or(*early);
-            stored.apply(entry, &options)?;
-            Ok(step)
-        });
-        steps.filter_map(Result::transpose).collect()
+    pub fn unstored(&self) -> usize {
+        self.unstored.len()
+    }
+
+    /// Stores and confirms the first `count` waiting entries.
+    pub fn store(&mut self, count: usize) -> Result<(), JournalError> {
+        self.confirm(count);
+        self.unstored.drain(..count).try_for_each(|entry| self.stored.apply(entry, &self.options))
+    }
+
+    /// Confirms the first `count` waiting entries. A correct disk also stores them.
+    pub fn confirm(&mut self, count: usize) {
+        let confirmed = self.entries - (self.unstored.len() - count) as u64;
+        if confirmed > self.confirmed {
+            self.confirmed = confirmed;
+            let mut entries = self.unstored.range(..count).rev();
+            self.early = entries.find_map(EarlyProposals::after).or(self.early);
+        }
+    }
+
+    /// Takes the oldest step if its changes are confirmed.
+    pub fn take_confirmed(&mut self) -> Option<Step> {
+        let is_confirmed = self.steps.front()?.0? <= self.confirmed;
+        is_confirmed.then(|| self.steps.pop_front()).flatten().map(|(_, step)| step)
+    }
+
+    /// Takes a message out of its unconfirmed step, after the events that announce proposals. `None` if
+    /// the step is confirmed.
+    pub fn take_message(&mut self, id: MessageId) -> Option<Vec<Effect>> {
+        let is_it = |effect: &Effect| matches!(effect, Effect::Send(sent) if sent.id == id);
+        let (_, step) = self.steps.iter_mut().find(|(_, step)| step.effects.iter().any(is_it))?;
+        let is_taken = |effect: &mut Effect| {
+            is_it(effect) || matches!(effect.event(), Some(Event::Proposed { .. }))
+        };
+        Some(step.effects.extract_if(.., is_taken).collect())
     }
 
     /// Returns an error if the journal does not rebuild the state of the replica.
-    pub(super) fn compare(&self, host: &Host<Store>) -> Result<(), String> {
-        let id = host.id();
-        let Disk { stored, waiting, .. } = &self.replicas[id.index()];
-        let (mut rebuilt, options) = (stored.clone(), Options { id, ..self.options.clone() });
-        for (entry, _) in waiting {
-            rebuilt.apply(entry.clone(), &options).map_err(|error| error.to_string())?;
+    pub fn compare(&self, host: &Host<Store>) -> Result<(), String> {
+        let (mut rebuilt, kept) = (self.stored.clone(), host.clone().take_journal_entry());
+        for entry in self.unstored.iter().cloned().chain([kept]) {
+            rebuilt.apply(entry, &self.options).map_err(|error| error.to_string())?;
         }
         let parts = [
             ("log", rebuilt.durable == *host.durable()),
@@ -140,27 +114,19 @@ impl Disks {
         ];
         let wrong = parts.iter().find(|(_, same)| !same);
         wrong.map_or(Ok(()), |(part, _)| {
-            Err(format!("the journal of {id} does not rebuild its {part}"))
+            Err(format!("the journal of {} does not rebuild its {part}", host.id()))
         })
     }
 
-    /// Loses some of the waiting changes. Returns the steps whose changes the disk has stored in the
-    /// last moment, and the replica in the state that its disk contains.
-    pub(super) fn crash(
-        &mut self,
-        id: ReplicaId,
-    ) -> Result<(Vec<StepOutputs>, Host<Store>), JournalError> {
-        let count = self.rng.usize(..=self.replicas[id.index()].waiting.len());
-        let steps = self.store_first(id, count)?;
-        let Disk { stored, waiting, .. } = &mut self.replicas[id.index()];
-        waiting.clear();
-        let options = Options { id, ..self.options.clone() };
-        let survives = options.rules.survives;
-        let mut host = Host::stored(options.clone(), stored.clone());
+    /// Loses all that is not stored. Returns the replica in the state that the disk contains.
+    pub fn crash(&mut self) -> Host<Store> {
+        let Options { id, rules, .. } = self.options;
+        let mut host = Host::stored(self.options.clone(), self.stored.clone());
         // Some wrong rules lose a part of the state.
-        stored.durable = survives(id, host.durable().clone());
-        stored.reserved = 0;
+        let durable = (rules.survives)(id, host.durable().clone());
+        let stored = StoredState { durable, reserved: 0, store: self.stored.store.clone() };
         host.load(stored.clone());
-        Ok((steps, host))
+        *self = Self { stored, ..Self::new(self.options.clone()) };
+        host
     }
 }

@@ -1,64 +1,183 @@
-//! Carries out the outputs of a step: checks them, lets them wait for the disk, and sends them.
+//! Drives the nodes, and carries out their actions. Checks that each node keeps the
+//! [contract](epaxos_protocol::host) of a host.
 
 use crate::check::fact::Fact;
 use crate::observe::links::LinkId;
 use crate::sim::pairs::Forgetting;
 use crate::sim::plan::DiskModel;
-use crate::sim::simulation::disks::StepOutputs;
-use crate::sim::simulation::{Checked, DURABILITY, Finding, Simulation};
-use epaxos_protocol::event::Event;
-use epaxos_protocol::host::Host;
-use epaxos_protocol::id::{MessageId, ReplicaId};
+use crate::sim::simulation::disks::Disk;
+use crate::sim::simulation::machine::{SimulatedNode, Ticket};
+use crate::sim::simulation::{Checked, DURABILITY, Finding, NODE, Simulation, UNWATCHED};
+use epaxos_protocol::command::Command;
+use epaxos_protocol::event::{Event, Reply};
+use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::instance::Phase;
-use epaxos_protocol::kv::Store;
-use epaxos_protocol::message::Message;
-use epaxos_protocol::replica::Output;
-use epaxos_protocol::time::Time;
+use epaxos_protocol::message::{Envelope, Message};
+use epaxos_protocol::node::{Action, NodeReport};
+use epaxos_protocol::step::{Effect, Step, StepInput};
 
 impl Simulation<'_> {
-    /// Carries out the outputs of the current step.
-    pub(super) fn carry_out(
+    /// Calls a method of a node that takes at most one step, and carries out its actions.
+    pub(super) fn call<T>(
         &mut self,
-        replica: ReplicaId,
-        input: Option<&'static Fact<'static>>,
-    ) -> Checked {
-        let (now, mut outputs) = (self.clocks[replica.index()], std::mem::take(&mut self.outputs));
-        if self.disks.is_some() {
-            let numbered = |output| Ok((self.inspect(replica, &output)?, output));
-            let outputs = outputs.into_iter().map(numbered).collect::<Result<_, _>>()?;
-            let stored = self.store(StepOutputs { replica, now, input, outputs })?;
-            return stored.into_iter().try_for_each(|step| self.release(step));
+        id: ReplicaId,
+        method: impl FnOnce(&mut SimulatedNode) -> T + Clone,
+    ) -> Result<T, Finding> {
+        let mut actions = std::mem::take(&mut self.node_actions);
+        let Some(result) = self.machines[id.index()].call(method, &mut actions) else {
+            return Err(
+                self.finding(UNWATCHED, format!("{id} has other outputs without its events"))
+            );
+        };
+        if self.machines[id.index()].disk.is_some()
+            && !actions.iter().any(|it| matches!(it, Action::Store(_)))
+        {
+            self.confirm_steps(id)?;
         }
-        self.check_fact(replica, input);
-        // One pass: the processor mispredicts the kind of an output in each one.
-        for output in &mut outputs {
-            let number = self.inspect(replica, output)?;
-            self.emit(replica, now, number, output);
+        for action in actions.drain(..) {
+            match action {
+                Action::Report(NodeReport::Step(step)) => self.on_step(step)?,
+                Action::Report(_) => {}
+                Action::Store(entry) => self.disk(id).write(*entry),
+                Action::Send(envelope) => self.send(envelope)?,
+                Action::Answer(ticket, reply) => self.answer(id, ticket, &reply)?,
+                Action::Refuse(ticket, _) => self.close(id, ticket),
+            }
         }
-        outputs.clear();
-        self.outputs = outputs;
+        self.node_actions = actions;
+        self.machines[id.index()].answerable.clear();
+        Ok(result)
+    }
+
+    /// Lets a node do all its work.
+    pub(super) fn advance(&mut self, id: ReplicaId) -> Checked {
+        let now = self.set_clock(id, self.now);
+        while self.call(id, |node| node.advance(now))? {}
+        Ok(())
+    }
+
+    pub(super) fn disk(&mut self, id: ReplicaId) -> &mut Disk {
+        self.machines[id.index()].disk.as_mut().expect("the replica has a disk")
+    }
+
+    /// Lets a disk store its first `count` waiting entries, and tells the node.
+    pub(super) fn store(&mut self, id: ReplicaId, count: usize) -> Checked {
+        let lies = self.plan.disks == DiskModel::NotAwaited;
+        let disk = self.disk(id);
+        let stored = disk.store(count);
+        if lies {
+            disk.confirm(disk.unstored());
+        }
+        let confirmed = disk.confirmed;
+        stored.map_err(|error| self.finding(DURABILITY, error.to_string()))?;
+        self.call(id, |node| node.stored(confirmed))
+    }
+
+    /// Passes the steps whose changes are on the disk to the checker.
+    fn confirm_steps(&mut self, id: ReplicaId) -> Checked {
+        if self.machines[id.index()].node.store_due().is_none() {
+            self.disk(id).cover_steps();
+        }
+        while let Some(step) = self.disk(id).take_confirmed() {
+            self.confirm(&step)?;
+        }
+        Ok(())
+    }
+
+    pub(super) fn confirm(&mut self, step: &Step) -> Checked {
+        for fact in Fact::of(step) {
+            self.checker.record_fact(self.coverage.steps, step.replica, &fact);
+            if let Fact::Replied { command, .. } = fact {
+                self.machines[step.replica.index()].answerable.push(command.clone());
+            }
+        }
         self.check()
     }
 
-    /// Counts a new output. Checks that the replica has stored every promise and vote that it sends,
-    /// because these must survive a crash. Returns the number of earlier messages of the replica.
-    #[inline]
-    fn inspect(&mut self, id: ReplicaId, output: &Output) -> Result<u64, Finding> {
-        let number = self.sent[id.index()];
-        self.sent[id.index()] += u64::from(matches!(output, Output::Send { .. }));
-        match output {
-            Output::Send { message: Message::Fetch(_), .. } => self.coverage.fetches += 1,
-            Output::Send { message, .. } if !self.is_stored(id, message) => {
-                let sentence = format!("{id} sends {message} without storing it");
-                return Err(self.finding(DURABILITY, sentence));
-            }
-            Output::Observe(event) => self.count_event(id, event),
-            Output::Send { .. } | Output::Reply(_) => {}
+    /// Counts and checks a step that a replica has just taken.
+    fn on_step(&mut self, step: Step) -> Checked {
+        let id = step.replica;
+        self.coverage.steps += 1;
+        self.check_input(id, &step.input)?;
+        self.count_forgotten_keys(&step);
+        step.effects.iter().try_for_each(|effect| self.inspect(id, effect))?;
+        let has_changed = !matches!(step.input, StepInput::Drop(_) | StepInput::Duplicate(..));
+        match &mut self.machines[id.index()].disk {
+            Some(disk) => disk.add_step(step),
+            None => self.confirm(&step)?,
         }
-        Ok(number)
+        // In the settling phase a violated invariant stays violated, and half of all steps occur
+        // there, so fewer checks suffice.
+        if has_changed && (!self.after_faults || self.coverage.steps.is_multiple_of(8)) {
+            self.check_invariants(id);
+        }
+        Ok(())
     }
 
-    #[inline]
+    /// Checks that the gate and the batcher pass on what they have received, and that only once.
+    fn check_input(&mut self, id: ReplicaId, input: &StepInput) -> Checked {
+        self.coverage.dropped += u64::from(matches!(input, StepInput::Drop(_)));
+        self.coverage.duplicated += u64::from(matches!(input, StepInput::Duplicate(..)));
+        let at_gate = &mut self.machines[id.index()].at_gate;
+        let sentence = match input {
+            StepInput::Deliver(message) | StepInput::Drop(message) => {
+                (!at_gate.remove(&message.id)).then(|| format!("{} is not at its gate", message.id))
+            }
+            StepInput::Duplicate(_, copy) => {
+                (!at_gate.insert(*copy)).then(|| format!("two messages have the name {copy}"))
+            }
+            StepInput::Propose(commands) => self.check_batch(id, commands),
+            _ => None,
+        };
+        sentence.map_or(Ok(()), |sentence| Err(self.finding(NODE, sentence)))
+    }
+
+    /// Returns what is wrong with the commands of a new instance.
+    fn check_batch(&mut self, id: ReplicaId, commands: &[Command]) -> Option<String> {
+        let mut waiting = self.machines[id.index()].open.iter_mut().filter(|it| !it.is_proposed);
+        for command in commands {
+            match waiting.next() {
+                Some(open) if open.operation == command.operation => open.is_proposed = true,
+                _ => {
+                    return Some(format!("{id} proposes {command}, which is not the next request"));
+                }
+            }
+        }
+        let left = waiting.next().filter(|next| next.is_bound)?;
+        Some(format!("{id} proposes a batch without its {}", left.operation))
+    }
+
+    fn count_forgotten_keys(&mut self, step: &Step) {
+        let machine = &mut self.machines[step.replica.index()];
+        let keys = machine.count_keys();
+        // The installation of a snapshot is a way to forget of its own.
+        let installs = |it: &Effect| matches!(it.event(), Some(Event::SnapshotInstalled { .. }));
+        if keys < std::mem::replace(&mut machine.known_keys, keys)
+            && !matches!(step.input, StepInput::Crash)
+            && !step.effects.iter().any(installs)
+        {
+            self.pairs.record_forgetting(step.replica, Forgetting::Keys, self.sent);
+        }
+    }
+
+    /// Counts an effect. Checks that the durable state contains every promise and vote in a message,
+    /// because these must survive a crash.
+    fn inspect(&mut self, id: ReplicaId, effect: &Effect) -> Checked {
+        match effect {
+            Effect::Send(Envelope { message, .. }) => {
+                self.sent[id.index()] += 1;
+                self.coverage.fetches += u64::from(matches!(message, Message::Fetch(_)));
+                if !self.is_durable(id, message) {
+                    let sentence = format!("{id} sends {message} without storing it");
+                    return Err(self.finding(DURABILITY, sentence));
+                }
+            }
+            Effect::Event(event) => self.count_event(id, event),
+            Effect::Reply(_) => {}
+        }
+        Ok(())
+    }
+
     fn count_event(&mut self, id: ReplicaId, event: &Event) {
         self.coverage.count_event(event);
         let forgetting = match event {
@@ -73,8 +192,7 @@ impl Simulation<'_> {
         self.pairs.record_forgetting(id, forgetting, self.sent);
     }
 
-    #[inline]
-    fn is_stored(&self, id: ReplicaId, message: &Message) -> bool {
+    fn is_durable(&self, id: ReplicaId, message: &Message) -> bool {
         let stored = |instance| self.host(id).durable().instances.get(instance);
         match message {
             Message::PreAcceptReply(reply) => stored(reply.instance).is_some_and(|stored| {
@@ -90,82 +208,42 @@ impl Simulation<'_> {
         }
     }
 
-    /// Stores the changes of a step. Returns the steps whose outputs may leave now.
-    fn store(&mut self, mut step: StepOutputs) -> Result<Vec<StepOutputs>, Finding> {
-        let Some(disks) = &mut self.disks else { return Ok(vec![step]) };
-        let id = step.replica;
-        let steps = if let Some(Fact::Crashed) = step.input {
-            disks.crash(id).map(|(mut steps, host)| {
-                let last_led = |host: &Host<Store>| {
-                    host.durable()
-                        .instances
-                        .row(id)
-                        .rfind(|(_, it)| it.initial.is_some())
-                        .map(|(slot, _)| slot)
-                };
-                if last_led(&host) < last_led(&self.hosts[id.index()]) {
-                    self.pairs.record_forgetting(id, Forgetting::Reserved, self.sent);
-                }
-                self.hosts[id.index()] = host;
-                steps.push(step);
-                steps
-            })
-        } else {
-            let entry = self.hosts[id.index()].take_journal_entry();
-            if self.plan.disks == DiskModel::NotAwaited {
-                disks.write(id, entry, None);
-                disks.store(self.after_faults).map(|_| vec![step])
-            } else {
-                let early = disks.take_early(&mut step, self.hosts[id.index()].durable());
-                disks.write(id, entry, Some(step));
-                let stored = disks.store(self.after_faults);
-                stored.map(|steps| early.into_iter().chain(steps).collect())
+    /// Puts a message on its way. Only an early proposal may leave before its step is on the disk.
+    fn send(&mut self, envelope: Envelope) -> Checked {
+        let Envelope { id: name, to, message } = &envelope;
+        let id = name.sender;
+        let disk = self.machines[id.index()].disk.as_mut();
+        if let Some(effects) = disk.and_then(|disk| disk.take_message(*name)) {
+            let early = self.disk(id).early;
+            if !early.is_some_and(|early| early.permit(message, self.host(id).durable())) {
+                let sentence = format!("{id} sends {message} before its disk has stored the step");
+                return Err(self.finding(DURABILITY, sentence));
             }
-        };
-        steps.map_err(|error| self.finding(DURABILITY, error.to_string()))
+            let stepper = self.machines[id.index()].node.stepper();
+            self.confirm(&stepper.describe(self.now, StepInput::Wake, effects))?;
+        }
+        if let Some(topology) = &self.plan.topology {
+            let delay = topology.delay(LinkId { from: id, to: *to }).min;
+            self.arrivals.insert(*name, self.clocks[id.index()] + delay);
+        }
+        self.flights.push(envelope);
+        Ok(())
     }
 
-    /// Lets the outputs of a stored step leave its replica.
-    pub(super) fn release(&mut self, step: StepOutputs) -> Checked {
-        self.check_fact(step.replica, step.input);
-        for (number, mut output) in step.outputs {
-            self.emit(step.replica, step.now, number, &mut output);
+    fn answer(&mut self, id: ReplicaId, ticket: Ticket, Reply { command, .. }: &Reply) -> Checked {
+        let machine = &self.machines[id.index()];
+        if !machine.answerable.contains(command) {
+            let sentence = format!("{id} answers {command} before its disk has stored the step");
+            return Err(self.finding(DURABILITY, sentence));
         }
-        self.check()
+        if !machine.open.iter().any(|it| it.ticket == ticket && it.operation == command.operation) {
+            return Err(self.finding(NODE, format!("{id} answers {command} to another client")));
+        }
+        self.close(id, ticket);
+        Ok(())
     }
 
-    /// Lets an output leave its replica, and passes it to the checker. The caller must then discard it.
-    #[inline]
-    fn emit(&mut self, id: ReplicaId, now: Time, number: u64, output: &mut Output) {
-        match output {
-            Output::Send { to, message } => {
-                self.check_fact(id, Fact::of_message(message).as_ref());
-                let name = MessageId { sender: id, number, copy: 0 };
-                if let Some(topology) = &self.plan.topology {
-                    self.arrivals
-                        .insert(name, now + topology.delay(LinkId { from: id, to: *to }).min);
-                }
-                self.flights.push(name, *to, message);
-            }
-            Output::Reply(reply) => {
-                self.check_fact(id, Some(&Fact::of_reply(reply)));
-                let request = &reply.command.request;
-                self.open.retain(|(at, open)| (*at, open) != (id, request));
-            }
-            Output::Observe(event) => {
-                self.check_fact(id, Fact::of_event(event).as_ref());
-                if let Event::Lagging { .. } = **event {
-                    // Its clients receive an error.
-                    self.open.retain(|(at, _)| *at != id);
-                }
-            }
-        }
-    }
-
-    #[inline]
-    fn check_fact(&mut self, id: ReplicaId, fact: Option<&Fact<'_>>) {
-        if let Some(fact) = fact {
-            self.checker.record_fact(self.coverage.steps, id, fact);
-        }
+    fn close(&mut self, id: ReplicaId, ticket: Ticket) {
+        self.machines[id.index()].open.retain(|open| open.ticket != ticket);
     }
 }

@@ -1,6 +1,7 @@
 //! The settling phase of a run: the faults have ended, and the cluster must finish all work.
 
-use crate::sim::simulation::{Checked, DURABILITY, LIVENESS, SETTLING_MAX, Simulation};
+use crate::observe::network::NetworkConditions;
+use crate::sim::simulation::{Checked, LIVENESS, NODE, SETTLING_MAX, Simulation};
 use epaxos_protocol::attributes::Dependencies;
 use epaxos_protocol::command::{Operation, Payload};
 use epaxos_protocol::durable::Durable;
@@ -12,10 +13,9 @@ use epaxos_protocol::time::Time;
 impl Simulation<'_> {
     pub(super) fn settling_phase(&mut self) -> Checked {
         self.after_faults = true;
-        let waiting = self.disks.as_mut().map(|disks| disks.store(true)).transpose();
-        let waiting = waiting.map_err(|error| self.finding(DURABILITY, error.to_string()))?;
-        for step in waiting.into_iter().flatten() {
-            self.release(step)?;
+        for id in ReplicaId::all(self.replica_count()) {
+            self.set_conditions(id, &NetworkConditions::default())?;
+            self.end_action(id)?;
         }
         for id in ReplicaId::all(self.replica_count()) {
             if !self.is_up(id) && self.plan.all_restart {
@@ -34,7 +34,7 @@ impl Simulation<'_> {
         }
         // An instance that is left to others has kept its timer running until the end of the time
         // limit. The following requests then need a limit of their own.
-        let is_idle = self.hosts.iter().all(|host| host.next_timer().is_none());
+        let is_idle = self.hosts().all(|host| host.next_timer().is_none());
         let start = if is_idle { start } else { start.max(self.now) };
         // A replica that has received no message about an instance learns of it only when it
         // executes something that depends on it. These reads depend on every write.
@@ -53,8 +53,10 @@ impl Simulation<'_> {
         }
         for id in ReplicaId::all(self.replica_count()) {
             self.check_invariants(id);
-            self.check_journal(id)?;
-            self.compare_unwatched(id)?;
+            self.check_copies(id)?;
+            if let Some(message) = self.machines[id.index()].at_gate.first() {
+                return Err(self.finding(NODE, format!("the gate of {id} has lost {message}")));
+            }
         }
         self.checker.finish();
         self.coverage.undecided += self.checker.undecided().len() as u64;
@@ -99,10 +101,14 @@ impl Simulation<'_> {
             while !self.flights.is_empty() {
                 self.deliver(0)?;
             }
-            let timers = || {
-                let hosts = self.hosts.iter();
-                hosts.filter_map(|host| Some((host.next_timer()?, host.id())))
-            };
+            // The checker learns of postponed changes only when they are stored.
+            let mut nodes = self.machines.iter().map(|machine| &machine.node);
+            if let Some((id, due)) = nodes.find_map(|node| Some((node.id(), node.store_due()?))) {
+                self.set_clock(id, due);
+                self.end_action(id)?;
+                continue;
+            }
+            let timers = || self.hosts().filter_map(|host| Some((host.next_timer()?, host.id())));
             let next = timers().min_by_key(|((time, _), id)| (*time, *id));
             let Some(((time, timer), id)) = next else { break };
             if time > start + SETTLING_MAX {
@@ -141,14 +147,15 @@ impl Simulation<'_> {
     }
 
     fn check_end(&self) -> Checked {
-        if let Some((at, request)) = self.open.iter().find(|(at, _)| self.is_up(*at)) {
-            return Err(self.finding(LIVENESS, format!("{at} does not answer {request}")));
+        let mut machines = self.machines.iter();
+        if let Some((at, open)) = machines.find_map(|it| Some((it.node.id(), it.open.first()?))) {
+            return Err(self.finding(LIVENESS, format!("{at} does not answer {}", open.operation)));
         }
         let mut up = ReplicaId::all(self.replica_count()).filter(|id| self.is_up(*id));
         if let Some(lagging) = up.find(|id| !self.serves(*id)) {
             return Err(self.finding(LIVENESS, format!("{lagging} still lags at the end")));
         }
-        let mut stores = self.hosts.iter().filter_map(|host| Some((host.id(), host.replica()?)));
+        let mut stores = self.hosts().filter_map(|host| Some((host.id(), host.replica()?)));
         let Some((first, one)) = stores.next() else { return Ok(()) };
         for (id, replica) in stores {
             if replica.machine() != one.machine() {
@@ -156,7 +163,7 @@ impl Simulation<'_> {
                 return Err(self.finding(LIVENESS, sentence));
             }
         }
-        for host in self.hosts.iter().filter(|host| host.is_up()) {
+        for host in self.hosts().filter(|host| host.is_up()) {
             for (instance, state) in host.durable().instances.iter() {
                 if state.phase != Phase::Executed {
                     let sentence =

@@ -1,4 +1,4 @@
-//! The Commits of a busy leader wait for other messages, but not for ever.
+//! The Commits of a busy leader reach a replica that receives nothing else.
 
 use std::time::Duration;
 

@@ -1,0 +1,157 @@
+//! One machine of a simulated cluster: a node, its disk, and what the simulator expects of both.
+
+use std::collections::BTreeSet;
+
+use fastrand::Rng;
+
+use crate::control::node_gate::NodeGate;
+use crate::observe::network::NetworkConditions;
+use crate::sim::simulation::disks::Disk;
+use epaxos_protocol::command::{Command, Operation};
+use epaxos_protocol::host::Host;
+use epaxos_protocol::id::MessageId;
+use epaxos_protocol::kv::Store;
+use epaxos_protocol::node::{Action, BatchLimits, Node, NodeOptions, NodeReport, Requester};
+use epaxos_protocol::replica::Replica;
+
+/// The node of the live replicas, with simulated clients.
+pub(super) type SimulatedNode = Node<Ticket, NodeGate>;
+
+/// Identifies a client's request within a run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Ticket(pub u64);
+
+impl Requester for Ticket {}
+
+/// A request without an answer.
+#[derive(Debug)]
+pub(super) struct OpenRequest {
+    pub ticket: Ticket,
+    pub operation: Operation,
+    /// Whether it must be in the same instance as the request before it.
+    pub is_bound: bool,
+    pub is_proposed: bool,
+}
+
+/// How a run with disks drives its nodes. All numbers are percentages.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Habits {
+    /// The chance that a disk stores its waiting entries during an action.
+    pub promptness: u8,
+    /// Inputs that wait for the next one, as at a busy replica.
+    pub busy: u8,
+    /// Actions that change a gate.
+    pub gate_changes: u8,
+    /// Crashes that spare the process and its disk.
+    pub mild_crashes: u8,
+    pub batch: BatchLimits,
+}
+
+impl Habits {
+    /// Each input is processed at once and alone, as in a script.
+    pub const SCRIPTED: Self = Self {
+        promptness: 100,
+        busy: 0,
+        gate_changes: 0,
+        mild_crashes: 0,
+        batch: BatchLimits::NONE,
+    };
+
+    pub fn random(rng: &mut Rng) -> Self {
+        let mut one_of = |values: [u8; 4]| values[rng.usize(..4)];
+        let (commands, bytes) = (one_of([0, 2, 3, 200]).into(), one_of([4, 8, 200, 200]).into());
+        Self {
+            promptness: one_of([5, 20, 60, 100]),
+            busy: one_of([0, 0, 20, 60]),
+            gate_changes: one_of([0, 0, 2, 10]),
+            mild_crashes: one_of([0, 0, 0, 50]),
+            batch: BatchLimits { commands, bytes },
+        }
+    }
+}
+
+/// A node with its disk.
+#[derive(Debug)]
+pub(super) struct Machine {
+    pub node: SimulatedNode,
+    /// A copy of the node that is not observed, and receives the same inputs. The checkers need the
+    /// events, so only such a copy can show that a replica without a monitor acts in the same way.
+    unwatched: Option<SimulatedNode>,
+    /// `None` if each step is stored at once.
+    pub disk: Option<Disk>,
+    /// The messages that have arrived, and are neither delivered nor dropped.
+    pub at_gate: BTreeSet<MessageId>,
+    /// The requests without an answer, oldest first.
+    pub open: Vec<OpenRequest>,
+    /// The commands whose replies have just been confirmed.
+    pub answerable: Vec<Command>,
+    /// The number of keys that the replica knew after its last step.
+    pub known_keys: usize,
+}
+
+impl Machine {
+    pub fn new(host: Host<Store>, options: NodeOptions, is_unwatched: bool) -> Self {
+        let disk = host.options().journaled.then(|| Disk::new(host.options().clone()));
+        let gate = NodeGate::new(NetworkConditions::default(), host.options().rules);
+        let node = Node::new(host, gate, options);
+        let mut unwatched = is_unwatched.then(|| node.clone());
+        unwatched.iter_mut().for_each(|copy| copy.observe(false));
+        let (at_gate, open, answerable) = Default::default();
+        Self { node, unwatched, disk, at_gate, open, answerable, known_keys: 0 }
+    }
+
+    /// Replaces the process by one whose replica is down, with the state on the disk.
+    pub fn kill(&mut self, options: NodeOptions) {
+        let mut disk = self.disk.take().expect("the replica has a disk");
+        let host = disk.crash();
+        *self = Self { disk: Some(disk), ..Self::new(host, options, self.unwatched.is_some()) };
+    }
+
+    pub fn host(&self) -> &Host<Store> {
+        self.node.host()
+    }
+
+    pub fn count_keys(&self) -> usize {
+        self.host().replica().map_or(0, Replica::known_keys)
+    }
+
+    /// Calls a method of the node and of its copy, and appends the node's actions. Returns `None` if the
+    /// copy acts differently.
+    pub fn call<T>(
+        &mut self,
+        method: impl FnOnce(&mut SimulatedNode) -> T + Clone,
+        actions: &mut Vec<Action<Ticket>>,
+    ) -> Option<T> {
+        self.unwatched.iter_mut().for_each(|copy| _ = method.clone()(copy));
+        let result = method(&mut self.node);
+        actions.extend(std::iter::from_fn(|| self.node.next_action()));
+        let Some(copy) = &mut self.unwatched else { return Some(result) };
+        let is_outward = |action: &Action<_>| {
+            !matches!(action, Action::Report(NodeReport::Step(_) | NodeReport::Skipped))
+        };
+        let mut of_copy = std::iter::from_fn(|| copy.next_action()).filter(is_outward);
+        let mut own = actions.iter().filter(|action| is_outward(action));
+        let are_same = own.all(|own| of_copy.next().is_some_and(|other| is_same(own, &other)));
+        (are_same && of_copy.next().is_none()).then_some(result)
+    }
+
+    /// Returns whether the copy, if there is one, has the same state.
+    pub fn equals_unwatched(&self) -> bool {
+        self.unwatched.iter().all(|copy| {
+            let mut host = copy.host().clone();
+            host.observe(true);
+            host == *self.host()
+        })
+    }
+}
+
+/// Compares the actions of a node and its copy. Whether an entry repeats the commands of an instance
+/// depends on their address in memory, so the instances are compared only as part of the state.
+fn is_same(one: &Action<Ticket>, other: &Action<Ticket>) -> bool {
+    match (one, other) {
+        (Action::Store(one), Action::Store(other)) => {
+            (&one.executed, &one.progress) == (&other.executed, &other.progress)
+        }
+        _ => one == other,
+    }
+}

@@ -1,0 +1,81 @@
+//! The clients that wait for the answers of one replica.
+
+use std::collections::BTreeMap;
+
+use crate::command::{Client, Command, Operation, RequestId};
+use crate::event::Reply;
+use crate::id::ReplicaId;
+use crate::space::Row;
+
+/// The way back to a client. The node keeps it, and returns it with the answer.
+pub trait Requester {
+    /// Returns whether the client no longer waits. The node may then drop this value.
+    fn has_left(&self) -> bool {
+        false
+    }
+}
+
+/// The request of a client.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Request<C> {
+    /// The name under which the client may repeat the request. Without one, the node numbers it.
+    pub id: Option<RequestId>,
+    /// The operation.
+    pub operation: Operation,
+    /// The way back to the client.
+    pub client: C,
+}
+
+/// The clients whose commands are proposed, and have no answer.
+#[derive(Clone, Debug)]
+pub(super) struct Clients<C> {
+    /// Several clients may wait for a named request, because it can be repeated.
+    named: BTreeMap<Command, Vec<C>>,
+    /// The others, by the number of their request.
+    anonymous: Row<C>,
+    next_number: u64,
+}
+
+impl<C: Requester> Clients<C> {
+    pub fn new(first_number: u64) -> Self {
+        Self { named: BTreeMap::new(), anonymous: Row::default(), next_number: first_number }
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.named.is_empty() && self.anonymous.is_empty()
+    }
+
+    /// Keeps the client of a request to the replica `at`, and returns the command to propose.
+    pub fn add(&mut self, at: ReplicaId, Request { id, operation, client }: Request<C>) -> Command {
+        let Some(request) = id else {
+            let number = self.next_number;
+            self.next_number += 1;
+            self.anonymous.insert(number, client);
+            return Command { request: RequestId::anonymous(at, number), operation };
+        };
+        let command = Command { request, operation };
+        let clients = self.named.entry(command.clone()).or_default();
+        clients.retain(|earlier| !earlier.has_left());
+        clients.push(client);
+        command
+    }
+
+    /// Removes the clients that wait for a reply, and passes it to `answer` for each.
+    pub fn answer(&mut self, reply: Reply, mut answer: impl FnMut(C, Reply)) {
+        if let Client::Anonymous(_) = reply.command.request.client {
+            if let Some(client) = self.anonymous.remove(reply.command.request.number) {
+                answer(client, reply);
+            }
+        } else if let Some(clients) = self.named.remove(&reply.command) {
+            let replies = std::iter::repeat_n(reply, clients.len());
+            clients.into_iter().zip(replies).for_each(|(client, reply)| answer(client, reply));
+        }
+    }
+
+    /// Removes all clients.
+    pub fn take_all(&mut self) -> Vec<C> {
+        let numbers: Vec<_> = self.anonymous.iter().map(|(number, _)| number).collect();
+        let anonymous = numbers.into_iter().filter_map(|number| self.anonymous.remove(number));
+        std::mem::take(&mut self.named).into_values().flatten().chain(anonymous).collect()
+    }
+}

@@ -1,0 +1,35 @@
+//! The rules of a [node](crate::node): when outputs leave, which requests share an instance, and how
+//! a gate names duplicates.
+
+use crate::durable::Durable;
+use crate::journal::EarlyProposals;
+use crate::message::Message;
+
+/// The rules of a node. Tests replace single ones, like those of the replica.
+#[derive(Clone, Copy, Debug)]
+pub struct NodeRules {
+    /// A message waits for the disk, unless the stored state permits it as an early proposal.
+    pub leaves_early: fn(stored: &EarlyProposals, &Message, &Durable) -> bool,
+    /// An answer waits for the disk.
+    pub answer_waits: bool,
+    /// An output leaves when the entry with this number, counted from 1, is among the stored ones.
+    pub is_stored: fn(entry: u64, stored: u64) -> bool,
+    /// The same condition holds before an entry permits early proposals.
+    pub permits_early: fn(entry: u64, stored: u64) -> bool,
+    /// The requests that a client has sent as one batch become one instance, even a full one.
+    pub keeps_batches: bool,
+    /// A duplicate has the next unused copy number.
+    pub next_copy: fn(last: u32) -> u32,
+}
+
+impl NodeRules {
+    /// The correct rules.
+    pub const STANDARD: Self = Self {
+        leaves_early: EarlyProposals::permit,
+        answer_waits: true,
+        is_stored: |entry, stored| entry <= stored,
+        permits_early: |entry, stored| entry <= stored,
+        keeps_batches: true,
+        next_copy: |last| last + 1,
+    };
+}
