@@ -68,10 +68,16 @@ const DETECTED: &[(Rules, usize, u64, &str)] = &[
     (Rules::UNSAFE_FORGETTING, 5, 4_554, "agreement"),
 ];
 
-/// Mutations that only a crash before the end of a write reveals, with the same columns.
+/// Mutations that only runs with disks reveal, with the same columns.
 const DETECTED_WITH_DISKS: &[(Rules, usize, u64, &str)] = &[
     (mutations::REUSE_RESERVED, 3, 95, "one-proposal"),
     (mutations::OMIT_RESERVED, 3, 30_014, "visibility"),
+    (mutations::RELEASE_DURING_WRITE, 3, 0, "durability"),
+    (mutations::ANSWER_EARLY, 3, 0, "durability"),
+    (mutations::ALL_PROPOSALS_EARLY, 3, 0, "durability"),
+    (mutations::RESERVE_BEFORE_WRITE, 3, 0, "durability"),
+    (mutations::SPLIT_BATCHES, 3, 0, "node"),
+    (mutations::SAME_NAME, 3, 0, "node"),
 ];
 
 /// Harmless mutations. `docs/testing.md` explains why.

@@ -12,6 +12,7 @@ use epaxos_protocol::instance::{Instance, Path, Phase};
 use epaxos_protocol::keys::KeyAccess;
 use epaxos_protocol::message::{Commit, MessageKind, SnapshotContent};
 use epaxos_protocol::quorum::{PreAcceptTally, Quorums, ReplicaSet, Verdict};
+use epaxos_protocol::rules::node::NodeRules;
 use epaxos_protocol::rules::recovery::{RecoveredValue, Recovery};
 use epaxos_protocol::rules::{KnownInstances, Rules};
 
@@ -76,6 +77,12 @@ pub const ALL: &[Rules] = &[
     BARE_PROPOSALS,
     NO_LATE_CONFLICTS,
     Rules::UNSAFE_FORGETTING,
+    RELEASE_DURING_WRITE,
+    ANSWER_EARLY,
+    ALL_PROPOSALS_EARLY,
+    RESERVE_BEFORE_WRITE,
+    SPLIT_BATCHES,
+    SAME_NAME,
 ];
 
 /// One ballot serves as promise and as vote: a replica reports its vote in a ballot that it joined
@@ -532,3 +539,36 @@ pub const NO_LATE_CONFLICTS: Rules = Rules {
     adds_late_conflict: Rules::UNSAFE_FORGETTING.adds_late_conflict,
     ..STANDARD
 };
+
+/// Returns the correct rules of the replica, with these rules of its node.
+const fn of_node(name: &'static str, node: NodeRules) -> Rules {
+    Rules { name, node, ..STANDARD }
+}
+
+/// An output leaves while the write that it waits for is still running.
+pub const RELEASE_DURING_WRITE: Rules = of_node(
+    "release-during-write",
+    NodeRules { is_stored: |entry, stored| entry <= stored + 1, ..STANDARD.node },
+);
+
+/// Answers do not wait for the disk.
+pub const ANSWER_EARLY: Rules =
+    of_node("answer-early", NodeRules { answer_waits: false, ..STANDARD.node });
+
+/// Every PreAccept leaves early, whatever the disk contains.
+pub const ALL_PROPOSALS_EARLY: Rules = of_node(
+    "all-proposals-early",
+    NodeRules { leaves_early: |_, sent, _| sent.kind() == MessageKind::PreAccept, ..STANDARD.node },
+);
+
+/// An entry permits early proposals before it is stored.
+pub const RESERVE_BEFORE_WRITE: Rules =
+    of_node("reserve-before-write", NodeRules { permits_early: |_, _| true, ..STANDARD.node });
+
+/// The batcher divides the batch of a client between instances.
+pub const SPLIT_BATCHES: Rules =
+    of_node("split-batches", NodeRules { keeps_batches: false, ..STANDARD.node });
+
+/// The gate gives a duplicate the name of its original.
+pub const SAME_NAME: Rules =
+    of_node("same-name", NodeRules { next_copy: |last| last, ..STANDARD.node });
