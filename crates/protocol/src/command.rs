@@ -309,8 +309,8 @@ pub trait StateMachine {
     /// [`Outcome::Written`].
     fn apply(&mut self, operation: &Operation) -> Outcome;
 
-    /// Applies several operations in order, and appends their outcomes to `outcomes`. Implement
-    /// this if many operations at once can be faster.
+    /// Applies several operations in order, and appends their outcomes to `outcomes`.
+    #[deprecated(note = "a replica calls `apply` for each operation")]
     fn apply_all<'a>(
         &mut self,
         operations: impl ExactSizeIterator<Item = &'a Operation> + Clone,
@@ -319,7 +319,8 @@ pub trait StateMachine {
         outcomes.extend(operations.map(|operation| self.apply(operation)));
     }
 
-    /// Announces operations on these keys; see [`prefetch`](crate::prefetch).
+    /// Announces operations on these keys.
+    #[deprecated(note = "a replica announces nothing")]
     fn prefetch(&self, _keys: &[&Key]) {}
 
     /// Returns the complete state for a snapshot: all keys and their values, in key order.

@@ -83,16 +83,6 @@ impl ConflictIndex {
             .collect()
     }
 
-    /// Loads the entries of a key; see [`prefetch`](crate::prefetch).
-    #[inline]
-    pub fn prefetch(&self, key: KeyId) {
-        for rows in [self.writes.rows(key), self.reads.rows(key)] {
-            if let [first, .., last] = rows {
-                std::hint::black_box(first.prefix | last.seq);
-            }
-        }
-    }
-
     /// Returns whether the index contains a write of `key` by `instance` or by a later one of its
     /// row.
     pub fn has_write(&self, instance: InstanceId, key: KeyId) -> bool {

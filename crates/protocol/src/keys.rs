@@ -2,6 +2,7 @@
 
 mod by_key;
 mod map;
+mod retired;
 
 use std::num::NonZeroU32;
 
@@ -11,7 +12,9 @@ use crate::command::{Key, Operation, Payload};
 use crate::thresholds::Threshold;
 
 pub use self::by_key::ByKey;
-pub use self::map::{FoundKey, KeyMap, KeyText, Lookup};
+pub use self::map::{KeyMap, KeyText};
+#[expect(deprecated, reason = "the released paths stay")]
+pub use self::retired::{FoundKey, Lookup};
 
 /// The id of a key: a number from 1, so that an `Option<KeyId>` takes no more memory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -117,25 +120,14 @@ impl Keys {
 
     /// Returns the keys that a payload accesses. Assigns an id to each new key.
     pub fn accesses(&mut self, payload: &Payload) -> KeyAccesses {
-        if let [command] = payload.commands() {
-            let key = self.id(command.operation.key());
-            return KeyAccesses::One(KeyAccess { key, write: command.operation.is_write() });
-        }
-        let keys = payload.commands().iter().map(|command| command.operation.key());
-        let lookups = self.ids.find_all(keys);
-        let access = |(operation, lookup): (&Operation, &Lookup)| {
-            let known = lookup.found.map(|found| *self.ids.at(found));
-            let key = known.unwrap_or_else(|| self.id(operation.key()));
-            KeyAccess { key, write: operation.is_write() }
+        let mut access = |operation: &Operation| KeyAccess {
+            key: self.id(operation.key()),
+            write: operation.is_write(),
         };
-        let accesses = payload.operations().zip(&lookups).map(access).collect();
-        self.ids.recycle(lookups);
-        KeyAccesses::of(accesses)
-    }
-
-    /// Loads the ids of these keys, and passes them to `load`; see [`KeyMap::prefetch`].
-    pub fn prefetch(&self, keys: &[&Key], mut load: impl FnMut(KeyId)) {
-        self.ids.prefetch(keys, |id| load(*id));
+        if let [command] = payload.commands() {
+            return KeyAccesses::One(access(&command.operation));
+        }
+        KeyAccesses::of(payload.operations().map(access).collect())
     }
 
     /// Returns the id of a key. Assigns one if the key is new.

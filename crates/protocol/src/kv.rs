@@ -91,34 +91,6 @@ impl StateMachine for Store {
         }
     }
 
-    /// Looks up all keys at once; see [`KeyMap::find_all`].
-    fn apply_all<'a>(
-        &mut self,
-        operations: impl ExactSizeIterator<Item = &'a Operation> + Clone,
-        outcomes: &mut Vec<Outcome>,
-    ) {
-        let lookups = self.values.find_all(operations.clone().map(Operation::key));
-        // After a delete, the found places are no longer valid.
-        let mut deleted = false;
-        for (operation, lookup) in operations.zip(&lookups) {
-            deleted |= matches!(operation, Operation::Delete(_));
-            outcomes.push(match (operation, lookup.found.filter(|_| !deleted)) {
-                (Operation::Put(_, value), Some(found)) => {
-                    *self.values.at_mut(found) = value.clone();
-                    Outcome::Written
-                }
-                (Operation::Get(_), Some(found)) => Outcome::Found(self.values.at(found).clone()),
-                // An earlier operation may have put a key that was not found.
-                _ => self.apply(operation),
-            });
-        }
-        self.values.recycle(lookups);
-    }
-
-    fn prefetch(&self, keys: &[&Key]) {
-        self.values.prefetch(keys, |value| _ = std::hint::black_box(value.len()));
-    }
-
     fn contents(&self) -> Vec<(Key, Value)> {
         self.iter().map(|(key, value)| (key.clone(), value.clone())).collect()
     }
@@ -134,8 +106,6 @@ impl StateMachine for Store {
 
 #[cfg(test)]
 mod tests {
-    use proptest::prelude::*;
-
     use super::*;
 
     fn store(operations: &[Operation]) -> Store {
@@ -158,35 +128,6 @@ mod tests {
         assert_eq!(store.apply(&Operation::delete("x")), Outcome::Written);
         assert_eq!(store.apply(&Operation::get("x")), Outcome::NotFound);
         assert!(store.is_empty());
-    }
-
-    proptest! {
-        #[test]
-        fn many_operations_at_once_equal_the_same_operations_one_by_one(
-            before in proptest::collection::vec((0..6_u8, 0..3_u8), 0..9),
-            many in proptest::collection::vec((0..6_u8, 0..3_u8), 0..9),
-        ) {
-            let number = std::cell::Cell::new(0);
-            let operation = |(key, kind): (u8, u8)| {
-                let key = format!("key-{key}");
-                number.set(number.get() + 1);
-                match kind {
-                    0 => Operation::put(&key, &number.get().to_string()),
-                    1 => Operation::get(&key),
-                    _ => Operation::delete(&key),
-                }
-            };
-            let before: Vec<_> = before.into_iter().map(operation).collect();
-            let many: Vec<_> = many.into_iter().map(operation).collect();
-            let (mut one_by_one, mut at_once) = (store(&before), store(&before));
-            let expected: Vec<_> =
-                many.iter().map(|operation| one_by_one.apply(operation)).collect();
-            let mut outcomes = Vec::new();
-            at_once.apply_all(many.iter(), &mut outcomes);
-            prop_assert_eq!(outcomes, expected);
-            prop_assert_eq!(at_once.digest(), one_by_one.digest());
-            prop_assert_eq!(at_once, one_by_one);
-        }
     }
 
     #[test]

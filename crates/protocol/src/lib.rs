@@ -185,7 +185,7 @@
 //! 3. The order of execution: [`execution`], [`component`].
 //! 4. The interface to hosts and observers: [`host`], [`journal`], [`time`], [`retention`],
 //!    [`thresholds`], [`round_trips`], [`event`], [`image`], [`validity`].
-//! 5. Data structures and functions: [`kv`], [`keys`], [`space`], [`prefetch`], [`log_size`], [`fnv`], [`rng`].
+//! 5. Data structures and functions: [`kv`], [`keys`], [`space`], [`log_size`], [`fnv`], [`rng`].
 //!
 //! # Differences from the 2013 paper
 //!
@@ -235,10 +235,10 @@ pub mod kv;
 pub mod log_size;
 pub mod message;
 pub mod node;
-pub mod prefetch;
 pub mod quorum;
 pub mod replica;
 pub mod retention;
+mod retired;
 pub mod rng;
 pub mod round_trips;
 pub mod rules;
@@ -257,3 +257,5 @@ pub use crate::message::Envelope;
 pub use crate::node::{Action, Grouping, Node, NodeOptions, OpenGate, Request, Requester};
 pub use crate::replica::{Options, Replica};
 pub use crate::time::Time;
+#[expect(deprecated, reason = "the released path stays")]
+pub use self::retired::prefetch;

@@ -35,7 +35,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use smallvec::SmallVec;
 
 use crate::attributes::{Attributes, Dependencies};
-use crate::command::{Command, Key, Outcome, Payload, StateMachine};
+use crate::command::{Command, Payload, StateMachine};
 use crate::durable::Durable;
 use crate::event::{Cause, Event, Reason, Reply, StatusChange, Timer};
 use crate::execution::Execution;
@@ -45,7 +45,6 @@ use crate::instance::Instance;
 use crate::keys::{KeyAccesses, Keys};
 use crate::log_size::LogSize;
 use crate::message::{Message, MessageKind, RecoverReply};
-use crate::prefetch::PrefetchedKeys;
 use crate::quorum::{PreAcceptTally, ReplicaSet};
 use crate::replica::catch_up::Fetching;
 use crate::replica::lagging::PendingTruncation;
@@ -162,8 +161,6 @@ pub struct Replica<M> {
     unexecuted_bytes: u64,
     /// For each row, the amount that is executed and still in the log.
     retained: Vec<LogSize>,
-    /// A reusable buffer for the outcomes of a batch. Empty between batches.
-    outcomes: Vec<Outcome>,
     /// The changes that the host has not taken yet. `None` without [`Options::journaled`].
     unstored: Option<Box<Unstored>>,
 }
@@ -247,7 +244,6 @@ impl<M: StateMachine> Replica<M> {
             unreported: LogSize::NONE,
             unexecuted_bytes: 0,
             retained: vec![LogSize::NONE; replicas],
-            outcomes: Vec::new(),
             options,
         }
     }
@@ -270,30 +266,6 @@ impl<M: StateMachine> Replica<M> {
             Input::Wake => self.on_wake(now, out),
             Input::Reconnect(peers) => self.request_progress(peers, out),
         }
-    }
-
-    /// Loads the data that steps with these messages will access; see [`prefetch`](crate::prefetch).
-    pub fn prefetch<'a>(&self, messages: impl Iterator<Item = &'a Message>) {
-        let (mut new, mut decided) = (PrefetchedKeys::new(), PrefetchedKeys::new());
-        for message in messages {
-            let known = self.durable.instances.get(message.instance());
-            let payload = message.payload().or_else(|| known?.payload.as_ref());
-            // A step with a batch looks up all its keys at once anyway.
-            let Some([command]) = payload.map(Payload::commands) else { continue };
-            if known.is_none() {
-                new.push(command.operation.key());
-            }
-            if message.kind() != MessageKind::PreAccept {
-                decided.push(command.operation.key());
-            }
-        }
-        self.prefetch_conflicts(&new);
-        self.machine.prefetch(&decided);
-    }
-
-    /// Loads the data that new instances with these keys will access.
-    pub fn prefetch_conflicts(&self, keys: &[&Key]) {
-        self.keys.prefetch(keys, |key| self.index.prefetch(key));
     }
 
     /// Returns the time at which the replica needs an [`Input::Wake`], or `None` if no timer is

@@ -1,7 +1,6 @@
 //! Checks that interfering decisions depend on each other.
 
 use std::collections::BTreeMap;
-use std::hint::black_box;
 
 use crate::check::consensus::Consensus;
 use crate::check::fact::Record;
@@ -10,7 +9,6 @@ use crate::check::violation::ViolationLog;
 use epaxos_protocol::command::Operation;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_protocol::keys::KeyMap;
-use epaxos_protocol::prefetch::PrefetchedKeys;
 
 /// The keys that the decided instances access.
 #[derive(Clone, Debug)]
@@ -45,12 +43,6 @@ impl Visibility {
             report.violation(Property::Visibility, replica, id, sentence);
         }
         let replicas = self.replicas;
-        if payload.commands().len() > 1 {
-            let keys: PrefetchedKeys = payload.operations().map(Operation::key).collect();
-            self.keys.prefetch(&keys, |rows| {
-                black_box(rows.iter().filter_map(|row| row.keys().next()).max());
-            });
-        }
         for operation in payload.operations() {
             let new = |_| vec![DecidedAccesses::default(); replicas];
             let rows = self.keys.get_or_insert_with(operation.key(), new);

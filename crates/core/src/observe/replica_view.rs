@@ -237,9 +237,6 @@ impl ReplicaView {
 
     /// Applies the commands that the replica has executed to the store.
     fn write(&mut self, payload: &Payload, results: &[CommandResult]) {
-        if results.len() > 1 && results.iter().all(|result| !result.repeated) {
-            return self.store.apply_all(payload.operations(), &mut Vec::new());
-        }
         for (operation, _) in payload.operations().zip(results).filter(|(_, it)| !it.repeated) {
             self.store.apply(operation);
         }

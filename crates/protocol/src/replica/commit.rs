@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use crate::attributes::Attributes;
-use crate::command::{Client, Command, Outcome, StateMachine};
+use crate::command::{Command, Outcome, StateMachine};
 use crate::component::Component;
 use crate::event::{Cause, CommandResult, Event, Reason, Rule};
 use crate::execution::{Blocked, Pass};
@@ -239,24 +239,10 @@ impl<M: StateMachine> Replica<M> {
 
     /// Applies commands and answers clients without creating events.
     fn execute_unobserved(&mut self, now: Time, commands: &[Command], out: &mut Vec<Output>) {
-        let is_anonymous =
-            |command: &Command| matches!(command.request.client, Client::Anonymous(_));
-        if commands.len() == 1 || !commands.iter().all(is_anonymous) {
-            for command in commands {
-                let (outcome, _) = self.apply(command);
-                self.answer(now, command, outcome, out);
-            }
-            return;
-        }
-        // Anonymous commands are never repetitions, so the state machine can apply the batch at
-        // once.
-        let mut outcomes = std::mem::take(&mut self.outcomes);
-        let operations = commands.iter().map(|command| &command.operation);
-        self.machine.apply_all(operations, &mut outcomes);
-        for (command, outcome) in commands.iter().zip(outcomes.drain(..)) {
+        for command in commands {
+            let (outcome, _) = self.apply(command);
             self.answer(now, command, outcome, out);
         }
-        self.outcomes = outcomes;
     }
 
     /// Applies a command, unless its request has taken effect before or may have. Returns the

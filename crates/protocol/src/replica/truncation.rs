@@ -10,13 +10,12 @@
 //! survive a crash from its first report on.
 
 use crate::attributes::Dependencies;
-use crate::command::{Payload, StateMachine};
+use crate::command::StateMachine;
 use crate::event::Event;
 use crate::id::{InstanceId, ReplicaId};
 use crate::instance::Phase;
 use crate::log_size::LogSize;
 use crate::message::{Executed, Message};
-use crate::prefetch::{self, PREFETCHED};
 use crate::replica::{Output, Replica, send};
 use crate::thresholds::Threshold;
 use crate::time::Time;
@@ -190,13 +189,6 @@ impl<M: StateMachine> Replica<M> {
         let after = self.durable.truncated;
         for row in ReplicaId::all(self.options.quorums.replicas()) {
             for slot in before.prefix(row)..after.prefix(row) {
-                if (slot + 1).is_multiple_of(PREFETCHED as u64) {
-                    let next = self.durable.instances.row(row).take(PREFETCHED);
-                    prefetch::commands(next.filter_map(|(_, next)| match &next.payload {
-                        Some(Payload::Commands(commands)) => Some(commands),
-                        _ => None,
-                    }));
-                }
                 let instance = self.durable.instances.remove(InstanceId::new(row, slot));
                 let instance = instance.expect("an executed instance stays until its truncation");
                 debug_assert_eq!(instance.phase, Phase::Executed, "truncated before execution");
