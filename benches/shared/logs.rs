@@ -24,8 +24,7 @@ pub enum Shape {
     /// 100,000 keys; each instance depends on the latest instance of each row that writes the same
     /// key.
     Random,
-    /// Like `Random`, but the log starts with five instances that depend on each other. The replica
-    /// cannot execute the rows one after the other, so it searches the whole graph.
+    /// Like `Random`, but the log starts with five instances that depend on each other.
     Knotted,
     /// One key; each instance depends on all earlier ones.
     Chain,

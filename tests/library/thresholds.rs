@@ -29,15 +29,7 @@ const FIXED: &[(&str, &[&str])] = &[
     ("it is retired", &["PREFETCHED"]),
     (
         "it chooses between searches for the same order, which an oracle compares",
-        &[
-            "COMMIT_ORDER_MIN",
-            "KEYS_PER_ACCESS_MAX",
-            "KEPT_MIN",
-            "FLOOR_AFTER",
-            "VISITS_MAX",
-            "STALE_MAX",
-            "UNINDEXED_LIMIT_MIN",
-        ],
+        &["KEPT_MIN", "FLOOR_AFTER", "VISITS_MAX", "STALE_MAX", "UNINDEXED_LIMIT_MIN"],
     ),
 ];
 

@@ -1,13 +1,22 @@
 //! The order in which a replica executes committed instances.
 //!
-//! # The rule
+//! # Definition
 //!
 //! A commit fixes a command and its attributes, not a position in the execution order. The order
 //! follows from the dependency graph, in which each committed instance has an edge to every
-//! instance that it depends on. The replica executes the strongly connected components of this
-//! graph, dependencies first. Within a component, it executes the instances by
-//! `(seq, replica, slot)`. The order needs all three parts: `seq` may tie, and two instances of one
-//! replica may share a component, as in R0.1 → R1.1 → R0.2 → R0.1.
+//! interfering instance in its dependencies.
+//!
+//! 1. An instance is *ready* if its dependencies are committed, and those of every instance that it
+//!    reaches.
+//! 2. The replica executes the strongly connected components of the ready instances, dependencies
+//!    first.
+//! 3. Within a component, it executes the instances by `(seq, replica, slot)`.
+//!
+//! `reference` in `execution/tests/oracle.rs` is this definition as code. The rest of the module
+//! computes the same order in linear time, and the tests compare the two.
+//!
+//! Step 3 needs all three parts: `seq` may tie, and two instances of one replica may share a
+//! component, as in R0.1 → R1.1 → R0.2 → R0.1.
 //!
 //! If several components are ready, the one with the lowest first member comes first. Two
 //! interfering instances are never in different ready components, so the tie-break only makes the
@@ -52,20 +61,23 @@
 //! Prefixes are long and their members reach each other, so the search needs only enough edges to
 //! reach all of them. The index holds, for each key and row, a list of the instances that access
 //! the key. A walk goes back through this list and ends at the first write that itself depends on
-//! everything before it. This shortcut assumes nothing about the log. If the protocol could not
+//! everything before it. This assumes nothing about the log. If the protocol could not
 //! have produced the log, or if most accesses are reads, walks could grow long. A walk therefore
 //! has a maximum number of steps. Links cover the rest, and all instances that depend on the same
 //! prefix share them (`links`). The search keeps its path in a vector instead of stack frames, so
 //! only memory bounds the length of a chain.
 //!
-//! The common cases need less work. An instance whose dependencies are all executed when it is
-//! committed is executed without a search. Before a search uses the lists, it tries three
-//! shortcuts, and it builds the lists only when it needs them:
+//! # Shortcuts
 //!
-//! * An instance whose edges all lead to lower `seq`s is a component of its own.
-//! * The last instance that a dependency names usually reaches all earlier accesses of its row.
-//! * If many instances become executable at once, as after a restart, and the rows can be executed
-//!   in commit order, the search builds no edges at all (`commit_order`).
+//! Each shortcut serves one case of the definition, and changes no result.
+//!
+//! | case | shortcut | place |
+//! |---|---|---|
+//! | all dependencies are executed, and no instance waits | the instance never enters the graph | [`Execution::commit_and_advance`] |
+//! | all dependencies are executed, and others wait, but not for this instance | it is a component of its own, without a search | `execute_alone` |
+//! | all edges lead to lower `seq`s, and nothing is blocked | it is a component of its own; the search follows none of its edges | `Root::lower_edges` |
+//! | the last dependency in each row depends on all earlier accesses of the key there | one edge for each row, without the lists | `Graph::direct_edges` |
+//! | the search finds the components in ascending order | this is the order of step 2 | `order::execution_order` |
 //!
 //! # Limitations
 //!
@@ -73,7 +85,6 @@
 //! not slow down clients to prevent that. It also does not execute an instance early if its
 //! commands commute with those it waits for.
 
-mod commit_order;
 mod components;
 mod edges;
 mod graph;
@@ -239,12 +250,6 @@ impl Execution {
     /// that waited for them.
     fn search(&mut self, pass: &mut Pass) {
         let candidates = std::mem::take(&mut self.candidates);
-        if candidates.len() >= COMMIT_ORDER_MIN
-            && candidates.len() == self.pending
-            && let Some(order) = commit_order::order(&self.graph, &candidates)
-        {
-            return self.execute_in_commit_order(order, pass);
-        }
         let nothing_waits = candidates.len() == self.pending;
         let found = Traversal::new(&mut self.graph, &candidates, nothing_waits).run();
         pass.candidates = found.started;
@@ -372,15 +377,6 @@ impl Execution {
         pass.components = Components::single(instance);
     }
 
-    /// Executes all committed instances in the given order, without a search.
-    fn execute_in_commit_order(&mut self, order: Vec<InstanceId>, pass: &mut Pass) {
-        pass.candidates = order.len() as u64;
-        pass.components.ends = (1..=order.len()).collect();
-        pass.components.members = order.into();
-        self.graph.execute_all();
-        self.pending = 0;
-    }
-
     /// Executes the components that are ready. It orders all of them first, since an executed
     /// instance leaves the graph.
     fn execute(&mut self, found: &FoundComponents, pass: &mut Pass) {
@@ -394,7 +390,3 @@ impl Execution {
         self.graph.execute(found.all());
     }
 }
-
-/// The minimum number of candidates for which a pass tries the commit order. Low in tests, so that
-/// small logs reach it.
-const COMMIT_ORDER_MIN: usize = if cfg!(test) { 2 } else { 64 };

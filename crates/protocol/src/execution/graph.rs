@@ -448,7 +448,7 @@ impl Graph {
     }
 
     /// Removes all vertices and marks their instances as executed.
-    pub fn execute_all(&mut self) {
+    fn execute_all(&mut self) {
         self.rows.iter_mut().for_each(ExecutionRow::mark_all_executed);
         self.vertices.clear();
         self.states.clear();

@@ -161,7 +161,7 @@ fn a_write_that_reaches_earlier_ones_only_through_a_later_one_does_not_cover_the
 }
 
 #[test]
-fn a_log_in_commit_order_is_executed_without_edges() {
+fn a_log_without_cycles_is_executed_by_seq() {
     let mut log = [
         decision("R0.0", 1, "", ["put x"]),
         decision("R1.0", 2, "R0.0", ["put x"]),
@@ -174,7 +174,7 @@ fn a_log_in_commit_order_is_executed_without_edges() {
     for _ in 0..3 {
         let pass = execution(&log).advance();
         assert_eq!(text(&pass), "R1.1 | R0.0 | R0.1 | R2.0 | R1.0 | R0.2");
-        assert_eq!((pass.candidates, pass.edges), (6, 0));
+        assert_eq!(pass.candidates, 6);
         log.sort_by_key(|decision| decision.instance);
         log.rotate_left(2);
     }

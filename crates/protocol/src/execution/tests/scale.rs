@@ -93,25 +93,10 @@ fn readers_and_writers(count: u64) -> Vec<Decision> {
     })
 }
 
-/// Two additional rows with two instances that depend on each other. They force a search.
-fn knot() -> [Decision; 2] {
-    let put = payload([operation("put knot")].into_iter());
-    let both = [ROWS, ROWS + 1].map(|row| InstanceId::new(ReplicaId::from_index(row), 0));
-    let attributes = Attributes { seq: 1, deps: both.into_iter().collect() };
-    both.map(|instance| Decision { instance, attributes, payload: put.clone() })
-}
-
-/// Executes the log with a search, in one pass on a small stack. Returns the number of edges
-/// followed.
-fn edges(mut log: Vec<Decision>) -> u64 {
-    log.extend(knot());
-    edges_without_knot(log)
-}
-
-/// Does the same without the knot, so that the pass may skip the search.
-fn edges_without_knot(log: Vec<Decision>) -> u64 {
+/// Executes the log in one pass on a small stack. Returns the number of edges followed.
+fn edges(log: Vec<Decision>) -> u64 {
     let run = move || {
-        let mut execution = Numbered::new(ROWS + 2);
+        let mut execution = Numbered::new(ROWS);
         for decision in &log {
             execution.commit(decision);
         }
@@ -131,12 +116,11 @@ fn a_long_chain_does_not_overflow_the_stack() {
 }
 
 #[test]
-fn a_log_in_commit_order_needs_no_edges() {
-    assert_eq!(edges_without_knot(chain(COUNT)), 0);
+fn the_log_of_a_restart_needs_few_edges() {
     let mut log = random(COUNT, 1_000);
     // The commits arrive row by row.
     log.sort_by_key(|decision| decision.instance);
-    assert_eq!(edges_without_knot(log), 0);
+    assert!(edges(log) <= 10 * COUNT);
 }
 
 #[test]
