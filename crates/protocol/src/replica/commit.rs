@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use smallvec::SmallVec;
+
 use crate::attributes::Attributes;
 use crate::command::{Command, Outcome, StateMachine};
 use crate::component::Component;
@@ -200,8 +202,10 @@ impl<M: StateMachine> Replica<M> {
         }
     }
 
+    /// Applies the commands of each member to the store, and answers their clients.
     fn execute_component(&mut self, now: Time, component: &[InstanceId], out: &mut Vec<Output>) {
-        let members: Option<Arc<[InstanceId]>> = self.options.observed.then(|| component.into());
+        // The events of all members share one list.
+        let mut members: Option<Arc<[InstanceId]>> = None;
         for (place, id) in component.iter().enumerate() {
             self.note_execution(*id);
             let instance = self.durable.instances.get_mut(*id).expect("the log contains it");
@@ -211,37 +215,27 @@ impl<M: StateMachine> Replica<M> {
             self.unreported += amount;
             self.unexecuted_bytes -= amount.bytes;
             self.retained[id.replica.index()] += amount;
-            let Some(members) = &members else {
-                self.execute_unobserved(now, payload.commands(), out);
-                self.executed += 1;
-                continue;
-            };
             let result = |command: &Command| {
                 let latency = self.requests.age(command, now);
                 let (outcome, repeated) = self.apply(command);
                 CommandResult { outcome, repeated, latency }
             };
-            let results: Vec<_> = payload.commands().iter().map(result).collect();
+            let results: SmallVec<[_; 1]> = payload.commands().iter().map(result).collect();
             let order = self.executed;
             self.executed += 1;
             self.emit(out, || Event::Executed {
                 instance: *id,
                 payload: payload.clone(),
-                results: results.clone(),
+                results: results.to_vec(),
                 order,
-                component: Component::new(members.clone(), place),
+                component: Component::new(
+                    members.get_or_insert_with(|| component.into()).clone(),
+                    place,
+                ),
             });
             for (command, result) in payload.commands().iter().zip(results) {
                 self.answer(now, command, result.outcome, out);
             }
-        }
-    }
-
-    /// Applies commands and answers clients without creating events.
-    fn execute_unobserved(&mut self, now: Time, commands: &[Command], out: &mut Vec<Output>) {
-        for command in commands {
-            let (outcome, _) = self.apply(command);
-            self.answer(now, command, outcome, out);
         }
     }
 
