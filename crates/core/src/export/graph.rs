@@ -6,13 +6,17 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use crate::export::components::{Edges, components};
 use crate::export::text;
 use crate::observe::count::counted;
 use crate::observe::view::{InstanceView, ReplicaView, View};
-use epaxos_protocol::attributes::Dependencies;
+use epaxos_protocol::attributes::{Attributes, Dependencies};
 use epaxos_protocol::command::Key;
-use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::execution::Execution;
+use epaxos_protocol::id::{InstanceId, REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::keys::Keys;
+
+/// The outgoing edges of each instance.
+pub type Edges = BTreeMap<InstanceId, BTreeSet<InstanceId>>;
 
 /// A part of the dependency graph.
 pub struct DependencyGraph<'a> {
@@ -51,7 +55,7 @@ impl<'a> DependencyGraph<'a> {
             nodes.entry(*unknown).or_insert(None);
         }
         let order = order(view, observer, &nodes);
-        let mut components = components(&edges);
+        let mut components = components(&nodes);
         // Independent components can be in any order, so sort them by execution. Executed
         // components come first; they depend on no unexecuted one.
         components.sort_by_key(|members| {
@@ -67,7 +71,7 @@ impl<'a> DependencyGraph<'a> {
     /// for all its members to reach each other.
     pub fn reduced(&self) -> Edges {
         // Each component follows all its dependencies.
-        let components = components(&self.edges);
+        let components = components(&self.nodes);
         let mut part = BTreeMap::new();
         for (index, members) in components.iter().enumerate() {
             part.extend(members.iter().map(|id| (*id, index)));
@@ -150,6 +154,40 @@ impl<'a> DependencyGraph<'a> {
         about.extend(self.missing.iter().cloned());
         about
     }
+}
+
+/// Returns the components, dependencies first. The members of each are sorted.
+///
+/// The execution of a replica finds them. It needs rows without gaps, so each known instance takes
+/// its position among those of its row as its slot. An unknown instance has no edges.
+fn components(nodes: &BTreeMap<InstanceId, Option<&InstanceView>>) -> Vec<Vec<InstanceId>> {
+    let (mut components, mut rows) = (Vec::new(), vec![Vec::new(); REPLICAS_MAX]);
+    for (id, own) in nodes {
+        match own {
+            Some(own) => rows[id.replica.index()].push((*id, *own)),
+            None => components.push(vec![*id]),
+        }
+    }
+    let (mut keys, mut execution) = (Keys::default(), Execution::new(REPLICAS_MAX));
+    for (slot, (id, own)) in rows.iter().flat_map(|row| (0..).zip(row)) {
+        let Attributes { seq, deps } = own.attributes;
+        let prefix =
+            |row: ReplicaId| rows[row.index()].partition_point(|(id, _)| deps.contains(*id)) as u64;
+        let attributes =
+            Attributes { seq, deps: Dependencies::from_prefixes(prefix, REPLICAS_MAX) };
+        execution.commit(
+            InstanceId::new(id.replica, slot),
+            attributes,
+            keys.accesses(&own.payload),
+        );
+    }
+    let original = |id: &InstanceId| {
+        rows[id.replica.index()][usize::try_from(id.slot).expect("it is a position")].0
+    };
+    components.extend(execution.advance().components.iter().map(|members| {
+        members.iter().map(original).collect::<BTreeSet<_>>().into_iter().collect()
+    }));
+    components
 }
 
 /// Returns the edges of a spanning tree of all instances that `root` reaches.

@@ -8,8 +8,7 @@ use std::fmt::Write;
 use ascii_dag::{Direction, EdgePath, Graph as Layout, LayoutConfig, LayoutIR};
 use unicode_width::UnicodeWidthStr;
 
-use crate::export::components::Edges;
-use crate::export::graph::DependencyGraph;
+use crate::export::graph::{DependencyGraph, Edges};
 use crate::export::text::{are, escape};
 use crate::observe::count::counted;
 use crate::observe::view::View;
