@@ -42,7 +42,7 @@ pub struct Traversal<'a> {
 }
 
 /// A candidate.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Root {
     key: Key,
     vertex: VertexId,

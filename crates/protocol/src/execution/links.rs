@@ -13,14 +13,12 @@
 
 use std::collections::BTreeMap;
 
-use serde::{Deserialize, Serialize};
-
 use crate::execution::graph::VertexId;
 use crate::id::ReplicaId;
 use crate::keys::KeyId;
 
 /// The range that a link covers.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Link {
     /// The key that the instances access.
     pub key: KeyId,
