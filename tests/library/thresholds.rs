@@ -25,7 +25,7 @@ const FIXED: &[(&str, &[&str])] = &[
         "it is a time, and runs let clocks jump and timers fire at any moment",
         &["UNMEASURED", "ROUND_TRIP_MAX", "FRESH", "PROBE_INTERVAL", "POSTPONED_MAX"],
     ),
-    ("it changes the layout in memory, and no result", &["EXTENSION_MAX", "SPARE_MAX", "FEW_MAX"]),
+    ("it changes the layout in memory, and no result", &["EXTENSION_MAX", "SPARE_MAX"]),
     ("it is retired", &["PREFETCHED"]),
     (
         "it chooses between searches for the same order, which an oracle compares",

@@ -216,7 +216,7 @@ pub struct FetchImage {
 }
 
 /// A snapshot that a lagging replica fetches.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct IncomingImage {
     /// The prefixes that another replica has truncated.
     pub missing: Dependencies,
@@ -243,7 +243,7 @@ pub struct IncomingImage {
 }
 
 /// A snapshot that other replicas fetch.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct OutgoingImage {
     /// The number of instances that were executed at its time.
     pub number: u64,

@@ -176,12 +176,8 @@
 //! # Reading order
 //!
 //! 1. The terms: [`id`], [`command`], [`attributes`], [`instance`], [`quorum`].
-//! 2. The protocol: [`message`], [`rules`], [`index`], [`durable`], and [`replica`] with its modules.
-//!    `requests`, `pre_accept`, `accept` and `commit` follow the life of an instance. `timers`,
-//!    `silent` and `load` handle missing replies, `recovery` and `validation` crashed leaders.
-//!    `truncation`, `lagging` and `limits` bound the memory. `catch_up` and `restart` let a replica
-//!    continue after a failure. `unstored`, `stored_state` and `durable_store` are for hosts that
-//!    store the state. `invariants` checks a replica.
+//! 2. The protocol: [`message`], [`rules`], [`index`], [`durable`], and [`replica`], which has its own
+//!    reading order.
 //! 3. The order of execution: [`execution`], [`component`].
 //! 4. The interface to hosts and observers: [`host`], [`journal`], [`time`], [`retention`],
 //!    [`thresholds`], [`round_trips`], [`event`], [`image`], [`validity`].

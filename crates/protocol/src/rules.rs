@@ -12,6 +12,7 @@
 //! which defines EPaxos*. `docs/protocol.md` gives the reasons for all rules.
 
 pub mod node;
+mod methods;
 pub mod recovery;
 
 use std::collections::{BTreeMap, BTreeSet};

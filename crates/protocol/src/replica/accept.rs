@@ -7,7 +7,8 @@ use crate::id::{Ballot, InstanceId, ReplicaId};
 use crate::instance::Path;
 use crate::message::{Accept, AcceptReply, Message, MessageKind};
 use crate::quorum::ReplicaSet;
-use crate::replica::{Attempt, Output, Replica, Stage, send};
+use crate::replica::state::Stage;
+use crate::replica::{Output, Replica, require};
 use crate::time::Time;
 
 impl<M: StateMachine> Replica<M> {
@@ -19,48 +20,31 @@ impl<M: StateMachine> Replica<M> {
         timed_out: bool,
         out: &mut Vec<Output>,
     ) {
-        let Some(Attempt { stage: Stage::PreAccepting(tally), .. }) = self.attempts.get(id) else {
-            unreachable!("the Accept phase follows the PreAccept phase");
-        };
-        let attributes = (self.options.rules.slow_path)(tally);
+        let (_, tally) = self.attempts.tally(id).expect("this phase follows the PreAccept phase");
+        let attributes = self.rules.slow_path(tally);
         let cause = Cause::SlowPath { votes: tally.votes().to_vec(), timed_out };
-        let instance = self.durable.instances.get(id).expect("the leader recorded it");
-        let payload = instance.payload.clone().expect("the leader knows its commands");
-        self.ask_for_votes(now, id, cause, payload, attributes, out);
+        // Replicas that have replied to the PreAccept are up, however late their replies were.
+        let answered = tally.voters();
+        let asked = self.choose_peers(now, self.options.quorums.slow(), answered);
+        let payload = self.durable.instances[id].payload.clone().expect("the leader recorded it");
+        self.ask_for_votes(now, id, asked, cause, (payload, attributes), out);
     }
 
-    /// Votes for a payload and its attributes in the ballot of the attempt, and sends Accept. In
-    /// the initial ballot the leader asks a slow quorum. In a recovery, some replica has probably
-    /// failed, so the recovering replica asks all others.
+    /// Votes for a value in the ballot of the attempt, and sends Accept to the `asked` replicas.
     pub(super) fn ask_for_votes(
         &mut self,
         now: Time,
         id: InstanceId,
+        asked: ReplicaSet,
         cause: Cause,
-        payload: Payload,
-        attributes: Attributes,
+        (payload, attributes): (Payload, Attributes),
         out: &mut Vec<Output>,
     ) {
-        let asked = if self.attempts[id].ballot.is_initial() {
-            // Replicas that have replied to the PreAccept are up, however late their replies were.
-            let answered = match &self.attempts[id].stage {
-                Stage::PreAccepting(tally) => tally.voters(),
-                _ => ReplicaSet::default(),
-            };
-            self.peers_for(now, self.options.quorums.slow(), answered)
-        } else {
-            self.peers().collect()
-        };
-        let voters = ReplicaSet::from_iter([self.options.id]);
-        let ballot = self.enter(now, id, Stage::Accepting { asked, voters });
-        let vote = payload.clone();
-        self.update(id, cause, |instance| instance.accept(ballot, vote, attributes), out);
+        let stage = Stage::Accepting { asked, voters: ReplicaSet::from_iter([self.options.id]) };
+        let ballot = self.attempts.enter(id, stage, self.resend_time(now, 0));
+        self.update(id, cause, |it| it.accept(ballot, payload.clone(), attributes), out);
         let message = Message::Accept(Accept { instance: id, ballot, payload, attributes });
-        let first = out.len();
-        send(self.peers().filter(|peer| asked.contains(*peer)), &message, out);
-        if self.options.rules.is_first_release && ballot.is_initial() {
-            self.ask_lagging_last(&mut out[first..]);
-        }
+        self.send_request(asked, &message, out);
     }
 
     /// Handles the request of a ballot owner for a vote.
@@ -70,38 +54,18 @@ impl<M: StateMachine> Replica<M> {
         from: ReplicaId,
         message: Accept,
         out: &mut Vec<Output>,
-    ) {
-        let id = message.instance;
-        let ballot = message.ballot;
-        if let Some(reason) = self.reason_to_refuse(from, MessageKind::Accept, id, ballot) {
-            self.ignore(from, &Message::Accept(message), reason, out);
-            match reason {
-                Reason::AlreadyCommitted => self.send_decision(from, id, out),
-                Reason::Repeated => Self::send_accept_reply(from, id, ballot, out),
-                Reason::StaleBallot => self.send_nack(from, id, out),
-                _ => {}
-            }
-            return;
-        }
-        if self.durable.instances.get(id).is_some_and(|known| known.ballot < ballot) {
-            self.end_attempt(id);
-        }
-        let Accept { payload, attributes, .. } = message;
-        let cause = Cause::Accept { from };
-        let records = self.options.rules.records_vote;
-        self.update(id, cause, |instance| records(instance, ballot, payload, attributes), out);
-        Self::send_accept_reply(from, id, ballot, out);
-        self.restart_recovery_timer(now, id);
-    }
+    ) -> Result<(), Reason> {
+        let Accept { instance: id, ballot, payload, attributes } = message;
+        self.check_request(from, MessageKind::Accept, id, ballot)?;
 
-    fn send_accept_reply(
-        to: ReplicaId,
-        instance: InstanceId,
-        ballot: Ballot,
-        out: &mut Vec<Output>,
-    ) {
-        let reply = AcceptReply { instance, ballot };
-        out.push(Output::Send { to, message: Message::AcceptReply(reply) });
+        if self.joined_ballot(id) < ballot {
+            self.attempts.end(id);
+        }
+        let cause = Cause::Accept { from };
+        self.update(id, cause, |it| self.rules.records_vote(it, ballot, payload, attributes), out);
+        send_accept_reply(from, id, ballot, out);
+        self.restart_recovery_timer(now, id);
+        Ok(())
     }
 
     /// Handles the vote of an acceptor.
@@ -111,55 +75,31 @@ impl<M: StateMachine> Replica<M> {
         from: ReplicaId,
         message: &AcceptReply,
         out: &mut Vec<Output>,
-    ) {
+    ) -> Result<(), Reason> {
         let id = message.instance;
-        let rules = self.options.rules;
-        let reason = match self.attempts.get_mut(id) {
-            Some(Attempt { ballot, .. }) if !(rules.counts_reply)(message.ballot, *ballot) => {
-                Some(Reason::StaleBallot)
-            }
-            Some(Attempt { stage: Stage::Accepting { voters, .. }, .. }) => {
-                (!(rules.counts_vote)(voters, from)).then_some(Reason::Repeated)
-            }
-            Some(_) | None => Some(Reason::NotWaiting),
-        };
-        if let Some(reason) = reason {
-            return self.ignore(from, &Message::AcceptReply(message.clone()), reason, out);
-        }
-        let Some(Attempt { ballot, stage: Stage::Accepting { voters, .. }, .. }) =
-            self.attempts.get(id)
-        else {
-            unreachable!("the attempt has just counted this vote");
-        };
-        let accepted = *voters;
-        if accepted.len() < self.options.quorums.slow() {
-            return;
-        }
-        let (cause, path) = if ballot.is_initial() {
-            (Cause::SlowQuorum { accepted }, Path::Slow)
-        } else {
-            (Cause::RecoveryQuorum { accepted }, Path::Recovery)
-        };
-        let instance = self.durable.instances.get(id).expect("the attempt recorded it");
-        self.decide(now, id, instance.attributes, cause, path, out);
-    }
+        let ballot = self.check_reply(id, message.ballot)?;
+        let voters = self.attempts.voters(id).ok_or(Reason::NotWaiting)?;
+        require(self.rules.counts_vote(voters, from), Reason::Repeated)?;
 
-    /// Sends the Accept again to all replicas that have not voted, even if this replica is thrifty.
-    pub(super) fn resend_accept(&mut self, id: InstanceId, out: &mut Vec<Output>) {
-        let peers = self.peers();
-        let Some(Attempt { ballot, stage: Stage::Accepting { asked, voters }, .. }) =
-            self.attempts.get_mut(id)
-        else {
-            unreachable!("only an attempt that waits for votes repeats its Accept")
-        };
-        let instance = self.durable.instances.get(id).expect("the attempt recorded it");
-        let payload = instance.payload.clone().expect("an accepted instance has a payload");
-        let attributes = instance.attributes;
-        let message =
-            Message::Accept(Accept { instance: id, ballot: *ballot, payload, attributes });
-        for to in peers.filter(|peer| !voters.contains(*peer)) {
-            asked.insert(to);
-            out.push(Output::Send { to, message: message.clone() });
+        let accepted = *voters;
+        if accepted.len() >= self.options.quorums.slow() {
+            let (cause, path) = if ballot.is_initial() {
+                (Cause::SlowQuorum { accepted }, Path::Slow)
+            } else {
+                (Cause::RecoveryQuorum { accepted }, Path::Recovery)
+            };
+            self.decide(now, id, self.durable.instances[id].attributes, cause, path, out);
         }
+        Ok(())
     }
+}
+
+/// Sends a vote.
+pub(super) fn send_accept_reply(
+    to: ReplicaId,
+    instance: InstanceId,
+    ballot: Ballot,
+    out: &mut Vec<Output>,
+) {
+    out.push(Output::Send { to, message: Message::AcceptReply(AcceptReply { instance, ballot }) });
 }

@@ -12,39 +12,22 @@ use crate::id::{InstanceId, ReplicaId};
 use crate::instance::Instance;
 use crate::message::{Fetch, Message};
 use crate::quorum::ReplicaSet;
-use crate::replica::{Output, Replica, send};
+use crate::replica::{Output, Replica};
 use crate::thresholds::Threshold;
 use crate::time::Time;
-
-/// A request for missed decisions of one row.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(super) struct Fetching {
-    /// The replica that was asked.
-    pub(super) from: ReplicaId,
-    /// The end of the requested slots, exclusive.
-    pub(super) asked: u64,
-    /// The end of all missed slots, exclusive.
-    pub(super) end: u64,
-    /// The committed prefix of the row when this replica last checked the progress of the request.
-    pub(super) committed: u64,
-    /// The size of the keys and values received so far, in bytes.
-    pub(super) bytes: u64,
-}
 
 impl<M: StateMachine> Replica<M> {
     /// Asks replicas whose messages may have been lost for their progress.
     pub(super) fn request_progress(&mut self, peers: ReplicaSet, out: &mut Vec<Output>) {
-        if self.options.rules.is_first_release {
+        if !self.rules.requests_progress() {
             return;
         }
         let executed = self.executed_prefixes();
         // The last executed instance of the first row that has one.
         let last = executed.iter().next().unwrap_or(InstanceId::new(self.options.id, 0));
         let request = self.progress_report(last, true);
-        send(peers.iter(), &request, out);
-        // Earlier requests may have been lost as well.
-        self.fetching.clear();
-        self.progress_requested = peers.iter().chain(self.progress_requested.iter()).collect();
+        out.extend(peers.iter().map(|to| Output::Send { to, message: request.clone() }));
+        self.fetches.request_progress(peers);
     }
 
     /// Fetches decisions that `from` has and this replica lacks. `known` are the prefixes that
@@ -70,12 +53,10 @@ impl<M: StateMachine> Replica<M> {
             if end <= decided {
                 continue;
             }
-            match self.fetching.get_mut(&row) {
-                // Decisions are arriving.
-                Some(fetching) if fetching.committed < decided => fetching.committed = decided,
-                // Another replica has already answered the same question.
-                Some(_) if lost => {}
-                _ => self.fetch(row, from, end, out),
+            // After a loss, another replica may have answered the same question.
+            let is_asked = lost && self.fetches.is_open(row);
+            if !self.fetches.check_arriving(row, decided) && !is_asked {
+                self.fetch(row, from, end, out);
             }
             if lost {
                 // If the reply is lost too, this replica recovers the first missing instance and
@@ -93,38 +74,21 @@ impl<M: StateMachine> Replica<M> {
         end: u64,
         out: &mut Vec<Output>,
     ) {
-        let committed = self.execution.committed(row);
-        let asked =
-            end.min(committed.saturating_add(self.options.thresholds[Threshold::FetchSize]));
-        self.fetching.insert(row, Fetching { from, asked, end, committed, bytes: 0 });
-        let fetch = Fetch { instance: InstanceId::new(row, committed), until: asked - 1 };
+        let first = InstanceId::new(row, self.execution.committed(row));
+        let fetch = self.fetches.open(from, first, end, &self.options);
         out.push(Output::Send { to: from, message: Message::Fetch(fetch) });
     }
 
-    /// Requests the next part once a decision completes the current one: all requested decisions
-    /// have arrived, or enough bytes for the sender to have stopped.
-    pub(super) fn fetch_next_part(&mut self, decision: InstanceId, out: &mut Vec<Output>) {
-        let row = decision.replica;
+    /// Requests the next part if a decision completes the current one.
+    pub(super) fn fetch_next_part(&mut self, id: InstanceId, out: &mut Vec<Output>) {
+        let (row, bytes) = (id.replica, self.durable.instances[id].bytes());
         let decided = self.execution.committed(row);
-        let Some(fetching) = self.fetching.get_mut(&row) else { return };
-        if decision.slot < fetching.asked && !self.options.rules.is_first_release {
-            fetching.bytes += self.durable.instances.get(decision).map_or(0, Instance::bytes);
+        if let Some((from, end)) = self.fetches.record_decision(id, bytes, decided, &self.options) {
+            let end = end.max(self.durable.executed_by[from.index()].prefix(row));
+            if decided < end {
+                self.fetch(row, from, end, out);
+            }
         }
-        if decided < fetching.asked
-            && fetching.bytes <= self.options.thresholds[Threshold::FetchBytes]
-        {
-            return;
-        }
-        let (from, end) = (fetching.from, fetching.end);
-        let end = end.max(self.executed_prefix_of(from, row));
-        self.fetching.remove(&row);
-        if decided < end {
-            self.fetch(row, from, end, out);
-        }
-    }
-
-    fn executed_prefix_of(&self, replica: ReplicaId, row: ReplicaId) -> u64 {
-        self.durable.executed_by[replica.index()].prefix(row)
     }
 
     /// Fetches the instances of a row from `on` to `end`, if they are many. This replica knows them
@@ -132,9 +96,10 @@ impl<M: StateMachine> Replica<M> {
     pub(super) fn fetch_unknown(&mut self, on: InstanceId, end: u64, out: &mut Vec<Output>) {
         let row = on.replica;
         if end >= on.slot.saturating_add(self.options.retention.fetch_after.max(1))
-            && !self.fetching.contains_key(&row)
+            && !self.fetches.is_open(row)
         {
-            let from = if row == self.options.id { self.peers().next() } else { Some(row) };
+            let from =
+                if row == self.options.id { self.options.others().next() } else { Some(row) };
             self.fetch(row, from.expect("a cluster has other replicas"), end, out);
         }
     }
@@ -163,7 +128,7 @@ impl<M: StateMachine> Replica<M> {
             if bytes > self.options.thresholds[Threshold::FetchBytes] {
                 break;
             }
-            if let Some(decision) = (self.options.rules.decision)(id, instance) {
+            if let Some(decision) = self.rules.decision(id, instance) {
                 bytes += instance.bytes();
                 out.push(Output::Send { to, message: Message::Commit(decision) });
             }

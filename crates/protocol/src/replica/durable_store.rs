@@ -63,26 +63,25 @@ impl<M: StateMachine> DurableStore<M> {
     /// Applies the commands of an instance.
     pub fn execute_with(&mut self, payload: &Payload, rules: &Rules, thresholds: &Thresholds) {
         for command in payload.commands() {
-            apply(&mut self.machine, &mut self.requests, rules, thresholds, command);
+            self.apply(command, rules, thresholds);
         }
         self.executed += 1;
     }
-}
 
-/// Applies a command, unless its request has taken effect before or may have. Returns the outcome,
-/// and whether the command is such a repetition.
-pub(super) fn apply(
-    machine: &mut impl StateMachine,
-    requests: &mut Requests,
-    rules: &Rules,
-    thresholds: &Thresholds,
-    command: &Command,
-) -> (Outcome, bool) {
-    let known = requests.outcome(command);
-    if let Some(outcome) = known.filter(rules.settles_request) {
-        return (outcome, true);
+    /// Applies a command, unless its request has taken effect before or may have. Returns the outcome,
+    /// and whether the command is such a repetition.
+    pub(super) fn apply(
+        &mut self,
+        command: &Command,
+        rules: &Rules,
+        thresholds: &Thresholds,
+    ) -> (Outcome, bool) {
+        if let Some(outcome) = self.requests.outcome(command).filter(|it| rules.settles_request(it))
+        {
+            return (outcome, true);
+        }
+        let outcome = self.machine.apply(&command.operation);
+        self.requests.remember(command, &outcome, thresholds);
+        (outcome, false)
     }
-    let outcome = machine.apply(&command.operation);
-    requests.remember(command, &outcome, thresholds);
-    (outcome, false)
 }

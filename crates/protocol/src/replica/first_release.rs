@@ -1,26 +1,84 @@
-//! The behaviour of the first release, where it differs in more than an omission. Only its recordings
-//! select it, through [`Rules::FIRST_RELEASE`](crate::rules::Rules::FIRST_RELEASE). Skip this
-//! file to learn the protocol.
+//! Every difference of the first release that is not a rule of its own. Only its recordings select
+//! them, through [`Rules::FIRST_RELEASE`]. Skip this file to learn the protocol.
 //!
 //! A recording names messages by their numbers. Its replay must therefore send the same messages in the
-//! same order. Do not improve these functions.
+//! same order. Do not improve the branches of that release.
 
 use std::cmp::Reverse;
 
 use crate::attributes::Dependencies;
 use crate::command::StateMachine;
-use crate::id::ReplicaId;
+use crate::id::{Ballot, ReplicaId};
+use crate::message::Message;
 use crate::quorum::ReplicaSet;
 use crate::replica::{Output, Replica};
+use crate::rules::Rules;
 
-impl<M: StateMachine> Replica<M> {
-    /// Moves the requests to lagging replicas behind the others. `sent` are the requests of one phase.
-    pub(super) fn ask_lagging_last(&self, sent: &mut [Output]) {
-        sent.sort_by_key(|it| matches!(it, Output::Send { to, .. } if self.is_lagging(*to)));
+/// What every replica does, except one of the first release.
+impl Rules {
+    /// It remembers the replicas that did not reply in time.
+    pub(super) fn marks_silent(&self) -> bool {
+        !self.is_first_release
     }
 
-    /// Returns the prefixes of those rows of which at least `fetch_after` decisions are missing.
+    /// It postpones timers under load.
+    pub(super) fn notices_load(&self) -> bool {
+        !self.is_first_release
+    }
+
+    /// It ignores messages for which it has no room.
+    pub(super) fn limits_memory(&self) -> bool {
+        !self.is_first_release
+    }
+
+    /// It asks for missed decisions after a restart, and when links work again.
+    pub(super) fn requests_progress(&self) -> bool {
+        !self.is_first_release
+    }
+
+    /// It requests the next decisions when their sender has reached its limit of bytes.
+    pub(super) fn counts_fetched_bytes(&self) -> bool {
+        !self.is_first_release
+    }
+
+    /// It recovers instances sooner after a restart.
+    pub(super) fn hurries_after_restart(&self) -> bool {
+        !self.is_first_release
+    }
+
+    /// It extends its fence over all truncated instances at a restart.
+    pub(super) fn fences_at_restart(&self) -> bool {
+        !self.is_first_release
+    }
+
+    /// It finds an instance by its leader's proposal after a restart, too.
+    pub(super) fn indexes_proposals_at_restart(&self) -> bool {
+        !self.is_first_release
+    }
+
+    /// If its fence can end, then only after all replicas have truncated its instances.
+    pub(super) fn awaits_truncation(&self) -> bool {
+        !self.is_first_release
+    }
+}
+
+impl<M: StateMachine> Replica<M> {
+    /// Sends the first request of a phase. A leader of the first release asks lagging replicas last.
+    pub(super) fn send_request(&self, asked: ReplicaSet, request: &Message, out: &mut Vec<Output>) {
+        let first = out.len();
+        self.send(asked, request, out);
+        if self.rules.is_first_release && request.ballot().is_some_and(Ballot::is_initial) {
+            out[first..]
+                .sort_by_key(|it| matches!(it, Output::Send { to, .. } if self.is_lagging(*to)));
+        }
+    }
+
+    /// Returns the `known` prefixes of another replica that this one may fetch: all. The first release
+    /// fetches only rows of which at least `fetch_after` decisions are missing.
     pub(super) fn rows_to_fetch(&self, known: &Dependencies) -> Dependencies {
+        if !self.rules.is_first_release {
+            return *known;
+        }
         let prefix = |row| {
             let least = self.execution.committed(row) + self.options.retention.fetch_after;
             Some(known.prefix(row)).filter(|end| *end >= least).unwrap_or(0)
@@ -28,16 +86,19 @@ impl<M: StateMachine> Replica<M> {
         Dependencies::from_prefixes(prefix, self.options.quorums.replicas())
     }
 
-    /// Returns the replicas for which a truncation does not wait. Estimates their lag from the mean size
-    /// of an instance.
-    pub(super) fn peers_far_behind(&self, own: &Dependencies) -> ReplicaSet {
-        let instances = self.executed - self.durable.truncated.slots_beyond(&Dependencies::NONE);
+    /// Returns the replicas for which a truncation does not wait. The first release estimates their lag
+    /// from the mean size of an instance.
+    pub(super) fn excluded_peers(&self, own: &Dependencies) -> ReplicaSet {
+        if !self.rules.is_first_release {
+            return self.truncation.excluded(own, &self.durable, &self.options);
+        }
+        let instances = self.executed() - self.durable.truncated.slots_beyond(&Dependencies::NONE);
         let most = u128::from(self.options.retention.max_lag) * u128::from(instances);
         let is_too_much = |lag: u64| u128::from(lag) * u128::from(self.retained().commands) > most;
         let rank = |peer: ReplicaId| {
             (self.is_lagging(peer), own.slots_beyond(&self.durable.executed_by[peer.index()]), peer)
         };
-        let mut far: Vec<_> = self.peers().map(rank).collect();
+        let mut far: Vec<_> = self.options.others().map(rank).collect();
         far.retain(|(is_lagging, lag, _)| *is_lagging || is_too_much(*lag));
         far.sort_unstable_by_key(|rank| Reverse(*rank));
         far.into_iter().take(self.options.quorums.failures()).map(|(.., peer)| peer).collect()

@@ -7,24 +7,12 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::command::StateMachine;
 use crate::durable::Durable;
-use crate::event::{Timer, TimerKind};
 use crate::id::ReplicaId;
-use crate::image::{
-    AttemptImage, FetchImage, IncomingImage, KeyImage, KeysImage, OutgoingImage, PeerImage,
-    RecoveryImage, ReplicaImage, RunningImage, StageImage, StoreImage,
-};
-use crate::index::ConflictIndex;
+use crate::image::{ReplicaImage, RunningImage, StoreImage};
 use crate::journal::{LogProgress, StoredContents};
-use crate::keys::{KeyAccess, KeyId, Keys};
-use crate::quorum::{CLUSTER_SIZES, PreAcceptTally};
-use crate::replica::catch_up::Fetching;
-use crate::replica::lagging::PendingTruncation;
-use crate::replica::recovery::RecoveryTimer;
-use crate::replica::requests::Requests;
-use crate::replica::silent::Silence;
-use crate::replica::snapshot::{IncomingSnapshot, OutgoingSnapshot};
-use crate::replica::{Attempt, DurableStore, Options, Replica, Stage, StoredState};
-use crate::round_trips::RoundTrips;
+use crate::quorum::CLUSTER_SIZES;
+use crate::replica::state::Peers;
+use crate::replica::{DurableStore, Options, Replica, StoredState};
 use crate::validity::{ClusterRange, InvalidState, ensure};
 
 /// The state that survives a crash: the log, and possibly the store.
@@ -58,16 +46,12 @@ impl ReplicaImage {
     }
 }
 
-fn store_image(machine: &impl StateMachine, requests: &Requests, executed: u64) -> StoreImage {
-    let (values, writes) = (machine.contents(), requests.stored_writes());
-    let contents = StoredContents { executed, values, writes };
-    StoreImage { replica: requests.owner(), contents, reads: requests.reads() }
-}
-
 impl<M: StateMachine> DurableStore<M> {
     /// Returns the image of the store.
     pub fn image(&self) -> StoreImage {
-        store_image(&self.machine, &self.requests, self.executed)
+        let (values, writes) = (self.machine.contents(), self.writes());
+        let contents = StoredContents { executed: self.executed, values, writes };
+        StoreImage { replica: self.replica(), contents, reads: self.requests.reads() }
     }
 
     /// Returns the store with this image.
@@ -100,57 +84,21 @@ impl<M: StateMachine> StoredState<M> {
 impl<M: StateMachine> Replica<M> {
     /// Returns the image of the replica.
     pub fn image(&self) -> ReplicaImage {
-        let attempts = self.attempts.iter().map(|(instance, attempt)| {
-            let Attempt { ballot: _, stage, resends, timer: (due, timer) } = attempt;
-            let stage = stage.image();
-            AttemptImage { instance, stage, resends: *resends, due: *due, timer: timer.kind }
-        });
-        let recoveries = self.recovery_timers.iter().map(|(instance, recovery)| {
-            let RecoveryTimer { timer, tries } = *recovery;
-            RecoveryImage { instance, due: timer.map(|(due, _)| due), tries }
-        });
-        let peers = ReplicaId::all(self.options.quorums.replicas()).map(|peer| PeerImage {
-            last_received: self.last_received.get(peer.index()).copied().unwrap_or_default(),
-            silent: self.silent.get(&peer).map(|silence| (silence.asked, silence.deadline)),
-            distance: self.round_trips.image(peer),
-            truncated: self.truncated_by[peer.index()],
-        });
-        let fetches = self.fetching.iter().map(|(row, fetching)| {
-            let Fetching { from, asked, end, committed, bytes } = *fetching;
-            (*row, FetchImage { from, asked, end, committed, bytes })
-        });
-        let pending_truncation = self.pending_truncation.clone();
-        let running = RunningImage {
-            keys: self.keys_image(),
+        let peers = ReplicaId::all(self.options.quorums.replicas());
+        let mut running = Box::new(RunningImage {
+            keys: self.conflicts.image(),
             waiting: self.execution.waits(),
-            requests: self.requests.open_images(),
-            attempts: attempts.collect(),
-            recoveries: recoveries.collect(),
-            hurries_until: self.hurries_until,
-            waiting_recoveries: self.waiting_recoveries.clone(),
-            peers: peers.collect(),
-            pending_truncation: pending_truncation.map(|it| (it.up_to, it.undecided)),
-            fetches: fetches.collect(),
-            progress_requested: self.progress_requested,
-            incoming: self.incoming.clone().map(|incoming| (*incoming).into()),
-            outgoing: self.outgoing.clone().map(|outgoing| (*outgoing).into()),
-            installed_snapshots: self.installed_snapshots,
-            unreported: self.unreported,
-        };
-        let store = store_image(&self.machine, &self.requests, self.executed);
-        let running = Some(Box::new(running));
-        ReplicaImage { running, ..ReplicaImage::of(&self.durable, Some(store)) }
-    }
-
-    fn keys_image(&self) -> KeysImage {
-        let known = self.keys.sorted().map(|(key, id)| KeyImage {
-            key: key.clone(),
-            number: id.index(),
-            writes: self.index.last_accesses(KeyAccess { key: id, write: true }),
-            reads: self.index.last_accesses(KeyAccess { key: id, write: false }),
+            requests: self.store.requests.open_images(),
+            attempts: self.attempts.images(),
+            peers: peers.map(|peer| self.peers.image(peer)).collect(),
+            ..RunningImage::default()
         });
-        let (free, left) = self.keys.free_and_left();
-        KeysImage { known: known.collect(), free, left }
+        self.recoveries.store_in(&mut running);
+        self.fetches.store_in(&mut running);
+        self.truncation.store_in(&mut running);
+        self.snapshots.store_in(&mut running);
+        let down = ReplicaImage::of(&self.durable, Some(self.store.image()));
+        ReplicaImage { running: Some(running), ..down }
     }
 
     /// Returns the replica with this image. It takes the same steps as the original, but collects no
@@ -160,155 +108,32 @@ impl<M: StateMachine> Replica<M> {
         options.check(&image)?;
         let running = image.running.take();
         let (durable, store) = image.into_survivors(options.id)?;
-        let (Some(running), Some(DurableStore { machine, requests, executed })) = (running, store)
-        else {
+        let (Some(running), Some(store)) = (running, store) else {
             return Err(InvalidState("the replica is not running".to_owned()));
         };
         check::running(&running, &durable, &options)?;
-        let RunningImage { keys, waiting, .. } = &*running;
-        let mut replica = Self { durable, requests, executed, ..Self::new(options, machine) };
-        let numbers = keys.known.iter().map(|known| (known.key.clone(), known.number));
-        let numbered = Keys::numbered(numbers, &keys.free, keys.left);
-        replica.keys = numbered.ok_or(InvalidState("the numbers of the keys have gaps".into()))?;
-        replica.restore_log(true);
-        replica.index = index(keys, replica.options.quorums.replicas());
-        ensure!(replica.execution.restore_waits(waiting), "the execution cannot wait in this way");
-        replica.restore_running(*running);
+        let mut replica = Self::with_state(options, durable, store);
+        replica.restore_running(*running)?;
         check::prefixes(&replica)?;
         replica.find_violation().map(|()| replica)
     }
 
-    /// Restores what does not follow from the log.
-    fn restore_running(&mut self, image: RunningImage) {
-        self.requests.restore_open(image.requests);
-        for AttemptImage { instance, stage, resends, due, timer } in image.attempts {
-            let (ballot, stage) = (self.durable.instances[instance].ballot, Stage::from(stage));
-            let timer = (due, Timer { instance, kind: timer });
-            if stage.is_validation() {
-                self.validating.insert(instance);
-            }
-            self.timers.insert(timer);
-            self.attempts.insert(instance, Attempt { ballot, stage, resends, timer });
-        }
-        for RecoveryImage { instance, due, tries } in image.recoveries {
-            let timer = due.map(|due| (due, Timer { instance, kind: TimerKind::Recover }));
-            if let Some(timer) = timer {
-                self.timers.insert(timer);
-            }
-            self.recovery_timers.insert(instance, RecoveryTimer { timer, tries });
-        }
-        let peers = || ReplicaId::all(image.peers.len()).zip(&image.peers);
-        let silence = |(asked, deadline)| Silence { asked, deadline };
-        self.silent = peers().filter_map(|(id, it)| Some((id, silence(it.silent?)))).collect();
-        self.last_received = peers().map(|(_, peer)| peer.last_received).collect();
-        self.truncated_by = peers().map(|(_, peer)| peer.truncated).collect();
-        self.round_trips = RoundTrips::from_images(peers().map(|(_, peer)| peer.distance));
-        for (row, FetchImage { from, asked, end, committed, bytes }) in image.fetches {
-            self.fetching.insert(row, Fetching { from, asked, end, committed, bytes });
-        }
-        let truncation = |(up_to, undecided)| PendingTruncation { up_to, undecided };
-        self.pending_truncation = image.pending_truncation.map(truncation);
-        self.incoming = image.incoming.map(|incoming| Box::new(incoming.into()));
-        self.incoming.iter().for_each(|incoming| self.timers.insert(incoming.timer));
-        self.outgoing = image.outgoing.map(|outgoing| Box::new(outgoing.into()));
-        self.hurries_until = image.hurries_until;
-        self.waiting_recoveries = image.waiting_recoveries;
-        self.progress_requested = image.progress_requested;
-        self.installed_snapshots = image.installed_snapshots;
-        self.unreported = image.unreported;
-    }
-}
-
-fn index(keys: &KeysImage, replicas: usize) -> ConflictIndex {
-    let mut index = ConflictIndex::new(replicas);
-    for KeyImage { number, writes, reads, .. } in &keys.known {
-        for (write, accesses) in [(true, writes), (false, reads)] {
-            let access = [KeyAccess { key: KeyId::from_index(*number), write }];
-            for (id, seq) in accesses {
-                index.record(*id, &access, *seq);
-            }
-        }
-    }
-    index
-}
-
-impl Stage {
-    fn image(&self) -> StageImage {
-        match self.clone() {
-            Self::PreAccepting(tally) => {
-                StageImage::PreAccepting { asked: tally.asked(), votes: tally.votes().to_vec() }
-            }
-            Self::Accepting { asked, voters } => StageImage::Accepting { asked, voters },
-            Self::Recovering(replies) => StageImage::Recovering(replies),
-            Self::Validating(validation) => StageImage::Validating(validation),
-            Self::Waiting(validation) => StageImage::Waiting(validation),
-        }
-    }
-}
-
-impl From<StageImage> for Stage {
-    fn from(image: StageImage) -> Self {
-        match image {
-            StageImage::PreAccepting { asked, votes } => {
-                let mut tally = PreAcceptTally::new(votes[0].0, votes[0].1);
-                asked.iter().for_each(|replica| tally.ask(replica));
-                for (replica, attributes) in &votes[1..] {
-                    tally.record(*replica, *attributes);
-                }
-                Self::PreAccepting(tally)
-            }
-            StageImage::Accepting { asked, voters } => Self::Accepting { asked, voters },
-            StageImage::Recovering(replies) => Self::Recovering(replies),
-            StageImage::Validating(validation) => Self::Validating(validation),
-            StageImage::Waiting(validation) => Self::Waiting(validation),
-        }
-    }
-}
-
-impl From<IncomingSnapshot> for IncomingImage {
-    fn from(it: IncomingSnapshot) -> Self {
-        Self {
-            missing: it.missing,
-            from: it.from,
-            is_requested: it.is_requested,
-            number: it.number,
-            parts: it.parts,
-            received: it.received,
-            content: it.content,
-            resends: it.resends,
-            executed: it.executed,
-            due: it.timer.0,
-            instance: it.timer.1.instance,
-        }
-    }
-}
-
-impl From<IncomingImage> for IncomingSnapshot {
-    fn from(it: IncomingImage) -> Self {
-        Self {
-            missing: it.missing,
-            from: it.from,
-            is_requested: it.is_requested,
-            number: it.number,
-            parts: it.parts,
-            received: it.received,
-            content: it.content,
-            resends: it.resends,
-            executed: it.executed,
-            timer: (it.due, Timer { instance: it.instance, kind: TimerKind::Resend }),
-        }
-    }
-}
-
-impl From<OutgoingSnapshot> for OutgoingImage {
-    fn from(OutgoingSnapshot { number, executed, parts, receivers }: OutgoingSnapshot) -> Self {
-        Self { number, executed, parts, receivers }
-    }
-}
-
-impl From<OutgoingImage> for OutgoingSnapshot {
-    fn from(OutgoingImage { number, executed, parts, receivers }: OutgoingImage) -> Self {
-        Self { number, executed, parts, receivers }
+    fn restore_running(&mut self, image: RunningImage) -> Result<(), InvalidState> {
+        self.conflicts.restore_keys(&image.keys)?;
+        self.restore_log(true);
+        self.conflicts.restore_index(&image.keys);
+        ensure!(
+            self.execution.restore_waits(&image.waiting),
+            "the execution cannot wait in this way"
+        );
+        self.peers = Peers::from_images(&image.peers);
+        self.recoveries.restore(&image);
+        self.fetches.restore(&image);
+        self.truncation.restore(&image);
+        self.snapshots.restore(&image);
+        self.attempts.restore(image.attempts, &self.durable);
+        self.store.requests.restore_open(image.requests);
+        Ok(())
     }
 }
 

@@ -12,7 +12,7 @@ use crate::command::StateMachine;
 use crate::event::Reason;
 use crate::id::{InstanceId, REPLICAS_MAX, ReplicaId};
 use crate::message::{Commit, Message, SnapshotContent, ValidateReply};
-use crate::replica::{Output, Replica};
+use crate::replica::{Output, Replica, require};
 use crate::thresholds::Threshold;
 use crate::time::Time;
 
@@ -36,13 +36,13 @@ const INSTANCE_BYTES: u64 = 768;
 impl<M: StateMachine> Replica<M> {
     /// Returns the approximate memory for instances that are not executed, in bytes.
     pub fn backlog_bytes(&self) -> u64 {
-        let instances = self.unexecuted() + self.waiting_recoveries.len() as u64;
+        let instances = self.unexecuted() + self.recoveries.waiting().len() as u64;
         self.unexecuted_bytes + instances * INSTANCE_BYTES
     }
 
     /// Returns the number of instances in the log that are not executed.
     pub(super) fn unexecuted(&self) -> u64 {
-        let retained = self.executed - self.durable.truncated.slots_beyond(&Dependencies::NONE);
+        let retained = self.executed() - self.durable.truncated.slots_beyond(&Dependencies::NONE);
         self.durable.instances.len() as u64 - retained
     }
 
@@ -51,12 +51,37 @@ impl<M: StateMachine> Replica<M> {
         self.backlog_bytes() < self.options.thresholds[Threshold::BacklogBytes]
     }
 
-    /// Returns the reason to ignore a message that names too high a slot or `seq`, or for which the
-    /// replica has no room. `None` if the message is acceptable.
-    pub(super) fn reason_to_ignore(&self, message: &Message) -> Option<Reason> {
-        if self.exceeds_reach(message) {
-            return Some(Reason::TooFarAhead);
+    /// Checks what applies to every message, before its handler sees it.
+    pub(super) fn admit(
+        &mut self,
+        now: Time,
+        from: ReplicaId,
+        message: &Message,
+        out: &mut Vec<Output>,
+    ) -> Result<(), Reason> {
+        let about = message.instance();
+        // Recording it would take the slot of a command that this replica has yet to lead.
+        let is_unused = about.replica == self.options.id && about.slot >= self.durable.next_slot;
+        require(!is_unused, Reason::NeverLed)?;
+        let is_progress = matches!(
+            message,
+            Message::Executed(_)
+                | Message::Truncated(_)
+                | Message::FetchSnapshot(_)
+                | Message::SnapshotPart(_)
+        );
+        if self.is_lagging(from) && !is_progress && !matches!(message, Message::Commit(_)) {
+            self.send_truncated(from, out);
+            return Err(Reason::SenderLagging);
         }
+        require(is_progress || !self.durable.truncated.contains(about), Reason::Truncated)?;
+        self.check_limits(message).inspect_err(|_| self.fetch_gap(now, from, message, out))
+    }
+
+    /// Checks that a message names no slot or `seq` that is too high, and that the replica has room
+    /// for it.
+    fn check_limits(&self, message: &Message) -> Result<(), Reason> {
+        require(!self.exceeds_reach(message), Reason::TooFarAhead)?;
         let records = matches!(
             message,
             Message::PreAccept(_)
@@ -66,11 +91,8 @@ impl<M: StateMachine> Replica<M> {
                 | Message::Validate(_)
                 | Message::Waiting(_)
         );
-        if !records || self.has_room_for(message) || self.options.rules.is_first_release {
-            return None;
-        }
-        let lagging = self.missing().is_some();
-        Some(if lagging { Reason::Lagging } else { Reason::NoRoom })
+        let reason = if self.missing().is_some() { Reason::Lagging } else { Reason::NoRoom };
+        require(!records || self.has_room_for(message) || !self.rules.limits_memory(), reason)
     }
 
     /// Returns the number of slots of a row that a message may name. In the replica's own row these
@@ -170,13 +192,7 @@ impl<M: StateMachine> Replica<M> {
     /// Fetches the instances between the log and a message beyond the limits. Ensures that the
     /// first missing slot is decided, since the replica records nothing beyond the limit before
     /// that.
-    pub(super) fn fetch_gap(
-        &mut self,
-        now: Time,
-        from: ReplicaId,
-        message: &Message,
-        out: &mut Vec<Output>,
-    ) {
+    fn fetch_gap(&mut self, now: Time, from: ReplicaId, message: &Message, out: &mut Vec<Output>) {
         if self.missing().is_some() {
             return;
         }
@@ -189,7 +205,7 @@ impl<M: StateMachine> Replica<M> {
         if row == self.options.id || slot <= next.slot {
             return;
         }
-        if !self.fetching.contains_key(&row) {
+        if !self.fetches.is_open(row) {
             self.fetch(row, from, slot, out);
         }
         // The leader of the row completes its own instances. If another replica sent the message,
@@ -300,10 +316,9 @@ mod tests {
                 assert_eq!(ignored(&out), Some(Reason::TooFarAhead), "{kind} of slot {slot}");
             }
         }
-        assert!(replica.durable.instances.is_empty() && replica.waiting_recoveries.is_empty());
-        let accesses = replica.keys.known_accesses(&put(0, one()));
-        let found = replica.index.interfering(accesses.as_slice(), None);
-        assert_eq!(found.deps, Dependencies::NONE, "no later command depends on such a slot");
+        assert!(replica.durable.instances.is_empty() && replica.recoveries.waiting().is_empty());
+        let found = replica.conflicts.interfering(&put(0, one()));
+        assert_eq!(found, Dependencies::NONE, "no later command depends on such a slot");
         replica.check_invariants();
     }
 
@@ -349,7 +364,8 @@ mod tests {
         let out = receive(&mut replica, LEADER, Message::Truncated(message));
         assert_eq!(ignored(&out), Some(Reason::TooFarAhead));
         assert_eq!(replica.durable.executed_by, [Dependencies::NONE; 3]);
-        assert_eq!(replica.truncated_by, [Dependencies::NONE; 3]);
+        let peers = replica.image().running.expect("it is up").peers;
+        assert!(peers.iter().all(|peer| peer.truncated == Dependencies::NONE));
         assert!(replica.missing().is_none());
     }
 

@@ -7,75 +7,48 @@
 //! received a message from them. A replica that is down sends nothing, so its instances are not
 //! postponed.
 
-use std::time::Duration;
-
 use crate::command::StateMachine;
-use crate::id::{InstanceId, ReplicaId};
-use crate::replica::{Attempt, Replica, Stage};
+use crate::id::InstanceId;
+use crate::replica::Replica;
+use crate::replica::state::Stage;
 use crate::thresholds::Threshold;
 use crate::time::Time;
 
 impl<M: StateMachine> Replica<M> {
     /// Whether so many instances are undecided here that replies may take long.
     pub(super) fn is_loaded(&self) -> bool {
-        let undecided = self.attempts.len() + self.recovery_timers.len();
-        undecided as u64 >= self.options.thresholds[Threshold::Loaded]
-            && !self.options.rules.is_first_release
-    }
-
-    /// Returns the number of undecided instances whose commands this replica knows.
-    pub fn undecided_count(&self) -> usize {
-        self.accesses.len()
-    }
-
-    /// Records when a message from `from` arrived. Only a loaded replica needs this time.
-    pub(super) fn record_received(&mut self, now: Time, from: ReplicaId) {
-        if self.is_loaded() {
-            let replicas = self.options.quorums.replicas();
-            self.last_received.resize(replicas, Time::default());
-            self.last_received[from.index()] = now;
-        }
-    }
-
-    /// Whether this replica is loaded and has received a message from `other` within the last
-    /// `within`.
-    fn is_slow(&self, now: Time, other: ReplicaId, within: Duration) -> bool {
-        let received = self.last_received.get(other.index()).copied().unwrap_or_default();
-        self.is_loaded() && received != Time::default() && now.since(received) <= within
+        let undecided = self.attempts.len() + self.recoveries.len();
+        undecided as u64 >= self.options.thresholds[Threshold::Loaded] && self.rules.notices_load()
     }
 
     /// Whether to postpone a request that was repeated or postponed `resends` times, including this
     /// time. This requires that all replicas with missing replies are up.
     pub(super) fn can_postpone_resend(&self, now: Time, id: InstanceId, resends: u32) -> bool {
-        if u64::from(resends) > self.options.thresholds[Threshold::Postponements]
-            || !self.is_loaded()
-        {
-            return false;
-        }
-        let within = self.options.timeouts.resend_max;
-        match self.attempts.get(id) {
-            Some(Attempt { stage: Stage::PreAccepting(_) | Stage::Accepting { .. }, .. }) => {
-                self.unanswered(id).iter().all(|peer| self.is_slow(now, peer, within))
-            }
-            _ => false,
-        }
+        let is_up = |peer| self.peers.is_up(now, peer, &self.options);
+        self.can_postpone(resends)
+            && !self.attempts.stage(id).is_some_and(Stage::is_recovery)
+            && self.attempts.unanswered(id, self.others()).iter().all(is_up)
     }
 
     /// Whether to postpone the recovery of an instance whose timer has fired `times` times. This
     /// requires that its leader is up.
     pub(super) fn can_postpone_recovery(&self, now: Time, id: InstanceId, times: u32) -> bool {
-        let within = self.options.timeouts.resend_max;
-        u64::from(times) <= self.options.thresholds[Threshold::Postponements]
-            && self.is_slow(now, id.replica, within)
+        self.can_postpone(times) && self.peers.is_up(now, id.replica, &self.options)
+    }
+
+    fn can_postpone(&self, times: u32) -> bool {
+        self.is_loaded() && u64::from(times) <= self.options.thresholds[Threshold::Postponements]
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
     use super::*;
     use crate::attributes::{Attributes, Dependencies};
     use crate::command::{Command, Operation, Payload, RequestId};
-    use crate::id::Ballot;
+    use crate::id::{Ballot, ReplicaId};
     use crate::kv::Store;
     use crate::message::{Executed, Message, PreAccept};
     use crate::replica::{Input, Options, Output};

@@ -134,6 +134,11 @@ impl Options {
         self.adaptive_timeouts || self.quorum_order == QuorumOrder::Nearest
     }
 
+    /// Returns all other replicas in ring order.
+    pub(super) fn others(&self) -> impl Iterator<Item = ReplicaId> + use<> {
+        self.id.successors(self.quorums.replicas())
+    }
+
     /// Returns the default options of replica `id` in a cluster of `replicas`.
     pub fn new(id: ReplicaId, replicas: usize) -> Self {
         Self {

@@ -8,12 +8,12 @@ mod writes;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use crate::command::{Client, Command, Operation, Outcome, RequestId, StateMachine};
-use crate::event::{Event, Reply};
+use crate::command::{Client, Command, Operation, Outcome, RequestId};
+use crate::event::Reply;
 use crate::id::ReplicaId;
 use crate::image::RequestImage;
 use crate::instance::Path;
-use crate::replica::{Output, Replica};
+use crate::replica::Output;
 use crate::space::Row;
 use crate::stored_writes::StoredWrites;
 use crate::thresholds::Thresholds;
@@ -71,7 +71,8 @@ impl Requests {
         Self { me, remembered, named: BTreeMap::new(), anonymous: Row::default() }
     }
 
-    fn open(&mut self, command: &Command, now: Time) {
+    /// Records that a new command has arrived here.
+    pub(super) fn open(&mut self, command: &Command, now: Time) {
         let open = OpenRequest { proposed: now, committed: None, answered: None };
         match command.request.client {
             Client::Named(_) => drop(self.named.insert(command.clone(), open)),
@@ -184,6 +185,36 @@ impl Requests {
         self.anonymous = Row::default();
     }
 
+    /// Returns whether a command is a repetition. Then returns its answer, if that is known; it may
+    /// be that the outcome is unknown.
+    pub(super) fn is_repeated(&self, command: &Command) -> (bool, Option<Reply>) {
+        let open = self.get(command);
+        let outcome = open.map_or_else(|| self.outcome(command), |open| open.answered.clone());
+        let reply = outcome.map(|outcome| Reply {
+            command: command.clone(),
+            outcome,
+            commit_latency: None,
+            execute_latency: None,
+            path: None,
+        });
+        (open.is_some() || reply.is_some(), reply)
+    }
+
+    /// Closes the request of an executed command, and answers its client if it waits here.
+    pub(super) fn answer(
+        &mut self,
+        now: Time,
+        command: &Command,
+        outcome: Outcome,
+        out: &mut Vec<Output>,
+    ) {
+        if let Some(open) = self.close(command)
+            && open.answered.is_none()
+        {
+            out.push(Output::Reply(open.reply(command, outcome, Some(now))));
+        }
+    }
+
     /// Records the commit of a command, if it is open here.
     pub(super) fn committed(&mut self, command: &Command, path: Path, now: Time) {
         if let Some(open) = self.get_mut(command) {
@@ -232,66 +263,5 @@ impl Requests {
         thresholds: &Thresholds,
     ) {
         self.remembered.insert(command, outcome, thresholds);
-    }
-}
-
-impl<M: StateMachine> Replica<M> {
-    /// Handles commands from clients. All new commands become one instance. A repeated command gets
-    /// the answer of the first one, at once or after its execution.
-    pub(super) fn on_propose(&mut self, now: Time, commands: Vec<Command>, out: &mut Vec<Output>) {
-        if self.missing().is_some() {
-            // The host has checked this and has rejected the commands.
-            return;
-        }
-        let mut commands = commands;
-        commands.retain(|command| {
-            let new = self.is_new(command, out);
-            if new {
-                self.requests.open(command, now);
-            }
-            new
-        });
-        if !commands.is_empty() {
-            self.lead(now, commands.into(), None, out);
-        }
-    }
-
-    /// Whether the replica must order this command. Otherwise the command is a repetition: the
-    /// replica sends the answer if it is known, which may be that the outcome is unknown.
-    fn is_new(&self, command: &Command, out: &mut Vec<Output>) -> bool {
-        let open = self.requests.get(command);
-        let outcome = match open {
-            Some(open) => open.answered.clone(),
-            None => self.requests.outcome(command),
-        };
-        if outcome.is_none() && open.is_none() {
-            return true;
-        }
-        self.emit(out, || Event::Repeated { request: command.request.clone() });
-        if let Some(outcome) = outcome {
-            out.push(Output::Reply(Reply {
-                command: command.clone(),
-                outcome,
-                commit_latency: None,
-                execute_latency: None,
-                path: None,
-            }));
-        }
-        false
-    }
-
-    /// Closes the request of an executed command, and answers its client if it waits here.
-    pub(super) fn answer(
-        &mut self,
-        now: Time,
-        command: &Command,
-        outcome: Outcome,
-        out: &mut Vec<Output>,
-    ) {
-        if let Some(open) = self.requests.close(command)
-            && open.answered.is_none()
-        {
-            out.push(Output::Reply(open.reply(command, outcome, Some(now))));
-        }
     }
 }

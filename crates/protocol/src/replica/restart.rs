@@ -2,37 +2,37 @@
 
 use crate::command::StateMachine;
 use crate::durable::Durable;
+use crate::execution::Execution;
 use crate::id::{InstanceId, ReplicaId};
-use crate::instance::{Phase, Proposal};
-use crate::log_size::LogSize;
+use crate::instance::Phase;
 use crate::quorum::{PreAcceptTally, ReplicaSet};
 use crate::replica::requests::Requests;
+use crate::replica::state::{
+    Attempts, Conflicts, Fetches, Peers, Recoveries, Snapshots, Stage, Truncation,
+};
 use crate::replica::unstored::Unstored;
-use crate::replica::{DurableStore, Options, Output, Replica, Stage};
+use crate::replica::{DurableStore, Options, Output, Replica};
 use crate::time::Time;
 
 impl<M: StateMachine> Replica<M> {
     /// Returns the state that survives a crash. This includes the store only if the log cannot
     /// rebuild it: see [`Durable::keeps_store`].
     pub fn crash(self) -> (Durable, Option<DurableStore<M>>) {
-        let Self { durable, machine, mut requests, executed, options, .. } = self;
-        let rules = options.rules;
-        let durable = (rules.survives)(options.id, durable);
-        if (rules.keeps_outcomes)(&durable) {
-            requests.close_all();
+        let Self { durable, mut store, rules, options, .. } = self;
+        let durable = rules.survives(options.id, durable);
+        if rules.keeps_outcomes(&durable) {
+            store.requests.close_all();
         } else {
-            requests = Requests::new(options.id);
+            store.requests = Requests::new(options.id);
         }
-        let store = DurableStore { machine, requests, executed };
-        let store = (rules.keeps_store)(&durable).then_some(store);
+        let store = rules.keeps_store(&durable).then_some(store);
         (durable, store)
     }
 
     /// Returns the store, with the outcomes of requests, as it survives a crash.
-    pub fn into_store(self) -> DurableStore<M> {
-        let Self { machine, mut requests, executed, .. } = self;
-        requests.close_all();
-        DurableStore { machine, requests, executed }
+    pub fn into_store(mut self) -> DurableStore<M> {
+        self.store.requests.close_all();
+        self.store
     }
 
     /// Restarts a replica from the state that survived its crash. `machine` must be empty. It
@@ -65,15 +65,11 @@ impl<M: StateMachine> Replica<M> {
         store: DurableStore<M>,
         has_store: bool,
     ) -> Self {
-        let unstored =
-            options.journaled.then(|| Box::new(Unstored::since(&durable, &options.thresholds)));
-        let DurableStore { machine, requests, executed } = store;
-        let new = Self::new(options, machine);
-        let mut replica = Self { durable, requests, executed, unstored, ..new };
+        let mut replica = Self::with_state(options, durable, store);
         if !has_store {
             replica.unstored.iter_mut().for_each(|unstored| unstored.empty_store());
         }
-        if !replica.options.rules.is_first_release {
+        if replica.rules.fences_at_restart() {
             // The index no longer contains truncated instances, but a late proposal may conflict with them.
             let truncated = replica.durable.truncated;
             replica.durable.fence.merge(&truncated);
@@ -82,25 +78,51 @@ impl<M: StateMachine> Replica<M> {
         replica
     }
 
+    /// Returns a replica that has derived nothing from its log yet.
+    pub(super) fn with_state(options: Options, durable: Durable, store: DurableStore<M>) -> Self {
+        let replicas = options.quorums.replicas();
+        assert!(options.id.index() < replicas, "{} is not in a cluster of {replicas}", options.id);
+        assert!(!options.single_acceptor || replicas == 3, "a single acceptor needs 3 replicas");
+        let unstored =
+            options.journaled.then(|| Box::new(Unstored::since(&durable, &options.thresholds)));
+        Self {
+            rules: options.rules,
+            options,
+            durable,
+            conflicts: Conflicts::new(replicas),
+            attempts: Attempts::new(replicas),
+            execution: Execution::new(replicas),
+            store,
+            peers: Peers::default(),
+            recoveries: Recoveries::new(replicas),
+            fetches: Fetches::default(),
+            truncation: Truncation::new(replicas),
+            snapshots: Snapshots::default(),
+            unexecuted_bytes: 0,
+            unstored,
+        }
+    }
+
     /// Builds the state that is derived from the log.
     pub(super) fn restore_log(&mut self, has_store: bool) {
         for row in ReplicaId::all(self.options.quorums.replicas()) {
             self.execution.restore_prefix(row, self.durable.truncated.prefix(row));
         }
-        self.lagging = self.find_lagging();
         let ids: Vec<_> = self.durable.instances.iter().map(|(id, _)| id).collect();
         for id in ids {
             self.restore_instance(id, has_store);
         }
+        self.truncation.follow(&self.durable, &self.options);
     }
 
     /// Begins the work of a rebuilt replica: executes what is ready, resumes undecided instances, and
     /// asks the others for missed decisions.
     pub(super) fn start(&mut self, now: Time, out: &mut Vec<Output>) {
-        if !self.options.rules.is_first_release {
-            self.hurries_until = now + self.options.timeouts.recover.unwrap_or_default();
+        if self.rules.hurries_after_restart() {
+            self.recoveries.hurry(now, &self.options);
         }
-        self.execute(now, out);
+        let pass = self.execution.advance();
+        self.execute(now, &pass, out);
         for id in self.undecided().collect::<Vec<_>>() {
             self.resume(now, id);
         }
@@ -108,7 +130,7 @@ impl<M: StateMachine> Replica<M> {
         for id in self.forgotten() {
             self.recover_instance(now, id, out);
         }
-        self.request_progress(self.peers().collect(), out);
+        self.request_progress(self.others(), out);
     }
 
     /// Returns the undecided instances that this replica may have proposed before it could store them.
@@ -128,28 +150,26 @@ impl<M: StateMachine> Replica<M> {
         let instance = self.durable.instances.get_mut(id).expect("the log contains the instance");
         // The cluster may still decide the leader's proposal instead of the recorded payload. Until
         // then the proposal counts as a conflict for other instances.
-        if let Some(Proposal { payload, attributes }) = &instance.initial
-            && !self.options.rules.is_first_release
+        if let Some(proposal) = &instance.initial
+            && self.rules.indexes_proposals_at_restart()
         {
-            self.index.record(id, self.keys.accesses(payload).as_slice(), attributes.seq);
+            self.conflicts.index_proposal(id, proposal);
         }
-        let Some(payload) = &instance.payload else { return };
-        let accesses = self.keys.accesses(payload);
-        self.index.record(id, accesses.as_slice(), instance.attributes.seq);
+        if instance.payload.is_none() {
+            return;
+        }
+        self.conflicts.record(id, instance, None);
+        let decided = instance.phase.is_committed().then(|| self.conflicts.take_decided(id));
         if instance.phase == Phase::Executed && has_store {
-            self.retained[id.replica.index()] += LogSize::of(instance);
             return self.execution.restore(id);
         }
         self.unexecuted_bytes += instance.bytes();
-        if instance.phase.is_committed() {
-            // The new store is empty, so the replica executes this instance again.
+        if let Some(accesses) = decided {
+            // The store lacks this instance, even if it was executed before the crash.
             instance.phase = Phase::Committed;
-            return self.make_executable(id, accesses);
+            let order = self.rules.execution_order(self.options.id, &self.durable, id);
+            self.execution.commit(id, order, accesses);
         }
-        if payload.commands().is_empty() {
-            self.undecided_noops.insert(id);
-        }
-        self.accesses.insert(id, accesses);
     }
 
     /// Resumes work on an undecided instance: as its leader, or by setting a recovery timer.
@@ -171,7 +191,7 @@ impl<M: StateMachine> Replica<M> {
             }
             Phase::Initial => unreachable!("a leader records its instance first"),
         };
-        self.begin_attempt(now, id, ballot, stage);
+        self.attempts.begin(id, ballot, stage, self.resend_time(now, 0));
     }
 }
 
@@ -181,6 +201,7 @@ mod tests {
     use crate::attributes::Attributes;
     use crate::command::{Command, Operation, Payload, RequestId};
     use crate::id::Ballot;
+    use crate::instance::Proposal;
     use crate::kv::Store;
     use crate::message::{Accept, Message, PreAccept, Recover, Validate};
     use crate::replica::Input;

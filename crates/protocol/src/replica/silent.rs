@@ -13,108 +13,55 @@
 //! replica from time to time, without waiting for its reply. This needs no timer: an idle cluster
 //! sends nothing.
 
-use std::collections::btree_map::Entry;
-
 use crate::command::StateMachine;
 use crate::event::Event;
 use crate::id::{InstanceId, ReplicaId};
 use crate::message::MessageKind;
 use crate::quorum::ReplicaSet;
-use crate::replica::{Output, Replica, Stage};
+use crate::replica::{Output, Replica};
 use crate::time::Time;
-
-/// The state of a silent replica.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(super) struct Silence {
-    /// When this replica last sent it a new request, or marked it silent.
-    pub(super) asked: Time,
-    /// A reply before this time ends the silence.
-    pub(super) deadline: Time,
-}
 
 impl<M: StateMachine> Replica<M> {
     /// Returns the replicas that did not reply in time. This replica asks others first.
     pub fn silent(&self) -> ReplicaSet {
-        self.silent.keys().copied().collect()
+        self.peers.silent()
+    }
+
+    /// Returns the replicas to ask first, so that `quorum` replicas take part, including this one.
+    /// Those that have `answered` an earlier request about the instance count as responsive.
+    pub(super) fn choose_peers(
+        &mut self,
+        now: Time,
+        quorum: usize,
+        answered: ReplicaSet,
+    ) -> ReplicaSet {
+        self.peers.choose(now, quorum, answered, self.truncation.lagging(), &self.options)
     }
 
     /// Marks the replicas silent that have not replied to this replica's current request about an
     /// instance.
     pub(super) fn mark_silent(&mut self, now: Time, id: InstanceId, out: &mut Vec<Output>) {
-        if self.options.rules.is_first_release {
-            return;
-        }
-        for peer in self.unanswered(id).iter() {
-            if let Entry::Vacant(entry) = self.silent.entry(peer) {
-                entry.insert(Silence { asked: now, deadline: now });
+        for peer in self.attempts.unanswered(id, self.others()).iter() {
+            if self.rules.marks_silent() && self.peers.mark_silent(now, peer) {
                 self.emit(out, || Event::Silent { peer, instance: id });
             }
         }
     }
 
-    /// Returns the replicas that have not replied to this replica's current request about an
-    /// instance.
-    pub(super) fn unanswered(&self, id: InstanceId) -> ReplicaSet {
-        match &self.attempts[id].stage {
-            Stage::PreAccepting(tally) => tally.outstanding(),
-            Stage::Accepting { asked, voters } => asked.without(*voters),
-            Stage::Recovering(replies) => {
-                self.peers().filter(|peer| !replies.contains_key(peer)).collect()
-            }
-            Stage::Validating(validation) | Stage::Waiting(validation) => {
-                self.peers().filter(|peer| !validation.has_answered(*peer)).collect()
-            }
-        }
-    }
-
-    /// Allows silent replicas a short time to reply to a repeated request. A later reply may be a
-    /// late one to the first request.
-    pub(super) fn extend_deadlines(&mut self, now: Time) {
-        let soon = now + self.timeouts().fast_path;
-        for silence in self.silent.values_mut() {
-            silence.deadline = silence.deadline.max(soon);
-        }
-    }
-
-    /// Ends the silence of a replica whose reply arrives in time. A Commit does not count, although
-    /// it may be a reply: replicas also send Commits without a request.
-    pub(super) fn end_silence(
+    /// Records that a message has arrived, whether or not the replica acts on it.
+    pub(super) fn record_sign_of_life(
         &mut self,
         now: Time,
         from: ReplicaId,
         kind: MessageKind,
         out: &mut Vec<Output>,
     ) {
-        let is_answer = matches!(
-            kind,
-            MessageKind::PreAcceptReply
-                | MessageKind::AcceptReply
-                | MessageKind::RecoverReply
-                | MessageKind::ValidateReply
-                | MessageKind::Nack
-        );
-        if is_answer && self.silent.get(&from).is_some_and(|silence| now < silence.deadline) {
-            self.silent.remove(&from);
+        if self.is_loaded() {
+            self.peers.record_received(now, from, &self.options);
+        }
+        if self.peers.end_silence(now, from, kind) {
             self.emit(out, || Event::AnswersAgain { peer: from });
         }
-    }
-
-    /// Returns the silent replicas that receive a new request: all of them if the quorum needs
-    /// them, since any of them may reply; otherwise those that have had no new request for a while.
-    pub(super) fn retry(&mut self, now: Time, silent: ReplicaSet, is_needed: bool) -> ReplicaSet {
-        let timeouts = self.timeouts();
-        let mut retried = ReplicaSet::default();
-        for (peer, silence) in self.silent.iter_mut().filter(|(peer, _)| silent.contains(**peer)) {
-            if is_needed || now.since(silence.asked) >= timeouts.resend_max {
-                retried.insert(*peer);
-                silence.asked = now;
-                // If each request extended the deadline, any late reply would count.
-                if silence.deadline <= now {
-                    silence.deadline = now + timeouts.resend;
-                }
-            }
-        }
-        retried
     }
 }
 

@@ -2,27 +2,47 @@
 
 use crate::command::StateMachine;
 use crate::event::{Event, Timer, TimerKind};
-use crate::id::{Ballot, InstanceId};
-use crate::replica::{Attempt, Output, Replica, Stage, Timeouts};
+use crate::id::InstanceId;
+use crate::instance::Proposal;
+use crate::message::{Accept, Message, PreAccept, Recover, Validate, Waiting};
+use crate::replica::state::Stage;
+use crate::replica::{Output, Replica, Timeouts};
 use crate::thresholds::Threshold;
 use crate::time::Time;
 
 impl<M: StateMachine> Replica<M> {
-    /// Returns the timeouts at the present distance of the peers.
-    pub(super) fn timeouts(&self) -> Timeouts {
-        if self.options.measures_round_trips() {
-            self.options.timeouts.for_round_trip(self.round_trips.longest())
-        } else {
-            self.options.timeouts
-        }
+    /// Returns the time at which the replica needs an [`Input::Wake`](super::Input::Wake), or `None` if
+    /// no timer is set. Early, late and repeated wakes are harmless.
+    pub fn next_wake(&self) -> Option<Time> {
+        self.next_timer().map(|(time, _)| time)
     }
 
-    /// Handles all due timers.
+    /// Returns the next timer and its time.
+    pub fn next_timer(&self) -> Option<(Time, Timer)> {
+        let Self { attempts, recoveries, snapshots, .. } = self;
+        let timers = [attempts.next_timer(), recoveries.next_timer(), snapshots.next_timer()];
+        timers.into_iter().flatten().min()
+    }
+
+    /// Returns the timeouts at the present distance of the peers.
+    pub(super) fn timeouts(&self) -> Timeouts {
+        self.peers.timeouts(&self.options)
+    }
+
+    /// Returns the time for the next repetition of a request that was repeated `resends` times.
+    pub(super) fn resend_time(&self, now: Time, resends: u32) -> Time {
+        let timeouts = self.timeouts();
+        now + timeouts.resend.saturating_mul(1 << resends.min(16)).min(timeouts.resend_max)
+    }
+
+    /// Handles all due timers. Each handler replaces or removes its timer.
     pub(super) fn on_wake(&mut self, now: Time, out: &mut Vec<Output>) {
         while let Some((time, timer)) = self.next_timer().filter(|(time, _)| *time <= now) {
-            self.timers.remove(&(time, timer));
             self.emit(out, || Event::TimerFired(timer));
             match timer.kind {
+                _ if self.snapshots.next_timer() == Some((time, timer)) => {
+                    self.on_snapshot_timer(now, out);
+                }
                 TimerKind::FastPath => {
                     // Under load, replies are late although all replicas are up (see `load.rs`).
                     if !self.is_loaded() {
@@ -30,92 +50,61 @@ impl<M: StateMachine> Replica<M> {
                     }
                     self.start_accept_phase(now, timer.instance, true, out);
                 }
-                TimerKind::Resend if self.missing().is_some() => self.on_snapshot_timer(now, out),
-                TimerKind::Resend => self.on_resend(now, timer.instance, out),
+                TimerKind::Resend => self.on_resend_timer(now, timer.instance, out),
                 TimerKind::Recover => self.on_recover_timer(now, timer.instance, out),
             }
         }
     }
 
-    /// Repeats a request to all replicas that have not replied.
-    fn on_resend(&mut self, now: Time, id: InstanceId, out: &mut Vec<Output>) {
-        let attempt = self.attempts.get_mut(id).expect("the timer belongs to an attempt");
-        attempt.resends += 1;
-        let resends = attempt.resends;
-        if self.can_postpone_resend(now, id, resends) {
-            return self.set_timer(self.resend_timer(now, id, resends));
-        }
-        self.mark_silent(now, id, out);
-        self.extend_deadlines(now);
-        let attempt = self.attempts.get(id).expect("the attempt continues");
-        match attempt.stage {
-            Stage::PreAccepting(_) => self.resend_pre_accept(id, out),
-            Stage::Accepting { .. } => self.resend_accept(id, out),
-            Stage::Recovering(_) | Stage::Validating(_) | Stage::Waiting(_)
-                if u64::from(resends) > self.options.thresholds[Threshold::RecoveryResends] =>
+    fn on_resend_timer(&mut self, now: Time, id: InstanceId, out: &mut Vec<Output>) {
+        let resends = self.attempts.count_resend(id);
+        if !self.can_postpone_resend(now, id, resends) {
+            self.mark_silent(now, id, out);
+            self.peers.extend_deadlines(now, &self.options);
+            let most = self.options.thresholds[Threshold::RecoveryResends];
+            if self.attempts.stage(id).is_some_and(Stage::is_recovery) && u64::from(resends) > most
             {
                 // A member of the quorum may have failed. A new ballot can use another quorum.
                 return self.recover_instance(now, id, out);
             }
-            Stage::Recovering(_) => self.resend_recover(id, out),
-            Stage::Validating(_) | Stage::Waiting(_) => self.resend_validation(id, out),
+            self.resend(id, out);
         }
-        self.set_timer(self.resend_timer(now, id, resends));
+        self.attempts.resend_at(id, self.resend_time(now, resends));
     }
 
-    /// Returns the timer for the next repetition of a request that was repeated `resends` times.
-    pub(super) fn resend_timer(
-        &self,
-        now: Time,
-        instance: InstanceId,
-        resends: u32,
-    ) -> (Time, Timer) {
-        let timeouts = self.timeouts();
-        let wait = timeouts.resend.saturating_mul(1 << resends.min(16)).min(timeouts.resend_max);
-        (now + wait, Timer { instance, kind: TimerKind::Resend })
-    }
-
-    /// Replaces the timer of an attempt.
-    pub(super) fn set_timer(&mut self, timer: (Time, Timer)) {
-        let attempt =
-            self.attempts.get_mut(timer.1.instance).expect("the timer belongs to an attempt");
-        self.timers.remove(&std::mem::replace(&mut attempt.timer, timer));
-        self.timers.insert(timer);
-    }
-
-    /// Starts an attempt. The caller sends the first request.
-    pub(super) fn begin_attempt(
-        &mut self,
-        now: Time,
-        id: InstanceId,
-        ballot: Ballot,
-        stage: Stage,
-    ) {
-        let timer = self.resend_timer(now, id, 0);
-        self.timers.insert(timer);
-        self.attempts.insert(id, Attempt { ballot, stage, resends: 0, timer });
-    }
-
-    /// Moves an attempt to its next stage and resets the count of repetitions. Returns the ballot.
-    pub(super) fn enter(&mut self, now: Time, id: InstanceId, stage: Stage) -> Ballot {
-        let attempt = self.attempts.get_mut(id).expect("only an attempt has stages");
-        if stage.is_validation() {
-            self.validating.insert(id);
-        } else {
-            self.validating.remove(&id);
-        }
-        attempt.stage = stage;
-        attempt.resends = 0;
-        let ballot = attempt.ballot;
-        self.set_timer(self.resend_timer(now, id, 0));
-        ballot
-    }
-
-    /// Ends the attempt for an instance, if there is one, and removes its timer.
-    pub(super) fn end_attempt(&mut self, id: InstanceId) {
-        if let Some(attempt) = self.attempts.remove(id) {
-            self.timers.remove(&attempt.timer);
-            self.validating.remove(&id);
+    /// Repeats the request of an attempt to all replicas that have not replied, even if this replica is
+    /// thrifty. A validation also asks the replicas outside Q to join again: their replies may end its
+    /// wait (rule W4).
+    fn resend(&mut self, instance: InstanceId, out: &mut Vec<Output>) {
+        let unanswered = self.attempts.ask_all(instance, self.others());
+        let ballot = self.attempts.ballot(instance).expect("the timer belongs to an attempt");
+        let known = &self.durable.instances[instance];
+        let recover = Message::Recover(Recover { instance, ballot });
+        match self.attempts.stage(instance).expect("the timer belongs to an attempt") {
+            Stage::PreAccepting(_) => {
+                let Proposal { payload, attributes } =
+                    known.initial.clone().expect("the leader knows its proposal");
+                let request = PreAccept { instance, ballot, payload, attributes };
+                self.send(unanswered, &Message::PreAccept(request), out);
+            }
+            Stage::Accepting { .. } => {
+                let payload = known.payload.clone().expect("an accepted instance has a payload");
+                let request = Accept { instance, ballot, payload, attributes: known.attributes };
+                self.send(unanswered, &Message::Accept(request), out);
+            }
+            Stage::Recovering(_) => self.send(unanswered, &recover, out),
+            Stage::Validating(validation) => {
+                let request = Validate { instance, ballot, proposal: validation.proposal.clone() };
+                for to in validation.quorum.without(validation.answered).iter() {
+                    out.push(Output::Send { to, message: Message::Validate(request.clone()) });
+                }
+                self.send(unanswered.without(validation.quorum), &recover, out);
+            }
+            Stage::Waiting(validation) => {
+                let waiting = Waiting { instance, holders: validation.holders };
+                self.send(self.others(), &Message::Waiting(waiting), out);
+                self.send(unanswered.without(validation.quorum), &recover, out);
+            }
         }
     }
 }

@@ -45,6 +45,13 @@ impl Unstored {
     pub(super) fn empty_store(&mut self) {
         self.empties_store = true;
     }
+
+    /// Keeps a truncated instance for the next entry if the last one does not contain it.
+    pub(super) fn note_truncation(&mut self, id: InstanceId, instance: Instance) {
+        if self.changed.contains(&id) {
+            self.truncated.push((id, instance));
+        }
+    }
 }
 
 impl<M: StateMachine> Replica<M> {
@@ -98,15 +105,6 @@ impl<M: StateMachine> Replica<M> {
             unstored.executed.push(id);
         }
     }
-
-    /// Keeps a truncated instance for the next entry if the last one does not contain it.
-    pub(super) fn note_truncation(&mut self, id: InstanceId, instance: Instance) {
-        if let Some(unstored) = &mut self.unstored
-            && unstored.changed.contains(&id)
-        {
-            unstored.truncated.push((id, instance));
-        }
-    }
 }
 
 impl<M: StateMachine + Clone> Replica<M> {
@@ -115,15 +113,16 @@ impl<M: StateMachine + Clone> Replica<M> {
     /// [`Options::journaled`](crate::replica::Options::journaled).
     pub fn copy_journaled(&self) -> Option<StoredState<M>> {
         let reserved = self.unstored.as_ref()?.progress.reserved;
-        let (machine, requests) = (self.machine.clone(), self.requests.copy_writes());
-        let store = DurableStore { machine, requests, executed: self.executed };
+        let DurableStore { machine, requests, executed } = &self.store;
+        let (machine, requests) = (machine.clone(), requests.copy_writes());
+        let store = DurableStore { machine, requests, executed: *executed };
         Some(StoredState { durable: self.durable.clone(), store, reserved })
     }
 
     /// Returns the number of items that [`Replica::copy_journaled`] copies, in addition to the state
     /// machine.
     pub fn journaled_items(&self) -> usize {
-        self.durable.instances.len() + self.requests.written_keys()
+        self.durable.instances.len() + self.store.requests.written_keys()
     }
 }
 

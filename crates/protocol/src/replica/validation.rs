@@ -7,20 +7,14 @@ use std::collections::BTreeMap;
 use crate::attributes::Dependencies;
 use crate::command::StateMachine;
 use crate::event::{Reason, Rule};
-use crate::id::{Ballot, InstanceId, REPLICAS_MAX, ReplicaId};
-use crate::instance::{Instance, Proposal};
-use crate::message::{Conflict, Message, MessageKind, Recover, Validate, ValidateReply, Waiting};
+use crate::id::{InstanceId, REPLICAS_MAX, ReplicaId};
+use crate::instance::Proposal;
+use crate::message::{Conflict, Message, MessageKind, Validate, ValidateReply, Waiting};
 use crate::quorum::ReplicaSet;
-use crate::replica::{Options, Output, Replica, Stage, send};
+use crate::replica::state::Stage;
+use crate::replica::{Output, Replica, require};
 use crate::rules::recovery::{Validation, WaitingRecoveries};
 use crate::time::Time;
-
-impl Validation {
-    /// Whether a replica has replied: to Validate as a member of Q, to Recover otherwise.
-    pub(super) fn has_answered(&self, replica: ReplicaId) -> bool {
-        self.answered.contains(replica) || self.late.contains_key(&replica)
-    }
-}
 
 impl<M: StateMachine> Replica<M> {
     /// Starts validation: collects this replica's own conflicts and asks the rest of Q for theirs.
@@ -34,7 +28,7 @@ impl<M: StateMachine> Replica<M> {
         out: &mut Vec<Output>,
     ) {
         self.record_proposal(id, proposal.clone());
-        let own = self.conflicts(id, &proposal);
+        let own = self.find_conflicts(id, &proposal);
         let validation = Validation {
             instance: id,
             quorum,
@@ -44,9 +38,9 @@ impl<M: StateMachine> Replica<M> {
             conflicts: own.into_iter().map(|own| (own.instance, own.committed)).collect(),
             late: BTreeMap::new(),
         };
-        let ballot = self.enter(now, id, Stage::Validating(validation));
-        let message = Message::Validate(Validate { instance: id, ballot, proposal });
-        send(self.peers().filter(|peer| quorum.contains(*peer)), &message, out);
+        let ballot =
+            self.attempts.enter(id, Stage::Validating(validation), self.resend_time(now, 0));
+        self.send(quorum, &Message::Validate(Validate { instance: id, ballot, proposal }), out);
     }
 
     /// Handles a question for conflicts from the replica that recovers an instance.
@@ -55,49 +49,37 @@ impl<M: StateMachine> Replica<M> {
         from: ReplicaId,
         message: Validate,
         out: &mut Vec<Output>,
-    ) {
-        let (id, ballot) = (message.instance, message.ballot);
-        if let Some(reason) = self.reason_to_refuse(from, MessageKind::Validate, id, ballot) {
-            self.ignore(from, &Message::Validate(message), reason, out);
-            match reason {
-                Reason::AlreadyCommitted => self.send_decision(from, id, out),
-                Reason::StaleBallot => self.send_nack(from, id, out),
-                Reason::MayHideConflict => self.ask_for_installed(out),
-                _ => {}
-            }
-            return;
-        }
-        let conflicts = self.conflicts(id, &message.proposal);
-        self.record_proposal(id, message.proposal);
+    ) -> Result<(), Reason> {
+        let Validate { instance: id, ballot, proposal } = message;
+        self.check_request(from, MessageKind::Validate, id, ballot)?;
+
+        let conflicts = self.find_conflicts(id, &proposal);
+        self.record_proposal(id, proposal);
         let reply = ValidateReply { instance: id, ballot, conflicts };
         out.push(Output::Send { to: from, message: Message::ValidateReply(reply) });
+        Ok(())
     }
 
     /// Records a proposal under validation. From now on the conflict index finds it by its keys.
     fn record_proposal(&mut self, id: InstanceId, proposal: Proposal) {
-        let accesses = self.keys.accesses(&proposal.payload);
-        self.index.record(id, accesses.as_slice(), proposal.attributes.seq);
-        self.accesses.insert(id, accesses);
-        self.note_change(id);
-        let instance = self.durable.instances.get_or_insert_with(id, || Instance::new(id));
-        let bytes = instance.bytes();
-        (self.options.rules.records_proposal)(instance, proposal);
-        self.unexecuted_bytes = self.unexecuted_bytes - bytes + instance.bytes();
+        self.conflicts.record_validated(id, &proposal);
+        let before = self.instance_mut(id).bytes();
+        self.rules.records_proposal(self.instance_mut(id), proposal);
+        self.unexecuted_bytes = self.unexecuted_bytes - before + self.durable.instances[id].bytes();
     }
 
     /// Returns the known instances that interfere with a proposal where neither depends on the
     /// other. Uses the decision of each instance or, if it is undecided, its leader's first
     /// proposal.
-    fn conflicts(&self, id: InstanceId, proposal: &Proposal) -> Vec<Conflict> {
+    fn find_conflicts(&self, id: InstanceId, proposal: &Proposal) -> Vec<Conflict> {
         let deps = &proposal.attributes.deps;
         // The index limits the search: it knows the last instance of each row that accesses one of
         // the keys.
-        let accesses = self.keys.known_accesses(&proposal.payload);
-        let mut conflicting = self.index.interfering(accesses.as_slice(), None).deps;
-        if self.options.rules.is_first_release {
-            // After a restart, its index lacks some proposals.
-            conflicting = Dependencies::from_prefixes(|_| u64::MAX, REPLICAS_MAX);
-        }
+        let conflicting = if self.rules.indexes_proposals_at_restart() {
+            self.conflicts.interfering(&proposal.payload)
+        } else {
+            Dependencies::from_prefixes(|_| u64::MAX, REPLICAS_MAX)
+        };
         let rows = ReplicaId::all(self.options.quorums.replicas());
         let outside =
             rows.filter(|row| conflicting.prefix(*row) > deps.prefix(*row)).flat_map(|row| {
@@ -128,145 +110,69 @@ impl<M: StateMachine> Replica<M> {
         from: ReplicaId,
         message: &ValidateReply,
         out: &mut Vec<Output>,
-    ) {
+    ) -> Result<(), Reason> {
         let id = message.instance;
-        let counts = self.options.rules.counts_reply;
-        let reason = match self.attempts.get_mut(id) {
-            Some(attempt) if !counts(message.ballot, attempt.ballot) => Some(Reason::StaleBallot),
-            Some(attempt) => match &mut attempt.stage {
-                Stage::Validating(validation) if validation.quorum.contains(from) => {
-                    let new = validation.answered.insert(from);
-                    for conflict in &message.conflicts {
-                        *validation.conflicts.entry(conflict.instance).or_default() |=
-                            conflict.committed;
-                    }
-                    (!new).then_some(Reason::Repeated)
-                }
-                _ => Some(Reason::NotWaiting),
-            },
-            None => Some(Reason::NotWaiting),
-        };
-        if let Some(reason) = reason {
-            return self.ignore(from, &Message::ValidateReply(message.clone()), reason, out);
+        self.check_reply(id, message.ballot)?;
+        require(matches!(self.attempts.stage(id), Some(Stage::Validating(_))), Reason::NotWaiting)?;
+        let validation = self.attempts.validation(id).expect("the attempt validates");
+        require(validation.quorum.contains(from), Reason::NotWaiting)?;
+        for conflict in &message.conflicts {
+            *validation.conflicts.entry(conflict.instance).or_default() |= conflict.committed;
         }
-        let Stage::Validating(validation) = &self.attempts[id].stage else {
-            unreachable!("the attempt has just counted this reply");
-        };
-        if validation.answered == validation.quorum {
-            let own = self.conflicts(id, &validation.proposal);
-            self.add_late_conflicts(id, own);
-            self.apply_validation_rules(now, id, out);
-        }
-    }
+        require(validation.answered.insert(from), Reason::Repeated)?;
 
-    /// Adds conflicts that this replica knows at the end of a validation. A member of Q that has
-    /// truncated a conflict replies only to a replica that has executed it, but this replica may have
-    /// done so after it first looked.
-    fn add_late_conflicts(&mut self, id: InstanceId, own: Vec<Conflict>) {
-        let Some(Stage::Validating(validation)) = self.attempts.get_mut(id).map(|it| &mut it.stage)
-        else {
-            unreachable!("the attempt has just counted the last reply");
-        };
-        let late = own.into_iter().filter(self.options.rules.adds_late_conflict);
-        validation.conflicts.extend(late.map(|conflict| (conflict.instance, conflict.committed)));
+        if validation.answered == validation.quorum {
+            let validation = validation.clone();
+            self.end_validation(now, validation, out);
+        }
+        Ok(())
     }
 
     /// Continues a recovery after all members of Q have reported their conflicts.
-    fn apply_validation_rules(&mut self, now: Time, id: InstanceId, out: &mut Vec<Output>) {
-        let Options { rules, quorums, .. } = self.options;
-        let Stage::Validating(validation) = &self.attempts[id].stage else {
-            unreachable!("the rules apply to replies to Validate");
-        };
-        if let Some(value) = (rules.validates)(validation, quorums) {
+    fn end_validation(&mut self, now: Time, mut validation: Validation, out: &mut Vec<Output>) {
+        let Validation { instance: id, holders, .. } = validation;
+        // A member of Q that has truncated a conflict replies only to a replica that has executed it,
+        // but this replica may have done so after it first looked.
+        for own in self.find_conflicts(id, &validation.proposal) {
+            if self.rules.adds_late_conflict(&own) {
+                validation.conflicts.insert(own.instance, own.committed);
+            }
+        }
+        if let Some(value) = self.rules.validates(&validation, self.options.quorums) {
             return self.propose_recovered(now, id, value, out);
         }
-        let holders = validation.holders;
-        let undecided: Vec<_> = validation.conflicts.keys().copied().collect();
-        let stage = Stage::Waiting(validation.clone());
         self.report_rule(id, Rule::V4, out);
-        self.enter(now, id, stage);
-        let message = Message::Waiting(Waiting { instance: id, holders });
-        send(self.peers(), &message, out);
-        for other in undecided {
-            self.schedule_recovery(now, other);
+        self.send(self.others(), &Message::Waiting(Waiting { instance: id, holders }), out);
+        for other in validation.conflicts.keys() {
+            self.schedule_recovery(now, *other);
         }
+        self.attempts.enter(id, Stage::Waiting(validation), self.resend_time(now, 0));
         self.check_waiting(now, id, out);
     }
 
     /// Records that another replica's recovery waits. This may matter later to a recovery of this
-    /// replica (rule W3).
+    /// replica (rule W3). A decision says more than the number of holders.
     pub(super) fn on_waiting(&mut self, now: Time, message: &Waiting, out: &mut Vec<Output>) {
-        let known = self.durable.instances.get(message.instance);
-        if known.is_some_and(|instance| instance.phase.is_committed()) {
-            // The decision says more than the number of holders.
-            return;
+        if !self.is_decided(message.instance) {
+            self.recoveries.record_waiting(message.instance, message.holders);
+            self.check_all_waiting(now, out);
         }
-        let known = self.waiting_recoveries.entry(message.instance).or_default();
-        *known = message.holders.max(*known);
-        self.check_all_waiting(now, out);
     }
 
     /// Checks every waiting recovery of this replica again after an event that may end the wait.
     pub(super) fn check_all_waiting(&mut self, now: Time, out: &mut Vec<Output>) {
-        // Usually there are none, and each commit calls this function.
-        if self.validating.is_empty() {
-            return;
-        }
-        for id in self.validating.iter().copied().collect::<Vec<_>>() {
+        for id in self.attempts.validating().clone() {
             self.check_waiting(now, id, out);
         }
     }
 
     /// Continues a recovery that waits, if a rule ends the wait.
     pub(super) fn check_waiting(&mut self, now: Time, id: InstanceId, out: &mut Vec<Output>) {
-        let Some(Stage::Waiting(validation)) = self.attempts.get(id).map(|attempt| &attempt.stage)
-        else {
-            return;
-        };
-        let Options { rules, quorums, .. } = self.options;
-        let (log, holders) = (&self.durable.instances, &self.waiting_recoveries);
-        if let Some(value) =
-            (rules.ends_wait)(validation, &WaitingRecoveries { log, holders }, quorums)
-        {
+        let Some(Stage::Waiting(validation)) = self.attempts.stage(id) else { return };
+        let others =
+            WaitingRecoveries { log: &self.durable.instances, holders: self.recoveries.waiting() };
+        if let Some(value) = self.rules.ends_wait(validation, &others, self.options.quorums) {
             self.propose_recovered(now, id, value, out);
         }
-    }
-
-    /// Repeats the request of a validation to the replicas that have not replied, or the Waiting
-    /// message to all. Also asks replicas outside Q to join again: their replies may end the wait
-    /// (rule W4).
-    pub(super) fn resend_validation(&self, id: InstanceId, out: &mut Vec<Output>) {
-        let attempt = &self.attempts[id];
-        let ballot = attempt.ballot;
-        match &attempt.stage {
-            Stage::Validating(validation) => {
-                let proposal = validation.proposal.clone();
-                let message = Message::Validate(Validate { instance: id, ballot, proposal });
-                let missing = validation.quorum.without(validation.answered);
-                send(missing.iter(), &message, out);
-                self.ask_outside(id, ballot, validation, out);
-            }
-            Stage::Waiting(validation) => {
-                let message =
-                    Message::Waiting(Waiting { instance: id, holders: validation.holders });
-                send(self.peers(), &message, out);
-                self.ask_outside(id, ballot, validation, out);
-            }
-            Stage::PreAccepting(_) | Stage::Accepting { .. } | Stage::Recovering(_) => {}
-        }
-    }
-
-    fn ask_outside(
-        &self,
-        id: InstanceId,
-        ballot: Ballot,
-        validation: &Validation,
-        out: &mut Vec<Output>,
-    ) {
-        let answered = |peer: &ReplicaId| {
-            validation.quorum.contains(*peer) || validation.late.contains_key(peer)
-        };
-        let message = Message::Recover(Recover { instance: id, ballot });
-        send(self.peers().filter(|peer| !answered(peer)), &message, out);
     }
 }

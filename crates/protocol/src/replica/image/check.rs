@@ -150,7 +150,7 @@ fn attempt(image: &AttemptImage, durable: &Durable, options: &Options) -> bool {
 pub(super) fn prefixes<M: StateMachine>(replica: &Replica<M>) -> Result<(), InvalidState> {
     let executed = replica.executed_prefixes();
     ensure!(
-        replica.pending_truncation.iter().all(|it| executed.covers(&it.up_to)),
+        replica.truncation.planned().is_none_or(|it| executed.covers(it)),
         "the planned truncation is not executed"
     );
     ensure!(replica.missing().is_none_or(|it| !executed.covers(it)), "the replica does not lag");

@@ -47,7 +47,7 @@ impl<M: StateMachine> Replica<M> {
             self.send_decisions(from, unknown.into_iter(), out);
             return Err(Unusable::TooOld);
         }
-        let content = (self.options.rules.takes_over)(content);
+        let content = self.rules.takes_over(content);
         let SnapshotContent { progress, executed: decisions, values, writes } = content;
         let progress = progress.ok_or(Unusable::Inconsistent)?;
         self.take_over_log(from, &executed, &progress, decisions);
@@ -56,36 +56,33 @@ impl<M: StateMachine> Replica<M> {
         let retained = durable.instances.iter().filter(|(_, it)| it.phase == Phase::Executed);
         let truncated = durable.truncated.slots_beyond(&Dependencies::NONE);
         let executed = truncated + retained.count() as u64;
-        let state = self.options.observed.then(|| InstalledState {
-            truncated: durable.truncated,
-            instances: durable.instances.iter().map(|(id, it)| (id, it.clone())).collect(),
-            values: values.clone(),
-            executed,
-        });
-        let contents = StoredContents { executed, values, writes };
+        let contents = StoredContents { executed, values: values.clone(), writes };
         let journaled = self.options.journaled.then(|| Box::new(contents.clone()));
         let store = DurableStore::from_contents(self.options.id, contents);
         let store = store.expect("the network rejects invalid records");
 
         let mut replica = Self::rebuild(self.options.clone(), durable, store, true);
-        replica.truncated_by = std::mem::take(&mut self.truncated_by);
-        replica.truncated_by[from.index()].merge(&progress.truncated);
-        replica.silent = std::mem::take(&mut self.silent);
-        replica.installed_snapshots = self.installed_snapshots + 1;
+        replica.truncation.inherit(&self.truncation, from, &progress.truncated);
+        replica.peers = self.peers.after_snapshot();
+        replica.snapshots = self.snapshots.after_snapshot();
         replica.note_installation(journaled);
         let missing = *self.missing().expect("only a lagging replica installs a snapshot");
         *self = replica;
-        if let Some(state) = state {
-            self.emit(out, || Event::SnapshotInstalled { from, number, state: Arc::new(state) });
-        }
+        self.emit(out, || {
+            let Durable { instances, truncated, .. } = &self.durable;
+            let instances = instances.iter().map(|(id, it)| (id, it.clone())).collect();
+            let state = InstalledState { truncated: *truncated, instances, values, executed };
+            Event::SnapshotInstalled { from, number, state: Arc::new(state) }
+        });
         if self.executed_prefixes().covers(&missing) {
             self.emit(out, || Event::CaughtUp);
             self.start(now, out);
         } else {
             // Others have truncated even more.
             self.await_decisions(now, from, missing);
-            self.execute(now, out);
-            self.request_progress(self.peers().collect(), out);
+            let pass = self.execution.advance();
+            self.execute(now, &pass, out);
+            self.request_progress(self.others(), out);
         }
         Ok(())
     }
@@ -148,15 +145,14 @@ impl<M: StateMachine> Replica<M> {
     /// truncated instance: they then execute the recovered one after it.
     pub(in crate::replica) fn may_hide_conflict(&self, id: InstanceId) -> bool {
         let Durable { instances, installed, .. } = &self.durable;
-        let may_hide = self.options.rules.may_hide_conflict;
         *installed != Dependencies::NONE
-            && instances.get(id).is_some_and(|known| may_hide(installed, known))
+            && instances.get(id).is_some_and(|known| self.rules.may_hide_conflict(installed, known))
     }
 
     /// Asks the replicas that may not have executed all installed instances for their progress. They
     /// reply with a report, or learn that they lag.
     pub(in crate::replica) fn ask_for_installed(&self, out: &mut Vec<Output>) {
-        for peer in self.peers().filter(|peer| self.is_lagging(*peer)) {
+        for peer in self.options.others().filter(|peer| self.is_lagging(*peer)) {
             self.send_truncated(peer, out);
         }
     }
@@ -166,7 +162,7 @@ impl<M: StateMachine> Replica<M> {
     pub(in crate::replica) fn forget_installed(&mut self) {
         let Durable { installed, executed_by, .. } = &self.durable;
         let has_executed = |peer: ReplicaId| executed_by[peer.index()].covers(installed);
-        if *installed != Dependencies::NONE && self.peers().all(has_executed) {
+        if *installed != Dependencies::NONE && self.options.others().all(has_executed) {
             self.durable.installed = Dependencies::NONE;
         }
     }

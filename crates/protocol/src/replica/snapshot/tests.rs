@@ -7,7 +7,7 @@ use crate::event::{Event, Reply};
 use crate::id::{Ballot, InstanceId};
 use crate::instance::Path;
 use crate::message::{
-    Commit, Executed, MessageKind, PreAccept, Recover, SnapshotProgress, Truncated,
+    Commit, Executed, MessageKind, PreAccept, Recover, SnapshotContent, SnapshotProgress, Truncated,
 };
 use crate::quorum::ReplicaSet;
 use crate::replica::{Input, Options, StoredState};
@@ -258,7 +258,7 @@ fn the_sender_retains_what_the_receiver_needs_for_a_limited_time() {
     network.wake(ReplicaId(2));
     // R2 requests the first part and then fails.
     network.deliver();
-    let snapshot = |network: &Network| network.replicas[0].outgoing.is_some();
+    let snapshot = |network: &Network| network.replicas[0].snapshots.offers(0);
     let first = |network: &Network| network.replicas[0].durable().truncated;
     network.cut = ReplicaSet::from_iter([ReplicaId(2)]);
     let before = network.replicas[0].executed_prefixes();

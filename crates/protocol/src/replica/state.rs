@@ -1,0 +1,18 @@
+//! The parts of a replica's state. Each type keeps its own invariants, its timers and its part of the
+//! [image](crate::image). None sends a message or emits an event: the handlers do.
+
+mod attempts;
+mod conflicts;
+mod fetches;
+mod peers;
+mod recoveries;
+mod snapshots;
+mod truncation;
+
+pub(super) use self::attempts::{Attempts, Stage};
+pub(super) use self::conflicts::Conflicts;
+pub(super) use self::fetches::Fetches;
+pub(super) use self::peers::Peers;
+pub(super) use self::recoveries::Recoveries;
+pub(super) use self::snapshots::{SnapshotStep, Snapshots};
+pub(super) use self::truncation::Truncation;

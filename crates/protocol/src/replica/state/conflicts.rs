@@ -1,0 +1,173 @@
+//! Which known instances interfere with a command. All of this follows from the log.
+
+use std::collections::BTreeSet;
+
+use crate::attributes::{Attributes, Dependencies};
+use crate::command::Payload;
+use crate::id::InstanceId;
+use crate::image::{KeyImage, KeysImage};
+use crate::index::ConflictIndex;
+use crate::instance::{Instance, Proposal};
+use crate::keys::{KeyAccess, KeyAccesses, KeyId, Keys};
+use crate::replica::Options;
+use crate::rules::KnownInstances;
+use crate::space::Rows;
+use crate::thresholds::Threshold;
+use crate::validity::{InvalidState, ensure};
+
+/// Finds every recorded instance by its keys, until the replica forgets them.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Conflicts {
+    /// Assigns a number to each key. The index and the execution graph use these numbers.
+    keys: Keys,
+    index: ConflictIndex,
+    /// The keys that each undecided instance accesses, if its commands are known.
+    undecided: Rows<KeyAccesses>,
+    /// Undecided instances in which the replica has voted for a no-op. Each one counts as
+    /// interfering with every command, since the cluster may still decide its commands.
+    undecided_noops: BTreeSet<InstanceId>,
+}
+
+impl Conflicts {
+    pub fn new(replicas: usize) -> Self {
+        Self {
+            keys: Keys::default(),
+            index: ConflictIndex::new(replicas),
+            undecided: Rows::new(replicas),
+            undecided_noops: BTreeSet::new(),
+        }
+    }
+
+    /// Returns the attributes that the known instances give to a new one. The caller must
+    /// [record](Self::record) the instance in the same step.
+    pub fn attributes(
+        &mut self,
+        id: InstanceId,
+        payload: &Payload,
+        options: &Options,
+    ) -> Attributes {
+        let accesses = self.keys.accesses(payload);
+        let Self { index, undecided_noops, .. } = self;
+        let known = KnownInstances { replica: options.id, index, undecided_noops };
+        let attributes = options.rules.attributes(&known, accesses.as_slice(), id.replica);
+        self.undecided.insert(id, accesses);
+        attributes
+    }
+
+    /// Records an instance after a change. `before` is its payload before the change, if it had
+    /// one, and its `seq`.
+    pub fn record(&mut self, id: InstanceId, instance: &Instance, before: Option<(Payload, u64)>) {
+        let payload = instance.payload.as_ref().expect("every change sets the payload");
+        let seq = instance.attributes.seq;
+        let accesses = self.undecided.get_or_insert_with(id, || self.keys.accesses(payload));
+        // An equal payload at another address only repeats work, with the same result.
+        let is_replaced = before.as_ref().is_some_and(|(known, _)| !known.ptr_eq(payload));
+        if is_replaced {
+            *accesses = self.keys.accesses(payload);
+        }
+        if is_replaced || before.is_none_or(|(_, known)| known != seq) {
+            self.index.record(id, accesses.as_slice(), seq);
+        }
+        if *payload == Payload::Noop && !instance.phase.is_committed() {
+            self.undecided_noops.insert(id);
+        } else {
+            self.undecided_noops.remove(&id);
+        }
+    }
+
+    /// Returns the keys of a recorded instance that is decided, for its execution.
+    pub fn take_decided(&mut self, id: InstanceId) -> KeyAccesses {
+        self.undecided.remove(id).expect("the decision is recorded first")
+    }
+
+    /// Records a proposal that becomes the payload of its instance for a validation.
+    pub fn record_validated(&mut self, id: InstanceId, proposal: &Proposal) {
+        let accesses = self.index_proposal(id, proposal);
+        self.undecided.insert(id, accesses);
+    }
+
+    /// Lets the index find an instance by the keys of its leader's proposal, and returns these.
+    pub fn index_proposal(&mut self, id: InstanceId, proposal: &Proposal) -> KeyAccesses {
+        let accesses = self.keys.accesses(&proposal.payload);
+        self.index.record(id, accesses.as_slice(), proposal.attributes.seq);
+        accesses
+    }
+
+    /// Returns prefixes that contain every known instance that interferes with a payload.
+    pub fn interfering(&self, payload: &Payload) -> Dependencies {
+        self.index.interfering(self.keys.known_accesses(payload).as_slice(), None).deps
+    }
+
+    /// Returns the number of known keys.
+    pub fn key_count(&self) -> usize {
+        self.keys.len()
+    }
+
+    /// Returns the number of undecided instances whose commands are known.
+    pub fn undecided_count(&self) -> usize {
+        self.undecided.len()
+    }
+
+    /// Forgets the keys that only `truncated` instances access, if there may be many such keys, and
+    /// returns them. Checking this for each truncated command would cost a lookup of its key.
+    pub fn forget_keys(&mut self, truncated: &Dependencies, options: &Options) -> &[KeyId] {
+        if !self.keys.has_grown(options.thresholds[Threshold::KeyGrowth], options.retention.retain)
+        {
+            return &[];
+        }
+        self.keys.free_unused(|key| !self.index.forget(key, truncated))
+    }
+
+    /// Checks that a new command would find an instance of the log.
+    pub fn check(&self, id: InstanceId, instance: &Instance) -> Result<(), InvalidState> {
+        let is_decided = instance.phase.is_committed();
+        // A committed no-op interferes with nothing.
+        if instance.payload == Some(Payload::Noop) {
+            let is_listed = self.undecided_noops.contains(&id);
+            ensure!(is_decided != is_listed, "`undecided_noops` is wrong about {id}");
+        }
+        // The index must also find the leader's proposal while the cluster may still decide it.
+        let initial = instance.initial.as_ref().filter(|_| !is_decided);
+        let payload = instance.payload.as_ref();
+        let initial = initial.map(|initial| &initial.payload).filter(|it| Some(*it) != payload);
+        let operations = [payload, initial].into_iter().flatten().flat_map(Payload::operations);
+        for write in operations.filter(|operation| operation.is_write()) {
+            let key = self.keys.get(write.key());
+            let is_indexed = key.is_some_and(|key| self.index.has_write(id, key));
+            ensure!(is_indexed, "{id} is missing from the conflict index");
+        }
+        Ok(())
+    }
+
+    pub fn image(&self) -> KeysImage {
+        let known = self.keys.sorted().map(|(key, id)| KeyImage {
+            key: key.clone(),
+            number: id.index(),
+            writes: self.index.last_accesses(KeyAccess { key: id, write: true }),
+            reads: self.index.last_accesses(KeyAccess { key: id, write: false }),
+        });
+        let (free, left) = self.keys.free_and_left();
+        KeysImage { known: known.collect(), free, left }
+    }
+
+    /// Gives the keys the numbers that they have in an image. No instance may be recorded yet.
+    pub fn restore_keys(&mut self, image: &KeysImage) -> Result<(), InvalidState> {
+        let numbers = image.known.iter().map(|known| (known.key.clone(), known.number));
+        let keys = Keys::numbered(numbers, &image.free, image.left);
+        self.keys = keys.ok_or(InvalidState("the numbers of the keys have gaps".into()))?;
+        Ok(())
+    }
+
+    /// Replaces the index by that of an image, which also contains truncated instances.
+    pub fn restore_index(&mut self, image: &KeysImage) {
+        self.index = ConflictIndex::new(self.undecided.rows());
+        for KeyImage { number, writes, reads, .. } in &image.known {
+            for (write, accesses) in [(true, writes), (false, reads)] {
+                let access = [KeyAccess { key: KeyId::from_index(*number), write }];
+                for (id, seq) in accesses {
+                    self.index.record(*id, &access, *seq);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,239 @@
+//! The snapshot that a lagging replica fetches, and the one that a replica offers to others.
+
+use crate::attributes::Dependencies;
+use crate::durable::Durable;
+use crate::event::{Reason, Timer, TimerKind};
+use crate::id::{InstanceId, ReplicaId};
+use crate::image::{IncomingImage, OutgoingImage, RunningImage};
+use crate::message::{FetchSnapshot, SnapshotContent, SnapshotPart};
+use crate::quorum::ReplicaSet;
+use crate::replica::Options;
+use crate::time::Time;
+
+/// The snapshots in transit. A lagging replica has exactly one timer, that of its snapshot. A crash
+/// loses them.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub struct Snapshots {
+    /// `None` unless the replica is lagging.
+    incoming: Option<Box<IncomingImage>>,
+    outgoing: Option<Box<OutgoingImage>>,
+    /// The number of snapshots that the replica has installed since it started.
+    installed: u64,
+}
+
+/// What a lagging replica does when its timer fires.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SnapshotStep {
+    /// It waits: decisions are still arriving.
+    Wait,
+    /// It requests a part.
+    Request,
+    /// It requests the first part from the next replica, since this one has sent nothing.
+    Skip(ReplicaId),
+}
+
+/// The receiver.
+impl Snapshots {
+    /// Returns the prefixes that others have truncated and the replica has not executed. `None` unless
+    /// it is lagging.
+    pub fn missing(&self) -> Option<&Dependencies> {
+        self.incoming.as_ref().map(|incoming| &incoming.missing)
+    }
+
+    /// Begins to lag, as `from` has reported. The replica has `executed` instances, and lacks `first`.
+    /// It waits for decisions until `due`.
+    pub fn begin_lag(
+        &mut self,
+        from: ReplicaId,
+        missing: Dependencies,
+        executed: u64,
+        (due, first): (Time, InstanceId),
+    ) {
+        self.incoming = Some(Box::new(IncomingImage {
+            missing,
+            from,
+            is_requested: false,
+            number: executed,
+            parts: 0,
+            received: 0,
+            content: SnapshotContent::default(),
+            resends: 0,
+            executed,
+            due,
+            instance: first,
+        }));
+    }
+
+    /// Records that a lagging replica lacks these prefixes as well.
+    pub fn extend_lag(&mut self, missing: &Dependencies) {
+        self.incoming().missing.merge(missing);
+    }
+
+    /// Ends the lag without a snapshot.
+    pub fn end_lag(&mut self) {
+        self.incoming = None;
+    }
+
+    /// Returns the timer of a lagging replica.
+    pub fn next_timer(&self) -> Option<(Time, Timer)> {
+        let IncomingImage { due, instance, .. } = **self.incoming.as_ref()?;
+        Some((due, Timer { instance, kind: TimerKind::Resend }))
+    }
+
+    /// Sets the timer, which names the `first` missing instance.
+    pub fn set_timer(&mut self, (due, first): (Time, InstanceId)) {
+        let incoming = self.incoming();
+        (incoming.due, incoming.instance) = (due, first);
+    }
+
+    /// Returns how often the replica has repeated its request since the last part.
+    pub fn resends(&self) -> u32 {
+        self.incoming.as_ref().map_or(0, |incoming| incoming.resends)
+    }
+
+    /// Returns what to do when the timer fires. The replica has `executed` instances.
+    pub fn on_timer(&mut self, executed: u64, options: &Options) -> SnapshotStep {
+        let incoming = self.incoming();
+        if !incoming.is_requested {
+            if incoming.executed < executed {
+                incoming.executed = executed;
+                return SnapshotStep::Wait;
+            }
+            incoming.is_requested = true;
+            return SnapshotStep::Request;
+        }
+        incoming.resends += 1;
+        let IncomingImage { from, number, received, resends, .. } = *incoming;
+        let next = from.successors(options.quorums.replicas()).find(|next| *next != options.id);
+        let next = next.expect("a cluster has other replicas");
+        if received == 0 {
+            self.start_again(next, number);
+            return SnapshotStep::Skip(from);
+        }
+        // If only one message was lost, the parts that have arrived remain useful.
+        if resends > 1 {
+            self.start_again(next, executed);
+        }
+        SnapshotStep::Request
+    }
+
+    /// Returns the request for the next part, and its receiver. The replica has `executed` instances.
+    pub fn request(&mut self, executed: u64) -> (ReplicaId, FetchSnapshot) {
+        let IncomingImage { from, number, received: part, instance, .. } = *self.incoming();
+        let number = if part == 0 { number.max(executed) } else { number };
+        (from, FetchSnapshot { instance, number, part })
+    }
+
+    /// Adds a part. Returns the content of the snapshot if it is complete.
+    pub fn add_part(
+        &mut self,
+        from: ReplicaId,
+        message: SnapshotPart,
+    ) -> Result<Option<SnapshotContent>, Reason> {
+        let expected = self.incoming.as_mut().filter(|incoming| expects(incoming, from, &message));
+        let incoming = expected.ok_or(Reason::OtherSnapshot)?;
+        let SnapshotPart { instance: _, number, part, parts, content } = message;
+        if part == 0 {
+            (incoming.from, incoming.number, incoming.parts) = (from, number, parts);
+            incoming.content = SnapshotContent::default();
+            incoming.is_requested = true;
+        }
+        (incoming.received, incoming.resends) = (part + 1, 0);
+        let SnapshotContent { progress, executed, values, writes } = &mut incoming.content;
+        *progress = progress.take().or(content.progress);
+        executed.extend(content.executed);
+        values.extend(content.values);
+        writes.extend(content.writes);
+        Ok((incoming.received >= incoming.parts).then(|| std::mem::take(&mut incoming.content)))
+    }
+
+    /// Discards all parts, and expects from `from` the first part of a snapshot with a higher number
+    /// than `above`.
+    pub fn start_again(&mut self, from: ReplicaId, above: u64) {
+        let incoming = self.incoming();
+        (incoming.from, incoming.number, incoming.received) = (from, above, 0);
+        incoming.content = SnapshotContent::default();
+    }
+
+    /// Returns the state after the installation of a snapshot: none is in transit.
+    pub fn after_snapshot(&self) -> Self {
+        Self { installed: self.installed + 1, ..Self::default() }
+    }
+
+    pub fn installed(&self) -> u64 {
+        self.installed
+    }
+
+    fn incoming(&mut self) -> &mut IncomingImage {
+        self.incoming.as_mut().expect("a lagging replica fetches a snapshot")
+    }
+}
+
+/// The sender.
+impl Snapshots {
+    /// Whether the replica offers a snapshot of at least `number` executed instances.
+    pub fn offers(&self, number: u64) -> bool {
+        self.outgoing.as_ref().is_some_and(|outgoing| outgoing.number >= number)
+    }
+
+    /// Offers a snapshot of `number` executed instances, with these prefixes, in place of an older one.
+    pub fn offer(&mut self, number: u64, executed: Dependencies, parts: Vec<SnapshotContent>) {
+        let receivers = ReplicaSet::default();
+        self.outgoing = Some(Box::new(OutgoingImage { number, executed, parts, receivers }));
+    }
+
+    /// Returns the requested part of the offered snapshot, or its first part if the request is for
+    /// another one.
+    pub fn part_for(&mut self, to: ReplicaId, request: &FetchSnapshot) -> SnapshotPart {
+        let outgoing = self.outgoing.as_mut().expect("the replica offers a snapshot");
+        outgoing.receivers.insert(to);
+        let parts = u32::try_from(outgoing.parts.len()).expect("a snapshot has fewer parts");
+        let is_known = outgoing.number == request.number && request.part < parts;
+        let part = if is_known { request.part } else { 0 };
+        let content = outgoing.parts[part as usize].clone();
+        SnapshotPart { instance: request.instance, number: outgoing.number, part, parts, content }
+    }
+
+    /// Deletes the offered snapshot if its receivers have executed what it contains, or if its
+    /// prefixes are too old to retain what follows them.
+    pub fn release(&mut self, durable: &Durable, is_too_old: impl FnOnce(&Dependencies) -> bool) {
+        self.outgoing.take_if(|it| {
+            let has_executed =
+                |peer: ReplicaId| durable.executed_by[peer.index()].covers(&it.executed);
+            it.receivers.iter().all(has_executed) || is_too_old(&it.executed)
+        });
+    }
+
+    /// Returns the part of `prefixes` that the receivers of the offered snapshot do not need.
+    pub fn unneeded(&self, prefixes: &Dependencies) -> Dependencies {
+        self.outgoing.as_ref().map_or(*prefixes, |it| prefixes.intersection(&it.executed))
+    }
+}
+
+impl Snapshots {
+    pub fn store_in(&self, image: &mut RunningImage) {
+        image.incoming = self.incoming.as_deref().cloned();
+        image.outgoing = self.outgoing.as_deref().cloned();
+        image.installed_snapshots = self.installed;
+    }
+
+    pub fn restore(&mut self, image: &RunningImage) {
+        self.incoming = image.incoming.clone().map(Box::new);
+        self.outgoing = image.outgoing.clone().map(Box::new);
+        self.installed = image.installed_snapshots;
+    }
+}
+
+/// Whether a part continues the snapshot, or begins one that the replica can use.
+fn expects(incoming: &IncomingImage, from: ReplicaId, message: &SnapshotPart) -> bool {
+    let SnapshotPart { number, part, parts, .. } = *message;
+    let begun = incoming.received > 0;
+    if part > 0 {
+        return begun
+            && (from, number) == (incoming.from, incoming.number)
+            && (part, parts) == (incoming.received, incoming.parts);
+    }
+    // The sender may have replaced its snapshot by a newer one. An earlier request to another
+    // replica may be answered late.
+    number > incoming.number && (!begun || from == incoming.from)
+}

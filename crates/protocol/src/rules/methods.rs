@@ -1,0 +1,72 @@
+//! Each rule as a method, so that a handler reads `rules.counts_vote(voters, from)`. The fields of
+//! [`Rules`] say what the rules mean.
+
+use std::collections::BTreeMap;
+
+use crate::attributes::{Attributes, Dependencies};
+use crate::command::{Outcome, Payload};
+use crate::durable::Durable;
+use crate::event::Reason;
+use crate::id::{Ballot, InstanceId, ReplicaId};
+use crate::instance::{Instance, Proposal};
+use crate::keys::KeyAccess;
+use crate::message::{Commit, Conflict, MessageKind, RecoverReply, SnapshotContent};
+use crate::quorum::{PreAcceptTally, Quorums, ReplicaSet, Verdict};
+use crate::rules::recovery::{RecoveredValue, Recovery, Validation, WaitingRecoveries};
+use crate::rules::{KnownInstances, Rules};
+
+/// Defines methods that call the fields of the same names.
+macro_rules! methods {
+    ($($name:ident $(<$life:lifetime>)? ($($argument:ident: $kind:ty),*) $(-> $result:ty)?;)*) => {
+        impl Rules {
+            $(pub(crate) fn $name $(<$life>)? (&self, $($argument: $kind),*) $(-> $result)? {
+                (self.$name)($($argument),*)
+            })*
+        }
+    };
+}
+
+methods! {
+    attributes(known: &KnownInstances, accesses: &[KeyAccess], leader: ReplicaId) -> Attributes;
+    fence<'a>(durable: &'a Durable) -> &'a Dependencies;
+    covers_fences<'a>(durable: &'a Durable) -> &'a Dependencies;
+
+    fast_path(votes: &PreAcceptTally, quorums: Quorums, silent: ReplicaSet) -> Verdict;
+    slow_path(votes: &PreAcceptTally) -> Attributes;
+    has_single_acceptor(votes: &PreAcceptTally) -> bool;
+    proposes_again(decided: &Payload) -> bool;
+
+    owns_ballot(sender: ReplicaId, ballot: Ballot) -> bool;
+    next_ballot(own: ReplicaId, joined: Ballot) -> Ballot;
+    refuses(request: MessageKind, ballot: Ballot, known: &Instance) -> Option<Reason>;
+    counts_reply(reply: Ballot, attempt: Ballot) -> bool;
+    counts_vote(voters: &mut ReplicaSet, voter: ReplicaId) -> bool;
+
+    records_pre_accept(instance: &mut Instance, proposal: Proposal, attributes: Attributes);
+    records_vote(instance: &mut Instance, ballot: Ballot, payload: Payload, attributes: Attributes);
+    records_promise(instance: &mut Instance, ballot: Ballot);
+    records_proposal(instance: &mut Instance, proposal: Proposal);
+
+    recovers(leader: ReplicaId, replies: &BTreeMap<ReplicaId, RecoverReply>, quorums: Quorums)
+        -> Recovery;
+    recovers_single_acceptor(replies: &BTreeMap<ReplicaId, RecoverReply>) -> Option<RecoveredValue>;
+    adds_late_conflict(conflict: &Conflict) -> bool;
+    validates(validation: &Validation, quorums: Quorums) -> Option<RecoveredValue>;
+    ends_wait(validation: &Validation, others: &WaitingRecoveries, quorums: Quorums)
+        -> Option<RecoveredValue>;
+
+    execution_order(own: ReplicaId, durable: &Durable, id: InstanceId) -> Attributes;
+    settles_request(first: &Outcome) -> bool;
+
+    decision(id: InstanceId, known: &Instance) -> Option<Commit>;
+    truncates(one: &Dependencies, other: &Dependencies) -> Dependencies;
+    forgets_keys(one: &Dependencies, other: &Dependencies) -> Dependencies;
+    extends_fence(fence: &mut Dependencies, forgotten: &Dependencies);
+    ends_fence(is_truncated_by_all: bool) -> bool;
+    takes_over(content: SnapshotContent) -> SnapshotContent;
+    may_hide_conflict(installed: &Dependencies, known: &Instance) -> bool;
+
+    survives(own: ReplicaId, durable: Durable) -> Durable;
+    keeps_store(durable: &Durable) -> bool;
+    keeps_outcomes(durable: &Durable) -> bool;
+}
