@@ -1,12 +1,14 @@
 //! Decides when a client sends its next operation.
 
 use std::collections::VecDeque;
+use std::fmt;
+use std::pin::Pin;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use async_io::Timer;
 use futures::FutureExt;
-use tokio::time::Instant;
+use futures::future::{BoxFuture, MaybeDone, maybe_done};
+use tokio::time::{Instant, sleep_until};
 
 /// The pace of the clients.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -36,11 +38,33 @@ pub(super) struct RequestSchedule {
 
 /// A precise timer. The timers of the runtime fire at whole milliseconds, which would distort the
 /// latencies.
-#[derive(Debug)]
 struct Alarm {
     at: Instant,
-    timer: Timer,
+    timer: MaybeDone<BoxFuture<'static, ()>>,
 }
+
+impl Alarm {
+    fn new(at: Instant) -> Self {
+        let timer = async move {
+            if at > Instant::now() + PRECISE_WAIT {
+                sleep_until(at - PRECISE_WAIT).await;
+            }
+            let rest = move || std::thread::sleep(at.saturating_duration_since(Instant::now()));
+            // This fails only when the runtime ends.
+            tokio::task::spawn_blocking(rest).await.ok();
+        };
+        Self { at, timer: maybe_done(timer.boxed()) }
+    }
+}
+
+impl fmt::Debug for Alarm {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Alarm").field("at", &self.at).finish_non_exhaustive()
+    }
+}
+
+/// The last part of a wait, for which a thread sleeps.
+const PRECISE_WAIT: Duration = Duration::from_millis(3);
 
 impl RequestSchedule {
     /// Creates the schedule of a client with this pace, from `start` on.
@@ -94,12 +118,9 @@ impl RequestSchedule {
         };
         let Some(due) = due else { return Poll::Pending };
         let at = self.start + due;
-        let alarm = self.alarm.get_or_insert_with(|| Alarm { at, timer: Timer::at(at.into_std()) });
-        if alarm.at != at {
-            alarm.at = at;
-            alarm.timer.set_at(at.into_std());
-        }
-        alarm.timer.poll_unpin(context).map(drop)
+        self.alarm.take_if(|alarm| alarm.at != at);
+        let alarm = self.alarm.get_or_insert_with(|| Alarm::new(at));
+        Pin::new(&mut alarm.timer).poll(context)
     }
 }
 

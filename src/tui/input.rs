@@ -8,12 +8,12 @@ pub mod parser;
 use std::collections::VecDeque;
 use std::future::pending;
 use std::io;
-use std::io::Stdin;
+use std::os::fd::AsFd;
 
-use async_io::Async;
 use ratatui::crossterm::event::Event;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::io::{Errno, retry_on_intr};
+use tokio::net::unix::pipe::Receiver;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::time::{Instant, sleep_until};
 
@@ -23,7 +23,8 @@ use crate::tui::terminal;
 /// The stream of inputs from the terminal.
 #[derive(Debug)]
 pub struct Inputs {
-    terminal: Async<Stdin>,
+    /// Tokio reports when the terminal is readable, as for a pipe. Only [`read`] reads it.
+    terminal: Receiver,
     resized: Signal,
     parser: Parser,
     ready: VecDeque<TerminalInput>,
@@ -35,7 +36,7 @@ impl Inputs {
     /// Starts to receive input. Call it within a tokio runtime.
     pub fn new() -> io::Result<Self> {
         Ok(Self {
-            terminal: Async::new_nonblocking(io::stdin())?,
+            terminal: Receiver::from_owned_fd_unchecked(io::stdin().as_fd().try_clone_to_owned()?)?,
             resized: signal(SignalKind::window_change())?,
             parser: Parser::default(),
             ready: VecDeque::new(),
@@ -63,7 +64,10 @@ impl Inputs {
                 biased;
                 readable = self.terminal.readable() => {
                     readable?;
-                    let Some(bytes) = read(self.terminal.get_ref())? else { continue };
+                    let bytes = match self.terminal.try_io(|| read(&self.terminal)) {
+                        Err(error) if error.kind() == io::ErrorKind::WouldBlock => continue,
+                        bytes => bytes?,
+                    };
                     if bytes.is_empty() {
                         return Ok(None);
                     }
@@ -89,21 +93,20 @@ impl Inputs {
     }
 }
 
-/// Reads the available bytes without blocking. Returns `None` if no byte is available, and an empty
-/// vector if the terminal has closed. Polls first instead of using non-blocking mode, because that
-/// mode would also affect the other processes that use the terminal.
-fn read(terminal: &Stdin) -> io::Result<Option<Vec<u8>>> {
+/// Reads the available bytes without blocking. Returns `WouldBlock` if no byte is available, and an
+/// empty vector if the terminal has closed. Polls first instead of using non-blocking mode, because
+/// that mode would also affect the other processes that use the terminal.
+fn read(terminal: &Receiver) -> io::Result<Vec<u8>> {
     let mut descriptors = [PollFd::new(terminal, PollFlags::IN)];
     let zero = Timespec { tv_sec: 0, tv_nsec: 0 };
     if retry_on_intr(|| poll(&mut descriptors, Some(&zero)))? == 0 {
-        return Ok(None);
+        return Err(io::ErrorKind::WouldBlock.into());
     }
     let mut bytes = [0; READ_AT_ONCE];
     match retry_on_intr(|| rustix::io::read(terminal, &mut bytes)) {
-        Ok(count) => Ok(Some(bytes[..count].to_vec())),
-        Err(Errno::AGAIN) => Ok(None),
+        Ok(count) => Ok(bytes[..count].to_vec()),
         // The terminal has hung up.
-        Err(Errno::IO) => Ok(Some(Vec::new())),
+        Err(Errno::IO) => Ok(Vec::new()),
         Err(error) => Err(error.into()),
     }
 }
