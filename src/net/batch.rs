@@ -74,15 +74,6 @@ pub fn append(commands: &[Command], bytes: &mut Vec<u8>) {
     }
 }
 
-/// Decodes a batch of one short command of an anonymous client. Returns `None` for other bytes.
-#[inline]
-pub fn read_single(bytes: &[u8]) -> Option<wire::Command> {
-    let (key, rest) = bytes.split_first()?;
-    let is_single = u32::from(*key) == operation::delimited(COMMANDS)
-        && operation::read_delimited(rest)?.len() + 1 == rest.len();
-    if is_single { Some(read_short(rest)?.0) } else { None }
-}
-
 impl Message for Batch {
     fn encode_raw(&self, buffer: &mut impl BufMut) {
         match self {

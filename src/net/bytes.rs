@@ -50,11 +50,8 @@ impl StreamEncoder {
 
     #[inline]
     fn append(&mut self, envelope: &Envelope, bytes: &mut Vec<u8>) {
-        if self.codec.write_short(envelope, &mut self.dictionary, bytes).is_none() {
-            let message = self.codec.write(envelope.clone(), &mut self.dictionary);
-            bytes.reserve(message.encoded_len());
-            message.encode_raw(bytes);
-        }
+        let message = self.codec.write(envelope.clone(), &mut self.dictionary);
+        message.encode(bytes).expect("a vector grows");
     }
 }
 
@@ -77,9 +74,6 @@ impl StreamDecoder {
     /// Decodes the next message.
     #[inline]
     pub fn decode(&mut self, bytes: &[u8]) -> Result<Envelope, DecodeError> {
-        if let Some(envelope) = self.codec.read_short(bytes, &mut self.dictionary) {
-            return Ok(envelope);
-        }
         Ok(self.codec.read(wire::Envelope::decode(bytes)?, &mut self.dictionary)?)
     }
 }

@@ -2,7 +2,6 @@
 //! message that a replica of this cluster could have sent, or an error that explains the problem.
 
 mod recovery;
-mod short;
 pub(super) mod snapshot;
 pub(super) mod stream_dictionary;
 #[cfg(test)]

@@ -119,7 +119,7 @@ impl DictionaryEncoder {
 
     /// Returns how many batches have followed these commands. Otherwise adds them to the dictionary,
     /// and the caller must send them in full.
-    pub(super) fn refer(
+    fn refer(
         &mut self,
         instance: InstanceId,
         commands: &Arc<[Command]>,
@@ -187,11 +187,7 @@ impl DictionaryDecoder {
     }
 
     /// Returns the batch that `since` other batches have followed, if it belongs to `instance`.
-    pub(super) fn earlier(
-        &self,
-        instance: InstanceId,
-        since: u32,
-    ) -> Result<Payload, InvalidMessage> {
+    fn earlier(&self, instance: InstanceId, since: u32) -> Result<Payload, InvalidMessage> {
         match self.dictionary.batches.iter().nth_back(since as usize) {
             Some((of, batch, _)) if *of == instance => Ok(match batch {
                 ReceivedBatch::Shared(commands) => Payload::Commands(Arc::clone(commands)),
@@ -202,7 +198,7 @@ impl DictionaryDecoder {
     }
 
     /// Adds a payload that a message has contained in full.
-    pub(super) fn remember(&mut self, instance: InstanceId, payload: &Payload) {
+    fn remember(&mut self, instance: InstanceId, payload: &Payload) {
         let Payload::Commands(commands) = payload else { return };
         let kept = match &**commands {
             [command] if command.operation.size() <= COPIED_MAX => {

@@ -5,7 +5,6 @@ use proptest::prelude::*;
 use prost::Message as _;
 
 use super::*;
-use crate::net::bytes::StreamEncoder;
 use epaxos_protocol::instance::{Phase, Proposal};
 use epaxos_protocol::message::{
     Conflict, FetchSnapshot, Nack, Recover, RecoverReply, SnapshotContent, SnapshotPart,
@@ -209,73 +208,8 @@ proptest! {
     }
 }
 
-/// Returns a message for [`short`]: a fast or slow path with one command of an anonymous client.
-fn short_envelope() -> impl Strategy<Value = Envelope> {
-    let number = prop_oneof![0..2_u64, 0..1_u64 << 63];
-    (envelope(), operation(), number).prop_filter_map(
-        "a recovery",
-        |(mut it, operation, number)| {
-            it.id.number = number;
-            let request = RequestId::anonymous(WRITER.me, number);
-            let is_empty = matches!(&operation, Operation::Put(_, value) if value.is_empty());
-            match &mut it.message {
-                Message::PreAccept(PreAccept { payload, .. })
-                | Message::Accept(Accept { payload, .. })
-                | Message::Commit(Commit { payload, .. })
-                    if !is_empty =>
-                {
-                    *payload = Payload::one(Command { request, operation });
-                }
-                Message::PreAcceptReply(_) | Message::AcceptReply(_) => {}
-                _ => return None,
-            }
-            Some(it)
-        },
-    )
-}
-
-proptest! {
-    #[test]
-    fn the_shortcut_writes_the_same_bytes_as_the_generated_types(
-        envelope in prop_oneof![envelope(), short_envelope()],
-    ) {
-        let mut stream = StreamEncoder::new(WRITER);
-        let mut dictionary = DictionaryEncoder::default();
-        // The second message may refer to the first.
-        for _ in 0..2 {
-            let expected = WRITER.write(envelope.clone(), &mut dictionary).encode_to_vec();
-            prop_assert_eq!(stream.encode(&envelope), expected);
-        }
-    }
-
-    #[test]
-    fn the_shortcut_covers_short_messages(envelope in short_envelope()) {
-        let (mut sent, mut received) = Default::default();
-        for _ in 0..2 {
-            let mut bytes = Vec::new();
-            prop_assert!(WRITER.write_short(&envelope, &mut sent, &mut bytes).is_some());
-            prop_assert_eq!(READER.read_short(&bytes, &mut received), Some(envelope.clone()));
-        }
-    }
-
-    #[test]
-    fn the_shortcut_accepts_only_what_the_generated_types_accept(
-        envelope in short_envelope(),
-        bit in 0..8_u8,
-    ) {
-        let bytes = encode(envelope).encode_to_vec();
-        for place in 0..bytes.len() {
-            let mut damaged = bytes.clone();
-            damaged[place] ^= 1_u8 << bit;
-            check(&damaged)?;
-            check(&bytes[..place])?;
-            check(&[&bytes[..], &bytes[place..]].concat())?;
-        }
-    }
-}
-
 #[test]
-fn the_shortcut_has_the_limits_of_the_generated_types() {
+fn attributes_are_valid_up_to_their_limits() {
     let instance = InstanceId::new(READER.me, 7);
     let other = |slot| InstanceId::new(WRITER.me, slot);
     for (seq, dependency, is_valid) in [
@@ -288,15 +222,11 @@ fn the_shortcut_has_the_limits_of_the_generated_types() {
         let reply = PreAcceptReply { instance, ballot: Ballot::initial(READER.me), attributes };
         let id = MessageId { sender: WRITER.me, number: 0, copy: 0 };
         let wire = encode(Envelope { id, to: READER.me, message: Message::PreAcceptReply(reply) });
-        let short = READER.read_short(&wire.encode_to_vec(), &mut DictionaryDecoder::default());
-        assert_eq!([short.is_some(), decode(wire).is_ok()], [is_valid; 2], "{attributes}");
+        assert_eq!(decode(wire).is_ok(), is_valid, "{attributes}");
     }
 }
 
 fn check(bytes: &[u8]) -> Result<(), TestCaseError> {
-    if let Some(short) = READER.read_short(bytes, &mut DictionaryDecoder::default()) {
-        prop_assert_eq!(wire::Envelope::decode(bytes).map(decode), Ok(Ok(short)));
-    }
     let Ok(wire) = wire::Envelope::decode(bytes) else { return Ok(()) };
     match decode(wire) {
         Ok(envelope) => {
