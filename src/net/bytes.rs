@@ -4,7 +4,7 @@ use prost::Message as _;
 
 use crate::net::convert::stream_dictionary::{DictionaryDecoder, DictionaryEncoder};
 use crate::net::convert::{InvalidMessage, MessageCodec};
-use crate::net::{framing, wire};
+use crate::net::wire;
 use epaxos_protocol::message::Envelope;
 
 /// Why bytes cannot be decoded to a message.
@@ -38,25 +38,14 @@ impl StreamEncoder {
 
     /// Encodes the next message, without the five-byte prefix of gRPC.
     pub fn encode(&mut self, envelope: &Envelope) -> Vec<u8> {
-        let mut bytes = Vec::with_capacity(USUAL_MESSAGE);
-        self.append(envelope, &mut bytes);
-        bytes
+        self.write(envelope.clone()).encode_to_vec()
     }
 
-    /// Appends the next message with its prefix: a flag for compression, and the length.
-    pub(super) fn append_with_prefix(&mut self, envelope: &Envelope, bytes: &mut Vec<u8>) {
-        framing::append(bytes, |bytes| self.append(envelope, bytes));
-    }
-
-    #[inline]
-    fn append(&mut self, envelope: &Envelope, bytes: &mut Vec<u8>) {
-        let message = self.codec.write(envelope.clone(), &mut self.dictionary);
-        message.encode(bytes).expect("a vector grows");
+    /// Converts the next message.
+    pub(super) fn write(&mut self, envelope: Envelope) -> wire::Envelope {
+        self.codec.write(envelope, &mut self.dictionary)
     }
 }
-
-/// Room for most messages without a batch, in bytes.
-pub(super) const USUAL_MESSAGE: usize = 128;
 
 /// The receiving end of a stream. It decodes messages from bytes.
 #[derive(Debug)]

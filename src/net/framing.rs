@@ -1,8 +1,10 @@
 //! The messages within the body of a gRPC call. Each one consists of a flag for compression, a length
 //! of four bytes, and that many bytes ("gRPC over HTTP2", `Length-Prefixed-Message`).
 //!
-//! tonic copies a body into a buffer, and returns one message per poll. That costs as much as
-//! decoding a short message. A replica therefore reads its two busy streams where they arrive.
+//! A replica splits the bodies of `ProposeStream` and `Dispatch` itself, to limit its memory. A stream
+//! of tonic keeps a buffer as large as its largest message until the call ends, and no budget covers
+//! that buffer: each open call of a client could hold 16 MiB. The splitter keeps nothing of a message
+//! that is complete.
 
 use std::sync::{Arc, Mutex};
 
@@ -13,20 +15,10 @@ use tonic::codegen::http;
 use crate::net::limits::MESSAGE_MAX;
 
 /// The length of the flag and the length, in bytes.
-pub const HEADER: usize = 5;
+const HEADER: usize = 5;
 
 fn length([_, len @ ..]: [u8; HEADER]) -> usize {
     u32::from_be_bytes(len) as usize
-}
-
-/// Appends the message that `write` produces, with its header.
-#[inline]
-pub fn append(bytes: &mut Vec<u8>, write: impl FnOnce(&mut Vec<u8>)) {
-    bytes.extend_from_slice(&[0; HEADER]);
-    let start = bytes.len();
-    write(bytes);
-    let len = u32::try_from(bytes.len() - start).expect("messages have a size limit");
-    bytes[start - size_of::<u32>()..start].copy_from_slice(&len.to_be_bytes());
 }
 
 /// An extension that carries the body of a request past tonic, which receives an empty one.
@@ -251,7 +243,8 @@ pub(super) mod tests {
         ) {
             let mut body = Vec::new();
             for message in &messages {
-                append(&mut body, |bytes| bytes.extend(message));
+                body.extend([0, 0, 0, 0, u8::try_from(message.len()).unwrap()]);
+                body.extend(message);
             }
             prop_assert_eq!(split(&body, size), (messages, Ok(())));
             if let Some(byte) = body.get_mut(at) {

@@ -20,17 +20,14 @@ use std::sync::atomic::{AtomicBool, AtomicU8, Ordering};
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
+use futures::Stream;
 use futures::task::AtomicWaker;
-use http_body::Frame;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
-use tonic::body::Body;
-use tonic::codegen::{Bytes, http};
 use tonic::{Code, Request, Status, Streaming};
-use tower::ServiceExt;
 use tracing::{debug, info, warn};
 
-use crate::net::bytes::{StreamEncoder, USUAL_MESSAGE};
+use crate::net::bytes::StreamEncoder;
 use crate::net::convert::MessageCodec;
 use crate::net::convert::stream_dictionary::DictionaryEncoder;
 use crate::net::encode_cache::EncodeCache;
@@ -171,11 +168,10 @@ pub struct LinkWriter {
     cache: EncodeCache,
 }
 
-/// The body of a call of `Dispatch`. The transport takes messages from the queue when it has room.
-/// tonic's own body would move each message three times before it is encoded.
+/// The messages of a call of `Dispatch`. The transport takes them from the queue when it has room.
 struct Outgoing {
     queue: Arc<LinkQueue>,
-    /// A reusable buffer for the messages that leave the queue.
+    /// The next messages from the queue, the last one first.
     taken: QueuedMessages,
     encoder: StreamEncoder,
     state: Arc<StreamState>,
@@ -213,14 +209,10 @@ impl StreamState {
     }
 }
 
-impl http_body::Body for Outgoing {
-    type Data = Bytes;
-    type Error = Status;
+impl Stream for Outgoing {
+    type Item = wire::Envelope;
 
-    fn poll_frame(
-        mut self: Pin<&mut Self>,
-        context: &mut Context<'_>,
-    ) -> Poll<Option<Result<Frame<Bytes>, Status>>> {
+    fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
         if self.state.get() == HANDSHAKE {
             self.state.waker.register(context.waker());
         }
@@ -230,19 +222,11 @@ impl http_body::Body for Outgoing {
             _ => {}
         }
         let Self { queue, taken, encoder, .. } = &mut *self;
-        ready!(queue.poll_take(context, taken));
-        let mut bytes = Vec::new();
-        while !taken.is_empty() {
-            bytes.reserve(taken.len() * USUAL_MESSAGE);
-            for envelope in &*taken {
-                encoder.append_with_prefix(envelope, &mut bytes);
-            }
-            taken.clear();
-            if bytes.len() >= FRAME_BYTES || queue.poll_take(context, taken).is_pending() {
-                break;
-            }
+        if taken.is_empty() {
+            ready!(queue.poll_take(context, taken));
+            taken.reverse();
         }
-        Poll::Ready((!bytes.is_empty()).then(|| Ok(Frame::data(bytes.into()))))
+        Poll::Ready(taken.pop().map(|envelope| encoder.write(envelope)))
     }
 }
 
@@ -334,17 +318,14 @@ impl LinkWriter {
         let channel =
             self.dialer.connect().await.map_err(|error| OpenError::Other(root_cause(&error)))?;
         let dictionary = DictionaryEncoder::new(self.cache.clone(), self.always_full);
-        let mut body = Body::new(Outgoing {
+        let mut request = Request::new(Outgoing {
             queue: self.queued.0.clone(),
             taken: QueuedMessages::new(),
             encoder: StreamEncoder::with_dictionary(self.codec, dictionary),
             state: state.clone(),
         });
-        let with_body = |call: http::Request<Body>| call.map(|_| std::mem::take(&mut body));
-        let mut client = ReplicaClient::new(channel.map_request(with_body));
-        let mut request = Request::new(futures::stream::empty());
         *request.metadata_mut() = self.handshake.introduce(self.to).await;
-        let answer = client.dispatch(request).await.map_err(|status| {
+        let answer = ReplicaClient::new(channel).dispatch(request).await.map_err(|status| {
             self.handshake.ended(self.to, &status);
             match status.code() {
                 Code::FailedPrecondition => OpenError::Rejected(reason(&status)),
@@ -383,9 +364,6 @@ pub(super) fn reason(status: &Status) -> String {
     let given = cause.split_once("(b\"").and_then(|(_, rest)| rest.strip_suffix("\")"));
     given.map_or_else(|| cause.clone(), str::to_owned)
 }
-
-/// The size at which a link passes its encoded messages to the transport, even if more are queued.
-const FRAME_BYTES: usize = 32 << 10;
 
 /// Maximum number of different reasons that the log gives for one interruption of a link.
 const REASONS_MAX: usize = 8;

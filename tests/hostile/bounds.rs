@@ -18,7 +18,7 @@ use super::test_cluster::{Raw, TIMEOUT, TestCluster, call, peak, resident};
 use super::{DISPATCH, METHODS};
 
 use crate::support::wire::kv_client::KvClient;
-use crate::support::wire::{GetRequest, PutRequest};
+use crate::support::wire::{GetRequest, ProposeRequest, PutRequest};
 
 const PUT: &str = METHODS[0];
 const GET: &str = METHODS[1];
@@ -165,6 +165,27 @@ async fn unread_answers_use_little_memory() {
     drop(calls);
     cluster.check().await;
     assert_eq!(cluster.usage().connections_stalled, 0, "other connections do not stall");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_open_stream_keeps_no_memory_for_a_past_message() {
+    let mut cluster = TestCluster::start(None).await;
+    let channel = cluster.channel(0).await;
+    let request = ProposeRequest { operation: super::put("k", 1), ..ProposeRequest::default() };
+    // An unknown field of 8 MiB follows the request.
+    let padding = [vec![15 << 3 | 2, 0x80, 0x80, 0x80, 4], vec![7; 8 << 20]].concat();
+    let message = [request.encode_to_vec(), padding].concat();
+    let before = resident();
+    let mut streams = Vec::new();
+    for _ in 0..50 {
+        let first = vec![message.clone()];
+        let mut answers = open(&channel, &cluster.hello(1), STREAM, first).await.unwrap();
+        answers.message().await.unwrap().expect("the request has an answer");
+        streams.push(answers);
+    }
+    let growth = resident() - before;
+    assert!(growth < 200, "{growth} MiB more after 400 MiB of answered requests");
+    cluster.check().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
