@@ -2,9 +2,7 @@
 //!
 //! Commands are most of the traffic between replicas. The type that prost generates for `Batch`
 //! would copy every command for each receiver, and would compute the length of the commands once
-//! for each enclosing message. This module writes the same bytes directly from the commands, and
-//! for larger batches only once for all receivers
-//! ([`EncodeCache`](crate::net::encode_cache::EncodeCache)).
+//! for each enclosing message. This module writes the same bytes directly from the commands.
 
 use prost::bytes::{Buf, BufMut, Bytes};
 use prost::encoding::{

@@ -30,7 +30,6 @@ use tracing::{debug, info, warn};
 use crate::net::bytes::StreamEncoder;
 use crate::net::convert::MessageCodec;
 use crate::net::convert::stream_dictionary::DictionaryEncoder;
-use crate::net::encode_cache::EncodeCache;
 use crate::net::handshake::Handshake;
 use crate::net::link::queue::{CHUNK, LinkQueue, QueueEnd, QueuedMessages};
 use crate::net::liveness::{Dialer, Distance};
@@ -96,7 +95,6 @@ impl PeerLink {
             losses: losses.clone(),
             is_open: is_open.clone(),
         };
-        let (always_full, cache) = (false, EncodeCache::default());
         let writer = LinkWriter {
             codec,
             to,
@@ -105,8 +103,7 @@ impl PeerLink {
             queued,
             losses,
             is_open,
-            always_full,
-            cache,
+            always_full: false,
         };
         Some((link, writer))
     }
@@ -165,7 +162,6 @@ pub struct LinkWriter {
     is_open: Arc<AtomicBool>,
     /// Whether messages always contain their commands, and never refer to earlier ones.
     always_full: bool,
-    cache: EncodeCache,
 }
 
 /// The messages of a call of `Dispatch`. The transport takes them from the queue when it has room.
@@ -244,10 +240,10 @@ impl LinkWriter {
         Self { dialer: self.dialer.with_tls(credentials, Some(self.to)), ..self }
     }
 
-    /// Shares a cache and a task with the links to the other peers.
+    /// Shares a task with the links to the other peers.
     #[must_use]
-    pub fn sharing(self, cache: EncodeCache, group: TaskGroup) -> Self {
-        Self { cache, dialer: self.dialer.in_group(group), ..self }
+    pub(crate) fn in_group(self, group: TaskGroup) -> Self {
+        Self { dialer: self.dialer.in_group(group), ..self }
     }
 
     /// Writes messages until `cancel`, and reconnects when necessary.
@@ -317,7 +313,7 @@ impl LinkWriter {
     ) -> Result<Streaming<wire::DispatchResponse>, OpenError> {
         let channel =
             self.dialer.connect().await.map_err(|error| OpenError::Other(root_cause(&error)))?;
-        let dictionary = DictionaryEncoder::new(self.cache.clone(), self.always_full);
+        let dictionary = DictionaryEncoder::new(self.always_full);
         let mut request = Request::new(Outgoing {
             queue: self.queued.0.clone(),
             taken: QueuedMessages::new(),

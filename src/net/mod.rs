@@ -16,7 +16,6 @@ mod codec;
 pub mod convert;
 mod deadline;
 pub mod echo;
-pub mod encode_cache;
 mod framing;
 pub mod handshake;
 pub mod health;
@@ -28,11 +27,14 @@ pub mod listen;
 pub mod liveness;
 pub mod monitor;
 mod operation;
+mod retired;
 pub mod server;
 pub mod stored;
 pub mod task_group;
 mod throttle;
 pub mod tls;
+
+pub use self::retired::encode_cache;
 
 /// The code that `build.rs` generates from `proto/`.
 mod wire {

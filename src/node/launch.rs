@@ -11,7 +11,6 @@ use tracing::{error, info};
 
 use crate::net::bounds::Limits;
 use crate::net::convert::MessageCodec;
-use crate::net::encode_cache::EncodeCache;
 use crate::net::handshake::admission::{
     PeerAdmission, PeerRecorder, RejectionReporter, StoredPast,
 };
@@ -222,7 +221,7 @@ impl ClusterContext {
         replica: &ReplicaHandle,
         codec: MessageCodec,
     ) -> Result<Vec<Option<PeerLink>>, StartError> {
-        let (cache, group) = (EncodeCache::default(), TaskGroup::start());
+        let group = TaskGroup::start();
         let link = |(index, endpoint): (usize, &String)| {
             let to = ReplicaId::from_index(index);
             if to == replica.id {
@@ -233,8 +232,7 @@ impl ClusterContext {
             let (link, writer) = PeerLink::new(codec, to, at, handshake, losses)
                 .ok_or_else(|| StartError::Endpoint { endpoint: endpoint.clone() })?;
             let Tasks { tracker, cancel } = &self.tasks;
-            let writer =
-                writer.sharing(cache.clone(), group.clone()).with_tls(self.credentials.as_ref());
+            let writer = writer.in_group(group.clone()).with_tls(self.credentials.as_ref());
             tracker.spawn(writer.run(cancel.clone()));
             Ok(Some(link))
         };

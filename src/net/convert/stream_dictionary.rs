@@ -13,7 +13,6 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use crate::net::encode_cache::EncodeCache;
 use crate::net::invalid_message::InvalidMessage;
 use crate::net::wire;
 use crate::net::wire::payload::Kind;
@@ -82,16 +81,13 @@ pub(in crate::net) struct DictionaryEncoder {
     count: u64,
     /// Whether the stream always sends commands in full.
     always_full: bool,
-    /// Encoded batches, shared with the streams to other peers.
-    cache: EncodeCache,
 }
 
 impl DictionaryEncoder {
-    /// Returns the dictionary of a new stream, which shares `cache` with the streams to other
-    /// peers. With `always_full` the stream never refers to earlier commands, for peers that may
-    /// not support it.
-    pub(in crate::net) fn new(cache: EncodeCache, always_full: bool) -> Self {
-        Self { always_full, cache, ..Self::default() }
+    /// Returns the dictionary of a new stream. With `always_full` the stream never refers to earlier
+    /// commands, for peers that may not support it.
+    pub(in crate::net) fn new(always_full: bool) -> Self {
+        Self { always_full, ..Self::default() }
     }
 
     /// Encodes the payload of a proposal. Refers to the earlier message if the stream has sent it.
@@ -113,7 +109,7 @@ impl DictionaryEncoder {
         let Payload::Commands(commands) = payload else { return payload.into() };
         match self.refer(instance, commands, is_decided) {
             Some(since) => wire::Payload { kind: Some(Kind::Earlier(since)) },
-            None => self.cache.payload(commands),
+            None => payload.into(),
         }
     }
 
@@ -281,7 +277,7 @@ mod tests {
 
     #[test]
     fn a_stream_without_references_always_sends_commands_in_full() {
-        let mut dictionary = DictionaryEncoder::new(EncodeCache::default(), true);
+        let mut dictionary = DictionaryEncoder::new(true);
         let payload = Payload::Commands(commands(0, 1));
         for _ in 0..2 {
             let written = dictionary.payload(InstanceId::new(WRITER.me, 0), &payload);
