@@ -6,6 +6,8 @@ use std::path::PathBuf;
 use std::process::Command;
 
 use protox::prost::Message;
+use protox::prost_reflect::prost_types::FileDescriptorSet;
+use protox::prost_reflect::prost_types::field_descriptor_proto::Type;
 
 fn main() -> Result<(), Box<dyn Error>> {
     println!("cargo:rerun-if-changed=proto");
@@ -23,11 +25,10 @@ fn main() -> Result<(), Box<dyn Error>> {
         .emit_rerun_if_changed(false)
         .out_dir(own)
         .codec_path("crate::net::codec::PieceCodec")
-        // These types have their own encoding; see there.
-        .extern_path(".epaxos.v1.Operation", "crate::net::operation::WireOperation")
-        .extern_path(".epaxos.v1.Batch", "crate::net::batch::Batch")
-        .extern_path(".epaxos.v1.ProposeBatchRequest", "crate::net::batch::Proposals")
-        .compile_fds(files)?;
+        .bytes(".epaxos.v1.Payload")
+        .bytes(".epaxos.v1.Put")
+        .extern_path(".epaxos.v1.ProposeBatchRequest", "crate::net::limited_list::Proposals")
+        .compile_fds(with_encoded_batches(files))?;
     let storage = out.join("storage");
     fs::create_dir_all(&storage)?;
     tonic_prost_build::configure()
@@ -36,6 +37,18 @@ fn main() -> Result<(), Box<dyn Error>> {
         .bytes(".epaxos.storage.v1.Payload")
         .compile_fds(protox::compile(["epaxos/storage/v1/storage.proto"], ["proto"])?)?;
     Ok(())
+}
+
+/// Turns the fields of the type `Batch` into bytes, which look the same on the wire. A replica encodes
+/// and decodes a batch separately, like a stored one.
+fn with_encoded_batches(mut files: FileDescriptorSet) -> FileDescriptorSet {
+    let messages = files.file.iter_mut().flat_map(|file| &mut file.message_type);
+    for field in messages.flat_map(|message| &mut message.field) {
+        if field.type_name.take_if(|name| name == ".epaxos.v1.Batch").is_some() {
+            field.set_type(Type::Bytes);
+        }
+    }
+    files
 }
 
 /// Returns the version of the package, with the commit if the sources are a repository.

@@ -56,7 +56,7 @@ pub fn check(metadata: &MetadataMap, proposals: &[wire::ProposeRequest]) -> Resu
     };
     let is_get = |request: &&wire::ProposeRequest| {
         let kind = request.operation.as_ref().and_then(|operation| operation.kind.as_ref());
-        kind.is_some_and(|operation| !operation.is_write())
+        matches!(kind, Some(wire::operation::Kind::Get(_)))
     };
     let gets = proposals.iter().filter(is_get).count();
     let own: usize = proposals.iter().map(|request| FRAME + request.identity.len()).sum();

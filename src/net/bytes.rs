@@ -63,7 +63,10 @@ impl StreamDecoder {
     /// Decodes the next message.
     #[inline]
     pub fn decode(&mut self, bytes: &[u8]) -> Result<Envelope, DecodeError> {
-        Ok(self.codec.read(wire::Envelope::decode(bytes)?, &mut self.dictionary)?)
+        match self.codec.read(wire::Envelope::decode(bytes)?, &mut self.dictionary) {
+            Err(InvalidMessage::MalformedBatch(error)) => Err(error.into()),
+            read => Ok(read?),
+        }
     }
 }
 

@@ -9,12 +9,11 @@ use tonic::transport::Channel;
 use tonic::{Code, ConnectError, Response, Status};
 
 use crate::net::answer_size;
-use crate::net::batch::Proposals;
 use crate::net::batching::Batching;
+use crate::net::limited_list::LimitedList;
 use crate::net::limits::{BATCH_MAX, IDENTITY_MAX, VALUE_MAX};
 use crate::net::link::reason;
 use crate::net::liveness::{Dialer, Distance};
-use crate::net::operation::WireOperation;
 use crate::net::tls::TrustError;
 use crate::net::wire;
 use crate::net::wire::replica_client::ReplicaClient;
@@ -92,7 +91,7 @@ impl Connection {
     pub async fn propose_batch(&self, commands: &[Command]) -> Result<Vec<Outcome>, CallError> {
         let propose = |mut stub: ReplicaClient<Channel>| async move {
             let proposals = commands.iter().map(write).collect();
-            let mut request = self.batching.request(Proposals { proposals });
+            let mut request = self.batching.request(LimitedList(proposals));
             request.metadata_mut().insert(answer_size::KEY, MetadataValue::from(ANSWER_MAX));
             stub.propose_batch(request).await
         };
@@ -143,7 +142,7 @@ impl Connection {
         let requests = operations.map(|(number, operation)| wire::ProposeRequest {
             identity: String::new(),
             number: Some(number),
-            operation: Some(WireOperation { kind: Some(operation) }),
+            operation: Some((&operation).into()),
         });
         let answers = self.stub.clone().propose_stream(requests).await?.into_inner();
         let answers = answers.map(|answer| {

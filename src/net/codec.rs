@@ -9,7 +9,8 @@ use std::marker::PhantomData;
 use prost::Message;
 use prost::bytes::Buf;
 use tonic::Status;
-use tonic::codec::{BufferSettings, Codec, DecodeBuf, Decoder, EncodeBuf, Encoder};
+use tonic::codec::{BufferSettings, Codec, DecodeBuf, Decoder};
+use tonic_prost::ProstEncoder;
 
 /// A codec that encodes `W` and decodes `R`.
 #[derive(Clone, Debug)]
@@ -28,29 +29,15 @@ where
 {
     type Encode = W;
     type Decode = R;
-    type Encoder = PieceEncoder<W>;
+    type Encoder = ProstEncoder<W>;
     type Decoder = PieceDecoder<R>;
 
     fn encoder(&mut self) -> Self::Encoder {
-        PieceEncoder(PhantomData)
+        ProstEncoder::default()
     }
 
     fn decoder(&mut self) -> Self::Decoder {
         PieceDecoder(PhantomData)
-    }
-}
-
-/// An encoder of `W`.
-#[derive(Clone, Debug)]
-pub struct PieceEncoder<W>(PhantomData<W>);
-
-impl<W: Message> Encoder for PieceEncoder<W> {
-    type Item = W;
-    type Error = Status;
-
-    fn encode(&mut self, item: W, buffer: &mut EncodeBuf<'_>) -> Result<(), Status> {
-        item.encode_raw(buffer);
-        Ok(())
     }
 }
 

@@ -1,6 +1,7 @@
 //! Converts wire messages to protocol messages and back. Decoding also validates: it returns a
 //! message that a replica of this cluster could have sent, or an error that explains the problem.
 
+pub(super) mod commands;
 mod recovery;
 pub(super) mod snapshot;
 pub(super) mod stream_dictionary;
@@ -10,16 +11,17 @@ mod truncation;
 
 use std::sync::Arc;
 
-use crate::net::batch::Batch;
+use prost::bytes::Bytes;
+
+use crate::net::convert::commands::{decode_batch, encode_batch};
 use crate::net::convert::stream_dictionary::{DictionaryDecoder, DictionaryEncoder};
 use crate::net::invalid_message::{present, within};
 use crate::net::limits::{
     BATCH_BYTES_MAX, BATCH_MAX, IDENTITY_MAX, KEY_MAX, ROUND_LIMIT, SLOT_LIMIT, VALUE_MAX,
 };
-use crate::net::operation;
 use crate::net::wire;
 use epaxos_protocol::attributes::{Attributes, Dependencies};
-use epaxos_protocol::command::{Client, Command, Key, Operation, Outcome, Payload, RequestId};
+use epaxos_protocol::command::{Client, Command, Operation, Outcome, Payload, RequestId};
 use epaxos_protocol::id::{Ballot, InstanceId, MessageId, ReplicaId};
 use epaxos_protocol::instance::Path;
 use epaxos_protocol::message::{
@@ -209,37 +211,23 @@ impl MessageCodec {
         match present(payload.and_then(|payload| payload.kind), "payload")? {
             wire::payload::Kind::Noop(wire::Noop {}) => Ok(Payload::Noop),
             wire::payload::Kind::Earlier(_) => Err(InvalidMessage::Missing("payload")),
-            wire::payload::Kind::Batch(Batch::Encoded(_)) => {
-                unreachable!("decoding returns no encoded batch")
-            }
-            wire::payload::Kind::Batch(Batch::Decoded(commands)) => {
+            wire::payload::Kind::Batch(bytes) => {
+                let commands = decode_batch(self, &bytes)?;
                 check_count(commands.len())?;
-                let commands = self.commands(commands)?;
                 check_bytes(commands.iter().map(|command| &command.operation))?;
-                Ok(Payload::Commands(commands))
+                Ok(Payload::Commands(commands.into()))
             }
         }
     }
 
-    /// Decodes commands directly to their final place, because moving large batches is expensive.
-    pub(super) fn commands(
+    #[inline]
+    fn command(
         self,
-        commands: Vec<wire::Command>,
-    ) -> Result<Arc<[Command]>, InvalidMessage> {
-        let mut first_error = None;
-        // A placeholder for an invalid command. The caller receives the error instead of the batch.
-        let mut placeholder = |error| {
-            first_error.get_or_insert(error);
-            let request = RequestId::anonymous(self.me, 0);
-            Command { request, operation: Operation::Get(Key::default()) }
-        };
-        let read = |command| self.command(command).unwrap_or_else(&mut placeholder);
-        let commands = commands.into_iter().map(read).collect();
-        first_error.map_or(Ok(commands), Err)
-    }
-
-    fn command(self, command: wire::Command) -> Result<Command, InvalidMessage> {
-        let client = match present(command.client, "client")? {
+        client: Option<wire::command::Client>,
+        number: u64,
+        unchecked: Option<Operation>,
+    ) -> Result<Command, InvalidMessage> {
+        let client = match present(client, "client")? {
             wire::command::Client::Identity(name) => {
                 Client::Named(identity(name)?.ok_or(InvalidMessage::EmptyIdentity)?)
             }
@@ -247,8 +235,8 @@ impl MessageCodec {
                 Client::Anonymous(self.replica("client", replica)?)
             }
         };
-        let request = RequestId { client, number: command.number };
-        Ok(Command { request, operation: operation(command.operation)? })
+        let request = RequestId { client, number };
+        Ok(Command { request, operation: operation(unchecked)? })
     }
 
     /// Encodes a message of this replica. `dictionary` contains the earlier commands of its stream.
@@ -337,7 +325,7 @@ impl ClientRequest {
     pub(super) fn read(
         name: String,
         number: Option<u64>,
-        wire_operation: Option<operation::WireOperation>,
+        unchecked: Option<Operation>,
     ) -> Result<Self, InvalidMessage> {
         let request = match (identity(name)?, number) {
             (Some(client), Some(number)) => {
@@ -345,7 +333,7 @@ impl ClientRequest {
             }
             _ => None,
         };
-        Ok(Self { id: request, operation: operation(wire_operation)? })
+        Ok(Self { id: request, operation: operation(unchecked)? })
     }
 }
 
@@ -381,8 +369,9 @@ fn identity(name: String) -> Result<Option<Arc<str>>, InvalidMessage> {
     Ok((!name.is_empty()).then(|| name.into()))
 }
 
-fn operation(operation: Option<operation::WireOperation>) -> Result<Operation, InvalidMessage> {
-    let operation = present(operation.and_then(|operation| operation.kind), "operation")?;
+#[inline]
+fn operation(operation: Option<Operation>) -> Result<Operation, InvalidMessage> {
+    let operation = present(operation, "operation")?;
     check_key(operation.key())?;
     if let Operation::Put(_, value) = &operation {
         check_value(value)?;
@@ -408,6 +397,33 @@ fn path(path: i32) -> Result<Path, InvalidMessage> {
         Ok(wire::Path::Slow) => Ok(Path::Slow),
         Ok(wire::Path::Recovery) => Ok(Path::Recovery),
         Ok(wire::Path::Unspecified) | Err(_) => Err(InvalidMessage::Path(path)),
+    }
+}
+
+impl wire::Operation {
+    /// Returns the operation, if it has a kind. The lengths of its key and value are not validated yet.
+    pub(super) fn read(self) -> Option<Operation> {
+        use wire::operation::Kind;
+        Some(match self.kind? {
+            Kind::Put(wire::Put { key, value }) => Operation::Put(key.into(), value[..].into()),
+            Kind::Get(wire::Get { key }) => Operation::Get(key.into()),
+            Kind::Delete(wire::Delete { key }) => Operation::Delete(key.into()),
+        })
+    }
+}
+
+impl From<&Operation> for wire::Operation {
+    fn from(operation: &Operation) -> Self {
+        use wire::operation::Kind;
+        let key = operation.key().as_str().to_owned();
+        let kind = match operation {
+            Operation::Put(_, value) => {
+                Kind::Put(wire::Put { key, value: Bytes::copy_from_slice(value) })
+            }
+            Operation::Get(_) => Kind::Get(wire::Get { key }),
+            Operation::Delete(_) => Kind::Delete(wire::Delete { key }),
+        };
+        Self { kind: Some(kind) }
     }
 }
 
@@ -437,7 +453,7 @@ impl From<&Payload> for wire::Payload {
     fn from(payload: &Payload) -> Self {
         let kind = match payload {
             Payload::Noop => wire::payload::Kind::Noop(wire::Noop {}),
-            Payload::Commands(batch) => wire::payload::Kind::Batch(Batch::from_commands(batch)),
+            Payload::Commands(batch) => wire::payload::Kind::Batch(encode_batch(batch)),
         };
         Self { kind: Some(kind) }
     }

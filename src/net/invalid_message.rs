@@ -121,6 +121,9 @@ pub enum InvalidMessage {
     /// The message refers to commands that the stream has not sent for this instance.
     #[error("the commands of {0} are not in the dictionary of this stream")]
     NotInDictionary(InstanceId),
+    /// The bytes of a batch are not a message of the wire protocol.
+    #[error("{0}")]
+    MalformedBatch(#[from] prost::DecodeError),
     /// The batch is empty.
     #[error("the batch is empty")]
     EmptyBatch,

@@ -7,7 +7,6 @@
 
 mod access;
 pub mod answer_size;
-mod batch;
 pub(crate) mod batching;
 pub mod bounds;
 pub mod bytes;
@@ -21,12 +20,12 @@ pub mod handshake;
 pub mod health;
 pub mod http;
 mod invalid_message;
+mod limited_list;
 pub mod limits;
 pub mod link;
 pub mod listen;
 pub mod liveness;
 pub mod monitor;
-mod operation;
 mod retired;
 pub mod server;
 pub mod stored;
@@ -38,7 +37,6 @@ pub use self::retired::encode_cache;
 
 /// The code that `build.rs` generates from `proto/`.
 mod wire {
-    // Some items are unused, because `operation` and `batch` replace their messages.
     #![allow(dead_code, missing_docs, clippy::all, clippy::pedantic)]
 
     include!(concat!(env!("OUT_DIR"), "/own/epaxos.v1.rs"));

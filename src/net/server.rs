@@ -15,7 +15,6 @@ use std::time::Duration;
 
 use futures::{Stream, StreamExt};
 use hyper::rt::Executor;
-use prost::Message as _;
 use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
 use tokio::sync::mpsc;
@@ -39,19 +38,20 @@ pub use self::answers::Answers;
 use self::chunk::{ChunkReader, StreamChunk};
 use self::responder::{AnswerChannel, Charged, StreamAnswer, down, response, value_len};
 pub use self::responder::{PendingRequest, Responder};
-use crate::net::batch::Proposals;
 use crate::net::batching::Batching;
 use crate::net::bounds::budget::Charge;
 use crate::net::bounds::calls::{AdmissionLayer, AdmittedCall};
 use crate::net::bounds::{Bounds, Topic, accept};
 use crate::net::bytes::StreamDecoder;
 use crate::net::convert;
+use crate::net::convert::commands::decode_request;
 use crate::net::convert::stream_dictionary::COMMAND_WEIGHT;
 use crate::net::convert::{ClientRequest, InvalidMessage, MessageCodec, check_bytes, check_count};
 use crate::net::deadline::Deadlines;
 use crate::net::framing::StreamBody;
 use crate::net::handshake::{Admitted, Handshake};
 use crate::net::health::{Health, ServiceNames};
+use crate::net::limited_list::{LimitedList, Proposals};
 use crate::net::limits::MESSAGE_MAX;
 use crate::net::monitor::{MonitorHost, MonitorService};
 use crate::net::task_group::TaskGroup;
@@ -284,9 +284,8 @@ impl<C: Send + 'static> Service<C> {
         room: &Semaphore,
     ) -> Result<(), Status> {
         let read_one = |bytes: &[u8], chunk: &mut Vec<_>| {
-            let request = wire::ProposeRequest::decode(bytes)?;
-            let (identity, number) = (request.identity.clone(), request.number);
-            let request = read(request)?;
+            let (identity, number, operation) = decode_request(bytes)?;
+            let request = ClientRequest::read(identity.clone(), number, operation)?;
             let weight = weigh(&request);
             chunk.push((request, identity, number));
             Ok(weight)
@@ -346,7 +345,7 @@ impl<C: Send + 'static> Kv for Service<C> {
         let call = admitted_call(&request);
         let wire::PutRequest { key, value, identity, number } = request.into_inner();
         let put = Operation::Put(key.into(), value.into());
-        let request = ClientRequest::read(identity, number, Some((&put).into()));
+        let request = ClientRequest::read(identity, number, Some(put.clone()));
         let outcome = self.propose_one(&call, request, Batching::Allowed).await?;
         check_known(&outcome, put.key())?;
         Ok(Response::new(wire::PutResponse {}))
@@ -359,7 +358,7 @@ impl<C: Send + 'static> Kv for Service<C> {
         let call = admitted_call(&request);
         let wire::GetRequest { key, identity, number } = request.into_inner();
         let get = Operation::Get(key.into());
-        let request = ClientRequest::read(identity, number, Some((&get).into()));
+        let request = ClientRequest::read(identity, number, Some(get.clone()));
         match self.propose_one(&call, request, Batching::Allowed).await? {
             Outcome::Found(value) => Ok(Response::new(wire::GetResponse { value: value.to_vec() })),
             Outcome::NotFound | Outcome::Written | Outcome::Unknown => {
@@ -375,7 +374,7 @@ impl<C: Send + 'static> Kv for Service<C> {
         let call = admitted_call(&request);
         let wire::DeleteRequest { key, identity, number } = request.into_inner();
         let delete = Operation::Delete(key.into());
-        let request = ClientRequest::read(identity, number, Some((&delete).into()));
+        let request = ClientRequest::read(identity, number, Some(delete.clone()));
         let outcome = self.propose_one(&call, request, Batching::Allowed).await?;
         check_known(&outcome, delete.key())?;
         Ok(Response::new(wire::DeleteResponse {}))
@@ -401,8 +400,7 @@ impl<C: Send + 'static> Replica for Service<C> {
         request: Request<Proposals>,
     ) -> Result<Response<wire::ProposeBatchResponse>, Status> {
         let call = admitted_call(&request);
-        let (metadata, _, request) = request.into_parts();
-        let proposals = request.proposals;
+        let (metadata, _, LimitedList(proposals)) = request.into_parts();
         answer_size::check(&metadata, &proposals)
             .map_err(|too_large| self.reject("batch", &too_large))?;
         let named = proposals.iter().map(|request| (request.identity.clone(), request.number));
@@ -524,7 +522,8 @@ fn weigh_payload(payload: &Payload) -> usize {
 }
 
 fn read(request: wire::ProposeRequest) -> Result<ClientRequest, InvalidMessage> {
-    ClientRequest::read(request.identity, request.number, request.operation)
+    let operation = request.operation.and_then(wire::Operation::read);
+    ClientRequest::read(request.identity, request.number, operation)
 }
 
 fn read_batch(proposals: Vec<wire::ProposeRequest>) -> Result<Vec<ClientRequest>, InvalidMessage> {

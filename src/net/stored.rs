@@ -7,8 +7,8 @@ use std::sync::Arc;
 use prost::Message;
 use prost::bytes::Bytes;
 
-use crate::net::batch::{Batch, encode_batch, encoded_batch_len};
 use crate::net::convert::MessageCodec;
+use crate::net::convert::commands::{decode_batch, encode_batch};
 use crate::net::convert::snapshot::{key_value, key_writes};
 use crate::net::wire;
 use epaxos_protocol::command::{Command, Key, Value};
@@ -17,16 +17,13 @@ use epaxos_protocol::stored_writes::StoredWrites;
 
 /// Encodes the commands of an instance.
 pub fn encode_commands(commands: &[Command]) -> Bytes {
-    encode_batch(commands, encoded_batch_len(commands))
+    encode_batch(commands)
 }
 
 /// Decodes commands. Returns `None` if they are invalid.
 pub fn decode_commands(bytes: &[u8]) -> Option<Arc<[Command]>> {
     let codec = MessageCodec { me: ReplicaId(0), replicas: REPLICAS_MAX };
-    match Batch::decode(bytes).ok()? {
-        Batch::Decoded(commands) => codec.commands(commands).ok(),
-        Batch::Encoded(_) => unreachable!("decoding returns no encoded batch"),
-    }
+    decode_batch(codec, bytes).ok().map(Arc::from)
 }
 
 /// Encodes a key and its value.

@@ -175,7 +175,7 @@ proptest! {
         operation in operation(),
         value in vec(any::<u8>(), 0..9),
     ) {
-        prop_assert_eq!(super::operation(Some((&operation).into())), Ok(operation));
+        prop_assert_eq!(super::operation(wire::Operation::from(&operation).read()), Ok(operation));
         for outcome in [
             Outcome::Written,
             Outcome::NotFound,
@@ -271,15 +271,16 @@ fn pre_accept_error(change: impl FnOnce(&mut wire::PreAccept)) -> String {
 }
 
 fn command_error(change: impl FnOnce(&mut wire::Command)) -> String {
-    pre_accept_error(|message| match &mut message.payload.as_mut().unwrap().kind {
-        Some(wire::payload::Kind::Batch(Batch::Decoded(commands))) => change(&mut commands[0]),
-        _ => unreachable!("the valid payload is a batch"),
-    })
+    batch_error(|commands| change(&mut commands[0]))
 }
 
 fn batch_error(change: impl FnOnce(&mut Vec<wire::Command>)) -> String {
     pre_accept_error(|message| match &mut message.payload.as_mut().unwrap().kind {
-        Some(wire::payload::Kind::Batch(Batch::Decoded(commands))) => change(commands),
+        Some(wire::payload::Kind::Batch(bytes)) => {
+            let mut batch = wire::Batch::decode(&bytes[..]).unwrap();
+            change(&mut batch.commands);
+            *bytes = batch.encode_to_vec().into();
+        }
         _ => unreachable!("the valid payload is a batch"),
     })
 }
@@ -442,7 +443,7 @@ fn errors_in_payloads_are_explained() {
 
 #[test]
 fn only_a_name_and_a_number_together_identify_a_request() {
-    let get = || Some((&Operation::get("x")).into());
+    let get = || Some(Operation::get("x"));
     let request =
         |name: &str, number| ClientRequest::read(name.to_owned(), number, get()).unwrap().id;
     assert_eq!(request("", None), None);
