@@ -22,8 +22,8 @@ pub mod budget;
 pub mod calls;
 mod handshakes;
 pub mod secure;
+mod turns;
 
-use std::pin::Pin;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -33,6 +33,7 @@ use tokio::time::Instant;
 
 use crate::net::bounds::budget::{Account, Budget};
 use crate::net::bounds::handshakes::OpenHandshakes;
+use crate::net::bounds::turns::Turns;
 use crate::net::throttle::Throttle;
 use crate::security::identity::PeerIdentity;
 
@@ -347,7 +348,7 @@ impl Bounds {
             streams: Gauge::default(),
             dispatches: Gauge::default(),
             speaks_http2: AtomicBool::new(false),
-            read_in_turn: AtomicUsize::new(0),
+            turns: Arc::default(),
             identity: OnceLock::new(),
             unused_since: AtomicU64::new(now),
             last_progress: AtomicU64::new(now),
@@ -391,8 +392,7 @@ struct ConnectionState {
     dispatches: Gauge,
     /// Whether the client has spoken HTTP/2.
     speaks_http2: AtomicBool,
-    /// The bytes read in the current [turn](ConnectionHandle::in_turns).
-    read_in_turn: AtomicUsize,
+    turns: Arc<Turns>,
     /// The identity in the certificate of the client, if any. Not set without TLS.
     identity: OnceLock<Option<PeerIdentity>>,
     /// When the last call ended, in milliseconds since the start.
@@ -423,16 +423,6 @@ impl ConnectionHandle {
     /// Returns the account for answers that the client has not read.
     pub fn answers(&self) -> &Account {
         &self.0.answers
-    }
-
-    /// Runs the task that reads this connection. It reads only a little in each turn, so that the calls
-    /// can take their frames in between: `h2` closes a connection with too many unread small frames.
-    pub async fn in_turns(self, mut task: Pin<Box<impl Future<Output = ()>>>) {
-        std::future::poll_fn(|context| {
-            self.0.read_in_turn.store(0, Ordering::Relaxed);
-            task.as_mut().poll(context)
-        })
-        .await;
     }
 
     /// Records that the client has sent or read data.

@@ -33,7 +33,6 @@ use crate::net::convert::stream_dictionary::DictionaryEncoder;
 use crate::net::handshake::Handshake;
 use crate::net::link::queue::{CHUNK, LinkQueue, QueueEnd, QueuedMessages};
 use crate::net::liveness::{Dialer, Distance};
-use crate::net::task_group::TaskGroup;
 use crate::net::wire;
 use crate::net::wire::replica_client::ReplicaClient;
 use crate::security::credentials::Credentials;
@@ -238,12 +237,6 @@ impl LinkWriter {
     #[must_use]
     pub fn with_tls(self, credentials: Option<&Credentials>) -> Self {
         Self { dialer: self.dialer.with_tls(credentials, Some(self.to)), ..self }
-    }
-
-    /// Shares a task with the links to the other peers.
-    #[must_use]
-    pub(crate) fn in_group(self, group: TaskGroup) -> Self {
-        Self { dialer: self.dialer.in_group(group), ..self }
     }
 
     /// Writes messages until `cancel`, and reconnects when necessary.

@@ -23,7 +23,6 @@ use socket2::{SockRef, TcpKeepalive};
 use tonic::transport::{Channel, Endpoint, Error};
 
 use crate::net::limits::WINDOW;
-use crate::net::task_group::TaskGroup;
 use crate::net::tls::SecureConnector;
 use crate::security::credentials::Credentials;
 use epaxos_protocol::id::ReplicaId;
@@ -81,12 +80,6 @@ impl Dialer {
     #[must_use]
     pub fn with_tls(self, credentials: Option<&Credentials>, expected: Option<ReplicaId>) -> Self {
         Self { secure: credentials.map(|credentials| (credentials.clone(), expected)), ..self }
-    }
-
-    /// Makes the tasks of all connections run in a group.
-    #[must_use]
-    pub fn in_group(self, group: TaskGroup) -> Self {
-        Self { endpoint: self.endpoint.executor(group), ..self }
     }
 
     fn secure_connector(&self) -> Option<SecureConnector> {

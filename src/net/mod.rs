@@ -29,11 +29,10 @@ pub mod monitor;
 mod retired;
 pub mod server;
 pub mod stored;
-pub mod task_group;
 mod throttle;
 pub mod tls;
 
-pub use self::retired::encode_cache;
+pub use self::retired::{encode_cache, task_group};
 
 /// The code that `build.rs` generates from `proto/`.
 mod wire {

@@ -3,7 +3,6 @@
 #![expect(deprecated, reason = "the retired items refer to each other")]
 
 use crate::net::link::LinkWriter;
-use crate::net::task_group::TaskGroup;
 
 /// The retired cache of encoded batches.
 pub mod encode_cache {
@@ -13,11 +12,32 @@ pub mod encode_cache {
     pub struct EncodeCache(());
 }
 
+/// The retired groups of tasks.
+pub mod task_group {
+    /// Starts tasks on the runtime.
+    #[deprecated(note = "use `tokio::spawn`")]
+    #[derive(Clone, Debug)]
+    pub struct TaskGroup(tokio::runtime::Handle);
+
+    impl TaskGroup {
+        /// Starts an empty group. Requires a Tokio runtime.
+        pub fn start() -> Self {
+            Self(tokio::runtime::Handle::current())
+        }
+    }
+
+    impl<F: Future<Output = ()> + Send + 'static> hyper::rt::Executor<F> for TaskGroup {
+        fn execute(&self, task: F) {
+            self.0.spawn(task);
+        }
+    }
+}
+
 impl LinkWriter {
-    /// Shares a task with the links to the other peers.
-    #[deprecated(note = "each link encodes its own messages")]
+    /// Returns the same writer.
+    #[deprecated(note = "each link encodes and writes its own messages")]
     #[must_use]
-    pub fn sharing(self, _cache: encode_cache::EncodeCache, group: TaskGroup) -> Self {
-        self.in_group(group)
+    pub fn sharing(self, _: encode_cache::EncodeCache, _: task_group::TaskGroup) -> Self {
+        self
     }
 }

@@ -54,7 +54,6 @@ use crate::net::health::{Health, ServiceNames};
 use crate::net::limited_list::{LimitedList, Proposals};
 use crate::net::limits::MESSAGE_MAX;
 use crate::net::monitor::{MonitorHost, MonitorService};
-use crate::net::task_group::TaskGroup;
 use crate::net::wire::kv_server::{Kv, KvServer};
 use crate::net::wire::monitor_server::MonitorServer;
 use crate::net::wire::replica_server::{Replica, ReplicaServer};
@@ -99,8 +98,9 @@ pub struct Service<C> {
     pub monitors: Option<Arc<dyn MonitorHost>>,
     /// The health that the health service reports.
     pub health: watch::Receiver<Health>,
-    /// The group for all connections. `None` gives each its own, so that they can run in parallel.
-    pub group: Option<TaskGroup>,
+    /// Has no effect: each connection and each call is a task of the runtime.
+    #[expect(deprecated, reason = "the field is released")]
+    pub group: Option<crate::net::task_group::TaskGroup>,
     /// Ends the server and all calls.
     pub cancel: CancellationToken,
 }
@@ -128,7 +128,7 @@ pub async fn serve<C: Send + 'static>(
     service: Service<C>,
     credentials: Option<Credentials>,
 ) {
-    let (me, group, cancel) = (service.codec.me, service.group.clone(), service.cancel.clone());
+    let (me, cancel) = (service.codec.me, service.cancel.clone());
     let (reporter, health_service) = tonic_health::server::health_reporter();
     let (clients, peers) = (KvServer::<Service<C>>::NAME, ReplicaServer::<Service<C>>::NAME);
     let names = ServiceNames { clients, peers };
@@ -158,7 +158,7 @@ pub async fn serve<C: Send + 'static>(
         .service(routes.prepare());
     let secure = credentials.map(|credentials| (credentials, Arc::from(&*name)));
     let connections = accept::incoming(listener, bounds.clone(), name, secure.is_some());
-    let serving = connections::serve(connections, secure, layered, bounds.limits(), group, &cancel);
+    let serving = connections::serve(connections, secure, layered, bounds.limits(), &cancel);
     let timeout = async {
         cancel.cancelled().await;
         tokio::time::sleep(SHUTDOWN_TIMEOUT).await;
@@ -423,10 +423,9 @@ impl<C: Send + 'static> Replica for Service<C> {
         let room = Arc::new(Semaphore::new(STREAM_DEPTH as usize));
         let call = admitted_call(&request);
         let client = call.client().clone();
-        let answered = Answers::new(stream, room.clone(), client);
+        let answered = Answers::new(stream, room.clone(), client.clone());
         let (service, requests) = (self.clone(), ChunkReader::new(StreamBody::take(&request)));
-        let group: &TaskGroup = request.extensions().get().expect("each connection has a group");
-        group.execute(async move {
+        client.execute(async move {
             let receiving = service.receive_requests(&call, requests, &answers, &room);
             let received = service.cancel.child_token().run_until_cancelled(receiving).await;
             if let Err(status) = received.unwrap_or_else(|| Err(service.stopped())) {

@@ -21,7 +21,6 @@ use crate::net::link::PeerLink;
 use crate::net::liveness::{Distance, enable_keep_alive};
 use crate::net::monitor::MonitorHost;
 use crate::net::server::{Incoming, Service, serve};
-use crate::net::task_group::TaskGroup;
 use crate::node::breakpoints::StopSignal;
 use crate::node::clock;
 use crate::node::clock::Clock;
@@ -192,7 +191,7 @@ impl ClusterContext {
         let ReplicaHandle { queue, rejected, bounds, health, .. } = handle.clone();
         let health = health.subscribe();
         let handshake = Arc::new(handle.admission.clone());
-        let (group, cancel) = (self.connection_group(), cancel.clone());
+        let (group, cancel) = (None, cancel.clone());
         let sessions = MonitorSessions {
             replica: handle.clone(),
             config: config.clone().into(),
@@ -206,22 +205,12 @@ impl ClusterContext {
         Ok(handle)
     }
 
-    /// Returns a group for all connections to a replica, if this process has more replicas than threads.
-    /// Separate tasks would then only move the data of the replica between processors. Replicas with
-    /// batches have no such group: a large batch of a peer would wait for the turns of all clients.
-    fn connection_group(&self) -> Option<TaskGroup> {
-        let threads = tokio::runtime::Handle::current().metrics().num_workers();
-        let is_crowded = self.distance == Distance::SameProcess && self.config.replicas() > threads;
-        (is_crowded && !self.config.batch).then(TaskGroup::start)
-    }
-
     /// Returns a link to each other replica, and starts the writer tasks.
     fn links(
         &self,
         replica: &ReplicaHandle,
         codec: MessageCodec,
     ) -> Result<Vec<Option<PeerLink>>, StartError> {
-        let group = TaskGroup::start();
         let link = |(index, endpoint): (usize, &String)| {
             let to = ReplicaId::from_index(index);
             if to == replica.id {
@@ -232,7 +221,7 @@ impl ClusterContext {
             let (link, writer) = PeerLink::new(codec, to, at, handshake, losses)
                 .ok_or_else(|| StartError::Endpoint { endpoint: endpoint.clone() })?;
             let Tasks { tracker, cancel } = &self.tasks;
-            let writer = writer.in_group(group.clone()).with_tls(self.credentials.as_ref());
+            let writer = writer.with_tls(self.credentials.as_ref());
             tracker.spawn(writer.run(cancel.clone()));
             Ok(Some(link))
         };

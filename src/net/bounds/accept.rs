@@ -267,25 +267,21 @@ impl Connected for ServerConnection {
     }
 }
 
-/// After this many bytes, a connection reads no more in its [turn](ConnectionHandle::in_turns). They
-/// contain about 1,200 of the shortest messages. `h2` allows 4,100 with the default window.
-const TURN_BYTES: usize = 16 << 10;
-
 impl AsyncRead for ServerConnection {
     fn poll_read(
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        if self.client.0.read_in_turn.load(Ordering::Relaxed) >= TURN_BYTES {
-            context.waker().wake_by_ref();
+        if self.client.0.turns.is_over() {
+            // `in_turns` wakes the task.
             return Poll::Pending;
         }
         let before = buffer.filled().len();
         match Pin::new(&mut self.stream).poll_read(context, buffer) {
             Poll::Ready(read) => {
                 let bytes = &buffer.filled()[before..];
-                self.client.0.read_in_turn.fetch_add(bytes.len(), Ordering::Relaxed);
+                self.client.0.turns.count(bytes.len());
                 self.count_preface(bytes);
                 Poll::Ready(read)
             }

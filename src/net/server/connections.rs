@@ -9,7 +9,6 @@ use std::sync::Arc;
 
 use futures::{Stream, StreamExt};
 use hyper::body::Incoming;
-use hyper::rt::Executor;
 use hyper::server::conn::http2;
 use hyper_util::rt::TokioIo;
 use hyper_util::server::graceful::GracefulShutdown;
@@ -21,22 +20,19 @@ use tonic::transport::server::Connected;
 use tower::{Service, ServiceExt};
 use tracing::debug;
 
-use crate::net::bounds::Limits;
 use crate::net::bounds::accept::ServerConnection;
 use crate::net::bounds::secure::complete_handshake;
-use crate::net::task_group::TaskGroup;
+use crate::net::bounds::{ConnectionHandle, Limits};
 use crate::security::credentials::Credentials;
 
 /// Serves each connection with a clone of `service`, until `cancel`. Returns when all clients have
 /// left. With credentials and the name of the server, all connections use TLS. Each request carries
-/// the [`ConnectionHandle`](crate::net::bounds::ConnectionHandle) and the [`TaskGroup`] of its
-/// connection as extensions.
+/// the [`ConnectionHandle`] of its connection as an extension.
 pub async fn serve<S>(
     connections: impl Stream<Item = ServerConnection>,
     secure: Option<(Credentials, Arc<str>)>,
     service: S,
     limits: &Limits,
-    group: Option<TaskGroup>,
     cancel: &CancellationToken,
 ) where
     S: Service<Request<Body>, Response = Response<Body>> + Clone + Send + 'static,
@@ -46,18 +42,15 @@ pub async fn serve<S>(
     let open = GracefulShutdown::new();
     let mut connections = std::pin::pin!(connections);
     while let Some(Some(stream)) = cancel.run_until_cancelled(connections.next()).await {
-        // In one group, the calls that a batch answers run before their connection, and share a write.
-        let group = group.clone().unwrap_or_else(TaskGroup::start);
-        let (client, for_calls) = (stream.connect_info(), group.clone());
+        let client = stream.connect_info();
         let service = service.clone().map_request(move |mut request: Request<Incoming>| {
             request.extensions_mut().insert(client.clone());
-            request.extensions_mut().insert(for_calls.clone());
             request.map(Body::new)
         });
         let service = TowerToHyperService::new(service);
-        let http = http(limits, group.clone());
+        let http = http(limits, stream.connect_info());
         let (secure, watcher, cancel) = (secure.clone(), open.watcher(), cancel.clone());
-        group.execute(stream.connect_info().in_turns(Box::pin(async move {
+        tokio::spawn(stream.connect_info().in_turns(Box::pin(async move {
             let Some((credentials, name)) = secure else {
                 let connection = http.serve_connection(TokioIo::new(stream), service);
                 return log_failure(watcher.watch(connection).await);
@@ -78,12 +71,12 @@ fn log_failure(ended: Result<(), hyper::Error>) {
     }
 }
 
-/// Returns an HTTP/2 server with the limits of a replica. Its calls run in `group`.
-fn http(limits: &Limits, group: TaskGroup) -> http2::Builder<TaskGroup> {
+/// Returns an HTTP/2 server with the limits of a replica. `client` starts its calls.
+fn http(limits: &Limits, client: ConnectionHandle) -> http2::Builder<ConnectionHandle> {
     let Limits { calls_per_connection, window_bytes, header_bytes, .. } = *limits;
     // A client may cancel all its calls at once, more than once.
     let resets = calls_per_connection as usize;
-    let mut http = http2::Builder::new(group);
+    let mut http = http2::Builder::new(client);
     http.initial_stream_window_size(window_bytes)
         .initial_connection_window_size(window_bytes)
         // Every open call is one HTTP/2 stream.
