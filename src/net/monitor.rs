@@ -9,7 +9,6 @@ use futures::future::BoxFuture;
 use futures::stream::{self, BoxStream};
 use futures::{Stream, StreamExt};
 use tokio::sync::mpsc;
-use tokio_stream::wrappers::ReceiverStream;
 use tokio_util::sync::CancellationToken;
 use tonic::{Request, Response, Status, Streaming};
 
@@ -104,9 +103,14 @@ impl Monitor for MonitorService {
         let serving = self.host.serve(MonitorHello { format, name, read_only, resumes }, stream);
         let cancel = self.cancel.clone();
         tokio::spawn(async move { cancel.run_until_cancelled(serving).await });
-        let parts = ReceiverStream::new(messages).flat_map(|message| stream::iter(split(&message)));
+        let parts = received(messages).flat_map(|message| stream::iter(split(&message)));
         Ok(Response::new(parts.map(Ok).boxed()))
     }
+}
+
+/// Returns the messages of a queue.
+fn received(mut queue: mpsc::Receiver<Vec<u8>>) -> impl Stream<Item = Vec<u8>> {
+    stream::poll_fn(move |context| queue.poll_recv(context))
 }
 
 /// Splits a message into responses of a limited size.
@@ -131,7 +135,7 @@ pub async fn attach(
     let MonitorHello { format, name, read_only, resumes } = hello;
     let hello = wire::MonitorHello { format, name, read_only, resumes };
     let (outgoing, messages) = mpsc::channel(QUEUE);
-    let messages = ReceiverStream::new(messages).map(Content::Message);
+    let messages = received(messages).map(Content::Message);
     let requests = stream::iter([Content::Hello(hello)]).chain(messages);
     let requests = requests.map(|request| AttachRequest { request: Some(request) });
     let responses = MonitorClient::new(dialer.connect_lazy()).attach(requests).await?;

@@ -7,7 +7,6 @@ use std::time::Duration;
 use prost::Message as _;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tokio::sync::mpsc;
-use tokio_stream::wrappers::ReceiverStream;
 
 use super::test_cluster::{ProxyMode, TIMEOUT, TestCluster, call, connect, proxy, resident};
 use super::{DISPATCH, METHODS, envelope, messages, put};
@@ -63,8 +62,9 @@ async fn a_client_that_never_reads_its_answers_uses_little_memory() {
         ..wire::ProposeRequest::default()
     };
     let before = resident();
-    let (sender, requests) = mpsc::channel(16);
-    let answers = client.propose_stream(ReceiverStream::new(requests)).await.unwrap().into_inner();
+    let (sender, mut requests) = mpsc::channel(16);
+    let requests = futures::stream::poll_fn(move |context| requests.poll_recv(context));
+    let answers = client.propose_stream(requests).await.unwrap().into_inner();
     for _ in 0..600 {
         sender.send(request.clone()).await.unwrap();
     }

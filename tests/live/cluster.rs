@@ -221,8 +221,8 @@ async fn every_kind_of_call_fails_when_its_replica_crashes() {
         operation: Some(wire::Operation { kind: Some(put()) }),
     };
     // The client keeps the stream open.
-    let (sender, requests) = mpsc::channel(4);
-    let requests = tokio_stream::wrappers::ReceiverStream::new(requests);
+    let (sender, mut requests) = mpsc::channel(4);
+    let requests = futures::stream::poll_fn(move |context| requests.poll_recv(context));
     let mut answers = client.propose_stream(requests).await.unwrap().into_inner();
     sender.send(request(0)).await.unwrap();
     let batch = wire::ProposeBatchRequest { proposals: vec![request(1), request(2)] };

@@ -15,8 +15,8 @@ use opentelemetry_proto::tonic::metrics::v1::metric::Data;
 use tempfile::TempDir;
 use tokio::net::TcpListener;
 use tokio::sync::mpsc;
-use tokio_stream::wrappers::TcpListenerStream;
 use tonic::transport::Server;
+use tonic::transport::server::TcpIncoming;
 use tonic::{Request, Response, Status};
 
 use crate::support::ports::Ports;
@@ -61,7 +61,7 @@ async fn a_collector_receives_the_metrics_and_the_log() {
     let server = Server::builder()
         .add_service(MetricsServiceServer::new(collector.clone()))
         .add_service(LogsServiceServer::new(collector));
-    tokio::spawn(server.serve_with_incoming(TcpListenerStream::new(listener)));
+    tokio::spawn(server.serve_with_incoming(TcpIncoming::from(listener)));
 
     let (ports, folder) = (Ports::reserve(3), TempDir::new().expect("a folder"));
     let config = config(folder.path(), "config.json", &ports.endpoints());

@@ -131,7 +131,7 @@ impl SecureConfig {
         let channel = connect(&endpoints[0], tls);
         let hello =
             Hello { replica: ReplicaId(name), endpoints, incarnation: Incarnation(name.into()) };
-        let mut request = Request::new(tokio_stream::pending());
+        let mut request = Request::new(futures::stream::pending());
         hello.write(request.metadata_mut());
         ReplicaClient::new(channel).dispatch(request).await.map(drop)
     }

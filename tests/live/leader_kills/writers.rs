@@ -10,7 +10,6 @@ use epaxos_protocol::id::ReplicaId;
 use epaxos_tui::node::cluster::EmbeddedCluster;
 use tokio::sync::{mpsc, watch};
 use tokio::time::timeout;
-use tokio_stream::wrappers::ReceiverStream;
 use tonic::transport::Channel;
 use tonic::{Code, Status};
 
@@ -173,8 +172,9 @@ pub async fn run_streamer(
     let mut next = 0;
     'streams: for replica in ReplicaId::all(REPLICAS).cycle() {
         let mut client = client(cluster.endpoint(replica)).await;
-        let (sender, requests) = mpsc::channel(CONCURRENT_REQUESTS);
-        let answers = client.propose_stream(ReceiverStream::new(requests)).await;
+        let (sender, mut requests) = mpsc::channel(CONCURRENT_REQUESTS);
+        let requests = futures::stream::poll_fn(move |context| requests.poll_recv(context));
+        let answers = client.propose_stream(requests).await;
         let mut answers = answers.expect("a stream can be opened").into_inner();
         loop {
             if open.is_empty() {
