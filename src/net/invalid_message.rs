@@ -123,7 +123,7 @@ pub enum InvalidMessage {
     NotInDictionary(InstanceId),
     /// The bytes of a batch are not a message of the wire protocol.
     #[error("{0}")]
-    MalformedBatch(#[from] prost::DecodeError),
+    MalformedBatch(prost::DecodeError),
     /// The batch is empty.
     #[error("the batch is empty")]
     EmptyBatch,

@@ -41,7 +41,8 @@ pub fn decode_request(bytes: &[u8]) -> Result<RequestParts, DecodeError> {
 }
 
 fn decode_any_batch(codec: MessageCodec, bytes: &[u8]) -> Result<Vec<Command>, InvalidMessage> {
-    let LimitedList(commands) = LimitedList::decode(bytes)?;
+    let LimitedList(commands) =
+        LimitedList::decode(bytes).map_err(InvalidMessage::MalformedBatch)?;
     check_count(commands.len())?;
     let convert = |wire::Command { client, number, operation }| {
         codec.command(client, number, operation.and_then(wire::Operation::read))
