@@ -1,47 +1,50 @@
-//! The files of a module must not depend on each other in a circle, so that a reader can begin with
-//! the files that need no others.
+//! The files of a package must not depend on each other in a circle, and neither must its top-level
+//! modules. A reader can then begin with those that need no others.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::tidy::{code, contains_word, modules};
+use petgraph::algo::tarjan_scc;
+use petgraph::graphmap::DiGraphMap;
 
-/// Cycles that stay, by the path that all their files share, with the reason. `docs/ARCHITECTURE.md`
-/// explains them.
-const CYCLES: &[(&str, &str)] = &[
-    ("epaxos::replica", "each file has the methods of `Replica` for one phase, and their state"),
-    ("node::live", "`lockstep.rs` has the methods of `LiveCluster` for lockstep, and their state"),
-    ("tui", "the files of `context/` have the methods of `Context`, which all panes and keys use"),
+use crate::tidy::{code, packages, sources};
+
+/// Modules whose files may need each other, because they hold the methods of one type.
+const ONE_TYPE: &[(&str, &str)] = &[
+    ("crates/protocol/src", "replica"), // `Replica`
+    ("crates/protocol/src", "host"),    // the host
+    ("src", "node::driver"),            // the loop that drives the host
+    ("src", "node::live"),              // `LiveCluster`
 ];
 
 /// The path of a module or an item, without `crate`: `["check", "fact", "Fact"]`.
 type ItemPath = Vec<String>;
 
-/// The sources of the crate.
+/// The sources of a package.
 struct Sources {
-    /// The code of each file, by its module.
+    /// The code of each file, by its module. Exports are left out: they create no dependency.
     files: BTreeMap<ItemPath, String>,
     /// For each file, the names that it exports from other files, with their paths.
     exports: BTreeMap<ItemPath, BTreeMap<String, ItemPath>>,
 }
 
 impl Sources {
-    fn read() -> Self {
-        let mut files = BTreeMap::new();
-        for (path, text) in modules() {
-            let relative = path.with_extension("");
+    fn read(folder: &str) -> Self {
+        let (mut files, mut exported) = (BTreeMap::new(), Vec::new());
+        for (path, text) in sources(folder) {
+            let relative = path.strip_prefix(folder).expect("a source").with_extension("");
             let names = relative.iter().map(|part| part.to_string_lossy().into_owned());
-            let module: ItemPath = names.filter(|name| name != "mod").collect();
+            let module: ItemPath = names.filter(|name| name != "mod" && name != "lib").collect();
             if !module.iter().any(|name| name == "tests") {
-                let lines: Vec<&str> = code(&text).map(|(_, line)| line).collect();
-                files.insert(module, lines.join("\n"));
+                let (exports, rest) = split_exports(&text);
+                files.insert(module.clone(), rest);
+                exported.push((module, exports));
             }
         }
         let mut all = Self { files, exports: BTreeMap::new() };
-        for (module, text) in &all.files {
-            let uses = text.split(';').map(str::trim).filter(|part| part.starts_with("pub use "));
-            let paths = uses.flat_map(|part| all.paths(module, part));
+        for (module, text) in exported {
+            let paths = all.paths(&module, &text).into_iter();
             let exports = paths.map(|path| (path.last().expect("a name").clone(), path)).collect();
-            all.exports.insert(module.clone(), exports);
+            all.exports.insert(module, exports);
         }
         all
     }
@@ -99,68 +102,87 @@ impl Sources {
 
     /// Returns the file that defines an item. Follows `pub use`.
     fn file(&self, path: &ItemPath) -> Option<ItemPath> {
-        let lengths = (1..=path.len()).rev();
-        let len = lengths.into_iter().find(|len| self.files.contains_key(&path[..*len]))?;
+        let len = (0..=path.len()).rev().find(|len| self.files.contains_key(&path[..*len]))?;
         let module = path[..len].to_vec();
         let exported = path.get(len).and_then(|name| self.exports.get(&module)?.get(name));
         match exported {
-            Some(other) if other != path => self.file(other),
+            Some(other) if other != path => self.file(&[&other[..], &path[len + 1..]].concat()),
             _ => Some(module),
         }
     }
 
-    /// Returns the other files of its top-level module that a file names.
+    /// Returns the other files that a file names.
     fn named(&self, module: &ItemPath) -> BTreeSet<ItemPath> {
-        // A file that only exports an item does not depend on it.
-        let text = self.files[module].split_inclusive(';');
-        let text: String = text.filter(|part| !part.trim().starts_with("pub use ")).collect();
+        let text = &self.files[module];
         // Only the names of types are unique enough to find their uses.
         let is_used =
-            |name: &str| name.starts_with(char::is_uppercase) && contains_word(&text, name);
+            |name: &str| name.starts_with(char::is_uppercase) && contains_word(text, name);
         let exports = self.exports[module].iter().filter(|(name, _)| is_used(name));
         let used = exports.map(|(_, path)| path.clone());
-        let paths = self.paths(module, &text).into_iter().chain(used);
+        let paths = self.paths(module, text).into_iter().chain(used);
         let files = paths.filter_map(|path| self.file(&path));
-        files.filter(|other| other != module && other[0] == module[0]).collect()
+        files.filter(|other| other != module).collect()
     }
+}
+
+/// Returns the `pub use` statements of a file, and its other code.
+fn split_exports(text: &str) -> (String, String) {
+    let (mut exports, mut rest, mut is_export) = (String::new(), String::new(), false);
+    for (_, line) in code(text) {
+        is_export |= line.starts_with("pub") && line.split(' ').nth(1) == Some("use");
+        let part = if is_export { &mut exports } else { &mut rest };
+        part.extend([line, "\n"]);
+        is_export &= !line.ends_with(';');
+    }
+    (exports, rest)
+}
+
+/// Whether a text contains a word that is not part of a longer one.
+fn contains_word(text: &str, word: &str) -> bool {
+    text.match_indices(word).any(|(start, _)| {
+        let before = text[..start].chars().next_back();
+        let after = text[start + word.len()..].chars().next();
+        [before, after].into_iter().flatten().all(|c| !c.is_alphanumeric())
+    })
+}
+
+/// Returns the imports that lie on a circle between units. `unit` names the unit of a file.
+fn circles(folder: &str, unit: impl Fn(&ItemPath) -> String) -> BTreeSet<String> {
+    let sources = Sources::read(folder);
+    let imports = sources.files.keys().flat_map(|from| {
+        sources.named(from).into_iter().map(|to| {
+            (unit(from), unit(&to), format!("{folder}: {} uses {}", from.join("::"), to.join("::")))
+        })
+    });
+    let imports: Vec<_> = imports.filter(|(from, to, _)| from != to).collect();
+    assert!(!imports.is_empty(), "found no imports in {folder}");
+    let graph: DiGraphMap<&String, ()> = imports.iter().map(|(from, to, _)| (from, to)).collect();
+    let components = tarjan_scc(&graph);
+    let is_circular =
+        |from, to| components.iter().any(|all| all.contains(&from) && all.contains(&to));
+    let circular = imports.iter().filter(|(from, to, _)| is_circular(from, to));
+    circular.map(|(.., import)| import.clone()).collect()
 }
 
 #[test]
 fn files_do_not_depend_on_each_other_in_a_circle() {
-    let sources = Sources::read();
-    let named: BTreeMap<&ItemPath, BTreeSet<ItemPath>> =
-        sources.files.keys().map(|module| (module, sources.named(module))).collect();
-    let reaches = |from: &ItemPath, to: &ItemPath| {
-        let (mut seen, mut open) = (BTreeSet::new(), vec![from]);
-        while let Some(module) = open.pop() {
-            if seen.insert(module) {
-                open.extend(&named[module]);
-            }
-        }
-        seen.contains(to)
-    };
-    let mut cycles = Vec::new();
-    let mut unused: BTreeSet<&str> = CYCLES.iter().map(|(path, _)| *path).collect();
-    for (module, others) in &named {
-        for other in others.iter().filter(|other| reaches(other, module)) {
-            let (from, to) = (module.join("::"), other.join("::"));
-            let is_within = |path: &str, file: &str| {
-                file.strip_prefix(path)
-                    .is_some_and(|rest| rest.is_empty() || rest.starts_with("::"))
-            };
-            let known =
-                CYCLES.iter().find(|(path, _)| is_within(path, &from) && is_within(path, &to));
-            match known {
-                Some((path, _)) => _ = unused.remove(path),
-                None => cycles.push(format!("{from} and {to}")),
-            }
-        }
+    let mut found = BTreeSet::new();
+    for folder in packages() {
+        found.extend(circles(&folder, |file| {
+            let file = format!("{}::", file.join("::"));
+            let own = ONE_TYPE.iter().filter(|(package, _)| *package == folder);
+            let mut modules = own.map(|(_, module)| format!("{module}::"));
+            modules.find(|module| file.starts_with(module)).unwrap_or(file)
+        }));
     }
-    assert!(
-        cycles.is_empty(),
-        "files need each other: {cycles:#?}; move what both need to one of them or to a third file"
-    );
-    assert!(unused.is_empty(), "no longer cycles: {unused:?}");
+    assert!(found.is_empty(), "{found:#?}; move what both need to one file or to a third");
+}
+
+#[test]
+fn top_level_modules_do_not_depend_on_each_other_in_a_circle() {
+    let top = |file: &ItemPath| file.first().cloned().unwrap_or_default();
+    let found: Vec<_> = packages().iter().flat_map(|folder| circles(folder, top)).collect();
+    assert!(found.is_empty(), "{found:#?}; move what both need to one module or to a third");
 }
 
 /// Files outside `src/files` that open files themselves, with the reason.
@@ -181,8 +203,8 @@ fn one_module_opens_files() {
     let calls =
         ["File::open", "File::create", "File::options", "OpenOptions", "fs::read", "fs::write"];
     let mut unused: BTreeSet<&str> = OPENS_FILES.iter().map(|(path, _)| *path).collect();
-    for (path, text) in modules() {
-        let name = path.to_string_lossy().into_owned();
+    for (path, text) in sources("src") {
+        let name = path.strip_prefix("src").expect("a source").to_string_lossy().into_owned();
         if name.starts_with("files") {
             continue;
         }

@@ -106,6 +106,7 @@ fn edges(log: Vec<Decision>) -> u64 {
         assert_eq!(members.sum::<usize>(), log.len());
         pass.edges
     };
+    #[expect(clippy::disallowed_types, reason = "limits the stack")]
     let thread = std::thread::Builder::new().stack_size(256 * 1024);
     thread.spawn(run).unwrap().join().unwrap()
 }
