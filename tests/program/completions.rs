@@ -1,6 +1,4 @@
 //! The completion scripts in real shells: the words that a shell offers after Tab.
-//!
-//! The tests skip shells that are not installed. `.ci/run` installs them if possible.
 
 #![expect(clippy::disallowed_methods, reason = "waits for shells")]
 
@@ -45,14 +43,6 @@ const OFFERED: [(&str, &[&str]); 19] = [
 /// Command lines after which the shell must offer files.
 const FILES: [&str; 6] =
     ["--trace ", "run ", "run x --config ", "check --json ", "--export dot=", "learn zz-"];
-
-fn is_installed(shell: &str) -> bool {
-    let is_installed = Command::new(shell).arg("--version").output().is_ok();
-    if !is_installed {
-        eprintln!("skipped: {shell} is not installed");
-    }
-    is_installed
-}
 
 /// Creates a folder with a file and the completion script of a shell.
 fn folder(shell: &str) -> TempDir {
@@ -158,26 +148,21 @@ const TIMEOUT: Duration = Duration::from_secs(20);
 
 #[test]
 fn bash_offers_valid_words() {
-    if is_installed("bash") {
-        let setup = "bind 'set enable-bracketed-paste off'";
-        InteractiveShell::open("bash", &["--norc", "--noprofile", "-i"], setup).check_all();
-    }
+    let setup = "bind 'set enable-bracketed-paste off'";
+    InteractiveShell::open("bash", &["--norc", "--noprofile", "-i"], setup).check_all();
 }
 
 #[test]
+#[ignore = "needs zsh"]
 fn zsh_offers_valid_words() {
-    if is_installed("zsh") {
-        let setup = "unsetopt zle_bracketed_paste prompt_sp; autoload -U compinit; compinit -D -u";
-        InteractiveShell::open("zsh", &["-f", "-i"], setup).check_all();
-    }
+    let setup = "unsetopt zle_bracketed_paste prompt_sp; autoload -U compinit; compinit -D -u";
+    InteractiveShell::open("zsh", &["-f", "-i"], setup).check_all();
 }
 
 /// Fish can print the words that it would offer.
 #[test]
+#[ignore = "needs fish"]
 fn fish_offers_valid_words() {
-    if !is_installed("fish") {
-        return;
-    }
     let folder = folder("fish");
     let offered = |line: &str| {
         let line = format!("source .script; complete -C 'epaxos-tui {line}'");

@@ -1,7 +1,4 @@
 //! Links recover soon after packet loss ends and after stopped processes continue.
-//!
-//! The tests with packet loss use virtual networks, which need root and `ip`. Otherwise they print
-//! that they are skipped.
 
 #![expect(clippy::disallowed_methods, reason = "measures real time")]
 
@@ -56,11 +53,6 @@ impl Network {
             ip(&format!("-n {host} route add 10.77.0.0/24 dev {tag}v"))?;
         }
         Ok(network)
-    }
-
-    /// Creates a network, or returns `None` if this is not permitted.
-    fn if_permitted(test: &str) -> Option<Self> {
-        Self::new().inspect_err(|why| println!("{test} is skipped: {why}")).ok()
     }
 
     fn host(&self, number: usize) -> String {
@@ -122,8 +114,9 @@ impl Drop for Network {
 }
 
 #[test]
+#[ignore = "needs root and ip"]
 fn a_link_recovers_soon_after_packet_loss() {
-    let Some(network) = Network::if_permitted("packet loss") else { return };
+    let network = Network::new().expect("a virtual network");
     let folder = TempDir::new().unwrap();
     let config = config(folder.path(), "config.json", &Network::endpoints());
     let start = |host: usize| {
@@ -173,8 +166,9 @@ fn a_link_recovers_soon_after_packet_loss() {
 
 /// A call of a client also ends if the host of its replica disappears.
 #[test]
+#[ignore = "needs root and ip"]
 fn a_call_ends_when_the_host_of_its_replica_disappears() {
-    let Some(network) = Network::if_permitted("a missing host") else { return };
+    let network = Network::new().expect("a virtual network");
     let folder = TempDir::new().unwrap();
     let config = config(folder.path(), "config.json", &Network::endpoints());
     let _all: Vec<_> = (0..HOSTS).map(|host| network.start(host, &config)).collect();

@@ -8,17 +8,6 @@ use serde_json::Value;
 
 use crate::support::retry::retry_if_host_stalled;
 
-/// Returns whether Python has the packages of the replica. `.ci/run` requires them.
-pub fn is_available() -> bool {
-    let found = Command::new("python3").args(["-c", "import grpc.aio, grpc_tools"]).output();
-    let found = found.is_ok_and(|output| output.status.success());
-    if !found {
-        assert!(std::env::var_os("REQUIRE_PYTHON_REPLICA").is_none(), "grpcio-tools is missing");
-        eprintln!("not tested, because Python has no grpcio and grpcio-tools: the Python replica");
-    }
-    found
-}
-
 /// Runs these programs through the scenarios in parallel. Returns a report for each pair.
 fn grade(programs: &[&str], scenarios: &[&str]) -> Vec<Value> {
     let mut command = Command::new(env!("CARGO_BIN_EXE_epaxos-tui"));
@@ -42,10 +31,8 @@ const LOSSES: &str = "3-losses.lesson";
 const CRASH: &str = "4-crash.lesson";
 
 #[test]
+#[ignore = "needs Python with grpcio-tools"]
 fn the_python_replica_passes_all_scenarios() {
-    if !is_available() {
-        return;
-    }
     retry_if_host_stalled(|| {
         for report in grade(&["replica.py"], &[FAST_PATH, CONFLICT, LOSSES, CRASH]) {
             assert_eq!(report["passed"], true, "{report:#}");
@@ -55,9 +42,6 @@ fn the_python_replica_passes_all_scenarios() {
 
 /// Checks that each flaw fails a scenario because of an expectation or an invariant.
 fn detects(scenario: &str, flaws: &[&str]) {
-    if !is_available() {
-        return;
-    }
     let programs: Vec<_> = flaws.iter().map(|flaw| format!("flawed.py {flaw}")).collect();
     let programs: Vec<_> = programs.iter().map(String::as_str).collect();
     for report in grade(&programs, &[scenario]) {
@@ -69,21 +53,25 @@ fn detects(scenario: &str, flaws: &[&str]) {
 }
 
 #[test]
+#[ignore = "needs Python with grpcio-tools"]
 fn flaws_of_the_fast_path_are_detected() {
     detects(FAST_PATH, &["CommitsTooEarly", "ReadsLocally"]);
 }
 
 #[test]
+#[ignore = "needs Python with grpcio-tools"]
 fn flaws_in_a_conflict_are_detected() {
     detects(CONFLICT, &["HidesConflicts", "SkipsTheSlowPath", "ExecutesOnArrival"]);
 }
 
 #[test]
+#[ignore = "needs Python with grpcio-tools"]
 fn a_missing_repetition_is_detected() {
     detects(LOSSES, &["NeverRepeats"]);
 }
 
 #[test]
+#[ignore = "needs Python with grpcio-tools"]
 fn a_missing_recovery_is_detected() {
     detects(CRASH, &["NeverRecovers"]);
 }

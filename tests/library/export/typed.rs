@@ -131,8 +131,9 @@ fn every_format_shows_the_typed_text() {
     }
 }
 
-/// The output of Graphviz itself, if it is installed.
+/// The output of Graphviz itself.
 #[test]
+#[ignore = "needs Graphviz"]
 fn graphviz_shows_the_typed_text() {
     use std::io::Write;
     use std::process::{Command, Stdio};
@@ -141,10 +142,7 @@ fn graphviz_shows_the_typed_text() {
         let (view, typed) = run(text);
         let mut command = Command::new("dot");
         let child = command.arg("-Tsvg").stdin(Stdio::piped()).stdout(Stdio::piped()).spawn();
-        let Ok(mut child) = child else {
-            eprintln!("skipped: Graphviz is not installed");
-            return;
-        };
+        let mut child = child.expect("Graphviz starts");
         let dot = export(Format::Dot, &view);
         child.stdin.take().unwrap().write_all(dot.as_bytes()).expect("Graphviz reads its input");
         let output = child.wait_with_output().expect("Graphviz exits");

@@ -3,15 +3,11 @@
 use std::net::TcpStream;
 
 use super::Terminal;
-use crate::python_replica::is_available;
 use crate::support::ports::Ports;
 use crate::support::processes::config;
 
 /// Runs a command of the program on replicas of a Python program, and lets `test` use the terminal.
 fn with_python(replicas: usize, command: &str, python: &str, test: impl FnOnce(&mut Terminal)) {
-    if !is_available() {
-        return;
-    }
     let folder = tempfile::tempdir().expect("a folder");
     let ports = Ports::reserve(replicas);
     let config = config(folder.path(), "config.json", &ports.endpoints());
@@ -32,6 +28,7 @@ fn with_python(replicas: usize, command: &str, python: &str, test: impl FnOnce(&
 }
 
 #[test]
+#[ignore = "needs Python with grpcio-tools"]
 fn a_user_steps_replicas_in_python() {
     with_python(3, "attach", "replica.py", |monitor| {
         monitor.command("pause");
@@ -73,6 +70,7 @@ fn a_user_steps_replicas_in_python() {
 }
 
 #[test]
+#[ignore = "needs Python with grpcio-tools"]
 fn a_load_runs_on_replicas_in_python() {
     with_python(3, "attach", "replica.py", |monitor| {
         monitor.command("load 10/s");
@@ -85,6 +83,7 @@ fn a_load_runs_on_replicas_in_python() {
 }
 
 #[test]
+#[ignore = "needs Python with grpcio-tools"]
 fn grade_opens_the_monitor_at_the_step_that_fails() {
     with_python(5, "grade 1-fast-path.lesson --watch", "flawed.py CommitsTooEarly", |monitor| {
         monitor.wait("failed: ");
