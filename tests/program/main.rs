@@ -18,8 +18,6 @@ mod hosts;
 mod interface;
 mod membership;
 mod network;
-#[cfg(feature = "otlp")]
-mod otlp;
 mod python_replica;
 mod released;
 mod security;

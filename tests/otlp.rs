@@ -22,6 +22,8 @@ use tonic::{Request, Response, Status};
 use crate::support::ports::Ports;
 use crate::support::processes::{Process, config};
 
+mod support;
+
 /// A collector that passes on what it receives.
 #[derive(Clone)]
 struct TestCollector {
