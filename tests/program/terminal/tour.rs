@@ -48,8 +48,8 @@ fn a_new_user_can_follow_the_tour() {
                 "Space" => " ".to_owned(),
                 "Enter" => "\r".to_owned(),
                 "Esc" => "\x1b".to_owned(),
-                line if line.starts_with("`cargo run --release -- ") => {
-                    let arguments = line.trim_start_matches("`cargo run --release -- ");
+                line if line.starts_with("`cargo run ") => {
+                    let (_, arguments) = line.split_once(" -- ").expect("arguments");
                     format!("{} {arguments} --theme dark\r", env!("CARGO_BIN_EXE_epaxos-tui"))
                 }
                 line if line.starts_with('`') => format!("{}\r", &line[1..]),
