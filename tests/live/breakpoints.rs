@@ -16,7 +16,7 @@ use epaxos_tui::node::live::LiveCluster;
 use proptest::prelude::*;
 
 use crate::support::actions::{actions, perform};
-use crate::support::retry::retry_if_host_stalled;
+use crate::support::processes::wait_for;
 
 const REPLICAS: usize = 5;
 
@@ -72,17 +72,21 @@ fn a_running_cluster_stops_before_the_next_delivery() {
 /// Timers fire without any command, so breakpoints must stop them too.
 #[test]
 fn a_timer_that_meets_a_breakpoint_stops_the_cluster() {
-    retry_if_host_stalled(|| {
-        let mut cluster =
-            LiveCluster::start(&ClusterOptions::new(REPLICAS), false).expect("free ports");
-        let mut session = Session::default();
-        for line in ["break event=timer", "crash R1", "put x 1 @R0", "put y 1 @R4", "sleep 2s"] {
-            command(&mut cluster, &mut session, line);
-        }
-        let after = steps_after(cluster.view()).expect("a request is repeated");
-        assert!(after < REPLICAS && cluster.view().conditions.paused, "{after} steps later");
-        cluster.shutdown();
+    let mut cluster =
+        LiveCluster::start(&ClusterOptions::new(REPLICAS), false).expect("free ports");
+    let mut session = Session::default();
+    for line in ["break event=timer", "crash R1", "put x 1 @R0", "put y 1 @R4"] {
+        command(&mut cluster, &mut session, line);
+    }
+    wait_for("a repeated request", || {
+        command(&mut cluster, &mut session, "sleep 10ms");
+        steps_after(cluster.view())
     });
+    // More timers would fire in this time.
+    command(&mut cluster, &mut session, "sleep 2s");
+    let after = steps_after(cluster.view()).expect("a request is repeated");
+    assert!(after < REPLICAS && cluster.view().conditions.paused, "{after} steps later");
+    cluster.shutdown();
 }
 
 fn breakpoint() -> impl Strategy<Value = Query> {
