@@ -5,9 +5,12 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use assert_cmd::cargo::cargo_bin;
+use tokio::runtime::Runtime;
 
 use crate::durability::DurableCluster;
 use crate::support::processes::{Process, wait_for};
+use crate::support::wire::GetRequest;
+use crate::support::wire::kv_client::KvClient;
 
 impl DurableCluster {
     fn folder_of(&self, id: usize) -> PathBuf {
@@ -21,6 +24,16 @@ impl DurableCluster {
         let output = command.args(words).output().unwrap();
         let [out, error] = [output.stdout, output.stderr].map(|it| String::from_utf8(it).unwrap());
         if output.status.success() { Ok(out) } else { Err(error) }
+    }
+
+    /// Reads a key at a replica, in one attempt. Returns the answer, or the error.
+    fn read(&self, id: usize, key: &str) -> Result<String, String> {
+        let address = format!("http://{}", self.ports.endpoints()[id]);
+        let get = GetRequest { key: key.to_owned(), ..GetRequest::default() };
+        Runtime::new().unwrap().block_on(async {
+            let answer = KvClient::connect(address).await.unwrap().get(get).await;
+            answer.map(|it| format!("{it:?}")).map_err(|status| status.message().to_owned())
+        })
     }
 
     /// Repeats `propose` until it succeeds.
@@ -122,12 +135,14 @@ fn check_old_copy(cluster: &mut DurableCluster, copy: &Path, evidence: &str) {
     cluster.stop(1);
     let latest = cluster.back_up(1, "latest");
     cluster.restore(1, copy);
-    for _ in 0..2 {
+    for is_first in [true, false] {
         cluster.start_replica(1);
         cluster.process(1).wait_for_line(evidence);
         let is_refusal = |error: &String| error.contains("R1 has an old copy of its data");
-        let refusal =
-            wait_for("a refusal", || cluster.propose(1, &["get", "x"]).err().filter(is_refusal));
+        // The program repeats its request for ten seconds.
+        let read =
+            || if is_first { cluster.propose(1, &["get", "x"]) } else { cluster.read(1, "x") };
+        let refusal = wait_for("a refusal", || read().err().filter(is_refusal));
         assert!(refusal.contains("Start it with its latest data folder"), "{refusal}");
         cluster.answer(0, &["put", "y", "1"]);
         cluster.stop(1);

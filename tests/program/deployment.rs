@@ -102,11 +102,14 @@ fn a_failed_replica_is_not_alive() {
     let (_first, address) = cluster.observed(0, &["--panic-at", "R0=boom"]);
     let _runtime = cluster.runtime.enter();
     let client = NamedClient::connect(&cluster.ports.endpoints()[0], "ann").expect("an address");
-    let failed = cluster.runtime.block_on(client.propose(Operation::put("boom", "1")));
-    assert!(failed.is_err(), "{failed:?}");
+    let client = client.with_timeout(std::time::Duration::from_millis(500));
     let down = (503, "R0 is down\n".to_owned());
     for page in ["/livez", "/readyz"] {
-        wait_for("the page reports the failure", || (get(&address, page) == down).then_some(()));
+        wait_for("the page reports the failure", || {
+            let failed = cluster.runtime.block_on(client.propose(Operation::put("boom", "1")));
+            assert!(failed.is_err(), "{failed:?}");
+            (get(&address, page) == down).then_some(())
+        });
     }
 }
 

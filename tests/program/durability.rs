@@ -304,13 +304,14 @@ fn a_replica_that_missed_too_many_commands_installs_a_snapshot() {
         let _runtime = runtime.enter();
         KvClient::new(endpoint.connect_lazy())
     };
-    let put = |id: usize, key: &str| {
+    let put = |mut client: KvClient<Channel>, key: &str| {
         let put = PutRequest { key: key.to_owned(), value: b"1".into(), ..PutRequest::default() };
-        runtime.block_on(client(id).put(put)).expect("a majority is up");
+        runtime.block_on(client.put(put)).expect("a majority is up");
     };
-    put(2, "first");
+    put(client(2), "first");
     cluster.kill(2);
-    (0..500).for_each(|number| put(0, &format!("key-{number}")));
+    let leader = client(0);
+    (0..500).for_each(|number| put(leader.clone(), &format!("key-{number}")));
     cluster.start_replica(2);
 
     let mut reasons = BTreeSet::new();
@@ -326,7 +327,7 @@ fn a_replica_that_missed_too_many_commands_installs_a_snapshot() {
     cluster.start_replica(2);
     read("key-250");
     assert!(reasons.iter().any(|it| it.contains("and fetches a snapshot")), "{reasons:?}");
-    put(2, "last");
+    put(client(2), "last");
     cluster.kill_all();
     let (summary, valid) = cluster.verify();
     assert!(valid && summary.matches(", valid, ").count() == 3, "{summary}");

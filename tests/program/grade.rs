@@ -115,12 +115,12 @@ fn paths_may_have_spaces_and_quotes() {
         let folder = TempDir::new().unwrap();
         let own = folder.path().join("it's a \"folder\" of  Zoë");
         fs::create_dir_all(own.join("tmp")).unwrap();
-        let (_ports, config) = config(&folder, 5);
-        let (scenario, moved) = (own.join("1 fast path.lesson"), own.join("config.json"));
+        let scenario = own.join("1 fast path.lesson");
         fs::copy("assets/grading/1-fast-path.lesson", &scenario).unwrap();
-        fs::rename(config, &moved).unwrap();
-        // The placeholder works with and without quotes.
-        for placeholder in ["{config}", "\"{config}\"", "'{config}'"] {
+        let check = |name: &str, placeholder: &str| {
+            let (first, moved) = (TempDir::new().unwrap(), own.join(name));
+            let (_ports, config) = config(&first, 5);
+            fs::rename(config, &moved).unwrap();
             let mut command = Command::new(PROGRAM);
             command.env("TMPDIR", own.join("tmp")).arg("grade").arg(&scenario);
             command.arg("--config").arg(&moved).args(["--idle-timeout", "500ms", "--start"]);
@@ -128,7 +128,13 @@ fn paths_may_have_spaces_and_quotes() {
             let output = command.output().unwrap();
             let (out, errors) = (text(&output.stdout), text(&output.stderr));
             assert!(output.status.success(), "{placeholder}: {out}{errors}");
-        }
+        };
+        // The placeholder works with and without quotes.
+        std::thread::scope(|scope| {
+            scope.spawn(|| check("bare.json", "{config}"));
+            scope.spawn(|| check("double.json", "\"{config}\""));
+            scope.spawn(|| check("single.json", "'{config}'"));
+        });
         assert_eq!(
             fs::read_dir(own.join("tmp")).unwrap().count(),
             0,
@@ -229,7 +235,7 @@ The other replicas do not know the decision.
 > drop from=R0
 > run
 > get x @R2
-> sleep 20s
+> sleep 8s
 > settle
 ";
     retry_if_host_stalled(|| {

@@ -460,14 +460,16 @@ expect said: get y = 1
     };
     let credentials = cluster.options("client");
     let credentials: Vec<_> = credentials.iter().map(String::as_str).collect();
-    let output = grade(&credentials);
+    let (output, anonymous) = std::thread::scope(|scope| {
+        let anonymous = scope.spawn(|| grade(&[]));
+        (grade(&credentials), anonymous.join().expect("grade runs"))
+    });
     let report = String::from_utf8_lossy(&output.stdout);
     assert!(output.status.success(), "{output:?}");
     assert!(report.contains("held      line 14: expect said: get y = 1"), "{report}");
 
-    let output = grade(&[]);
-    let report = String::from_utf8_lossy(&output.stdout);
-    assert!(!output.status.success(), "{report}");
+    let report = String::from_utf8_lossy(&anonymous.stdout);
+    assert!(!anonymous.status.success(), "{report}");
     assert!(report.contains("accepts only TLS connections"), "{report}");
     let output = grade(&[&credentials, &["--start", "true"][..]].concat());
     let refused = String::from_utf8_lossy(&output.stderr);
