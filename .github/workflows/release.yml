@@ -5,6 +5,16 @@ on:
 permissions:
   contents: read
 jobs:
+  packages:
+    runs-on: ubuntu-latest
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          # Cargo cannot fetch from a shallow clone.
+          fetch-depth: 0
+      - run: sudo apt-get update && sudo apt-get install -y groff-base python3-pexpect
+      - run: cargo package --locked --workspace
+      - run: .ci/install packages git
   archive:
     strategy:
       matrix:
@@ -12,6 +22,8 @@ jobs:
     runs-on: ${{ matrix.runner }}
     steps:
       - uses: actions/checkout@v4
+      - run: sudo apt-get update && sudo apt-get install -y groff-base python3-pexpect
+      - run: .ci/install release
       - run: |
           name="epaxos-tui-$GITHUB_REF_NAME-linux-$(uname -m)"
           cargo install --locked --no-track --path . --root "$name"
@@ -24,7 +36,7 @@ jobs:
           name: ${{ matrix.runner }}
           path: "*.tar.gz"
   publish:
-    needs: archive
+    needs: [packages, archive]
     runs-on: ubuntu-latest
     permissions:
       contents: write
