@@ -33,14 +33,34 @@ use crate::support::documents;
 
 const REPLICAS: usize = 5;
 
-/// Runs the script in the document.
+/// The script that prints most examples of the document.
+const SCRIPT: &str = "\
+sleep 1ms
+hold kind=Commit
+put x 1 @R0
+dup kind=PreAccept to=R1
+settle
+put x 2 @R3
+settle
+release
+settle
+batch 'put y 1' 'get y' @R1
+drop kind=PreAccept
+wake R1
+settle
+put z 1 @R2
+step 4
+drop kind=Commit
+crash R2
+wake R3
+settle
+restart R2
+settle";
+
 fn run_documented_script() -> SimulatedCluster {
-    let document = documents::read("trace.md");
     let mut cluster = SimulatedCluster::new(ClusterConfig::new(REPLICAS));
     let mut session = Session::default();
-    for (line, command) in
-        Script::parse(documents::blocks(&document, "script")[0]).unwrap().commands
-    {
+    for (line, command) in Script::parse(SCRIPT).unwrap().commands {
         session.perform(&mut cluster, &command).unwrap_or_else(|error| panic!("{line}: {error}"));
     }
     cluster
@@ -255,7 +275,7 @@ type Field = (String, String, String);
 
 fn fields(text: &str) -> Vec<Field> {
     let field = |row: Vec<String>| (row[0].clone(), row[1].clone(), row[2].clone());
-    documents::rows(text).into_iter().map(field).collect()
+    documents::rows(text).into_iter().filter(|row| row.len() == 4).map(field).collect()
 }
 
 /// Returns the documented events with all their fields, including the common ones.
@@ -263,12 +283,27 @@ fn documented() -> BTreeMap<String, Vec<Field>> {
     let document = documents::read("trace.md");
     let common = documents::section(&document, "## The trace as JSON");
     let events = documents::section(&document, "## Events");
-    let names = events.lines().filter_map(|line| line.strip_prefix("### `")?.strip_suffix('`'));
-    let event = |name: &str| {
-        let own = documents::section(events, &format!("### `{name}`"));
-        (name.to_owned(), [fields(common), fields(own)].concat())
+    let mut documented = BTreeMap::new();
+    for heading in events.lines().filter(|line| line.starts_with("### ")) {
+        // A section describes the event in its heading, or those in its table of two columns.
+        let section = documents::section(events, heading);
+        let listed = documents::rows(section).into_iter().filter(|row| row.len() == 2);
+        let named = heading.split('`').nth(1).map(str::to_owned);
+        for name in named.into_iter().chain(listed.map(|row| row[0].clone())) {
+            let own = fields(section).into_iter().filter_map(|field| field_of(&name, field));
+            let all = fields(common).into_iter().chain(own).collect();
+            assert!(documented.insert(name, all).is_none(), "{heading} repeats an event");
+        }
+    }
+    documented
+}
+
+/// Resolves a condition on the name of the event. None if the event lacks the field.
+fn field_of(event: &str, (name, kind, condition): Field) -> Option<Field> {
+    let Some(events) = condition.strip_prefix("if event is ") else {
+        return Some((name, kind, condition));
     };
-    names.map(event).collect()
+    events.split(" or ").any(|own| own == event).then(|| (name, kind, "always".to_owned()))
 }
 
 /// Whether a line meets a condition of the document.
@@ -399,7 +434,7 @@ fn a_command_without_effect_is_marked() {
 #[test]
 fn output_lines_have_the_documented_fields() {
     let document = documents::read("trace.md");
-    let script = Script::parse(documents::blocks(&document, "script")[0]).unwrap();
+    let script = Script::parse(SCRIPT).unwrap();
     let mut out = Vec::new();
     let mut printer = Mutex::new(run::TracePrinter::new(&mut out, true, REPLICAS));
     run::run(&mut SimulatedCluster::new(ClusterConfig::new(REPLICAS)), &script, &printer, || false)
@@ -425,28 +460,45 @@ fn output_lines_have_the_documented_fields() {
     }
 }
 
-/// Compares an object with a table of the document, and its parts with their tables.
-fn check_metrics(document: &str, object: &Value, heading: &str, skip: Option<&str>) {
-    let rows = documents::rows(documents::section(document, heading));
+/// Returns the names and types of the fields of a counter. `protocol.md` lists messages and rules.
+fn counter_fields(document: &str, counter: &str) -> (Named, Vec<Vec<String>>) {
+    let table = |heading| documents::rows(documents::section(document, heading));
+    let first_cells = |text| documents::rows(text).into_iter().map(|row| row[0].clone());
+    let number = |name| vec![name, "number".to_owned()];
+    let protocol = documents::read("protocol.md");
+    match counter {
+        "counters" => (Named::Field, table("### Counters")),
+        "histogram" => (Named::Field, table("### Histogram")),
+        "by reason" => (Named::Reason, table("### Reasons")),
+        "by kind" => {
+            let messages = documents::section(&protocol, "## Messages");
+            let kinds = first_cells(messages.split_once("\n### ").unwrap().0);
+            (Named::Message, ["total".to_owned()].into_iter().chain(kinds).map(number).collect())
+        }
+        "by rule" => {
+            let is_rule = |cell: &String| cell.len() == 2 && cell.starts_with(['Q', 'V', 'W']);
+            let rules: BTreeSet<_> = first_cells(&protocol).filter(is_rule).collect();
+            (Named::Rule, rules.into_iter().map(number).collect())
+        }
+        _ => panic!("\"{counter}\" is not a type"),
+    }
+}
+
+/// Compares a counter with its documented fields, and its parts with theirs.
+fn check_metrics(document: &str, object: &Value, counter: &str, skip: Option<&str>) {
+    let (kind, rows) = counter_fields(document, counter);
     let expected = rows.iter().filter(|row| Some(row[0].as_str()) != skip);
-    let kind = match heading {
-        "### By kind" => Named::Message,
-        "### Reasons" => Named::Reason,
-        "### By rule" => Named::Rule,
-        _ => Named::Field,
-    };
     let (keys, former): (Vec<_>, Vec<_>) =
         object.as_object().unwrap().keys().partition(|key| kind.present(key) == *key);
     assert!(former.iter().all(|key| object[key] == object[kind.present(key)]), "{object}");
-    assert!(keys.into_iter().eq(expected.clone().map(|row| &row[0])), "{heading}: {object}");
+    assert!(keys.into_iter().eq(expected.clone().map(|row| &row[0])), "{counter}: {object}");
     for row in expected {
         let value = &object[&row[0]];
         match row[1].as_str() {
-            "by kind" => check_metrics(document, value, "### By kind", None),
-            "by reason" => check_metrics(document, value, "### Reasons", None),
-            "by rule" => check_metrics(document, value, "### By rule", None),
-            "histogram" => check_metrics(document, value, "### Histogram", None),
-            kind => assert!(is_of_type(value, kind), "{heading}: {} is {value}", row[0]),
+            part @ ("by kind" | "by reason" | "by rule" | "histogram") => {
+                check_metrics(document, value, part, None);
+            }
+            kind => assert!(is_of_type(value, kind), "{counter}: {} is {value}", row[0]),
         }
     }
 }
@@ -472,9 +524,9 @@ fn metrics_have_the_documented_fields() {
         assert!(is_of_type(json.pointer(&pointer).unwrap(), &row[1]), "{pointer}");
     }
 
-    check_metrics(&document, &json["total"], "### Counters", Some("replica"));
+    check_metrics(&document, &json["total"], "counters", Some("replica"));
     for replica in json["replicas"].as_array().unwrap() {
-        check_metrics(&document, replica, "### Counters", None);
+        check_metrics(&document, replica, "counters", None);
     }
     assert_eq!(
         json["replicas"][1],

@@ -2,7 +2,7 @@
 //!
 //! `epaxos-tui check` rejects lines that do not follow it. A test compares it with the tables in
 //! `docs/trace.md`, and with the lines that [`trace`](crate::observe::trace) writes. A new event
-//! needs an entry in [`EVENTS`] and a section in that document.
+//! needs an entry in [`EVENTS`] and one in that document.
 
 use std::fmt;
 
@@ -236,7 +236,7 @@ const SNAPSHOT: &[&str] = &["FetchSnapshot", "SnapshotPart"];
 const ATTRIBUTES: &[&str] =
     &["PreAccept", "PreAcceptReply", "Accept", "Commit", "RecoverReply", "Validate"];
 
-/// All events, in the order of the document.
+/// All events.
 pub static EVENTS: &[EventSchema] = &[
     EventSchema {
         event: "propose",
