@@ -18,7 +18,6 @@ use epaxos_protocol::event::Rule;
 use epaxos_protocol::message::MessageKind;
 use epaxos_protocol::rules::Rules;
 use epaxos_tui::tui::glossary;
-use epaxos_tui::tui::glossary::Term;
 use epaxos_tui::tui::screens::key_bindings;
 use epaxos_tui::tui::screens::layout::Screen;
 
@@ -67,6 +66,12 @@ fn examples_of_commands_are_correct() {
         }
     }
     documents::write("script.md", &document);
+}
+
+#[test]
+fn refused_commands_give_a_reason() {
+    let session = include_str!("refused_commands.txt").trim_end();
+    assert_eq!(replay(session), session);
 }
 
 #[test]
@@ -149,29 +154,23 @@ fn anchor(heading: &str) -> String {
     kept.map(|c| if c == ' ' { '-' } else { c }).collect()
 }
 
-/// Returns `docs/glossary.md`: the terms of the protocol, and those of each pane.
+/// Returns `docs/glossary.md`: the terms of the protocol, and those of the panes.
 fn glossary() -> String {
-    let mut text =
-        "# Glossary\n\nIn the monitor, `K` explains the focused pane, and `:glossary WORD` \
-                    explains a word.\n"
-            .to_owned();
-    let mut panes: Vec<&str> = Vec::new();
-    for pane in glossary::terms().flat_map(|term| term.panes()) {
-        if !panes.contains(&pane) {
-            panes.push(pane);
+    let mut protocol = "| Term | Meaning |\n|---|---|\n".to_owned();
+    let mut screen = "| Term | Panes | Meaning |\n|---|---|---|\n".to_owned();
+    for term in glossary::terms() {
+        let panes = term.panes().collect::<Vec<_>>().join(", ");
+        if panes.is_empty() {
+            writeln!(protocol, "| `{}` | {} |", term.term, term.meaning).expect("infallible");
+        } else {
+            writeln!(screen, "| `{}` | {panes} | {} |", term.term, term.meaning)
+                .expect("infallible");
         }
     }
-    let mut table = |heading: &str, shown: &dyn Fn(&Term) -> bool| {
-        write!(text, "\n## {heading}\n\n| Term | Meaning |\n|---|---|\n").expect("infallible");
-        for term in glossary::terms().filter(shown) {
-            writeln!(text, "| `{}` | {} |", term.term, term.meaning).expect("infallible");
-        }
-    };
-    table("The protocol", &|term| term.panes().next().is_none());
-    for pane in panes {
-        table(pane, &|term| term.panes().any(|own| own == pane));
-    }
-    text
+    format!(
+        "# Glossary\n\nIn the monitor, `K` explains the focused pane, and `:glossary WORD` explains a \
+         word.\n\n## The protocol\n\n{protocol}\n## The screen\n\n{screen}"
+    )
 }
 
 #[test]
