@@ -111,7 +111,7 @@ fn random_runs_detect_mutations() {
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
-/// Prints the columns of the table in `docs/testing.md`, for clusters of 3, 5 and 7, for each
+/// Prints the number of runs until a violation, for clusters of 3, 5 and 7, for each
 /// mutation whose name contains `MUTATION`. Each one can take a minute: `MUTATION=drop cargo test
 /// --release --test library print_first_seeds -- --ignored`.
 #[test]

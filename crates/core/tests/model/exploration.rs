@@ -416,7 +416,7 @@ fn five_replicas_with_recovery_by_an_acceptor() {
 }
 
 /// Both leaders are lost, and the other replicas recover both commands. The test takes half a
-/// minute with optimization: `cargo test --release --test library model -- --ignored`.
+/// minute with optimization: `cargo test -p epaxos-core --test model -- --ignored`.
 #[test]
 #[ignore = "takes minutes without optimization"]
 fn five_replicas_without_both_leaders() {
