@@ -14,14 +14,14 @@ use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent};
 use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::script::session::Session;
 use epaxos_core::sim::cluster::SimulatedCluster;
-use epaxos_tui::tui::app::App;
-use epaxos_tui::tui::command::UiCommand;
-use epaxos_tui::tui::context::MonitorSettings;
-use epaxos_tui::tui::render::render;
-use epaxos_tui::tui::screen_event::ScreenEvent;
-use epaxos_tui::tui::screens::key_bindings;
-use epaxos_tui::tui::screens::layout::Screen;
-use epaxos_tui::tui::theme::Theme;
+use epaxos_screens::app::App;
+use epaxos_screens::command::{Movement, UiCommand};
+use epaxos_screens::context::MonitorSettings;
+use epaxos_screens::render::render;
+use epaxos_screens::screen_event::ScreenEvent;
+use epaxos_screens::screens::key_bindings;
+use epaxos_screens::screens::layout::Screen;
+use epaxos_screens::theme::Theme;
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 
@@ -41,6 +41,7 @@ impl MonitoredCluster {
         let app =
             App::new(ClusterConfig::new(5), MonitorSettings::new(Theme::Dark, key_bindings()));
         let mut monitored = Self { app, cluster, session: Session::default() };
+        monitored.app.screens.panes.log = epaxos_tui::tui::log_pane();
         monitored.app.update(ScreenEvent::Resize(120, 40));
         let mut left = instances;
         while left > 0 {
@@ -75,6 +76,15 @@ fn frames(criterion: &mut Criterion, name: &str, monitored: &mut MonitoredCluste
             });
         });
     }
+    monitored.app.update(ScreenEvent::Execute(UiCommand::Show(Screen::Overview)));
+    group.bench_function("Overview, after a key", |bencher| {
+        let mut movements = [Movement::Up, Movement::Down].into_iter().cycle();
+        bencher.iter(|| {
+            let to = movements.next().expect("a cycle has no end");
+            monitored.app.update(ScreenEvent::Execute(UiCommand::Go(to)));
+            terminal.draw(|frame| render(frame, black_box(&monitored.app))).expect("a frame");
+        });
+    });
     monitored.app.update(ScreenEvent::Execute(UiCommand::Show(Screen::SpaceTime)));
     (0..4).for_each(|_| drop(monitored.app.update(ScreenEvent::Execute(UiCommand::ZoomOut))));
     group.bench_function("Space-time, overview", |bencher| {

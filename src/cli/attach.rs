@@ -11,8 +11,8 @@ use crate::grade::StartCommand;
 use crate::grade::external_cluster::{ExternalCluster, ExternalClusterOptions};
 use crate::node::live::{LiveCluster, own_name};
 use crate::node::monitor::remote::AttachOptions;
-use crate::tui::context::ShownCluster;
 use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_screens::context::ShownCluster;
 
 /// Attaches to a cluster, and shows it in the monitor until the user quits.
 pub fn run(arguments: &AttachArguments) -> anyhow::Result<()> {

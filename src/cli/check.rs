@@ -12,8 +12,8 @@ use crate::cli::output::print;
 use crate::files::{FileKind, open_lines};
 use crate::tools::check::{self, CheckReport};
 use crate::tools::jepsen;
-use crate::tui::screens::layout::Screen;
 use epaxos_core::export::history;
+use epaxos_screens::screens::layout::Screen;
 
 /// Checks a file, and prints the result. Fails if the file shows a violation.
 pub fn run(arguments: &CheckArguments) -> anyhow::Result<()> {

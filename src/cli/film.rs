@@ -18,18 +18,19 @@ use crate::cli::output::print;
 use crate::cli::resources;
 use crate::files::{FileKind, read_text};
 use crate::node::live::{ClusterHandle, LiveCluster, spawn};
-use crate::tui::app::{App, Mode};
-use crate::tui::context::MonitorSettings;
-use crate::tui::effect::UiEffect;
-use crate::tui::prompt_command;
-use crate::tui::screen_event::ScreenEvent;
-use crate::tui::screens::key_bindings;
-use crate::tui::theme::Theme;
-use crate::tui::{TICK, picture};
+use crate::tui::{TICK, log_pane};
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::control::request::Report;
 use epaxos_core::observe::count::counted;
 use epaxos_core::script::session::ScriptRequest;
+use epaxos_screens::app::{App, Mode};
+use epaxos_screens::context::MonitorSettings;
+use epaxos_screens::effect::UiEffect;
+use epaxos_screens::picture;
+use epaxos_screens::prompt_command;
+use epaxos_screens::screen_event::ScreenEvent;
+use epaxos_screens::screens::key_bindings;
+use epaxos_screens::theme::Theme;
 
 /// The monitor of a live cluster, without a terminal.
 struct FilmedMonitor {
@@ -100,7 +101,7 @@ impl FilmedMonitor {
             }
         }
         // The demo relies on the usual time between ticks.
-        if self.app.context.demo.is_none() || self.ticked.elapsed() >= TICK {
+        if !self.app.context.is_in_demo() || self.ticked.elapsed() >= TICK {
             self.ticked = Instant::now();
             self.update(ScreenEvent::Tick(self.started.elapsed()));
         }
@@ -198,6 +199,7 @@ pub fn run(arguments: &FilmArguments) -> anyhow::Result<()> {
     files.record(&mut live);
     let theme = if arguments.light { Theme::Light } else { Theme::Dark };
     let mut app = App::new(live.view().config.clone(), MonitorSettings::new(theme, key_bindings()));
+    app.screens.panes.log = log_pane();
     if arguments.demo {
         app.mode = Mode::Prompt;
         app.context.start_demo();

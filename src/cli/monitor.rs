@@ -28,13 +28,13 @@ use crate::grade::external_cluster::ExternalCluster;
 use crate::node::live::{self, ClusterHandle, LiveCluster};
 use crate::security::credentials::AccessPolicy;
 use crate::tui;
-use crate::tui::app::App;
-use crate::tui::context::MonitorSettings;
-use crate::tui::keys::{FileError, KeyBindings};
-use crate::tui::screens;
 use epaxos_core::control::backlog::Backlog;
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_screens::app::App;
+use epaxos_screens::context::MonitorSettings;
+use epaxos_screens::keys::{FileError, KeyBindings};
+use epaxos_screens::screens;
 
 /// Starts a cluster, and shows it in the monitor until the user quits.
 pub fn run(cluster: &ClusterArguments, screen: &ScreenArguments) -> anyhow::Result<()> {

@@ -7,8 +7,6 @@ use tokio::sync::mpsc::{self, UnboundedReceiver, UnboundedSender};
 
 use crate::cli::output::print;
 use crate::tui::MonitorOptions;
-use crate::tui::app::App;
-use crate::tui::context::checks::Checks;
 use epaxos_core::control::backlog::Backlog;
 use epaxos_core::control::request::Report;
 use epaxos_core::explain::sentence;
@@ -18,6 +16,8 @@ use epaxos_core::observe::view::View;
 use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::script::session::ScriptRequest;
 use epaxos_protocol::id::ReplicaId;
+use epaxos_screens::app::App;
+use epaxos_screens::context::checks::Checks;
 
 /// Executes the lines of standard input on a live cluster, and prints each step, until `quit` or the
 /// end of the input. Returns the final view.

@@ -10,11 +10,11 @@ use crate::cli::output::print;
 use crate::cli::preferences::Preferences;
 use crate::cli::{monitor, rerun};
 use crate::files::{FileKind, read_bytes};
-use crate::tui::context::Severity;
 use epaxos_core::observe::count::counted;
 use epaxos_core::timeline::branch_format::{is_token, of_token};
 use epaxos_core::timeline::reader::Recorded;
 use epaxos_core::timeline::saved_run::SavedRun;
+use epaxos_screens::context::Severity;
 
 /// Reads a recording and replays it. Returns its valid part, and a description of each problem.
 fn read(file: &Path) -> anyhow::Result<(Recorded, Vec<String>)> {

@@ -8,8 +8,8 @@ use std::time::Duration;
 use anyhow::{Context, anyhow};
 
 use crate::cli::error::UsageError;
-use crate::tui::screens::layout::MIN_SIZE;
 use crate::tui::terminal;
+use epaxos_screens::screens::layout::MIN_SIZE;
 
 /// Fails if the terminal cannot show the monitor.
 pub(super) fn require_screen() -> anyhow::Result<()> {

@@ -8,16 +8,17 @@ use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 use tokio::sync::mpsc::UnboundedReceiver;
 
-use crate::tui::app::App;
-use crate::tui::context::MonitorSettings;
-use crate::tui::render::render;
-use crate::tui::screen_event::ScreenEvent;
-use crate::tui::theme::Theme;
-use crate::tui::{BACKLOG_MAX, FRAME, TICK, drain, screens, weight};
+use crate::tui::{BACKLOG_MAX, FRAME, TICK, drain, weight};
 use epaxos_core::control::backlog::Backlog;
 use epaxos_core::control::request::Report;
 use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent, StepInput};
 use epaxos_protocol::id::ReplicaId;
+use epaxos_screens::app::App;
+use epaxos_screens::context::MonitorSettings;
+use epaxos_screens::render::render;
+use epaxos_screens::screen_event::ScreenEvent;
+use epaxos_screens::screens;
+use epaxos_screens::theme::Theme;
 
 /// The result of a headless monitor.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -1,74 +1,31 @@
-//! The monitor's terminal user interface.
+//! The monitor in a terminal: the event loop that drives [`epaxos_screens`], with the clock, the threads
+//! and the files that the screens do without.
 //!
 //! ```text
 //!   keys, mouse, paste, size ──┐                       ┌─► requests to the cluster
-//!                              ├─► ScreenEvent ─► App ─┤
-//!   reports from the cluster ──┘                   │   └─► UiEffect: copy, save, export, quit …
+//!   the time ──────────────────┼─► ScreenEvent ─► App ─┤
+//!   reports from the cluster ──┘                   │   └─► workers: copy, save, export, search
 //!                                                  ▼
-//!                                      render::render(frame, &App)
+//!                                               Canvas
 //! ```
 //!
 //! [`input::Inputs`] reads the terminal and separates user input from reports of the terminal.
-//! [`app::App`] holds the whole state. Its `update` and [`render::render`] do no I/O.
-//!
-//! Each pane of the screen is a [`pane::Pane`] in its own module of [`panes`], with its state, its keys
-//! and its picture. What several panes need lies in the [`context::Context`]: the displayed cluster, the
-//! run with its branches, and the selection. Panes read it and act through it, and do not know each
-//! other. [`screens::Screens`] arranges the panes:
-//!
-//! ```text
-//!   ┌ header ────────────────────────────────────┐   the state of the cluster
-//!   │ tabs                                       │   1 Overview 2 Space-time 3 Graph 4 Metrics…
-//!   │ ┌ Cluster ─┐ ┌ Logs ─────────────────────┐ │
-//!   │ ┌ Dependencies ──────┐ ┌ Instance R0.1 ──┐ │   or the held messages and timers
-//!   │ ┌ Trace ───────────────────┐ ┌ Messages ─┐ │
-//!   │ timeline                                   │   the last steps
-//!   │ message                                    │   the last message to the user
-//!   │ R0> prompt                                 │
-//!   └ hints ─────────────────────────────────────┘   the keys that are available now
-//! ```
-//!
 //! The monitor draws a frame only after a change, and at most 60 times a second, regardless of the
-//! number of reports. The cost of a list depends on its visible rows, not on its length.
-//! [`canvas::Canvas`] keeps the terminal identical to the drawn frame.
+//! number of reports. [`canvas::Canvas`] keeps the terminal identical to the drawn frame.
 
 #![expect(clippy::disallowed_methods, reason = "the screen shows rates and elapsed time")]
 
-pub mod app;
-pub mod area;
 pub mod canvas;
 pub mod clipboard;
-pub mod command;
-pub mod completion;
-pub mod context;
-pub mod draw;
-pub mod effect;
-pub mod exporting;
-pub mod glossary;
-pub mod glyphs;
 pub mod headless;
 pub mod input;
-pub mod keys;
-pub mod list;
-pub mod overlay;
-pub mod pane;
-pub mod panes;
-pub mod picture;
-pub mod prompt;
-pub mod prompt_command;
-pub mod render;
-pub mod saving;
-pub mod screen_event;
-pub mod screens;
 pub mod state_folder;
 pub mod terminal;
-pub mod theme;
-pub mod timeline_command;
 
 mod asciicast;
+mod log;
 mod options;
 mod suspend;
-mod typing;
 mod workers;
 
 use std::io::{self, Write};
@@ -80,22 +37,12 @@ use ratatui::crossterm::event::Event;
 use rustix::io::Errno;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio_util::sync::CancellationToken;
-use tracing_subscriber::Layer;
-use tracing_subscriber::filter::{LevelFilter, Targets};
-use tracing_subscriber::registry::LookupSpan;
 
-use crate::tui::app::{App, Mode};
 use crate::tui::asciicast::Asciicast;
-use crate::tui::context::{MonitorSettings, Severity};
-use crate::tui::effect::UiEffect;
-use crate::tui::exporting::ExportFormat;
 use crate::tui::input::Inputs;
 use crate::tui::input::parser::TerminalInput;
-use crate::tui::keys::Keyboard;
-use crate::tui::screen_event::ScreenEvent;
 use crate::tui::suspend::{JobSignal, Signals};
 use crate::tui::terminal::TerminalScreen;
-use crate::tui::theme::Theme;
 use crate::tui::workers::{WorkerResult, Workers};
 use epaxos_core::control::backlog::Backlog;
 use epaxos_core::control::request::Report;
@@ -104,7 +51,21 @@ use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::observe::view::View;
 use epaxos_core::script::session::ScriptRequest;
 use epaxos_core::timeline::tree::RunTree;
+use epaxos_screens::app::{App, Mode};
+use epaxos_screens::context::{MonitorSettings, Severity};
+use epaxos_screens::effect::UiEffect;
+use epaxos_screens::exporting::ExportFormat;
+use epaxos_screens::keys::Keyboard;
+use epaxos_screens::screen_event::ScreenEvent;
+use epaxos_screens::theme::Theme;
 
+pub use epaxos_screens::{
+    app, area, command, completion, context, draw, effect, exporting, glossary, glyphs, keys, list,
+    overlay, pane, panes, picture, prompt, prompt_command, render, saving, screen_event, screens,
+    theme, timeline_command,
+};
+
+pub use crate::tui::log::{log_layer, log_pane};
 pub use crate::tui::options::{MonitorOptions, Opening, RerunFn};
 
 /// Runs the monitor until the user quits, and returns the final view. Restores the terminal in
@@ -147,7 +108,7 @@ fn show(
     let runtime = tokio::runtime::Handle::current();
     // The end of the monitor reports a file that it cannot read.
     let state = options.state.as_ref().and_then(|folder| folder.load().ok()).unwrap_or_default();
-    let theme = options.theme.or_else(Theme::of_environment).or(state.theme);
+    let theme = options.theme.or_else(theme_of_environment).or(state.theme);
     let settings = MonitorSettings {
         keyboard: Keyboard::of_locale(&locale()),
         ascii: options.ascii,
@@ -161,6 +122,7 @@ fn show(
         ..MonitorSettings::new(theme.unwrap_or_default(), options.keys)
     };
     let mut app = App::new(config, settings);
+    app.screens.panes.log = log_pane();
     app.context.feedback.output = options.window;
     app.mode = if options.opening == Opening::Panes { Mode::Normal } else { Mode::Prompt };
     if options.opening == Opening::Demo {
@@ -203,23 +165,6 @@ fn show(
         writeln!(io::stderr(), "epaxos-tui: {error:#}").ok();
     }
     ended.map(|()| monitor.app.context.view)
-}
-
-/// Returns a layer for `tracing` that collects the entries of the log screen: those of this program
-/// from level DEBUG, and those of its libraries from level INFO.
-pub fn log_layer<S>() -> impl Layer<S>
-where
-    S: tracing::Subscriber + for<'a> LookupSpan<'a>,
-{
-    // `init_logger` would start a thread that collects the entries 100 times a second, which is most of
-    // the cost of an idle monitor. The ticks collect them instead.
-    tui_logger::set_default_level(tui_logger::LevelFilter::Debug);
-    tui_logger::set_hot_buffer_depth(LOG_ENTRIES_PER_TICK);
-    tui_logger::move_events();
-    let shown = Targets::new()
-        .with_default(LevelFilter::INFO)
-        .with_target(env!("CARGO_CRATE_NAME"), LevelFilter::DEBUG);
-    tui_logger::TuiTracingSubscriberLayer.with_filter(shown)
 }
 
 struct Monitor {
@@ -475,6 +420,11 @@ impl Monitor {
     }
 }
 
+/// Returns the theme that the environment requires: [`Theme::Mono`] if `NO_COLOR` is set.
+fn theme_of_environment() -> Option<Theme> {
+    std::env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty()).then_some(Theme::Mono)
+}
+
 /// Returns the locale of the user's input. The order of the variables is that of the C library.
 fn locale() -> String {
     let value = |name| std::env::var(name).ok().filter(|value| !value.is_empty());
@@ -538,9 +488,6 @@ const BACKLOG_MAX: u64 = 1_000_000;
 
 /// The interval of [`ScreenEvent::Tick`].
 pub(crate) const TICK: Duration = Duration::from_millis(500);
-
-/// The most entries of the log that survive from one tick to the next.
-const LOG_ENTRIES_PER_TICK: usize = 10_000;
 
 /// The maximum number of reports to process before the next check for input.
 const REPORTS_AT_ONCE: usize = 2_048;

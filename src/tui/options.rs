@@ -3,12 +3,12 @@
 use tokio_util::sync::CancellationToken;
 
 use crate::files::output::OutputStream;
-use crate::tui::context::ShownCluster;
-use crate::tui::keys::KeyBindings;
-use crate::tui::screens;
 use crate::tui::state_folder::StateFolder;
-use crate::tui::theme::Theme;
 use epaxos_core::timeline::tree::RunTree;
+use epaxos_screens::context::ShownCluster;
+use epaxos_screens::keys::KeyBindings;
+use epaxos_screens::screens;
+use epaxos_screens::theme::Theme;
 
 /// The options of the monitor.
 #[expect(clippy::struct_excessive_bools, reason = "the options are independent")]

@@ -12,10 +12,10 @@ use std::time::SystemTime;
 use anyhow::Context;
 use serde::{Deserialize, Serialize};
 
-use crate::tui::app::App;
-use crate::tui::context::LessonProgress;
-use crate::tui::theme::Theme;
 use epaxos_core::timeline::saved_run::SavedRun;
+use epaxos_screens::app::App;
+use epaxos_screens::context::LessonProgress;
+use epaxos_screens::theme::Theme;
 
 /// The state folder.
 #[derive(Clone, Debug)]

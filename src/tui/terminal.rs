@@ -20,9 +20,9 @@ use ratatui::crossterm::terminal::{
 };
 use rustix::termios::{QueueSelector, tcflush};
 
-use crate::tui::app::App;
 use crate::tui::canvas::Canvas;
-use crate::tui::render::render;
+use epaxos_screens::app::App;
+use epaxos_screens::render::render;
 
 /// The terminal under control of the monitor. Dropping it restores the terminal.
 #[derive(Debug)]

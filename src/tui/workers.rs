@@ -15,11 +15,6 @@ use tokio::sync::mpsc;
 use crate::files::output::{Claim, IfExists, WriteError, write_numbered};
 use crate::tui::RerunFn;
 use crate::tui::clipboard::{copy_with_tool, osc52};
-use crate::tui::context::Severity;
-use crate::tui::exporting::Export;
-use crate::tui::picture;
-use crate::tui::saving::Save;
-use crate::tui::theme::Theme;
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::export::html;
 use epaxos_core::export::space_time::{self, DiagramPart};
@@ -29,6 +24,11 @@ use epaxos_core::observe::view::View;
 use epaxos_core::timeline::branch_format::{BranchFormat, token};
 use epaxos_core::timeline::search::{ScheduleSearch, SearchOutcome};
 use epaxos_core::timeline::tree::{BranchId, RunTree};
+use epaxos_screens::context::Severity;
+use epaxos_screens::exporting::Export;
+use epaxos_screens::picture;
+use epaxos_screens::saving::Save;
+use epaxos_screens::theme::Theme;
 
 /// The result of a worker, or a report of its progress.
 #[derive(Debug)]
@@ -274,8 +274,8 @@ const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::tui::exporting::ExportFormat;
     use epaxos_core::observe::cluster_event::ClusterConfig;
+    use epaxos_screens::exporting::ExportFormat;
 
     #[test]
     fn an_export_replaces_an_existing_file_only_on_request() {

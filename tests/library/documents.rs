@@ -17,9 +17,9 @@ use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_protocol::event::Rule;
 use epaxos_protocol::message::MessageKind;
 use epaxos_protocol::rules::Rules;
-use epaxos_tui::tui::glossary;
-use epaxos_tui::tui::screens::key_bindings;
-use epaxos_tui::tui::screens::layout::Screen;
+use epaxos_screens::glossary;
+use epaxos_screens::screens::key_bindings;
+use epaxos_screens::screens::layout::Screen;
 
 use crate::support::documents;
 use crate::support::mutations;

@@ -15,7 +15,6 @@ mod images;
 mod lessons;
 mod load;
 mod mutations;
-mod panes;
 mod recorded_traces;
 mod released;
 mod schedules;

@@ -4,6 +4,8 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::{fmt, fs};
 
+use epaxos_screens::command::UiCommand;
+use epaxos_screens::screens::layout::Screen;
 use epaxos_tui::control::cluster::Cluster;
 use epaxos_tui::epaxos::rules::Rules;
 use epaxos_tui::epaxos::thresholds::Threshold;
@@ -18,8 +20,6 @@ use epaxos_tui::timeline::reader::Recorded;
 use epaxos_tui::timeline::saved_run::SavedRun;
 use epaxos_tui::timeline::tree::BranchId;
 use epaxos_tui::tools::simulate::SimulationSearch;
-use epaxos_tui::tui::command::UiCommand;
-use epaxos_tui::tui::screens::layout::Screen;
 use epaxos_tui::tui::state_folder::StateFolder;
 use serde::de::{Deserialize, Deserializer, Error, MapAccess, SeqAccess, Visitor};
 

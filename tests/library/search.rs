@@ -10,8 +10,8 @@ use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_core::timeline::goal::Goal;
 use epaxos_core::timeline::search::{ScheduleSearch, SearchOutcome, ShortestAmong};
 use epaxos_protocol::rules::Rules;
-use epaxos_tui::tui::completion::{KnownNames, candidates};
-use epaxos_tui::tui::timeline_command::USAGES;
+use epaxos_screens::completion::{KnownNames, candidates};
+use epaxos_screens::timeline_command::USAGES;
 
 use crate::support::mutations;
 

@@ -11,7 +11,7 @@ use std::process::Command;
 use assert_cmd::cargo::cargo_bin;
 use epaxos_core::observe::schema::EVENTS;
 use epaxos_core::script::grammar::ScriptCommand;
-use epaxos_tui::tui::command::UiCommand;
+use epaxos_screens::command::UiCommand;
 use serde_json::Value;
 
 use crate::durability::DurableCluster;

@@ -20,6 +20,7 @@ mod membership;
 mod network;
 mod python_replica;
 mod released;
+mod screens;
 mod security;
 mod sharing;
 mod terminal;

@@ -1,0 +1,487 @@
+//! The whole state of the monitor, and how events change it. This module is pure: it uses no terminal,
+//! clock or channel, and returns all actions outside the screen as [`UiEffect`]s.
+//!
+//! The [`Context`] holds what all panes share, and [`Screens`] holds the panes. What remains here is
+//! the order in which they receive a key or a click: the open window first, then the text field, the
+//! panes, and the shared state.
+
+mod keys;
+mod mouse;
+
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+
+use ratatui::layout::Rect;
+
+use crate::command::UiCommand;
+use crate::completion::KnownNames;
+use crate::context::{Context, MonitorSettings, Navigation, Severity};
+use crate::effect::UiEffect;
+use crate::glossary;
+use crate::keys::KeyContext;
+use crate::overlay::Overlay;
+use crate::overlay::output::CommandOutput;
+use crate::overlay::palette::{Palette, PaletteChoice};
+use crate::prompt::{Prompt, pasted_lines};
+use crate::prompt_command::{self, PromptLine, ScreenCommand};
+use crate::saving::Save;
+use crate::screen_event::ScreenEvent;
+use crate::screens::Screens;
+use crate::screens::layout::PaneId;
+use epaxos_core::lesson::Lesson;
+use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_core::observe::count::counted;
+use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::timeline::search::SearchOutcome;
+use epaxos_core::timeline::tree::RunTree;
+
+/// The destination of key presses while no window is open.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Mode {
+    /// Keys execute commands.
+    #[default]
+    Normal,
+    /// Keys edit the line at the prompt.
+    Prompt,
+    /// Keys edit the filter of this list.
+    Filter(PaneId),
+}
+
+/// The state of the monitor.
+pub struct App {
+    /// What all panes share.
+    pub context: Context,
+    /// The panes, and their arrangement.
+    pub screens: Screens,
+    /// The window over the panes.
+    pub overlay: Option<Overlay>,
+    /// The destination of key presses.
+    pub mode: Mode,
+    /// The command line.
+    pub prompt: Prompt,
+    /// The item of the last click. A second click opens it.
+    clicked: Option<(PaneId, usize)>,
+    guard: keys::Guard,
+}
+
+impl App {
+    /// Creates the monitor of a cluster without events.
+    pub fn new(config: ClusterConfig, settings: MonitorSettings) -> Self {
+        Self {
+            context: Context::new(config, settings),
+            screens: Screens::default(),
+            overlay: None,
+            mode: Mode::default(),
+            prompt: Prompt::default(),
+            clicked: None,
+            guard: keys::Guard::default(),
+        }
+    }
+
+    /// Replaces the live cluster by a recorded run, and shows its end.
+    #[must_use]
+    pub fn with_recording(mut self, run_tree: RunTree) -> Self {
+        self.context.open_recording(run_tree);
+        self.settle();
+        self
+    }
+
+    /// Replaces the live cluster by lessons, which have a name each. Starts the chosen one, or shows
+    /// the list.
+    #[must_use]
+    pub fn with_lessons(mut self, lessons: Vec<(String, Lesson)>, chosen: Option<usize>) -> Self {
+        self.screens.open_lessons(lessons, chosen, &mut self.context);
+        self.settle();
+        self
+    }
+
+    /// Processes an event, and returns the actions to perform outside the screen.
+    pub fn update(&mut self, event: ScreenEvent) -> Vec<UiEffect> {
+        let before = self.context.feedback.revision;
+        match event {
+            ScreenEvent::Tick(now) => {
+                let ticked = self.context.tick(now);
+                let changed = self.screens.changes_with(ticked, &self.context);
+                self.context.feedback.revision += u64::from(changed);
+            }
+            event => {
+                self.process(event);
+                self.context.feedback.revision += 1;
+            }
+        }
+        if self.context.feedback.revision != before {
+            self.settle();
+        }
+        self.context.request_preview();
+        std::mem::take(&mut self.context.feedback.effects)
+    }
+
+    fn process(&mut self, event: ScreenEvent) {
+        if event.is_input() {
+            self.context.end_demo();
+        }
+        match event {
+            ScreenEvent::Key(key) => keys::on_key(self, key),
+            ScreenEvent::Mouse(mouse) => {
+                keys::interrupt(self);
+                mouse::on_mouse(self, mouse);
+            }
+            ScreenEvent::Paste(text) => {
+                keys::interrupt(self);
+                self.on_paste(&text);
+            }
+            ScreenEvent::Frame => keys::release_due(self),
+            ScreenEvent::Resize(width, height) => {
+                self.context.area = Rect::new(0, 0, width, height);
+            }
+            ScreenEvent::Reports(reports) => self.context.on_reports(reports),
+            ScreenEvent::Execute(command) => self.execute(command),
+            ScreenEvent::ContinueJob => self.context.continue_job(),
+            ScreenEvent::Tick(_) => {}
+        }
+    }
+
+    /// Shows what the last actions requested, and updates everything that is derived from the state.
+    pub fn settle(&mut self) {
+        // A request for another position concerns the panes that show it.
+        self.screens.follow_display(&self.context);
+        self.follow_navigation();
+        self.screens.sync(&mut self.context);
+        if let Some(overlay) = &mut self.overlay {
+            overlay.sync(&self.context);
+        }
+    }
+
+    fn follow_navigation(&mut self) {
+        if let Some((title, lines)) = self.context.feedback.output.take() {
+            self.overlay = Some(Overlay::Output(CommandOutput::new(title, lines)));
+        }
+        for to in std::mem::take(&mut self.context.feedback.navigation) {
+            match &to {
+                Navigation::Prompt(line) => {
+                    self.mode = Mode::Prompt;
+                    match line {
+                        Some(line) => self.prompt.begin(line),
+                        // The user can edit or replace a leftover line.
+                        None => self.prompt.select(),
+                    }
+                }
+                Navigation::Answer => self.overlay = Some(Overlay::Why),
+                // The keys now act on the target.
+                Navigation::Link(_) | Navigation::NewCluster | Navigation::Lesson => {
+                    (self.overlay, self.mode) = (None, Mode::Normal);
+                }
+                _ => {}
+            }
+            self.screens.navigate(&to, &mut self.context);
+        }
+    }
+
+    /// Whether the prompt has the keys, and no text.
+    pub fn is_at_empty_prompt(&self) -> bool {
+        self.mode == Mode::Prompt && self.overlay.is_none() && self.prompt.text().is_empty()
+    }
+
+    /// Whether the monitor needs [`ScreenEvent::Frame`], because time alone changes it.
+    pub fn is_moving(&self) -> bool {
+        self.guard.typing.is_waiting() || self.screens.is_moving()
+    }
+
+    /// Returns the active key contexts, the most specific first.
+    pub fn key_contexts(&self) -> Vec<KeyContext> {
+        let here = match &self.overlay {
+            Some(overlay) => vec![overlay.key_context()],
+            None => self.key_contexts_below(),
+        };
+        std::iter::once(KeyContext::Always).chain(here).collect()
+    }
+
+    /// Returns the key contexts as if no window was open.
+    pub fn key_contexts_below(&self) -> Vec<KeyContext> {
+        match self.mode {
+            Mode::Normal => self.screens.key_contexts(&self.context),
+            Mode::Prompt => vec![KeyContext::Prompt],
+            Mode::Filter(_) => vec![KeyContext::Filter],
+        }
+    }
+
+    /// Executes a command of a key, a click or the palette.
+    fn execute(&mut self, command: UiCommand) {
+        let cx = &mut self.context;
+        cx.feedback.asked_to_leave &= command == UiCommand::Quit;
+        match (command, &mut self.overlay) {
+            (UiCommand::Go(to), Some(overlay)) => overlay.go(to, cx),
+            (UiCommand::Why, _) => self.show_answer(),
+            (UiCommand::ExplainPane, _) => {
+                let lines = glossary::explain(self.screens.titles(cx));
+                cx.feedback.output = Some(("legend".to_owned(), lines));
+            }
+            (UiCommand::OpenPrompt, _) => cx.navigate(Navigation::Prompt(None)),
+            // The user completes the command.
+            (UiCommand::Export, _) => cx.navigate(Navigation::Prompt(Some("export ".to_owned()))),
+            (UiCommand::OpenFilter, _) => self.open_filter(),
+            (UiCommand::OpenPalette, Some(Overlay::Palette(_))) => {}
+            (UiCommand::OpenPalette, _) => {
+                let contexts = self.key_contexts_below().into_iter().chain([KeyContext::Always]);
+                let can_execute = |command| self.can_execute(command);
+                let palette = Palette::new(&self.context, contexts, can_execute);
+                self.overlay = Some(Overlay::Palette(Box::new(palette)));
+            }
+            (UiCommand::Complete | UiCommand::CompleteBack, _) => {
+                self.prompt.complete(&KnownNames::of(&cx.view), command == UiCommand::Complete);
+            }
+            (UiCommand::HistoryBack, _) => self.prompt.back(),
+            (UiCommand::HistoryForward, _) => self.prompt.forward(),
+            (UiCommand::Enter, _) => self.enter(),
+            (UiCommand::Back, _) => self.back(),
+            (UiCommand::Copy, _) => match self.text_to_copy().filter(|text| !text.is_empty()) {
+                Some(text) => self.context.feedback.effects.push(UiEffect::Copy(text)),
+                None => self.context.notify("nothing is selected here to copy", Severity::Bad),
+            },
+            (UiCommand::Save, _) => cx.feedback.effects.push(UiEffect::Save(Save::default())),
+            (UiCommand::Redraw, _) => cx.feedback.effects.push(UiEffect::Redraw),
+            (UiCommand::Suspend, _) => cx.feedback.effects.push(UiEffect::Suspend),
+            (UiCommand::Quit, _) => cx.leave(),
+            _ => {
+                let _known = self.screens.handle(command, cx) || cx.handle(command);
+            }
+        }
+    }
+
+    /// Whether a command has an effect now. The palette and the hints omit the others.
+    pub fn can_execute(&self, command: UiCommand) -> bool {
+        let cx = &self.context;
+        if command == UiCommand::Copy {
+            return self.text_to_copy().is_some();
+        }
+        let delivers = cx.selection.focused.previews && cx.selection.input.is_some()
+            || cx.selection.flight(&cx.view).is_some();
+        if cx.is_read_only()
+            && (command.changes_cluster() || command == UiCommand::Open && delivers)
+        {
+            return false;
+        }
+        let in_panes = self.screens.can_handle(command, cx);
+        in_panes.or_else(|| cx.can_handle(command)).unwrap_or(true)
+    }
+
+    /// Shows the answer in its pane, or in a window if the layout has no such pane.
+    fn show_answer(&mut self) {
+        if self.screens.focus_on_answer(&self.context) {
+            return;
+        }
+        if self.context.suggested_questions().is_empty() {
+            self.context.notify("select an item to ask about", Severity::Plain);
+        } else {
+            self.overlay = Some(Overlay::Why);
+        }
+    }
+
+    /// Returns the selected item as text, or the whole pane if it has no items. An open window takes
+    /// the place of the pane. None if there is nothing to copy.
+    pub fn text_to_copy(&self) -> Option<String> {
+        match &self.overlay {
+            Some(overlay) => overlay.text_to_copy(&self.context),
+            None => self.screens.text_to_copy(&self.context),
+        }
+    }
+
+    fn enter(&mut self) {
+        if let Some(Overlay::Palette(palette)) = &self.overlay {
+            let choice = palette.selected().cloned();
+            self.overlay = None;
+            return match choice {
+                Some(PaletteChoice::Ui(command)) => self.execute(command),
+                Some(PaletteChoice::Typed(name)) => match ScriptCommand::parse(&name) {
+                    Ok(Some(command)) => self.context.submit(command),
+                    // The user adds the arguments.
+                    _ => self.context.navigate(Navigation::Prompt(Some(format!("{name} ")))),
+                },
+                None => {}
+            };
+        }
+        match self.mode {
+            Mode::Prompt if self.is_at_empty_prompt() => {
+                if self.can_execute(UiCommand::Step) {
+                    self.execute(UiCommand::Step);
+                }
+            }
+            Mode::Prompt => self.submit(),
+            Mode::Filter(_) => self.mode = Mode::Normal,
+            Mode::Normal => {}
+        }
+    }
+
+    /// Goes back one level. Never quits the program.
+    fn back(&mut self) {
+        if self.overlay.take().is_some() {
+            return;
+        }
+        if let Some(job) = self.context.stop_job() {
+            return self.context.notify(format!("{job}; stopped"), Severity::Plain);
+        }
+        self.guard.has_strayed = false;
+        match std::mem::take(&mut self.mode) {
+            // A rejected line is no draft. It stays in the history.
+            Mode::Prompt if self.prompt.error().is_some() => self.prompt.clear(),
+            Mode::Prompt => {}
+            Mode::Filter(list) => self.change_filter(list, |line| line.set("")),
+            Mode::Normal if self.screens.zoomed => self.screens.zoomed = false,
+            Mode::Normal => {
+                let focused = self.screens.focused(&self.context);
+                match self.screens.panes.get(focused).filter() {
+                    Some(filter) if !filter.text().is_empty() => {
+                        self.change_filter(focused, |line| line.set(""));
+                    }
+                    _ => self.screens.back(&mut self.context),
+                }
+            }
+        }
+    }
+
+    fn open_filter(&mut self) {
+        self.screens.focus_on_list(&self.context);
+        let list = self.screens.focused(&self.context);
+        if let Some(filter) = self.screens.panes.get_mut(list).filter_mut() {
+            filter.line.select();
+            self.mode = Mode::Filter(list);
+        }
+    }
+
+    /// Changes the filter of a list, and applies it.
+    pub fn change_filter(&mut self, list: PaneId, change: impl FnOnce(&mut Prompt)) {
+        let pane = self.screens.panes.get_mut(list);
+        if let Some(filter) = pane.filter_mut() {
+            change(&mut filter.line);
+            filter.parse(&mut self.context);
+            pane.filter_changed(&mut self.context);
+        }
+    }
+
+    /// Returns the filter that the user edits.
+    pub fn filter_line(&self) -> Option<&Prompt> {
+        let Mode::Filter(list) = self.mode else { return None };
+        self.screens.panes.get(list).filter().map(|filter| &filter.line)
+    }
+
+    /// Executes the line at the prompt, or shows why it is invalid.
+    fn submit(&mut self) {
+        let line = self.prompt.text().trim().to_owned();
+        let result = match line.strip_prefix('@') {
+            Some(replica) => self.context.set_target(replica),
+            None => prompt_command::parse(&line).and_then(|line| match line {
+                Some(line) => {
+                    self.guard.check(&line, self.context.timeline.replay.is_none())?;
+                    self.execute_line(line)
+                }
+                None => Ok(()),
+            }),
+        };
+        match result {
+            Ok(()) => drop(self.prompt.accept()),
+            Err(sentence) => self.prompt.reject(sentence),
+        }
+    }
+
+    /// Executes a typed command, or returns why it cannot. The prompt stays open, so that the next
+    /// characters do not count as keys. It closes when the user leaves it, or if the command needs the
+    /// keys itself.
+    fn execute_line(&mut self, line: PromptLine) -> Result<(), String> {
+        match line {
+            PromptLine::Cluster(command) => self.context.execute_typed(command),
+            PromptLine::Screen(ScreenCommand::Ui(command)) if self.can_execute(command) => {
+                self.context.feedback.message = None;
+                let mode = std::mem::take(&mut self.mode);
+                self.execute(command);
+                if self.mode == Mode::Normal && !command.needs_keys() {
+                    self.mode = mode;
+                }
+                Ok(())
+            }
+            // The word may also be a script command with missing arguments. Then its error says what
+            // is missing.
+            PromptLine::Screen(ScreenCommand::Ui(command)) => {
+                Err(match ScriptCommand::parse(command.name()) {
+                    Err(error) if ScriptCommand::explain(command.name()).is_some() => {
+                        error.to_string()
+                    }
+                    _ => format!("{} has no effect here now", command.name()),
+                })
+            }
+            PromptLine::Screen(ScreenCommand::Filter(text)) => {
+                let list = self.screens.focused(&self.context);
+                if self.screens.panes.get(list).filter().is_none() {
+                    return Err("the focused pane is not a list; focus one to filter it".to_owned());
+                }
+                self.change_filter(list, |line| line.set(&text));
+                Ok(())
+            }
+            PromptLine::Screen(command) => self.context.execute_screen_command(command),
+        }
+    }
+
+    /// Inserts a single line into the text field. Executes several lines as commands; if one is
+    /// invalid, shows that one and executes none.
+    fn on_paste(&mut self, text: &str) {
+        let lines = pasted_lines(text);
+        match (lines.as_slice(), &mut self.overlay, self.mode) {
+            ([line, ..], Some(Overlay::Palette(palette)), _) => palette.insert(line),
+            ([], ..) | (_, Some(_), _) => {}
+            ([line, ..], None, Mode::Filter(list)) => {
+                self.change_filter(list, |filter| filter.insert(line));
+            }
+            ([line], None, mode) => {
+                if mode == Mode::Normal {
+                    self.prompt.select();
+                }
+                self.mode = Mode::Prompt;
+                self.prompt.insert(line);
+            }
+            (lines, None, _) => self.paste_commands(lines),
+        }
+    }
+
+    fn paste_commands(&mut self, lines: &[String]) {
+        let mut commands = Vec::new();
+        for (index, line) in lines.iter().enumerate() {
+            match prompt_command::parse(line) {
+                Ok(command) => commands.extend(command),
+                Err(sentence) => {
+                    self.mode = Mode::Prompt;
+                    self.prompt.begin(line);
+                    let (number, count) = (index + 1, lines.len());
+                    let place = format!("pasted line {number} of {count}; no line was executed");
+                    return self.prompt.reject(format!("{sentence} ({place})"));
+                }
+            }
+        }
+        for line in lines {
+            self.prompt.remember(line);
+        }
+        self.context.notify(counted(commands.len(), "pasted command"), Severity::Plain);
+        for command in commands {
+            if let Err(sentence) = self.execute_line(command) {
+                self.context.notify(sentence, Severity::Bad);
+            }
+            self.settle();
+        }
+    }
+
+    /// Processes the result of a schedule search. Does not switch to the result while the user types,
+    /// or while a window is open.
+    pub fn finish_search(
+        &mut self,
+        cancelled: &Arc<AtomicBool>,
+        outcome: Result<SearchOutcome, String>,
+    ) {
+        let line = match self.mode {
+            Mode::Normal => None,
+            Mode::Prompt => Some(&self.prompt),
+            Mode::Filter(_) => self.filter_line(),
+        };
+        let is_typing = line.is_some_and(|line| !line.text().is_empty());
+        let is_user_busy = is_typing || self.overlay.is_some();
+        self.context.finish_search(cancelled, outcome, is_user_busy);
+        self.settle();
+    }
+}

@@ -1,0 +1,208 @@
+//! Gives each key to the open window, to a text field or to the panes.
+
+use crossterm::event::{KeyCode, KeyEvent, KeyEventKind, KeyModifiers};
+
+use crate::app::{App, Mode};
+use crate::command::UiCommand;
+use crate::context::Severity;
+use crate::context::viewpoint::Viewpoint;
+use crate::keys::{KeyContext, KeyPress};
+use crate::overlay::Overlay;
+use crate::prompt_command::PromptLine;
+use crate::screens::layout::Screen;
+use crate::typing::{Risk, Stroke, StrokeVerdict, Typing};
+
+/// Protects the cluster from text that is typed into the panes.
+#[derive(Default)]
+pub(super) struct Guard {
+    pub typing: Typing,
+    /// What the screen showed before the last letter, and whether one pane filled it.
+    before: Option<(Viewpoint, bool)>,
+    /// The command about which the monitor has just asked.
+    asked: Option<UiCommand>,
+    /// Whether the line at the prompt began in the panes.
+    pub has_strayed: bool,
+}
+
+impl Guard {
+    /// Asks once about a line that began in the panes, unless it does no harm.
+    pub fn check(&mut self, line: &PromptLine, is_live: bool) -> Result<(), String> {
+        let is_harmless = matches!(line, PromptLine::Cluster(command)
+            if command.is_read_only() || is_live && command.proposal().is_some());
+        if std::mem::take(&mut self.has_strayed) && !is_harmless {
+            return Err("you began this line in the panes; Enter runs it, Esc drops it".to_owned());
+        }
+        Ok(())
+    }
+}
+
+pub(super) fn on_key(app: &mut App, event: KeyEvent) {
+    if event.kind == KeyEventKind::Release {
+        return;
+    }
+    app.clicked = None;
+    if event.modifiers.contains(KeyModifiers::ALT) {
+        return on_alt(app, event);
+    }
+    let character = match event.code {
+        KeyCode::Char(typed) if !event.modifiers.contains(KeyModifiers::CONTROL) => Some(typed),
+        _ => None,
+    };
+    let guarded = character.zip(app.context.clock).filter(|_| app.context.settings.guards_keys);
+    // The letters of a lesson follow each other in any order.
+    if let Some((character, now)) = guarded.filter(|_| app.screens.shown != Screen::Lesson)
+        && let Some(text) = app.guard.typing.word(character, now)
+    {
+        return follow(app, vec![text]);
+    }
+    let to_panes = is_for_panes(app, &event);
+    if guarded.is_none() || !to_panes {
+        interrupt(app);
+    }
+    let command = bound_command(app, &event, to_panes);
+    let is_step = command == Some(UiCommand::Enter) && app.is_at_empty_prompt();
+    if !is_step && !matches!(command, Some(UiCommand::Step | UiCommand::StepAll)) {
+        app.context.playback.release_step_key();
+    }
+    if let Some((character, at)) = guarded.filter(|_| to_panes) {
+        let risk = command.map_or(Risk::None, |command| risk(app, command));
+        app.guard.before = Some((app.context.viewpoint(), app.screens.zoomed));
+        let verdicts = app.guard.typing.stroke(Stroke { character, at, command, risk });
+        return follow(app, verdicts);
+    }
+    app.guard.asked = None;
+    match (command, &mut app.overlay, app.mode) {
+        (Some(command), _, _) => app.execute(command),
+        (None, Some(Overlay::Palette(palette)), _) => palette.edit(event),
+        (None, Some(Overlay::Output(_) | Overlay::Why), _) | (None, None, Mode::Normal) => {}
+        (None, None, Mode::Prompt) => app.prompt.type_command(event),
+        (None, None, Mode::Filter(list)) => app.change_filter(list, |line| line.edit(event)),
+    }
+}
+
+/// Executes the keys that wait, because an input follows that cannot continue a word.
+pub(super) fn interrupt(app: &mut App) {
+    let verdicts = app.guard.typing.interrupt();
+    follow(app, verdicts);
+}
+
+/// Executes the keys that have waited long enough.
+pub(super) fn release_due(app: &mut App) {
+    let verdicts = app.context.clock.map(|now| app.guard.typing.release_due(now));
+    follow(app, verdicts.unwrap_or_default());
+}
+
+/// Terminals send Alt and a key as Esc and the key. If Esc and a key arrive together, from a script
+/// or over a slow connection, they look the same. They count as two keys, except for the combinations
+/// that edit by words in a text field.
+fn on_alt(app: &mut App, event: KeyEvent) {
+    let typing = matches!(app.overlay, Some(Overlay::Palette(_)))
+        || app.mode != Mode::Normal && !app.is_at_empty_prompt();
+    let by_words = match event.code {
+        KeyCode::Char('b') => Some(KeyCode::Left),
+        KeyCode::Char('f') => Some(KeyCode::Right),
+        KeyCode::Char('d') => Some(KeyCode::Delete),
+        _ => None,
+    };
+    let others = event.modifiers - KeyModifiers::ALT;
+    match by_words {
+        Some(code) if typing && others.is_empty() => {
+            on_key(app, KeyEvent::new(code, KeyModifiers::CONTROL));
+        }
+        _ => {
+            on_key(app, KeyEvent::new(KeyCode::Esc, KeyModifiers::NONE));
+            app.settle();
+            on_key(app, KeyEvent::new(event.code, others));
+        }
+    }
+}
+
+/// Whether a key acts on the panes. At an empty prompt, those do that begin no line.
+fn is_for_panes(app: &App, event: &KeyEvent) -> bool {
+    if !app.is_at_empty_prompt() {
+        return app.mode == Mode::Normal && app.overlay.is_none();
+    }
+    let begins_line = match event.code {
+        KeyCode::Char(typed) => typed.is_alphabetic() || ['@', '#'].contains(&typed),
+        _ => false,
+    };
+    let key = KeyPress::pressed(event);
+    let own = key.and_then(|key| app.context.settings.command(key, &app.key_contexts()));
+    !begins_line && own.is_none()
+}
+
+/// Returns the command of a key.
+fn bound_command(app: &mut App, event: &KeyEvent, to_panes: bool) -> Option<UiCommand> {
+    let key = KeyPress::pressed(event)?;
+    let contexts = if to_panes {
+        std::iter::once(KeyContext::Always).chain(app.screens.key_contexts(&app.context)).collect()
+    } else {
+        app.key_contexts()
+    };
+    let bound = app.context.settings.command(key, &contexts);
+    if let (None, KeyCode::Char(typed), Mode::Normal, true) =
+        (bound, event.code, app.mode, to_panes)
+    {
+        app.context.explain_keyboard(typed);
+    }
+    // As in a shell, Ctrl-D ends the input. In a line, it deletes a character.
+    let is_end = event.code == KeyCode::Char('d') && event.modifiers == KeyModifiers::CONTROL;
+    if is_end && app.is_at_empty_prompt() { bound.or(Some(UiCommand::Quit)) } else { bound }
+}
+
+fn risk(app: &App, command: UiCommand) -> Risk {
+    let cx = &app.context;
+    let steps = matches!(command, UiCommand::Step | UiCommand::StepAll | UiCommand::Play);
+    match command {
+        UiCommand::Quit | UiCommand::Branch => Risk::Harm,
+        _ if !command.changes_cluster() || !app.can_execute(command) => Risk::None,
+        UiCommand::CrashOrRestart => Risk::Harm,
+        _ if !steps && cx.change_starts_branch() => Risk::Harm,
+        _ => Risk::Change,
+    }
+}
+
+fn follow(app: &mut App, verdicts: Vec<StrokeVerdict>) {
+    for verdict in verdicts {
+        let asked = app.guard.asked.take();
+        match verdict {
+            StrokeVerdict::Execute(UiCommand::Quit) if app.context.is_elsewhere() => {
+                app.context.leave_after_question();
+            }
+            StrokeVerdict::Execute(command) => {
+                let is_doubtful = app.context.is_elsewhere() && risk(app, command) == Risk::Harm;
+                if is_doubtful && asked != Some(command) {
+                    ask(app, command, "the cluster runs in other processes");
+                } else {
+                    app.execute(command);
+                }
+            }
+            StrokeVerdict::Doubt(key, command) => {
+                ask(app, command, &format!("'{key}' came amid other letters"));
+            }
+            StrokeVerdict::Text(text) => {
+                if let Some((viewpoint, zoomed)) = app.guard.before.take() {
+                    app.context.return_to(viewpoint);
+                    app.screens.zoomed = zoomed;
+                }
+                (app.mode, app.overlay, app.guard.has_strayed) = (Mode::Prompt, None, true);
+                app.prompt.begin(&text);
+            }
+        }
+        app.settle();
+    }
+}
+
+fn ask(app: &mut App, command: UiCommand, reason: &str) {
+    let cx = &app.context;
+    let replica = cx.selection.replica();
+    let effect = match command {
+        UiCommand::Quit => "quit".to_owned(),
+        UiCommand::CrashOrRestart if cx.view.replica(replica).up => format!("crash {replica}"),
+        UiCommand::CrashOrRestart => format!("restart {replica}"),
+        UiCommand::PauseOrRun if !cx.change_starts_branch() => "pause or run".to_owned(),
+        _ => "start a branch".to_owned(),
+    };
+    app.guard.asked = Some(command);
+    app.context.notify(format!("{reason}; press the key again to {effect}"), Severity::Bad);
+}

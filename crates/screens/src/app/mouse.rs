@@ -1,0 +1,93 @@
+//! Gives each click and each turn of the wheel to the part of the screen under the pointer.
+
+use crossterm::event::{MouseButton, MouseEvent, MouseEventKind};
+use ratatui::layout::Position;
+
+use crate::app::{App, Mode};
+use crate::command::{Movement, UiCommand};
+use crate::context::Navigation;
+use crate::overlay::WindowClick;
+use crate::render::{header, hints, timeline};
+
+pub(super) fn on_mouse(app: &mut App, event: MouseEvent) {
+    let at = Position::new(event.column, event.row);
+    match event.kind {
+        MouseEventKind::ScrollUp => scroll(app, at, Movement::Up),
+        MouseEventKind::ScrollDown => scroll(app, at, Movement::Down),
+        MouseEventKind::Down(MouseButton::Left) => click(app, at),
+        MouseEventKind::Drag(MouseButton::Left) if app.overlay.is_none() => {
+            seek_at(app, at);
+        }
+        _ => {}
+    }
+}
+
+/// Goes to the position of a click on the timeline. Returns whether the click is on it.
+fn seek_at(app: &mut App, at: Position) -> bool {
+    let cx = &mut app.context;
+    let Some(step) = timeline::place_at(cx, at, app.screens.layout(cx).timeline) else {
+        return false;
+    };
+    let (branch, _) = cx.timeline.position();
+    cx.go_to_and_report(branch, step);
+    true
+}
+
+fn scroll(app: &mut App, at: Position, to: Movement) {
+    if app.overlay.is_none() {
+        if app.screens.layout(&app.context).timeline.contains(at) {
+            let command = if to == Movement::Up { UiCommand::StepBack } else { UiCommand::Step };
+            // The wheel never steps the live cluster.
+            let is_replay = command == UiCommand::StepBack || app.context.has_next_step();
+            if is_replay && app.can_execute(command) {
+                app.execute(command);
+            }
+            return;
+        }
+        if app.screens.focus_at(at, &app.context).is_none() {
+            return;
+        }
+    }
+    for _ in 0..WHEEL_ROWS {
+        app.execute(UiCommand::Go(to));
+    }
+}
+
+/// Selects what is at this position. A second click on the same item opens it.
+fn click(app: &mut App, at: Position) {
+    if let Some(command) = hints::hint_at(at, app) {
+        return app.execute(command);
+    }
+    let cx = &mut app.context;
+    if let Some(overlay) = &mut app.overlay {
+        return match overlay.click(at, cx) {
+            WindowClick::Close => app.overlay = None,
+            WindowClick::Choose => app.execute(UiCommand::Enter),
+            WindowClick::Ignore => {}
+        };
+    }
+    let layout = app.screens.layout(cx);
+    if layout.prompt.contains(at) {
+        if app.mode != Mode::Prompt {
+            cx.navigate(Navigation::Prompt(None));
+        }
+        return;
+    }
+    app.mode = Mode::Normal;
+    if layout.tabs.contains(at) {
+        if let Some(screen) = header::tab_at(app.screens.shown, at.x, layout.tabs, cx) {
+            app.screens.shown = screen;
+        }
+    } else if !seek_at(app, at) {
+        let item = app.screens.click(at, &mut app.context);
+        // A click beside all items separates two clicks on the same item.
+        let last = std::mem::replace(&mut app.clicked, item);
+        if item.is_some() && item == last {
+            app.clicked = None;
+            app.execute(UiCommand::Open);
+        }
+    }
+}
+
+/// How many rows one notch of the wheel scrolls.
+const WHEEL_ROWS: usize = 3;

@@ -1,0 +1,203 @@
+//! Executes commands while a replay is shown, on the simulated cluster.
+
+use crate::context::jobs::BackgroundJob;
+use crate::context::jobs::BranchAdvance;
+use crate::context::{Context, Severity};
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::control::stepwise::Stepwise;
+use epaxos_core::observe::cluster_event::ClusterEvent;
+use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::session::Session;
+use epaxos_core::script::words::StepCount;
+use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_core::timeline::tree::BranchId;
+use epaxos_protocol::id::ReplicaId;
+
+impl Context {
+    /// Executes a command on the displayed replay. If the command has an effect, and the branch is
+    /// read-only or has later steps, the command starts a new branch.
+    pub(super) fn execute_on_branch(&mut self, command: &ScriptCommand) {
+        let (branch, at) = self.timeline.position();
+        if let ScriptCommand::Step { count } = command {
+            // The next steps are recorded, so a step moves along the recording.
+            if self.has_next_step() {
+                let by = match count {
+                    StepCount::Some(count) => u64::from(*count),
+                    StepCount::All => u64::MAX,
+                };
+                self.go_to_and_report(branch, at.saturating_add(by));
+                self.playback.reached_live = self.timeline.replay.is_none().then_some(true);
+                return;
+            }
+            if branch == BranchId::MAIN {
+                self.playback.on = false;
+                self.notify(self.end_of_steps_message(), Severity::Plain);
+                return;
+            }
+        }
+        if let Some(sentence) = self.rejection_reason(command) {
+            self.notify(sentence, Severity::Bad);
+            return;
+        }
+        if self.change_starts_branch() && !command.is_read_only() {
+            match self.dry_run(command) {
+                Ok(None) => {}
+                Ok(Some(output)) => {
+                    self.show_result(command.to_string(), Ok(output));
+                    return;
+                }
+                Err(sentence) => {
+                    self.notify(sentence, Severity::Bad);
+                    return;
+                }
+            }
+            if let Err(sentence) = self.begin_branch(None) {
+                self.notify(sentence, Severity::Bad);
+                return;
+            }
+        }
+        match self.apply_on_branch(command) {
+            Ok(Some(advance)) => self.continue_advance(advance),
+            Ok(None) => {}
+            Err(sentence) => self.notify(sentence, Severity::Bad),
+        }
+    }
+
+    /// Whether a branch is read-only: the run itself and the branch of the active lesson.
+    pub(super) fn is_protected(&self, branch: BranchId) -> bool {
+        branch == BranchId::MAIN || self.timeline.is_of_lesson(branch)
+    }
+
+    /// Returns why the command cannot run, if it would take too long, another one is still
+    /// running, or the replicas cannot be simulated.
+    fn rejection_reason(&self, command: &ScriptCommand) -> Option<String> {
+        if let Some(BackgroundJob::Advance(advance)) = &self.jobs.active
+            && !command.is_read_only()
+        {
+            return Some(format!("{} is still running; Esc stops it", advance.title));
+        }
+        let needs_replicas =
+            !command.is_read_only() || matches!(command, ScriptCommand::Preview { .. });
+        if needs_replicas && let Err(reason) = self.timeline.run_tree.check_reproducible() {
+            return Some(reason);
+        }
+        match command {
+            ScriptCommand::Burst { count, .. } if *count > BURST_MAX => {
+                Some(format!("a burst in a branch has at most {BURST_MAX} commands"))
+            }
+            ScriptCommand::Sleep { duration } if !self.view.conditions.paused => {
+                let rate = self.view.load?.rate;
+                let commands = duration.as_millis() * u128::from(rate.thousandths) / 1_000_000;
+                (commands > u128::from(BURST_MAX)).then(|| {
+                    format!("a sleep in a branch has at most {BURST_MAX} commands of the load; shorten it")
+                })
+            }
+            _ => None,
+        }
+    }
+
+    fn end_of_steps_message(&self) -> &'static str {
+        if self.timeline.is_live() {
+            "this is the last recorded step; goto now shows the live cluster"
+        } else {
+            "this is the end of the recording; branch continues it in the simulator"
+        }
+    }
+
+    /// Tests whether a command has an effect here. Returns None if it has one, otherwise its
+    /// output. A breakpoint does not need a branch: it applies to branches that start here.
+    fn dry_run(&mut self, command: &ScriptCommand) -> Result<Option<Vec<String>>, String> {
+        let Some(replay) = &mut self.timeline.replay else { return Ok(None) };
+        let mut session = Session::default();
+        session.at = self.selection.target;
+        if let ScriptCommand::Break { .. } | ScriptCommand::Unbreak { .. } = command {
+            let mut output = session.perform(&mut replay.cluster, command)?;
+            for event in replay.cluster.take_events() {
+                self.view.apply(event);
+            }
+            if output.is_empty() {
+                output.push("this applies to branches that start here".to_owned());
+            }
+            return Ok(Some(output));
+        }
+        // This can take long, so the test does not execute it.
+        if let ScriptCommand::Step { count: StepCount::All } = command {
+            return Ok((!replay.can_move()).then(Vec::new));
+        }
+        let mut cluster = replay.cluster.clone();
+        let output = session.perform(&mut cluster, command)?;
+        let state = |cluster: &SimulatedCluster| {
+            let replicas = ReplicaId::all(cluster.view().config.replicas());
+            let clocks: Vec<_> = replicas.map(|id| cluster.replicas().clock(id)).collect();
+            (cluster.view().log.len(), cluster.now(), clocks, cluster.view().load)
+        };
+        let same = state(&cluster) == state(&replay.cluster)
+            && cluster.view().conditions == replay.cluster.view().conditions;
+        Ok(same.then_some(output))
+    }
+
+    /// Executes a command on the replay. Returns the job that continues the branch, if the command
+    /// is `step all` or if the branch is not paused afterwards.
+    fn apply_on_branch(
+        &mut self,
+        command: &ScriptCommand,
+    ) -> Result<Option<BranchAdvance>, String> {
+        let Some(replay) = &mut self.timeline.replay else { return Ok(None) };
+        replay.session.at = self.selection.target;
+        let all = matches!(command, ScriptCommand::Step { count: StepCount::All });
+        let output = if all {
+            replay.cluster.arm_breakpoints();
+            Ok(Vec::new())
+        } else {
+            replay.session.perform(&mut replay.cluster, command)
+        };
+        let sets_breakpoint =
+            matches!(command, ScriptCommand::Break { .. } | ScriptCommand::Unbreak { .. });
+        let paused = replay.cluster.view().conditions.paused;
+        self.record_branch_events();
+        let output = output?;
+        let title = command.to_string();
+        if all || !(command.is_read_only() || sets_breakpoint || paused) {
+            return Ok(Some(BranchAdvance {
+                title,
+                output,
+                message_before: self.feedback.message.clone(),
+                goal: None,
+                delayed: true,
+                deadline: None,
+            }));
+        }
+        self.show_result(title, Ok(output));
+        Ok(None)
+    }
+
+    /// Records the new events and answers of the displayed branch.
+    pub(super) fn record_branch_events(&mut self) {
+        let Some(replay) = &mut self.timeline.replay else { return };
+        let branch = replay.branch;
+        let (events, answers) = (replay.cluster.take_events(), replay.cluster.take_answers());
+        for event in events {
+            self.timeline.run_tree.record_event(branch, &event);
+            if let ClusterEvent::Step(step) = &event {
+                self.checks.step(step);
+            }
+            self.record_proposals(&event);
+            let last_hit = self.view.breakpoint_hit.clone();
+            self.view.apply(event);
+            self.timeline.run_tree.record_steps(branch, &self.view.log);
+            if self.view.breakpoint_hit != last_hit {
+                self.report_breakpoint();
+            }
+        }
+        if let Some(replay) = &mut self.timeline.replay {
+            replay.at = replay.cluster.view().log.len();
+        }
+        self.report_violation();
+        for answer in &answers {
+            self.on_answer(answer, true);
+        }
+    }
+}
+
+/// The largest burst in a branch. The screen thread processes all of its commands.
+const BURST_MAX: u32 = 10_000;

@@ -1,0 +1,202 @@
+//! Executes the key commands that act on the cluster, on the displayed time, and on the settings.
+
+use crate::command::UiCommand;
+use crate::context::faults::is_faulty;
+use crate::context::{Context, Navigation, Severity};
+use crate::effect::UiEffect;
+use crate::keys::KeyContext;
+use crate::timeline_command::{Destination, TimelineCommand};
+use epaxos_core::observe::links::LinkId;
+use epaxos_core::observe::network::HeldBy;
+use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::words::{MessageTerm, StepCount};
+use epaxos_protocol::id::ReplicaId;
+
+impl Context {
+    /// Executes a command of the shared state. Returns false for all other commands.
+    pub fn handle(&mut self, command: UiCommand) -> bool {
+        match command {
+            UiCommand::PauseOrRun if self.view.conditions.paused => self.submit(ScriptCommand::Run),
+            UiCommand::PauseOrRun => self.submit(ScriptCommand::Pause),
+            UiCommand::Step | UiCommand::StepAll if self.waits_for_release(command) => {}
+            UiCommand::Step => self.step_once(),
+            UiCommand::StepAll => self.submit(ScriptCommand::Step { count: StepCount::All }),
+            UiCommand::Round => self.submit(ScriptCommand::Round),
+            UiCommand::Play => self.play_or_stop(),
+            UiCommand::Faster | UiCommand::Slower => self.change_rate(command == UiCommand::Faster),
+            UiCommand::Present => self.toggle_presentation(),
+            UiCommand::Release => self.submit(ScriptCommand::Release { which: Vec::new() }),
+            UiCommand::Wake => {
+                let replica = self.selection.replica();
+                self.submit(ScriptCommand::Wake { replica });
+            }
+            UiCommand::CrashOrRestart => self.crash_or_restart(),
+            UiCommand::HealAll => self.submit(ScriptCommand::Heal { from: None, to: None }),
+            UiCommand::Observer => self.next_observer(),
+            UiCommand::Mouse => self.toggle_mouse(),
+            UiCommand::NextTheme => {
+                self.settings.theme = self.settings.theme.next();
+                self.notify(format!("theme: {}", self.theme().name()), Severity::Plain);
+            }
+            UiCommand::FollowLink => self.follow_link(),
+            _ => return self.handle_time(command),
+        }
+        true
+    }
+
+    /// Executes a command for time travel or branches. Returns false for all other commands.
+    fn handle_time(&mut self, command: UiCommand) -> bool {
+        match command {
+            UiCommand::StepBack => self.step_by(false),
+            UiCommand::PreviousAction => self.go_to_action(false),
+            UiCommand::NextAction => self.go_to_action(true),
+            UiCommand::PreviousFork => self.go_to_fork(false),
+            UiCommand::NextFork => self.go_to_fork(true),
+            UiCommand::Start | UiCommand::Now => {
+                let start = command == UiCommand::Start;
+                let destination = if start { Destination::Start } else { Destination::Now };
+                let result = self.execute_timeline_command(TimelineCommand::GoTo(destination));
+                self.notify_error(result);
+            }
+            UiCommand::Bookmark => self.bookmark(None),
+            UiCommand::Compare => {
+                let result = self.compare(None, None);
+                self.notify_error(result);
+            }
+            UiCommand::Branch => {
+                let result = self.begin_branch(None);
+                self.notify_error(result);
+            }
+            UiCommand::WhatIf => {
+                let (_, here) = self.timeline.position();
+                if let Some(at) = self.selection.focused.entry.or(here.checked_sub(1)) {
+                    self.navigate(Navigation::Prompt(Some(format!("what-if #{at} "))));
+                }
+            }
+            _ => return false,
+        }
+        true
+    }
+
+    /// Whether a command of the shared state has an effect now. None for all other commands.
+    pub fn can_handle(&self, command: UiCommand) -> Option<bool> {
+        let conditions = &self.view.conditions;
+        let is_held = || self.view.in_flight.held().next().is_some();
+        Some(match command {
+            UiCommand::Step if self.has_next_step() => true,
+            UiCommand::Step | UiCommand::Round | UiCommand::StepAll => {
+                conditions.paused && is_held()
+            }
+            UiCommand::StepBack | UiCommand::PreviousAction | UiCommand::Start => {
+                self.timeline.position().1 > 0
+            }
+            UiCommand::NextAction | UiCommand::NextFork => self.has_next_step(),
+            UiCommand::Now => self.timeline.replay.is_some(),
+            UiCommand::WhatIf => !self.view.log.is_empty(),
+            UiCommand::Release => !conditions.holds.is_empty(),
+            UiCommand::Wake => self.view.replica(self.selection.replica()).timer.is_some(),
+            UiCommand::HealAll => {
+                LinkId::all(self.replicas()).any(|link| is_faulty(conditions, link))
+            }
+            UiCommand::PauseOrRun
+            | UiCommand::Play
+            | UiCommand::Faster
+            | UiCommand::Slower
+            | UiCommand::Present
+            | UiCommand::CrashOrRestart
+            | UiCommand::Observer
+            | UiCommand::Mouse
+            | UiCommand::NextTheme
+            | UiCommand::FollowLink
+            | UiCommand::PreviousFork
+            | UiCommand::Bookmark
+            | UiCommand::Compare
+            | UiCommand::Branch => true,
+            _ => return None,
+        })
+    }
+
+    /// Returns the script command with the same effect at the moment.
+    pub fn script_equivalent(&self, command: UiCommand) -> Option<&'static str> {
+        match command {
+            UiCommand::PauseOrRun if self.view.conditions.paused => Some("run"),
+            UiCommand::PauseOrRun => Some("pause"),
+            UiCommand::Step => Some("step"),
+            UiCommand::Round => Some("round"),
+            UiCommand::Release => Some("release"),
+            UiCommand::HealAll => Some("heal"),
+            _ => None,
+        }
+    }
+
+    /// Whether a script command can have an effect now. Only its name is known.
+    pub fn can_run_script(&self, name: &str) -> bool {
+        let conditions = &self.view.conditions;
+        let is_held = || self.view.in_flight.held().next().is_some();
+        let replicas = &self.view.replicas;
+        match name {
+            _ if self.is_read_only() => ["status", "order", "help", "why"].contains(&name),
+            "pause" => !conditions.paused,
+            "run" => conditions.paused,
+            "step" | "round" => self.can_handle(UiCommand::Step) == Some(true),
+            "unbreak" => !conditions.breakpoints.is_empty(),
+            "preview" => {
+                is_held() || conditions.paused && replicas.iter().any(|it| it.timer.is_some())
+            }
+            "release" => !conditions.holds.is_empty(),
+            "deliver" | "drop" | "dup" => is_held(),
+            "uncut" => !conditions.cuts.is_empty(),
+            "restart" => replicas.iter().any(|replica| !replica.up),
+            "wake" => replicas.iter().any(|replica| replica.timer.is_some()),
+            _ => true,
+        }
+    }
+
+    /// Whether a step key is still pressed after steps through a replay reached the live cluster.
+    /// Without this check, a held key would continue to step the live cluster.
+    fn waits_for_release(&mut self, command: UiCommand) -> bool {
+        let Some(pressed) = &mut self.playback.reached_live else { return false };
+        *pressed = true;
+        let key = self.key(KeyContext::Normal, command);
+        let message = format!("this is the live cluster; release {key} before the next step");
+        self.notify(message, Severity::Plain);
+        true
+    }
+
+    /// Delivers the oldest message. `step` skips delayed ones, but between distant sites all are.
+    pub(super) fn step_once(&mut self) {
+        let flights = &self.view.in_flight;
+        let may_deliver = self.view.conditions.paused
+            && !self.change_starts_branch()
+            && flights.held().all(|flight| flight.held != Some(HeldBy::Pause));
+        let delayed = flights.held().find(|flight| matches!(flight.held, Some(HeldBy::Delay(_))));
+        self.submit(match delayed.filter(|_| may_deliver) {
+            Some(flight) => {
+                ScriptCommand::Deliver { which: vec![MessageTerm::Id(flight.envelope.id)] }
+            }
+            None => ScriptCommand::Step { count: StepCount::Some(1) },
+        });
+    }
+
+    fn crash_or_restart(&mut self) {
+        let replica = self.selection.replica();
+        self.submit(if self.view.replica(replica).up {
+            ScriptCommand::Crash { replica }
+        } else {
+            ScriptCommand::Restart { replica }
+        });
+    }
+
+    fn next_observer(&mut self) {
+        let next = self.selection.observer.map_or(0, |observer| observer.index() + 1);
+        let next = ReplicaId::all(self.replicas()).nth(next);
+        self.selection.observer = next;
+    }
+
+    fn toggle_mouse(&mut self) {
+        self.settings.mouse = !self.settings.mouse;
+        let owner = if self.settings.mouse { "monitor" } else { "terminal" };
+        self.notify(format!("the {owner} handles the mouse"), Severity::Plain);
+        self.feedback.effects.push(UiEffect::CaptureMouse(self.settings.mouse));
+    }
+}

@@ -1,0 +1,36 @@
+//! What the user looks at, so that the monitor can take back a key that was meant as a letter.
+
+use crate::context::selection::Selection;
+use crate::context::{Context, Navigation};
+use epaxos_core::timeline::tree::BranchId;
+
+/// The displayed position and the selection.
+pub struct Viewpoint {
+    /// `None` for the live cluster.
+    position: Option<(BranchId, u64)>,
+    selection: Selection,
+}
+
+impl Context {
+    pub(crate) fn viewpoint(&self) -> Viewpoint {
+        let position = self.timeline.replay.as_ref().map(|_| self.timeline.position());
+        Viewpoint { position, selection: self.selection.clone() }
+    }
+
+    pub(crate) fn return_to(&mut self, Viewpoint { position, selection }: Viewpoint) {
+        self.feedback.message = None;
+        match position {
+            None => self.show_live(),
+            Some(position) if position == self.timeline.position() => {}
+            Some((branch, at)) => self.go_to_and_report(branch, at),
+        }
+        self.selection = selection;
+        self.navigate(Navigation::LastStep);
+    }
+
+    /// Whether a command for the cluster would start a branch here.
+    pub(crate) fn change_starts_branch(&self) -> bool {
+        let replay = self.timeline.replay.as_ref();
+        replay.is_some_and(|it| self.is_protected(it.branch) || !self.timeline.is_at_end())
+    }
+}

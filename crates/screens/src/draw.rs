@@ -1,0 +1,68 @@
+//! Drawing helpers that all panes and windows use.
+
+pub mod answer;
+pub mod dependencies;
+pub(crate) mod graph;
+pub mod instance;
+pub(crate) mod legend;
+pub mod phases;
+pub mod reason;
+pub mod text;
+
+use ratatui::Frame;
+use ratatui::layout::{Alignment, Rect};
+use ratatui::text::{Line, Span};
+use ratatui::widgets::{Block, Paragraph};
+
+use crate::area::inner;
+use crate::pane::Placement;
+use crate::theme::Theme;
+
+/// Draws the frame of a pane, with a title on the left and a remark on the right. Returns the area
+/// inside the frame.
+pub fn framed(
+    frame: &mut Frame,
+    place: Placement,
+    theme: Theme,
+    title: &str,
+    remark: &str,
+) -> Rect {
+    let Placement { area, framed, .. } = place;
+    let room = usize::from(area.width).saturating_sub(4);
+    let title = text::cut(title, room);
+    let left = room.saturating_sub(text::width(&title) + 3);
+    let mut block = Block::bordered()
+        .border_style(theme.border(framed))
+        .title(Line::styled(format!(" {title} "), theme.title(framed)));
+    // A remark that does not fit is omitted, because a truncated one could mislead.
+    if !remark.is_empty() && text::width(remark) <= left {
+        let remark = Line::styled(format!(" {remark} "), theme.dim());
+        block = block.title(remark.alignment(Alignment::Right));
+    }
+    frame.render_widget(block, area);
+    inner(area)
+}
+
+/// Draws lines from the top of an area.
+pub fn draw_lines(frame: &mut Frame, area: Rect, lines: Vec<Line>) {
+    frame.render_widget(Paragraph::new(lines), area);
+}
+
+/// Returns a row of a list. A selected row has a single style, so that it reads as one unit.
+pub fn row_of(theme: Theme, spans: Vec<Span<'_>>, selected: bool) -> Line<'_> {
+    let style = if selected { theme.selection() } else { theme.text() };
+    let spans = spans.into_iter().map(|span| if selected { span.style(style) } else { span });
+    Line::from(spans.collect::<Vec<_>>()).style(style)
+}
+
+/// Returns lines as text, without trailing spaces.
+pub fn plain(lines: &[Line]) -> String {
+    let lines = lines.iter().map(|line| line.to_string().trim_end().to_owned());
+    lines.collect::<Vec<_>>().join("\n")
+}
+
+/// The width of copied panes, in columns.
+pub const COPIED_COLUMNS: usize = 120;
+
+/// The height of copied panes, in rows.
+pub const COPIED_ROWS: usize = 200;

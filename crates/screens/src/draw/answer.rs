@@ -1,0 +1,81 @@
+//! The text of an answer, with a selected clause, and the keys for other questions.
+
+use ratatui::style::Style;
+use ratatui::text::{Line, Span};
+
+use crate::command::{Movement, UiCommand};
+use crate::context::Context;
+use crate::draw::text;
+use crate::keys::KeyContext;
+use epaxos_core::explain::answer::Answer;
+
+/// Returns the question and its answer in lines of at most `columns`. If they exceed `rows`, the
+/// first lines are omitted so that the selected clause is visible.
+pub fn lines(
+    cx: &Context,
+    answer: Option<&Answer>,
+    columns: usize,
+    rows: usize,
+    focused: bool,
+) -> Vec<Line<'static>> {
+    let theme = cx.theme();
+    let Some(answer) = answer else {
+        return vec![Line::styled("Select an instance or an event.", theme.dim())];
+    };
+    let question = text::wrap(&answer.question, columns).into_iter();
+    let mut lines: Vec<Line> = question.map(|line| Line::styled(line, theme.strong())).collect();
+    let (paragraph, row) = paragraph(cx, answer, columns, focused);
+    let room = rows.saturating_sub(lines.len()).max(1);
+    let hidden = (row + 1).saturating_sub(room);
+    lines.extend(paragraph.into_iter().skip(hidden));
+    if focused && lines.len() + 1 < rows {
+        let clause = answer.clauses.get(cx.questions.clause);
+        let key = |command| cx.key(KeyContext::Why, command);
+        let (left, right) =
+            (key(UiCommand::Go(Movement::Left)), key(UiCommand::Go(Movement::Right)));
+        let mut leads = format!("{left} {right} other questions");
+        if clause.is_some_and(|clause| clause.link.is_some()) {
+            leads = format!("{} evidence   {leads}", key(UiCommand::FollowLink));
+        }
+        lines.push(Line::styled(text::cut(&leads, columns), theme.dim()));
+    }
+    lines
+}
+
+/// Returns the clauses as a paragraph, and the line in which the selected clause begins.
+fn paragraph(
+    cx: &Context,
+    answer: &Answer,
+    columns: usize,
+    focused: bool,
+) -> (Vec<Line<'static>>, usize) {
+    let theme = cx.theme();
+    let selected = cx.questions.clause.min(answer.clauses.len().saturating_sub(1));
+    let mut lines: Vec<Vec<Span<'static>>> = vec![Vec::new()];
+    let (mut used, mut row) = (0, 0);
+    for (index, clause) in answer.clauses.iter().enumerate() {
+        let style = if focused && index == selected { theme.selection() } else { theme.text() };
+        for (number, word) in clause.text.split(' ').enumerate() {
+            let word = text::cut(word, columns);
+            let width = text::width(&word);
+            if used > 0 && used + 1 + width > columns {
+                lines.push(Vec::new());
+                used = 0;
+            }
+            if index == selected && number == 0 {
+                row = lines.len() - 1;
+            }
+            let Some(line) = lines.last_mut() else { continue };
+            if used > 0 {
+                // A space within a clause has the style of the clause; a space between clauses has
+                // none.
+                let space = if number == 0 { Style::new() } else { style };
+                line.push(Span::styled(" ", space));
+                used += 1;
+            }
+            line.push(Span::styled(word, style));
+            used += width;
+        }
+    }
+    (lines.into_iter().map(Line::from).collect(), row)
+}

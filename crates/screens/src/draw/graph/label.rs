@@ -1,0 +1,75 @@
+//! The text of a node.
+
+use strum::EnumCount;
+
+use crate::draw::graph::relation::KnownInstance;
+use crate::draw::text;
+use crate::glyphs;
+use epaxos_protocol::command::Operation;
+use epaxos_protocol::instance::Phase;
+
+/// How much a label says about its instance.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, EnumCount)]
+pub enum LabelForm {
+    /// `R0.1 put x 1`, as long as the picture allows.
+    Whole,
+    /// The same, but a long command is cut.
+    Command,
+    /// `R0.1 x` for a write of the key, and `R0.1 x?` for a read.
+    Key,
+    /// `R0.1`
+    Name,
+}
+
+/// Returns the labels of an instance, in the order of [`LabelForm`], for a picture with room for `columns`.
+/// An instance that is not executed has the letter of its phase.
+pub fn labels(instance: KnownInstance, columns: usize) -> [String; LabelForm::COUNT] {
+    let name = instance.id.to_string();
+    let Some((_, known)) = instance.known else {
+        let unknown = format!("{name} ?");
+        return [unknown.clone(), unknown.clone(), unknown, name];
+    };
+    let commands = known.payload.commands();
+    let (command, key) = match commands.first() {
+        Some(first) => (brief(&first.operation), access(&first.operation)),
+        None => (known.payload.to_string(), known.payload.to_string()),
+    };
+    let is_executed = known.phase == Phase::Executed;
+    let head = if is_executed { name.clone() } else { format!("{name} {}", known.phase.letter()) };
+    let more = if commands.len() > 1 { format!(" +{}", commands.len() - 1) } else { String::new() };
+    let label = |words: &str, most| format!("{head} {}{more}", text::cut(words, most));
+    let room = columns.saturating_sub(head.len() + 1 + more.len());
+    let short = room.min(COMMAND_COLUMNS.max(columns / 4));
+    [label(&command, room), label(&command, short), label(&key, KEY_COLUMNS), name]
+}
+
+/// Formats an operation without the end of a long key, and without a long value.
+fn brief(operation: &Operation) -> String {
+    let key = start(operation.key());
+    match operation {
+        Operation::Put(_, value) if value.len().max(operation.key().len()) > BYTES_MAX => {
+            format!("put {key} {}", glyphs::CUT)
+        }
+        Operation::Put(..) => operation.to_string(),
+        Operation::Get(_) => Operation::get(key).to_string(),
+        Operation::Delete(_) => Operation::delete(key).to_string(),
+    }
+}
+
+/// Returns the key of an operation. A read has a mark, since two reads do not conflict.
+fn access(operation: &Operation) -> String {
+    let mark = if operation.is_write() { "" } else { "?" };
+    text::cut(start(operation.key()), KEY_COLUMNS - mark.len()) + mark
+}
+
+fn start(key: &str) -> &str {
+    &key[..key.floor_char_boundary(BYTES_MAX)]
+}
+
+/// The width of a cut command in a narrow picture.
+const COMMAND_COLUMNS: usize = 18;
+
+const KEY_COLUMNS: usize = 6;
+
+/// The number of bytes of a key or a value that a label looks at.
+const BYTES_MAX: usize = 400;

@@ -1,0 +1,35 @@
+//! Actions that the screen requests from its environment.
+//!
+//! A branch is a run that the user started from an earlier point of the original run, in a simulator.
+
+use crate::exporting::Export;
+use crate::saving::Save;
+use epaxos_core::script::session::ScriptRequest;
+
+/// An action outside the screen.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum UiEffect {
+    /// Send a request to the cluster.
+    Request(ScriptRequest),
+    /// Turn the terminal's mouse events on or off.
+    CaptureMouse(bool),
+    /// Copy this text to the clipboard.
+    Copy(String),
+    /// Save a picture of the screen.
+    Save(Save),
+    /// Export the run or a branch to a file.
+    Export(Export),
+    /// Repeat the displayed branch on a new cluster with gRPC.
+    RunLive,
+    /// Copy the displayed branch as one line of text, from which another monitor can open it.
+    CopyToken,
+    /// Search for a schedule of messages that reaches a condition, with the search of
+    /// [`Context::prepare_search`](crate::context::Context::prepare_search).
+    Find,
+    /// Redraw the whole screen.
+    Redraw,
+    /// Suspend the program and return to the shell.
+    Suspend,
+    /// Quit the program.
+    Quit,
+}

@@ -1,0 +1,278 @@
+//! The key bindings. One table determines the command of each key, the key bar, the palette and the
+//! help. A key without a binding has no effect. A key file can change the bindings.
+
+mod file;
+mod keyboard;
+pub mod table;
+
+use std::fmt;
+
+use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
+
+use crate::command::UiCommand;
+use crate::keys::table::TableRow;
+
+pub use crate::keys::file::FileError;
+pub use crate::keys::keyboard::Keyboard;
+
+/// The part of the screen, or the mode, in which a binding applies.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum KeyContext {
+    /// Everywhere.
+    Always,
+    /// Every pane, unless the user types text or a window is open.
+    Normal,
+    /// One pane, by its name in key files.
+    Pane(&'static str),
+    /// The answer to a question.
+    Why,
+    /// The prompt, while the user types a command.
+    Prompt,
+    /// The input line of a filter.
+    Filter,
+    /// The open palette.
+    Palette,
+    /// The window with the output of a command.
+    Output,
+}
+
+impl KeyContext {
+    /// Returns the name of the context in key files.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Always => "always",
+            Self::Normal => "normal",
+            Self::Pane(name) => name,
+            Self::Why => "why",
+            Self::Prompt => "prompt",
+            Self::Filter => "filter",
+            Self::Palette => "palette",
+            Self::Output => "output",
+        }
+    }
+
+    /// Whether the user can type text in this context.
+    pub fn is_typed_in(self) -> bool {
+        matches!(self, Self::Always | Self::Prompt | Self::Filter | Self::Palette)
+    }
+}
+
+/// A key with or without Ctrl. Shift is part of the character.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct KeyPress {
+    code: KeyCode,
+    ctrl: bool,
+}
+
+impl KeyPress {
+    /// Returns the key of an event, or `None` if the event has a modifier that no binding can have.
+    pub fn pressed(event: &KeyEvent) -> Option<Self> {
+        let rest = event.modifiers - KeyModifiers::SHIFT - KeyModifiers::CONTROL;
+        let ctrl = event.modifiers.contains(KeyModifiers::CONTROL);
+        let code = match event.code {
+            KeyCode::Tab if event.modifiers.contains(KeyModifiers::SHIFT) => KeyCode::BackTab,
+            KeyCode::Char(c) if ctrl => KeyCode::Char(c.to_ascii_lowercase()),
+            code => code,
+        };
+        rest.is_empty().then_some(Self { code, ctrl })
+    }
+
+    /// Returns the corresponding key of an English keyboard, if this is a character of another
+    /// script.
+    #[must_use]
+    pub fn in_english(self, keyboard: &Keyboard) -> Option<Self> {
+        let KeyCode::Char(typed) = self.code else { return None };
+        let english = keyboard.english(typed)?;
+        let english = if self.ctrl { english.to_ascii_lowercase() } else { english };
+        Some(Self { code: KeyCode::Char(english), ctrl: self.ctrl })
+    }
+
+    /// Returns the event of this key.
+    pub fn event(self) -> KeyEvent {
+        let modifiers = if self.ctrl { KeyModifiers::CONTROL } else { KeyModifiers::NONE };
+        KeyEvent::new(self.code, modifiers)
+    }
+
+    /// Whether the key types a character.
+    pub fn is_text(self) -> bool {
+        matches!(self.code, KeyCode::Char(_)) && !self.ctrl
+    }
+}
+
+impl fmt::Display for KeyPress {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.ctrl {
+            f.write_str("Ctrl-")?;
+        }
+        match self.code {
+            KeyCode::Char(' ') => f.write_str("Space"),
+            KeyCode::Char(c) if self.ctrl => write!(f, "{}", c.to_ascii_uppercase()),
+            KeyCode::Char(c) => write!(f, "{c}"),
+            KeyCode::F(number) => write!(f, "F{number}"),
+            KeyCode::Left => f.write_str("←"),
+            KeyCode::Right => f.write_str("→"),
+            KeyCode::Up => f.write_str("↑"),
+            KeyCode::Down => f.write_str("↓"),
+            KeyCode::PageUp => f.write_str("PgUp"),
+            KeyCode::PageDown => f.write_str("PgDn"),
+            KeyCode::BackTab => f.write_str("Shift-Tab"),
+            code => write!(f, "{code:?}"),
+        }
+    }
+}
+
+/// The keys of a command in a context.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Binding {
+    /// The context in which the keys execute the command.
+    pub context: KeyContext,
+    /// The keys. The monitor names the first one. Can be empty.
+    pub keys: Vec<KeyPress>,
+    /// The command.
+    pub command: UiCommand,
+    /// One or two words for the key bar. Empty if the key bar does not show the command.
+    pub hint: &'static str,
+    /// The description for the palette and the help, one sentence.
+    pub about: &'static str,
+}
+
+impl Binding {
+    /// Returns the first key as text, or an empty string. A colon takes precedence, because the palette
+    /// and the documents begin each command with it.
+    pub fn key(&self) -> String {
+        let colon = self.keys.iter().find(|key| **key == table::char(':'));
+        colon.or(self.keys.first()).map(ToString::to_string).unwrap_or_default()
+    }
+}
+
+/// All key bindings. The order within a context is that of the key bar and the palette.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct KeyBindings {
+    bindings: Vec<Binding>,
+}
+
+impl KeyBindings {
+    /// Creates the bindings of these tables. Their order is that of the contexts in a key file.
+    pub fn new(tables: &[&'static [TableRow]]) -> Self {
+        let bindings = tables.iter().copied().flatten().map(|row| Binding {
+            context: row.context,
+            keys: row.keys.to_vec(),
+            command: row.command,
+            hint: row.hint,
+            about: row.about,
+        });
+        Self { bindings: bindings.collect() }
+    }
+
+    /// Returns all contexts with bindings, each once.
+    pub fn contexts(&self) -> Vec<KeyContext> {
+        let mut contexts: Vec<KeyContext> = Vec::new();
+        for binding in &self.bindings {
+            if !contexts.contains(&binding.context) {
+                contexts.push(binding.context);
+            }
+        }
+        contexts
+    }
+
+    /// Returns the bindings of a context.
+    pub fn of(&self, context: KeyContext) -> impl Iterator<Item = &Binding> {
+        self.bindings.iter().filter(move |binding| binding.context == context)
+    }
+
+    /// Returns the command of a key in the first of `contexts` that binds it.
+    pub fn command(&self, key: KeyPress, contexts: &[KeyContext]) -> Option<UiCommand> {
+        contexts.iter().find_map(|context| {
+            let bound = self.of(*context).find(|binding| binding.keys.contains(&key));
+            bound.map(|binding| binding.command)
+        })
+    }
+
+    /// Returns the first key of a command in a context as text, or an empty string.
+    pub fn key(&self, context: KeyContext, command: UiCommand) -> String {
+        let bound = self.of(context).find(|binding| binding.command == command);
+        bound.map(Binding::key).unwrap_or_default()
+    }
+
+    /// Returns the description of a command. If the command has several descriptions, that of
+    /// [`KeyContext::Normal`] takes precedence.
+    pub fn about(&self, command: UiCommand) -> &'static str {
+        if command == UiCommand::Open {
+            return "Open the selection, or deliver the selected message";
+        }
+        let bindings = || self.bindings.iter().filter(|binding| binding.command == command);
+        let normal = bindings().find(|binding| binding.context == KeyContext::Normal);
+        normal.or_else(|| bindings().next()).map_or("", |binding| binding.about)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::keys::table::{BACK_TAB, UP, char, ctrl};
+    use crate::screens::key_bindings;
+
+    #[test]
+    fn no_key_is_bound_twice_in_a_context() {
+        let table = key_bindings();
+        for context in table.contexts() {
+            let keys: Vec<KeyPress> = table.of(context).flat_map(|own| own.keys.clone()).collect();
+            for (index, key) in keys.iter().enumerate() {
+                assert!(!keys[..index].contains(key), "{key} is bound twice in {context:?}");
+            }
+        }
+    }
+
+    /// Otherwise, one of the two bindings would have no effect.
+    #[test]
+    fn the_keys_of_the_context_always_have_no_other_binding() {
+        let table = key_bindings().bindings;
+        let always = table.iter().filter(|binding| binding.context == KeyContext::Always);
+        for key in always.flat_map(|binding| &binding.keys) {
+            let other = table
+                .iter()
+                .find(|other| other.context != KeyContext::Always && other.keys.contains(key));
+            assert!(other.is_none(), "{key} is bound again in {:?}", other.map(|o| o.context));
+        }
+    }
+
+    #[test]
+    fn character_keys_have_no_binding_in_contexts_with_text_input() {
+        let table = key_bindings();
+        for context in table.contexts().into_iter().filter(|context| context.is_typed_in()) {
+            for key in table.of(context).flat_map(|binding| &binding.keys) {
+                assert!(!key.is_text(), "{key} cannot be typed in {context:?}");
+            }
+        }
+    }
+
+    #[test]
+    fn every_command_has_a_binding() {
+        let table = key_bindings().bindings;
+        for command in UiCommand::all() {
+            let bound = table.iter().any(|binding| binding.command == command);
+            assert!(bound, "{command:?} has no key");
+        }
+    }
+
+    /// The context and the command identify a binding in a key file.
+    #[test]
+    fn a_command_has_at_most_one_binding_in_a_context() {
+        let table = key_bindings().bindings;
+        for (index, row) in table.iter().enumerate() {
+            let same =
+                |other: &Binding| (other.context, other.command) == (row.context, row.command);
+            assert!(!table[..index].iter().any(same), "{row:?}");
+        }
+    }
+
+    #[test]
+    fn key_events_of_terminals_are_recognized() {
+        let shifted = KeyEvent::new(KeyCode::Char('G'), KeyModifiers::SHIFT);
+        assert_eq!(KeyPress::pressed(&shifted), Some(char('G')));
+        let back = KeyEvent::new(KeyCode::BackTab, KeyModifiers::SHIFT);
+        assert_eq!(KeyPress::pressed(&back), Some(BACK_TAB));
+        assert_eq!(KeyPress::pressed(&KeyEvent::new(KeyCode::Char('x'), KeyModifiers::ALT)), None);
+        assert_eq!([ctrl('u').to_string(), UP.to_string()], ["Ctrl-U", "↑"]);
+    }
+}

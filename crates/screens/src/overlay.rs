@@ -1,0 +1,210 @@
+//! The windows above the panes: the palette, the output of a command, and the answer to a question.
+
+pub mod output;
+pub mod palette;
+
+use ratatui::Frame;
+use ratatui::layout::{Position, Rect};
+use ratatui::text::{Line, Span};
+use ratatui::widgets::{Block, Clear};
+
+use crate::area::{inner, take_top, window};
+use crate::command::{Movement, UiCommand};
+use crate::context::Context;
+use crate::draw::text::{cell, whole};
+use crate::draw::{answer, draw_lines, row_of, text};
+use crate::glyphs;
+use crate::keys::KeyContext;
+use crate::overlay::output::CommandOutput;
+use crate::overlay::palette::{MARK, Palette};
+
+/// A window over the panes.
+#[derive(Clone, Debug)]
+pub enum Overlay {
+    /// The command palette.
+    Palette(Box<Palette>),
+    /// The output of a command.
+    Output(CommandOutput),
+    /// The answer to the selected question.
+    Why,
+}
+
+/// What a click on a window asks for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum WindowClick {
+    /// Close the window: the click was beside it.
+    Close,
+    /// Execute the selected command of the palette.
+    Choose,
+    /// Nothing.
+    Ignore,
+}
+
+impl Overlay {
+    /// Returns the context of the keys.
+    pub fn key_context(&self) -> KeyContext {
+        match self {
+            Self::Palette(_) => KeyContext::Palette,
+            Self::Output(_) => KeyContext::Output,
+            Self::Why => KeyContext::Why,
+        }
+    }
+
+    /// Moves the selection or the visible part.
+    pub fn go(&mut self, to: Movement, cx: &mut Context) {
+        match self {
+            Self::Palette(palette) => palette.go(to),
+            Self::Output(output) => {
+                let rows = inner(window(cx.area)).height;
+                output.place.scroll(to.by(usize::from(rows)));
+            }
+            Self::Why => cx.move_in_answer(to),
+        }
+    }
+
+    /// Returns the content as text. The palette has nothing to copy.
+    pub fn text_to_copy(&self, cx: &Context) -> Option<String> {
+        match self {
+            Self::Palette(_) => None,
+            Self::Output(output) => Some(output.lines.join("\n")),
+            Self::Why => cx.answer_text(),
+        }
+    }
+
+    /// Adapts the content to the size of the terminal.
+    pub fn sync(&mut self, cx: &Context) {
+        let rows = inner(window(cx.area));
+        let (width, height) = (usize::from(rows.width), usize::from(rows.height));
+        match self {
+            Self::Palette(palette) => palette.resize(width, height.saturating_sub(2)),
+            Self::Output(output) => output.sync(width, height),
+            Self::Why => {}
+        }
+    }
+
+    /// Processes a click.
+    pub fn click(&mut self, at: Position, cx: &Context) -> WindowClick {
+        let area = window(cx.area);
+        if !area.contains(at) {
+            return WindowClick::Close;
+        }
+        // The first two rows of the palette are the search text and a line.
+        let row = usize::from(at.y.saturating_sub(inner(area).y)).checked_sub(2);
+        let is_choice = match (self, row) {
+            (Self::Palette(palette), Some(row)) => palette.select_row(row),
+            _ => false,
+        };
+        if is_choice { WindowClick::Choose } else { WindowClick::Ignore }
+    }
+
+    /// Draws the window.
+    pub fn render(&self, frame: &mut Frame, screen: Rect, cx: &Context) {
+        match self {
+            Self::Palette(palette) => render_palette(frame, window(screen), cx, palette),
+            Self::Output(output) => render_output(frame, window(screen), cx, output),
+            Self::Why => render_why(frame, screen, cx),
+        }
+    }
+}
+
+fn framed(frame: &mut Frame, area: Rect, cx: &Context, title: &str, remark: &str) -> Rect {
+    frame.render_widget(Clear, area);
+    let title = text::cut(title, usize::from(area.width).saturating_sub(8));
+    let block = Block::bordered()
+        .border_style(cx.theme().border(true))
+        .title(Line::styled(format!(" {title} "), cx.theme().title(true)))
+        .title_bottom(Line::styled(format!(" {remark} "), cx.theme().dim()).right_aligned());
+    frame.render_widget(block, area);
+    inner(area)
+}
+
+fn render_palette(frame: &mut Frame, area: Rect, cx: &Context, palette: &Palette) {
+    let theme = cx.theme();
+    let key = |command| cx.key(KeyContext::Palette, command);
+    let (up, down) = (key(UiCommand::Go(Movement::Up)), key(UiCommand::Go(Movement::Down)));
+    let (enter, back) = (key(UiCommand::Enter), key(UiCommand::Back));
+    let remark = format!("type to filter  {up}{down} select  {enter} run  {back} close");
+    let mut rows = framed(frame, area, cx, "Available commands", &remark);
+    let mut typed = take_top(&mut rows, 1);
+    draw_lines(
+        frame,
+        typed,
+        vec![Line::from(vec![
+            Span::styled("> ", theme.accent()),
+            Span::raw(palette.query.text().to_owned()),
+        ])],
+    );
+    let cursor = u16::try_from(palette.query.cursor_column() + 2).unwrap_or(u16::MAX);
+    take_left(&mut typed, cursor);
+    if !typed.is_empty() {
+        frame.set_cursor_position((typed.x, typed.y));
+    }
+    let rule = take_top(&mut rows, 1);
+    let line = "─".repeat(usize::from(rule.width));
+    draw_lines(frame, rule, vec![Line::styled(line, theme.dim())]);
+    if palette.is_empty() {
+        let nothing = "No available command matches.";
+        return draw_lines(frame, rows, vec![Line::styled(nothing, theme.dim())]);
+    }
+    let columns = palette.columns(usize::from(rows.width));
+    let seen = (palette.place.offset..).map_while(|index| Some((index, palette.entry(index)?)));
+    let lines = seen.flat_map(|(index, entry)| {
+        let selected = index == palette.place.selected;
+        let about = columns.about(entry).into_iter().enumerate();
+        about.map(move |(row, about)| {
+            let first = |text: &str| if row == 0 { text.to_owned() } else { String::new() };
+            let mark = if selected { glyphs::SELECTED } else { " " };
+            let spans = vec![
+                cell(&first(mark), MARK, theme.accent()),
+                cell(&first(&entry.keys), columns.keys, theme.accent()),
+                cell(&first(&entry.title()), columns.name, theme.accent()),
+                whole(&about, columns.about, theme.text()),
+            ];
+            row_of(theme, spans, selected)
+        })
+    });
+    draw_lines(frame, rows, lines.take(usize::from(rows.height)).collect());
+}
+
+fn take_left(area: &mut Rect, columns: u16) {
+    let columns = columns.min(area.width);
+    area.x += columns;
+    area.width -= columns;
+}
+
+/// Draws the answer in a window that is no higher than its text, so that the subject stays visible.
+fn render_why(frame: &mut Frame, screen: Rect, cx: &Context) {
+    let answer = cx.answer().map(|(.., answer)| answer);
+    let area = window(screen);
+    let width = usize::from(area.width).saturating_sub(2);
+    let needed =
+        answer::lines(cx, answer.as_ref(), width, usize::from(area.height), true).len() + 3;
+    let height = u16::try_from(needed).unwrap_or(u16::MAX).min(area.height);
+    // The place above the prompt hides the least.
+    let area = Rect { y: area.bottom() - height, height, ..area };
+    let key = |command| cx.key(KeyContext::Why, command);
+    let movement = |to| key(UiCommand::Go(to));
+    let (enter, back) = (key(UiCommand::FollowLink), key(UiCommand::Back));
+    let remark = format!(
+        "{}{} clause  {enter} show evidence  {}{} question  {back} close",
+        movement(Movement::Up),
+        movement(Movement::Down),
+        movement(Movement::Left),
+        movement(Movement::Right),
+    );
+    let rows = framed(frame, area, cx, "Why", &remark);
+    let (width, height) = (usize::from(rows.width), usize::from(rows.height));
+    draw_lines(frame, rows, answer::lines(cx, answer.as_ref(), width, height, true));
+}
+
+fn render_output(frame: &mut Frame, area: Rect, cx: &Context, output: &CommandOutput) {
+    let height = usize::from(inner(area).height);
+    let shown = output.shown();
+    let offset = output.place.offset.min(shown.len().saturating_sub(height));
+    let last = (offset + height).min(shown.len());
+    let back = cx.key(KeyContext::Output, UiCommand::Back);
+    let remark = format!("{}-{last} of {}  {back} close", offset + 1, shown.len());
+    let rows = framed(frame, area, cx, &output.title, &remark);
+    let seen = shown.iter().skip(offset).take(height);
+    draw_lines(frame, rows, seen.map(|line| Line::raw(line.clone())).collect());
+}

@@ -1,0 +1,219 @@
+//! The metrics as charts. Each chart has one series, so none needs colour.
+
+mod series;
+
+use std::collections::BTreeMap;
+
+use hdrhistogram::Histogram;
+use ratatui::Frame;
+use ratatui::layout::{Constraint, Layout, Rect};
+use ratatui::style::Style;
+use ratatui::symbols::Marker;
+use ratatui::text::Line;
+use ratatui::widgets::{Axis, Bar, BarChart, Chart, Dataset, GraphType};
+
+use crate::area::take_top;
+use crate::command::UiCommand;
+use crate::context::{Context, ShownCluster};
+use crate::draw::{framed, text};
+use crate::keys::KeyContext;
+use crate::pane::{Pane, Placement};
+use crate::panes::charts::series::{Second, Series};
+use epaxos_protocol::instance::Path;
+
+/// The pane.
+#[derive(Clone, Debug, Default)]
+pub struct ChartsPane {
+    series: Series,
+    /// How often the displayed cluster had been replaced when the series began.
+    switches: u64,
+}
+
+/// The content of one chart.
+enum Plot {
+    OverTime(Measure),
+    /// Counts with their labels.
+    Counts(Vec<(String, u64)>),
+}
+
+impl Pane for ChartsPane {
+    fn titles(&self) -> &'static [&'static str] {
+        &["Charts"]
+    }
+
+    fn sync(&mut self, place: Placement, cx: &mut Context) {
+        if std::mem::replace(&mut self.switches, cx.timeline.switches) != self.switches {
+            self.series = Series::default();
+        }
+        // The log of a live cluster loses old entries. A replay can wait until the pane is visible.
+        if !place.area.is_empty() || cx.timeline.replay.is_none() {
+            self.series.update(&cx.view.log, cx.settings.cluster == ShownCluster::Own);
+        }
+    }
+
+    fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
+        let (theme, plots, inner) = (cx.theme(), self.plots(cx), place.rows(0));
+        let columns = usize::from((inner.width + 2) / 25).clamp(1, 3);
+        let rows = usize::from(inner.height / 5).clamp(1, plots.len().div_ceil(columns));
+        let remark = match plots.len().saturating_sub(rows * columns) {
+            _ if cx.view.replicas.iter().any(|it| it.counters.skipped > 0) => {
+                "without skipped steps".to_owned()
+            }
+            0 if place.focused => {
+                format!("{} shows numbers", cx.key(KeyContext::Normal, UiCommand::FocusNext))
+            }
+            0 => String::new(),
+            hidden => format!("{hidden} more with more room"),
+        };
+        framed(frame, place, theme, "Charts", &remark);
+        let gap = u16::from(usize::from(inner.height) >= 7 * rows);
+        let rows = Layout::vertical(vec![Constraint::Fill(1); rows]).spacing(gap).split(inner);
+        let across = Layout::horizontal(vec![Constraint::Fill(1); columns]).spacing(2);
+        let areas = rows.iter().flat_map(|row| across.split(*row).to_vec());
+        for ((title, style, plot), mut area) in plots.into_iter().zip(areas) {
+            frame.render_widget(Line::styled(title, theme.strong()), take_top(&mut area, 1));
+            let drawn = match plot {
+                Plot::OverTime(measure) => self.over_time(frame, area, measure, style, cx),
+                Plot::Counts(counts) => bars(frame, area, &counts, style, cx),
+            };
+            if drawn.is_none() {
+                let none = if cx.view.config.external { "unknown" } else { "no values yet" };
+                frame.render_widget(Line::styled(none, theme.dim()), area);
+            }
+        }
+    }
+}
+
+/// A value for each second, and its notation.
+type Measure = (fn(&Second) -> Option<u64>, fn(u64) -> String);
+
+impl ChartsPane {
+    fn plots(&self, cx: &Context) -> [(&'static str, Style, Plot); 9] {
+        let (theme, total) = (cx.theme(), cx.view.total());
+        let plain = theme.accent();
+        // Both paths have the same classes, so that a reader can compare them.
+        let limits = latency_limits(&total.commit_latency);
+        let latencies =
+            |path| classes(values(&total.commit_latency_by_path[path as usize]), &limits);
+        let by_size = |counts: &BTreeMap<u64, u64>, one| {
+            let sizes = [(1, one), (3, "2-3"), (15, "4-15"), (u64::MAX, "16+")];
+            let sizes = sizes.map(|(max, label)| (max, label.to_owned()));
+            classes(counts.iter().map(|(size, count)| (*size, *count)), &sizes)
+        };
+        let components = &cx.view.replica(cx.view.furthest_replica()).counters.components;
+        let share = |name, count: u64| {
+            let all = (total.fasts + total.slows).max(1);
+            (format!("{name} {}%", (100 * count + all / 2) / all), count)
+        };
+        let load = cx.view.replicas.iter().enumerate().map(|(id, replica)| {
+            (format!("R{id}"), replica.counters.sends_total() + replica.counters.receives_total())
+        });
+        [
+            (
+                "commands per second",
+                plain,
+                Plot::OverTime((|it| Some(it.answers.into()), |it| text::brief(it, 6))),
+            ),
+            ("mean commit latency", plain, Plot::OverTime((|it| it.commit.micros(), text::micros))),
+            (
+                "mean execute latency",
+                plain,
+                Plot::OverTime((|it| it.execute.micros(), text::micros)),
+            ),
+            (
+                "instances by path",
+                plain,
+                Plot::Counts(vec![share("fast", total.fasts), share("slow", total.slows)]),
+            ),
+            ("fast commands by latency", theme.path(Path::Fast), latencies(Path::Fast)),
+            ("slow commands by latency", theme.path(Path::Slow), latencies(Path::Slow)),
+            ("messages sent+received", plain, Plot::Counts(load.collect())),
+            ("instances by size", plain, by_size(&self.series.batches, "1 command")),
+            ("components by size", plain, by_size(components, "1 instance")),
+        ]
+    }
+
+    #[expect(clippy::cast_precision_loss, reason = "a chart has few rows and columns")]
+    fn over_time(
+        &self,
+        frame: &mut Frame,
+        area: Rect,
+        (value, notation): Measure,
+        style: Style,
+        cx: &Context,
+    ) -> Option<()> {
+        let values = self.series.seconds.iter().filter_map(|(at, it)| Some((*at, value(it)?)));
+        let top = values.clone().map(|(_, value)| value).max()?;
+        let points: Vec<_> = values.map(|(at, value)| (at as f64, value as f64)).collect();
+        let marker = if cx.settings.ascii { Marker::Block } else { Marker::HalfBlock };
+        let bars = Dataset::default().data(&points).graph_type(GraphType::Bar).marker(marker);
+        let period = <[u64; 2]>::from(self.series.period().into_inner());
+        let axis = Axis::default().style(cx.theme().dim());
+        let time = axis
+            .clone()
+            .bounds(period.map(|it| it as f64))
+            .labels(period.map(|it| format!("{it}s")));
+        let height = axis.bounds([0.0, top as f64]).labels(["0".to_owned(), notation(top)]);
+        frame.render_widget(Chart::new(vec![bars.style(style)]).x_axis(time).y_axis(height), area);
+        Some(())
+    }
+}
+
+/// Draws counts as bars: lying with their numbers if the rows suffice, and otherwise upright.
+fn bars(
+    frame: &mut Frame,
+    area: Rect,
+    counts: &[(String, u64)],
+    style: Style,
+    cx: &Context,
+) -> Option<()> {
+    let top = counts.iter().map(|(_, count)| *count).max().filter(|top| *top > 0)?;
+    let number = u16::try_from(counts.len()).ok()?;
+    let names = counts.iter().map(|(name, _)| text::width(name)).max()?;
+    let lies = number <= area.height;
+    let bars = counts.iter().map(|(name, count)| {
+        let label = match area.width / number {
+            _ if lies => {
+                text::left(name, names)
+                    + &text::right(&text::brief(*count, 6), top.to_string().len().min(5) + 2)
+            }
+            ..=2 => name.trim_start_matches('R').to_owned(),
+            room if text::width(name) < usize::from(room) => name.clone(),
+            _ => name.trim_start_matches("<=").split(' ').next().unwrap_or_default().to_owned(),
+        };
+        Bar::with_label(label, *count).text_value("")
+    });
+    let bars: Vec<_> = bars.collect();
+    let chart = if lies {
+        BarChart::horizontal(bars).bar_gap(u16::from(2 * number <= area.height + 1))
+    } else {
+        BarChart::vertical(bars).bar_width((area.width / number).saturating_sub(1).max(1))
+    };
+    frame.render_widget(chart.bar_style(style).label_style(cx.theme().text()), area);
+    Some(())
+}
+
+fn values(histogram: &Histogram<u64>) -> impl Iterator<Item = (u64, u64)> {
+    let recorded = histogram.iter_recorded();
+    recorded.map(|it| (histogram.lowest_equivalent(it.value_iterated_to()), it.count_at_value()))
+}
+
+/// Adds the count of each value to the first class whose limit includes it.
+fn classes(values: impl Iterator<Item = (u64, u64)>, limits: &[(u64, String)]) -> Plot {
+    let mut counts: Vec<_> = limits.iter().map(|(_, label)| (label.clone(), 0)).collect();
+    for (value, count) in values {
+        let class = limits.partition_point(|(limit, _)| *limit < value);
+        counts[class.min(limits.len() - 1)].1 += count;
+    }
+    Plot::Counts(counts)
+}
+
+/// Returns four round limits that cover the latencies, in microseconds.
+fn latency_limits(latencies: &Histogram<u64>) -> [(u64, String); 4] {
+    let round = |index: u32| [1, 2, 5][index as usize % 3] * 10_u64.pow(index / 3);
+    let index = |value| (0..48).find(|index| round(*index) >= value).unwrap_or(48);
+    let (first, last) = (index(latencies.min()), index(latencies.max()));
+    let stride = last.saturating_sub(first).div_ceil(3).max(1);
+    let limits = [0, 1, 2, 3].map(|class| round(first + class * stride));
+    limits.map(|it| (it, format!("<={}", text::micros(it))))
+}

@@ -1,0 +1,231 @@
+//! The clients: which requests they wait for, and how long their last answers took.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::time::Duration;
+
+use ratatui::Frame;
+use ratatui::layout::Position;
+use ratatui::text::Line;
+
+use crate::area::take_top;
+use crate::command::UiCommand;
+use crate::context::Context;
+use crate::draw::text::{cell, number, whole};
+use crate::draw::{draw_lines, framed, row_of, text};
+use crate::glyphs;
+use crate::list::ListState;
+use crate::pane::{Handled, ListFilter, Pane, Placement};
+use epaxos_core::observe::cluster_event::{Effect, StepInput};
+use epaxos_core::observe::count::counted;
+use epaxos_core::observe::fields::EventFields;
+use epaxos_core::observe::log::{Entry, EntryId};
+use epaxos_protocol::command::{Client, Command};
+use epaxos_protocol::event;
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::time::Time;
+
+/// The list of clients.
+#[derive(Clone, Debug, Default)]
+pub struct ClientsPane {
+    list: ListState,
+    filter: ListFilter,
+    clients: BTreeMap<Client, ClientActivity>,
+    /// The number of switches between clusters, and the next log entry to read.
+    read: (u64, EntryId),
+}
+
+/// What a client has asked, and what it was answered.
+#[derive(Clone, Debug, Default)]
+struct ClientActivity {
+    /// The unanswered requests by number, with the replica that received them and the time on its
+    /// clock. The replicas limit them.
+    waiting: BTreeMap<u64, (ReplicaId, Time)>,
+    /// The replica that received the last request.
+    replica: ReplicaId,
+    answered: u64,
+    /// How many requests were received more than once.
+    repeated: u64,
+    /// How many requests remained unanswered, because their replica crashed.
+    failed: u64,
+    /// The last answers with their latencies, the newest first. The steps of another implementation
+    /// have only the times at which the monitor relayed them, so their latencies are unknown.
+    answers: VecDeque<(Option<Duration>, String)>,
+}
+
+impl ClientActivity {
+    fn propose(&mut self, command: &Command, replica: ReplicaId, now: Time) {
+        let earlier = self.waiting.insert(command.request.number, (replica, now));
+        self.repeated += u64::from(earlier.is_some());
+        self.replica = replica;
+    }
+
+    fn answer(&mut self, reply: &event::Reply, now: Option<Time>) {
+        let Some((_, since)) = self.waiting.remove(&reply.command.request.number) else { return };
+        self.answered += 1;
+        let answer = format!("{} = {}", reply.command, reply.outcome);
+        self.answers.push_front((now.map(|now| now.since(since)), answer));
+        self.answers.truncate(ANSWERS);
+    }
+
+    fn crash(&mut self, replica: ReplicaId) {
+        let before = self.waiting.len();
+        self.waiting.retain(|_, (receiver, _)| *receiver != replica);
+        self.failed += u64::try_from(before - self.waiting.len()).unwrap_or(0);
+    }
+
+    /// Returns the latencies of the last answers.
+    fn latencies(&self) -> String {
+        let latencies = self.answers.iter().map(|(latency, _)| took(*latency));
+        latencies.collect::<Vec<_>>().join(" ")
+    }
+}
+
+fn took(latency: Option<Duration>) -> String {
+    latency.map_or_else(|| "?".to_owned(), text::duration)
+}
+
+impl ClientsPane {
+    /// Reads the log entries since the last call, or all of them after a switch to another cluster.
+    fn read_log(&mut self, cx: &Context) {
+        if self.read.0 != cx.timeline.switches {
+            self.read = (cx.timeline.switches, 0);
+            self.clients.clear();
+        }
+        for id in self.read.1.max(cx.view.log.truncated())..cx.view.log.len() {
+            if let Some(entry) = cx.view.log.get(id) {
+                self.read_entry(entry);
+            }
+        }
+        self.read.1 = cx.view.log.len();
+    }
+
+    fn read_entry(&mut self, entry: &Entry) {
+        let (replica, now) = (entry.step.replica, entry.step.now);
+        match &entry.step.input {
+            StepInput::Propose(commands) => {
+                for command in commands {
+                    let client = self.clients.entry(command.request.client.clone()).or_default();
+                    client.propose(command, replica, now);
+                }
+            }
+            StepInput::Crash | StepInput::Panic(_) => {
+                self.clients.values_mut().for_each(|client| client.crash(replica));
+            }
+            _ => {}
+        }
+        for effect in &entry.step.effects {
+            if let Effect::Reply(reply) = effect
+                && let Some(client) = self.clients.get_mut(&reply.command.request.client)
+            {
+                client.answer(reply, (!entry.inferred).then_some(now));
+            }
+        }
+    }
+
+    /// Returns the clients that match the filter.
+    fn listed(&self) -> Vec<(&Client, &ClientActivity)> {
+        let query = self.filter.query();
+        let matches = |(client, history): &(&Client, &ClientActivity)| {
+            let mut fields = EventFields::default();
+            fields.replicas.push(history.replica);
+            query.is_empty() || query.matches(&fields, || client.to_string())
+        };
+        self.clients.iter().filter(matches).collect()
+    }
+}
+
+impl Pane for ClientsPane {
+    fn titles(&self) -> &'static [&'static str] {
+        &["Clients"]
+    }
+
+    fn sync(&mut self, place: Placement, cx: &mut Context) {
+        let rows = place.height(HEADINGS);
+        if rows > 0 {
+            self.read_log(cx);
+            self.list.keep_in_view(self.listed().len(), rows);
+        }
+    }
+
+    fn handle(&mut self, command: UiCommand, place: Placement, _cx: &mut Context) -> Handled {
+        let UiCommand::Go(to) = command else { return Handled::Ignored };
+        self.list.go(to.by(place.height(HEADINGS)), self.listed().len());
+        Handled::Done
+    }
+
+    fn can_handle(&self, command: UiCommand, _cx: &Context) -> Option<bool> {
+        matches!(command, UiCommand::Go(_)).then_some(true)
+    }
+
+    fn click(&mut self, at: Position, place: Placement, _cx: &mut Context) -> Option<usize> {
+        let index = self.list.offset + place.row_at(at, HEADINGS)?;
+        (index < self.listed().len()).then(|| self.list.selected = index)?;
+        Some(index)
+    }
+
+    fn filter(&self) -> Option<&ListFilter> {
+        Some(&self.filter)
+    }
+
+    fn filter_mut(&mut self) -> Option<&mut ListFilter> {
+        Some(&mut self.filter)
+    }
+
+    /// Returns the client with its last answers.
+    fn text_to_copy(&self, _cx: &Context) -> Option<String> {
+        let listed = self.listed();
+        let (client, history) = listed.get(self.list.selected)?;
+        let waiting = counted(history.waiting.len(), "waiting request");
+        let answers = history.answers.iter();
+        let answers = answers.map(|(latency, answer)| format!("\n  {} {answer}", took(*latency)));
+        Some(format!(
+            "{client}: {waiting}, {} answered{}",
+            history.answered,
+            answers.collect::<String>()
+        ))
+    }
+
+    fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
+        let theme = cx.theme();
+        let listed = self.listed();
+        let waiting: usize = listed.iter().map(|(_, client)| client.waiting.len()).sum();
+        let remark = format!("{}, {waiting} waiting", counted(listed.len(), "client"));
+        let mut rows = framed(frame, place, theme, &self.filter.title("Clients"), &remark);
+        let heading = take_top(&mut rows, HEADINGS);
+        let title = " client         at  waiting answered repeated failed  last answers took";
+        draw_lines(frame, heading, vec![Line::styled(title, theme.heading())]);
+        if listed.is_empty() {
+            let hint = " No client has sent a request yet.";
+            return draw_lines(frame, rows, vec![Line::styled(hint, theme.dim())]);
+        }
+        let seen = listed.into_iter().enumerate().skip(self.list.offset);
+        let lines = seen.take(usize::from(rows.height)).map(|(index, (client, history))| {
+            let selected = index == self.list.selected;
+            let mark = if selected { glyphs::SELECTED } else { " " };
+            let count = |count: u64, columns, style| {
+                let style = if count == 0 { theme.dim() } else { style };
+                number(&text::brief(count, columns), columns, style)
+            };
+            let waiting = u64::try_from(history.waiting.len()).unwrap_or(u64::MAX);
+            let spans = vec![
+                whole(mark, 1, theme.accent()),
+                cell(&client.to_string(), 14, theme.strong()),
+                cell(&history.replica.to_string(), 3, theme.text()),
+                count(waiting, 9, theme.notable()),
+                count(history.answered, 9, theme.text()),
+                count(history.repeated, 9, theme.notable()),
+                count(history.failed, 7, theme.bad()),
+                whole("  ", 2, theme.text()),
+                cell(&history.latencies(), 30, theme.text()),
+            ];
+            row_of(theme, spans, selected)
+        });
+        draw_lines(frame, rows, lines.collect());
+    }
+}
+
+/// The number of rows with the titles of the columns.
+const HEADINGS: u16 = 1;
+
+/// How many answers of a client are shown.
+const ANSWERS: usize = 4;

@@ -1,0 +1,321 @@
+//! The faults of links and replicas, and the messages held on each link.
+//!
+//! ```text
+//!       R0    R1    R2      next timer
+//!   R0  up    X     ·       resend R0.0      a row for each sender, a column for each receiver;
+//! ► R1 [L 3 ] up    ·       -                the diagonal shows the replicas
+//!   R2  ·     ·     DOWN    DOWN
+//!
+//!   R1→R0 ...                                the selected link or replica, in words
+//!   In force ...                             all faults, in words
+//!   · ok  X cut ...                          the legend
+//! ```
+
+mod keys;
+mod matrix;
+mod words;
+
+pub use crate::panes::faults::keys::KEYS;
+
+use std::time::Duration;
+
+use ratatui::Frame;
+use ratatui::layout::Position;
+use ratatui::style::Style;
+use ratatui::text::{Line, Span};
+
+use crate::area::{take_bottom, take_top};
+use crate::command::{Movement, UiCommand};
+use crate::context::faults::is_faulty;
+use crate::context::selection::FocusedItem;
+use crate::context::{Context, Navigation, Severity};
+use crate::draw::text::{cell, left};
+use crate::draw::{draw_lines, framed, text};
+use crate::keys::KeyContext;
+use crate::pane::{Handled, Pane, Placement};
+use crate::panes::faults::keys::CONTEXT;
+use crate::panes::faults::matrix::LinkMatrix;
+use crate::theme::Theme;
+use epaxos_core::observe::links::{Delay, LinkId};
+use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::words::{DupTarget, ScopeWord};
+use epaxos_protocol::id::ReplicaId;
+
+/// The matrix of links and replicas.
+#[derive(Clone, Debug)]
+pub struct FaultsPane {
+    /// The selected cell: a link, or a replica if both ends are equal.
+    pub link_cell: LinkId,
+}
+
+impl Default for FaultsPane {
+    fn default() -> Self {
+        Self { link_cell: LinkId { from: ReplicaId(0), to: ReplicaId(1) } }
+    }
+}
+
+impl FaultsPane {
+    /// Returns the selected link. None if a replica is selected.
+    fn selected_link(&self) -> Option<LinkId> {
+        Some(self.link_cell).filter(|link| link.from != link.to)
+    }
+
+    /// Moves among the cells of the matrix.
+    fn go(&mut self, to: Movement, replicas: usize) {
+        let last = replicas.saturating_sub(1);
+        let by = |id: ReplicaId, by: isize| {
+            ReplicaId::from_index(id.index().saturating_add_signed(by).min(last))
+        };
+        let (LinkId { from, to: column }, step) = (self.link_cell, to.by(last + 1));
+        self.link_cell = match to {
+            Movement::Left | Movement::Right => LinkId { from, to: by(column, step) },
+            _ => LinkId { from: by(from, step), to: column },
+        };
+    }
+
+    /// Changes the selected link.
+    fn change_link(&self, command: UiCommand, cx: &mut Context) {
+        let Some(link) = self.selected_link() else {
+            let sentence = format!("{} has no link to itself", self.link_cell.from);
+            return cx.notify(sentence, Severity::Bad);
+        };
+        let LinkId { from, to } = link;
+        let conditions = &cx.view.conditions;
+        let on = vec![ScopeWord::Replica(from), ScopeWord::Replica(to)];
+        let ends = (Some(from), Some(to));
+        let command = match command {
+            UiCommand::Cut => cut(link, !conditions.cuts.contains(&link)),
+            UiCommand::CutBothWays => return cut_both_ways(link, cx),
+            UiCommand::LoseMore => {
+                let percent = next_above(conditions.loss.of(link), &PERCENTAGES);
+                ScriptCommand::Loss { percent, from: ends.0, to: ends.1 }
+            }
+            UiCommand::DuplicateMore => {
+                let percent = next_above(conditions.duplicates.of(link), &PERCENTAGES);
+                ScriptCommand::Dup { first: DupTarget::Percent(percent), rest: on }
+            }
+            UiCommand::DelayMore => {
+                let now = conditions.link_delays.of(link);
+                let longer = DELAYS.iter().find(|delay| delay.max > now.max);
+                ScriptCommand::Delay { delay: longer.copied().unwrap_or_default(), on }
+            }
+            _ => ScriptCommand::Heal { from: ends.0, to: ends.1 },
+        };
+        cx.submit(command);
+    }
+
+    /// Returns a command for the selected link or replica, for the user to complete. If the link
+    /// already has losses, duplicates or a delay, the command repeats them, so that the user can
+    /// change the values.
+    fn draft(&self, cx: &Context) -> String {
+        let Some(link) = self.selected_link() else {
+            let replica = self.link_cell.from;
+            let verb = if cx.view.replica(replica).up { "crash" } else { "restart" };
+            return format!("{verb} {replica}");
+        };
+        let LinkId { from, to } = link;
+        let conditions = &cx.view.conditions;
+        let on = vec![ScopeWord::Replica(from), ScopeWord::Replica(to)];
+        let (loss, duplicates) = (conditions.loss.of(link), conditions.duplicates.of(link));
+        let delay = conditions.link_delays.of(link);
+        let command = if loss == 0 && !delay.is_none() {
+            ScriptCommand::Delay { delay, on }
+        } else if loss == 0 && duplicates > 0 {
+            ScriptCommand::Dup { first: DupTarget::Percent(duplicates), rest: on }
+        } else {
+            let percent = if loss == 0 { PERCENTAGES[0] } else { loss };
+            ScriptCommand::Loss { percent, from: Some(from), to: Some(to) }
+        };
+        command.to_string()
+    }
+}
+
+impl Pane for FaultsPane {
+    fn key_context(&self) -> Option<KeyContext> {
+        Some(CONTEXT)
+    }
+
+    fn titles(&self) -> &'static [&'static str] {
+        &["Faults"]
+    }
+
+    fn handle(&mut self, command: UiCommand, _place: Placement, cx: &mut Context) -> Handled {
+        match command {
+            UiCommand::Go(to) => self.go(to, cx.replicas()),
+            UiCommand::Open => cx.navigate(Navigation::Prompt(Some(self.draft(cx)))),
+            UiCommand::Cut
+            | UiCommand::CutBothWays
+            | UiCommand::LoseMore
+            | UiCommand::DelayMore
+            | UiCommand::DuplicateMore
+            | UiCommand::HealLink => self.change_link(command, cx),
+            _ => return Handled::Ignored,
+        }
+        Handled::Done
+    }
+
+    fn can_handle(&self, command: UiCommand, cx: &Context) -> Option<bool> {
+        let link = self.selected_link();
+        match command {
+            UiCommand::Go(_) | UiCommand::Open => Some(true),
+            UiCommand::Cut
+            | UiCommand::CutBothWays
+            | UiCommand::LoseMore
+            | UiCommand::DelayMore
+            | UiCommand::DuplicateMore => Some(link.is_some()),
+            UiCommand::HealLink => {
+                Some(link.is_some_and(|link| is_faulty(&cx.view.conditions, link)))
+            }
+            _ => None,
+        }
+    }
+
+    fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<usize> {
+        let row = place.row_at(at, 1)?;
+        // The size of the matrix includes its heading.
+        let area = place.rows(0);
+        let matrix = LinkMatrix::of(self.link_cell, cx.replicas(), area);
+        let cell = matrix.cell_at(row, usize::from(at.x - area.x))?;
+        self.link_cell = cell;
+        Some(cell.from.index() * cx.replicas() + cell.to.index())
+    }
+
+    fn focused_item(&self, _cx: &Context) -> FocusedItem {
+        FocusedItem { replica: Some(self.link_cell.from), ..FocusedItem::default() }
+    }
+
+    fn text_to_copy(&self, cx: &Context) -> Option<String> {
+        Some(words::selected(self.link_cell, cx))
+    }
+
+    fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
+        let theme = cx.theme();
+        let title = "Faults: links from row to column";
+        let mut rest = framed(frame, place, theme, title, &words::in_short(cx));
+        let matrix = LinkMatrix::of(self.link_cell, cx.replicas(), rest).lines(cx);
+        let height = u16::try_from(matrix.len()).unwrap_or(u16::MAX);
+        draw_lines(frame, take_top(&mut rest, height), matrix);
+
+        let width = usize::from(rest.width).saturating_sub(4);
+        let height = usize::from(rest.height);
+        let loose = describe(self.link_cell, cx, width, true);
+        let legend = legend(theme, height.saturating_sub(loose.len()), width);
+        let bottom = u16::try_from(legend.len()).unwrap_or(u16::MAX);
+        draw_lines(frame, take_bottom(&mut rest, bottom), legend);
+        let height = usize::from(rest.height);
+        let mut lines =
+            if loose.len() <= height { loose } else { describe(self.link_cell, cx, width, false) };
+        if lines.len() < height && lines.first().is_some_and(|line| line.width() > 0) {
+            lines.insert(0, Line::default());
+        }
+        // The first line describes the selection, so it stays when the others do not fit.
+        if lines.len() > height && height > 1 {
+            lines.truncate(height - 1);
+            let advice = "  more faults; enlarge the terminal to see them";
+            lines.push(Line::styled(advice, theme.dim()));
+        }
+        draw_lines(frame, rest, lines);
+    }
+}
+
+fn cut(LinkId { from, to }: LinkId, cuts: bool) -> ScriptCommand {
+    if cuts { ScriptCommand::Cut { from, to } } else { ScriptCommand::Uncut { from, to } }
+}
+
+/// Cuts a link in both directions. If both are cut, restores them.
+fn cut_both_ways(link: LinkId, cx: &mut Context) {
+    let cuts = &cx.view.conditions.cuts;
+    let links = [link, link.reversed()];
+    let uncut: Vec<_> = links.into_iter().filter(|link| !cuts.contains(link)).collect();
+    let (changed, cuts) = if uncut.is_empty() { (links.to_vec(), false) } else { (uncut, true) };
+    for link in changed {
+        cx.submit(cut(link, cuts));
+    }
+}
+
+/// Returns the first value above `now`, or 0 after the last one.
+fn next_above(now: u32, values: &[u32]) -> u32 {
+    values.iter().copied().find(|value| *value > now).unwrap_or(0)
+}
+
+/// The selectable rates of losses and of duplicates, in percent.
+const PERCENTAGES: [u32; 4] = [10, 25, 50, 100];
+
+/// The selectable delays: short enough for the fast path, too long for it, and long enough to
+/// watch.
+const DELAYS: [Delay; 3] = [
+    Delay { min: Duration::from_millis(5), max: Duration::from_millis(40) },
+    Delay { min: Duration::from_millis(50), max: Duration::from_millis(400) },
+    Delay { min: Duration::from_secs(2), max: Duration::from_secs(2) },
+];
+
+/// Describes the selection and all faults. If `loose`, each fault has its own line.
+fn describe(selected: LinkId, cx: &Context, width: usize, loose: bool) -> Vec<Line<'static>> {
+    let theme = cx.theme();
+    let mut lines = Vec::new();
+    let gap = |lines: &mut Vec<Line<'static>>| lines.extend(loose.then(Line::default));
+    let push = |lines: &mut Vec<Line<'static>>, sentence: &str, indent: usize, style: Style| {
+        let wrapped = text::wrap(sentence, width.saturating_sub(indent));
+        let indent = " ".repeat(indent + 2);
+        lines.extend(wrapped.iter().map(|line| Line::styled(format!("{indent}{line}"), style)));
+    };
+    gap(&mut lines);
+    push(&mut lines, &words::selected(selected, cx), 0, theme.strong());
+    gap(&mut lines);
+    let rules = words::in_force(cx);
+    if rules.is_empty() {
+        push(&mut lines, "All links and replicas work.", 0, theme.dim());
+    } else if loose {
+        push(&mut lines, "In force", 0, theme.heading());
+        for (rule, is_bad) in rules {
+            push(&mut lines, &rule, 2, if is_bad { theme.bad() } else { theme.notable() });
+        }
+    } else {
+        let rules: Vec<_> = rules.into_iter().map(|(rule, _)| rule).collect();
+        let rules = format!("In force: {}", rules.join("; "));
+        push(&mut lines, &rules, 0, theme.notable());
+    }
+    lines
+}
+
+/// Returns the legend: a line for each letter with the key that causes it, or a single line if
+/// there is less room.
+fn legend(theme: Theme, room: usize, width: usize) -> Vec<Line<'static>> {
+    let styles = [theme.text(), theme.bad(), theme.notable(), theme.notable(), theme.notable()];
+    let letters = [
+        ("·", "ok", "the link works", "0 heals the link"),
+        ("X", "cut", "the link loses every message", "x, b both ways"),
+        ("L", "loses", "the link loses some messages", "L, next level"),
+        ("D", "delays", "messages take longer and overtake each other", "D, next level"),
+        ("U", "duplicates", "some messages arrive twice", "U, next level"),
+    ];
+    let letters = letters.into_iter().zip(styles);
+    if room < LEGEND + 2 {
+        let mut spans = vec![Span::raw("  ")];
+        for ((letter, brief, ..), style) in letters {
+            spans.push(Span::styled(letter, style));
+            spans.push(Span::styled(format!(" {brief}  "), theme.dim()));
+        }
+        spans.push(Span::styled("3", theme.strong()));
+        spans.push(Span::styled(" held", theme.dim()));
+        return vec![Line::from(spans)];
+    }
+    let explained = |letter: &'static str, about: &str, key: &str, style: Style| {
+        let about = left(about, 48.min(width));
+        Line::from(vec![
+            Span::raw("  "),
+            cell(letter, 3, style),
+            Span::styled(about, theme.dim()),
+            Span::styled(key.to_owned(), theme.accent()),
+        ])
+    };
+    let mut lines: Vec<_> = letters
+        .map(|((letter, _, about, key), style)| explained(letter, about, key, style))
+        .collect();
+    let waiting = "number of messages held on the link";
+    lines.push(explained("3", waiting, "Space, n: pause, step", theme.strong()));
+    lines
+}
+
+/// The height of the legend if each letter has its own line.
+const LEGEND: usize = 6;

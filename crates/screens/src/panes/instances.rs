@@ -1,0 +1,232 @@
+//! The grid of instances: a row for each command leader and a column for each slot. A cell shows
+//! the phase on each replica as a letter, or the phase and the path as one replica knows them.
+
+mod grid;
+
+use std::ops::Range;
+
+use ratatui::Frame;
+use ratatui::layout::Position;
+use ratatui::text::{Line, Span};
+
+use crate::area::{SizeClass, take_top};
+use crate::command::{Movement, UiCommand};
+use crate::context::selection::FocusedItem;
+use crate::context::{Context, Navigation};
+use crate::draw::phases::counts;
+use crate::draw::text::{brief, cell, number, whole};
+use crate::draw::{draw_lines, framed, instance, legend};
+use crate::keys::KeyContext;
+use crate::keys::table::{ENTER, RIGHT, TableRow, bind};
+use crate::pane::{Handled, ListFilter, Pane, Placement};
+use crate::panes::instances::grid::{lead, width};
+use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::instance::Phase;
+
+const CONTEXT: KeyContext = KeyContext::Pane("instances");
+
+/// The keys of the pane.
+pub const KEYS: &[TableRow] = &[
+    bind(CONTEXT, &[ENTER], UiCommand::Open, "open", "Show the details of the selected instance"),
+    bind(CONTEXT, &[RIGHT], UiCommand::Go(Movement::Right), "", "Select the next slot"),
+];
+
+/// The grid of instances.
+#[derive(Clone, Debug, Default)]
+pub struct InstancesPane {
+    filter: ListFilter,
+    /// The first visible slot.
+    first_slot: u64,
+}
+
+impl Pane for InstancesPane {
+    fn key_context(&self) -> Option<KeyContext> {
+        Some(CONTEXT)
+    }
+
+    fn titles(&self) -> &'static [&'static str] {
+        &["Instances", "Replicas and instances"]
+    }
+
+    fn sync(&mut self, place: Placement, cx: &mut Context) {
+        self.keep_in_view(place, cx);
+    }
+
+    fn handle(&mut self, command: UiCommand, place: Placement, cx: &mut Context) -> Handled {
+        match command {
+            UiCommand::Go(to) => self.go(to, place, cx),
+            UiCommand::Open => cx.navigate(Navigation::InstanceDetails),
+            _ => return Handled::Ignored,
+        }
+        Handled::Done
+    }
+
+    fn can_handle(&self, command: UiCommand, cx: &Context) -> Option<bool> {
+        match command {
+            UiCommand::Go(_) => Some(true),
+            UiCommand::Open => Some(cx.selection.instance.is_some()),
+            _ => None,
+        }
+    }
+
+    fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<usize> {
+        let row = place.row_at(at, HEADINGS)?;
+        let leader = ReplicaId::from_index(leaders(place, cx).nth(row)?);
+        let slot = self.slot_at(at.x, place, cx)?;
+        cx.selection.select(InstanceId::new(leader, slot));
+        Some(row.saturating_mul(1_000_003).saturating_add(usize::try_from(slot).ok()?))
+    }
+
+    fn filter(&self) -> Option<&ListFilter> {
+        Some(&self.filter)
+    }
+
+    fn filter_mut(&mut self) -> Option<&mut ListFilter> {
+        Some(&mut self.filter)
+    }
+
+    fn filter_changed(&mut self, cx: &mut Context) {
+        self.select_match(cx);
+    }
+
+    fn focused_item(&self, cx: &Context) -> FocusedItem {
+        let replica = cx.selection.instance.map(|selected| selected.replica);
+        FocusedItem { replica, ..FocusedItem::default() }
+    }
+
+    fn text_to_copy(&self, cx: &Context) -> Option<String> {
+        instance::as_text(&cx.view, cx.selection.instance?)
+    }
+
+    fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
+        let theme = cx.theme();
+        let leaders = leaders(place, cx);
+        let seen = match cx.selection.observer {
+            _ if leaders.len() < cx.replicas() => {
+                format!("{} of {} rows", leaders.len(), cx.replicas())
+            }
+            Some(observer) => format!("as {observer} sees them"),
+            None => "one letter per replica".to_owned(),
+        };
+        let is_large = place.size == SizeClass::Large;
+        let title = if is_large { "Instances" } else { "Replicas and instances" };
+        let mut rows = framed(frame, place, theme, &self.filter.title(title), &seen);
+        let heading = take_top(&mut rows, HEADINGS);
+        let shown = self.slots(place, cx);
+        let mut titles = if is_large {
+            vec![cell("leader", lead(place.size), theme.heading())]
+        } else {
+            vec![whole("id  P A C   X inbox", lead(place.size), theme.heading())]
+        };
+        for slot in shown.clone() {
+            titles.push(cell(&format!(" .{slot}"), width(cx), theme.heading()));
+        }
+        draw_lines(frame, heading, vec![Line::from(titles)]);
+        if is_large {
+            legend::render(frame, place.area, legend::phases(theme));
+        }
+        let lines = leaders.map(ReplicaId::from_index).map(|leader| {
+            let mut spans = leader_cells(cx, leader, place.size);
+            for slot in shown.clone() {
+                let id = InstanceId::new(leader, slot);
+                if self.matches(&cx.view, id) {
+                    spans.extend(instance_cell(cx, id));
+                } else {
+                    spans.push(Span::raw(" ".repeat(width(cx))));
+                }
+            }
+            Line::from(spans)
+        });
+        draw_lines(frame, rows, lines.collect());
+    }
+}
+
+/// Returns the indices of the visible rows. They include that of the selected instance.
+fn leaders(place: Placement, cx: &Context) -> Range<usize> {
+    let height = place.height(HEADINGS).min(cx.replicas());
+    let end =
+        cx.selection.instance.map_or(0, |id| id.replica.index() + 1).clamp(height, cx.replicas());
+    end - height..end
+}
+
+fn leader_cells(cx: &Context, leader: ReplicaId, size: SizeClass) -> Vec<Span<'static>> {
+    let theme = cx.theme();
+    let name = leader.to_string();
+    if size == SizeClass::Large {
+        return vec![cell(&name, lead(size), theme.text())];
+    }
+    let inbox = cx.held.to(leader);
+    let waiting = if inbox == 0 { theme.dim() } else { theme.notable() };
+    let here = if cx.selection.target == leader { theme.strong() } else { theme.text() };
+    let up = cx.view.replica(leader).up;
+    // A `!` after the name marks a replica that is down.
+    let name = if up { name } else { format!("{name}!") };
+    let mut spans = vec![whole(&name, 3, if up { here } else { theme.bad() })];
+    spans.extend(counts(cx, leader, [2, 2, 2, 4]));
+    spans.push(number(&brief(inbox, 5), 5, waiting));
+    // The bracket of a selected instance needs a space before it.
+    spans.push(Span::raw(" "));
+    spans
+}
+
+/// Returns the cell of an instance, `width` columns wide.
+fn instance_cell(cx: &Context, id: InstanceId) -> Vec<Span<'static>> {
+    let theme = cx.theme();
+    let mut spans = match cx.selection.observer {
+        Some(observer) => known_by(cx, observer, id),
+        None => known_by_all(cx, id),
+    };
+    if cx.selection.instance == Some(id) {
+        spans = spans.into_iter().map(|span| span.style(theme.selection())).collect();
+        spans.insert(0, Span::styled("[", theme.accent()));
+        spans.push(Span::styled("]", theme.accent()));
+    } else {
+        spans.insert(0, Span::raw(" "));
+    }
+    let used: usize = spans.iter().map(Span::width).sum();
+    spans.push(Span::raw(" ".repeat(width(cx).saturating_sub(used))));
+    spans
+}
+
+/// Returns the phase and the path of an instance as one replica knows them.
+fn known_by(cx: &Context, observer: ReplicaId, id: InstanceId) -> Vec<Span<'static>> {
+    let theme = cx.theme();
+    let replica = cx.view.replica(observer);
+    let Some(instance) = replica.instances.get(id) else {
+        let truncated = replica.truncated.contains(id);
+        return vec![Span::styled(if truncated { TRUNCATED } else { "-" }, theme.dim())];
+    };
+    let letter = instance.phase.letter().to_string();
+    let path = instance.path.map(|path| format!(" {path}")).unwrap_or_default();
+    let style = theme.phase(instance.phase);
+    let style = if cx.is_changed(instance.since) { theme.changed(style) } else { style };
+    vec![Span::styled(letter, style), Span::styled(path, theme.dim())]
+}
+
+/// Returns the phase of an instance on each replica.
+fn known_by_all(cx: &Context, id: InstanceId) -> Vec<Span<'static>> {
+    let theme = cx.theme();
+    let replicas = &cx.view.replicas;
+    if replicas.iter().all(|replica| replica.instances.get(id).is_none()) {
+        let truncated = replicas.iter().any(|replica| replica.truncated.contains(id));
+        return vec![Span::styled(if truncated { TRUNCATED } else { "-" }, theme.dim())];
+    }
+    let letters = replicas.iter().map(|replica| {
+        let instance = replica.instances.get(id);
+        if instance.is_none() && replica.truncated.contains(id) {
+            return Span::styled(TRUNCATED, theme.dim());
+        }
+        let phase = instance.map_or(Phase::Initial, |instance| instance.phase);
+        let style = theme.phase(phase);
+        let changed = instance.is_some_and(|instance| cx.is_changed(instance.since));
+        let style = if changed { theme.changed(style) } else { style };
+        Span::styled(phase.letter().to_string(), style)
+    });
+    letters.collect()
+}
+
+/// The sign of a truncated instance.
+const TRUNCATED: &str = "~";
+
+/// The number of rows with the titles of the columns.
+const HEADINGS: u16 = 1;

@@ -1,0 +1,407 @@
+//! The lessons: the list, the page of the active lesson, and the user's answers. The run of a
+//! lesson is a branch like any other, so all screens show it. Changes to it start another branch.
+
+pub mod active;
+mod page;
+
+use ratatui::Frame;
+use ratatui::layout::Position;
+
+use crate::command::{Movement, UiCommand};
+use crate::context::{Context, Navigation, Severity};
+use crate::draw::{COPIED_COLUMNS, plain};
+use crate::keys::KeyContext;
+use crate::keys::table::{ENTER, LEFT, RIGHT, TableRow, bind, char};
+use crate::list::ListState;
+use crate::pane::{Handled, Pane, Placement};
+use crate::panes::lesson::active::ActiveLesson;
+use epaxos_core::lesson::side_pane::SidePane;
+use epaxos_core::lesson::{Lesson, LessonError, LessonQuestion};
+use epaxos_core::observe::cluster_event::ClusterConfig;
+
+const CONTEXT: KeyContext = KeyContext::Pane("lesson");
+
+/// The keys of the pane.
+pub const KEYS: &[TableRow] = &[
+    bind(
+        CONTEXT,
+        &[ENTER, char('n'), char('.'), RIGHT],
+        UiCommand::NextPart,
+        "continue",
+        "Continue the lesson, or start the selected one",
+    ),
+    bind(
+        CONTEXT,
+        &[char('p'), char(','), LEFT],
+        UiCommand::PreviousPart,
+        "back",
+        "Go one step back in the lesson",
+    ),
+    bind(CONTEXT, &[char('a')], UiCommand::Answer(0), "answer", "Answer the question with a"),
+    bind(CONTEXT, &[char('b')], UiCommand::Answer(1), "", "Answer the question with b"),
+    bind(CONTEXT, &[char('c')], UiCommand::Answer(2), "", "Answer the question with c"),
+    bind(CONTEXT, &[char('d')], UiCommand::Answer(3), "", "Answer the question with d"),
+    bind(CONTEXT, &[char('e')], UiCommand::Answer(4), "", "Answer the question with e"),
+    bind(CONTEXT, &[char('l')], UiCommand::Lessons, "lessons", "List all lessons"),
+];
+
+/// The pane.
+#[derive(Clone, Debug, Default)]
+pub struct LessonPane {
+    /// The lessons. None if the monitor shows a cluster.
+    lessons: Option<Lessons>,
+    /// Whether the pane has the focus.
+    focused: bool,
+}
+
+/// The list of lessons and the active one.
+#[derive(Clone, Debug)]
+struct Lessons {
+    /// All lessons.
+    entries: Vec<LessonEntry>,
+    /// The selected lesson.
+    place: ListState,
+    /// Whether the pane shows the list.
+    listing: bool,
+    /// The active lesson.
+    active: Option<ActiveLesson>,
+    /// The scroll position of the list or of the lesson's text.
+    scroll: ListState,
+}
+
+/// A lesson in the list.
+#[derive(Clone, Debug)]
+struct LessonEntry {
+    /// Its name.
+    name: String,
+    /// Its content.
+    lesson: Lesson,
+    /// How many questions the user answered correctly at the first attempt. None before the end of
+    /// the lesson.
+    score: Option<usize>,
+}
+
+impl Lessons {
+    /// Returns the active lesson. None while the pane shows the list.
+    fn shown(&self) -> Option<&ActiveLesson> {
+        self.active.as_ref().filter(|_| !self.listing)
+    }
+}
+
+impl LessonPane {
+    /// Offers lessons instead of the displayed cluster. Starts the chosen one, or shows the list.
+    pub fn start(
+        &mut self,
+        lessons: Vec<(String, Lesson)>,
+        chosen: Option<usize>,
+        cx: &mut Context,
+    ) {
+        let entry = |(name, lesson): (_, Lesson)| {
+            let score = cx.settings.lessons.get(&lesson.title).and_then(|progress| progress.score);
+            LessonEntry { name, lesson, score }
+        };
+        self.lessons = Some(Lessons {
+            entries: lessons.into_iter().map(entry).collect(),
+            place: ListState::new(chosen.unwrap_or(0), 0),
+            listing: true,
+            active: None,
+            scroll: ListState::default(),
+        });
+        cx.settings.has_lessons = true;
+        cx.open_cluster(ClusterConfig::new(cx.replicas()));
+        if let Some(index) = chosen {
+            self.start_lesson(index, cx);
+        }
+    }
+
+    /// Returns the lesson that the pane shows. None if it shows the list, or if there are no lessons.
+    pub fn shown_lesson(&self) -> Option<&ActiveLesson> {
+        self.lessons.as_ref()?.shown()
+    }
+
+    /// Returns the panes that the displayed step names. The summary keeps those of the last step.
+    pub(crate) fn side_panes(&self) -> &[SidePane] {
+        let active = self.shown_lesson();
+        let step = active.and_then(|active| active.step().or(active.lesson.steps.last()));
+        step.map_or(&[], |step| &step.panes)
+    }
+
+    /// Returns the height that the pane needs at a width, both with the frame.
+    pub(crate) fn height_needed(&self, width: u16, cx: &Context) -> u16 {
+        let (Some(lessons), Some(active)) = (&self.lessons, self.shown_lesson()) else { return 0 };
+        // The lines of text that come before any other pane. After the answer, the user has read them.
+        let text = match active.question() {
+            None => 11,
+            Some((_, None)) => 6,
+            Some((_, Some(_))) => 1,
+        };
+        let rows = page::of(lessons, cx, usize::from(width.saturating_sub(2))).rows_with(text);
+        u16::try_from(rows + 2).unwrap_or(u16::MAX)
+    }
+
+    /// Whether the pane shows the lesson, and the displayed position is that of its current step.
+    fn is_in_lesson(&self, cx: &Context) -> bool {
+        self.shown_lesson().is_some() && cx.timeline.is_in_lesson()
+    }
+
+    /// Starts a lesson, or shows the error if it cannot be played.
+    fn start_lesson(&mut self, index: usize, cx: &mut Context) {
+        if let Err(error) = self.try_start_lesson(index, cx) {
+            cx.notify(error.to_string(), Severity::Bad);
+        }
+    }
+
+    /// Starts a lesson at its first step.
+    fn try_start_lesson(&mut self, index: usize, cx: &mut Context) -> Result<(), LessonError> {
+        let Some(lessons) = &mut self.lessons else { return Ok(()) };
+        let Some(entry) = lessons.entries.get(index) else { return Ok(()) };
+        let mut active = ActiveLesson::new(index, entry.lesson.clone())?;
+        let page = cx.settings.lessons.get(&entry.lesson.title).map_or(0, |it| active.resume(it));
+        cx.open_cluster(active.lesson.config.clone());
+        (lessons.active, lessons.listing) = (Some(active), false);
+        lessons.place = ListState::new(index, 0);
+        self.show_page(page, cx);
+        Ok(())
+    }
+
+    /// Shows a page of the lesson, and the cluster after its step.
+    fn show_page(&mut self, page: usize, cx: &mut Context) {
+        let Some(lessons) = &mut self.lessons else { return };
+        let Some(active) = &mut lessons.active else { return };
+        let entry = lessons.entries.get_mut(active.index);
+        let name = entry.as_ref().map_or("", |entry| entry.name.as_str());
+        active.go_to(page, name, &mut cx.timeline.run_tree);
+        let (branch, at) = active.position();
+        cx.timeline.lesson = Some((branch, at));
+        cx.show_replay(branch, at, active.scene().cluster.clone());
+        // The page explains the step. A sentence about its last event would cover the lowest rows.
+        cx.feedback.message = None;
+        cx.navigate(Navigation::LastStep);
+        lessons.scroll = ListState::default();
+        if active.is_complete()
+            && let Some(entry) = entry
+        {
+            entry.score = Some(active.score());
+        }
+    }
+
+    /// Returns to the current page of the lesson, and to its position in the run.
+    fn return_to_lesson(&mut self, cx: &mut Context) {
+        if self.lessons.is_none() {
+            return cx.notify("epaxos-tui learn starts the lessons", Severity::Plain);
+        }
+        cx.navigate(Navigation::Lesson);
+        if let Some(page) = self.shown_lesson().map(|active| active.page)
+            && !cx.timeline.is_in_lesson()
+        {
+            self.show_page(page, cx);
+        }
+    }
+
+    /// Shows the list of lessons.
+    fn list_lessons(&mut self, cx: &mut Context) {
+        let Some(lessons) = &mut self.lessons else { return self.return_to_lesson(cx) };
+        (lessons.listing, lessons.scroll) = (true, ListState::default());
+        cx.navigate(Navigation::Lesson);
+    }
+
+    /// Opens the selected lesson: at the current page if it is in progress, otherwise at its start.
+    fn open_selected_lesson(&mut self, cx: &mut Context) {
+        let Some(lessons) = &mut self.lessons else { return };
+        let index = lessons.place.selected;
+        let is_selected = |active: &ActiveLesson| active.index == index && !active.is_complete();
+        if lessons.active.as_ref().is_some_and(is_selected) {
+            lessons.listing = false;
+            self.return_to_lesson(cx);
+        } else {
+            self.start_lesson(index, cx);
+        }
+    }
+
+    /// Goes to the next or the previous page, or else opens the selected lesson or returns to the
+    /// active one. Replies [`Handled::Shown`] if the page has changed.
+    fn turn_page(&mut self, forward: bool, cx: &mut Context) -> Handled {
+        match self.shown_lesson() {
+            None if forward => self.open_selected_lesson(cx),
+            None => {}
+            Some(_) if !cx.timeline.is_in_lesson() => self.return_to_lesson(cx),
+            Some(_) if forward => return self.next_page(cx),
+            Some(active) => match active.page.checked_sub(1) {
+                Some(before) => {
+                    self.show_page(before, cx);
+                    return Handled::Shown;
+                }
+                None => cx.notify("this is the start of the lesson", Severity::Plain),
+            },
+        }
+        Handled::Done
+    }
+
+    /// Goes to the next page, or from the summary to the next lesson. The first attempt to skip a
+    /// question only reminds the user.
+    fn next_page(&mut self, cx: &mut Context) -> Handled {
+        let Some(lessons) = &mut self.lessons else { return Handled::Done };
+        let Some(active) = &mut lessons.active else { return Handled::Done };
+        if let Some((question, None)) = active.question()
+            && !active.reminded
+        {
+            let letters = letters(question);
+            let advice = format!("answer with {letters}, or continue without an answer");
+            cx.notify(advice, Severity::Plain);
+            active.reminded = true;
+            self.go(Movement::Bottom, 1);
+            return Handled::Done;
+        }
+        if !active.is_complete() {
+            let next = active.page + 1;
+            self.show_page(next, cx);
+            return Handled::Shown;
+        }
+        let next = active.index + 1;
+        if next < lessons.entries.len() {
+            self.start_lesson(next, cx);
+        } else {
+            self.list_lessons(cx);
+        }
+        Handled::Done
+    }
+
+    /// Answers the question on this page. Only the first answer counts.
+    fn answer_question(&mut self, choice: usize, cx: &mut Context) {
+        let active = self.lessons.as_mut().filter(|lessons| !lessons.listing);
+        let active = active.and_then(|lessons| lessons.active.as_mut());
+        let question = active.as_ref().and_then(|active| active.question());
+        let Some((question, answered)) = question else {
+            return cx.notify("this page has no question", Severity::Plain);
+        };
+        if answered.is_some() {
+            return cx.notify("only the first answer counts", Severity::Plain);
+        }
+        let Some(right) = question.choices.get(choice).map(|choice| choice.right) else {
+            return cx.notify(format!("answer with {}", letters(question)), Severity::Plain);
+        };
+        if let Some(active) = active {
+            active.answers.insert(active.page, choice);
+        }
+        let (message, severity) = if right {
+            ("right", Severity::Good)
+        } else {
+            ("not quite; read the explanation", Severity::Plain)
+        };
+        cx.notify(message, severity);
+        // The explanation follows the question.
+        self.go(Movement::Bottom, 1);
+    }
+
+    /// Moves in the list, or scrolls the text of the lesson.
+    fn go(&mut self, to: Movement, page: usize) {
+        let Some(lessons) = &mut self.lessons else { return };
+        if lessons.listing {
+            lessons.place.go(to.by(page), lessons.entries.len());
+        } else {
+            lessons.scroll.scroll(to.by(page));
+        }
+    }
+}
+
+impl Pane for LessonPane {
+    fn key_context(&self) -> Option<KeyContext> {
+        Some(CONTEXT)
+    }
+
+    fn titles(&self) -> &'static [&'static str] {
+        &["Lesson"]
+    }
+
+    fn sync(&mut self, place: Placement, cx: &mut Context) {
+        self.focused = place.focused;
+        if let Some(active) = self.shown_lesson() {
+            active.record(cx.settings.lessons.entry(active.lesson.title.clone()).or_default());
+        }
+        let area = place.rows(0);
+        if !area.is_empty()
+            && let Some(lessons) = &mut self.lessons
+        {
+            if lessons.listing {
+                let (selected, rows) = (lessons.place.selected, page::list_rows(place));
+                lessons.scroll.clamp_offset(lessons.entries.len(), rows);
+                let first = (selected + 1).saturating_sub(rows);
+                lessons.scroll.offset = lessons.scroll.offset.clamp(first, selected);
+            } else {
+                let (page, height) = (page::of(lessons, cx, area.width.into()), area.height.into());
+                lessons.scroll.clamp_offset(page.scroll_end(height), height);
+            }
+        }
+    }
+
+    fn handle(&mut self, command: UiCommand, place: Placement, cx: &mut Context) -> Handled {
+        match command {
+            UiCommand::Go(to) => {
+                let area = place.rows(0);
+                let page = self.lessons.as_ref().map(|it| page::of(it, cx, area.width.into()));
+                self.go(to, page.map_or(1, |page| page.scrolling_rows(area.height.into())));
+            }
+            UiCommand::Lesson => self.return_to_lesson(cx),
+            UiCommand::Lessons => self.list_lessons(cx),
+            UiCommand::Answer(choice) => self.answer_question(usize::from(choice), cx),
+            UiCommand::Open | UiCommand::NextPart | UiCommand::PreviousPart => {
+                let reply = self.turn_page(command != UiCommand::PreviousPart, cx);
+                // The new page gets the focus. Another screen stays, because it shows the new step,
+                // too.
+                if reply == Handled::Shown && !place.area.is_empty() {
+                    cx.navigate(Navigation::Lesson);
+                }
+                return reply;
+            }
+            _ => return Handled::Ignored,
+        }
+        Handled::Done
+    }
+
+    fn can_handle(&self, command: UiCommand, cx: &Context) -> Option<bool> {
+        let active = self.shown_lesson();
+        Some(match command {
+            UiCommand::Go(_) | UiCommand::Open => true,
+            UiCommand::Answer(choice) => {
+                let question = active.and_then(ActiveLesson::question);
+                question.is_some_and(|(question, answered)| {
+                    answered.is_none() && usize::from(choice) < question.choices.len()
+                })
+            }
+            UiCommand::NextPart => self.lessons.is_some(),
+            UiCommand::PreviousPart => active.is_some_and(|active| active.page > 0),
+            UiCommand::Lesson => self.lessons.is_some() && !(self.focused && self.is_in_lesson(cx)),
+            UiCommand::Lessons => active.is_some(),
+            _ => return None,
+        })
+    }
+
+    fn click(&mut self, at: Position, place: Placement, _cx: &mut Context) -> Option<usize> {
+        let row = place.row_at(at, 0).filter(|row| *row < page::list_rows(place))?;
+        let lessons = self.lessons.as_mut().filter(|lessons| lessons.listing)?;
+        let index = lessons.scroll.offset + row;
+        (index < lessons.entries.len()).then(|| lessons.place.selected = index)?;
+        Some(index)
+    }
+
+    fn text_to_copy(&self, cx: &Context) -> Option<String> {
+        let lines = |lessons| page::of(lessons, cx, COPIED_COLUMNS).lines;
+        Some(plain(&self.lessons.as_ref().map(lines).unwrap_or_default()))
+    }
+
+    fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
+        if let Some(lessons) = &self.lessons {
+            page::render(frame, place, lessons, cx);
+        }
+    }
+}
+
+/// Returns the letters of the choices: `a, b or c`.
+fn letters(question: &LessonQuestion) -> String {
+    let letters: Vec<String> =
+        ('a'..).take(question.choices.len()).map(|letter| letter.to_string()).collect();
+    match letters.as_slice() {
+        [others @ .., last] => format!("{} or {last}", others.join(", ")),
+        [] => String::new(),
+    }
+}

@@ -1,0 +1,143 @@
+//! A lesson in progress: the current page, the user's answers, and the branch with its run.
+
+use std::collections::BTreeMap;
+
+use crate::context::LessonProgress;
+use epaxos_core::lesson::play::Scene;
+use epaxos_core::lesson::{Lesson, LessonChoice, LessonError, LessonQuestion, LessonStep};
+use epaxos_core::observe::network::NetworkConditions;
+use epaxos_core::observe::view::View;
+use epaxos_core::timeline::tree::{BranchId, RunTree};
+
+/// A lesson in progress.
+#[derive(Clone, Debug)]
+pub struct ActiveLesson {
+    /// Its index in the list.
+    pub index: usize,
+    /// Its content.
+    pub lesson: Lesson,
+    /// The index of the current step. After the last step, the summary follows.
+    pub page: usize,
+    /// The user's answers, by step.
+    pub answers: BTreeMap<usize, usize>,
+    /// Whether the user was reminded of the question on this page.
+    pub(super) reminded: bool,
+    /// The cluster after each step.
+    scenes: Vec<Scene>,
+    /// The branch with the steps up to the latest page. [`BranchId::MAIN`] before the first page.
+    branch: BranchId,
+    /// The view after all events that were copied into the branch.
+    recorded: View,
+    /// How many scenes were copied into the branch.
+    recorded_scenes: usize,
+}
+
+impl ActiveLesson {
+    /// Plays a lesson, and starts before its first page.
+    pub(super) fn new(index: usize, lesson: Lesson) -> Result<Self, LessonError> {
+        let (scenes, recorded) = (lesson.play()?, View::new(lesson.config.clone()));
+        Ok(Self {
+            index,
+            lesson,
+            page: 0,
+            answers: BTreeMap::new(),
+            reminded: false,
+            scenes,
+            branch: BranchId::MAIN,
+            recorded,
+            recorded_scenes: 0,
+        })
+    }
+
+    /// Takes over the answers of an unfinished attempt. Returns the page at which to continue.
+    pub(super) fn resume(&mut self, progress: &LessonProgress) -> usize {
+        // The author may have changed the lesson since.
+        let present = |(step, choice): (&usize, &usize)| {
+            let text = progress.answer_texts.get(step).map(String::as_str);
+            Some((*step, self.lesson.saved_choice(*step, *choice, text)?))
+        };
+        let answers: Option<_> = progress.answers.iter().map(present).collect();
+        let Some(answers) = answers.filter(|_| progress.page < self.lesson.steps.len()) else {
+            return 0;
+        };
+        self.answers = answers;
+        progress.page
+    }
+
+    /// Updates the progress of the user in this lesson.
+    pub(super) fn record(&self, progress: &mut LessonProgress) {
+        let score = self.is_complete().then(|| self.score()).or(progress.score);
+        let answer_texts = self.chosen().map(|(step, it)| (step, it.text.clone())).collect();
+        let (page, answers) = (self.page, self.answers.clone());
+        *progress = LessonProgress { page, answers, answer_texts, score };
+    }
+
+    /// Returns the user's choices, each with its step.
+    fn chosen(&self) -> impl Iterator<Item = (usize, &LessonChoice)> {
+        self.answers.iter().filter_map(|(step, choice)| {
+            let question = self.lesson.steps.get(*step)?.question.as_ref()?;
+            Some((*step, question.choices.get(*choice)?))
+        })
+    }
+
+    /// Returns the current step. None on the summary.
+    pub fn step(&self) -> Option<&LessonStep> {
+        self.lesson.steps.get(self.page)
+    }
+
+    /// Whether the current page is the summary.
+    pub fn is_complete(&self) -> bool {
+        self.page >= self.lesson.steps.len()
+    }
+
+    /// Returns the cluster after the current step, or after the last step on the summary.
+    pub fn scene(&self) -> &Scene {
+        &self.scenes[self.page.min(self.scenes.len() - 1)]
+    }
+
+    /// Returns the question of the current step and the user's answer.
+    pub fn question(&self) -> Option<(&LessonQuestion, Option<usize>)> {
+        let question = self.step()?.question.as_ref()?;
+        Some((question, self.answers.get(&self.page).copied()))
+    }
+
+    /// Returns how many questions the user answered correctly at the first attempt.
+    pub fn score(&self) -> usize {
+        self.chosen().filter(|(_, choice)| choice.right).count()
+    }
+
+    /// Returns the branch of the lesson, and the position of the current step in it.
+    pub(super) fn position(&self) -> (BranchId, u64) {
+        (self.branch, self.scene().at())
+    }
+
+    /// Goes to a page, and copies the steps up to it into the branch. Creates the branch at the
+    /// first page, and again if the user has deleted it.
+    pub(super) fn go_to(&mut self, page: usize, name: &str, run_tree: &mut RunTree) {
+        self.page = page.min(self.scenes.len());
+        self.reminded = false;
+        if self.branch == BranchId::MAIN || run_tree.get(self.branch).is_none() {
+            self.create_branch(name, run_tree);
+        }
+        // The branch contains only the steps up to this page, so that it does not reveal later
+        // ones.
+        let visible = self.scenes.len().min(self.page + 1);
+        for scene in self.scenes.get(self.recorded_scenes..visible).unwrap_or_default() {
+            for event in &scene.events {
+                run_tree.record_event(self.branch, event);
+                self.recorded.apply(event.clone());
+                run_tree.record_steps(self.branch, &self.recorded.log);
+            }
+        }
+        self.recorded_scenes = self.recorded_scenes.max(visible);
+    }
+
+    fn create_branch(&mut self, name: &str, run_tree: &mut RunTree) {
+        let conditions = NetworkConditions::default();
+        let named = run_tree.branch(BranchId::MAIN, 0, &conditions, Some(name));
+        // The user can have another branch with this name.
+        let branch = named.or_else(|_| run_tree.branch(BranchId::MAIN, 0, &conditions, None));
+        self.branch = branch.expect("a branch can start before the first step");
+        (self.recorded_scenes, self.recorded) = (0, View::new(self.lesson.config.clone()));
+    }
+}

@@ -1,0 +1,249 @@
+//! The logs of all replicas, side by side. They show that replicas know different things, and still
+//! execute conflicting commands in one order.
+
+mod column;
+mod entry;
+
+use ratatui::Frame;
+use ratatui::layout::{Position, Rect};
+use ratatui::text::{Line, Span};
+
+use crate::area::take_top;
+use crate::command::{Movement, UiCommand};
+use crate::context::selection::FocusedItem;
+use crate::context::{Context, Navigation};
+use crate::draw::text::{self, cell};
+use crate::draw::{draw_lines, framed, instance, legend};
+use crate::glyphs;
+use crate::keys::KeyContext;
+use crate::keys::table::{ENTER, RIGHT, TableRow, bind};
+use crate::pane::{Handled, Pane, Placement};
+use crate::panes::logs::column::{Column, tops};
+use crate::panes::logs::entry::Form;
+use epaxos_core::observe::view::{InstanceView, ReplicaView};
+use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::quorum::ReplicaSet;
+
+const CONTEXT: KeyContext = KeyContext::Pane("logs");
+
+/// The keys of the pane.
+pub const KEYS: &[TableRow] = &[
+    bind(CONTEXT, &[ENTER], UiCommand::Open, "open", "Show the details of the selected instance"),
+    bind(CONTEXT, &[RIGHT], UiCommand::Go(Movement::Right), "", "Go to the next replica"),
+];
+
+/// The pane with a column for each replica.
+#[derive(Clone, Debug, Default)]
+pub struct LogsPane {
+    /// The column in which the selection moves, after the user has chosen one.
+    chosen: Option<ReplicaId>,
+}
+
+impl Pane for LogsPane {
+    fn key_context(&self) -> Option<KeyContext> {
+        Some(CONTEXT)
+    }
+
+    fn titles(&self) -> &'static [&'static str] {
+        &["Logs"]
+    }
+
+    fn handle(&mut self, command: UiCommand, place: Placement, cx: &mut Context) -> Handled {
+        match command {
+            UiCommand::Go(to @ (Movement::Left | Movement::Right)) => {
+                let next = self.replica(cx).index().saturating_add_signed(to.by(1));
+                self.chosen = Some(ReplicaId::from_index(next.min(cx.replicas() - 1)));
+            }
+            UiCommand::Go(to) => self.go(to, place, cx),
+            UiCommand::Open => cx.navigate(Navigation::InstanceDetails),
+            _ => return Handled::Ignored,
+        }
+        Handled::Done
+    }
+
+    fn can_handle(&self, command: UiCommand, cx: &Context) -> Option<bool> {
+        match command {
+            UiCommand::Go(_) => Some(true),
+            UiCommand::Open => Some(cx.selection.instance.is_some()),
+            _ => None,
+        }
+    }
+
+    fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<usize> {
+        let row = place.row_at(at, HEADINGS)?;
+        let rows = place.rows(HEADINGS);
+        let index = (0..cx.replicas()).find(|index| share(rows, *index, cx).contains(at))?;
+        let id = *visible(cx, rows.height)[index].instances.get(row)?;
+        self.chosen = Some(ReplicaId::from_index(index));
+        cx.selection.select(id);
+        Some(usize::try_from(id.slot).ok()?.wrapping_mul(cx.replicas()) + id.replica.index())
+    }
+
+    fn focused_item(&self, cx: &Context) -> FocusedItem {
+        FocusedItem { replica: Some(self.replica(cx)), ..FocusedItem::default() }
+    }
+
+    fn text_to_copy(&self, cx: &Context) -> Option<String> {
+        instance::as_text(&cx.view, cx.selection.instance?)
+    }
+
+    fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
+        let room = usize::from(place.area.width).saturating_sub("┌ Logs ─  ─┐".chars().count());
+        let mut rows = framed(frame, place, cx.theme(), "Logs", &text::cut(&remark(cx), room));
+        let headings = take_top(&mut rows, HEADINGS);
+        for id in ReplicaId::all(cx.replicas()) {
+            let area = share(headings, id.index(), cx);
+            let is_current = place.framed && id == self.replica(cx);
+            frame.render_widget(heading(cx, id, is_current, usize::from(area.width)), area);
+        }
+        let is_new = |it: &ReplicaView| it.executed_total() == 0 && it.instances.is_empty();
+        if cx.view.replicas.iter().all(is_new) {
+            return render_welcome(frame, rows, cx);
+        }
+        legend::render(frame, place.area, legend::phases(cx.theme()));
+        let columns = visible(cx, rows.height);
+        let known: Vec<_> = columns.iter().flat_map(Visible::entries).collect();
+        let form = Form::of(&known, usize::from(rows.width) / cx.replicas());
+        for (index, column) in columns.iter().enumerate() {
+            let area = share(rows, index, cx);
+            let mut lines: Vec<_> =
+                column.entries().map(|(id, it)| form.line(cx, id, it)).collect();
+            lines.extend(column.note(area.width).map(|it| Line::styled(it, cx.theme().dim())));
+            draw_lines(frame, area, lines);
+        }
+    }
+}
+
+impl LogsPane {
+    fn replica(&self, cx: &Context) -> ReplicaId {
+        self.chosen.unwrap_or(cx.selection.target)
+    }
+
+    /// Moves the selection through the current column. At its end, the selection follows again.
+    fn go(&self, to: Movement, place: Placement, cx: &mut Context) {
+        let column = Column::of(cx.view.replica(self.replica(cx)));
+        let positions = column.positions();
+        let Some(last) = positions.clone().next_back() else { return };
+        let here = cx.selection.instance.and_then(|id| column.position(id));
+        let by = to.by(place.height(HEADINGS)) as i64;
+        let there = here.unwrap_or(positions.end).saturating_add_signed(by);
+        if let Some(id) = column.get(there.clamp(positions.start, last)) {
+            cx.selection.select(id);
+            cx.selection.follow = to == Movement::Bottom;
+        }
+    }
+}
+
+/// The visible part of one log.
+struct Visible<'a> {
+    replica: &'a ReplicaView,
+    instances: Vec<InstanceId>,
+    /// The number of instances below the visible ones.
+    below: u64,
+}
+
+impl Visible<'_> {
+    fn entries(&self) -> impl Iterator<Item = (InstanceId, &InstanceView)> {
+        self.instances.iter().filter_map(|id| Some((*id, self.replica.instance(*id)?)))
+    }
+
+    /// Counts the instances that the column does not show.
+    fn note(&self, width: u16) -> Option<String> {
+        let (count, what) = match (self.below, self.replica.executed_total()) {
+            (0, executed @ 1..) if self.instances.is_empty() => (executed, "executed"),
+            (0, _) => return None,
+            (below, _) => (below, "more"),
+        };
+        let note = format!(" +{count} {what}");
+        let fits = text::width(&note) <= usize::from(width);
+        Some(if fits { note } else { format!(" +{}", text::brief(count, 5)) })
+    }
+}
+
+fn visible(cx: &Context, rows: u16) -> Vec<Visible<'_>> {
+    let rows = u64::from(rows);
+    let columns: Vec<_> = cx.view.replicas.iter().map(Column::of).collect();
+    let kept = cx.selection.instance.filter(|_| !cx.selection.follow);
+    let tops = tops(&columns, rows, kept, !cx.view.config.external);
+    let parts = columns.iter().zip(tops).map(|(column, top)| {
+        let count = column.count_from(top);
+        let shown = if count > rows { rows.saturating_sub(1) } else { count };
+        let instances: Vec<_> = (top..top + shown).filter_map(|at| column.get(at)).collect();
+        Visible { replica: column.replica, below: count - instances.len() as u64, instances }
+    });
+    parts.collect()
+}
+
+/// Returns the part of an area that belongs to the column with this index.
+fn share(area: Rect, index: usize, cx: &Context) -> Rect {
+    let edge = |index: usize| {
+        u16::try_from(usize::from(area.width) * index / cx.replicas()).unwrap_or(area.width)
+    };
+    Rect { x: area.x + edge(index), width: edge(index + 1) - edge(index), ..area }
+}
+
+/// Returns the first problem that explains why a log is behind, or else the order of the entries.
+fn remark(cx: &Context) -> String {
+    let replicas = || ReplicaId::all(cx.replicas()).zip(&cx.view.replicas);
+    let unreachable = replicas()
+        .find_map(|(id, it)| Some(format!("{id} is unreachable: {}", it.unreachable.as_ref()?)));
+    let silent = replicas().find_map(|(id, it)| {
+        let silent = it.unanswering().iter();
+        let up: ReplicaSet = silent.filter(|peer| cx.view.replica(*peer).is_available()).collect();
+        (!up.is_empty()).then(|| format!("{id} has no answer from {}", text::listed(up)))
+    });
+    let order = if cx.view.config.external {
+        "as of each replica's last message; executions are unknown"
+    } else {
+        "executed in order, then waiting"
+    };
+    unreachable.or(silent).unwrap_or_else(|| order.to_owned())
+}
+
+fn heading(cx: &Context, id: ReplicaId, is_current: bool, columns: usize) -> Line<'static> {
+    let (theme, replica) = (cx.theme(), cx.view.replica(id));
+    let fault = match (&replica.unreachable, replica.up, replica.lagging) {
+        (Some(_), ..) => Some("UNREACHABLE"),
+        (None, false, _) => Some("DOWN"),
+        (None, true, lagging) => lagging.map(|_| "LAGGING"),
+    };
+    let (words, style) = match fault {
+        Some(fault) => (format!("{id} {fault}"), theme.bad()),
+        None => (format!("at {id}"), theme.title(is_current)),
+    };
+    let style = if is_current { theme.changed(style) } else { style };
+    Line::from(vec![
+        Span::raw(" "),
+        Span::styled(text::cut(&words, columns.saturating_sub(1)), style),
+    ])
+}
+
+/// Draws what a person can do with a new cluster.
+fn render_welcome(frame: &mut Frame, mut area: Rect, cx: &Context) {
+    let theme = cx.theme();
+    if cx.timeline.replay.is_some() || cx.is_read_only() {
+        return draw_lines(frame, area, vec![Line::styled(" No instances yet.", theme.dim())]);
+    }
+    let mut lines = Vec::new();
+    if usize::from(area.height) > SUGGESTIONS.len() + 1 {
+        take_top(&mut area, 1);
+        lines.push(Line::from(" The logs are empty. Type a command, and press Enter:"));
+    }
+    let width = text::column(SUGGESTIONS.map(|(line, _)| line), 0) + 1;
+    lines.extend(SUGGESTIONS.map(|(line, about)| {
+        let mark = Span::styled(format!(" {} ", glyphs::TO), theme.dim());
+        Line::from(vec![mark, cell(line, width, theme.accent()), Span::raw(about)])
+    }));
+    draw_lines(frame, area, lines);
+}
+
+/// First things to do, the most important first.
+const SUGGESTIONS: [(&str, &str); 4] = [
+    ("put x 1", "write a value"),
+    ("load 5/s conflict=20", "keep proposing, until 'load off'"),
+    ("epaxos-tui --demo", "in a shell: watch it run"),
+    ("burst 20 conflict=30", "propose 20 commands at once"),
+];
+
+/// The number of rows with the names of the replicas.
+const HEADINGS: u16 = 1;

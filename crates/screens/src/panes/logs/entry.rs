@@ -1,0 +1,102 @@
+//! One instance in a log: its name, its phase and its command, in as much detail as fits.
+
+use ratatui::text::{Line, Span};
+
+use crate::context::Context;
+use crate::draw::text::{self, cell, whole};
+use crate::glyphs;
+use epaxos_core::observe::view::InstanceView;
+use epaxos_protocol::command::{Operation, Payload};
+use epaxos_protocol::id::InstanceId;
+use epaxos_protocol::instance::Phase;
+
+/// The form of all entries of a frame. One form keeps equal entries equal.
+pub(super) struct Form {
+    /// The width of a name with the blank after it.
+    name: usize,
+    /// The width of a command with the blank before it; 0 if none fits.
+    command: usize,
+    /// Whether `put x 1` becomes `x=1`.
+    is_short: bool,
+}
+
+impl Form {
+    /// Returns the form in which these entries fit into `columns`.
+    pub fn of(entries: &[(InstanceId, &InstanceView)], columns: usize) -> Self {
+        // The mark of the selection and the phase take a column each.
+        let room = columns.saturating_sub(2);
+        let name = text::column(entries.iter().map(|(id, _)| id.to_string()), 5).min(room);
+        let width = |is_short| {
+            text::column(entries.iter().map(|(_, it)| command(&it.payload, is_short).concat()), 0)
+        };
+        let left = room - name;
+        let is_short = width(false) > left && left < ROOMY;
+        Self { name, command: if left < 4 { 0 } else { width(is_short).min(left) }, is_short }
+    }
+
+    /// Returns the line of an entry.
+    pub fn line(&self, cx: &Context, id: InstanceId, known: &InstanceView) -> Line<'static> {
+        let theme = cx.theme();
+        let is_selected = cx.selection.instance == Some(id);
+        let phase = theme.phase(known.phase);
+        let (name, words) = if known.phase == Phase::Executed && !is_selected {
+            (theme.dim(), theme.text())
+        } else {
+            (phase, phase)
+        };
+        let letter = if cx.is_changed(known.since) { theme.changed(phase) } else { phase };
+        let mark = if is_selected { glyphs::SELECTED } else { " " };
+        let [first, more] = command(&known.payload, self.is_short);
+        // A batch must not look like one command, however little room there is.
+        let first = text::cut(&first, self.command.saturating_sub(1 + more.len()));
+        let spans = [
+            cell(&self.name(id), self.name, name),
+            Span::styled(known.phase.letter().to_string(), letter),
+            whole(&format!(" {first}{more}"), self.command, words),
+        ];
+        let mut line = Line::from(whole(mark, 1, theme.accent()));
+        line.extend(
+            spans.map(|span| if is_selected { span.patch_style(theme.selection()) } else { span }),
+        );
+        line
+    }
+
+    /// Returns the name of an instance. If it is too long, the last digits of its slot remain.
+    fn name(&self, id: InstanceId) -> String {
+        let name = id.to_string();
+        match (name.len() + 1).saturating_sub(self.name) {
+            0 => name,
+            over => {
+                let digits = name.get("R0.".len() + over..).unwrap_or_default();
+                format!("{}{}{digits}", id.replica, glyphs::CUT)
+            }
+        }
+    }
+}
+
+/// Returns the first command of an instance, and the number of further ones.
+fn command(payload: &Payload, is_short: bool) -> [String; 2] {
+    let mut operations = payload.operations();
+    let first = match operations.next() {
+        None => return [payload.to_string(), String::new()],
+        Some(Operation::Put(key, value)) => {
+            let written = |bytes: &[u8]| match bytes.len() {
+                ..=TEXT_MAX => epaxos_protocol::command::text(bytes),
+                length => format!("<{length} bytes>"),
+            };
+            let (key, value) = (written(key.as_bytes()), written(value));
+            if is_short { format!("{key}={value}") } else { format!("put {key} {value}") }
+        }
+        Some(operation) => operation.to_string(),
+    };
+    match operations.len() {
+        0 => [first, String::new()],
+        more => [first, format!(" +{more}")],
+    }
+}
+
+/// The width from which a command that is cut still says enough.
+const ROOMY: usize = 16;
+
+/// The longest key or value that is shown as text, in bytes. A value can have a megabyte.
+const TEXT_MAX: usize = 1_000;

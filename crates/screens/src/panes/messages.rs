@@ -1,0 +1,393 @@
+//! The pane 'Deliverable': messages and timers that a person can trigger.
+
+pub mod deliverables;
+
+use ratatui::Frame;
+use ratatui::layout::Position;
+use ratatui::style::Style;
+use ratatui::text::{Line, Span};
+
+use crate::area::{SizeClass, take_top};
+use crate::command::UiCommand;
+use crate::context::selection::FocusedItem;
+use crate::context::{Context, Severity};
+use crate::draw::phases::kind_style;
+use crate::draw::text::{brief, cell, column, number, right, whole};
+use crate::draw::{draw_lines, framed, row_of};
+use crate::glyphs;
+use crate::keys::KeyContext;
+use crate::keys::table::{ENTER, TableRow, bind, char};
+use crate::pane::{Handled, ListFilter, Pane, Placement};
+use crate::panes::messages::deliverables::{Deliverable, Deliverables};
+use epaxos_core::observe::count::counted;
+use epaxos_core::observe::in_flight::Flight;
+use epaxos_core::observe::network::HeldBy;
+use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::words::{DupTarget, MessageTerm};
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::message::Message;
+
+const CONTEXT: KeyContext = KeyContext::Pane("messages");
+
+/// The keys of the pane.
+pub const KEYS: &[TableRow] = &[
+    bind(
+        CONTEXT,
+        &[ENTER],
+        UiCommand::Open,
+        "deliver",
+        "Deliver the selected message, or fire the selected timer",
+    ),
+    bind(CONTEXT, &[char('d')], UiCommand::Drop, "drop", "Drop the selected message"),
+    bind(
+        CONTEXT,
+        &[char('u')],
+        UiCommand::Duplicate,
+        "duplicate",
+        "Duplicate the selected message",
+    ),
+    bind(
+        CONTEXT,
+        &[char('h')],
+        UiCommand::Hold,
+        "hold kind",
+        "Hold all messages of the selected kind",
+    ),
+];
+
+/// The list of messages and timers that the user can trigger.
+#[derive(Clone, Debug, Default)]
+pub struct MessagesPane {
+    /// The rows and the selection.
+    pub list: Deliverables,
+    filter: ListFilter,
+}
+
+impl Pane for MessagesPane {
+    fn key_context(&self) -> Option<KeyContext> {
+        Some(CONTEXT)
+    }
+
+    fn titles(&self) -> &'static [&'static str] {
+        &["Deliverable"]
+    }
+
+    fn sync(&mut self, place: Placement, cx: &mut Context) {
+        self.list.sync(&cx.view, self.filter.query(), place.height(HEADINGS));
+        cx.selection.input = self.list.selected().map(Deliverable::input);
+    }
+
+    fn handle(&mut self, command: UiCommand, place: Placement, cx: &mut Context) -> Handled {
+        match command {
+            UiCommand::Go(to) => self.list.move_by(to.by(place.height(HEADINGS))),
+            UiCommand::Open => self.trigger(cx),
+            UiCommand::Drop => {
+                self.send_for_message(cx, |id| ScriptCommand::Drop { which: vec![id] });
+            }
+            UiCommand::Duplicate => self.send_for_message(cx, |id| ScriptCommand::Dup {
+                first: DupTarget::Term(id),
+                rest: Vec::new(),
+            }),
+            UiCommand::Hold => {
+                let selected = self.list.selected_message(&cx.view);
+                if let Some(kind) = selected.map(|flight| flight.envelope.message.kind()) {
+                    cx.submit(ScriptCommand::Hold { which: vec![MessageTerm::Kind(kind)] });
+                }
+            }
+            _ => return Handled::Ignored,
+        }
+        Handled::Done
+    }
+
+    fn can_handle(&self, command: UiCommand, cx: &Context) -> Option<bool> {
+        match command {
+            UiCommand::Go(_) => Some(true),
+            UiCommand::Open => Some(self.list.selected().is_some()),
+            UiCommand::Drop | UiCommand::Duplicate | UiCommand::Hold => {
+                Some(self.list.selected_message(&cx.view).is_some())
+            }
+            _ => None,
+        }
+    }
+
+    fn click(&mut self, at: Position, place: Placement, _cx: &mut Context) -> Option<usize> {
+        let index = self.list.place.offset + place.row_at(at, HEADINGS)?;
+        (index < self.list.rows().len()).then(|| self.list.select(index))?;
+        Some(index)
+    }
+
+    fn filter(&self) -> Option<&ListFilter> {
+        Some(&self.filter)
+    }
+
+    fn filter_mut(&mut self) -> Option<&mut ListFilter> {
+        Some(&mut self.filter)
+    }
+
+    fn filter_changed(&mut self, _cx: &mut Context) {
+        self.list.reset();
+    }
+
+    fn focused_item(&self, cx: &Context) -> FocusedItem {
+        let replica = self.list.selected().and_then(|selected| selected.replica(&cx.view));
+        FocusedItem { replica, entry: None, previews: true }
+    }
+
+    fn text_to_copy(&self, cx: &Context) -> Option<String> {
+        Some(match self.list.selected()? {
+            Deliverable::Message(id) => cx.view.in_flight.get(id)?.envelope.to_string(),
+            Deliverable::Timer(replica) => {
+                let (_, timer) = cx.view.replica(replica).timer?;
+                format!("{replica} timer {timer}")
+            }
+        })
+    }
+
+    fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
+        let theme = cx.theme();
+        let messages = self.list.messages;
+        let timers = self.list.rows().len() - messages;
+        let mut remark = counted(messages, "message");
+        if timers > 0 {
+            remark = format!("{remark}, {}", counted(timers, "timer"));
+        }
+        let mut rows = framed(frame, place, theme, &self.filter.title("Deliverable"), &remark);
+        if self.list.rows().is_empty() {
+            return draw_lines(frame, rows, nothing(cx));
+        }
+        let heading = take_top(&mut rows, HEADINGS);
+        let position = self.list.place;
+        let seen = self.list.rows().iter().enumerate().skip(position.offset);
+        let seen = seen.take(usize::from(rows.height));
+        let visible = seen.clone().map(|(_, row)| row);
+        let of = |wide| MessageColumns::of(cx, visible.clone(), rows.width, wide);
+        // The dependencies matter more than the route and the age.
+        let wide = (place.size == SizeClass::Large).then(|| of(true));
+        let columns = wide.filter(|wide| wide.has_whole_deps).unwrap_or_else(|| of(false));
+        draw_lines(frame, heading, vec![columns.heading(cx)]);
+        let lines = seen.map(|(index, row)| {
+            let selected = index == position.selected;
+            let mark = if selected { glyphs::SELECTED } else { " " };
+            let mut spans = vec![whole(mark, 1, theme.accent())];
+            spans.extend(columns.row(cx, *row));
+            row_of(theme, spans, selected && place.focused)
+        });
+        draw_lines(frame, rows, lines.collect());
+    }
+}
+
+impl MessagesPane {
+    /// Delivers the selected message, or fires the selected timer.
+    fn trigger(&self, cx: &mut Context) {
+        match self.list.selected() {
+            Some(Deliverable::Message(id)) => {
+                cx.submit(ScriptCommand::Deliver { which: vec![MessageTerm::Id(id)] });
+            }
+            Some(Deliverable::Timer(replica)) => cx.submit(ScriptCommand::Wake { replica }),
+            None => {}
+        }
+    }
+
+    fn send_for_message(&self, cx: &mut Context, command: fn(MessageTerm) -> ScriptCommand) {
+        match self.list.selected() {
+            Some(Deliverable::Message(id)) => cx.submit(command(MessageTerm::Id(id))),
+            Some(Deliverable::Timer(_)) => cx.notify("a timer can only be fired", Severity::Bad),
+            None => {}
+        }
+    }
+}
+
+/// Returns the text of an empty list, with the way to fill it.
+fn nothing(cx: &Context) -> Vec<Line<'static>> {
+    let pause = cx.key(KeyContext::Normal, UiCommand::PauseOrRun);
+    let lines = match (cx.view.conditions.paused, cx.is_read_only()) {
+        (_, true) => vec!["Nothing is held.".to_owned()],
+        (true, _) => vec![
+            "Nothing is held yet.".to_owned(),
+            "Propose a command, such as put x 1.".to_owned(),
+        ],
+        (false, _) => {
+            vec!["Nothing is held.".to_owned(), format!("{pause} holds every message from now on.")]
+        }
+    };
+    lines.into_iter().map(|line| Line::styled(line, cx.theme().dim())).collect()
+}
+
+/// The widths of the columns. They fit the visible rows, so that long names never touch.
+struct MessageColumns {
+    /// Whether the route has its own column, and the age and the reason for the hold are shown.
+    wide: bool,
+    /// The name of the message; also its receiver if the route has no column.
+    id: usize,
+    route: usize,
+    instance: usize,
+    seq: usize,
+    /// All columns that the others leave.
+    deps: usize,
+    has_whole_deps: bool,
+    /// What holds the message; 0 if only the pause holds the visible messages.
+    held: usize,
+    /// The marks before the name: that of the selected row and, without the column `held`, that of
+    /// a message that a rule or a delay holds.
+    marks: usize,
+}
+
+impl MessageColumns {
+    fn of<'a>(
+        cx: &Context,
+        seen: impl Iterator<Item = &'a Deliverable> + Clone,
+        width: u16,
+        wide: bool,
+    ) -> Self {
+        let flights = seen.clone().filter_map(|row| match row {
+            Deliverable::Message(id) => cx.view.in_flight.get(*id),
+            Deliverable::Timer(_) => None,
+        });
+        let attributes = flights.clone().filter_map(|flight| flight.envelope.message.attributes());
+        let longest =
+            column(attributes.clone().map(|attributes| attributes.deps.to_string()), 1) - 1;
+        let seq = column(attributes.map(|attributes| attributes.seq.to_string()), SEQ);
+        let is_held = flights.clone().any(|flight| !held_by(flight).is_empty());
+        let held = if wide && is_held { 1 + HELD } else { 0 };
+        let age = if wide { AGE } else { 0 };
+        let names = flights
+            .map(|flight| if wide { flight.envelope.id.to_string() } else { route_of(flight) });
+        let instances = seen.filter_map(|row| match row {
+            Deliverable::Message(id) => {
+                Some(cx.view.in_flight.get(*id)?.envelope.message.instance())
+            }
+            Deliverable::Timer(replica) => Some(cx.view.replica(*replica).timer?.1.instance),
+        });
+        let id = column(names, if wide { 6 } else { 9 });
+        let route = if wide { ROUTE } else { 0 };
+        let instance = column(instances.map(|id| id.to_string()), 5);
+        let marks = if !wide && is_held { 3 } else { 2 };
+        let used = marks + id + route + KIND + instance + seq + age + held;
+        let deps = usize::from(width).saturating_sub(used);
+        Self { wide, id, route, instance, seq, deps, has_whole_deps: longest <= deps, held, marks }
+    }
+
+    fn heading(&self, cx: &Context) -> Line<'static> {
+        let style = cx.theme().heading();
+        let id = if self.wide { "id".to_owned() } else { format!("id{}to", glyphs::TO) };
+        let mut spans = vec![
+            cell("", self.marks, style),
+            cell(&id, self.id, style),
+            cell("route", self.route, style),
+            cell("kind", KIND, style),
+            cell("inst", self.instance, style),
+            cell(&right("seq", self.seq - 1), self.seq, style),
+            whole("deps", self.deps, style),
+        ];
+        if self.wide {
+            spans.extend([number("age", AGE, style), whole(" held", self.held, style)]);
+        }
+        Line::from(spans)
+    }
+
+    /// Returns the cells of `seq` and `deps`; blank for a message without attributes.
+    fn attributes(&self, message: &Message, style: Style) -> [Span<'static>; 2] {
+        let attributes = message.attributes();
+        let seq = attributes.map(|attributes| attributes.seq.to_string()).unwrap_or_default();
+        let deps = attributes.map(|attributes| attributes.deps.to_string()).unwrap_or_default();
+        [cell(&right(&seq, self.seq - 1), self.seq, style), whole(&deps, self.deps, style)]
+    }
+
+    fn row(&self, cx: &Context, row: Deliverable) -> Vec<Span<'static>> {
+        match row {
+            Deliverable::Message(id) => match cx.view.in_flight.get(id) {
+                Some(flight) if self.wide => self.wide_row(cx, flight),
+                Some(flight) => self.narrow_row(cx, flight),
+                None => Vec::new(),
+            },
+            Deliverable::Timer(replica) => self.timer_row(cx, replica),
+        }
+    }
+
+    fn wide_row(&self, cx: &Context, flight: &Flight) -> Vec<Span<'static>> {
+        let theme = cx.theme();
+        let envelope = &flight.envelope;
+        let message = &envelope.message;
+        let route = format!("{}{}{}", envelope.id.sender, glyphs::TO, envelope.to);
+        let age = cx.view.log.len().saturating_sub(flight.entry + 1);
+        let [seq, deps] = self.attributes(message, theme.text());
+        vec![
+            Span::raw(" "),
+            cell(&envelope.id.to_string(), self.id, name_style(cx, flight)),
+            cell(&route, self.route, theme.text()),
+            cell(message.kind().name(), KIND, kind_style(theme, message.kind())),
+            cell(&message.instance().to_string(), self.instance, theme.text()),
+            seq,
+            deps,
+            number(&brief(age, AGE), AGE, theme.dim()),
+            whole(&format!(" {}", held_by(flight)), self.held, theme.notable()),
+        ]
+    }
+
+    fn narrow_row(&self, cx: &Context, flight: &Flight) -> Vec<Span<'static>> {
+        let theme = cx.theme();
+        let message = &flight.envelope.message;
+        // The column `held` does not fit.
+        let mark = if flight.held == Some(HeldBy::Pause) { " " } else { "h" };
+        let [seq, deps] = self.attributes(message, theme.text());
+        vec![
+            cell(mark, self.marks - 1, theme.notable()),
+            cell(&route_of(flight), self.id, name_style(cx, flight)),
+            cell(message.kind().name(), KIND, kind_style(theme, message.kind())),
+            cell(&message.instance().to_string(), self.instance, theme.text()),
+            seq,
+            deps,
+        ]
+    }
+
+    fn timer_row(&self, cx: &Context, id: ReplicaId) -> Vec<Span<'static>> {
+        let theme = cx.theme();
+        let Some((due, timer)) = cx.view.replica(id).timer else { return Vec::new() };
+        let ahead = due.since(cx.view.replica(id).now).as_millis();
+        let ahead = if ahead == 0 { "due now".to_owned() } else { format!("in {ahead}ms") };
+        let name = if self.wide { "timer".to_owned() } else { format!("timer {id}") };
+        vec![
+            cell("", self.marks - 1, theme.text()),
+            cell(&name, self.id, theme.notable()),
+            cell(&id.to_string(), self.route, theme.text()),
+            cell(timer.kind.name(), KIND, theme.text()),
+            cell(&timer.instance.to_string(), self.instance, theme.text()),
+            whole(&ahead, self.seq + self.deps, theme.dim()),
+        ]
+    }
+}
+
+/// Returns the name and the receiver of a message, such as `R1-0→R4`.
+fn route_of(flight: &Flight) -> String {
+    format!("{}{}{}", flight.envelope.id, glyphs::TO, flight.envelope.to)
+}
+
+/// Returns what holds a message apart from the pause: a rule or a delay. The column has room for
+/// four letters, so a delayed message is "late".
+fn held_by(flight: &Flight) -> &'static str {
+    match flight.held {
+        Some(HeldBy::Rule) => "rule",
+        Some(HeldBy::Delay(_)) => "late",
+        Some(HeldBy::Pause) | None => "",
+    }
+}
+
+/// Returns the style of a message name. It highlights the messages that the last step sent.
+fn name_style(cx: &Context, flight: &Flight) -> Style {
+    let theme = cx.theme();
+    if cx.is_changed(flight.entry) { theme.changed(theme.text()) } else { theme.text() }
+}
+
+const ROUTE: usize = 6;
+
+const KIND: usize = 15;
+
+const SEQ: usize = 4;
+
+/// The width of the column `age`: the number of log entries since the message was sent.
+const AGE: usize = 4;
+
+const HELD: usize = 4;
+
+/// The number of rows with the titles of the columns.
+const HEADINGS: u16 = 1;

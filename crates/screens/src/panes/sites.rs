@@ -1,0 +1,113 @@
+//! The sites of a topology: their commit latencies beside the closed form, and their distances.
+
+use std::time::Duration;
+
+use ratatui::Frame;
+use ratatui::text::{Line, Span};
+
+use crate::area::take_bottom;
+use crate::context::Context;
+use crate::draw::{draw_lines, framed, plain, text};
+use crate::pane::{Pane, Placement};
+use epaxos_core::observe::count::counted;
+use epaxos_core::observe::network::NetworkConditions;
+use epaxos_core::observe::topology::{ClosedForm, Topology};
+use epaxos_core::observe::view::View;
+use epaxos_core::script::topology::table;
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::instance::Path;
+use epaxos_protocol::round_trips::QuorumOrder;
+
+/// The pane.
+#[derive(Clone, Debug, Default)]
+pub struct SitesPane;
+
+impl Pane for SitesPane {
+    fn titles(&self) -> &'static [&'static str] {
+        &["Sites"]
+    }
+
+    fn text_to_copy(&self, cx: &Context) -> Option<String> {
+        let mut lines = lines(cx, usize::MAX);
+        lines.extend(reason(&cx.view).map(Line::raw));
+        Some(plain(&lines))
+    }
+
+    fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
+        let (theme, order) = (cx.theme(), cx.view.config.options.quorum_order);
+        let remark = format!("median commit of commands, and round trips; {order} quorums");
+        let rows = framed(frame, place, theme, "Sites", &remark);
+        draw_lines(frame, rows, lines(cx, usize::from(rows.width)));
+        if let Some(reason) = reason(&cx.view) {
+            let mut border = take_bottom(&mut { place.area }, 1);
+            (border.x, border.width) = (rows.x, rows.width);
+            let reason = text::cut(&format!(" {reason} "), usize::from(rows.width));
+            frame.render_widget(Span::styled(reason, theme.notable()), border);
+        }
+    }
+}
+
+/// Returns the table. If a leader has asked far peers and the columns suffice, it says how often.
+fn lines(cx: &Context, columns: usize) -> Vec<Line<'static>> {
+    let (theme, view) = (cx.theme(), &cx.view);
+    let styles = std::iter::once(theme.heading()).chain(std::iter::repeat(theme.text()));
+    let lines = table(view).into_iter().zip(styles).map(|(line, style)| Line::styled(line, style));
+    let mut lines: Vec<_> = lines.collect();
+    let Some(topology) = &view.conditions.topology else { return lines };
+    let counts = ReplicaId::all(view.config.replicas()).map(|id| asked_far(view, topology, id));
+    let counts: Vec<_> = counts.collect();
+    let cells = counts.iter().map(|(far, all)| format!("  {far} of {}", counted(*all, "instance")));
+    let cells: Vec<_> = std::iter::once("  asked far peers".to_owned()).chain(cells).collect();
+    let fits = lines[0].width() + text::column(&cells, 0) <= columns;
+    if fits && counts.iter().any(|(far, _)| *far > 0) {
+        lines.iter_mut().zip(cells).for_each(|(line, cell)| line.push_span(cell));
+    }
+    lines
+}
+
+/// Returns for how many instances a leader did not ask its nearest fast quorum, and how many it has led.
+fn asked_far(view: &View, topology: &Topology, leader: ReplicaId) -> (u64, u64) {
+    let quorums = view.config.options.quorums;
+    let best = topology.closed_form(leader, quorums).fast;
+    let (mut far, mut all) = (0, 0);
+    for (peers, instances) in &view.replica(leader).counters.asked {
+        let near = peers.iter().filter(|peer| topology.round_trip(leader, *peer) <= best).count();
+        far += if near + 1 < quorums.fast() { *instances } else { 0 };
+        all += instances;
+    }
+    (far, all)
+}
+
+/// Returns why medians are clearly above the closed form. `None` if none is.
+fn reason(view: &View) -> Option<&'static str> {
+    let topology = view.conditions.topology.as_deref()?;
+    let is_above = |id: &ReplicaId| {
+        let ClosedForm { fast, slow } = topology.closed_form(*id, view.config.options.quorums);
+        [(Path::Fast, fast), (Path::Slow, slow)].into_iter().any(|(path, best)| {
+            let latencies = &view.replica(*id).counters.commit_latency_by_path[path as usize];
+            Duration::from_micros(latencies.value_at_quantile(0.5)) > best.mul_f64(TOLERANCE)
+        })
+    };
+    let above: Vec<_> = ReplicaId::all(view.config.replicas()).filter(is_above).collect();
+    // A few such instances do not move a median.
+    let is_far = above.iter().any(|id| {
+        let (far, all) = asked_far(view, topology, *id);
+        far > 0 && 3 * far >= all
+    });
+    let faults = NetworkConditions { topology: None, paused: false, ..view.conditions.clone() };
+    let has_faults = !faults.is_open() || view.replicas.iter().any(|replica| !replica.up);
+    Some(match view.config.options.quorum_order {
+        _ if above.is_empty() => return None,
+        _ if has_faults => "above best: faults add to the distances",
+        QuorumOrder::Ring if is_far => {
+            "above best: leaders ask in ring order; try --quorum nearest"
+        }
+        QuorumOrder::Nearest if is_far => {
+            "above best: leaders ask in ring order until they have measured their peers"
+        }
+        _ => "above best: queues, processing, jitter and waits for replies add to it",
+    })
+}
+
+/// A median up to this multiple of the closed form needs no reason.
+const TOLERANCE: f64 = 1.1;

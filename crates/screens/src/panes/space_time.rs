@@ -1,0 +1,386 @@
+//! The space-time diagram: a lane for each replica, one for the clients, and a row for each event.
+//! An arrow in the row leads from the sender of the delivered message to its receiver.
+//!
+//! ```text
+//!        client  R0         R1         R2       the lanes
+//!  #0     ├─put x 1─►P                          a proposal
+//!  #1     │       ├─PreAcc R0.0─►P              delivered; P: R1 has pre-accepted the instance
+//!  #2     │       ├─PreAcc R0.0────────────x│   dropped
+//!  now    │┄┄┄┄┄┄┄│┄┄┄┄┄┄┄┄┄┄│┄┄┄┄┄┄┄┄┄│
+//!         │       │◁┄OK R0.0┄┄┄│         │      in flight; DIFF if it differs from the proposal
+//! ```
+
+pub mod rows;
+
+mod arrow;
+mod diagram;
+mod event_row;
+mod lanes;
+mod overview;
+mod words;
+
+use std::collections::BTreeSet;
+
+use ratatui::Frame;
+use ratatui::layout::Position;
+
+use crate::area::{SizeClass, take_top};
+use crate::command::{Movement, UiCommand};
+use crate::context::selection::{FocusedItem, SelectedEvent};
+use crate::context::{Context, Navigation};
+use crate::draw::framed;
+use crate::keys::KeyContext;
+use crate::keys::table::{ENTER, LEFT, RIGHT, TableRow, bind, char};
+use crate::pane::{Handled, ListFilter, Pane, Placement};
+use crate::panes::space_time::diagram::Diagram;
+use crate::panes::space_time::lanes::Lanes;
+use crate::panes::space_time::rows::{DiagramItem, OVERVIEW_EVENTS, SpaceTime, Zoom};
+use epaxos_core::control::pending_input::PendingInput;
+use epaxos_core::explain::answer::ClauseLink;
+use epaxos_core::export::space_time::DiagramPart;
+use epaxos_core::observe::count::counted;
+use epaxos_core::observe::log::instance_of;
+use epaxos_core::observe::view::View;
+use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::words::{DupTarget, MessageTerm};
+use epaxos_protocol::id::InstanceId;
+
+const CONTEXT: KeyContext = KeyContext::Pane("space-time");
+
+/// The keys of the pane.
+pub const KEYS: &[TableRow] = &[
+    bind(
+        CONTEXT,
+        &[ENTER],
+        UiCommand::Open,
+        "open",
+        "Describe the selected step, or deliver the selected message",
+    ),
+    bind(
+        CONTEXT,
+        &[char('h')],
+        UiCommand::Cone,
+        "dim",
+        "Dim the steps that are concurrent with the selected one",
+    ),
+    bind(
+        CONTEXT,
+        &[char('+'), char('=')],
+        UiCommand::ZoomIn,
+        "zoom",
+        "Zoom in, with more space for each step",
+    ),
+    bind(CONTEXT, &[char('-')], UiCommand::ZoomOut, "", "Zoom out, with less space for each step"),
+    bind(
+        CONTEXT,
+        &[char('b')],
+        UiCommand::Fold,
+        "fold",
+        "Show the deliveries of a broadcast in one row",
+    ),
+    bind(CONTEXT, &[char('H')], UiCommand::HideLane, "hide lane", "Hide the selected lane"),
+    bind(CONTEXT, &[char('A')], UiCommand::ShowLanes, "show lanes", "Show all lanes again"),
+    bind(CONTEXT, &[char('d')], UiCommand::Drop, "drop", "Drop the selected message"),
+    bind(
+        CONTEXT,
+        &[char('u')],
+        UiCommand::Duplicate,
+        "duplicate",
+        "Duplicate the selected message",
+    ),
+    bind(CONTEXT, &[LEFT], UiCommand::Go(Movement::Left), "", "Select the lane on the left"),
+    bind(
+        CONTEXT,
+        &[RIGHT, char('l')],
+        UiCommand::Go(Movement::Right),
+        "",
+        "Select the lane on the right",
+    ),
+];
+
+/// The space-time diagram.
+#[derive(Clone, Debug, Default)]
+pub struct SpaceTimePane {
+    /// The rows, the selection and the zoom.
+    pub rows: SpaceTime,
+    filter: ListFilter,
+    /// How often the displayed cluster had been replaced when the rows were built.
+    switches: u64,
+    /// Whether the monitor was in presentation mode at the last update.
+    presenting: bool,
+}
+
+impl SpaceTimePane {
+    /// Returns the instance of the selected event.
+    pub fn event_instance(&self, view: &View) -> Option<InstanceId> {
+        match self.rows.flight(view) {
+            Some(flight) => Some(flight.envelope.message.instance()),
+            None => instance_of(self.rows.entry(view)?),
+        }
+    }
+
+    /// Returns the steps and lanes on the screen, with the zoom and the selection.
+    pub fn visible_part(&self, place: Placement, cx: &Context) -> DiagramPart {
+        let (rows, zoom) = (&self.rows, self.rows.zoom());
+        let (height, _) = rows.division(place.height(HEADINGS));
+        let visible = rows.rows().iter().skip(rows.place().offset).take(rows.page(height));
+        let entries = visible.flat_map(|row| row.also.iter().copied().chain([row.entry]));
+        DiagramPart {
+            entries: entries.collect::<BTreeSet<_>>().into_iter().collect(),
+            lanes: rows.lanes(cx.replicas()),
+            lines: if zoom == Zoom::Overview { 0 } else { zoom.lines() },
+            selected: rows.row().map(|row| row.entry).filter(|_| !rows.follow),
+        }
+    }
+
+    fn selected_event(&self) -> Option<SelectedEvent> {
+        match self.rows.selected_item() {
+            DiagramItem::Row(_) => self.rows.row().map(|row| SelectedEvent::Entry(row.entry)),
+            DiagramItem::Flight(id) => Some(SelectedEvent::Message(id)),
+        }
+    }
+
+    /// Selects the instance of the selected event. The instance follows new ones while the diagram
+    /// does.
+    fn select_instance(&self, cx: &mut Context) {
+        if let Some(instance) = self.event_instance(&cx.view) {
+            cx.selection.select(instance);
+        }
+        cx.selection.follow = self.rows.follow;
+    }
+
+    /// Discards the rows if the displayed cluster is another one than before.
+    fn follow_switches(&mut self, cx: &Context) {
+        if self.switches != cx.timeline.switches {
+            self.switches = cx.timeline.switches;
+            self.rows.reset();
+        }
+    }
+
+    /// Moves up and down among events, left and right among lanes.
+    fn go(&mut self, to: Movement, place: Placement, cx: &mut Context) {
+        match to {
+            Movement::Left | Movement::Right => {
+                return self.rows.go_to_lane(to.by(1), cx.replicas());
+            }
+            Movement::PageUp | Movement::PageDown | Movement::HalfUp | Movement::HalfDown => {
+                let (lines, _) = self.rows.division(place.height(HEADINGS));
+                self.rows.move_by(to.by(self.rows.page(lines)));
+            }
+            Movement::Up | Movement::Down | Movement::Top | Movement::Bottom => {
+                self.rows.move_by(to.by(1));
+            }
+        }
+        self.select_instance(cx);
+    }
+
+    /// Delivers the selected message if it is in flight. Otherwise shows the description of the
+    /// selected event.
+    fn open(&self, cx: &mut Context) {
+        match self.rows.flight(&cx.view).map(|flight| flight.envelope.id) {
+            Some(id) => cx.submit(ScriptCommand::Deliver { which: vec![MessageTerm::Id(id)] }),
+            None => cx.navigate(Navigation::EventDetails),
+        }
+    }
+
+    /// Returns the item in a line below the heading, as its index in the list that consists of the
+    /// rows and the messages in flight.
+    fn item_at(&self, line: usize, height: usize) -> Option<usize> {
+        let (lines, flights) = self.rows.division(height);
+        let rows = self.rows.rows().len();
+        let Some(below) = line.checked_sub(lines) else {
+            let among = match self.rows.zoom() {
+                Zoom::Overview => line * OVERVIEW_EVENTS,
+                zoom => line / zoom.lines(),
+            };
+            return Some(self.rows.place().offset + among).filter(|index| *index < rows);
+        };
+        // The first line below the events separates them from the messages.
+        below.checked_sub(1).filter(|among| *among < flights).map(|among| rows + among)
+    }
+
+    /// Returns the number of events and the options of the diagram.
+    fn remark(&self, view: &View) -> String {
+        let list = &self.rows;
+        let count = list.rows().len();
+        let mut parts = vec![if list.is_filtered() {
+            format!("{count} of {}", counted(view.log.len(), "event"))
+        } else {
+            counted(count, "event")
+        }];
+        let truncated = view.log.truncated();
+        if truncated > 0 {
+            parts.push(format!("{truncated} truncated"));
+        }
+        if !list.hidden().is_empty() {
+            let hidden: Vec<_> = list.hidden().iter().map(ToString::to_string).collect();
+            parts.push(format!("without {}", hidden.join(" ")));
+        }
+        if list.folds() {
+            parts.push("folded".to_owned());
+        }
+        if list.cone {
+            parts.push("cone".to_owned());
+        }
+        let zoom = match list.zoom() {
+            Zoom::Overview => "overview",
+            Zoom::One => "1:1",
+            Zoom::Two => "1:2",
+            Zoom::Three => "1:3",
+        };
+        parts.push(zoom.to_owned());
+        parts.push(if list.follow { "following" } else { "G follows" }.to_owned());
+        parts.join("  ")
+    }
+}
+
+impl Pane for SpaceTimePane {
+    fn key_context(&self) -> Option<KeyContext> {
+        Some(CONTEXT)
+    }
+
+    fn titles(&self) -> &'static [&'static str] {
+        &["Space-time"]
+    }
+
+    fn sync(&mut self, place: Placement, cx: &mut Context) {
+        self.follow_switches(cx);
+        if self.presenting != cx.settings.presenting {
+            self.presenting = cx.settings.presenting;
+            self.rows.reset_zoom();
+        }
+        let zoom = if place.size == SizeClass::Large { Zoom::Two } else { Zoom::One };
+        let zoom = if self.presenting { zoom.larger() } else { zoom };
+        self.rows.sync(&cx.view, place.height(HEADINGS), zoom);
+        cx.selection.event = self.selected_event();
+        let held = self.rows.flight(&cx.view).filter(|flight| flight.held.is_some());
+        cx.selection.input = held.map(|flight| PendingInput::Deliver(flight.envelope.id));
+    }
+
+    fn handle(&mut self, command: UiCommand, place: Placement, cx: &mut Context) -> Handled {
+        match command {
+            UiCommand::Go(to) => self.go(to, place, cx),
+            UiCommand::Open => self.open(cx),
+            UiCommand::Drop | UiCommand::Duplicate | UiCommand::Hold => {
+                change_message(command, cx);
+            }
+            UiCommand::Cone => self.rows.cone = !self.rows.cone,
+            UiCommand::Fold => self.rows.fold(),
+            UiCommand::ZoomIn | UiCommand::ZoomOut => {
+                self.rows.zoom_by(command == UiCommand::ZoomIn);
+            }
+            UiCommand::HideLane => self.rows.hide(cx.replicas()),
+            UiCommand::ShowLanes => self.rows.show_all(),
+            _ => return Handled::Ignored,
+        }
+        Handled::Done
+    }
+
+    fn can_handle(&self, command: UiCommand, cx: &Context) -> Option<bool> {
+        match command {
+            UiCommand::Open => Some(!self.rows.rows().is_empty()),
+            UiCommand::Drop | UiCommand::Duplicate | UiCommand::Hold => {
+                Some(cx.selection.flight(&cx.view).is_some())
+            }
+            UiCommand::ShowLanes => Some(!self.rows.hidden().is_empty()),
+            UiCommand::Go(_)
+            | UiCommand::Cone
+            | UiCommand::Fold
+            | UiCommand::ZoomIn
+            | UiCommand::ZoomOut
+            | UiCommand::HideLane => Some(true),
+            _ => None,
+        }
+    }
+
+    fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<usize> {
+        let line = place.row_at(at, HEADINGS)?;
+        let index = self.item_at(line, place.height(HEADINGS))?;
+        self.rows.select(index);
+        self.select_instance(cx);
+        Some(index)
+    }
+
+    fn navigate(&mut self, to: &Navigation, cx: &mut Context) {
+        match to {
+            Navigation::Event(entry) => {
+                // The event can be newer than the rows.
+                self.follow_switches(cx);
+                self.rows.sync_rows(&cx.view);
+                self.rows.select_entry(*entry);
+            }
+            Navigation::Link(link) => {
+                match link {
+                    ClauseLink::Entry(entry) => self.rows.select_entry(*entry),
+                    ClauseLink::Message(id) => self.rows.select_flight(*id),
+                    ClauseLink::Instance(..) | ClauseLink::Replica(_) => return,
+                }
+                let followed = cx.selection.follow || cx.selection.follow_suspended;
+                self.select_instance(cx);
+                // The program selected the instance, not the user.
+                cx.selection.follow_suspended = followed && !cx.selection.follow;
+            }
+            Navigation::LastStep => self.rows.follow = true,
+            Navigation::Continue => self.rows.follow_again(),
+            _ => {}
+        }
+    }
+
+    fn filter(&self) -> Option<&ListFilter> {
+        Some(&self.filter)
+    }
+
+    fn filter_mut(&mut self) -> Option<&mut ListFilter> {
+        Some(&mut self.filter)
+    }
+
+    fn filter_changed(&mut self, _cx: &mut Context) {
+        self.rows.set_query(self.filter.query().clone());
+    }
+
+    fn focused_item(&self, cx: &Context) -> FocusedItem {
+        cx.selection.event_item(&cx.view)
+    }
+
+    fn text_to_copy(&self, cx: &Context) -> Option<String> {
+        cx.selection.event_text(&cx.view)
+    }
+
+    fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
+        let title = self.filter.title("Space-time");
+        let mut body = framed(frame, place, cx.theme(), &title, &self.remark(&cx.view));
+        // The names of the lanes stay in place while the rows scroll.
+        let heading = take_top(&mut body, HEADINGS);
+        let (rows, focused) = (&self.rows, place.focused);
+        let diagram = Diagram { rows, cx, lanes: Lanes::of(rows, &cx.view, body), focused };
+        diagram.render_heading(frame.buffer_mut(), heading);
+        let (height, flights) = rows.division(usize::from(body.height));
+        let events = take_top(&mut body, u16::try_from(height).unwrap_or(u16::MAX));
+        if rows.zoom() == Zoom::Overview {
+            overview::render(frame, events, &diagram);
+        } else {
+            event_row::render(frame.buffer_mut(), events, &diagram);
+        }
+        diagram.render_now(frame.buffer_mut(), body, flights);
+    }
+}
+
+/// Drops or duplicates the selected message, or holds all messages of its kind.
+fn change_message(command: UiCommand, cx: &mut Context) {
+    let Some(flight) = cx.selection.flight(&cx.view) else { return };
+    let message = MessageTerm::Id(flight.envelope.id);
+    let command = match command {
+        UiCommand::Drop => ScriptCommand::Drop { which: vec![message] },
+        UiCommand::Duplicate => {
+            ScriptCommand::Dup { first: DupTarget::Term(message), rest: Vec::new() }
+        }
+        _ => {
+            let kind = flight.envelope.message.kind();
+            ScriptCommand::Hold { which: vec![MessageTerm::Kind(kind)] }
+        }
+    };
+    cx.submit(command);
+}
+
+/// The number of lines above the rows, for the names of the lanes.
+const HEADINGS: u16 = 1;

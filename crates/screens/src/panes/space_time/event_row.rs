@@ -1,0 +1,312 @@
+//! Draws the events, one in a row: the number, the arrow and the outcome.
+
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+use ratatui::style::{Modifier, Style};
+
+use crate::area::take_top;
+use crate::draw::phases::kind_style;
+use crate::draw::text;
+use crate::glyphs;
+use crate::panes::space_time::arrow::{self, Fate, Look};
+use crate::panes::space_time::diagram::Diagram;
+use crate::panes::space_time::lanes::{End, SPACING_LEAST, gutter};
+use crate::panes::space_time::rows::{EventRow, Zoom};
+use crate::panes::space_time::words;
+use epaxos_core::observe::causality::CausalOrder;
+use epaxos_core::observe::cluster_event::{Effect, StepInput};
+use epaxos_core::observe::count::counted;
+use epaxos_core::observe::log::{Entry, EntryId};
+use epaxos_protocol::command::Payload;
+use epaxos_protocol::event::Event;
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::message::Envelope;
+
+/// Draws as many events as fit, from the first visible one.
+pub fn render(buffer: &mut Buffer, area: Rect, diagram: &Diagram) {
+    let Diagram { rows, cx, .. } = diagram;
+    let each = u16::try_from(rows.zoom().lines()).unwrap_or(1);
+    let place = rows.place();
+    let mut rest = area;
+    for index in place.offset.. {
+        if rest.height < each {
+            break;
+        }
+        let area = take_top(&mut rest, each);
+        let Some(row) = rows.rows().get(index) else {
+            diagram.render_lifelines_now(buffer, area);
+            continue;
+        };
+        let Some(entry) = cx.view.log.get(row.entry) else { continue };
+        diagram.render_lifelines(buffer, area, |id| row.down.contains(id));
+        let selected = index == place.selected;
+        EventDrawing { diagram, y: area.y, row, entry, selected }.render(buffer, area.height);
+    }
+    for y in rest.top()..rest.bottom() {
+        diagram.render_lifelines_now(buffer, Rect { y, height: 1, ..rest });
+    }
+}
+
+/// An event in its row of the diagram, with everything that drawing it needs.
+struct EventDrawing<'a> {
+    diagram: &'a Diagram<'a>,
+    /// The first line of the row on the screen.
+    y: u16,
+    row: &'a EventRow,
+    entry: &'a Entry,
+    selected: bool,
+}
+
+impl EventDrawing<'_> {
+    fn render(&self, buffer: &mut Buffer, height: u16) {
+        let lanes = &self.diagram.lanes;
+        self.number(buffer);
+        match self.row.reply.and_then(|index| self.entry.step.effects.get(index)) {
+            Some(Effect::Reply(reply)) => {
+                let from = lanes.end(self.entry.step.replica);
+                let text = format!("{} = {}", reply.command, reply.outcome);
+                let labels = [text, reply.outcome.to_string()];
+                self.arrow(buffer, (from, End::At(lanes.client)), &labels, Fate::Arrived);
+                let mark = self.style(self.diagram.cx.theme().strong());
+                arrow::put(buffer, lanes, lanes.client, self.y, "○", mark);
+            }
+            _ => self.step(buffer),
+        }
+        if height > 1 && self.row.reply.is_none() {
+            self.note(buffer, self.y + 1);
+        }
+    }
+
+    /// Adapts a style to the row: the selected event is bold, and with the causal cone on,
+    /// concurrent events are dim.
+    fn style(&self, style: Style) -> Style {
+        if self.selected {
+            return style.add_modifier(Modifier::BOLD);
+        }
+        let Diagram { rows, cx, .. } = self.diagram;
+        let is_concurrent = rows.cone
+            && rows.entry(&cx.view).is_some_and(|selected| {
+                self.entry.moment.order(&selected.moment) == CausalOrder::Concurrent
+            });
+        if is_concurrent { cx.theme().dim() } else { style }
+    }
+
+    fn number(&self, buffer: &mut Buffer) {
+        let Diagram { cx, lanes, focused, .. } = self.diagram;
+        let theme = cx.theme();
+        let (mark, style) = if self.selected {
+            (glyphs::SELECTED, if *focused { theme.selection() } else { theme.strong() })
+        } else {
+            (" ", self.style(theme.dim()))
+        };
+        let width = usize::from(gutter(&cx.view)).saturating_sub(2);
+        let number = if self.row.reply.is_some() {
+            " ".repeat(width)
+        } else {
+            text::left(&format!("#{}", self.entry.id), width)
+        };
+        let x = lanes.area.x;
+        arrow::put(buffer, lanes, x, self.y, mark, theme.accent());
+        arrow::write(buffer, lanes, x + 1, self.y, &number, style);
+    }
+
+    fn arrow(&self, buffer: &mut Buffer, ends: (End, End), labels: &[String], fate: Fate) {
+        let Diagram { cx, lanes, .. } = self.diagram;
+        let theme = cx.theme();
+        let label = match (fate, self.entry.step.input.message()) {
+            _ if self.row.reply.is_some() => theme.strong(),
+            (Fate::Dropped | Fate::Lost, _) => theme.bad(),
+            (Fate::Duplicated, _) => theme.notable(),
+            (_, Some(envelope)) => kind_style(theme, envelope.message.kind()),
+            (_, None) => theme.strong(),
+        };
+        let line = if self.selected { theme.accent() } else { theme.text() };
+        let look = Look { fate, line: self.style(line), label: self.style(label) };
+        if arrow::is_off(ends) {
+            let text = self.entry.step.input.message().map(ToString::to_string);
+            let text = text.unwrap_or_else(|| labels.first().cloned().unwrap_or_default());
+            return arrow::at_edge(buffer, lanes, self.y, ends.1, &text, look.label);
+        }
+        arrow::draw(buffer, lanes, self.y, ends, labels, look);
+    }
+
+    fn step(&self, buffer: &mut Buffer) {
+        let at = self.entry.step.replica;
+        match &self.entry.step.input {
+            StepInput::Propose(commands) => {
+                let payload = Payload::Commands(commands.clone().into()).to_string();
+                let labels = [payload, "put".to_owned()];
+                let lanes = &self.diagram.lanes;
+                let ends = (End::At(lanes.client), lanes.end(at));
+                self.arrow(buffer, ends, &labels, Fate::Arrived);
+                self.mark(buffer, at);
+            }
+            StepInput::Deliver(envelope) => self.delivery(buffer, envelope),
+            StepInput::Drop(envelope) => self.message(buffer, envelope, Fate::Dropped),
+            StepInput::Duplicate(envelope, _) => self.message(buffer, envelope, Fate::Duplicated),
+            StepInput::Lose(envelope) => self.message(buffer, envelope, Fate::Lost),
+            StepInput::Wake if self.entry.inferred => {
+                self.local(buffer, "·", self.entry.unprompted().unwrap_or_default(), true);
+            }
+            StepInput::Wake => {
+                let timers = self.entry.events().filter_map(|event| match event {
+                    Event::TimerFired(timer) => Some(timer.to_string()),
+                    _ => None,
+                });
+                let timers: Vec<String> = timers.collect();
+                self.local(buffer, "t", &format!("timer {}", timers.join(", ")), true);
+            }
+            StepInput::Crash => self.local(buffer, "✗", "crashes", false),
+            StepInput::Load(_) => self.local(buffer, "▲", "loads its state", false),
+            StepInput::Restart => self.local(buffer, "▲", "restarts", true),
+            StepInput::Reconnect(peers) => {
+                self.local(buffer, "▲", &format!("reconnects to {peers}"), true);
+            }
+            StepInput::Show(sight) => {
+                let note = format!("{} skipped", counted(sight.skipped, "step"));
+                self.local(buffer, "◇", &note, true);
+            }
+            StepInput::Panic(sentence) => {
+                self.local(buffer, "✗", &format!("fails: {sentence}"), false);
+            }
+        }
+    }
+
+    fn message(&self, buffer: &mut Buffer, envelope: &Envelope, fate: Fate) {
+        let Diagram { cx, lanes, .. } = self.diagram;
+        let ends = (lanes.end(envelope.id.sender), lanes.end(envelope.to));
+        self.arrow(buffer, ends, &words::labels(&cx.view, envelope), fate);
+    }
+
+    /// Draws a delivery, or several deliveries of one broadcast. If the lane of the sender is
+    /// hidden, the arrow starts at the visible lane from which the information came.
+    fn delivery(&self, buffer: &mut Buffer, envelope: &Envelope) {
+        let Diagram { cx, lanes, .. } = self.diagram;
+        let folded = self.row.also.iter();
+        let folded: Vec<ReplicaId> =
+            folded.filter_map(|id| Some(cx.view.log.get(*id)?.step.replica)).collect();
+        let mut labels = words::labels(&cx.view, envelope);
+        if !folded.is_empty() {
+            labels = labels.iter().map(|label| format!("{label} x{}", folded.len() + 1)).collect();
+        }
+        let (from, fate) = match lanes.end(envelope.id.sender) {
+            End::Hidden => (self.through(self.entry), Fate::Through),
+            from => (from, Fate::Arrived),
+        };
+        if fate == Fate::Through {
+            let via = |label: &String| format!("{label} via {}", envelope.id.sender);
+            labels = labels.iter().map(via).collect();
+        }
+        // An answer through a hidden lane to a question of the same replica has no arrow.
+        if let (Fate::Through, End::At(x)) = (fate, from)
+            && from == lanes.end(self.entry.step.replica)
+        {
+            let label = words::fitting(&labels, usize::from(SPACING_LEAST) * 2);
+            let style = self.style(cx.theme().dim());
+            self.beside(buffer, x, self.y, &format!("◄┄ {label}"), style, 0);
+        }
+        let here = std::iter::once(self.entry.step.replica);
+        let mut receivers: Vec<ReplicaId> = here.chain(folded).collect();
+        // The shortest arrow in each direction comes last and has the label, because the longer
+        // arrows contain the marks of the nearer receivers.
+        let sender = envelope.id.sender.index();
+        receivers.sort_by_key(|receiver| std::cmp::Reverse(receiver.index().abs_diff(sender)));
+        for (index, receiver) in receivers.iter().enumerate() {
+            let side = receiver.index() > sender;
+            let nearer =
+                receivers[index + 1..].iter().any(|other| (other.index() > sender) == side);
+            let labels = if nearer { &[][..] } else { &labels[..] };
+            self.arrow(buffer, (from, lanes.end(*receiver)), labels, fate);
+        }
+        for receiver in receivers {
+            self.mark(buffer, receiver);
+        }
+    }
+
+    /// Returns the visible lane from which a hidden one received the information that it passed on.
+    fn through(&self, entry: &Entry) -> End {
+        let Diagram { cx, lanes, .. } = self.diagram;
+        let mut cause: Option<EntryId> = entry.cause;
+        for _ in 0..THROUGH_MOST {
+            let Some(sender) = cause.and_then(|cause| cx.view.log.get(cause)) else { break };
+            match lanes.end(sender.step.replica) {
+                End::Hidden => cause = sender.cause,
+                end => return end,
+            }
+        }
+        End::At(lanes.client)
+    }
+
+    /// Draws the mark of an event in its lane: the letter of the new phase if the next line does
+    /// not show it.
+    fn mark(&self, buffer: &mut Buffer, at: ReplicaId) {
+        let Diagram { rows, cx, lanes, .. } = self.diagram;
+        let End::At(x) = lanes.end(at) else { return };
+        let theme = cx.theme();
+        let (_, phase) = words::outcome(self.entry, false);
+        let (symbol, style) = match phase {
+            Some(phase) if rows.zoom() == Zoom::One => {
+                (phase.letter().to_string(), theme.phase(phase))
+            }
+            Some(phase) => (glyphs::DECISION.to_owned(), theme.phase(phase)),
+            None => (glyphs::DECISION.to_owned(), theme.text()),
+        };
+        let style = self.style(style).add_modifier(Modifier::BOLD);
+        arrow::put(buffer, lanes, x, self.y, &symbol, style);
+    }
+
+    /// Draws an event without a message.
+    fn local(&self, buffer: &mut Buffer, symbol: &str, note: &str, good: bool) {
+        let Diagram { cx, lanes, .. } = self.diagram;
+        let theme = cx.theme();
+        let style = self.style(if good { theme.notable() } else { theme.bad() });
+        let replica = self.entry.step.replica;
+        match lanes.end(replica) {
+            End::At(x) => {
+                arrow::put(buffer, lanes, x, self.y, symbol, style);
+                self.beside(buffer, x, self.y, note, style, 1);
+            }
+            end => {
+                let note = format!("{replica} {note}");
+                arrow::at_edge(buffer, lanes, self.y, end, &note, style);
+            }
+        }
+    }
+
+    /// Returns the columns to the left and to the right of a lane, apart from a gap on the right.
+    fn room_beside(&self, x: u16, gap: u16) -> (usize, usize) {
+        let lanes = &self.diagram.lanes;
+        let right = lanes.area.right().saturating_sub(x + 1 + gap);
+        (usize::from(x.saturating_sub(lanes.client + 3)), usize::from(right))
+    }
+
+    /// Writes a note to the right of a lane, or to its left if it only fits there.
+    fn beside(&self, buffer: &mut Buffer, x: u16, y: u16, note: &str, style: Style, gap: u16) {
+        let lanes = &self.diagram.lanes;
+        let (left, right) = self.room_beside(x, gap);
+        if text::width(note) <= right || right >= left {
+            arrow::write(buffer, lanes, x + 1 + gap, y, note, style);
+        } else {
+            let note = text::cut(note.trim_end(), left);
+            let start = x.saturating_sub(u16::try_from(text::width(&note)).unwrap_or(0));
+            arrow::write(buffer, lanes, start.saturating_sub(gap), y, &note, style);
+        }
+    }
+
+    /// Writes the outcome of the event on the next line, without attributes if they do not fit.
+    fn note(&self, buffer: &mut Buffer, y: u16) {
+        let Diagram { cx, lanes, .. } = self.diagram;
+        let End::At(x) = lanes.end(self.entry.step.replica) else { return };
+        let (mut note, phase) = words::outcome(self.entry, true);
+        let (left, right) = self.room_beside(x, 0);
+        if text::width(&note) > left.max(right) {
+            (note, _) = words::outcome(self.entry, false);
+        }
+        let theme = cx.theme();
+        let style = phase.map_or(theme.dim(), |phase| theme.phase(phase));
+        self.beside(buffer, x, y, &note, self.style(style), 0);
+    }
+}
+
+/// The maximum number of hidden lanes that an arrow passes through.
+const THROUGH_MOST: usize = 64;

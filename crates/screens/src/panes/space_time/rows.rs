@@ -1,0 +1,581 @@
+//! The state of the space-time diagram: its rows, the selection and the zoom.
+
+use std::collections::{BTreeSet, VecDeque};
+use std::sync::Arc;
+
+use crate::list::ListState;
+use epaxos_core::observe::cluster_event::{Effect, StepInput};
+use epaxos_core::observe::fields::EventFields;
+use epaxos_core::observe::in_flight::Flight;
+use epaxos_core::observe::log::{Entry, EntryId};
+use epaxos_core::observe::query::Query;
+use epaxos_core::observe::trace::TraceLine;
+use epaxos_core::observe::view::View;
+use epaxos_protocol::id::{MessageId, ReplicaId};
+
+/// The size of an event in the diagram.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Zoom {
+    /// At most one character, so that hundreds of events are visible.
+    Overview,
+    /// One line.
+    #[default]
+    One,
+    /// Two lines, the second one for the effects.
+    Two,
+    /// Three lines, for presentations.
+    Three,
+}
+
+impl Zoom {
+    /// Returns how many lines an event takes.
+    pub fn lines(self) -> usize {
+        match self {
+            Self::Overview | Self::One => 1,
+            Self::Two => 2,
+            Self::Three => 3,
+        }
+    }
+
+    /// Returns the next larger size.
+    #[must_use]
+    pub fn larger(self) -> Self {
+        match self {
+            Self::Overview => Self::One,
+            Self::One => Self::Two,
+            Self::Two | Self::Three => Self::Three,
+        }
+    }
+
+    /// Returns the next smaller size.
+    fn smaller(self) -> Self {
+        match self {
+            Self::Three => Self::Two,
+            Self::Two => Self::One,
+            Self::One | Self::Overview => Self::Overview,
+        }
+    }
+}
+
+/// A row of the diagram.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct EventRow {
+    /// The log entry.
+    pub entry: EntryId,
+    /// The index of the effect, if the row shows an answer to a client.
+    pub reply: Option<usize>,
+    /// Further entries in the same row: successive deliveries of the same broadcast.
+    pub also: Vec<EntryId>,
+    /// The replicas that were down at that time.
+    pub down: Down,
+}
+
+/// A set of replicas that are down.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Down(u16);
+
+impl Down {
+    /// Whether the set contains a replica.
+    pub fn contains(self, replica: ReplicaId) -> bool {
+        self.0 & (1 << replica.index()) != 0
+    }
+
+    fn record(&mut self, entry: &Entry) {
+        let bit = 1 << entry.step.replica.index();
+        match entry.step.input {
+            StepInput::Show(ref snapshot) if snapshot.host.is_up() => self.0 &= !bit,
+            StepInput::Crash | StepInput::Panic(_) | StepInput::Show(_) | StepInput::Load(_) => {
+                self.0 |= bit;
+            }
+            StepInput::Restart => self.0 &= !bit,
+            _ => {}
+        }
+    }
+}
+
+/// A selectable item of the diagram.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum DiagramItem {
+    /// The row with this number, counted from the first row of the run.
+    Row(u64),
+    /// A message in flight.
+    Flight(MessageId),
+}
+
+/// A selection to restore later.
+#[derive(Clone, Copy, Debug)]
+pub struct SavedSelection {
+    selected: DiagramItem,
+    follow: bool,
+    follow_suspended: bool,
+}
+
+/// The entries of the selected and of the first visible row, to find them after a rescan.
+#[derive(Clone, Copy, Debug)]
+struct RowAnchors {
+    selected: Option<EntryId>,
+    top: Option<EntryId>,
+}
+
+/// The rows of the diagram and the selection.
+#[derive(Clone, Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
+pub struct SpaceTime {
+    rows: VecDeque<EventRow>,
+    /// How many rows were truncated.
+    truncated: u64,
+    /// The first log entry without a row. Earlier entries were processed.
+    scanned: EntryId,
+    down: Down,
+    /// The displayed messages in flight, the oldest first, up to [`FLIGHTS_MAX`].
+    flights: Vec<MessageId>,
+    /// How many messages in flight match the filter.
+    pub in_flight: usize,
+    version: Option<u64>,
+    /// The positions to restore after a rescan.
+    anchors: Option<RowAnchors>,
+    query: Query,
+    hidden: BTreeSet<ReplicaId>,
+    folds: bool,
+    /// The size of an event that the user chose.
+    zoom: Option<Zoom>,
+    /// The size of an event otherwise.
+    default_zoom: Zoom,
+    /// Whether to dim the events that are concurrent with the selected one.
+    pub cone: bool,
+    selected: DiagramItem,
+    /// The index of the selected message in `flights`.
+    flight_index: usize,
+    top: u64,
+    /// Whether the selection follows the latest event.
+    pub follow: bool,
+    /// Whether `follow` is off only because the program selected another event.
+    follow_suspended: bool,
+    /// The index of the selected lane.
+    pub lane: usize,
+}
+
+impl Default for SpaceTime {
+    fn default() -> Self {
+        Self {
+            rows: VecDeque::new(),
+            truncated: 0,
+            scanned: 0,
+            down: Down::default(),
+            flights: Vec::new(),
+            in_flight: 0,
+            version: None,
+            anchors: None,
+            query: Query::default(),
+            hidden: BTreeSet::new(),
+            folds: false,
+            zoom: None,
+            default_zoom: Zoom::default(),
+            cone: false,
+            selected: DiagramItem::Row(0),
+            flight_index: 0,
+            top: 0,
+            follow: true,
+            follow_suspended: false,
+            lane: 0,
+        }
+    }
+}
+
+impl SpaceTime {
+    /// Returns the rows.
+    pub fn rows(&self) -> &VecDeque<EventRow> {
+        &self.rows
+    }
+
+    /// Returns the displayed messages in flight.
+    pub fn flights(&self) -> &[MessageId] {
+        &self.flights
+    }
+
+    /// Returns the selected item.
+    pub fn selected_item(&self) -> DiagramItem {
+        self.selected
+    }
+
+    /// Returns the selection, for [`SpaceTime::restore`].
+    pub fn selection(&self) -> SavedSelection {
+        let Self { selected, follow, follow_suspended, .. } = *self;
+        SavedSelection { selected, follow, follow_suspended }
+    }
+
+    /// Restores a selection.
+    pub fn restore(&mut self, selection: SavedSelection) {
+        self.selected = selection.selected;
+        self.follow = selection.follow;
+        self.follow_suspended = selection.follow_suspended;
+        self.version = None;
+    }
+
+    /// Returns the selected row.
+    pub fn row(&self) -> Option<&EventRow> {
+        match self.selected {
+            DiagramItem::Row(number) => self.rows.get(self.index(number)?),
+            DiagramItem::Flight(_) => None,
+        }
+    }
+
+    /// Returns the log entry of the selected row.
+    pub fn entry<'a>(&self, view: &'a View) -> Option<&'a Arc<Entry>> {
+        view.log.get(self.row()?.entry)
+    }
+
+    /// Returns the selected message, if it is in flight.
+    pub fn flight<'a>(&self, view: &'a View) -> Option<&'a Flight> {
+        match self.selected {
+            DiagramItem::Row(_) => None,
+            DiagramItem::Flight(id) => view.in_flight.get(id),
+        }
+    }
+
+    fn index(&self, number: u64) -> Option<usize> {
+        usize::try_from(number.checked_sub(self.truncated)?).ok()
+    }
+
+    fn number(&self, index: usize) -> u64 {
+        self.truncated + index as u64
+    }
+
+    /// Returns the position in the list that consists of the rows and the messages in flight.
+    pub fn place(&self) -> ListState {
+        let last = self.rows.len().saturating_sub(1);
+        let selected = match self.selected {
+            DiagramItem::Row(number) => self.index(number).unwrap_or(0).min(last),
+            DiagramItem::Flight(_) => self.rows.len() + self.flight_index,
+        };
+        ListState::new(selected, self.index(self.top).unwrap_or(0).min(last))
+    }
+
+    fn set_selected(&mut self, index: usize) {
+        match index
+            .checked_sub(self.rows.len())
+            .and_then(|flight_index| Some((flight_index, self.flights.get(flight_index)?)))
+        {
+            Some((flight_index, id)) => {
+                self.flight_index = flight_index;
+                self.selected = DiagramItem::Flight(*id);
+            }
+            None => {
+                self.selected =
+                    DiagramItem::Row(self.number(index.min(self.rows.len().saturating_sub(1))));
+            }
+        }
+    }
+
+    /// Moves the selection. An upward move stops following; a move down to the last event resumes
+    /// it.
+    pub fn move_by(&mut self, by: isize) {
+        let length = self.rows.len() + self.flights.len();
+        let mut place = self.place();
+        // A jump to the end stops at the last event first, and reaches the messages in flight from
+        // there.
+        let events = if by == isize::MAX && place.selected + 1 < self.rows.len() {
+            self.rows.len()
+        } else {
+            length
+        };
+        place.go(by, events);
+        self.follow = place.selected + 1 == self.rows.len() && by > 0;
+        self.follow_suspended = false;
+        self.set_selected(place.selected);
+    }
+
+    /// Selects an item by its index in the list, for the user.
+    pub fn select(&mut self, index: usize) {
+        self.follow = false;
+        self.follow_suspended = false;
+        self.set_selected(index);
+    }
+
+    /// Selects an item for the program, until the cluster continues.
+    fn select_for_program(&mut self, index: usize) {
+        let follow_suspended = self.follow || self.follow_suspended;
+        self.select(index);
+        self.follow_suspended = follow_suspended;
+    }
+
+    /// Resumes following if the program suspended it.
+    pub fn follow_again(&mut self) {
+        self.follow |= std::mem::take(&mut self.follow_suspended);
+    }
+
+    /// Selects a message in flight, until the cluster continues.
+    pub fn select_flight(&mut self, id: MessageId) {
+        if let Some(flight_index) = self.flights.iter().position(|own| *own == id) {
+            self.select_for_program(self.rows.len() + flight_index);
+        }
+    }
+
+    /// Selects the row of an entry, or the next row if the entry has none, until the cluster
+    /// continues.
+    pub fn select_entry(&mut self, entry: EntryId) {
+        let index = self.rows.partition_point(|row| row.entry < entry);
+        let before = index.checked_sub(1).and_then(|before| self.rows.get(before));
+        let folded = before.is_some_and(|row| row.also.contains(&entry));
+        self.select_for_program(if folded { index - 1 } else { index });
+    }
+
+    /// Filters the diagram.
+    pub fn set_query(&mut self, query: Query) {
+        if self.query != query {
+            self.query = query;
+            self.rescan();
+        }
+    }
+
+    /// Whether a filter is active.
+    pub fn is_filtered(&self) -> bool {
+        !self.query.is_empty()
+    }
+
+    /// Returns the replicas with hidden lanes.
+    pub fn hidden(&self) -> &BTreeSet<ReplicaId> {
+        &self.hidden
+    }
+
+    /// Returns the visible lanes.
+    pub fn lanes(&self, replicas: usize) -> Vec<ReplicaId> {
+        ReplicaId::all(replicas).filter(|replica| !self.hidden.contains(replica)).collect()
+    }
+
+    /// Hides the selected lane, unless it is the only visible one.
+    pub fn hide(&mut self, replicas: usize) {
+        let lanes = self.lanes(replicas);
+        if let Some(replica) = lanes.get(self.lane.min(lanes.len().saturating_sub(1)))
+            && lanes.len() > 1
+        {
+            self.hidden.insert(*replica);
+            self.rescan();
+        }
+    }
+
+    /// Shows all lanes.
+    pub fn show_all(&mut self) {
+        if !self.hidden.is_empty() {
+            self.hidden.clear();
+            self.rescan();
+        }
+    }
+
+    /// Whether the deliveries of a broadcast share a row.
+    pub fn folds(&self) -> bool {
+        self.folds
+    }
+
+    /// Turns shared rows for broadcasts on or off.
+    pub fn fold(&mut self) {
+        self.folds = !self.folds;
+        self.rescan();
+    }
+
+    /// Selects another lane.
+    pub fn go_to_lane(&mut self, by: isize, replicas: usize) {
+        let last = self.lanes(replicas).len().saturating_sub(1);
+        self.lane = self.lane.min(last).saturating_add_signed(by).min(last);
+    }
+
+    /// Rebuilds the rows, after the view has switched to another cluster.
+    pub fn reset(&mut self) {
+        self.rescan();
+    }
+
+    /// Discards all rows. The next update rebuilds them and restores the position at the same
+    /// entries, if they still exist.
+    fn rescan(&mut self) {
+        let entry = |number| Some(self.rows.get(self.index(number)?)?.entry);
+        let selected = match self.selected {
+            DiagramItem::Row(number) => entry(number),
+            DiagramItem::Flight(_) => None,
+        };
+        let top = entry(self.top);
+        self.rows.clear();
+        self.truncated = 0;
+        self.scanned = 0;
+        self.down = Down::default();
+        self.version = None;
+        self.anchors = Some(RowAnchors { selected, top });
+    }
+
+    /// Returns the size of an event.
+    pub fn zoom(&self) -> Zoom {
+        self.zoom.unwrap_or(self.default_zoom)
+    }
+
+    /// Enlarges or reduces the events.
+    pub fn zoom_by(&mut self, larger: bool) {
+        let zoom = self.zoom();
+        self.zoom = Some(if larger { zoom.larger() } else { zoom.smaller() });
+    }
+
+    /// Resets the events to the default size.
+    pub fn reset_zoom(&mut self) {
+        self.zoom = None;
+    }
+
+    /// Divides `height` lines below the heading. Returns how many lines show events, and how many
+    /// show messages in flight. One line separates the two, and another one counts the messages
+    /// that do not fit.
+    pub fn division(&self, height: usize) -> (usize, usize) {
+        let flights = self.in_flight.min(height / FLIGHTS_SHARE).min(self.flights.len());
+        let more = usize::from(self.in_flight > flights);
+        (height.saturating_sub(1 + flights + more), flights)
+    }
+
+    /// Returns how many events fit into a number of lines.
+    pub fn page(&self, lines: usize) -> usize {
+        match self.zoom() {
+            Zoom::Overview => lines.saturating_mul(OVERVIEW_EVENTS),
+            zoom => lines / zoom.lines(),
+        }
+    }
+
+    /// Updates the rows and the messages, and keeps the selection visible.
+    pub fn sync(&mut self, view: &View, height: usize, default_zoom: Zoom) {
+        self.default_zoom = default_zoom;
+        if self.version != Some(view.version) {
+            self.version = Some(view.version);
+            self.sync_flights(view);
+            self.sync_rows(view);
+        }
+        let (lines, shown) = self.division(height);
+        let page = self.page(lines);
+        let mut place = self.place();
+        let rows = self.rows.len();
+        if self.follow {
+            place.selected = rows.saturating_sub(1);
+        }
+        // The messages in flight are always visible below the rows and do not scroll.
+        let mut row_list = ListState::new(place.selected.min(rows.saturating_sub(1)), place.offset);
+        row_list.keep_in_view(rows, page);
+        self.top = self.number(row_list.offset);
+        if place.selected < rows || shown == 0 {
+            self.set_selected(place.selected.min(rows.saturating_sub(1)));
+        }
+    }
+
+    fn sync_flights(&mut self, view: &View) {
+        let shown = |flight: &&Flight| {
+            let envelope = &flight.envelope;
+            let lanes = !self.hidden.contains(&envelope.to);
+            lanes
+                && (self.query.is_empty()
+                    || self
+                        .query
+                        .matches(&EventFields::of_flight(flight, view), || envelope.to_string()))
+        };
+        self.flights.clear();
+        let unfiltered = self.query.is_empty() && self.hidden.is_empty();
+        let mut flights = view.in_flight.iter().filter(shown).map(|flight| flight.envelope.id);
+        self.flights.extend(flights.by_ref().take(FLIGHTS_MAX));
+        self.in_flight = if unfiltered {
+            view.in_flight.len()
+        } else {
+            self.flights.len() + flights.take(FLIGHTS_MAX).count()
+        };
+        if let DiagramItem::Flight(id) = self.selected {
+            match self.flights.iter().position(|own| *own == id) {
+                Some(flight_index) => self.flight_index = flight_index,
+                // The next message takes its place. Without one, the selection returns to the last
+                // event.
+                None => match self.flights.get(self.flight_index).or(self.flights.last()) {
+                    Some(next) => self.selected = DiagramItem::Flight(*next),
+                    None => self.follow = true,
+                },
+            }
+        }
+    }
+
+    /// Adds rows for new entries, and removes the rows of truncated ones.
+    pub(super) fn sync_rows(&mut self, view: &View) {
+        let truncated = view.log.truncated();
+        while self.rows.front().is_some_and(|row| row.entry < truncated) {
+            self.rows.pop_front();
+            self.truncated += 1;
+        }
+        for id in self.scanned.max(truncated)..view.log.len() {
+            let Some(entry) = view.log.get(id) else { continue };
+            self.down.record(entry);
+            self.add_rows(view, entry);
+        }
+        self.scanned = view.log.len();
+        if let Some(RowAnchors { selected, top }) = self.anchors.take() {
+            let number = |entry: EntryId, rows: &VecDeque<EventRow>| {
+                self.truncated + rows.partition_point(|row| row.entry < entry) as u64
+            };
+            self.top = top.map_or(self.truncated, |entry| number(entry, &self.rows));
+            if let (Some(entry), DiagramItem::Row(_)) = (selected, self.selected) {
+                self.selected = DiagramItem::Row(number(entry, &self.rows));
+            }
+        }
+    }
+
+    fn add_rows(&mut self, view: &View, entry: &Arc<Entry>) {
+        if self.hidden.contains(&lane_of(entry)) || !self.matches_filter(view, entry) {
+            return;
+        }
+        if self.folds
+            && let Some(last) = self.rows.back_mut().filter(|last| last.reply.is_none())
+            && view.log.get(last.entry).is_some_and(|first| is_same_broadcast(first, entry))
+        {
+            last.also.push(entry.id);
+        } else {
+            self.rows.push_back(EventRow {
+                entry: entry.id,
+                reply: None,
+                also: Vec::new(),
+                down: self.down,
+            });
+        }
+        let replies = entry.step.effects.iter().enumerate();
+        let replies = replies.filter(|(_, effect)| matches!(effect, Effect::Reply(_)));
+        self.rows.extend(replies.map(|(index, _)| EventRow {
+            entry: entry.id,
+            reply: Some(index),
+            also: Vec::new(),
+            down: self.down,
+        }));
+    }
+
+    fn matches_filter(&self, view: &View, entry: &Arc<Entry>) -> bool {
+        self.query.is_empty()
+            || self.query.matches(&EventFields::of_entry(entry, view), || {
+                let lines: Vec<String> =
+                    TraceLine::of(entry, 0).iter().map(ToString::to_string).collect();
+                lines.join("\n")
+            })
+    }
+}
+
+/// Returns the lane of an entry: that of its replica, or of the receiver for a lost message.
+fn lane_of(entry: &Entry) -> ReplicaId {
+    match &entry.step.input {
+        StepInput::Lose(envelope) => envelope.to,
+        _ => entry.step.replica,
+    }
+}
+
+/// Whether both entries deliver the same message from the same step to different replicas.
+fn is_same_broadcast(first: &Entry, next: &Entry) -> bool {
+    match (&first.step.input, &next.step.input) {
+        (StepInput::Deliver(first_message), StepInput::Deliver(message)) => {
+            first.cause.is_some()
+                && first.cause == next.cause
+                && first_message.message == message.message
+        }
+        _ => false,
+    }
+}
+
+/// How many messages in flight can be selected.
+const FLIGHTS_MAX: usize = 1_000;
+
+/// The divisor of the diagram's height that limits the lines for messages in flight.
+const FLIGHTS_SHARE: usize = 4;
+
+/// How many events one line shows at the smallest size.
+pub const OVERVIEW_EVENTS: usize = 16;

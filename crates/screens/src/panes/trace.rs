@@ -1,0 +1,205 @@
+//! The trace: a line for each event.
+
+pub mod list;
+
+use ratatui::Frame;
+use ratatui::layout::Position;
+use ratatui::style::Style;
+use ratatui::text::Line;
+
+use crate::command::UiCommand;
+use crate::context::selection::FocusedItem;
+use crate::context::{Context, Navigation, Severity};
+use crate::draw::text::{cell, whole};
+use crate::draw::{draw_lines, framed, row_of, text};
+use crate::glyphs;
+use crate::keys::KeyContext;
+use crate::keys::table::{ENTER, TableRow, bind};
+use crate::pane::{Handled, ListFilter, Pane, Placement};
+use crate::panes::trace::list::TraceList;
+use crate::theme::Theme;
+use epaxos_core::observe::cluster_event::{Effect, StepInput};
+use epaxos_core::observe::count::counted;
+use epaxos_core::observe::trace::{TraceLine, TracePart};
+use epaxos_protocol::event::Event;
+use epaxos_protocol::instance::Phase;
+
+const CONTEXT: KeyContext = KeyContext::Pane("trace");
+
+/// The keys of the pane.
+pub const KEYS: &[TableRow] =
+    &[bind(CONTEXT, &[ENTER], UiCommand::Open, "open", "Show the instance of the selected line")];
+
+/// The list of trace lines.
+#[derive(Clone, Debug, Default)]
+pub struct TracePane {
+    /// The displayed lines and the selection.
+    pub list: TraceList,
+}
+
+impl Pane for TracePane {
+    fn key_context(&self) -> Option<KeyContext> {
+        Some(CONTEXT)
+    }
+
+    fn titles(&self) -> &'static [&'static str] {
+        &["Trace"]
+    }
+
+    fn sync(&mut self, place: Placement, cx: &mut Context) {
+        self.list.scan(&cx.view, cx.timeline.switches);
+        self.list.keep_in_view(&cx.view, place.height(0));
+    }
+
+    fn handle(&mut self, command: UiCommand, place: Placement, cx: &mut Context) -> Handled {
+        match command {
+            UiCommand::Go(to) => self.list.move_by(&cx.view, to.by(place.height(0))),
+            UiCommand::Open => match self.list.selected(&cx.view).and_then(TraceLine::instance) {
+                Some(instance) => cx.selection.select(instance),
+                None => cx.notify("this line has no single instance", Severity::Plain),
+            },
+            _ => return Handled::Ignored,
+        }
+        Handled::Done
+    }
+
+    fn can_handle(&self, command: UiCommand, cx: &Context) -> Option<bool> {
+        match command {
+            UiCommand::Go(_) => Some(true),
+            UiCommand::Open => Some(self.list.selected(&cx.view).is_some()),
+            _ => None,
+        }
+    }
+
+    fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<usize> {
+        let index = self.list.place(&cx.view).offset + place.row_at(at, 0)?;
+        let line = self.list.line(&cx.view, index).map(|line| line.n)?;
+        self.list.select(&cx.view, index);
+        usize::try_from(line).ok()
+    }
+
+    fn navigate(&mut self, to: &Navigation, cx: &mut Context) {
+        match to {
+            Navigation::Event(entry) => {
+                self.list.scan(&cx.view, cx.timeline.switches);
+                self.list.select_entry(&cx.view, *entry);
+            }
+            Navigation::LastStep => self.list.follow = true,
+            Navigation::Continue => self.list.follow_again(),
+            _ => {}
+        }
+    }
+
+    fn filter(&self) -> Option<&ListFilter> {
+        Some(&self.list.filter)
+    }
+
+    fn filter_mut(&mut self) -> Option<&mut ListFilter> {
+        Some(&mut self.list.filter)
+    }
+
+    fn filter_changed(&mut self, _cx: &mut Context) {
+        self.list.reset();
+    }
+
+    fn focused_item(&self, cx: &Context) -> FocusedItem {
+        let line = self.list.selected(&cx.view);
+        let (replica, entry) = (line.map(TraceLine::replica), line.map(|line| line.entry.id));
+        FocusedItem { replica, entry, previews: false }
+    }
+
+    fn text_to_copy(&self, cx: &Context) -> Option<String> {
+        self.list.selected(&cx.view).map(ToString::to_string)
+    }
+
+    fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
+        let title = self.list.filter.title("Trace");
+        let rows = framed(frame, place, cx.theme(), &title, &self.remark(cx));
+        if cx.view.trace_len == 0 {
+            let advice = " Each step of each replica appears here.";
+            return draw_lines(frame, rows, vec![Line::styled(advice, cx.theme().dim())]);
+        }
+        let position = self.list.place(&cx.view);
+        let seen = (position.offset..self.list.len(&cx.view)).take(usize::from(rows.height));
+        let lines = seen.filter_map(|index| {
+            let line = self.list.line(&cx.view, index)?;
+            let before = index.checked_sub(1).and_then(|before| self.list.line(&cx.view, before));
+            let first = index == position.offset
+                || before.is_none_or(|before| before.entry.id != line.entry.id);
+            let focused = index == position.selected && place.focused;
+            Some(row(cx, line, first, focused, usize::from(rows.width)))
+        });
+        draw_lines(frame, rows, lines.collect());
+    }
+}
+
+impl TracePane {
+    /// Returns the number of lines, and whether the list follows new ones.
+    fn remark(&self, cx: &Context) -> String {
+        let count = self.list.len(&cx.view);
+        let mut remark = if self.list.is_filtered() {
+            format!("{count} of {}", counted(cx.view.trace.len(), "line"))
+        } else {
+            counted(count, "line")
+        };
+        let truncated = cx.view.trace_truncated();
+        if truncated > 0 {
+            remark = format!("{remark}, {truncated} truncated");
+        }
+        remark.push_str(if self.list.follow { "  following" } else { "  G follows" });
+        remark
+    }
+}
+
+fn row(
+    cx: &Context,
+    line: &TraceLine,
+    first: bool,
+    focused: bool,
+    columns: usize,
+) -> Line<'static> {
+    let theme = cx.theme();
+    let mark = if focused { glyphs::SELECTED } else { " " };
+    // Only the first visible line of a step shows its number.
+    let number = format!("#{}", line.entry.id);
+    let shown = if first { number.as_str() } else { "" };
+    let numbers = text::width(&format!("#{} ", cx.view.log.len())).max(6);
+    let room = columns.saturating_sub(text::width(mark) + numbers);
+    let spans = vec![
+        whole(mark, 1, theme.accent()),
+        cell(shown, numbers, theme.dim()),
+        whole(&text::trace(&line.to_string(), room), room, style(theme, line)),
+    ];
+    row_of(theme, spans, focused)
+}
+
+fn style(theme: Theme, line: &TraceLine) -> Style {
+    match line.part() {
+        TracePart::Input(StepInput::Drop(_) | StepInput::Lose(_) | StepInput::Panic(_)) => {
+            theme.bad()
+        }
+        TracePart::Input(StepInput::Duplicate(..)) => theme.notable(),
+        TracePart::Input(_) => theme.text(),
+        TracePart::Effect(Effect::Send(_)) => theme.dim(),
+        TracePart::Effect(Effect::Reply(_)) => theme.strong(),
+        TracePart::Effect(Effect::Event(event)) => match &**event {
+            Event::Proposed { .. } => theme.strong(),
+            Event::Status(change) => theme.phase(change.to),
+            Event::Executed { .. } => theme.phase(Phase::Executed),
+            Event::Lagging { .. } => theme.bad(),
+            Event::Recovering { .. }
+            | Event::CaughtUp
+            | Event::SnapshotInstalled { .. }
+            | Event::Silent { .. }
+            | Event::AnswersAgain { .. }
+            | Event::RuleApplied { .. }
+            | Event::TimerFired(_) => theme.notable(),
+            Event::Blocked { .. }
+            | Event::Ignored { .. }
+            | Event::Joined { .. }
+            | Event::Truncated { .. }
+            | Event::Repeated { .. }
+            | Event::Searched { .. } => theme.dim(),
+        },
+    }
+}

@@ -1,0 +1,49 @@
+//! The answer to a question about the selection.
+
+use ratatui::Frame;
+
+use crate::command::UiCommand;
+use crate::context::Context;
+use crate::draw::{answer, draw_lines, framed};
+use crate::keys::KeyContext;
+use crate::pane::{Handled, Pane, Placement};
+
+/// The pane. It has no own state, because the window with the answer shows the same question.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct WhyPane;
+
+impl Pane for WhyPane {
+    fn key_context(&self) -> Option<KeyContext> {
+        Some(KeyContext::Why)
+    }
+
+    fn titles(&self) -> &'static [&'static str] {
+        &["Why"]
+    }
+
+    fn handle(&mut self, command: UiCommand, _place: Placement, cx: &mut Context) -> Handled {
+        let UiCommand::Go(to) = command else { return Handled::Ignored };
+        cx.move_in_answer(to);
+        Handled::Done
+    }
+
+    fn can_handle(&self, command: UiCommand, _cx: &Context) -> Option<bool> {
+        matches!(command, UiCommand::Go(_)).then_some(true)
+    }
+
+    fn text_to_copy(&self, cx: &Context) -> Option<String> {
+        cx.answer_text()
+    }
+
+    fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
+        let answer = cx.answer();
+        let remark = match &answer {
+            Some((_, 1, _)) | None => String::new(),
+            Some((question, count, _)) => format!("{} of {count} questions", question + 1),
+        };
+        let rows = framed(frame, place, cx.theme(), "Why", &remark);
+        let (width, height) = (usize::from(rows.width), usize::from(rows.height));
+        let answer = answer.map(|(.., answer)| answer);
+        draw_lines(frame, rows, answer::lines(cx, answer.as_ref(), width, height, place.framed));
+    }
+}

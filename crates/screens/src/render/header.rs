@@ -1,0 +1,389 @@
+//! The two lines at the top: the state of the cluster, and the tabs of the screens.
+
+use ratatui::Frame;
+use ratatui::layout::Rect;
+use ratatui::style::Style;
+use ratatui::text::{Line, Span};
+
+use crate::context::{Context, ShownCluster};
+use crate::draw::text;
+use crate::draw::text::listed;
+use crate::glyphs;
+use crate::screens::layout::Screen;
+use epaxos_core::observe::count::counted;
+use epaxos_core::observe::counters::Counters;
+use epaxos_core::observe::filter::Filter;
+use epaxos_core::observe::links::{Delay, PerLink};
+use epaxos_core::observe::view::ReplicaView;
+use epaxos_core::script::topology;
+use epaxos_core::script::words::delay_word;
+use epaxos_core::timeline::tree::BranchId;
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::quorum::ReplicaSet;
+
+/// Draws the state of the cluster.
+pub fn render(frame: &mut Frame, area: Rect, cx: &Context) {
+    let theme = cx.theme();
+    let wide = area.width >= 100;
+    let name = if wide { " epaxos-tui " } else { "" };
+    let size = format!(" {}", counted(cx.replicas(), "replica"));
+    let mut spans = vec![Span::styled(name, theme.strong()), Span::styled(size, theme.text())];
+    let (state, style) = if let Some(place) = place(cx, wide) {
+        (format!("  {} {place}", glyphs::BACK), theme.accent())
+    } else if cx.playback.on {
+        (format!("  {} PLAY {}", glyphs::RUNNING, cx.playback.rate()), theme.notable())
+    } else if cx.view.conditions.paused {
+        (format!("  {} PAUSED", glyphs::PAUSED), theme.notable())
+    } else {
+        (format!("  {} RUN", glyphs::RUNNING), theme.good())
+    };
+    spans.push(Span::styled(state, style.patch(theme.strong())));
+    let left = usize::from(area.width).saturating_sub(Line::from(spans.clone()).width());
+    spans.extend(fitting(cx, wide, left));
+    frame.render_widget(Line::from(spans), area);
+}
+
+/// A fact in the header.
+struct HeaderFact {
+    /// Its wordings, the shortest first.
+    forms: Vec<String>,
+    style: Style,
+    rank: Rank,
+}
+
+/// The order in which facts get room.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Rank {
+    /// The result of the checks. It matters most when there is much else to report.
+    Checks,
+    /// A fault that stops replicas or messages.
+    Fault,
+    /// Anything else that is special about this cluster.
+    Condition,
+    Count,
+    /// A fact that follows from the number of replicas, or that rarely matters.
+    Detail,
+}
+
+impl HeaderFact {
+    fn new(rank: Rank, text: impl Into<String>, style: Style) -> Self {
+        Self { forms: vec![text.into()], style, rank }
+    }
+
+    /// Adds a wording for a header with more room.
+    fn or(mut self, longer: impl Into<String>) -> Self {
+        self.forms.push(longer.into());
+        self
+    }
+}
+
+/// Returns the facts that fit into `room` columns, each in the longest form that fits.
+fn fitting(cx: &Context, wide: bool, room: usize) -> Vec<Span<'static>> {
+    let (checks, style) = checks(cx, wide);
+    let mut facts = facts(cx, wide);
+    facts.push(HeaderFact::new(Rank::Checks, checks, style));
+    facts.extend(counts(cx));
+    let needed = |form: Option<&String>| form.map_or(0, |form| text::width(form) + 2);
+    let (mut chosen, mut left) = (vec![None; facts.len()], room);
+    for (rank, form) in PRIORITIES {
+        for (chosen, fact) in chosen.iter_mut().zip(&facts).filter(|(_, it)| it.rank == rank) {
+            let Some(form) = fact.forms.get(form) else { continue };
+            let free = left + needed(*chosen);
+            if needed(Some(form)) <= free || rank == Rank::Checks {
+                (*chosen, left) = (Some(form), free.saturating_sub(needed(Some(form))));
+            }
+        }
+    }
+    let shown = chosen.into_iter().zip(&facts);
+    shown
+        .filter_map(|(form, fact)| Some(Span::styled(format!("  {}", form?), fact.style)))
+        .collect()
+}
+
+/// The order in which the forms of the facts get room.
+const PRIORITIES: [(Rank, usize); 11] = [
+    (Rank::Checks, 0),
+    (Rank::Fault, 0),
+    (Rank::Fault, 1),
+    (Rank::Condition, 0),
+    (Rank::Count, 0),
+    (Rank::Count, 1),
+    (Rank::Condition, 1),
+    (Rank::Count, 2),
+    (Rank::Detail, 0),
+    (Rank::Detail, 1),
+    (Rank::Detail, 2),
+];
+
+/// Returns the result of the checks.
+fn checks(cx: &Context, wide: bool) -> (String, Style) {
+    let theme = cx.theme();
+    if let Some(violation) = cx.checks.violations().first() {
+        return (format!("{} BROKEN", violation.property), theme.bad());
+    }
+    match cx.checks.checked() {
+        None => ("checks ok".to_owned(), theme.good()),
+        Some(0) if cx.checks.is_partial() => ("decisions ok".to_owned(), theme.good()),
+        // A look back checks the run from its start, which takes too long for so many steps.
+        Some(0) if cx.timeline.replay.is_some() && wide => {
+            ("too many steps to check here".to_owned(), theme.notable())
+        }
+        Some(0) => ("unchecked".to_owned(), theme.notable()),
+        Some(steps) if wide => (format!("checked up to #{}", steps - 1), theme.notable()),
+        Some(steps) => (format!("checked to #{}", steps - 1), theme.notable()),
+    }
+}
+
+/// Returns the branch and the last step on show; `None` while the screen shows the live cluster.
+fn place(cx: &Context, wide: bool) -> Option<String> {
+    cx.timeline.replay.as_ref()?;
+    let (branch, steps) = cx.timeline.position();
+    let name = &cx.timeline.branch().name;
+    let shown = match (branch == BranchId::MAIN, wide) {
+        // The list of lessons stands over an empty run.
+        (true, _) if cx.settings.has_lessons && cx.timeline.branch().is_empty() => {
+            return Some("LESSONS".to_owned());
+        }
+        (true, true) if cx.timeline.is_live() => "LOOKING BACK".to_owned(),
+        (true, true) => "RECORDED".to_owned(),
+        (true, false) => "BACK".to_owned(),
+        (false, true) => format!("BRANCH {name}"),
+        (false, false) => name.clone(),
+    };
+    let last = match (steps.checked_sub(1), wide) {
+        (None, true) => "at the start".to_owned(),
+        (None, false) => "start".to_owned(),
+        (Some(last), true) => format!("after #{last}"),
+        (Some(last), false) => format!("#{last}"),
+    };
+    let playing = if cx.playback.on { " PLAY" } else { "" };
+    Some(format!("{shown} {last}{playing}"))
+}
+
+/// Returns the facts to show before the result of the checks.
+fn facts(cx: &Context, wide: bool) -> Vec<HeaderFact> {
+    let (theme, view) = (cx.theme(), &cx.view);
+    let mut facts = Vec::new();
+    let notable = |text: String| HeaderFact::new(Rank::Condition, text, theme.notable());
+    let accent = |text: &str| HeaderFact::new(Rank::Condition, text, theme.accent());
+    if let Some((command, waiting)) = cx.requests.busy_with() {
+        let others = if waiting > 0 { format!(", {waiting} waiting") } else { String::new() };
+        facts.push(notable(format!("busy: {command}{others}")));
+    }
+    facts.extend(view.config.external.then(|| accent("INFERRED")));
+    let steps = match cx.timeline.replay {
+        Some(_) => {
+            format!("{} of {}", view.log.len(), counted(cx.timeline.branch().len(), "step"))
+        }
+        None => counted(view.log.len(), "step"),
+    };
+    facts.push(HeaderFact::new(Rank::Count, steps, theme.text()));
+    facts.push(HeaderFact::new(
+        Rank::Count,
+        format!("{} in flight", view.in_flight.len()),
+        theme.text(),
+    ));
+    if let Some(stopped) = cx.timeline.stopped.as_ref().filter(|_| view.conditions.paused) {
+        // A live cluster takes a few more steps before it stops.
+        let later = view.log.len().saturating_sub(stopped.entry + 1);
+        let later = match later {
+            0 => String::new(),
+            later => format!(", {} ago", counted(later, "step")),
+        };
+        facts.push(HeaderFact::new(Rank::Fault, format!("{stopped}{later}"), theme.bad()));
+    }
+    facts.extend(view.load.map(|load| accent(&format!("load {}", load.rate))));
+    let holds: Vec<String> = view.conditions.holds.iter().map(name).collect();
+    if !holds.is_empty() {
+        let shown = format!("holding {}", holds.join(", "));
+        let most = if wide { 40 } else { 22 };
+        let brief = counted(holds.len(), "hold rule");
+        facts.push(notable(if text::width(&shown) > most { brief } else { shown }));
+    }
+    facts.extend(cx.selection.observer.map(|observer| accent(&format!("as {observer} sees it"))));
+    facts.extend(faults(cx));
+    if let Some(sites) = &view.conditions.topology {
+        facts.push(accent(topology::name_of(sites).unwrap_or("distant sites")));
+    }
+    match cx.settings.cluster {
+        ShownCluster::Own => {}
+        ShownCluster::Attached => facts.push(accent("ATTACHED")),
+        ShownCluster::ReadOnly => facts.push(accent("READ-ONLY")),
+    }
+    // A branch runs in the simulator, and stores nothing.
+    if cx.settings.has_data && cx.timeline.position().0 == BranchId::MAIN {
+        facts.push(accent("ON DISK").or("DATA ON DISK"));
+    }
+    facts.extend(view.conditions_by.as_ref().map(|by| notable(format!("conditions set by {by}"))));
+    facts.extend(cx.settings.insecure.then(|| notable("INSECURE".to_owned())));
+    let skipped = view.replicas.iter().filter_map(|replica| replica.throttled);
+    if let Some(steps) = skipped.reduce(|sum, steps| sum + steps) {
+        let long = format!("EVENTS SKIPPED: {}", counted(steps, "step"));
+        facts.push(notable("EVENTS SKIPPED".to_owned()).or(long));
+    }
+    facts
+}
+
+/// Returns the facts to show after the result of the checks: counters and the sizes of quorums.
+fn counts(cx: &Context) -> Vec<HeaderFact> {
+    let (theme, view) = (cx.theme(), &cx.view);
+    let count = |pick: fn(&Counters) -> u64| -> u64 {
+        view.replicas.iter().map(|replica| pick(&replica.counters)).sum()
+    };
+    let recovered = match view.recovered {
+        0 => String::new(),
+        recovered => format!(" recovered {recovered}"),
+    };
+    let paths = format!("fast {} slow {}", count(|c| c.fasts), count(|c| c.slows));
+    let all = format!("{paths}{recovered}");
+    let with_unit = format!("instances: {all}");
+    let mut facts = vec![HeaderFact::new(Rank::Count, paths, theme.text()).or(all).or(with_unit)];
+    let detail = |text: String| HeaderFact::new(Rank::Detail, text, theme.dim());
+    let truncated = view.replicas.iter().map(ReplicaView::instances_truncated).max().unwrap_or(0);
+    for (count, unit) in [(truncated, "instance"), (view.log.truncated(), "step")] {
+        facts.extend((count > 0).then(|| detail(format!("{} truncated", counted(count, unit)))));
+    }
+    let quorums = view.config.options.quorums;
+    let (failures, fast, slow) = (quorums.failures(), quorums.fast(), quorums.slow());
+    let short = format!("F={failures} fastQ={fast} slowQ={slow}");
+    let long = format!("{failures} may fail, fast quorum {fast}, slow quorum {slow}");
+    facts.push(detail(format!("F={failures}")).or(short).or(long));
+    facts
+}
+
+/// Returns the faults of replicas.
+fn replica_faults(cx: &Context) -> Vec<HeaderFact> {
+    let those = |has: fn(&ReplicaView) -> bool| -> ReplicaSet {
+        ReplicaId::all(cx.replicas()).filter(|id| has(cx.view.replica(*id))).collect()
+    };
+    let states = [
+        (those(|it| it.lagging.is_some()), "LAGGING"),
+        (those(|it| it.unreachable.is_some()), "UNREACHABLE"),
+        (those(|it| !it.up && it.unreachable.is_none()), "DOWN"),
+    ];
+    let fact = |(replicas, state): (ReplicaSet, &str)| {
+        let named = format!("{} {state}", listed(replicas));
+        let fault = |text| HeaderFact::new(Rank::Fault, text, cx.theme().bad());
+        match replicas.len() {
+            0 => None,
+            1 if state == "LAGGING" => {
+                Some(fault(named.clone()).or(named + ": fetches a snapshot"))
+            }
+            1 => Some(fault(named)),
+            count => Some(fault(format!("{count} {state}")).or(named)),
+        }
+    };
+    states.into_iter().filter_map(fact).collect()
+}
+
+/// Returns the faults of replicas and links.
+fn faults(cx: &Context) -> Vec<HeaderFact> {
+    let (theme, conditions) = (cx.theme(), &cx.view.conditions);
+    let bad = |text: String| HeaderFact::new(Rank::Fault, text, theme.bad());
+    let notable = |text: String| HeaderFact::new(Rank::Condition, text, theme.notable());
+    let mut faults = replica_faults(cx);
+    match conditions.cuts.first() {
+        None => {}
+        Some(link) if conditions.cuts.len() == 1 => faults.push(bad(format!("{link} cut"))),
+        Some(_) => faults.push(bad(format!("{} cut", links(conditions.cuts.len())))),
+    }
+    faults.extend(share(&conditions.loss, "lost").map(bad));
+    faults.extend(share(&conditions.duplicates, "duplicated").map(notable));
+    let late =
+        |(rule, delay): &(Filter, Delay)| format!("{} {} late", name(rule), delay_word(*delay));
+    let delays: Vec<String> = conditions.delays.iter().map(late).collect();
+    if !delays.is_empty() {
+        faults.push(notable(delays.join(", ")));
+    }
+    let late = match (conditions.link_delays.all(), conditions.link_delays.exceptions().count()) {
+        (all, 0) if all.is_none() => None,
+        (all, own) if all.is_none() => Some(format!("{} late", links(own))),
+        (all, _) => Some(format!("{} late", delay_word(all))),
+    };
+    faults.extend(late.map(notable));
+    // The header already names the replicas that are down or unreachable.
+    let available = cx.view.replicas.iter().filter(|replica| replica.is_available());
+    let silent = available.flat_map(|replica| replica.unanswering().iter());
+    let silent: ReplicaSet = silent.filter(|id| cx.view.replica(*id).is_available()).collect();
+    if !silent.is_empty() {
+        faults.push(notable(format!("{} silent", listed(silent))));
+    }
+    faults
+}
+
+/// Returns the share of messages that a fault affects, such as `10% lost`; `None` if it affects no
+/// link.
+fn share(shares: &PerLink<u32>, what: &str) -> Option<String> {
+    match (shares.all(), shares.exceptions().count()) {
+        (0, 0) => None,
+        (0, own) => {
+            let most = shares.exceptions().map(|(_, percent)| percent).max().unwrap_or(0);
+            Some(format!("{most}% {what} on {}", links(own)))
+        }
+        (all, _) => Some(format!("{all}% {what}")),
+    }
+}
+
+fn links(count: usize) -> String {
+    counted(count, "link")
+}
+
+/// Returns a short description of the messages that a filter matches.
+fn name(rule: &Filter) -> String {
+    let kind = rule.kind.map_or_else(|| "all".to_owned(), |kind| kind.to_string());
+    let instance = rule.instance.map(|instance| format!(" of {instance}"));
+    let from = rule.from.map(|from| format!(" from {from}"));
+    let to = rule.to.map(|to| format!(" to {to}"));
+    [instance, from, to].into_iter().flatten().fold(kind, |name, more| name + &more)
+}
+
+/// Draws the tabs of the screens.
+pub fn render_tabs(frame: &mut Frame, area: Rect, shown: Screen, cx: &Context) {
+    let theme = cx.theme();
+    let mut spans = vec![Span::raw(" ")];
+    for (screen, tab) in tabs(shown, area, cx) {
+        let selected = screen == shown;
+        let style = if selected { theme.accent().patch(theme.strong()) } else { theme.dim() };
+        spans.push(Span::styled(tab, style));
+        spans.push(Span::raw(" "));
+    }
+    frame.render_widget(Line::from(spans), area);
+}
+
+/// Returns the tabs as shown. They are closer together on a narrow screen.
+fn tabs(shown: Screen, area: Rect, cx: &Context) -> Vec<(Screen, String)> {
+    let space = if area.width >= 100 { " " } else { "" };
+    let tab = |(number, screen): (usize, Screen)| {
+        let name = format!("{number} {}", screen.name());
+        let selected = screen == shown;
+        let tab = if selected { format!("[{name}]") } else { format!("{space}{name}{space}") };
+        (screen, tab)
+    };
+    let mut tabs: Vec<_> = (1..).zip(Screen::ALL).map(tab).collect();
+    if !cx.settings.has_lessons {
+        return tabs;
+    }
+    tabs.push(tab((9, Screen::Lesson)));
+    // If the tabs do not fit, those from 8 down to 4 lose their names, except the selected one.
+    for number in (4..=8).rev() {
+        let width: usize = tabs.iter().map(|(_, tab)| text::width(tab) + 1).sum();
+        let (screen, name) = &mut tabs[number - 1];
+        if width + 1 > usize::from(area.width) && *screen != shown {
+            *name = number.to_string();
+        }
+    }
+    tabs
+}
+
+/// Returns the screen whose tab is at a column.
+pub fn tab_at(shown: Screen, x: u16, area: Rect, cx: &Context) -> Option<Screen> {
+    let mut start = usize::from(area.x) + 1;
+    for (screen, tab) in tabs(shown, area, cx) {
+        let end = start + text::width(&tab);
+        if (start..end).contains(&usize::from(x)) {
+            return Some(screen);
+        }
+        start = end + 1;
+    }
+    None
+}

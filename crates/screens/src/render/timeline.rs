@@ -1,0 +1,210 @@
+//! The timeline: the steps around the current position, in one line.
+
+use ratatui::Frame;
+use ratatui::layout::{Position, Rect};
+use ratatui::style::Style;
+use ratatui::text::{Line, Span};
+
+use crate::context::Context;
+use crate::draw::phases::kind_style;
+use crate::draw::text;
+use crate::glyphs;
+use epaxos_core::observe::cluster_event::StepInput;
+use epaxos_core::observe::count::counted;
+use epaxos_core::observe::log::Entry;
+use epaxos_core::observe::replay_step::ReplayInput;
+use epaxos_protocol::command::{Command, Operation};
+use epaxos_protocol::event::{Cause, Event, StatusChange};
+use epaxos_protocol::id::ReplicaId;
+
+/// Draws as many steps as fit around the current position, and in the past a slider for the whole run.
+pub fn render(frame: &mut Frame, area: Rect, cx: &Context) {
+    if area.is_empty() {
+        return;
+    }
+    let theme = cx.theme();
+    let mut spans = vec![Span::styled(TITLE, theme.strong())];
+    spans.extend(cells(cx, width_for_cells(cx, area)).into_iter().map(|cell| cell.span));
+    if cx.timeline.branch().is_empty() && cx.view.log.is_empty() {
+        spans.push(Span::styled(" nothing has happened yet", theme.dim()));
+    }
+    frame.render_widget(Line::from(spans), area);
+    if let Some((place, width)) = slider(cx, area) {
+        frame.render_widget(knob(cx, width), place);
+    }
+}
+
+const TITLE: &str = " Timeline ";
+
+/// Returns the step at a position on the screen, as the number of steps up to and including it. On
+/// the slider, the result corresponds to the place along it.
+pub fn place_at(cx: &Context, place: Position, area: Rect) -> Option<u64> {
+    if let Some((own, width)) = slider(cx, area).filter(|(own, _)| own.contains(place)) {
+        let along = u64::from(place.x - own.x).min(width);
+        return Some(cx.timeline.branch().len() * along / width.max(1));
+    }
+    let mut left = usize::from(place.x.checked_sub(area.x)?).checked_sub(TITLE.len())?;
+    let is_hit = |cell: &TimelineCell| {
+        let is_hit = left < cell.span.width();
+        left = left.saturating_sub(cell.span.width());
+        is_hit
+    };
+    area.contains(place).then(|| cells(cx, width_for_cells(cx, area)))?.into_iter().find(is_hit)?.at
+}
+
+/// Returns the area and the length of the slider at the end of the line, if the screen shows the past.
+fn slider(cx: &Context, area: Rect) -> Option<(Rect, u64)> {
+    let width = area.width / 4;
+    let place = Rect { x: area.right() - width, width, ..area };
+    (width > 1 && cx.timeline.replay.is_some()).then(|| (place, u64::from(width - 1)))
+}
+
+/// Returns the width that the steps can take.
+fn width_for_cells(cx: &Context, area: Rect) -> usize {
+    let beside = slider(cx, area).map_or(0, |(place, _)| place.width + 1);
+    usize::from(area.width.saturating_sub(beside)).saturating_sub(TITLE.len())
+}
+
+fn knob(cx: &Context, width: u64) -> Line<'static> {
+    let (_, at) = cx.timeline.position();
+    let len = cx.timeline.branch().len().max(1);
+    let before = usize::try_from(width * at / len).unwrap_or(0);
+    let rest = usize::try_from(width).unwrap_or(0).saturating_sub(before);
+    let theme = cx.theme();
+    Line::from(vec![
+        Span::styled("━".repeat(before), theme.accent()),
+        Span::styled(glyphs::DECISION, theme.accent()),
+        Span::styled("─".repeat(rest), theme.faint()),
+    ])
+}
+
+/// A step on the timeline, or a sign for omitted steps.
+struct TimelineCell {
+    /// The number of steps up to and including this one; `None` for the sign.
+    at: Option<u64>,
+    span: Span<'static>,
+}
+
+/// Returns the steps around the current position, as many as fit.
+fn cells(cx: &Context, width: usize) -> Vec<TimelineCell> {
+    let theme = cx.theme();
+    let (_, at) = cx.timeline.position();
+    let past = cx.timeline.replay.is_some();
+    let at = if past { at } else { cx.view.log.len() };
+    let end = if past { cx.timeline.branch().len() } else { at };
+    let mut left = width.saturating_sub(2);
+    // A third of the line is for the steps after the current position, if any.
+    let mut behind = if end > at { left * 2 / 3 } else { left };
+    let cut = || TimelineCell { at: None, span: Span::styled("…", theme.dim()) };
+    let mut cells = Vec::new();
+    for number in (0..at).rev() {
+        let cell = cell(cx, number, number + 1 == at);
+        let needed = cell.span.width();
+        if needed > behind {
+            cells.push(cut());
+            break;
+        }
+        behind -= needed;
+        left -= needed;
+        cells.push(cell);
+    }
+    cells.reverse();
+    for number in at..end {
+        let cell = cell(cx, number, false);
+        let needed = cell.span.width();
+        if needed > left {
+            cells.push(cut());
+            break;
+        }
+        left -= needed;
+        cells.push(cell);
+    }
+    cells
+}
+
+/// Returns a step. A delivery is a dot, unless it commits an instance. All other steps have words.
+fn cell(cx: &Context, number: u64, is_current: bool) -> TimelineCell {
+    let theme = cx.theme();
+    let (branch, _) = cx.timeline.position();
+    let (words, style) = if let Some(entry) = cx.view.log.get(number) {
+        describe(cx, entry)
+    } else {
+        let step = cx.timeline.run_tree.step(branch, number);
+        (step.and_then(|step| words(cx, &step.input, step.replica)), theme.dim())
+    };
+    let fork = if cx.timeline.run_tree.is_left_at(branch, number + 1) { "Y " } else { "" };
+    let span = match (words, is_current) {
+        (words, true) => {
+            let words = words.map(|words| format!(" {words}")).unwrap_or_default();
+            let style = if cx.timeline.replay.is_some() { theme.selection() } else { style };
+            Span::styled(format!(" [#{number}{words}] {fork}"), style)
+        }
+        (Some(words), false) => Span::styled(format!(" {words} {fork}"), style),
+        (None, false) if cx.settings.ascii => Span::styled(format!(".{fork}"), style),
+        (None, false) => Span::styled(format!("•{fork}"), style),
+    };
+    TimelineCell { at: Some(number + 1), span }
+}
+
+/// Returns the words for the input of a replica. `None` for a delivery.
+fn words(cx: &Context, input: &ReplayInput, replica: ReplicaId) -> Option<String> {
+    let event = match input {
+        ReplayInput::Deliver(_) => return None,
+        ReplayInput::Propose(commands) => return Some(proposal(commands)),
+        ReplayInput::Drop(_) | ReplayInput::Lose(_) => return Some("lost".to_owned()),
+        ReplayInput::Duplicate(..) => return Some("duplicate".to_owned()),
+        // Another implementation has sent something, for a reason that is not visible.
+        ReplayInput::Wake if cx.view.config.external => return None,
+        ReplayInput::Wake => "timer",
+        ReplayInput::Crash | ReplayInput::Panic(_) | ReplayInput::Failed(_) => "crash",
+        ReplayInput::Restart => "restart",
+        ReplayInput::Reconnect(_) => "reconnect",
+        ReplayInput::Load(_) => "load",
+        ReplayInput::Show(_) => "gap",
+    };
+    Some(format!("{event} {replica}"))
+}
+
+fn proposal(commands: &[Command]) -> String {
+    match commands {
+        [Command { operation, .. }] => {
+            let verb = match operation {
+                Operation::Put(..) => "put",
+                Operation::Get(_) => "get",
+                Operation::Delete(_) => "del",
+            };
+            format!("{verb} {}", text::cut(operation.key(), KEY_MAX))
+        }
+        several => counted(several.len(), "command"),
+    }
+}
+
+/// The most columns of a key.
+const KEY_MAX: usize = 8;
+
+/// Returns the words and the style of a past step.
+fn describe(cx: &Context, entry: &Entry) -> (Option<String>, Style) {
+    let theme = cx.theme();
+    let decision = entry.events().find_map(|event| match event {
+        Event::Status(change) if decides(change) => Some((change.instance, change.path()?)),
+        _ => None,
+    });
+    if let Some((instance, path)) = decision {
+        return (Some(format!("{}{instance} {path}", glyphs::DECISION)), theme.path(path));
+    }
+    let style = match &entry.step.input {
+        StepInput::Deliver(envelope) => kind_style(theme, envelope.message.kind()),
+        StepInput::Propose(commands) => return (Some(proposal(commands)), theme.text()),
+        StepInput::Drop(_) | StepInput::Lose(_) | StepInput::Crash | StepInput::Panic(_) => {
+            theme.bad()
+        }
+        StepInput::Duplicate(..) | StepInput::Wake | StepInput::Show(_) => theme.notable(),
+        StepInput::Restart | StepInput::Reconnect(_) | StepInput::Load(_) => theme.good(),
+    };
+    (words(cx, &ReplayInput::of(&entry.step.input), entry.step.replica), style)
+}
+
+/// Whether the change takes a decision, instead of learning it from another replica.
+fn decides(change: &StatusChange) -> bool {
+    !matches!(change.cause, Cause::Committed { .. })
+}

@@ -1,0 +1,537 @@
+//! The screens: which panes exist, where they are, and which one has the focus. Only this module and
+//! its layout name the panes.
+
+pub mod layout;
+
+use std::collections::BTreeMap;
+
+use ratatui::Frame;
+use ratatui::layout::{Position, Rect};
+
+use crate::command::UiCommand;
+use crate::context::selection::Selection;
+use crate::context::{Context, Navigation, Ticked};
+use crate::keys::table::{ANSWER, GLOBAL, TEXT};
+use crate::keys::{KeyBindings, KeyContext};
+use crate::pane::{Handled, Pane};
+use crate::panes::charts::ChartsPane;
+use crate::panes::checks::ChecksPane;
+use crate::panes::clients::ClientsPane;
+use crate::panes::cluster::{self, ClusterPane};
+use crate::panes::counters::CountersPane;
+use crate::panes::detail::DetailPane;
+use crate::panes::event::EventPane;
+use crate::panes::execution::ExecutionPane;
+use crate::panes::faults::FaultsPane;
+use crate::panes::graph::GraphPane;
+use crate::panes::instances::InstancesPane;
+use crate::panes::lesson::LessonPane;
+use crate::panes::log::LogPane;
+use crate::panes::logs::{self, LogsPane};
+use crate::panes::messages::MessagesPane;
+use crate::panes::metrics::MetricsPane;
+use crate::panes::replicas::ReplicasPane;
+use crate::panes::sites::SitesPane;
+use crate::panes::space_time::SpaceTimePane;
+use crate::panes::space_time::rows::SavedSelection;
+use crate::panes::store::StorePane;
+use crate::panes::time_scale::TimeScalePane;
+use crate::panes::trace::TracePane;
+use crate::panes::why::WhyPane;
+use crate::panes::{checks, execution, faults, graph, instances, lesson, log, messages};
+use crate::panes::{replicas, space_time, trace};
+use crate::screens::layout::lesson::LessonNeeds;
+use crate::screens::layout::{Layout, LayoutRequest, PaneId, Screen};
+use epaxos_core::explain::answer::ClauseLink;
+use epaxos_core::export::space_time::DiagramPart;
+use epaxos_core::lesson::Lesson;
+
+/// The displayed screen, and the panes of all screens.
+#[derive(Default)]
+pub struct Screens {
+    /// The displayed screen.
+    pub shown: Screen,
+    /// For each screen, the pane that the user focused last.
+    focuses: BTreeMap<Screen, PaneId>,
+    /// Whether the focused pane fills the screen.
+    pub zoomed: bool,
+    /// The panes.
+    pub panes: Panes,
+    /// The panes of the live cluster, while a replay is shown.
+    live_panes: Option<Box<Panes>>,
+    /// The jump list: where the user followed links, the latest last.
+    jump_list: Vec<JumpOrigin>,
+}
+
+/// The panes with their state.
+#[derive(Clone, Default)]
+#[expect(missing_docs, reason = "the module of each pane describes it")]
+pub struct Panes {
+    pub cluster: ClusterPane,
+    pub logs: LogsPane,
+    pub counters: CountersPane,
+    pub replicas: ReplicasPane,
+    pub instances: InstancesPane,
+    pub messages: MessagesPane,
+    pub trace: TracePane,
+    pub detail: DetailPane,
+    pub space_time: SpaceTimePane,
+    pub event: EventPane,
+    pub graph: GraphPane,
+    pub execution: ExecutionPane,
+    pub why: WhyPane,
+    pub metrics: MetricsPane,
+    pub sites: SitesPane,
+    pub time_scale: TimeScalePane,
+    pub charts: ChartsPane,
+    pub store: StorePane,
+    pub clients: ClientsPane,
+    pub log: LogPane,
+    pub faults: FaultsPane,
+    pub checks: ChecksPane,
+    pub lesson: LessonPane,
+}
+
+impl Panes {
+    /// Returns a pane.
+    pub fn get(&self, id: PaneId) -> &dyn Pane {
+        match id {
+            PaneId::Cluster => &self.cluster,
+            PaneId::Logs => &self.logs,
+            PaneId::Counters => &self.counters,
+            PaneId::Replicas => &self.replicas,
+            PaneId::Instances => &self.instances,
+            PaneId::Messages => &self.messages,
+            PaneId::Trace => &self.trace,
+            PaneId::Detail => &self.detail,
+            PaneId::SpaceTime => &self.space_time,
+            PaneId::Event => &self.event,
+            PaneId::Graph => &self.graph,
+            PaneId::Execution => &self.execution,
+            PaneId::Why => &self.why,
+            PaneId::Metrics => &self.metrics,
+            PaneId::Sites => &self.sites,
+            PaneId::TimeScale => &self.time_scale,
+            PaneId::Charts => &self.charts,
+            PaneId::Store => &self.store,
+            PaneId::Clients => &self.clients,
+            PaneId::Log => &self.log,
+            PaneId::Faults => &self.faults,
+            PaneId::Checks => &self.checks,
+            PaneId::Lesson => &self.lesson,
+        }
+    }
+
+    /// Returns a pane for changes.
+    pub fn get_mut(&mut self, id: PaneId) -> &mut dyn Pane {
+        match id {
+            PaneId::Cluster => &mut self.cluster,
+            PaneId::Logs => &mut self.logs,
+            PaneId::Counters => &mut self.counters,
+            PaneId::Replicas => &mut self.replicas,
+            PaneId::Instances => &mut self.instances,
+            PaneId::Messages => &mut self.messages,
+            PaneId::Trace => &mut self.trace,
+            PaneId::Detail => &mut self.detail,
+            PaneId::SpaceTime => &mut self.space_time,
+            PaneId::Event => &mut self.event,
+            PaneId::Graph => &mut self.graph,
+            PaneId::Execution => &mut self.execution,
+            PaneId::Why => &mut self.why,
+            PaneId::Metrics => &mut self.metrics,
+            PaneId::Sites => &mut self.sites,
+            PaneId::TimeScale => &mut self.time_scale,
+            PaneId::Charts => &mut self.charts,
+            PaneId::Store => &mut self.store,
+            PaneId::Clients => &mut self.clients,
+            PaneId::Log => &mut self.log,
+            PaneId::Faults => &mut self.faults,
+            PaneId::Checks => &mut self.checks,
+            PaneId::Lesson => &mut self.lesson,
+        }
+    }
+}
+
+/// The position before a followed link.
+struct JumpOrigin {
+    screen: Screen,
+    pane: PaneId,
+    selection: Selection,
+    event: SavedSelection,
+}
+
+/// Returns the default key bindings.
+pub fn key_bindings() -> KeyBindings {
+    KeyBindings::new(&[
+        GLOBAL,
+        cluster::KEYS,
+        logs::KEYS,
+        replicas::KEYS,
+        instances::KEYS,
+        messages::KEYS,
+        trace::KEYS,
+        space_time::KEYS,
+        graph::KEYS,
+        ANSWER,
+        execution::KEYS,
+        log::KEYS,
+        faults::KEYS,
+        checks::KEYS,
+        lesson::KEYS,
+        TEXT,
+    ])
+}
+
+impl Screens {
+    /// Offers lessons, which have a name each. Starts the chosen one, or shows the list.
+    pub fn open_lessons(
+        &mut self,
+        lessons: Vec<(String, Lesson)>,
+        chosen: Option<usize>,
+        cx: &mut Context,
+    ) {
+        self.panes.lesson.start(lessons, chosen, cx);
+    }
+
+    /// Returns the lesson on the screen, if any.
+    pub fn lesson(&self) -> Option<&Lesson> {
+        self.panes.lesson.shown_lesson().map(|active| &active.lesson)
+    }
+
+    /// Returns the layout of the terminal.
+    pub fn layout(&self, cx: &Context) -> Layout {
+        self.layout_of(cx.area, cx)
+    }
+
+    /// Returns the layout for an area of another size.
+    pub fn layout_of(&self, area: Rect, cx: &Context) -> Layout {
+        let request = LayoutRequest {
+            screen: self.shown,
+            focus: self.wanted_focus(cx),
+            is_holding: cx.is_holding(),
+            is_replay: cx.timeline.replay.is_some(),
+            zoomed: self.zoomed,
+            replicas: u16::try_from(cx.replicas()).unwrap_or(u16::MAX),
+            has_sites: cx.view.conditions.topology.is_some(),
+            presenting: cx.settings.presenting,
+        };
+        let lesson = &self.panes.lesson;
+        let height = &|width| lesson.height_needed(width, cx);
+        Layout::with_lesson(area, request, LessonNeeds { panes: lesson.side_panes(), height })
+    }
+
+    /// Returns the visible part of the space-time diagram, or the last steps if it is not visible.
+    pub fn diagram(&self, cx: &Context) -> DiagramPart {
+        match self.layout(cx).place(PaneId::SpaceTime, PaneId::SpaceTime) {
+            place if place.area.is_empty() => DiagramPart::last_steps(&cx.view),
+            place => self.panes.space_time.visible_part(place, cx),
+        }
+    }
+
+    /// Returns the focused pane.
+    pub fn focused(&self, cx: &Context) -> PaneId {
+        self.focus_in(&self.layout(cx), cx)
+    }
+
+    /// Returns the pane that the user focused on this screen. Until then, the focus on the overview
+    /// goes to the held messages, while there are any.
+    fn wanted_focus(&self, cx: &Context) -> PaneId {
+        let is_running = self.shown == Screen::Overview && !cx.is_holding();
+        let default = if is_running { PaneId::Logs } else { PaneId::default() };
+        self.focuses.get(&self.shown).copied().unwrap_or(default)
+    }
+
+    /// Returns the wanted pane, or the first one if the layout does not contain it.
+    fn focus_in(&self, layout: &Layout, cx: &Context) -> PaneId {
+        let focus = self.wanted_focus(cx);
+        match layout.order {
+            order if order.contains(&focus) => focus,
+            [first, ..] => *first,
+            [] => PaneId::default(),
+        }
+    }
+
+    /// Focuses a pane of the displayed screen.
+    pub fn focus_on(&mut self, pane: PaneId) {
+        self.focuses.insert(self.shown, pane);
+    }
+
+    /// Shows another screen, with the focus on a pane.
+    fn show(&mut self, screen: Screen, pane: PaneId) {
+        self.shown = screen;
+        self.focus_on(pane);
+    }
+
+    /// Returns the pane whose keys apply on the whole screen.
+    fn main_pane(&self) -> Option<PaneId> {
+        match self.shown {
+            Screen::SpaceTime => Some(PaneId::SpaceTime),
+            Screen::Graph => Some(PaneId::Graph),
+            Screen::Overview
+            | Screen::Metrics
+            | Screen::Store
+            | Screen::Log
+            | Screen::Faults
+            | Screen::Checks
+            | Screen::Lesson => None,
+        }
+    }
+
+    /// Returns the contexts of the keys that act on panes, the most specific first.
+    pub fn key_contexts(&self, cx: &Context) -> Vec<KeyContext> {
+        let panes = [Some(self.focused(cx)), self.main_pane()];
+        let own = panes.into_iter().flatten().filter_map(|id| self.panes.get(id).key_context());
+        let mut contexts: Vec<KeyContext> = own.chain([KeyContext::Normal]).collect();
+        contexts.dedup();
+        contexts
+    }
+
+    /// Stores the panes of the live cluster if the display has switched to a replay, and restores them
+    /// after the return.
+    pub fn follow_display(&mut self, cx: &Context) {
+        match (cx.timeline.replay.is_some(), self.live_panes.take()) {
+            (true, None) => self.live_panes = Some(Box::new(self.panes.clone())),
+            (true, live) => self.live_panes = live,
+            (false, Some(live)) => self.panes = *live,
+            (false, None) => {}
+        }
+    }
+
+    /// Updates all panes after a change.
+    pub fn sync(&mut self, cx: &mut Context) {
+        cx.sync();
+        let layout = self.layout(cx);
+        let focus = self.focus_in(&layout, cx);
+        for id in PaneId::ALL.into_iter().filter(|id| !layout.order.contains(id)) {
+            self.panes.get_mut(id).sync(layout.place(id, focus), cx);
+        }
+        // Only the panes of this screen publish their selection.
+        (cx.selection.event, cx.selection.input) = (None, None);
+        for id in layout.order {
+            self.panes.get_mut(*id).sync(layout.place(*id, focus), cx);
+        }
+        cx.selection.focused = self.panes.get(focus).focused_item(cx);
+        cx.sync_questions();
+    }
+
+    /// Whether a tick changes what the screen shows.
+    pub fn changes_with(&mut self, ticked: Ticked, cx: &Context) -> bool {
+        let shown = self.layout(cx).order;
+        let mut changed = false;
+        for id in PaneId::ALL {
+            changed |= self.panes.get_mut(id).changes_with(ticked, cx) && shown.contains(&id);
+        }
+        changed
+    }
+
+    /// Whether something moves in a pane.
+    pub fn is_moving(&self) -> bool {
+        PaneId::ALL.into_iter().any(|id| self.panes.get(id).is_moving())
+    }
+
+    /// Returns the panes that can execute a command, in order of precedence. Only the focused pane
+    /// moves its selection or opens it.
+    fn candidates(&self, command: UiCommand, cx: &Context) -> Vec<PaneId> {
+        let focus = self.focused(cx);
+        match command {
+            UiCommand::Go(_) | UiCommand::Open => vec![focus],
+            _ => [focus].into_iter().chain(self.main_pane()).chain(PaneId::ALL).collect(),
+        }
+    }
+
+    /// Executes a command of the panes or of the screens. Returns false for all other commands.
+    pub fn handle(&mut self, command: UiCommand, cx: &mut Context) -> bool {
+        match command {
+            UiCommand::FocusNext => self.move_focus(1, cx),
+            UiCommand::FocusBack => self.move_focus(-1, cx),
+            UiCommand::Zoom => self.zoomed = !self.zoomed,
+            UiCommand::Show(screen) => {
+                self.shown = screen;
+                self.jump_list.clear();
+            }
+            _ => return self.handle_in_panes(command, cx),
+        }
+        true
+    }
+
+    fn handle_in_panes(&mut self, command: UiCommand, cx: &mut Context) -> bool {
+        let layout = self.layout(cx);
+        let focus = self.focus_in(&layout, cx);
+        for id in self.candidates(command, cx) {
+            match self.panes.get_mut(id).handle(command, layout.place(id, focus), cx) {
+                Handled::Ignored => {}
+                Handled::Done => return true,
+                Handled::Shown => {
+                    if layout.order.contains(&id) && layout.pane(id).is_none() {
+                        self.focus_on(id);
+                    }
+                    return true;
+                }
+            }
+        }
+        matches!(command, UiCommand::Go(_) | UiCommand::Open)
+    }
+
+    /// Whether a command of the panes or of the screens has an effect now. None for all other
+    /// commands.
+    pub fn can_handle(&self, command: UiCommand, cx: &Context) -> Option<bool> {
+        match command {
+            UiCommand::FocusNext | UiCommand::FocusBack | UiCommand::Observer | UiCommand::Zoom => {
+                Some(self.layout(cx).order.len() > 1)
+            }
+            UiCommand::Show(_) => Some(true),
+            _ => {
+                let panes = self.candidates(command, cx).into_iter();
+                panes.map(|id| self.panes.get(id)).find_map(|pane| pane.can_handle(command, cx))
+            }
+        }
+    }
+
+    fn move_focus(&mut self, by: isize, cx: &Context) {
+        let order = self.layout(cx).order;
+        let here = order.iter().position(|pane| *pane == self.focused(cx)).unwrap_or(0);
+        let count = isize::try_from(order.len()).unwrap_or(1).max(1);
+        let next = (isize::try_from(here).unwrap_or(0) + by).rem_euclid(count);
+        if let Some(pane) = usize::try_from(next).ok().and_then(|next| order.get(next)) {
+            self.focus_on(*pane);
+        }
+    }
+
+    /// Focuses the pane at a position, and selects the item there. Returns numbers that identify the
+    /// item.
+    pub fn click(&mut self, at: Position, cx: &mut Context) -> Option<(PaneId, usize)> {
+        let pane = self.focus_at(at, cx)?;
+        let place = self.layout(cx).place(pane, pane);
+        Some((pane, self.panes.get_mut(pane).click(at, place, cx)?))
+    }
+
+    /// Focuses the pane at a position, and returns it.
+    pub fn focus_at(&mut self, at: Position, cx: &Context) -> Option<PaneId> {
+        let pane = self.layout(cx).pane_at(at)?;
+        self.focus_on(pane);
+        Some(pane)
+    }
+
+    /// Focuses the list whose filter the user wants to edit: the focused one. If the focused pane is no
+    /// list, this is the main list of the screen, or the trace.
+    pub fn focus_on_list(&mut self, cx: &Context) {
+        if self.panes.get(self.focused(cx)).filter().is_some() {
+            return;
+        }
+        match self.shown {
+            Screen::SpaceTime => self.focus_on(PaneId::SpaceTime),
+            Screen::Graph => self.focus_on(PaneId::Execution),
+            Screen::Lesson => self.focus_on(PaneId::Trace),
+            Screen::Overview
+            | Screen::Metrics
+            | Screen::Store
+            | Screen::Log
+            | Screen::Faults
+            | Screen::Checks => self.show(Screen::Overview, PaneId::Trace),
+        }
+    }
+
+    /// Shows what was requested, and tells the panes.
+    pub fn navigate(&mut self, to: &Navigation, cx: &mut Context) {
+        match to {
+            Navigation::InstanceDetails => self.focus_on(PaneId::Detail),
+            Navigation::EventDetails => self.focus_on(PaneId::Event),
+            Navigation::Link(link) => self.follow(*link, cx),
+            Navigation::Violation => self.show(Screen::Overview, PaneId::Detail),
+            Navigation::Checks(_) => self.shown = Screen::Checks,
+            Navigation::Lesson => self.show(Screen::Lesson, PaneId::Lesson),
+            Navigation::NewCluster => {
+                let Panes { lesson, log, .. } = std::mem::take(self).panes;
+                (self.panes.lesson, self.panes.log) = (lesson, log);
+                self.show(Screen::Lesson, PaneId::Lesson);
+            }
+            Navigation::Prompt(_)
+            | Navigation::Answer
+            | Navigation::Event(_)
+            | Navigation::LastStep
+            | Navigation::Continue => {}
+        }
+        for id in PaneId::ALL {
+            self.panes.get_mut(id).navigate(to, cx);
+        }
+    }
+
+    fn follow(&mut self, link: ClauseLink, cx: &mut Context) {
+        self.jump_list.push(JumpOrigin {
+            screen: self.shown,
+            pane: self.focused(cx),
+            selection: cx.selection.clone(),
+            event: self.panes.space_time.rows.selection(),
+        });
+        match link {
+            ClauseLink::Entry(_) | ClauseLink::Message(_) => {
+                self.show(Screen::SpaceTime, PaneId::SpaceTime);
+            }
+            // The observer does not change, because another one could hide the knowledge of the
+            // other replicas.
+            ClauseLink::Instance(id, _) => {
+                cx.selection.select_for_program(id);
+                if self.shown == Screen::SpaceTime {
+                    self.shown = Screen::Graph;
+                }
+            }
+            ClauseLink::Replica(_) => self.show(Screen::Overview, PaneId::Replicas),
+        }
+    }
+
+    /// Returns to the position before the last followed link, or else to the main pane or screen.
+    pub fn back(&mut self, cx: &mut Context) {
+        if let Some(origin) = self.jump_list.pop() {
+            self.show(origin.screen, origin.pane);
+            self.panes.space_time.rows.restore(origin.event);
+            cx.selection = origin.selection;
+            return;
+        }
+        match (self.shown, self.focused(cx)) {
+            (_, PaneId::Why) => self.focus_on(PaneId::default()),
+            (Screen::Overview, PaneId::Detail | PaneId::Replicas | PaneId::Instances) => {
+                self.focuses.remove(&Screen::Overview);
+            }
+            (Screen::Overview, _) => cx.feedback.message = None,
+            (Screen::Lesson, PaneId::Lesson) => {
+                self.handle_in_panes(UiCommand::Lessons, cx);
+            }
+            (Screen::Lesson, _) => self.focus_on(PaneId::Lesson),
+            _ => self.shown = Screen::Overview,
+        }
+    }
+
+    /// Focuses the pane with answers to questions. Returns false if the layout has none.
+    pub fn focus_on_answer(&mut self, cx: &Context) -> bool {
+        let has_pane = self.layout(cx).order.contains(&PaneId::Why);
+        if has_pane {
+            self.focus_on(PaneId::Why);
+        }
+        has_pane
+    }
+
+    /// Whether the state of the selected instance needs a line, because no visible pane shows it.
+    pub fn needs_summary(&self, area: Rect, cx: &Context) -> bool {
+        self.shown == Screen::Overview && self.layout_of(area, cx).pane(PaneId::Detail).is_none()
+    }
+
+    /// Returns the titles under which the glossary explains the focused pane.
+    pub fn titles(&self, cx: &Context) -> &'static [&'static str] {
+        self.panes.get(self.focused(cx)).titles()
+    }
+
+    /// Returns the selected item of the focused pane as text, or the whole pane if it has no items.
+    pub fn text_to_copy(&self, cx: &Context) -> Option<String> {
+        self.panes.get(self.focused(cx)).text_to_copy(cx)
+    }
+
+    /// Draws the visible panes. While a window or the prompt has the keys, no frame shows the focus.
+    pub fn render(&self, frame: &mut Frame, layout: &Layout, keys_elsewhere: bool, cx: &Context) {
+        let focus = self.focus_in(layout, cx);
+        for (id, _) in &layout.panes {
+            let mut place = layout.place(*id, focus);
+            place.framed = place.focused && !keys_elsewhere;
+            self.panes.get(*id).render(frame, place, cx);
+        }
+    }
+}

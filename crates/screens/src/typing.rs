@@ -1,0 +1,137 @@
+//! Tells keys from text that was meant for the prompt, while the panes have the keys.
+//!
+//! Two letters that begin a command continue at the prompt. A key whose effect cannot be undone
+//! therefore waits a moment for the next one. A harmful key counts only if it stands alone.
+
+use std::sync::LazyLock;
+use std::time::Duration;
+
+use crate::command::UiCommand;
+use crate::prompt_command::usages;
+use epaxos_core::script::grammar::ScriptCommand;
+
+/// The damage that a key does if it was not meant as one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Risk {
+    /// It changes only what the screen shows.
+    None,
+    /// It changes the cluster.
+    Change,
+    /// It quits, crashes a replica or starts a branch.
+    Harm,
+}
+
+/// A character that has reached the panes.
+#[derive(Clone, Copy, Debug)]
+pub struct Stroke {
+    pub character: char,
+    pub at: Duration,
+    /// The command of the key, if it has one.
+    pub command: Option<UiCommand>,
+    pub risk: Risk,
+}
+
+/// What the monitor must do about a stroke.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum StrokeVerdict {
+    /// Execute the command of a key.
+    Execute(UiCommand),
+    /// Ask whether the user meant this key.
+    Doubt(char, UiCommand),
+    /// Undo the last key, and continue this text at the prompt.
+    Text(String),
+}
+
+/// The latest strokes.
+#[derive(Clone, Debug, Default)]
+pub struct Typing {
+    last: Option<Stroke>,
+    /// The different letters of the strokes that followed each other without a pause.
+    letters: Vec<char>,
+    /// The commands of the last strokes, which wait for the next one. All are of one key.
+    waiting: Vec<UiCommand>,
+}
+
+impl Typing {
+    /// Whether a key waits.
+    pub fn is_waiting(&self) -> bool {
+        !self.waiting.is_empty()
+    }
+
+    /// Returns the text, if the last stroke and this character begin a command.
+    pub fn word(&mut self, character: char, now: Duration) -> Option<StrokeVerdict> {
+        let last = self.last.filter(|last| now <= last.at + WORD_GAP)?;
+        let text = String::from_iter([last.character, character]);
+        begins_command(&text).then(|| {
+            *self = Self::default();
+            StrokeVerdict::Text(text)
+        })
+    }
+
+    /// Processes a character that has reached the panes.
+    pub fn stroke(&mut self, stroke: Stroke) -> Vec<StrokeVerdict> {
+        let Stroke { character, at, command, risk } = stroke;
+        let mut verdicts = self.release_due(at);
+        let last = self.last.replace(stroke).filter(|last| at <= last.at + GAP);
+        if last.is_none() {
+            self.letters.clear();
+        }
+        match last.filter(|last| last.risk == Risk::Harm && character.is_alphabetic()) {
+            Some(last) if last.character == character => {}
+            Some(last) => {
+                let doubted = self.waiting.drain(..).next();
+                verdicts
+                    .extend(doubted.map(|command| StrokeVerdict::Doubt(last.character, command)));
+            }
+            None => verdicts.extend(self.waiting.drain(..).map(StrokeVerdict::Execute)),
+        }
+        let others = self.letters.iter().filter(|other| **other != character).count();
+        let ends_word = character == ' ' && others >= 2;
+        // A person often moves to a replica, and crashes it at once.
+        let has_moved = last.is_some_and(|last| matches!(last.command, Some(UiCommand::Go(_))));
+        let is_doubtful = ends_word || risk == Risk::Harm && others > usize::from(has_moved);
+        if character.is_alphabetic() && !self.letters.contains(&character) {
+            self.letters.push(character);
+        }
+        let may_be_text = character.is_alphabetic()
+            && (risk == Risk::Harm || begins_command(character.encode_utf8(&mut [0; 4])));
+        match (command, risk) {
+            (None, _) => {}
+            (Some(command), _) if is_doubtful => {
+                verdicts.push(StrokeVerdict::Doubt(character, command));
+            }
+            (Some(command), Risk::Harm | Risk::Change) if may_be_text => self.waiting.push(command),
+            (Some(command), _) => verdicts.push(StrokeVerdict::Execute(command)),
+        }
+        verdicts
+    }
+
+    /// Processes an input that is no character. Releases the keys that wait.
+    pub fn interrupt(&mut self) -> Vec<StrokeVerdict> {
+        std::mem::take(self).waiting.into_iter().map(StrokeVerdict::Execute).collect()
+    }
+
+    /// Releases the keys that no other has followed.
+    pub fn release_due(&mut self, now: Duration) -> Vec<StrokeVerdict> {
+        if self.is_waiting() && self.last.is_some_and(|last| now > last.at + GAP) {
+            return self.interrupt();
+        }
+        Vec::new()
+    }
+}
+
+/// Whether a command begins with this text. The commands of keys do not count: a person presses those.
+fn begins_command(text: &str) -> bool {
+    // Listing the commands builds the whole grammar, which is too much work for each key.
+    static SCRIPT: LazyLock<Vec<(String, String)>> = LazyLock::new(ScriptCommand::list);
+    let script = SCRIPT.iter().map(|(name, _)| name.as_str());
+    let mut names = script.chain(usages().map(|usage| usage.name)).chain(["quit", "@R"]);
+    names.any(|name| name.starts_with(text))
+}
+
+/// The longest time between two strokes of a sentence. A key waits this long.
+const GAP: Duration = Duration::from_millis(450);
+
+/// The longest time between the first two letters of a command. It delays nothing, so it can allow for
+/// slow typists.
+const WORD_GAP: Duration = Duration::from_secs(1);

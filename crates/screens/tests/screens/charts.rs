@@ -1,0 +1,96 @@
+//! Charts, wide terminals, and clicks on hints.
+
+use std::time::Duration;
+
+use epaxos_screens::theme::Theme;
+
+use crate::scripted_cluster::ScriptedCluster;
+use crate::user::User;
+use crate::{LARGE, SIZES, SMALL};
+
+#[test]
+fn charts_need_neither_colour_nor_unicode() {
+    for (size, _) in SIZES {
+        let mut user = User::new(size);
+        user.app.context.settings.ascii = true;
+        user.app.context.settings.theme = Theme::Mono;
+        user.tick(0);
+        user.press("4 i");
+        user.type_in("burst 20");
+        user.press("Enter Esc");
+        (1..4).for_each(|second| user.tick(second));
+        let text = user.text();
+        assert!(text.is_ascii(), "{text}");
+        for part in ["commands per second", "fast 100%", "slow 0%", "####"] {
+            assert!(text.contains(part), "{part}\n{text}");
+        }
+    }
+}
+
+/// Returns the screen with single spaces between its words.
+fn words(user: &User) -> String {
+    user.text().split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
+#[test]
+fn one_put_is_one_component_also_after_a_restart() {
+    let lines = ["put x 1", "settle", "crash R2", "restart R2", "settle"];
+    for (size, _) in SIZES {
+        let mut user = User::with(ScriptedCluster::after(&lines), size);
+        user.press("4");
+        assert!(words(&user).contains("1 instance 1 "), "{}", user.text());
+        user.press("Tab f");
+        for row in ["component size 1 component 1 1 1 1 instances", "chain depth 1 step at R0 1 "] {
+            assert!(words(&user).contains(row), "{row}\n{}", user.text());
+        }
+    }
+}
+
+#[test]
+fn the_numbers_of_a_batch_name_their_units() {
+    let mut cluster = ScriptedCluster::slow(Duration::from_millis(1));
+    cluster.run(&["batch 'put x 1' 'put y 1' 'put z 1'", "settle"]);
+    let mut user = User::with(cluster, (100, 120));
+    user.press("4");
+    assert!(words(&user).contains("fast commands by latency"), "{}", user.text());
+    user.press("Tab f");
+    let text = words(&user).replace(" │ │", "\n");
+    for part in [
+        "of instances: 1 fast 0 slow",
+        "commit latency 3 commands 2.0ms",
+        "commands sum R0 R1 R2 R3 R4\nproposals 3 3 0",
+        "instances led sum R0 R1 R2 R3 R4\nfasts 1 1 0",
+    ] {
+        assert!(text.contains(part), "{part}\n{text}");
+    }
+    for (name, _) in user.view().total().plain() {
+        assert!(text.contains(&format!("\n{name} ")), "{name} has no unit\n{text}");
+    }
+}
+
+#[test]
+fn a_wide_overview_gives_its_room_to_text() {
+    for size in [(180, 56), (200, 60)] {
+        let text = User::conflict(size).text();
+        let line = "R3 R4.0 committed seq=2 deps={R0.0} (Commit from R4, slow path)";
+        assert!(text.contains(line) && text.contains("received") && !text.contains("… "), "{text}");
+    }
+    let text = User::held((200, 60)).text();
+    assert!(text.contains("┌ Deliverable") && text.contains("┌ Instance R4.0"), "{text}");
+}
+
+#[test]
+fn a_small_graph_screen_has_the_graph() {
+    let mut user = User::conflict(SMALL);
+    user.press("3 j");
+    assert!(user.text().contains("component"), "{}", user.text());
+}
+
+#[test]
+fn a_click_on_a_hint_runs_its_command() {
+    let mut user = User::new(LARGE);
+    let text = user.text();
+    let (before, _) = text.lines().last().unwrap().split_once("pause").expect(&text);
+    user.click(before.chars().count().try_into().unwrap(), LARGE.1 - 1);
+    assert!(user.view().conditions.paused);
+}

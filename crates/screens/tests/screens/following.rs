@@ -1,0 +1,97 @@
+//! Lists follow new steps. They pause while the app displays something else, and stop when the user
+//! scrolls.
+
+use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_screens::screens::layout::PaneId;
+use epaxos_screens::screens::layout::Screen;
+
+use crate::scripted_cluster::ScriptedCluster;
+use crate::times::{LARGE, command};
+use crate::user::User;
+
+/// Whether the trace, the space-time diagram and the selected instance follow new steps.
+fn follows(user: &User) -> [bool; 3] {
+    [
+        user.panes().trace.list.follow,
+        user.panes().space_time.rows.follow,
+        user.app.context.selection.follow,
+    ]
+}
+
+/// Whether the trace and the space-time diagram select the last step.
+fn at_the_end(user: &User) -> [bool; 2] {
+    let view = user.view();
+    let last = view.log.len().checked_sub(1);
+    let line = user.panes().trace.list.selected(view).map(|line| line.entry.id);
+    [line == last, user.panes().space_time.rows.entry(view).map(|entry| entry.id) == last]
+}
+
+/// A user whose cluster has stopped at a breakpoint.
+fn at_breakpoint() -> User {
+    let mut user =
+        User::with(ScriptedCluster::after(&["put y 1", "settle", "break path=fast"]), LARGE);
+    command(&mut user, "put x 1 @R1");
+    assert!(user.app.context.timeline.stopped.is_some() && user.view().conditions.paused);
+    assert_eq!(follows(&user), [false; 3], "the lists show the step that hit the breakpoint");
+    user
+}
+
+#[test]
+fn continuing_after_a_breakpoint_resumes_following() {
+    for continuation in ["run", "step all", "put z 1 @R3"] {
+        let mut user = at_breakpoint();
+        command(&mut user, "unbreak");
+        assert_eq!(follows(&user), [false; 3], "the cluster has not continued yet");
+        command(&mut user, continuation);
+        assert_eq!(follows(&user), [true; 3], "{continuation}");
+        assert_eq!(at_the_end(&user), [true; 2], "{continuation}");
+    }
+    let mut user = at_breakpoint();
+    command(&mut user, "unbreak");
+    user.press("Space");
+    assert_eq!(follows(&user), [true; 3], "a key has the same effect");
+}
+
+#[test]
+fn a_list_scrolled_after_a_breakpoint_does_not_follow() {
+    let mut user = at_breakpoint();
+    user.press("Tab");
+    while user.focused() != PaneId::Trace {
+        user.press("Tab");
+    }
+    user.press("k k");
+    let line = user.panes().trace.list.selected(user.view()).map(|line| line.n);
+    command(&mut user, "unbreak");
+    command(&mut user, "run");
+    assert_eq!(follows(&user), [false, true, true], "only the trace was scrolled");
+    assert_eq!(user.panes().trace.list.selected(user.view()).map(|line| line.n), line);
+}
+
+#[test]
+fn continuing_or_going_back_after_a_link_resumes_following() {
+    for back in [false, true] {
+        let mut user = User::conflict(LARGE);
+        user.press("2 G w");
+        assert!(user.panes().space_time.rows.follow);
+        user.press("j Enter");
+        assert!(!user.panes().space_time.rows.follow && user.shown() == Screen::SpaceTime);
+        if back {
+            user.press("Esc");
+            assert!(user.panes().space_time.rows.follow, "going back restores following");
+        }
+        command(&mut user, "put z 1 @R3");
+        assert!(at_the_end(&user)[1]);
+        let proposed = InstanceId::new(ReplicaId(3), 0);
+        assert_eq!(user.app.context.selection.instance, Some(proposed));
+    }
+}
+
+/// If the user scrolled before opening a link, new steps do not move the diagram from its target.
+#[test]
+fn the_target_of_a_link_stays_if_the_user_had_scrolled() {
+    let mut user = User::conflict(LARGE);
+    user.press("2 k k w j Enter");
+    let target = user.panes().space_time.rows.entry(user.view()).map(|entry| entry.id);
+    command(&mut user, "put z 1 @R3");
+    assert_eq!(user.panes().space_time.rows.entry(user.view()).map(|entry| entry.id), target);
+}

@@ -1,0 +1,54 @@
+//! Key bindings on keyboards with other scripts.
+
+use epaxos_screens::effect::UiEffect;
+use epaxos_screens::screens::layout::Screen;
+
+use crate::user::User;
+
+#[test]
+fn key_bindings_work_on_every_keyboard_layout() {
+    let screen = |keys: &str| {
+        let mut user = User::conflict((120, 40));
+        user.press(keys);
+        user.text()
+    };
+    let zoomed = screen("f");
+    assert_ne!(zoomed, screen("F1 Esc"), "f has no effect");
+    for f in ["а", "φ", "כ", "ب", "ㄹ", "ｆ"] {
+        assert_eq!(screen(f), zoomed, "{f}");
+    }
+    assert_eq!(screen("Ж"), screen(":"));
+    let mut user = User::conflict((120, 40));
+    user.press("й");
+    assert!(matches!(user.effects[..], [UiEffect::Quit]), "{:?}", user.effects);
+    user.effects.clear();
+    user.press("5");
+    user.press("C-д");
+    assert_eq!(user.shown(), Screen::Store);
+    assert!(matches!(user.effects[..], [UiEffect::Redraw]), "{:?}", user.effects);
+}
+
+#[test]
+fn text_at_the_prompt_keeps_its_letters() {
+    let mut user = User::new((120, 40));
+    user.press("Ж");
+    user.type_in("put ключ й");
+    assert_eq!(user.app.prompt.text(), "put ключ й");
+    assert!(user.effects.is_empty());
+}
+
+#[test]
+fn an_unknown_keyboard_layout_is_explained_once() {
+    let mut user = User::new((120, 40));
+    user.press("é");
+    assert!(!user.text().contains("Latin letters"));
+    user.press("ส");
+    assert!(user.text().contains("switch the keyboard to Latin letters"), "{}", user.text());
+    user.app.context.feedback.message = None;
+    user.press("ส");
+    assert!(!user.text().contains("Latin letters"));
+    // Some terminals report the Latin letter of a key.
+    user.app.context.settings.keyboard.learn('ส', 'q');
+    user.press("ส");
+    assert!(matches!(user.effects[..], [UiEffect::Quit]), "{:?}", user.effects);
+}

@@ -1,0 +1,197 @@
+//! A simulated user of the monitor: presses keys, clicks, and reads the screen.
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use crossterm::event::{KeyCode, KeyEvent, KeyModifiers, MouseButton, MouseEvent, MouseEventKind};
+use epaxos_core::observe::view::View;
+use epaxos_screens::app::App;
+use epaxos_screens::context::MonitorSettings;
+use epaxos_screens::effect::UiEffect;
+use epaxos_screens::render::render;
+use epaxos_screens::screen_event::ScreenEvent;
+use epaxos_screens::screens::layout::{PaneId, Screen};
+use epaxos_screens::screens::{Panes, key_bindings};
+use epaxos_screens::theme::Theme;
+use ratatui::Terminal;
+use ratatui::backend::TestBackend;
+use ratatui::buffer::Buffer;
+
+use super::picture;
+use super::scripted_cluster::ScriptedCluster;
+
+/// The monitor of a [`ScriptedCluster`], and the user who operates it.
+pub struct User {
+    pub app: App,
+    pub cluster: ScriptedCluster,
+    /// The effects that the app requested, except requests to the cluster. The oldest is first.
+    pub effects: Vec<UiEffect>,
+    size: (u16, u16),
+    /// Whether `send` completes background jobs immediately.
+    pub runs_jobs: bool,
+}
+
+impl User {
+    pub fn new(size: (u16, u16)) -> Self {
+        Self::with(ScriptedCluster::new(5), size)
+    }
+
+    pub fn conflict(size: (u16, u16)) -> Self {
+        Self::with(ScriptedCluster::conflict(), size)
+    }
+
+    pub fn held(size: (u16, u16)) -> Self {
+        Self::with(ScriptedCluster::held(), size)
+    }
+
+    pub fn with(mut cluster: ScriptedCluster, size: (u16, u16)) -> Self {
+        let app = App::new(
+            cluster.view().config.clone(),
+            MonitorSettings::new(Theme::Dark, key_bindings()),
+        );
+        let reports = cluster.take_reports();
+        let mut user = Self { app, cluster, effects: Vec::new(), size, runs_jobs: true };
+        user.send(ScreenEvent::Resize(size.0, size.1));
+        user.send(ScreenEvent::Reports(reports));
+        user
+    }
+
+    /// Sends an event to the app, executes the resulting requests, and sends their reports.
+    pub fn send(&mut self, event: ScreenEvent) {
+        let mut events = VecDeque::from([event]);
+        while let Some(event) = events.pop_front() {
+            for effect in self.app.update(event) {
+                match effect {
+                    UiEffect::Request(request) => {
+                        events.push_back(ScreenEvent::Reports(self.cluster.serve(&request)));
+                    }
+                    effect => self.effects.push(effect),
+                }
+            }
+            // Background jobs continue when no event waits.
+            if events.is_empty() && self.runs_jobs && self.app.context.has_job() {
+                events.push_back(ScreenEvent::ContinueJob);
+            }
+        }
+    }
+
+    /// Presses keys. `keys` separates their names with spaces.
+    pub fn press(&mut self, keys: &str) {
+        for name in keys.split(' ') {
+            self.send(ScreenEvent::Key(key(name)));
+        }
+    }
+
+    pub fn type_in(&mut self, text: &str) {
+        for c in text.chars() {
+            self.send(ScreenEvent::Key(KeyEvent::new(KeyCode::Char(c), KeyModifiers::NONE)));
+        }
+    }
+
+    pub fn click(&mut self, column: u16, row: u16) {
+        let kind = MouseEventKind::Down(MouseButton::Left);
+        let modifiers = KeyModifiers::NONE;
+        self.send(ScreenEvent::Mouse(MouseEvent { kind, column, row, modifiers }));
+    }
+
+    pub fn resize(&mut self, width: u16, height: u16) {
+        self.size = (width, height);
+        self.send(ScreenEvent::Resize(width, height));
+    }
+
+    pub fn tick(&mut self, seconds: u64) {
+        self.send(ScreenEvent::Tick(Duration::from_secs(seconds)));
+    }
+
+    /// Lets this many milliseconds pass on the clock of the screen.
+    pub fn wait(&mut self, milliseconds: u64) {
+        let clock = self.app.context.clock.get_or_insert_default();
+        *clock += Duration::from_millis(milliseconds);
+        if self.app.is_moving() {
+            self.send(ScreenEvent::Frame);
+        }
+    }
+
+    /// Presses Tab until a pane has the focus.
+    pub fn focus(&mut self, pane: PaneId) {
+        for _ in PaneId::ALL {
+            if self.focused() != pane {
+                self.press("Tab");
+            }
+        }
+        assert_eq!(self.focused(), pane);
+    }
+
+    pub fn buffer(&self) -> Buffer {
+        let mut terminal = Terminal::new(TestBackend::new(self.size.0, self.size.1)).unwrap();
+        terminal.draw(|frame| render(frame, &self.app)).unwrap();
+        terminal.backend().buffer().clone()
+    }
+
+    /// Returns the displayed cluster.
+    pub fn view(&self) -> &View {
+        &self.app.context.view
+    }
+
+    /// Returns the displayed screen.
+    pub fn shown(&self) -> Screen {
+        self.app.screens.shown
+    }
+
+    /// Returns the focused pane.
+    pub fn focused(&self) -> PaneId {
+        self.app.screens.focused(&self.app.context)
+    }
+
+    /// Returns the state of the panes.
+    pub fn panes(&self) -> &Panes {
+        &self.app.screens.panes
+    }
+
+    /// Returns the screen as text.
+    pub fn text(&self) -> String {
+        picture::text(&self.buffer())
+    }
+
+    /// Returns the screen as text, followed by its styles.
+    pub fn picture(&self) -> String {
+        picture::with_styles(&self.buffer())
+    }
+
+    /// Returns the column and row of the first occurrence of a text on the screen.
+    pub fn find(&self, text: &str) -> Option<(u16, u16)> {
+        let screen = self.text();
+        screen.lines().enumerate().find_map(|(row, line)| {
+            let column = line[..line.find(text)?].chars().count();
+            Some((u16::try_from(column).unwrap(), u16::try_from(row).unwrap()))
+        })
+    }
+}
+
+/// Returns the key with a name such as `Enter`, `x`, `C-c` (Ctrl-C) or `A-q` (Alt-Q).
+pub fn key(name: &str) -> KeyEvent {
+    let plain = |code| KeyEvent::new(code, KeyModifiers::NONE);
+    match name {
+        "Enter" => plain(KeyCode::Enter),
+        "Esc" => plain(KeyCode::Esc),
+        "Tab" => plain(KeyCode::Tab),
+        "BackTab" => KeyEvent::new(KeyCode::BackTab, KeyModifiers::SHIFT),
+        "Up" => plain(KeyCode::Up),
+        "Down" => plain(KeyCode::Down),
+        "Left" => plain(KeyCode::Left),
+        "Right" => plain(KeyCode::Right),
+        "PgUp" => plain(KeyCode::PageUp),
+        "PgDn" => plain(KeyCode::PageDown),
+        "Space" => plain(KeyCode::Char(' ')),
+        "F1" => plain(KeyCode::F(1)),
+        name if name.starts_with("C-") => {
+            let c = name.chars().next_back().unwrap();
+            KeyEvent::new(KeyCode::Char(c), KeyModifiers::CONTROL)
+        }
+        name if name.starts_with("A-") => {
+            let key = key(&name[2..]);
+            KeyEvent::new(key.code, key.modifiers | KeyModifiers::ALT)
+        }
+        name => plain(KeyCode::Char(name.chars().next().unwrap())),
+    }
+}

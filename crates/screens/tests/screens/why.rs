@@ -1,0 +1,120 @@
+//! Why-questions: answers, their clauses, and the links of the clauses.
+
+use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_screens::overlay::Overlay;
+use epaxos_screens::screens::layout::PaneId;
+use epaxos_screens::screens::layout::Screen;
+
+use crate::graph;
+use crate::scripted_cluster::ScriptedCluster;
+use crate::user::User;
+
+const LARGE: (u16, u16) = (120, 40);
+
+#[test]
+fn the_answer_opens_over_the_overview_and_esc_closes_it() {
+    let mut user = User::conflict(LARGE);
+    user.press("Tab Tab");
+    let before = user.text();
+    user.press("w");
+    assert!(matches!(user.app.overlay, Some(Overlay::Why)));
+    assert!(user.text().contains("Why did R"), "{}", user.text());
+    user.press("Esc");
+    assert_eq!(user.text(), before);
+}
+
+#[test]
+fn every_clause_leads_to_its_target_or_reports_that_it_has_no_link() {
+    for (cluster, size) in [(ScriptedCluster::conflict(), LARGE), (graph::blocked(), (80, 24))] {
+        let mut user = graph::open(cluster, size);
+        user.press("w");
+        assert_eq!(user.focused(), PaneId::Why);
+        let (_, questions, _) = user.app.context.answer().expect("an answer");
+        assert!(questions > 2);
+        let mut links = 0;
+        for question in 0..questions {
+            let clauses = user.app.context.answer().expect("an answer").2.clauses;
+            for (index, clause) in clauses.iter().enumerate() {
+                let mut other = graph::open(
+                    if size == LARGE { ScriptedCluster::conflict() } else { graph::blocked() },
+                    size,
+                );
+                other.press("w");
+                (0..question).for_each(|_| other.press("l"));
+                (0..index).for_each(|_| other.press("j"));
+                other.press("Enter");
+                let text = other.text();
+                let reports = text.contains("this clause has no link");
+                assert_eq!(reports, clause.link.is_none(), "{clause:?}\n{text}");
+                links += usize::from(clause.link.is_some());
+            }
+            user.press("l");
+        }
+        assert!(links > 4, "only {links} clauses have links");
+    }
+}
+
+#[test]
+fn a_clause_leads_to_the_event_that_proves_it() {
+    let mut user = graph::open(ScriptedCluster::conflict(), LARGE);
+    user.press("/");
+    user.type_in("key:x");
+    user.press("Enter g w j");
+    let answer = user.app.context.answer().expect("an answer").2;
+    let link = answer.clauses[1].link.expect("a proof");
+    let epaxos_core::explain::answer::ClauseLink::Entry(entry) = link else { panic!("{link:?}") };
+    let selected = user.app.context.selection.instance;
+    user.press("Enter");
+    assert_eq!(user.shown(), Screen::SpaceTime);
+    assert_eq!(user.panes().space_time.rows.entry(user.view()).unwrap().id, entry);
+    user.press("Esc");
+    assert_eq!((user.shown(), user.focused()), (Screen::Graph, PaneId::Why));
+    assert_eq!(
+        (user.app.context.selection.instance, user.app.context.selection.observer),
+        (selected, None)
+    );
+}
+
+#[test]
+fn a_typed_question_is_answered_and_an_invalid_one_is_rejected() {
+    let mut user = User::conflict(LARGE);
+    user.press(":");
+    user.type_in("why R0.0 before=R4.0");
+    user.press("Enter");
+    assert!(user.text().contains("Why is R0.0"), "{:?} {}", user.app.prompt.error(), user.text());
+    user.press("Esc :");
+    user.type_in("why R0.0 medium");
+    user.press("Enter");
+    assert!(user.app.prompt.error().is_some());
+    user.press("C-u");
+    user.type_in("why R9.0");
+    user.press("Enter");
+    let message = user.app.prompt.error().map(|error| error.message.clone());
+    assert!(message.is_some_and(|sentence| sentence.contains("R9")), "{}", user.text());
+}
+
+#[test]
+fn a_message_in_flight_is_explained() {
+    let mut user = User::with(ScriptedCluster::held(), LARGE);
+    user.press("2 j w");
+    assert!(user.text().contains("held"), "{}", user.text());
+}
+
+/// All descriptions of an instance use the local state of one replica. If the command leader lags,
+/// this is the first of the best informed replicas.
+#[test]
+fn every_description_of_an_instance_uses_the_same_replica() {
+    let half_way = ["pause", "put y 1 @R0", "step 2", "crash R0", "run", "sleep 20s", "settle"];
+    let mut user = User::with(ScriptedCluster::after(&half_way), LARGE);
+    let id = InstanceId::new(ReplicaId(0), 0);
+    assert_eq!(user.app.context.selection.instance, Some(id));
+    let best = user.view().best_informed(id);
+    assert_eq!(best, Some(ReplicaId(1)));
+    assert_eq!(user.app.context.neighbourhood.observer(), best);
+    let short = epaxos_screens::draw::reason::in_short(&user.app.context);
+    assert!(short.as_ref().is_some_and(|short| short.contains(" at R1: ")), "{short:?}");
+    user.press("w");
+    let answer = user.app.context.answer().expect("an answer").2;
+    println!("{answer:?}");
+    assert!(answer.paragraph().contains("R1"), "{answer:?}");
+}

@@ -1,0 +1,44 @@
+//! The log screen with the log of the program.
+
+use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_tui::tui::log_pane;
+
+use super::user::User;
+
+fn open(size: (u16, u16)) -> User {
+    let mut user = User::new(size);
+    user.app.screens.panes.log = log_pane();
+    user.press("6");
+    user
+}
+
+#[test]
+fn an_empty_log() {
+    for (width, height) in [(120, 40), (80, 24)] {
+        insta::with_settings!({ prepend_module_to_snapshot => false, omit_expression => true }, {
+            insta::assert_snapshot!(format!("log_{width}x{height}"), open((width, height)).picture());
+        });
+    }
+}
+
+#[test]
+fn the_log_fits_every_size() {
+    let mut user = open((1, 1));
+    for width in [1, 59, 60, 61, 78, 99, 100, 110, 200] {
+        for height in [1, 15, 16, 17, 22, 34, 60] {
+            user.resize(width, height);
+            assert_eq!(user.text().contains("┌ Log "), width >= 60 && height >= 16);
+        }
+    }
+}
+
+#[test]
+fn the_log_takes_keys_and_outlasts_the_cluster() {
+    let mut user = open((120, 40));
+    user.app.context.open_cluster(ClusterConfig::new(3));
+    user.app.settle();
+    user.press("6");
+    assert!(user.text().contains("┌ Targe"), "{}", user.text());
+    user.press("h");
+    assert!(!user.text().contains("┌ Targe"), "{}", user.text());
+}
