@@ -5,14 +5,15 @@
 //! the order in which they receive a key or a click: the open window first, then the text field, the
 //! panes, and the shared state.
 
+mod events;
+mod guard;
 mod keys;
 mod mouse;
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
-use ratatui::layout::Rect;
-
+use crate::app::guard::Guard;
 use crate::command::UiCommand;
 use crate::completion::KnownNames;
 use crate::context::{Context, MonitorSettings, Navigation, Severity};
@@ -22,15 +23,13 @@ use crate::keys::KeyContext;
 use crate::overlay::Overlay;
 use crate::overlay::output::CommandOutput;
 use crate::overlay::palette::{Palette, PaletteChoice};
-use crate::prompt::{Prompt, pasted_lines};
+use crate::prompt::Prompt;
 use crate::prompt_command::{self, PromptLine, ScreenCommand};
 use crate::saving::Save;
-use crate::screen_event::ScreenEvent;
 use crate::screens::Screens;
 use crate::screens::layout::PaneId;
 use epaxos_core::lesson::Lesson;
 use epaxos_core::observe::cluster_event::ClusterConfig;
-use epaxos_core::observe::count::counted;
 use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::timeline::search::SearchOutcome;
 use epaxos_core::timeline::tree::RunTree;
@@ -61,7 +60,7 @@ pub struct App {
     pub prompt: Prompt,
     /// The item of the last click. A second click opens it.
     clicked: Option<(PaneId, usize)>,
-    guard: keys::Guard,
+    guard: Guard,
 }
 
 impl App {
@@ -74,7 +73,7 @@ impl App {
             mode: Mode::default(),
             prompt: Prompt::default(),
             clicked: None,
-            guard: keys::Guard::default(),
+            guard: Guard::default(),
         }
     }
 
@@ -93,52 +92,6 @@ impl App {
         self.screens.open_lessons(lessons, chosen, &mut self.context);
         self.settle();
         self
-    }
-
-    /// Processes an event, and returns the actions to perform outside the screen.
-    pub fn update(&mut self, event: ScreenEvent) -> Vec<UiEffect> {
-        let before = self.context.feedback.revision;
-        match event {
-            ScreenEvent::Tick(now) => {
-                let ticked = self.context.tick(now);
-                let changed = self.screens.changes_with(ticked, &self.context);
-                self.context.feedback.revision += u64::from(changed);
-            }
-            event => {
-                self.process(event);
-                self.context.feedback.revision += 1;
-            }
-        }
-        if self.context.feedback.revision != before {
-            self.settle();
-        }
-        self.context.request_preview();
-        std::mem::take(&mut self.context.feedback.effects)
-    }
-
-    fn process(&mut self, event: ScreenEvent) {
-        if event.is_input() {
-            self.context.end_demo();
-        }
-        match event {
-            ScreenEvent::Key(key) => keys::on_key(self, key),
-            ScreenEvent::Mouse(mouse) => {
-                keys::interrupt(self);
-                mouse::on_mouse(self, mouse);
-            }
-            ScreenEvent::Paste(text) => {
-                keys::interrupt(self);
-                self.on_paste(&text);
-            }
-            ScreenEvent::Frame => keys::release_due(self),
-            ScreenEvent::Resize(width, height) => {
-                self.context.area = Rect::new(0, 0, width, height);
-            }
-            ScreenEvent::Reports(reports) => self.context.on_reports(reports),
-            ScreenEvent::Execute(command) => self.execute(command),
-            ScreenEvent::ContinueJob => self.context.continue_job(),
-            ScreenEvent::Tick(_) => {}
-        }
     }
 
     /// Shows what the last actions requested, and updates everything that is derived from the state.
@@ -178,11 +131,12 @@ impl App {
     }
 
     /// Whether the prompt has the keys, and no text.
-    pub fn is_at_empty_prompt(&self) -> bool {
+    pub(crate) fn is_at_empty_prompt(&self) -> bool {
         self.mode == Mode::Prompt && self.overlay.is_none() && self.prompt.text().is_empty()
     }
 
-    /// Whether the monitor needs [`ScreenEvent::Frame`], because time alone changes it.
+    /// Whether the monitor needs [`Frame`](crate::screen_event::ScreenEvent::Frame) events, because time
+    /// alone changes it.
     pub fn is_moving(&self) -> bool {
         self.guard.typing.is_waiting() || self.screens.is_moving()
     }
@@ -417,53 +371,6 @@ impl App {
                 Ok(())
             }
             PromptLine::Screen(command) => self.context.execute_screen_command(command),
-        }
-    }
-
-    /// Inserts a single line into the text field. Executes several lines as commands; if one is
-    /// invalid, shows that one and executes none.
-    fn on_paste(&mut self, text: &str) {
-        let lines = pasted_lines(text);
-        match (lines.as_slice(), &mut self.overlay, self.mode) {
-            ([line, ..], Some(Overlay::Palette(palette)), _) => palette.insert(line),
-            ([], ..) | (_, Some(_), _) => {}
-            ([line, ..], None, Mode::Filter(list)) => {
-                self.change_filter(list, |filter| filter.insert(line));
-            }
-            ([line], None, mode) => {
-                if mode == Mode::Normal {
-                    self.prompt.select();
-                }
-                self.mode = Mode::Prompt;
-                self.prompt.insert(line);
-            }
-            (lines, None, _) => self.paste_commands(lines),
-        }
-    }
-
-    fn paste_commands(&mut self, lines: &[String]) {
-        let mut commands = Vec::new();
-        for (index, line) in lines.iter().enumerate() {
-            match prompt_command::parse(line) {
-                Ok(command) => commands.extend(command),
-                Err(sentence) => {
-                    self.mode = Mode::Prompt;
-                    self.prompt.begin(line);
-                    let (number, count) = (index + 1, lines.len());
-                    let place = format!("pasted line {number} of {count}; no line was executed");
-                    return self.prompt.reject(format!("{sentence} ({place})"));
-                }
-            }
-        }
-        for line in lines {
-            self.prompt.remember(line);
-        }
-        self.context.notify(counted(commands.len(), "pasted command"), Severity::Plain);
-        for command in commands {
-            if let Err(sentence) = self.execute_line(command) {
-                self.context.notify(sentence, Severity::Bad);
-            }
-            self.settle();
         }
     }
 

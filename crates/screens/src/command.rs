@@ -1,6 +1,6 @@
 //! The commands of the screen. Keys, clicks, the palette and the prompt execute them.
 
-use crate::screens::layout::Screen;
+use crate::ids::Screen;
 use epaxos_core::observe::former_names::Named;
 
 /// A movement of the selection or of the visible part.

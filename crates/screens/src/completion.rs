@@ -2,8 +2,8 @@
 
 use crate::context::playback::rates;
 use crate::exporting::ExportFormat;
+use crate::ids::Screen;
 use crate::prompt_command;
-use crate::screens::layout::Screen;
 use crate::theme::Theme;
 use epaxos_core::observe::view::View;
 use epaxos_core::script::grammar::ScriptCommand;

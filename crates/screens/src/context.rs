@@ -3,18 +3,17 @@
 //! screen.
 //!
 //! This module knows no pane, no key and no terminal. It returns all actions outside the screen as
-//! [`UiEffect`]s, and requests to the screen as [`Navigation`].
+//! [`UiEffect`](crate::effect::UiEffect)s, and requests to the screen as [`Navigation`].
+//!
+//! The files of `context/` have the parts of the state, and do not know the whole. The methods that
+//! change several parts are in `context/actions/`.
 
 pub mod checks;
-pub mod comparing;
-pub(crate) mod demo;
 pub mod digests;
 pub mod faults;
 pub mod held;
 pub mod jobs;
-mod leaving;
 pub mod neighbourhood;
-mod outage;
 pub mod playback;
 pub mod preview;
 pub mod questions;
@@ -23,17 +22,16 @@ pub mod run_until;
 pub mod schedule_search;
 pub mod selection;
 pub mod timeline;
-pub(crate) mod viewpoint;
 
-mod branch_execution;
-mod commands;
-mod typed;
+pub(crate) mod actions;
+mod demo;
+mod feedback;
+mod outage;
+mod settings;
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use ratatui::layout::Rect;
-use serde::{Deserialize, Serialize};
 
 use crate::command::UiCommand;
 use crate::context::checks::Checks;
@@ -48,16 +46,16 @@ use crate::context::requests::PendingCommands;
 use crate::context::selection::Selection;
 use crate::context::timeline::Timeline;
 use crate::draw::text;
-use crate::effect::UiEffect;
-use crate::keys::{KeyBindings, KeyContext, KeyPress, Keyboard};
+use crate::keys::KeyContext;
 use crate::theme::Theme;
 use epaxos_core::control::request::ScriptResult;
-use epaxos_core::explain::answer::ClauseLink;
 use epaxos_core::observe::cluster_event::ClusterConfig;
-use epaxos_core::observe::log::EntryId;
 use epaxos_core::observe::view::View;
-use epaxos_core::timeline::tree::RunTree;
 use epaxos_protocol::id::ReplicaId;
+
+pub use crate::context::actions::comparing;
+pub use crate::context::feedback::{Feedback, Navigation, Severity};
+pub use crate::context::settings::{LessonProgress, MonitorSettings, ShownCluster};
 
 /// The shared state.
 pub struct Context {
@@ -95,155 +93,6 @@ pub struct Context {
     pub(crate) demo: Option<Demo>,
 }
 
-/// The settings of the monitor. They survive everything that the user does with the cluster.
-#[derive(Clone, Debug)]
-#[expect(clippy::struct_excessive_bools, reason = "the settings are independent")]
-pub struct MonitorSettings {
-    /// The colour theme.
-    pub theme: Theme,
-    /// The key bindings.
-    pub keys: KeyBindings,
-    /// The layout of the user's keyboard.
-    pub keyboard: Keyboard,
-    /// Whether to draw with ASCII characters only.
-    pub ascii: bool,
-    /// Whether the monitor receives mouse events.
-    pub mouse: bool,
-    /// Whether processes on other hosts may connect to the replicas without a certificate.
-    pub insecure: bool,
-    /// Whether the replicas of this process store their state in a data folder.
-    pub has_data: bool,
-    /// The cluster on the screen.
-    pub cluster: ShownCluster,
-    /// Whether the monitor is in presentation mode.
-    pub presenting: bool,
-    /// Whether the monitor teaches lessons.
-    pub has_lessons: bool,
-    /// The progress in each lesson, by its title.
-    pub lessons: BTreeMap<String, LessonProgress>,
-    /// Whether the monitor saves its run when it ends.
-    pub saves_runs: bool,
-    /// Whether a person types, so that the monitor must tell keys from text that was meant for the
-    /// prompt. This needs the [`Context::clock`].
-    pub guards_keys: bool,
-}
-
-/// How far the user has come in a lesson.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct LessonProgress {
-    /// The current step, from 0.
-    pub page: usize,
-    /// The chosen answer for each step with an answered question.
-    pub answers: BTreeMap<usize, usize>,
-    /// The texts of these answers, which identify them if the order of the choices changes.
-    #[serde(default)]
-    pub answer_texts: BTreeMap<usize, String>,
-    /// The score when the user last completed the lesson.
-    pub score: Option<usize>,
-}
-
-/// Where the replicas on the screen run.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum ShownCluster {
-    /// In this process. They end with the monitor.
-    #[default]
-    Own,
-    /// In other processes. They continue without the monitor.
-    Attached,
-    /// In other processes, and this monitor cannot change anything.
-    ReadOnly,
-}
-
-impl MonitorSettings {
-    /// Creates the settings with a theme and key bindings.
-    pub fn new(theme: Theme, keys: KeyBindings) -> Self {
-        Self {
-            theme,
-            keys,
-            keyboard: Keyboard::default(),
-            ascii: false,
-            mouse: true,
-            insecure: false,
-            has_data: false,
-            cluster: ShownCluster::default(),
-            presenting: false,
-            has_lessons: false,
-            lessons: BTreeMap::new(),
-            saves_runs: false,
-            guards_keys: false,
-        }
-    }
-
-    /// Returns the command of a key in the first of `contexts` that binds it. On a keyboard with
-    /// another script, the position of the key counts, not the character.
-    pub fn command(&self, key: KeyPress, contexts: &[KeyContext]) -> Option<UiCommand> {
-        let english = || key.in_english(&self.keyboard);
-        let bound = self.keys.command(key, contexts);
-        bound.or_else(|| self.keys.command(english()?, contexts))
-    }
-}
-
-/// The severity of a message, which determines its colour.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Severity {
-    /// Information.
-    Plain,
-    /// A success.
-    Good,
-    /// An error.
-    Bad,
-}
-
-/// What the shared state reports to the user and to the rest of the monitor.
-#[derive(Debug, Default)]
-pub struct Feedback {
-    /// The message above the prompt.
-    pub message: Option<(String, Severity)>,
-    /// A message to show after all other messages of the same batch of reports.
-    pub last: Option<String>,
-    /// The title and the lines of a window to open.
-    pub output: Option<(String, Vec<String>)>,
-    /// The actions to perform outside the screen.
-    pub effects: Vec<UiEffect>,
-    /// The requests to the screen, in order.
-    pub navigation: Vec<Navigation>,
-    /// Whether the last command was to quit, and the monitor has asked whether to leave the cluster
-    /// as it is.
-    pub asked_to_leave: bool,
-    /// A number that grows with every visible change, except changes of the view, which has its own
-    /// version.
-    pub revision: u64,
-}
-
-/// A request to the screen. The screen knows which pane shows what.
-#[derive(Clone, Debug, PartialEq)]
-pub enum Navigation {
-    /// Show the details of the selected instance.
-    InstanceDetails,
-    /// Describe the selected event.
-    EventDetails,
-    /// Open the prompt with the start of a command. Without text, the prompt keeps its line.
-    Prompt(Option<String>),
-    /// Open a window with the answer to the selected question.
-    Answer,
-    /// Go to the evidence of an answer.
-    Link(ClauseLink),
-    /// Show the details of the selected instance on the main screen.
-    Violation,
-    /// Show the checks, with this number in the list of properties.
-    Checks(epaxos_core::check::Property),
-    /// Select an event in every list of events, until the cluster continues.
-    Event(EntryId),
-    /// Go to the end of every list of events: the last step is there.
-    LastStep,
-    /// The cluster continues, so lists follow again if only the program stopped them.
-    Continue,
-    /// Show the lesson.
-    Lesson,
-    /// Forget everything about the previous cluster, and show the lesson.
-    NewCluster,
-}
-
 impl Context {
     /// Creates the state for a cluster without events.
     pub fn new(config: ClusterConfig, settings: MonitorSettings) -> Self {
@@ -265,21 +114,6 @@ impl Context {
             clock: None,
             demo: None,
         }
-    }
-
-    /// Replaces the displayed cluster by one without events and without a live run. Keeps the settings.
-    pub fn open_cluster(&mut self, config: ClusterConfig) {
-        // Without a running search, there is nothing to cancel.
-        self.cancel().ok();
-        let config = ClusterConfig { endpoints: Vec::new(), ..config };
-        let mut fresh = Self::new(config.clone(), self.settings.clone());
-        fresh.area = self.area;
-        fresh.timeline.switches = self.timeline.switches + 1;
-        fresh.feedback.effects = std::mem::take(&mut self.feedback.effects);
-        fresh.feedback.revision = self.feedback.revision + 1;
-        fresh.open_recording(RunTree::new(config));
-        *self = fresh;
-        self.navigate(Navigation::NewCluster);
     }
 
     /// Returns a number that changes with everything visible.
@@ -382,23 +216,6 @@ impl Context {
     /// Updates the digests of the stores. This takes as long as a frame, so only a visible pane asks for it.
     pub(crate) fn sync_digests(&mut self) {
         self.digests.sync(&self.view, self.timeline.switches);
-    }
-
-    /// Processes the time since the start. Returns what has changed.
-    pub fn tick(&mut self, now: Duration) -> Ticked {
-        let stores = self.digests.tick(&self.view, now);
-        let checks = self.checks.tick(now);
-        self.report_violation();
-        self.playback.tick();
-        if !self.view.conditions.paused {
-            self.requests.preview.forget();
-        }
-        let busy = self.requests.tick();
-        self.feedback.revision += u64::from(busy);
-        self.check_until_idle();
-        self.play_next_step(now);
-        self.advance_demo(now);
-        Ticked { now, stores, checks }
     }
 }
 

@@ -1,125 +1,19 @@
 //! The key bindings. One table determines the command of each key, the key bar, the palette and the
 //! help. A key without a binding has no effect. A key file can change the bindings.
 
+mod context;
 mod file;
 mod keyboard;
+mod press;
 pub mod table;
-
-use std::fmt;
-
-use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
 use crate::command::UiCommand;
 use crate::keys::table::TableRow;
 
+pub use crate::keys::context::KeyContext;
 pub use crate::keys::file::FileError;
 pub use crate::keys::keyboard::Keyboard;
-
-/// The part of the screen, or the mode, in which a binding applies.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum KeyContext {
-    /// Everywhere.
-    Always,
-    /// Every pane, unless the user types text or a window is open.
-    Normal,
-    /// One pane, by its name in key files.
-    Pane(&'static str),
-    /// The answer to a question.
-    Why,
-    /// The prompt, while the user types a command.
-    Prompt,
-    /// The input line of a filter.
-    Filter,
-    /// The open palette.
-    Palette,
-    /// The window with the output of a command.
-    Output,
-}
-
-impl KeyContext {
-    /// Returns the name of the context in key files.
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Always => "always",
-            Self::Normal => "normal",
-            Self::Pane(name) => name,
-            Self::Why => "why",
-            Self::Prompt => "prompt",
-            Self::Filter => "filter",
-            Self::Palette => "palette",
-            Self::Output => "output",
-        }
-    }
-
-    /// Whether the user can type text in this context.
-    pub fn is_typed_in(self) -> bool {
-        matches!(self, Self::Always | Self::Prompt | Self::Filter | Self::Palette)
-    }
-}
-
-/// A key with or without Ctrl. Shift is part of the character.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct KeyPress {
-    code: KeyCode,
-    ctrl: bool,
-}
-
-impl KeyPress {
-    /// Returns the key of an event, or `None` if the event has a modifier that no binding can have.
-    pub fn pressed(event: &KeyEvent) -> Option<Self> {
-        let rest = event.modifiers - KeyModifiers::SHIFT - KeyModifiers::CONTROL;
-        let ctrl = event.modifiers.contains(KeyModifiers::CONTROL);
-        let code = match event.code {
-            KeyCode::Tab if event.modifiers.contains(KeyModifiers::SHIFT) => KeyCode::BackTab,
-            KeyCode::Char(c) if ctrl => KeyCode::Char(c.to_ascii_lowercase()),
-            code => code,
-        };
-        rest.is_empty().then_some(Self { code, ctrl })
-    }
-
-    /// Returns the corresponding key of an English keyboard, if this is a character of another
-    /// script.
-    #[must_use]
-    pub fn in_english(self, keyboard: &Keyboard) -> Option<Self> {
-        let KeyCode::Char(typed) = self.code else { return None };
-        let english = keyboard.english(typed)?;
-        let english = if self.ctrl { english.to_ascii_lowercase() } else { english };
-        Some(Self { code: KeyCode::Char(english), ctrl: self.ctrl })
-    }
-
-    /// Returns the event of this key.
-    pub fn event(self) -> KeyEvent {
-        let modifiers = if self.ctrl { KeyModifiers::CONTROL } else { KeyModifiers::NONE };
-        KeyEvent::new(self.code, modifiers)
-    }
-
-    /// Whether the key types a character.
-    pub fn is_text(self) -> bool {
-        matches!(self.code, KeyCode::Char(_)) && !self.ctrl
-    }
-}
-
-impl fmt::Display for KeyPress {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.ctrl {
-            f.write_str("Ctrl-")?;
-        }
-        match self.code {
-            KeyCode::Char(' ') => f.write_str("Space"),
-            KeyCode::Char(c) if self.ctrl => write!(f, "{}", c.to_ascii_uppercase()),
-            KeyCode::Char(c) => write!(f, "{c}"),
-            KeyCode::F(number) => write!(f, "F{number}"),
-            KeyCode::Left => f.write_str("←"),
-            KeyCode::Right => f.write_str("→"),
-            KeyCode::Up => f.write_str("↑"),
-            KeyCode::Down => f.write_str("↓"),
-            KeyCode::PageUp => f.write_str("PgUp"),
-            KeyCode::PageDown => f.write_str("PgDn"),
-            KeyCode::BackTab => f.write_str("Shift-Tab"),
-            code => write!(f, "{code:?}"),
-        }
-    }
-}
+pub use crate::keys::press::KeyPress;
 
 /// The keys of a command in a context.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -208,6 +102,8 @@ impl KeyBindings {
 
 #[cfg(test)]
 mod tests {
+    use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
+
     use super::*;
     use crate::keys::table::{BACK_TAB, UP, char, ctrl};
     use crate::screens::key_bindings;

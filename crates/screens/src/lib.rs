@@ -68,5 +68,7 @@ pub mod screens;
 pub mod theme;
 pub mod timeline_command;
 
+mod ids;
 mod retired;
 mod typing;
+mod usage;

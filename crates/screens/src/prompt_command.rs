@@ -3,14 +3,16 @@
 
 use crate::command::UiCommand;
 use crate::exporting::Export;
+use crate::ids::Screen;
 use crate::keys::KeyBindings;
 use crate::saving::Save;
-use crate::screens::layout::Screen;
 use crate::theme::Theme;
 use crate::timeline_command;
 use crate::timeline_command::TimelineCommand;
 use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_protocol::id::{ParseIdError, ReplicaId};
+
+pub use crate::usage::CommandUsage;
 
 /// A parsed line.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -42,23 +44,6 @@ pub enum ScreenCommand {
     Export(Export),
     /// Explain this word.
     Glossary(String),
-}
-
-/// The usage of a command of the screen.
-pub struct CommandUsage {
-    /// The name of the command.
-    pub name: &'static str,
-    /// The arguments. Empty if the command has none.
-    pub arguments: &'static str,
-    /// The description, one sentence.
-    pub about: &'static str,
-}
-
-impl CommandUsage {
-    /// Returns the command with its arguments.
-    pub fn line(&self) -> String {
-        format!("{} {}", self.name, self.arguments).trim_end().to_owned()
-    }
 }
 
 /// The commands with arguments, except those of [`timeline_command`].

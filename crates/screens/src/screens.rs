@@ -325,7 +325,7 @@ impl Screens {
     }
 
     /// Whether something moves in a pane.
-    pub fn is_moving(&self) -> bool {
+    pub(crate) fn is_moving(&self) -> bool {
         PaneId::ALL.into_iter().any(|id| self.panes.get(id).is_moving())
     }
 

@@ -1,6 +1,6 @@
 //! Parses the commands for time travel and branches: going to another step, branching, what-if.
 
-use crate::prompt_command::CommandUsage;
+use crate::usage::CommandUsage;
 use epaxos_core::control::cluster::ProposedOperation;
 use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::timeline::goal::Goal;

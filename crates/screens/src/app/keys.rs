@@ -5,36 +5,10 @@ use crossterm::event::{KeyCode, KeyEvent, KeyEventKind, KeyModifiers};
 use crate::app::{App, Mode};
 use crate::command::UiCommand;
 use crate::context::Severity;
-use crate::context::viewpoint::Viewpoint;
 use crate::keys::{KeyContext, KeyPress};
 use crate::overlay::Overlay;
-use crate::prompt_command::PromptLine;
 use crate::screens::layout::Screen;
-use crate::typing::{Risk, Stroke, StrokeVerdict, Typing};
-
-/// Protects the cluster from text that is typed into the panes.
-#[derive(Default)]
-pub(super) struct Guard {
-    pub typing: Typing,
-    /// What the screen showed before the last letter, and whether one pane filled it.
-    before: Option<(Viewpoint, bool)>,
-    /// The command about which the monitor has just asked.
-    asked: Option<UiCommand>,
-    /// Whether the line at the prompt began in the panes.
-    pub has_strayed: bool,
-}
-
-impl Guard {
-    /// Asks once about a line that began in the panes, unless it does no harm.
-    pub fn check(&mut self, line: &PromptLine, is_live: bool) -> Result<(), String> {
-        let is_harmless = matches!(line, PromptLine::Cluster(command)
-            if command.is_read_only() || is_live && command.proposal().is_some());
-        if std::mem::take(&mut self.has_strayed) && !is_harmless {
-            return Err("you began this line in the panes; Enter runs it, Esc drops it".to_owned());
-        }
-        Ok(())
-    }
-}
+use crate::typing::{Risk, Stroke, StrokeVerdict};
 
 pub(super) fn on_key(app: &mut App, event: KeyEvent) {
     if event.kind == KeyEventKind::Release {

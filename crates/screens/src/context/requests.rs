@@ -1,23 +1,10 @@
-//! Sends commands to the cluster, and processes its reports.
+//! The commands on their way to the live cluster.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use crate::context::outage::Outage;
 use crate::context::preview::Preview;
-use crate::context::{Context, Navigation, Severity, ShownCluster};
-use crate::prompt_command;
-use epaxos_core::control::cluster::ProposalResult;
-use epaxos_core::control::load::is_of_load;
-use epaxos_core::control::request::Report;
-use epaxos_core::control::request::ScriptResult;
-use epaxos_core::observe::cluster_event::ClusterEvent;
-use epaxos_core::observe::cluster_event::StepInput;
-use epaxos_core::observe::log::instance_of;
-use epaxos_core::script::grammar::{BatchWord, ScriptCommand};
-use epaxos_core::script::load::LoadWord;
-use epaxos_core::script::session;
-use epaxos_protocol::command::{Command, Outcome, RequestId};
-use epaxos_protocol::event::Event;
+use epaxos_protocol::command::{Command, RequestId};
 use epaxos_protocol::id::ReplicaId;
 
 /// The commands on their way to the live cluster.
@@ -33,15 +20,15 @@ pub struct PendingCommands {
     /// Whether the cluster is busy in this sense.
     busy: bool,
     /// The latest proposals, to show them with their answers.
-    recent_proposals: VecDeque<Command>,
+    pub(super) recent_proposals: VecDeque<Command>,
     /// The requests below this number come from the demo.
     pub(super) demo_end: u64,
     /// The proposals of the demo without an answer. Their answers would replace those of the user.
-    of_demo: BTreeSet<RequestId>,
+    pub(super) of_demo: BTreeSet<RequestId>,
     /// The number of the latest request that proposes at one replica, and this replica.
-    receiver: Option<(u64, ReplicaId)>,
+    pub(super) receiver: Option<(u64, ReplicaId)>,
     /// The last failure, while its message is on the screen.
-    outage: Option<Outage>,
+    pub(super) outage: Option<Outage>,
     /// The predicted effect of the selected message or timer.
     pub preview: Preview,
 }
@@ -72,231 +59,3 @@ impl PendingCommands {
         was_busy != self.busy
     }
 }
-
-impl Context {
-    /// Executes a script command on the displayed cluster: sends it to the live one, or executes it on
-    /// a branch. Panes need not know which one is displayed.
-    pub fn submit(&mut self, command: ScriptCommand) {
-        // The help includes the commands of the screen, which the cluster does not know.
-        if let ScriptCommand::Help { command } = &command {
-            self.help(command.as_deref());
-            return;
-        }
-        self.mark_step_start(&command);
-        let live = self.timeline.replay.as_ref().and_then(|replay| replay.live());
-        let ends_live_load =
-            matches!(command, ScriptCommand::Load { rate: Some(LoadWord::Off), .. })
-                && self.view.load.is_none()
-                && live.is_some_and(|(live, _)| live.load.is_some());
-        if ends_live_load {
-            self.notify("the load of the live cluster is off", Severity::Plain);
-        } else if self.timeline.replay.is_some() {
-            return self.execute_on_branch(&command);
-        }
-        self.supersede_until(&command);
-        if let Some(at) = receiver(&command, self.selection.target) {
-            self.requests.receiver = Some((self.requests.next, at));
-        }
-        self.request(command);
-    }
-
-    /// Processes reports of the live cluster.
-    pub fn on_reports(&mut self, reports: Vec<Report>) {
-        for report in reports {
-            self.on_report(report);
-        }
-        self.update_outage();
-        self.check_until();
-        if let Some(message) = self.feedback.last.take() {
-            self.notify(message, Severity::Good);
-        }
-    }
-
-    /// Adapts the message about a failure to the state of the replicas.
-    fn update_outage(&mut self) {
-        let Some(mut outage) = self.requests.outage.take() else { return };
-        if self.feedback.message.as_ref().is_none_or(|(shown, _)| *shown != outage.shown) {
-            return;
-        }
-        // The past and the branches have replicas of their own.
-        match self.timeline.replay.is_none().then(|| outage.message(&self.view)) {
-            Some(Ok(over)) => return self.notify(over, Severity::Good),
-            Some(Err(error)) if error != outage.shown => {
-                self.notify(error.clone(), Severity::Bad);
-                outage.shown = error;
-            }
-            Some(Err(_)) | None => {}
-        }
-        self.requests.outage = Some(outage);
-    }
-
-    fn on_report(&mut self, report: Report) {
-        match report {
-            Report::Event(event) if self.timeline.replay.is_some() => self.record_event(event),
-            Report::Event(event) => {
-                self.record_proposals(&event);
-                let last_hit = self.view.breakpoint_hit.clone();
-                self.record_event(event);
-                self.report_violation();
-                if self.view.breakpoint_hit != last_hit {
-                    self.report_breakpoint();
-                }
-            }
-            Report::CommandOutput { request, result } => {
-                if !self.requests.preview.take(request, &result) {
-                    self.on_command_result(request, result);
-                }
-            }
-            Report::Answer(answer) => self.on_answer(&answer, false),
-        }
-    }
-
-    /// Reports a new violation. At the first one, opens the Checks screen.
-    pub(super) fn report_violation(&mut self) {
-        let Some((index, violation)) = self.checks.next_unreported() else { return };
-        self.notify(format!("#{}: {violation}", violation.at.saturating_sub(1)), Severity::Bad);
-        if index == 0 {
-            self.navigate(Navigation::Checks(violation.property));
-        }
-        self.feedback.revision += 1;
-    }
-
-    /// Reports the breakpoint hit, and selects its instance and its event.
-    pub(super) fn report_breakpoint(&mut self) {
-        let Some(hit) = self.view.breakpoint_hit.clone() else { return };
-        self.playback.on = false;
-        self.notify(hit.to_string(), Severity::Bad);
-        self.timeline.stopped = Some(hit.clone());
-        let instance = self.view.log.get(hit.entry).and_then(|entry| instance_of(entry));
-        if let Some(instance) = instance.or(self.selection.instance) {
-            self.selection.select_for_program(instance);
-        }
-        self.navigate(Navigation::Event(hit.entry));
-    }
-
-    /// Records proposals, and selects the new instance if the selection follows. Reports a panic of
-    /// a replica.
-    pub(super) fn record_proposals(&mut self, event: &ClusterEvent) {
-        let ClusterEvent::Step(step) = event else { return };
-        if let StepInput::Panic(sentence) = &step.input {
-            self.notify(format!("{} has failed: {sentence}", step.replica), Severity::Bad);
-        }
-        let StepInput::Propose(_) = step.input else { return };
-        for effect in &step.effects {
-            let Some(Event::Proposed { instance, commands, .. }) = effect.event() else {
-                continue;
-            };
-            if self.selection.follow || self.selection.instance.is_none() {
-                self.selection.instance = Some(*instance);
-            }
-            let answered = commands.iter().filter(|command| !is_of_load(&command.request));
-            // The events of a request come before its result, so this one is of the oldest request.
-            let oldest = self.requests.pending.keys().next();
-            if oldest.is_some_and(|request| *request < self.requests.demo_end) {
-                self.requests.of_demo.extend(answered.map(|command| command.request.clone()));
-                continue;
-            }
-            self.requests.recent_proposals.extend(answered.take(RECENT_PROPOSALS_MAX).cloned());
-            while self.requests.recent_proposals.len() > RECENT_PROPOSALS_MAX {
-                self.requests.recent_proposals.pop_front();
-            }
-        }
-    }
-
-    /// Lists all commands of the script language and of the screen, or explains one.
-    fn help(&mut self, name: Option<&str>) {
-        let keys = &self.settings.keys;
-        let output = match name {
-            None => session::help(None).map(|mut lines| {
-                lines.extend([
-                    String::new(),
-                    "The monitor also has these commands. Keys execute most of them:".to_owned(),
-                ]);
-                lines.extend(prompt_command::help(keys));
-                lines
-            }),
-            Some(name) => match prompt_command::explain(name, keys) {
-                Some(mut lines) => {
-                    lines.splice(0..0, ScriptCommand::explain(name).unwrap_or_default());
-                    Ok(lines)
-                }
-                None => session::help(Some(name)),
-            },
-        };
-        let title = name.map_or_else(|| "help".to_owned(), |name| format!("help {name}"));
-        self.show_result(title, output);
-    }
-
-    fn on_command_result(&mut self, request: u64, output: ScriptResult) {
-        let command = self.requests.pending.remove(&request);
-        if self.continue_until(request, &output) {
-            return;
-        }
-        // A read-only monitor can propose at no replica.
-        if let Err(error) = &output
-            && self.settings.cluster != ShownCluster::ReadOnly
-        {
-            let receiver = self.requests.receiver.filter(|(number, _)| *number == request);
-            let receiver = receiver.map(|(_, at)| at).filter(|at| at.index() < self.replicas());
-            self.requests.outage = Some(Outage::of_command(error, receiver, &self.view));
-        }
-        self.show_result(command.unwrap_or_default(), output);
-    }
-
-    /// Returns the proposal of an answer from the displayed log.
-    fn find_request(&self, answer: &ProposalResult) -> Option<String> {
-        let mut entries = self.view.log.iter().rev().take(SEARCHED_ENTRIES);
-        entries.find_map(|entry| match &entry.step.input {
-            StepInput::Propose(commands) => {
-                let mut commands = commands.iter();
-                commands.find(|it| it.request == answer.request).map(ToString::to_string)
-            }
-            _ => None,
-        })
-    }
-
-    /// Shows an answer of the live cluster, or of a branch if it `is_simulated`.
-    pub(super) fn on_answer(&mut self, answer: &ProposalResult, is_simulated: bool) {
-        if !is_simulated && self.requests.of_demo.remove(&answer.request) {
-            return;
-        }
-        let mut proposals = self.requests.recent_proposals.iter().rev();
-        let proposal = proposals.find(|command| command.request == answer.request);
-        let proposal = proposal.map(Command::to_string);
-        // In a branch, a request can have the identifier of another one in the live cluster.
-        let in_replay = self.timeline.replay.as_ref().and_then(|_| self.find_request(answer));
-        let name = in_replay.or(proposal).unwrap_or_else(|| answer.request.to_string());
-        // A lesson has no live cluster that the user could mistake for the source.
-        let source = if is_simulated && !self.settings.has_lessons { " (simulated)" } else { "" };
-        match &answer.result {
-            Ok(outcome @ Outcome::Unknown) => {
-                let reason = "an earlier attempt may have taken effect";
-                self.notify(format!("{name} = {outcome}: {reason}{source}"), Severity::Bad);
-            }
-            Ok(outcome) => self.notify(format!("{name} = {outcome}{source}"), Severity::Good),
-            Err(error) => {
-                let error = format!("{name} failed: {error}{source}");
-                self.requests.outage = Some(Outage::of_answer(&error, &self.view));
-                self.notify(error, Severity::Bad);
-            }
-        }
-    }
-}
-
-/// Returns the replica at which a command proposes, if it proposes at one.
-fn receiver(command: &ScriptCommand, target: ReplicaId) -> Option<ReplicaId> {
-    let named = match command {
-        ScriptCommand::Batch { parts } => parts.iter().find_map(|part| match part {
-            BatchWord::At(at) => Some(at.0),
-            BatchWord::Operation(_) => None,
-        }),
-        command => command.proposal()?.1,
-    };
-    Some(named.unwrap_or(target))
-}
-
-/// How many of the latest log entries are searched for the proposal of an answer.
-const SEARCHED_ENTRIES: usize = 2_000;
-
-/// How many proposals are stored until their answers arrive.
-const RECENT_PROPOSALS_MAX: usize = 512;

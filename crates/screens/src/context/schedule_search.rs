@@ -1,15 +1,9 @@
-//! Searches for a schedule from the displayed position.
+//! The state of a search for a schedule.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::AtomicBool;
 
-use crate::context::{Context, Severity};
-use crate::effect::UiEffect;
-use crate::timeline_command::TimelineCommand;
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::observe::count::counted;
 use epaxos_core::timeline::goal::Goal;
-use epaxos_core::timeline::search::{ScheduleSearch, SearchOutcome};
 use epaxos_core::timeline::tree::BranchId;
 
 /// A search that runs outside the screen.
@@ -18,9 +12,9 @@ pub struct ActiveSearch {
     /// The goal.
     pub goal: Goal,
     /// The position at which the search starts.
-    from: (BranchId, u64),
+    pub(super) from: (BranchId, u64),
     /// Whether this was the live cluster.
-    live: bool,
+    pub(super) live: bool,
     /// Whether the search is cancelled. The search thread reads this.
     pub cancelled: Arc<AtomicBool>,
 }
@@ -29,144 +23,5 @@ impl ActiveSearch {
     /// Whether the search starts in a branch.
     pub(super) fn starts_in(&self, branch: BranchId) -> bool {
         self.from.0 == branch
-    }
-}
-
-impl Context {
-    /// Starts the search for a schedule that reaches a goal.
-    pub(super) fn find(&mut self, goal: Goal) -> Result<(), String> {
-        self.timeline.run_tree.check_reproducible()?;
-        let replicas = self.view.config.replicas();
-        if let Some(id) = goal.replicas().find(|id| id.index() >= replicas) {
-            return Err(self.unknown_replica(id));
-        }
-        if let Some(search) = &self.jobs.search {
-            return Err(format!("a search for {} is still running; cancel stops it", search.goal));
-        }
-        let from = self.timeline.position();
-        let (branch, at) = from;
-        if let (None, Some(ended)) = (&self.timeline.replay, self.timeline.run_tree.main().ended) {
-            return Err(format!("a search cannot start here: {ended}"));
-        }
-        if let Some(at) = self.already_met_at(&goal) {
-            self.notify(already_met_message(&goal, at, self.view.log.len()), Severity::Plain);
-            return Ok(());
-        }
-        if self.seek_first(branch, at, &TimelineCommand::Find(goal.clone())) {
-            return Ok(());
-        }
-        let as_text = as_text(&goal);
-        self.notify(format!("searching for {goal}{as_text}"), Severity::Plain);
-        let live = self.timeline.replay.is_none();
-        self.jobs.search = Some(ActiveSearch { goal, from, live, cancelled: Arc::default() });
-        self.feedback.effects.push(UiEffect::Find);
-        Ok(())
-    }
-
-    /// Returns the entry that reached the goal, if the displayed run has already reached it.
-    pub(super) fn already_met_at(&self, goal: &Goal) -> Option<u64> {
-        let violation = self.checks.violations().first();
-        let violation = violation.map(|violation| violation.at.saturating_sub(1));
-        match (goal.violation, violation) {
-            (true, None) => None,
-            (true, violation) if goal.is_violation() => violation,
-            _ => goal.already(&self.view),
-        }
-    }
-
-    /// Creates the search, to run it outside the screen.
-    pub fn prepare_search(&mut self) -> Result<(ScheduleSearch, Arc<AtomicBool>), String> {
-        let search = self.jobs.search.clone().ok_or("no search is running")?;
-        let (branch, at) = search.from;
-        let from = self.timeline.run_tree.at(branch, at).map_err(|error| error.to_string())?;
-        Ok((ScheduleSearch::new(&from, search.goal), search.cancelled))
-    }
-
-    /// Cancels the search, or the run of `until`.
-    pub(super) fn cancel(&mut self) -> Result<(), String> {
-        let Some(search) = self.jobs.search.take() else {
-            if self.jobs.until.is_none() {
-                return Err("no search is running".to_owned());
-            }
-            self.end_until();
-            self.notify("until is cancelled", Severity::Plain);
-            return Ok(());
-        };
-        search.cancelled.store(true, Ordering::Relaxed);
-        self.notify(format!("cancelled the search for {}", search.goal), Severity::Plain);
-        Ok(())
-    }
-
-    /// Processes the result of a search, unless the search was cancelled. `is_user_busy` says whether a
-    /// switch to another branch would disturb the user: while typing, or while a window is open.
-    pub fn finish_search(
-        &mut self,
-        cancelled: &Arc<AtomicBool>,
-        outcome: Result<SearchOutcome, String>,
-        is_user_busy: bool,
-    ) {
-        let is_this = |search: &ActiveSearch| Arc::ptr_eq(&search.cancelled, cancelled);
-        if !self.jobs.search.as_ref().is_some_and(is_this) {
-            return;
-        }
-        match outcome {
-            Ok(outcome) => self.show_search_result(outcome, is_user_busy),
-            Err(sentence) => {
-                self.jobs.search = None;
-                self.notify(sentence, Severity::Bad);
-            }
-        }
-    }
-
-    /// Creates a branch with the result, and shows it unless that would disturb the user.
-    fn show_search_result(&mut self, outcome: SearchOutcome, is_user_busy: bool) {
-        let Some(search) = self.jobs.search.take() else { return };
-        let is_live = self.timeline.replay.is_none();
-        let moved = self.timeline.position() != search.from || is_live != search.live;
-        let disturbs = is_user_busy || moved;
-        let ActiveSearch { goal, from: (from, at), .. } = search;
-        let SearchOutcome::Run { steps, shortest, wrong } = outcome else {
-            return self.notify(format!("no schedule found for {goal}"), Severity::Bad);
-        };
-        let conditions = match self.timeline.run_tree.at(from, at) {
-            Ok(cluster) => cluster.view().conditions.clone(),
-            Err(error) => return self.notify(error.to_string(), Severity::Bad),
-        };
-        let count = steps.len();
-        let run_tree = &mut self.timeline.run_tree;
-        let branch = match run_tree.branch(from, at, &conditions, None) {
-            Ok(branch) => branch,
-            Err(sentence) => return self.notify(sentence, Severity::Bad),
-        };
-        for step in steps {
-            run_tree.add_step(branch, step);
-        }
-        let name = run_tree.get(branch).map(|it| it.name.clone()).unwrap_or_default();
-        if !disturbs && let Err(sentence) = self.go_to(branch, u64::MAX) {
-            return self.notify(sentence, Severity::Bad);
-        }
-        let steps = counted(count, "step");
-        let how = shortest.map_or_else(String::new, |among| format!(", and {among}"));
-        let opens =
-            if disturbs { format!("switch {name} shows it") } else { format!("this is {name}") };
-        let violation = wrong.map(|violation| format!("; {violation}")).unwrap_or_default();
-        self.notify(format!("{goal}: found in {steps}{how}; {opens}{violation}"), Severity::Good);
-    }
-}
-
-/// Returns the message for a goal that the run has already reached.
-pub(super) fn already_met_message(goal: &Goal, at: u64, len: u64) -> String {
-    // Only a goal about events can be reached again. An instance never returns to an earlier phase.
-    let advice = goal.is_breakpoint();
-    let advice = advice.then(|| format!("; to search from here, add since=#{len}"));
-    format!("{goal}: already true at #{at}{}", advice.unwrap_or_default())
-}
-
-/// Explains which words of the goal are searched as text, because they have no other meaning.
-fn as_text(goal: &Goal) -> String {
-    let words: Vec<String> = goal.words.iter().map(|word| format!("\"{word}\"")).collect();
-    match words.as_slice() {
-        [] => String::new(),
-        words => format!(", with {} in the lines of the trace", words.join(" and ")),
     }
 }

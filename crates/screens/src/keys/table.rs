@@ -3,8 +3,9 @@
 use crossterm::event::KeyCode;
 
 use crate::command::{Movement, UiCommand};
-use crate::keys::{KeyContext, KeyPress};
-use crate::screens::layout::Screen;
+use crate::ids::Screen;
+use crate::keys::context::KeyContext;
+use crate::keys::press::KeyPress;
 
 /// A row of the table. See [`Binding`](crate::keys::Binding) for the fields.
 #[expect(missing_docs, reason = "the fields are those of a binding")]

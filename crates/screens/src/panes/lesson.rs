@@ -2,6 +2,7 @@
 //! lesson is a branch like any other, so all screens show it. Changes to it start another branch.
 
 pub mod active;
+mod list;
 mod page;
 
 use ratatui::Frame;
@@ -15,11 +16,10 @@ use crate::keys::table::{ENTER, LEFT, RIGHT, TableRow, bind, char};
 use crate::list::ListState;
 use crate::pane::{Handled, Pane, Placement};
 use crate::panes::lesson::active::ActiveLesson;
+use crate::panes::lesson::list::{CONTEXT, LessonEntry, Lessons};
 use epaxos_core::lesson::side_pane::SidePane;
 use epaxos_core::lesson::{Lesson, LessonError, LessonQuestion};
 use epaxos_core::observe::cluster_event::ClusterConfig;
-
-const CONTEXT: KeyContext = KeyContext::Pane("lesson");
 
 /// The keys of the pane.
 pub const KEYS: &[TableRow] = &[
@@ -52,40 +52,6 @@ pub struct LessonPane {
     lessons: Option<Lessons>,
     /// Whether the pane has the focus.
     focused: bool,
-}
-
-/// The list of lessons and the active one.
-#[derive(Clone, Debug)]
-struct Lessons {
-    /// All lessons.
-    entries: Vec<LessonEntry>,
-    /// The selected lesson.
-    place: ListState,
-    /// Whether the pane shows the list.
-    listing: bool,
-    /// The active lesson.
-    active: Option<ActiveLesson>,
-    /// The scroll position of the list or of the lesson's text.
-    scroll: ListState,
-}
-
-/// A lesson in the list.
-#[derive(Clone, Debug)]
-struct LessonEntry {
-    /// Its name.
-    name: String,
-    /// Its content.
-    lesson: Lesson,
-    /// How many questions the user answered correctly at the first attempt. None before the end of
-    /// the lesson.
-    score: Option<usize>,
-}
-
-impl Lessons {
-    /// Returns the active lesson. None while the pane shows the list.
-    fn shown(&self) -> Option<&ActiveLesson> {
-        self.active.as_ref().filter(|_| !self.listing)
-    }
 }
 
 impl LessonPane {

@@ -3,175 +3,17 @@
 
 pub(super) mod lesson;
 mod overview;
+mod request;
 
 use ratatui::layout::{Position, Rect};
 
 use crate::area::{SizeClass, split, take_bottom, take_top};
 use crate::pane::{Placement, ShownElsewhere};
 use crate::screens::layout::lesson::{LessonNeeds, lesson_panes};
-use epaxos_core::observe::former_names::Named;
+use crate::screens::layout::request::{Panes, WIDE};
 
-/// The screens.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Screen {
-    /// The cluster, its logs, the dependencies, the messages and the trace.
-    #[default]
-    Overview,
-    /// The space-time diagram: all events, and the messages between the replicas.
-    SpaceTime,
-    /// The dependency graph and the execution order.
-    Graph,
-    /// Counters and charts.
-    Metrics,
-    /// The stores of the replicas, side by side.
-    Store,
-    /// The log of this program.
-    Log,
-    /// The links and the replicas, with commands to cause and remove faults.
-    Faults,
-    /// The safety properties, and whether the run violates them.
-    Checks,
-    /// A lesson, or the list of lessons. Only `epaxos-tui learn` has this screen.
-    Lesson,
-}
-
-impl Screen {
-    /// All screens except [`Screen::Lesson`], in the order of their tabs.
-    pub const ALL: [Screen; 8] = [
-        Self::Overview,
-        Self::SpaceTime,
-        Self::Graph,
-        Self::Metrics,
-        Self::Store,
-        Self::Log,
-        Self::Faults,
-        Self::Checks,
-    ];
-
-    /// The screen's name.
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Overview => "Overview",
-            Self::SpaceTime => "Space-time",
-            Self::Graph => "Graph",
-            Self::Metrics => "Metrics",
-            Self::Store => "Store",
-            Self::Log => "Log",
-            Self::Faults => "Faults",
-            Self::Checks => "Checks",
-            Self::Lesson => "Lesson",
-        }
-    }
-
-    /// Returns the screen with this name. Ignores case.
-    pub fn parse(name: &str) -> Option<Self> {
-        let name = Named::Screen.present(name);
-        Self::ALL.into_iter().find(|screen| screen.name().eq_ignore_ascii_case(name))
-    }
-}
-
-/// A part of the screen that can have the focus.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub enum PaneId {
-    /// The replicas.
-    Replicas,
-    /// The grid of instances.
-    Instances,
-    /// The held messages and the timers.
-    #[default]
-    Messages,
-    /// The trace.
-    Trace,
-    /// The selected instance.
-    Detail,
-    /// The space-time diagram, with a row for each event and a lane for each replica.
-    SpaceTime,
-    /// The selected event.
-    Event,
-    /// The dependencies between the instances around the selected one.
-    Graph,
-    /// The executed instances in execution order, and the waiting ones.
-    Execution,
-    /// The answer to a question.
-    Why,
-    /// The metrics as charts.
-    Charts,
-    /// The metrics as numbers.
-    Metrics,
-    /// The sites of a topology, with their latencies and distances.
-    Sites,
-    /// The selected instance at all sites, to the scale of time.
-    TimeScale,
-    /// The stores of the replicas.
-    Store,
-    /// The clients with their requests.
-    Clients,
-    /// The log.
-    Log,
-    /// The links and the replicas with their faults.
-    Faults,
-    /// The safety properties and their results.
-    Checks,
-    /// A lesson, or the list of lessons.
-    Lesson,
-    /// The picture of the replicas and their links.
-    Cluster,
-    /// The logs of the replicas, side by side.
-    Logs,
-    /// The counters of messages.
-    Counters,
-}
-
-impl PaneId {
-    /// All panes.
-    pub const ALL: [PaneId; 23] = [
-        Self::Replicas,
-        Self::Instances,
-        Self::Messages,
-        Self::Trace,
-        Self::Detail,
-        Self::SpaceTime,
-        Self::Event,
-        Self::Graph,
-        Self::Execution,
-        Self::Why,
-        Self::Metrics,
-        Self::Charts,
-        Self::Sites,
-        Self::TimeScale,
-        Self::Store,
-        Self::Clients,
-        Self::Log,
-        Self::Faults,
-        Self::Checks,
-        Self::Lesson,
-        Self::Cluster,
-        Self::Logs,
-        Self::Counters,
-    ];
-}
-
-/// The input of a layout.
-#[derive(Clone, Copy, Debug, Default)]
-#[expect(clippy::struct_excessive_bools, reason = "the facts are independent")]
-pub struct LayoutRequest {
-    /// The screen.
-    pub screen: Screen,
-    /// The pane of the screen that has the focus.
-    pub focus: PaneId,
-    /// Whether this pane fills the screen.
-    pub zoomed: bool,
-    /// The number of replicas.
-    pub replicas: u16,
-    /// Whether presentation mode is on, which needs more lines for messages.
-    pub presenting: bool,
-    /// Whether the cluster has a topology.
-    pub has_sites: bool,
-    /// Whether messages wait for the user.
-    pub is_holding: bool,
-    /// Whether the screen shows the past or a branch.
-    pub is_replay: bool,
-}
+pub use crate::ids::{PaneId, Screen};
+pub use crate::screens::layout::request::LayoutRequest;
 
 /// The areas of the screen. A part that is not visible has an empty area.
 #[derive(Clone, Debug)]
@@ -267,9 +109,6 @@ impl Layout {
     }
 }
 
-/// All panes of a screen in the order of the focus, and the visible ones with their areas.
-type Panes = (&'static [PaneId], Vec<(PaneId, Rect)>);
-
 fn space_time_panes(area: Rect, size: SizeClass, request: LayoutRequest) -> Panes {
     const ALL: &[PaneId] = &[PaneId::SpaceTime, PaneId::Event, PaneId::Why, PaneId::TimeScale];
     let order = if request.has_sites { ALL } else { &ALL[..3] };
@@ -345,9 +184,6 @@ fn store_panes(area: Rect, size: SizeClass, request: LayoutRequest) -> Panes {
 
 /// The minimum size of the terminal, in columns and rows.
 pub const MIN_SIZE: (u16, u16) = (MIN_WIDTH, MIN_HEIGHT);
-
-/// The number of columns from which screens have further panes at their side.
-const WIDE: u16 = 160;
 
 const MIN_WIDTH: u16 = 60;
 

@@ -320,7 +320,6 @@ fn a_frame_of_a_long_run_allocates_as_much_as_one_of_a_short_run() {
             }
         })
     });
-    eprintln!("XX {short:?} {long:?}");
     assert!(long.count_total < short.count_total * 5 / 4, "{long:?} against {short:?}");
     assert!(long.bytes_total < short.bytes_total * 5 / 4, "{long:?} against {short:?}");
 }

@@ -13,7 +13,7 @@ use crate::draw::{draw_lines, framed, row_of, text};
 use crate::glyphs;
 use crate::pane::Placement;
 use crate::panes::lesson::active::ActiveLesson;
-use crate::panes::lesson::{CONTEXT, LessonEntry, Lessons};
+use crate::panes::lesson::list::{CONTEXT, LessonEntry, Lessons};
 use epaxos_core::lesson::{LessonQuestion, LessonStep};
 use epaxos_core::observe::count::counted;
 

@@ -5,7 +5,8 @@ use std::sync::LazyLock;
 use ratatui::layout::Rect;
 
 use crate::area::{SizeClass, split, take_bottom, take_top};
-use crate::screens::layout::{LayoutRequest, PaneId, Panes};
+use crate::ids::PaneId;
+use crate::screens::layout::request::{LayoutRequest, Panes};
 use epaxos_core::lesson::side_pane::SidePane;
 
 /// What the displayed step of a lesson asks of the layout.

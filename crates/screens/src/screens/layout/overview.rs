@@ -4,7 +4,8 @@
 use ratatui::layout::Rect;
 
 use crate::area::{SizeClass, split, take_bottom, take_top};
-use crate::screens::layout::{LayoutRequest, PaneId, Panes, WIDE};
+use crate::ids::PaneId;
+use crate::screens::layout::request::{LayoutRequest, Panes, WIDE};
 
 /// The panes in the order of the focus. The last two are tables, which appear only with the focus.
 const ORDER: &[PaneId] = &[

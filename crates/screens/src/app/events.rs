@@ -1,0 +1,107 @@
+//! Gives each event to the part of the monitor that it concerns.
+
+use ratatui::layout::Rect;
+
+use crate::app::{App, Mode, keys, mouse};
+use crate::context::Severity;
+use crate::effect::UiEffect;
+use crate::overlay::Overlay;
+use crate::prompt::pasted_lines;
+use crate::prompt_command;
+use crate::screen_event::ScreenEvent;
+use epaxos_core::observe::count::counted;
+
+impl App {
+    /// Processes an event, and returns the actions to perform outside the screen.
+    pub fn update(&mut self, event: ScreenEvent) -> Vec<UiEffect> {
+        let before = self.context.feedback.revision;
+        match event {
+            ScreenEvent::Tick(now) => {
+                let ticked = self.context.tick(now);
+                let changed = self.screens.changes_with(ticked, &self.context);
+                self.context.feedback.revision += u64::from(changed);
+            }
+            event => {
+                self.process(event);
+                self.context.feedback.revision += 1;
+            }
+        }
+        if self.context.feedback.revision != before {
+            self.settle();
+        }
+        self.context.request_preview();
+        std::mem::take(&mut self.context.feedback.effects)
+    }
+
+    fn process(&mut self, event: ScreenEvent) {
+        if event.is_input() {
+            self.context.end_demo();
+        }
+        match event {
+            ScreenEvent::Key(key) => keys::on_key(self, key),
+            ScreenEvent::Mouse(mouse) => {
+                keys::interrupt(self);
+                mouse::on_mouse(self, mouse);
+            }
+            ScreenEvent::Paste(text) => {
+                keys::interrupt(self);
+                self.on_paste(&text);
+            }
+            ScreenEvent::Frame => keys::release_due(self),
+            ScreenEvent::Resize(width, height) => {
+                self.context.area = Rect::new(0, 0, width, height);
+            }
+            ScreenEvent::Reports(reports) => self.context.on_reports(reports),
+            ScreenEvent::Execute(command) => self.execute(command),
+            ScreenEvent::ContinueJob => self.context.continue_job(),
+            ScreenEvent::Tick(_) => {}
+        }
+    }
+
+    /// Inserts a single line into the text field. Executes several lines as commands; if one is
+    /// invalid, shows that one and executes none.
+    fn on_paste(&mut self, text: &str) {
+        let lines = pasted_lines(text);
+        match (lines.as_slice(), &mut self.overlay, self.mode) {
+            ([line, ..], Some(Overlay::Palette(palette)), _) => palette.insert(line),
+            ([], ..) | (_, Some(_), _) => {}
+            ([line, ..], None, Mode::Filter(list)) => {
+                self.change_filter(list, |filter| filter.insert(line));
+            }
+            ([line], None, mode) => {
+                if mode == Mode::Normal {
+                    self.prompt.select();
+                }
+                self.mode = Mode::Prompt;
+                self.prompt.insert(line);
+            }
+            (lines, None, _) => self.paste_commands(lines),
+        }
+    }
+
+    fn paste_commands(&mut self, lines: &[String]) {
+        let mut commands = Vec::new();
+        for (index, line) in lines.iter().enumerate() {
+            match prompt_command::parse(line) {
+                Ok(command) => commands.extend(command),
+                Err(sentence) => {
+                    self.mode = Mode::Prompt;
+                    self.prompt.begin(line);
+                    let (number, count) = (index + 1, lines.len());
+                    let place = format!("pasted line {number} of {count}; no line was executed");
+                    return self.prompt.reject(format!("{sentence} ({place})"));
+                }
+            }
+        }
+        for line in lines {
+            self.prompt.remember(line);
+        }
+        self.context.notify(counted(commands.len(), "pasted command"), Severity::Plain);
+        for command in commands {
+            if let Err(sentence) = self.execute_line(command) {
+                self.context.notify(sentence, Severity::Bad);
+            }
+            self.settle();
+        }
+    }
+}

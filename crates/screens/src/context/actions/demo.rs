@@ -1,0 +1,132 @@
+//! The demo: a slow load, and now and then a conflict, a crash and a recovery, each with a sentence. It
+//! sends the commands that a person could type, and ends with the first key.
+
+use std::time::Duration;
+
+use crate::context::demo::{Demo, DemoScene};
+use crate::context::{Context, Severity};
+use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_protocol::id::{InstanceId, ReplicaId};
+
+impl Context {
+    /// Starts the demo with the next tick.
+    pub fn start_demo(&mut self) {
+        self.demo = Some(Demo::default());
+    }
+
+    /// Ends the demo, if it runs, and leaves a healthy and idle cluster.
+    pub(crate) fn end_demo(&mut self) {
+        let Some(demo) = self.demo.take() else { return };
+        self.play_lines(&["load off", "delay 0ms"]);
+        if let Some((DemoScene::Crash(_) | DemoScene::Recovery, _)) = demo.scene {
+            self.play_lines(&[format!("restart {}", self.victim(&demo))]);
+        }
+        self.selection.follow_again();
+        self.notify("the demo has ended; the cluster is yours", Severity::Plain);
+    }
+
+    /// Begins the next scene if the present one is over.
+    pub(super) fn advance_demo(&mut self, now: Duration) {
+        let Some(mut demo) = self.demo.take() else { return };
+        let next = match demo.scene {
+            None => Some(DemoScene::Load),
+            Some((scene, since)) => self.scene_after(scene, now.saturating_sub(since), &demo),
+        };
+        if let Some(scene) = next {
+            demo.round += usize::from(scene == DemoScene::Load && demo.scene.is_some());
+            demo.scene = Some((scene, now));
+            demo.sentence = self.begin_scene(scene, &demo);
+            self.feedback.revision += 1;
+        }
+        self.demo = Some(demo);
+    }
+
+    fn scene_after(&self, scene: DemoScene, elapsed: Duration, demo: &Demo) -> Option<DemoScene> {
+        let is_decided = |id| self.view.best_known(id).is_some_and(|it| it.phase.is_committed());
+        let victim = self.victim(demo);
+        Some(match (scene, elapsed.as_secs()) {
+            (DemoScene::Load, 5..) => DemoScene::Conflict,
+            (DemoScene::Conflict, 3..) => DemoScene::Order,
+            (DemoScene::Order, 4..) => DemoScene::Proposal,
+            // The tick comes before the replies, unless the machine has stalled.
+            (DemoScene::Proposal, _) => {
+                let last = self.view.replica(victim).instances.row(victim).next_back();
+                let last = last.map(|(slot, _)| InstanceId::new(victim, slot));
+                DemoScene::Crash(last.filter(|id| !is_decided(*id)))
+            }
+            (DemoScene::Crash(Some(id)), 3..) if is_decided(id) => DemoScene::Recovery,
+            // If no other replica has learned of the instance, none recovers it.
+            (DemoScene::Crash(None) | DemoScene::Recovery, 4..) | (DemoScene::Crash(_), 20..) => {
+                DemoScene::Restart
+            }
+            (DemoScene::Restart, 4..) => DemoScene::Load,
+            _ => return None,
+        })
+    }
+
+    /// Sends the commands of a scene, and returns its sentence.
+    fn begin_scene(&mut self, scene: DemoScene, demo: &Demo) -> String {
+        let (victim, last) = (self.victim(demo), ReplicaId::from_index(self.replicas() - 1));
+        match scene {
+            DemoScene::Load => {
+                if demo.round == 0 {
+                    self.play_lines(&[DELAY, LOAD, "put v 1 @R1"]);
+                }
+                "Every replica leads commands. Without a conflict, one round trip commits them: the \
+                 fast path."
+                    .to_owned()
+            }
+            DemoScene::Conflict => {
+                self.play_lines(&[format!("put z 1 @{last}"), "put z 2 @R0".to_owned()]);
+                format!(
+                    "R0 and {last} write z at once. A reply that names the other write costs a second \
+                     round trip: the slow path."
+                )
+            }
+            DemoScene::Order => {
+                let mut row = self.view.replica(last).instances.row(last).rev();
+                let own = row.find(|(_, it)| it.payload.operations().any(|it| it.key() == "z"));
+                if let Some(id) = own.map(|(slot, _)| InstanceId::new(last, slot)) {
+                    self.selection.select_for_program(id);
+                }
+                "Dependencies, the arrows of the graph, give the two writes the same order in every log.".to_owned()
+            }
+            DemoScene::Proposal => {
+                self.play_lines(&[format!("put w 1 @{victim}")]);
+                format!("{victim} proposes a write.")
+            }
+            DemoScene::Crash(open) => {
+                self.play_lines(&[format!("crash {victim}")]);
+                open.inspect(|id| self.selection.select_for_program(*id));
+                let when = open.map(|id| format!(" before it commits {id}")).unwrap_or_default();
+                format!("{victim} crashes{when}. The others continue: there is no leader to elect.")
+            }
+            DemoScene::Recovery => format!(
+                "Another replica has asked a majority what it knows, and decided the instance of \
+                 {victim}: a recovery."
+            ),
+            DemoScene::Restart => {
+                self.play_lines(&[format!("restart {victim}")]);
+                format!("{victim} restarts with its log, and takes part again.")
+            }
+        }
+    }
+
+    /// Returns the replica that crashes in this round.
+    fn victim(&self, demo: &Demo) -> ReplicaId {
+        ReplicaId::from_index((demo.round + 2) % self.replicas())
+    }
+
+    fn play_lines(&mut self, lines: &[impl AsRef<str>]) {
+        for line in lines {
+            let command = ScriptCommand::parse(line.as_ref()).ok().flatten();
+            self.submit(command.expect("the demo has only valid commands"));
+        }
+        self.requests.demo_end = self.requests.next;
+    }
+}
+
+/// Slows messages down for the eye. A round trip must outlast a tick.
+const DELAY: &str = "delay 400ms";
+
+const LOAD: &str = "load 1/s conflict=20";

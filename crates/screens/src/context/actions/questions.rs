@@ -1,0 +1,105 @@
+//! Questions about the selection, and their answers: the selected question and the selected clause.
+
+use crate::command::Movement;
+use crate::context::questions::{QuestionSelection, SelectedSubject};
+use crate::context::{Context, Navigation, Severity};
+use epaxos_core::explain::answer::Answer;
+use epaxos_core::explain::explain;
+use epaxos_core::explain::question::{About, Question};
+
+impl Context {
+    fn question_subject(&self) -> SelectedSubject {
+        let flight = self.selection.flight(&self.view);
+        let entry = self.selection.entry(&self.view);
+        let message = entry.and_then(|entry| entry.step.input.message());
+        SelectedSubject {
+            instance: self.selection.instance,
+            observer: self.selection.observer,
+            message: flight.map(|flight| flight.envelope.id).or(message.map(|own| own.id)),
+            entry: entry.map(|entry| entry.id),
+        }
+    }
+
+    /// Resets the questions if another item is selected.
+    pub fn sync_questions(&mut self) {
+        let subject = Some(self.question_subject());
+        if self.questions.subject != subject {
+            self.questions = QuestionSelection { subject, ..QuestionSelection::default() };
+        }
+        let count = self.suggested_questions().len();
+        self.questions.question = self.questions.question.min(count.saturating_sub(1));
+    }
+
+    /// Returns the available questions: the typed one first, then the suggested ones.
+    pub fn suggested_questions(&self) -> Vec<Question> {
+        let subject = self.question_subject();
+        let message = subject.message.map(About::Message);
+        let entry = subject.entry.map(About::Entry);
+        let about = |about| Question { about, observer: None };
+        // For a delivered message, the question about the delivery comes first. For one in flight,
+        // only the question about the message exists.
+        let first = [entry, message].into_iter().flatten().map(about);
+        let lagging = Question::of_a_lagging_replica(&self.view);
+        let instance = subject.instance.into_iter();
+        let instance = instance.flat_map(|id| Question::all(&self.view, id, subject.observer));
+        let mut questions: Vec<Question> = Vec::new();
+        for question in self.questions.typed.into_iter().chain(first).chain(lagging).chain(instance)
+        {
+            if !questions.contains(&question) {
+                questions.push(question);
+            }
+        }
+        questions
+    }
+
+    /// Returns the index of the selected question, the number of questions, and the answer.
+    pub fn answer(&self) -> Option<(usize, usize, Answer)> {
+        let questions = self.suggested_questions();
+        let question = questions.get(self.questions.question)?;
+        Some((self.questions.question, questions.len(), explain(&self.view, question)))
+    }
+
+    /// Shows the answer to a typed question.
+    pub fn ask(&mut self, question: Question) {
+        self.sync_questions();
+        self.questions.typed = Some(question);
+        self.questions.question = 0;
+        self.questions.clause = 0;
+        self.navigate(Navigation::Answer);
+    }
+
+    /// Moves to another clause, or to another question.
+    pub fn move_in_answer(&mut self, to: Movement) {
+        let Some((question, questions, answer)) = self.answer() else { return };
+        let last = answer.clauses.len().saturating_sub(1);
+        match to {
+            Movement::Left | Movement::Right => {
+                let by = to.by(1);
+                self.questions.question =
+                    question.saturating_add_signed(by).min(questions.saturating_sub(1));
+                self.questions.clause = 0;
+            }
+            _ => {
+                let clause = self.questions.clause.min(last);
+                self.questions.clause = clause.saturating_add_signed(to.by(last.max(1))).min(last);
+            }
+        }
+    }
+
+    /// Goes to the evidence for the selected clause.
+    pub fn follow_link(&mut self) {
+        let Some((.., answer)) = self.answer() else { return };
+        let last = answer.clauses.len().saturating_sub(1);
+        let clause = answer.clauses.get(self.questions.clause.min(last));
+        match clause.and_then(|clause| clause.link) {
+            Some(link) => self.navigate(Navigation::Link(link)),
+            None => self.notify("this clause has no link", Severity::Plain),
+        }
+    }
+
+    /// Returns the question and its answer as text.
+    pub fn answer_text(&self) -> Option<String> {
+        let (.., answer) = self.answer()?;
+        Some(format!("{} {}", answer.question, answer.paragraph()))
+    }
+}

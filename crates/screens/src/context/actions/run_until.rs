@@ -1,0 +1,202 @@
+//! The command `until`: runs the live cluster or a branch until it reaches a goal.
+
+use crate::context::actions::schedule_search::already_met_message;
+use crate::context::checks::Checks;
+use crate::context::jobs::BranchAdvance;
+use crate::context::run_until::RunUntil;
+use crate::context::{Context, Severity};
+use crate::effect::UiEffect;
+use epaxos_core::control::request::ScriptResult;
+use epaxos_core::observe::network::HeldBy;
+use epaxos_core::observe::view::View;
+use epaxos_core::script::grammar::{ParseError, ScriptCommand};
+use epaxos_core::script::session::ScriptRequest;
+use epaxos_core::script::words::StepCount;
+use epaxos_core::timeline::goal::Goal;
+
+impl Context {
+    /// Executes `until`.
+    pub(super) fn execute_until(&mut self, words: &str) -> Result<(), String> {
+        let goal = Goal::parse(words)?;
+        if let Some(id) = goal.replicas().find(|id| id.index() >= self.view.config.replicas()) {
+            return Err(self.unknown_replica(id));
+        }
+        if let Some(at) = self.already_met_at(&goal) {
+            self.notify(already_met_message(&goal, at, self.view.log.len()), Severity::Plain);
+            return Ok(());
+        }
+        if self.timeline.replay.is_some() {
+            self.continue_advance(BranchAdvance {
+                title: format!("until {goal}"),
+                output: Vec::new(),
+                message_before: self.feedback.message.clone(),
+                goal: Some(goal),
+                delayed: true,
+                deadline: None,
+            });
+            return Ok(());
+        }
+        self.start_until(goal, words)
+    }
+
+    /// Runs the live cluster. Sets a breakpoint if one can express the goal; otherwise the screen
+    /// checks each new entry.
+    fn start_until(&mut self, goal: Goal, words: &str) -> Result<(), String> {
+        self.end_until();
+        let sentence = |error: ParseError| error.to_string();
+        let (mut unbreak, mut breakpoint) = (None, None);
+        if goal.is_breakpoint() {
+            breakpoint = ScriptCommand::parse(&format!("break {words}")).map_err(sentence)?;
+            if let Some(ScriptCommand::Break { terms }) = &breakpoint {
+                let wanted = epaxos_core::script::words::BreakpointTerm::together(terms);
+                let own = !self.view.conditions.breakpoints.contains(&wanted);
+                unbreak = own.then(|| ScriptCommand::Unbreak { terms: terms.clone() });
+            }
+        }
+        if let Some(breakpoint) = breakpoint {
+            self.request(breakpoint);
+        }
+        self.notify(format!("running until {goal}"), Severity::Plain);
+        self.mark_step_start(&ScriptCommand::Step { count: StepCount::All });
+        let step = self.view.conditions.paused.then_some(self.requests.next);
+        if step.is_some() {
+            // A breakpoint stops the cluster at the exact entry. Without one, the screen checks
+            // after each step.
+            let count = if goal.is_breakpoint() { StepCount::All } else { StepCount::Some(1) };
+            self.request(ScriptCommand::Step { count });
+        }
+        self.jobs.until = Some(RunUntil {
+            goal,
+            unbreak,
+            last_hit: self.view.breakpoint_hit.clone(),
+            checked: self.view.log.len(),
+            violations: self.checks.violations().len(),
+            step,
+            idle_at: None,
+        });
+        Ok(())
+    }
+
+    /// Sends a request to the live cluster, also while a replay is shown.
+    pub(super) fn request(&mut self, command: ScriptCommand) {
+        let id = self.requests.next;
+        self.requests.next += 1;
+        self.requests.pending.insert(id, command.to_string());
+        // The oldest command has been processed by now, or will never be.
+        if self.requests.pending.len() > PENDING_MAX {
+            self.requests.pending.pop_first();
+        }
+        let default_replica = self.selection.target;
+        let request = ScriptRequest { id, default_replica, command };
+        self.feedback.effects.push(UiEffect::Request(request));
+    }
+
+    /// Ends the run, and removes its breakpoint.
+    pub(super) fn end_until(&mut self) {
+        let unbreak = self.jobs.until.take().and_then(|until| until.unbreak);
+        if let Some(unbreak) = unbreak {
+            self.request(unbreak);
+        }
+    }
+
+    /// Ends the run if this command, which is about to be sent, replaces it.
+    pub(super) fn supersede_until(&mut self, command: &ScriptCommand) {
+        match command {
+            ScriptCommand::Run => self.end_until(),
+            // The command itself removes the breakpoint.
+            ScriptCommand::Unbreak { .. } => {
+                self.jobs.until = None;
+            }
+            _ => {}
+        }
+    }
+
+    /// Returns the state of the live cluster, also while a replay is shown. None for a recording.
+    fn live(&self) -> Option<(&View, &Checks)> {
+        match &self.timeline.replay {
+            None => Some((&self.view, &self.checks)),
+            Some(replay) => replay.live(),
+        }
+    }
+
+    /// Checks the new log entries of the live cluster for the goal.
+    pub(super) fn check_until(&mut self) {
+        let Some(until) = self.jobs.until.clone() else { return };
+        let Some((view, checks)) = self.live() else { return };
+        if view.breakpoint_hit != until.last_hit {
+            return self.end_until();
+        }
+        let (len, violations) = (view.log.len(), checks.violations().len());
+        let paused = view.conditions.paused;
+        if len == until.checked || until.goal.is_breakpoint() {
+            return;
+        }
+        let met_at = if until.goal.is_violation() {
+            let new = checks.violations().get(until.violations);
+            new.map(|violation| violation.at.saturating_sub(1))
+        } else if until.goal.violation && violations <= until.violations {
+            None
+        } else {
+            until.goal.already(view).filter(|at| *at >= until.checked)
+        };
+        if let Some(now) = &mut self.jobs.until {
+            now.checked = len;
+        }
+        let Some(at) = met_at else { return };
+        self.end_until();
+        if !paused {
+            self.request(ScriptCommand::Pause);
+        }
+        // This message follows the answers in the same reports.
+        self.feedback.last = Some(format!("{} at #{at}", until.goal));
+    }
+
+    /// Processes the result of a step request of the run. Returns false if the request has another
+    /// origin or the run has ended.
+    pub(super) fn continue_until(&mut self, request: u64, output: &ScriptResult) -> bool {
+        let Some(until) = self.jobs.until.as_mut().filter(|until| until.step == Some(request))
+        else {
+            return false;
+        };
+        until.step = None;
+        let (goal, stepped) = (until.goal.clone(), !until.goal.is_breakpoint() && output.is_ok());
+        self.check_until();
+        if self.jobs.until.is_none() {
+            return false;
+        }
+        if stepped {
+            let step = self.requests.next;
+            self.request(ScriptCommand::Step { count: StepCount::Some(1) });
+            if let Some(until) = &mut self.jobs.until {
+                until.step = Some(step);
+            }
+        } else {
+            self.end_until();
+            let message = format!("{goal} was not reached, and no message is left to deliver");
+            self.notify(message, Severity::Bad);
+        }
+        true
+    }
+
+    /// Ends the run if the cluster is idle without reaching the goal: no message can move, no timer
+    /// or command is pending, and the last tick found the same.
+    pub(super) fn check_until_idle(&mut self) {
+        let Some(until) = &self.jobs.until else { return };
+        let Some((view, _)) = self.live() else { return };
+        let held_by_rule = |held: Option<HeldBy>| held == Some(HeldBy::Rule);
+        let can_move = view.in_flight.iter().any(|flight| !held_by_rule(flight.held))
+            || view.replicas.iter().any(|replica| replica.up && replica.timer.is_some());
+        let is_idle = !view.conditions.paused && !can_move && self.requests.pending.is_empty();
+        let idle_at = is_idle.then(|| view.log.len());
+        let goal = (idle_at.is_some() && until.idle_at == idle_at).then(|| until.goal.to_string());
+        if let Some(until) = &mut self.jobs.until {
+            until.idle_at = idle_at;
+        }
+        let Some(goal) = goal else { return };
+        self.end_until();
+        self.notify(format!("{goal} was not reached, and the cluster is idle"), Severity::Bad);
+    }
+}
+
+/// The largest number of pending commands.
+const PENDING_MAX: usize = 10_000;

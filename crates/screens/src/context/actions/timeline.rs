@@ -1,0 +1,432 @@
+//! Time travel and branches. The monitor replays the run in a simulated cluster and shows the
+//! replay. Meanwhile, the live cluster continues or stays paused. Commands act on the replay.
+
+use crate::context::checks::Checks;
+use crate::context::jobs::AfterSeek;
+use crate::context::selection::Selection;
+use crate::context::timeline::{LiveState, Replay};
+use crate::context::{Context, Navigation, Severity};
+use crate::effect::UiEffect;
+use crate::timeline_command::{Destination, TimelineCommand};
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::observe::cluster_event::ClusterEvent;
+use epaxos_core::observe::count::counted;
+use epaxos_core::observe::log::proposed_instance;
+use epaxos_core::observe::replay_step::ReplayInput;
+use epaxos_core::script::session::Session;
+use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_core::timeline::tree::{Branch, BranchId, RunTree};
+use epaxos_core::timeline::what_if::StepChange;
+
+impl Context {
+    /// Replaces the live cluster by a recorded run, and shows its end.
+    pub fn open_recording(&mut self, run_tree: RunTree) {
+        self.timeline.run_tree = run_tree;
+        if let Err(sentence) = self.jump(BranchId::MAIN, u64::MAX) {
+            self.notify(sentence, Severity::Bad);
+        }
+        if let Some(replay) = &mut self.timeline.replay {
+            replay.live = None;
+        }
+    }
+
+    /// Records an event of the live cluster, also while a replay is shown.
+    pub(super) fn record_event(&mut self, event: ClusterEvent) {
+        let run_tree = &mut self.timeline.run_tree;
+        run_tree.record_event(BranchId::MAIN, &event);
+        let (view, checks) = match &mut self.timeline.replay {
+            Some(replay) => match &mut replay.live {
+                Some(live) => (&mut live.view, &mut live.checks),
+                None => return,
+            },
+            None => (&mut self.view, &mut self.checks),
+        };
+        checks.event(&event);
+        view.apply(event);
+        run_tree.record_steps(BranchId::MAIN, &view.log);
+    }
+
+    /// Shows the position after the first `at` steps of a branch. The end of the run is the live
+    /// cluster.
+    pub(super) fn go_to(&mut self, branch: BranchId, at: u64) -> Result<(), String> {
+        let len = self.timeline.run_tree.get(branch).map_or(0, Branch::len);
+        let at = at.min(len);
+        if branch == BranchId::MAIN
+            && at == len
+            && self.timeline.is_live()
+            && self.can_replay_to_end()
+        {
+            self.show_live();
+            return Ok(());
+        }
+        let next =
+            self.timeline.replay.as_ref().is_some_and(|it| it.branch == branch && it.at + 1 == at);
+        if next {
+            self.replay_next_step()
+        } else if self.is_far(branch, at) {
+            self.start_seek(branch, at, AfterSeek::Show);
+            Ok(())
+        } else {
+            self.jump(branch, at)
+        }
+    }
+
+    /// Whether the recorded steps of the run lead to the state of the live cluster.
+    fn can_replay_to_end(&self) -> bool {
+        self.timeline.run_tree.main().ended.is_none()
+    }
+
+    fn jump(&mut self, branch: BranchId, at: u64) -> Result<(), String> {
+        let at = at.min(self.timeline.run_tree.get(branch).map_or(0, Branch::len));
+        let cluster = self.timeline.run_tree.at(branch, at);
+        let mut cluster = cluster.map_err(|error| error.to_string())?;
+        // The user knows these answers already.
+        cluster.take_answers();
+        cluster.record_events();
+        self.show_replay(branch, at, cluster);
+        Ok(())
+    }
+
+    /// Shows a simulated cluster at a position.
+    pub fn show_replay(&mut self, branch: BranchId, at: u64, cluster: SimulatedCluster) {
+        self.stop_job();
+        let mut checks = Checks::new(&cluster.view().config);
+        checks.restart(cluster.view());
+        let view = std::mem::replace(&mut self.view, cluster.view().clone());
+        let checks = std::mem::replace(&mut self.checks, checks);
+        let session = Session::default();
+        let live = match self.timeline.replay.take() {
+            Some(replay) => replay.live,
+            None => Some(LiveState {
+                last_hit: view.breakpoint_hit.clone(),
+                view,
+                checks,
+                selection: self.selection.clone(),
+            }),
+        };
+        self.timeline.replay = Some(Box::new(Replay { branch, at, cluster, session, live }));
+        self.after_switch();
+    }
+
+    /// Replays the next step of the displayed branch.
+    fn replay_next_step(&mut self) -> Result<(), String> {
+        let Some(replay) = &mut self.timeline.replay else { return Ok(()) };
+        let run_tree = &self.timeline.run_tree;
+        let result = run_tree.replay_step(replay.branch, replay.at, &mut replay.cluster);
+        result.map_err(|error| error.to_string())?;
+        replay.at += 1;
+        // Settings that the user changed after this step belong to the same position.
+        self.timeline.run_tree.apply_settings(replay.branch, replay.at, &mut replay.cluster);
+        replay.cluster.take_answers();
+        for event in replay.cluster.take_events() {
+            if let ClusterEvent::Step(step) = &event {
+                self.checks.step(step);
+            }
+            self.record_proposals(&event);
+            self.view.apply(event);
+        }
+        self.timeline.last_step_start = self.view.log.len().checked_sub(1);
+        Ok(())
+    }
+
+    /// Shows the live cluster.
+    pub(super) fn show_live(&mut self) {
+        self.stop_job();
+        let Some(replay) = self.timeline.replay.take() else { return };
+        match replay.live {
+            Some(live) => {
+                (self.view, self.checks) = (live.view, live.checks);
+                self.after_switch();
+                // The observer and the target are choices of the user, not positions.
+                let Selection { observer, target, .. } = self.selection;
+                self.selection = Selection { observer, target, ..live.selection };
+                self.timeline.last_step_start = None;
+                // The playback belongs to the replay and must not step the live cluster.
+                self.playback.on = false;
+                // The live cluster hit a breakpoint in the meantime.
+                if self.view.breakpoint_hit != live.last_hit {
+                    self.report_breakpoint();
+                }
+            }
+            None => self.timeline.replay = Some(replay),
+        }
+    }
+
+    /// Discards what belongs to the previous view. All that was derived from it updates itself.
+    fn after_switch(&mut self) {
+        self.timeline.switches += 1;
+        self.view.version = self.timeline.switches << VERSION_SHIFT;
+        self.requests.preview.forget_all();
+        self.timeline.stopped = None;
+        self.timeline.last_step_start = self.view.log.len().checked_sub(1);
+        let known = |id: &_| self.view.replicas.iter().any(|it| it.instances.get(*id).is_some());
+        if self.selection.follow || !self.selection.instance.as_ref().is_some_and(known) {
+            self.selection.instance =
+                self.view.log.iter().rev().find_map(|entry| proposed_instance(entry));
+            self.selection.follow = true;
+        }
+        self.feedback.revision += 1;
+    }
+
+    /// Goes to the next or the previous step.
+    pub(super) fn step_by(&mut self, forward: bool) {
+        let (branch, at) = self.timeline.position();
+        // The latest steps were not recorded, so the previous position is the end of the recorded
+        // ones.
+        if self.timeline.replay.is_none()
+            && let Some(ended) = self.timeline.run_tree.main().ended
+        {
+            self.go_to_and_report(branch, at);
+            let steps = counted(at, "step");
+            return self.notify(format!("the replay has only {steps}: {ended}"), Severity::Plain);
+        }
+        let result = match at.checked_sub(1) {
+            _ if forward => self.go_to(branch, at + 1),
+            Some(before) => self.go_to(branch, before),
+            None => Err("this is the start of the run".to_owned()),
+        };
+        self.report_position(result);
+    }
+
+    /// Goes to a position, and describes its last step.
+    pub fn go_to_and_report(&mut self, branch: BranchId, at: u64) {
+        let result = self.go_to(branch, at);
+        self.report_position(result);
+    }
+
+    /// Whether the displayed branch has a recorded step after this position.
+    pub fn has_next_step(&self) -> bool {
+        self.timeline.replay.is_some() && !self.timeline.is_at_end()
+    }
+
+    /// Goes to the next or the previous step that is not a delivery.
+    pub(super) fn go_to_action(&mut self, forward: bool) {
+        let (branch, at) = self.timeline.position();
+        let run_tree = &self.timeline.run_tree;
+        let is_action = |at: &u64| {
+            let step = run_tree.step(branch, at - 1);
+            step.is_some_and(|step| !matches!(step.input, ReplayInput::Deliver(_)))
+        };
+        let destination = if forward {
+            (at + 1..=self.timeline.branch().len()).find(is_action)
+        } else {
+            (1..at).rev().find(is_action).or((at > 0).then_some(0))
+        };
+        let result = match destination {
+            Some(destination) => self.go_to(branch, destination),
+            None if forward => self.go_to(branch, u64::MAX),
+            None => Err("this is the start of the run".to_owned()),
+        };
+        self.report_position(result);
+    }
+
+    /// Goes to the next or the previous fork.
+    pub(super) fn go_to_fork(&mut self, forward: bool) {
+        let (branch, at) = self.timeline.position();
+        let forks = self.timeline.run_tree.forks(branch);
+        let destination = if forward {
+            forks.into_iter().find(|fork| *fork > at)
+        } else {
+            forks.into_iter().rev().find(|fork| *fork < at)
+        };
+        let none = || "no fork in that direction".to_owned();
+        let result = destination.ok_or_else(none).and_then(|at| self.go_to(branch, at));
+        self.report_position(result);
+    }
+
+    /// Describes the displayed position, or shows the error.
+    pub fn report_position(&mut self, result: Result<(), String>) {
+        if let Err(sentence) = result {
+            return self.notify(sentence, Severity::Bad);
+        }
+        // A running job shows its own progress.
+        if self.has_job() {
+            return;
+        }
+        if self.timeline.replay.is_none() {
+            self.notify("this is the live cluster", Severity::Plain);
+            return;
+        }
+        let (_, at) = self.timeline.position();
+        let sentence = at.checked_sub(1).and_then(|last| self.view.log.get(last));
+        let sentence = sentence.map(|entry| epaxos_core::explain::sentence(&self.view, entry));
+        let sentence = sentence.unwrap_or_else(|| "before the first step".to_owned());
+        self.notify(sentence, Severity::Plain);
+        self.navigate(Navigation::LastStep);
+    }
+
+    /// Executes a command for time travel or branches, and returns the actions to perform outside
+    /// the screen.
+    pub(super) fn execute_timeline_command(
+        &mut self,
+        command: TimelineCommand,
+    ) -> Result<(), String> {
+        match command {
+            TimelineCommand::Find(goal) => self.find(goal),
+            TimelineCommand::Until(words) => self.execute_until(&words),
+            TimelineCommand::Token => {
+                self.feedback.message = None;
+                self.feedback.effects.push(UiEffect::CopyToken);
+                Ok(())
+            }
+            TimelineCommand::RunLive => {
+                let name = self.timeline.branch().name.clone();
+                self.notify(format!("repeating {name} on a new cluster"), Severity::Plain);
+                self.feedback.effects.push(UiEffect::RunLive);
+                Ok(())
+            }
+            command => self.execute_local_command(command),
+        }
+    }
+
+    fn execute_local_command(&mut self, command: TimelineCommand) -> Result<(), String> {
+        let (branch, at) = self.timeline.position();
+        match command {
+            TimelineCommand::GoTo(destination) => {
+                let (branch, at) = self.resolve_destination(&destination)?;
+                if destination == Destination::Now && self.timeline.is_live() {
+                    self.show_live();
+                    self.report_position(Ok(()));
+                    return Ok(());
+                }
+                let result = self.go_to(branch, at);
+                result.map(|()| self.report_position(Ok(())))
+            }
+            TimelineCommand::Branch(name) => self.begin_branch(name.as_deref()),
+            TimelineCommand::Branches => {
+                self.list_branches();
+                Ok(())
+            }
+            TimelineCommand::Switch(name) => {
+                let branch = self.timeline.run_tree.named(&name)?;
+                self.go_to(branch, u64::MAX)?;
+                self.report_position(Ok(()));
+                Ok(())
+            }
+            TimelineCommand::Delete(name) => {
+                let deleted = self.timeline.run_tree.named(&name)?;
+                if let Some(search) = &self.jobs.search
+                    && search.starts_in(deleted)
+                {
+                    return Err(format!(
+                        "a search for {} starts in this branch; cancel stops it",
+                        search.goal
+                    ));
+                }
+                if deleted == branch && deleted != BranchId::MAIN {
+                    let fork = self.timeline.branch().fork;
+                    let (from, at) = fork.unwrap_or((BranchId::MAIN, at));
+                    if self.seek_first(from, at, &TimelineCommand::Delete(name.clone())) {
+                        return Ok(());
+                    }
+                    self.go_to(from, at)?;
+                }
+                self.timeline.run_tree.delete(deleted)?;
+                self.timeline.bookmarks.retain(|_, (of, _)| *of != deleted);
+                self.notify(format!("deleted {name}"), Severity::Plain);
+                Ok(())
+            }
+            TimelineCommand::Rename(old, new) => {
+                let id = old.map_or(Ok(branch), |old| self.timeline.run_tree.named(&old))?;
+                self.timeline.run_tree.rename(id, &new)
+            }
+            TimelineCommand::WhatIf(entry, change, name) => {
+                self.what_if(entry, &change, name.as_deref())
+            }
+            TimelineCommand::Bookmark(name) => {
+                self.bookmark(name);
+                Ok(())
+            }
+            TimelineCommand::Compare(one, other) => self.compare(one.as_deref(), other.as_deref()),
+            TimelineCommand::Cancel => self.cancel(),
+            // The caller executes these.
+            TimelineCommand::RunLive
+            | TimelineCommand::Token
+            | TimelineCommand::Find(_)
+            | TimelineCommand::Until(_) => Ok(()),
+        }
+    }
+
+    fn resolve_destination(&self, destination: &Destination) -> Result<(BranchId, u64), String> {
+        let (branch, _) = self.timeline.position();
+        Ok(match destination {
+            Destination::Start => (branch, 0),
+            Destination::End => (branch, u64::MAX),
+            Destination::Now => (BranchId::MAIN, u64::MAX),
+            Destination::Step(step) if *step < self.timeline.branch().len() => (branch, step + 1),
+            Destination::Step(step) => {
+                let len = self.timeline.branch().len();
+                return Err(format!(
+                    "unknown step #{step}; the branch has {}",
+                    counted(len, "step")
+                ));
+            }
+            Destination::Bookmark(name) => {
+                let none =
+                    || format!("unknown bookmark \"{name}\"; the command bookmark creates one");
+                *self.timeline.bookmarks.get(name).ok_or_else(none)?
+            }
+        })
+    }
+
+    /// Starts a branch at the displayed position, and shows it.
+    pub(super) fn begin_branch(&mut self, name: Option<&str>) -> Result<(), String> {
+        let (from, at) = self.timeline.position();
+        let conditions = self.view.conditions.clone();
+        if self.timeline.replay.is_none()
+            && let Some(ended) = self.timeline.run_tree.get(from).and_then(|it| it.ended)
+        {
+            return Err(format!("a branch cannot start here: {ended}"));
+        }
+        if self.timeline.replay.is_none()
+            && self.seek_first(from, at, &TimelineCommand::Branch(name.map(str::to_owned)))
+        {
+            return Ok(());
+        }
+        let id = self.timeline.run_tree.branch(from, at, &conditions, name)?;
+        // A displayed replay is already at this position.
+        match self.timeline.replay.as_ref().map(|replay| replay.cluster.clone()) {
+            Some(mut cluster) => {
+                cluster.take_answers();
+                self.show_replay(id, at, cluster);
+            }
+            None => self.jump(id, at)?,
+        }
+        let name = self.timeline.branch().name.clone();
+        self.notify(format!("this is {name}, in the simulator"), Severity::Good);
+        Ok(())
+    }
+
+    pub(super) fn bookmark(&mut self, name: Option<String>) {
+        let count = self.timeline.bookmarks.len();
+        let taken = |name: &String| self.timeline.bookmarks.contains_key(name);
+        let free = || (1..=count + 1).map(|n| format!("m{n}")).find(|name| !taken(name));
+        let name = name.or_else(free).unwrap_or_default();
+        let place = self.timeline.position();
+        self.timeline.bookmarks.insert(name.clone(), place);
+        self.notify(format!("goto {name} returns to this position"), Severity::Good);
+    }
+
+    /// Changes a step in a new branch, and shows the result. Without a number, this is the selected
+    /// step or the last one.
+    fn what_if(
+        &mut self,
+        at: Option<u64>,
+        change: &StepChange,
+        name: Option<&str>,
+    ) -> Result<(), String> {
+        let (of, here) = self.timeline.position();
+        let default = || self.selection.focused.entry.or(here.checked_sub(1));
+        let at = at.or_else(default).ok_or("the run has no step to change")?;
+        let command = TimelineCommand::WhatIf(Some(at), change.clone(), name.map(str::to_owned));
+        if self.seek_first(of, at, &command) {
+            return Ok(());
+        }
+        let what_if = self.timeline.run_tree.start_what_if(of, at, change, name)?;
+        self.continue_what_if(Box::new(what_if))
+    }
+}
+
+/// The version numbers of different displayed positions are this many bits apart, so that they
+/// never coincide.
+const VERSION_SHIFT: u32 = 40;

@@ -1,0 +1,97 @@
+//! The settings of the monitor.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use crate::command::UiCommand;
+use crate::keys::{KeyBindings, KeyContext, KeyPress, Keyboard};
+use crate::theme::Theme;
+
+/// The settings of the monitor. They survive everything that the user does with the cluster.
+#[derive(Clone, Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "the settings are independent")]
+pub struct MonitorSettings {
+    /// The colour theme.
+    pub theme: Theme,
+    /// The key bindings.
+    pub keys: KeyBindings,
+    /// The layout of the user's keyboard.
+    pub keyboard: Keyboard,
+    /// Whether to draw with ASCII characters only.
+    pub ascii: bool,
+    /// Whether the monitor receives mouse events.
+    pub mouse: bool,
+    /// Whether processes on other hosts may connect to the replicas without a certificate.
+    pub insecure: bool,
+    /// Whether the replicas of this process store their state in a data folder.
+    pub has_data: bool,
+    /// The cluster on the screen.
+    pub cluster: ShownCluster,
+    /// Whether the monitor is in presentation mode.
+    pub presenting: bool,
+    /// Whether the monitor teaches lessons.
+    pub has_lessons: bool,
+    /// The progress in each lesson, by its title.
+    pub lessons: BTreeMap<String, LessonProgress>,
+    /// Whether the monitor saves its run when it ends.
+    pub saves_runs: bool,
+    /// Whether a person types, so that the monitor must tell keys from text that was meant for the
+    /// prompt. This needs the [`Context::clock`](crate::context::Context::clock).
+    pub guards_keys: bool,
+}
+
+/// How far the user has come in a lesson.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LessonProgress {
+    /// The current step, from 0.
+    pub page: usize,
+    /// The chosen answer for each step with an answered question.
+    pub answers: BTreeMap<usize, usize>,
+    /// The texts of these answers, which identify them if the order of the choices changes.
+    #[serde(default)]
+    pub answer_texts: BTreeMap<usize, String>,
+    /// The score when the user last completed the lesson.
+    pub score: Option<usize>,
+}
+
+/// Where the replicas on the screen run.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum ShownCluster {
+    /// In this process. They end with the monitor.
+    #[default]
+    Own,
+    /// In other processes. They continue without the monitor.
+    Attached,
+    /// In other processes, and this monitor cannot change anything.
+    ReadOnly,
+}
+
+impl MonitorSettings {
+    /// Creates the settings with a theme and key bindings.
+    pub fn new(theme: Theme, keys: KeyBindings) -> Self {
+        Self {
+            theme,
+            keys,
+            keyboard: Keyboard::default(),
+            ascii: false,
+            mouse: true,
+            insecure: false,
+            has_data: false,
+            cluster: ShownCluster::default(),
+            presenting: false,
+            has_lessons: false,
+            lessons: BTreeMap::new(),
+            saves_runs: false,
+            guards_keys: false,
+        }
+    }
+
+    /// Returns the command of a key in the first of `contexts` that binds it. On a keyboard with
+    /// another script, the position of the key counts, not the character.
+    pub fn command(&self, key: KeyPress, contexts: &[KeyContext]) -> Option<UiCommand> {
+        let english = || key.in_english(&self.keyboard);
+        let bound = self.keys.command(key, contexts);
+        bound.or_else(|| self.keys.command(english()?, contexts))
+    }
+}
