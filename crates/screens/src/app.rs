@@ -1,14 +1,10 @@
 //! The whole state of the monitor, and how events change it. This module is pure: it uses no terminal,
 //! clock or channel, and returns all actions outside the screen as [`UiEffect`]s.
 //!
-//! The [`Context`] holds what all panes share, and [`Screens`] holds the panes. What remains here is
-//! the order in which they receive a key or a click: the open window first, then the text field, the
-//! panes, and the shared state.
+//! The [`Context`] holds what all panes share, and [`Screens`] holds the panes. [`App::update`] gives
+//! a key or a click to the open window first, then to the text field, the panes, and the shared state.
 
-mod events;
 mod guard;
-mod keys;
-mod mouse;
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
@@ -59,8 +55,8 @@ pub struct App {
     /// The command line.
     pub prompt: Prompt,
     /// The item of the last click. A second click opens it.
-    clicked: Option<(PaneId, usize)>,
-    guard: Guard,
+    pub(crate) clicked: Option<(PaneId, usize)>,
+    pub(crate) guard: Guard,
 }
 
 impl App {
@@ -160,7 +156,7 @@ impl App {
     }
 
     /// Executes a command of a key, a click or the palette.
-    fn execute(&mut self, command: UiCommand) {
+    pub(crate) fn execute(&mut self, command: UiCommand) {
         let cx = &mut self.context;
         cx.feedback.asked_to_leave &= command == UiCommand::Quit;
         match (command, &mut self.overlay) {
@@ -340,7 +336,7 @@ impl App {
     /// Executes a typed command, or returns why it cannot. The prompt stays open, so that the next
     /// characters do not count as keys. It closes when the user leaves it, or if the command needs the
     /// keys itself.
-    fn execute_line(&mut self, line: PromptLine) -> Result<(), String> {
+    pub(crate) fn execute_line(&mut self, line: PromptLine) -> Result<(), String> {
         match line {
             PromptLine::Cluster(command) => self.context.execute_typed(command),
             PromptLine::Screen(ScreenCommand::Ui(command)) if self.can_execute(command) => {

@@ -2,12 +2,10 @@
 
 pub mod answer;
 pub mod dependencies;
-pub(crate) mod graph;
 pub mod instance;
 pub(crate) mod legend;
 pub mod phases;
 pub mod reason;
-pub mod text;
 
 use ratatui::Frame;
 use ratatui::layout::{Alignment, Rect};
@@ -17,6 +15,8 @@ use ratatui::widgets::{Block, Paragraph};
 use crate::area::inner;
 use crate::pane::Placement;
 use crate::theme::Theme;
+
+pub use crate::text;
 
 /// Draws the frame of a pane, with a title on the left and a remark on the right. Returns the area
 /// inside the frame.

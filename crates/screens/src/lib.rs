@@ -65,9 +65,12 @@ pub mod render;
 pub mod saving;
 pub mod screen_event;
 pub mod screens;
+pub mod text;
 pub mod theme;
 pub mod timeline_command;
 
+mod events;
+mod graph;
 mod ids;
 mod retired;
 mod typing;

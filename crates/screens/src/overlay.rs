@@ -11,12 +11,13 @@ use ratatui::widgets::{Block, Clear};
 use crate::area::{inner, take_top, window};
 use crate::command::{Movement, UiCommand};
 use crate::context::Context;
-use crate::draw::text::{cell, whole};
-use crate::draw::{answer, draw_lines, row_of, text};
+use crate::draw::{answer, draw_lines, row_of};
 use crate::glyphs;
 use crate::keys::KeyContext;
 use crate::overlay::output::CommandOutput;
 use crate::overlay::palette::{MARK, Palette};
+use crate::text;
+use crate::text::{cell, whole};
 
 /// A window over the panes.
 #[derive(Clone, Debug)]

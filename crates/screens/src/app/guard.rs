@@ -7,7 +7,7 @@ use crate::typing::Typing;
 
 /// Protects the cluster from text that is typed into the panes.
 #[derive(Default)]
-pub(super) struct Guard {
+pub(crate) struct Guard {
     pub typing: Typing,
     /// What the screen showed before the last letter, and whether one pane filled it.
     pub before: Option<(Viewpoint, bool)>,

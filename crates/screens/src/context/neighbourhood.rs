@@ -1,8 +1,8 @@
 //! How much of the dependency graph around the selected instance the monitor shows.
 
-use crate::draw::graph::paint::as_text;
-use crate::draw::graph::picture::{GraphPicture, PictureAnchor, PictureRequest};
-use crate::draw::graph::window::{ZOOM, ZOOM_MAX};
+use crate::graph::paint::as_text;
+use crate::graph::picture::{GraphPicture, PictureAnchor, PictureRequest};
+use crate::graph::window::{ZOOM, ZOOM_MAX};
 use epaxos_core::observe::view::View;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 

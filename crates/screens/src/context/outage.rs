@@ -1,7 +1,7 @@
 //! Keeps the message about a failed command true while replicas fail and return: it suggests a replica
 //! that is up, and goes when the cause is over.
 
-use crate::draw::text::listed;
+use crate::text::listed;
 use epaxos_core::observe::view::View;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::quorum::ReplicaSet;

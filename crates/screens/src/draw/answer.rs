@@ -5,8 +5,8 @@ use ratatui::text::{Line, Span};
 
 use crate::command::{Movement, UiCommand};
 use crate::context::Context;
-use crate::draw::text;
 use crate::keys::KeyContext;
+use crate::text;
 use epaxos_core::explain::answer::Answer;
 
 /// Returns the question and its answer in lines of at most `columns`. If they exceed `rows`, the

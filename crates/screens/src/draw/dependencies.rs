@@ -4,9 +4,9 @@ use ratatui::text::Line;
 
 use crate::context::Context;
 use crate::context::neighbourhood::observer;
-use crate::draw::graph::paint::as_text;
-use crate::draw::graph::picture::SIZE_MAX;
-use crate::draw::text;
+use crate::graph::paint::as_text;
+use crate::graph::picture::SIZE_MAX;
+use crate::text;
 use epaxos_core::observe::view::View;
 use epaxos_protocol::attributes::Dependencies;
 use epaxos_protocol::id::InstanceId;

@@ -5,7 +5,7 @@ use ratatui::style::Style;
 use ratatui::text::Span;
 
 use crate::context::Context;
-use crate::draw::text::{brief, number};
+use crate::text::{brief, number};
 use crate::theme::Theme;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::instance::Phase;

@@ -1,7 +1,7 @@
 //! The window with the output of a command.
 
-use crate::draw::text;
 use crate::list::ListState;
+use crate::text;
 
 /// The output of a command, and the scroll position.
 #[derive(Clone, Debug, PartialEq, Eq)]

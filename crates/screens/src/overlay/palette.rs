@@ -6,11 +6,11 @@ use crossterm::event::KeyEvent;
 
 use crate::command::{Movement, UiCommand};
 use crate::context::Context;
-use crate::draw::text;
 use crate::keys::KeyContext;
 use crate::list::ListState;
 use crate::prompt::Prompt;
 use crate::prompt_command::usages;
+use crate::text;
 use epaxos_core::script::grammar::ScriptCommand;
 
 /// The open palette.

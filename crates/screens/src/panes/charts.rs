@@ -15,10 +15,11 @@ use ratatui::widgets::{Axis, Bar, BarChart, Chart, Dataset, GraphType};
 use crate::area::take_top;
 use crate::command::UiCommand;
 use crate::context::{Context, ShownCluster};
-use crate::draw::{framed, text};
+use crate::draw::framed;
 use crate::keys::KeyContext;
 use crate::pane::{Pane, Placement};
 use crate::panes::charts::series::{Second, Series};
+use crate::text;
 use epaxos_protocol::instance::Path;
 
 /// The pane.

@@ -9,12 +9,13 @@ use ratatui::text::{Line, Span};
 
 use crate::command::UiCommand;
 use crate::context::{Context, Ticked};
-use crate::draw::text::{cell, number};
-use crate::draw::{COPIED_COLUMNS, draw_lines, framed, plain, text};
+use crate::draw::{COPIED_COLUMNS, draw_lines, framed, plain};
 use crate::glyphs;
 use crate::list::ListState;
 use crate::pane::{Handled, Pane, Placement};
 use crate::panes::metrics::rate::Rate;
+use crate::text;
+use crate::text::{cell, number};
 use crate::theme::Theme;
 use epaxos_core::observe::count::counted;
 use epaxos_core::observe::counters::Counters;

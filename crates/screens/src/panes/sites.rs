@@ -7,8 +7,9 @@ use ratatui::text::{Line, Span};
 
 use crate::area::take_bottom;
 use crate::context::Context;
-use crate::draw::{draw_lines, framed, plain, text};
+use crate::draw::{draw_lines, framed, plain};
 use crate::pane::{Pane, Placement};
+use crate::text;
 use epaxos_core::observe::count::counted;
 use epaxos_core::observe::network::NetworkConditions;
 use epaxos_core::observe::topology::{ClosedForm, Topology};

@@ -12,8 +12,9 @@ use ratatui::Frame;
 use ratatui::text::{Line, Span};
 
 use crate::context::{Context, ShownCluster};
-use crate::draw::{COPIED_COLUMNS, draw_lines, framed, plain, text};
+use crate::draw::{COPIED_COLUMNS, draw_lines, framed, plain};
 use crate::pane::{Pane, Placement};
+use crate::text;
 use epaxos_core::observe::links::LinkId;
 use epaxos_core::observe::log::Entry;
 use epaxos_protocol::event::Event;

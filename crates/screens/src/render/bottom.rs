@@ -12,9 +12,10 @@ use crate::area::inner;
 use crate::command::UiCommand;
 use crate::completion::KnownNames;
 use crate::context::{Context, Severity};
-use crate::draw::{draw_lines, reason, text};
+use crate::draw::{draw_lines, reason};
 use crate::keys::KeyContext;
 use crate::prompt::Prompt;
+use crate::text;
 use epaxos_core::control::pending_input::PendingInput;
 use epaxos_core::explain::sentence;
 

@@ -6,10 +6,10 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
 use crate::context::{Context, ShownCluster};
-use crate::draw::text;
-use crate::draw::text::listed;
 use crate::glyphs;
 use crate::screens::layout::Screen;
+use crate::text;
+use crate::text::listed;
 use epaxos_core::observe::count::counted;
 use epaxos_core::observe::counters::Counters;
 use epaxos_core::observe::filter::Filter;

@@ -6,8 +6,8 @@ use ratatui::text::{Line, Span};
 
 use crate::app::App;
 use crate::command::UiCommand;
-use crate::draw::text;
 use crate::keys::{Binding, KeyContext};
+use crate::text;
 
 /// A key, and one or two words about its command.
 struct Hint {

@@ -7,8 +7,8 @@ use ratatui::text::{Line, Span};
 
 use crate::context::Context;
 use crate::draw::phases::kind_style;
-use crate::draw::text;
 use crate::glyphs;
+use crate::text;
 use epaxos_core::observe::cluster_event::StepInput;
 use epaxos_core::observe::count::counted;
 use epaxos_core::observe::log::Entry;

@@ -1,4 +1,4 @@
-//! The picture of the dependency graph in its pane. `src/draw/graph/tests.rs` checks its edges.
+//! The picture of the dependency graph in its pane. `src/graph/tests.rs` checks its edges.
 
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_screens::screen_event::ScreenEvent;

@@ -2,7 +2,7 @@
 
 use crate::area;
 use crate::context::Context;
-use crate::draw::text;
+use crate::text;
 use crate::timeline_command::TimelineCommand;
 use epaxos_core::observe::count::counted;
 use epaxos_core::timeline::compare::{Comparison, ComparisonRow, compare};

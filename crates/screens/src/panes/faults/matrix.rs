@@ -5,8 +5,8 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
 use crate::context::Context;
-use crate::draw::text::{self, cell, left, whole};
 use crate::glyphs;
+use crate::text::{self, cell, left, whole};
 use crate::theme::Theme;
 use epaxos_core::observe::links::LinkId;
 use epaxos_protocol::id::ReplicaId;

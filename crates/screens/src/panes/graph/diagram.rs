@@ -9,16 +9,15 @@ use ratatui::text::{Line, Span};
 
 use crate::command::Movement;
 use crate::context::{Context, Severity};
-use crate::draw::graph::geometry::point;
-use crate::draw::graph::order::InstanceOrder;
-use crate::draw::graph::paint::{as_text, paint};
-use crate::draw::graph::picture::{
-    GraphPicture, Omissions, PictureAnchor, PictureRequest, PlacedNode,
-};
-use crate::draw::graph::relation::KnownInstance;
-use crate::draw::{draw_lines, framed, text};
+use crate::draw::{draw_lines, framed};
 use crate::glyphs;
+use crate::graph::geometry::point;
+use crate::graph::order::InstanceOrder;
+use crate::graph::paint::{as_text, paint};
+use crate::graph::picture::{GraphPicture, Omissions, PictureAnchor, PictureRequest, PlacedNode};
+use crate::graph::relation::KnownInstance;
 use crate::pane::Placement;
+use crate::text;
 use epaxos_core::observe::count::counted;
 use epaxos_core::observe::edges::{EdgeLimits, dependencies};
 use epaxos_protocol::attributes::Dependencies;

@@ -8,12 +8,13 @@ use ratatui::text::{Line, Span};
 
 use crate::command::UiCommand;
 use crate::context::Context;
-use crate::draw::text::cell;
-use crate::draw::{draw_lines, framed, row_of, text};
+use crate::draw::{draw_lines, framed, row_of};
 use crate::glyphs;
 use crate::pane::Placement;
 use crate::panes::lesson::active::ActiveLesson;
 use crate::panes::lesson::list::{CONTEXT, LessonEntry, Lessons};
+use crate::text;
+use crate::text::cell;
 use epaxos_core::lesson::{LessonQuestion, LessonStep};
 use epaxos_core::observe::count::counted;
 

@@ -3,8 +3,8 @@
 use ratatui::text::{Line, Span};
 
 use crate::context::Context;
-use crate::draw::text::{self, cell, whole};
 use crate::glyphs;
+use crate::text::{self, cell, whole};
 use epaxos_core::observe::view::InstanceView;
 use epaxos_protocol::command::{Operation, Payload};
 use epaxos_protocol::id::InstanceId;

@@ -4,7 +4,7 @@ use hdrhistogram::Histogram;
 use ratatui::text::{Line, Span};
 
 use crate::context::Context;
-use crate::draw::text::{self, cell, number};
+use crate::text::{self, cell, number};
 use crate::theme::Theme;
 use epaxos_core::observe::count::noun;
 use epaxos_core::observe::counters::Counters;

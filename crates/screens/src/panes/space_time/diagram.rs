@@ -6,12 +6,12 @@ use ratatui::style::Modifier;
 
 use crate::context::Context;
 use crate::draw::phases::kind_style;
-use crate::draw::text;
 use crate::glyphs;
 use crate::panes::space_time::arrow::{self, Fate, Look};
 use crate::panes::space_time::lanes::{End, Lanes, gutter};
 use crate::panes::space_time::rows::{DiagramItem, SpaceTime};
 use crate::panes::space_time::words;
+use crate::text;
 use epaxos_core::observe::in_flight::Flight;
 use epaxos_core::observe::network::HeldBy;
 use epaxos_protocol::id::ReplicaId;

@@ -6,13 +6,13 @@ use ratatui::style::{Modifier, Style};
 
 use crate::area::take_top;
 use crate::draw::phases::kind_style;
-use crate::draw::text;
 use crate::glyphs;
 use crate::panes::space_time::arrow::{self, Fate, Look};
 use crate::panes::space_time::diagram::Diagram;
 use crate::panes::space_time::lanes::{End, SPACING_LEAST, gutter};
 use crate::panes::space_time::rows::{EventRow, Zoom};
 use crate::panes::space_time::words;
+use crate::text;
 use epaxos_core::observe::causality::CausalOrder;
 use epaxos_core::observe::cluster_event::{Effect, StepInput};
 use epaxos_core::observe::count::counted;

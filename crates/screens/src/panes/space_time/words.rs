@@ -1,6 +1,6 @@
 //! The labels along the arrows, and the notes on the outcome of events.
 
-use crate::draw::text;
+use crate::text;
 use epaxos_core::explain::proposal;
 use epaxos_core::observe::log::Entry;
 use epaxos_core::observe::view::View;

@@ -4,8 +4,8 @@ use std::f64::consts::TAU;
 
 use strum::EnumCount;
 
-use crate::draw::graph::geometry::{LabelArea, Point, signed};
-use crate::draw::graph::label::LabelForm;
+use crate::graph::geometry::{LabelArea, Point, signed};
+use crate::graph::label::LabelForm;
 use epaxos_protocol::id::{InstanceId, REPLICAS_MAX, ReplicaId};
 
 /// What the layout knows about a node.

@@ -5,12 +5,12 @@ use std::ops::Range;
 
 use strum::EnumCount;
 
-use crate::draw::graph::geometry::{Point, signed};
-use crate::draw::graph::label::LabelForm::{self, Command, Key, Name, Whole};
-use crate::draw::graph::label::labels;
-use crate::draw::graph::layout::{self, Arrangement, NodeOutline, NodeSpacing};
-use crate::draw::graph::order::{COMMANDS_MAX, InstanceOrder};
-use crate::draw::text;
+use crate::graph::geometry::{Point, signed};
+use crate::graph::label::LabelForm::{self, Command, Key, Name, Whole};
+use crate::graph::label::labels;
+use crate::graph::layout::{self, Arrangement, NodeOutline, NodeSpacing};
+use crate::graph::order::{COMMANDS_MAX, InstanceOrder};
+use crate::text;
 
 /// The positions of the shown instances in their order, and the places of their labels.
 pub type Shown = (Vec<usize>, Arrangement);

@@ -1,9 +1,9 @@
 //! The lines of the edges. An edge takes the cheapest of a few curves between its labels. No line
 //! passes a label or an arrowhead.
 
-use crate::draw::graph::detour;
-use crate::draw::graph::geometry::{LabelArea, Point, curve, point, thinned};
-use crate::draw::graph::grid::{EdgeEnd, RoutingGrid};
+use crate::graph::detour;
+use crate::graph::geometry::{LabelArea, Point, curve, point, thinned};
+use crate::graph::grid::{EdgeEnd, RoutingGrid};
 
 /// The line of an edge.
 #[derive(Clone, Debug)]

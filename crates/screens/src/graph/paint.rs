@@ -6,10 +6,10 @@ use ratatui::buffer::{Buffer, Cell};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 
-use crate::draw::graph::geometry::{LabelArea, Point, point, signed, thinned};
-use crate::draw::graph::picture::{GraphPicture, PlacedNode, RoutedEdge};
-use crate::draw::graph::route::Arrowhead;
-use crate::draw::text;
+use crate::graph::geometry::{LabelArea, Point, point, signed, thinned};
+use crate::graph::picture::{GraphPicture, PlacedNode, RoutedEdge};
+use crate::graph::route::Arrowhead;
+use crate::text;
 use crate::theme::Theme;
 
 /// Paints a picture into an area of its size.

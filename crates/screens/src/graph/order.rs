@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
-use crate::draw::graph::relation::{KnownInstance, Successors};
+use crate::graph::relation::{KnownInstance, Successors};
 use epaxos_core::observe::view::{ReplicaView, View};
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 

@@ -2,7 +2,7 @@
 //!
 //! The unit of all costs is the length of one dot.
 
-use crate::draw::graph::geometry::{LabelArea, Point, point};
+use crate::graph::geometry::{LabelArea, Point, point};
 
 /// The cells of a picture.
 pub struct RoutingGrid {

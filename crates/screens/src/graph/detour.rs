@@ -3,8 +3,8 @@
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
-use crate::draw::graph::geometry::{Point, curve, point, straight};
-use crate::draw::graph::grid::{EdgeEnd, RoutingGrid};
+use crate::graph::geometry::{Point, curve, point, straight};
+use crate::graph::grid::{EdgeEnd, RoutingGrid};
 
 /// Returns the cells of the cheapest way from one of `starts` to one of `goals`, which must not
 /// touch each other (A*). Each examined cell takes one from the `budget`.

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use crate::draw::graph::geometry::{LabelArea, Point, point};
-use crate::draw::graph::order::InstanceOrder;
-use crate::draw::graph::relation::Successors;
-use crate::draw::graph::route::{EdgeNeed, EdgeRouter, Route};
-use crate::draw::graph::window::GraphWindow;
+use crate::graph::geometry::{LabelArea, Point, point};
+use crate::graph::order::InstanceOrder;
+use crate::graph::relation::Successors;
+use crate::graph::route::{EdgeNeed, EdgeRouter, Route};
+use crate::graph::window::GraphWindow;
 use epaxos_core::observe::view::View;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_protocol::instance::Phase;
@@ -26,7 +26,7 @@ pub struct PictureRequest {
     pub selected: Option<InstanceId>,
     /// Whether the picture shows the latest instances, beside the selected one.
     pub follows: bool,
-    /// How close the nodes are; see [`ZOOM`](crate::draw::graph::window::ZOOM).
+    /// How close the nodes are; see [`ZOOM`](crate::graph::window::ZOOM).
     pub zoom: usize,
     /// An instance whose component appears as a ring while a member is selected.
     pub ring: Option<InstanceId>,

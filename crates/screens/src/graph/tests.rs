@@ -6,10 +6,10 @@ use fastrand::Rng;
 use ratatui::buffer::{Buffer, Cell};
 use ratatui::layout::Rect;
 
-use crate::draw::graph::geometry::{LabelArea, Point, point, signed};
-use crate::draw::graph::paint::paint;
-use crate::draw::graph::picture::{GraphPicture, PictureAnchor, PictureRequest};
-use crate::draw::graph::window::{ZOOM, ZOOM_MAX};
+use crate::graph::geometry::{LabelArea, Point, point, signed};
+use crate::graph::paint::paint;
+use crate::graph::picture::{GraphPicture, PictureAnchor, PictureRequest};
+use crate::graph::window::{ZOOM, ZOOM_MAX};
 use crate::theme::Theme;
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::observe::edges::depends;

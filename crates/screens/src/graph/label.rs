@@ -2,9 +2,9 @@
 
 use strum::EnumCount;
 
-use crate::draw::graph::relation::KnownInstance;
-use crate::draw::text;
 use crate::glyphs;
+use crate::graph::relation::KnownInstance;
+use crate::text;
 use epaxos_protocol::command::Operation;
 use epaxos_protocol::instance::Phase;
 

@@ -1,8 +1,11 @@
 //! Gives each event to the part of the monitor that it concerns.
 
+mod keys;
+mod mouse;
+
 use ratatui::layout::Rect;
 
-use crate::app::{App, Mode, keys, mouse};
+use crate::app::{App, Mode};
 use crate::context::Severity;
 use crate::effect::UiEffect;
 use crate::overlay::Overlay;
