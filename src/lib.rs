@@ -1,23 +1,17 @@
 //! `epaxos-tui`: an Egalitarian Paxos cluster that you can watch, pause and step.
 //!
-//! The modules in reading order:
+//! This package connects `epaxos-protocol`, `epaxos-core` and `epaxos-screens` to the world. It also
+//! exports the modules of the first two. Its own modules, in reading order:
 //!
-//! * The protocol, without I/O or clocks: [`epaxos`] is a replica's state machine, [`kv`] is the
-//!   replicated key-value store.
-//! * The observer: [`observe`] builds the view of a cluster from its events.
-//! * Clusters: [`node`] runs a live cluster, and [`net`] is its gRPC transport. [`sim`] runs a
-//!   simulated cluster. [`security`] issues and checks certificates. [`storage`] stores the state of a replica in a file. [`config`] reads the
+//! * Live clusters: [`node`] runs them, and [`net`] is their gRPC transport. [`storage`] keeps the state
+//!   of a replica in files, [`security`] issues and checks certificates, and [`config`] reads the
 //!   addresses of the replicas.
-//! * Analysis: [`check`] verifies the properties of a run, [`explain`] answers "why" questions, and
-//!   [`export`] converts a run for other programs.
-//! * Control: [`control`] is the interface of any cluster, and [`script`] the command language for
-//!   it. [`timeline`] records and replays runs, and creates branches. [`lesson`] plays lessons.
-//!   [`grade`] tests other implementations of a replica with scenarios.
-//! * The program: [`tui`] is the monitor, [`tools`] are the commands without a screen,
-//!   [`bench`](mod@bench) measures clusters under load, [`files`] reads and writes files, and
-//!   [`cli`] is the command line.
+//! * [`tui`] runs the screens in a terminal.
+//! * [`grade`] tests other implementations of a replica, [`bench`](mod@bench) measures clusters under
+//!   load, and [`tools`] has the logic of the other subcommands.
+//! * [`files`] reads and writes the files that a user names, and [`cli`] is the command line.
 //!
-//! `docs/ARCHITECTURE.md` follows one command through these modules.
+//! `docs/ARCHITECTURE.md` follows one command through the packages.
 
 pub use epaxos_core::{
     check, control, epaxos, explain, export, kv, lesson, observe, script, sim, timeline,

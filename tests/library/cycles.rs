@@ -11,8 +11,7 @@ use crate::tidy::{code, packages, sources};
 /// Modules whose files may need each other, because they hold the methods of one type.
 const ONE_TYPE: &[(&str, &str)] = &[
     ("crates/protocol/src", "replica"), // `Replica`
-    ("crates/protocol/src", "host"),    // the host
-    ("src", "node::driver"),            // the loop that drives the host
+    ("src", "node::driver"),            // `Driver`
     ("src", "node::live"),              // `LiveCluster`
 ];
 

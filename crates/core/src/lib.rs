@@ -3,10 +3,10 @@
 //! Nothing in this package uses a clock, a thread, a file, a socket, or the order of a hash map, so
 //! the same inputs always produce the same outputs. The package `epaxos-tui` connects it to the
 //! world.
+//! The protocol is the package `epaxos-protocol`; [`epaxos`] and [`kv`] are other paths to it.
 //!
 //! The modules in reading order:
 //!
-//! * The protocol: [`epaxos`] is a replica's state machine, [`kv`] is the replicated key-value store.
 //! * The observer: [`observe`] builds the view of a cluster from its events.
 //! * The simulated cluster: [`sim`].
 //! * Analysis: [`check`] verifies the properties of a run, [`explain`] answers "why" questions, and

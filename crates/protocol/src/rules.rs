@@ -11,8 +11,8 @@
 //! *figure 3* in "Making Democracy Work: Fixing and Simplifying Egalitarian Paxos" (OPODIS 2025),
 //! which defines EPaxos*. `docs/protocol.md` gives the reasons for all rules.
 
-pub mod node;
 mod methods;
+pub mod node;
 pub mod recovery;
 
 use std::collections::{BTreeMap, BTreeSet};
