@@ -34,10 +34,10 @@ use in_memory::{InMemoryCluster, Stage};
 /// The maximum number of allocations per instance in each stage, at an unobserved replica of five:
 /// for a single command and for a batch of a hundred.
 const ALLOCATIONS: [(Stage, [f64; 2]); 4] = [
-    (Stage::Propose, [2.25, 4.12]),
-    (Stage::PreAccept, [0.16, 2.06]),
-    (Stage::Decide, [0.02, 1.05]),
-    (Stage::Commit, [0.02, 1.05]),
+    (Stage::Propose, [2.25, 6.18]),
+    (Stage::PreAccept, [0.16, 4.13]),
+    (Stage::Decide, [0.02, 3.11]),
+    (Stage::Commit, [0.02, 3.11]),
 ];
 
 /// The maximum number of messages and bytes per command. The bytes are those of the messages

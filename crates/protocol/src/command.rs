@@ -254,6 +254,14 @@ impl Payload {
         self.commands().iter().map(|command| &command.operation)
     }
 
+    /// Returns the keys of a batch, to prefetch them; none for a single command.
+    pub(crate) fn batch_keys(&self) -> Vec<&Key> {
+        if self.commands().len() < 2 {
+            return Vec::new();
+        }
+        self.operations().map(Operation::key).collect()
+    }
+
     /// Returns whether any two operations of the two payloads interfere.
     pub fn interferes_with(&self, other: &Payload) -> bool {
         self.operations().any(|mine| other.operations().any(|theirs| mine.interferes_with(theirs)))
@@ -319,8 +327,8 @@ pub trait StateMachine {
         outcomes.extend(operations.map(|operation| self.apply(operation)));
     }
 
-    /// Announces operations on these keys.
-    #[deprecated(note = "a replica announces nothing")]
+    /// Announces a batch of operations on these keys. This must change no result; see
+    /// [`KeyMap::prefetch`](crate::keys::KeyMap::prefetch).
     fn prefetch(&self, _keys: &[&Key]) {}
 
     /// Returns the complete state for a snapshot: all keys and their values, in key order.

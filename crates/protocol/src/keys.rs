@@ -120,6 +120,7 @@ impl Keys {
 
     /// Returns the keys that a payload accesses. Assigns an id to each new key.
     pub fn accesses(&mut self, payload: &Payload) -> KeyAccesses {
+        self.ids.prefetch(&payload.batch_keys(), |_| {});
         let mut access = |operation: &Operation| KeyAccess {
             key: self.id(operation.key()),
             write: operation.is_write(),

@@ -91,6 +91,10 @@ impl StateMachine for Store {
         }
     }
 
+    fn prefetch(&self, keys: &[&Key]) {
+        self.values.prefetch(keys, |value| _ = std::hint::black_box(value.len()));
+    }
+
     fn contents(&self) -> Vec<(Key, Value)> {
         self.iter().map(|(key, value)| (key.clone(), value.clone())).collect()
     }

@@ -7,7 +7,7 @@ use crate::message::Message;
 use crate::replica::Replica;
 
 /// Hints to load memory into the processor's cache.
-#[deprecated(note = "prefetching has no effect")]
+#[deprecated(note = "this hint has no effect")]
 pub mod prefetch {
     use std::sync::Arc;
 
@@ -25,16 +25,16 @@ pub mod prefetch {
 
 impl<M: StateMachine> Replica<M> {
     /// Announces steps with these messages.
-    #[deprecated(note = "prefetching has no effect")]
+    #[deprecated(note = "this hint has no effect")]
     pub fn prefetch<'a>(&self, _messages: impl Iterator<Item = &'a Message>) {}
 
     /// Announces new instances with these keys.
-    #[deprecated(note = "prefetching has no effect")]
+    #[deprecated(note = "this hint has no effect")]
     pub fn prefetch_conflicts(&self, _keys: &[&Key]) {}
 }
 
 impl ConflictIndex {
     /// Announces a lookup of a key.
-    #[deprecated(note = "prefetching has no effect")]
+    #[deprecated(note = "this hint has no effect")]
     pub fn prefetch(&self, _key: KeyId) {}
 }

@@ -48,12 +48,6 @@ impl<V> KeyMap<V> {
     pub fn at_mut(&mut self, found: FoundKey) -> &mut V {
         &mut self.entries.get_bucket_mut(found.0).expect("the position is valid").1
     }
-
-    /// Calls `load` with the values of these keys.
-    #[deprecated(note = "use `KeyMap::get`")]
-    pub fn prefetch(&self, keys: &[&Key], load: impl FnMut(&V)) {
-        keys.iter().filter_map(|key| self.get(*key)).for_each(load);
-    }
 }
 
 impl Keys {

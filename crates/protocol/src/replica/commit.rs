@@ -123,6 +123,7 @@ impl<M: StateMachine> Replica<M> {
             self.truncation.record_execution(id, LogSize::of(instance));
             let payload = instance.payload.clone().expect("a committed instance has a payload");
 
+            self.store.machine.prefetch(&payload.batch_keys());
             let apply = |command: &Command| {
                 let latency = self.store.requests.age(command, now);
                 let (outcome, repeated) =
