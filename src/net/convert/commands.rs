@@ -3,8 +3,6 @@
 //! The generated types allocate for each key and each value. This module writes the same bytes
 //! directly from the commands, and reads them directly if they have the usual form: known fields, each
 //! at most once and in order. It leaves all other bytes, and all errors, to the generated types.
-//!
-//! Gain: GAIN times the throughput of `bench --in-flight 5000` with generated types alone.
 
 use prost::bytes::Bytes;
 use prost::{DecodeError, Message as _, decode_length_delimiter};
