@@ -27,6 +27,10 @@ use serde::de::{Deserialize, Deserializer, Error, MapAccess, SeqAccess, Visitor}
 #[path = "../released/e2cf38e/exported_test.rs"]
 mod exported;
 
+#[path = "../released/e2cf38e/items.rs"]
+#[rustfmt::skip]
+mod items;
+
 fn folder() -> &'static Path {
     Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/released"))
 }
