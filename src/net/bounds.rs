@@ -402,6 +402,12 @@ struct ConnectionState {
     last_progress: AtomicU64,
 }
 
+impl<F: Future<Output = ()> + Send + 'static> hyper::rt::Executor<F> for ConnectionHandle {
+    fn execute(&self, call: F) {
+        self.0.turns.start(call);
+    }
+}
+
 /// Why the server closes a connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum CloseReason {
@@ -410,6 +416,12 @@ enum CloseReason {
 }
 
 impl ConnectionHandle {
+    /// Runs the task that reads this connection. It reads only a little in each turn, so that the calls
+    /// can take their frames in between.
+    pub async fn in_turns(self, task: std::pin::Pin<Box<impl Future<Output = ()>>>) {
+        self.0.turns.read(task).await;
+    }
+
     /// Returns the account for client requests.
     pub fn requests(&self) -> &Account {
         &self.0.clients.waiting

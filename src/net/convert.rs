@@ -13,11 +13,11 @@ use std::sync::Arc;
 
 use prost::bytes::Bytes;
 
-use crate::net::convert::commands::{decode_batch, encode_batch};
+use crate::net::convert::commands::{check_count, decode_batch, encode_batch};
 use crate::net::convert::stream_dictionary::{DictionaryDecoder, DictionaryEncoder};
 use crate::net::invalid_message::{present, within};
 use crate::net::limits::{
-    BATCH_BYTES_MAX, BATCH_MAX, IDENTITY_MAX, KEY_MAX, ROUND_LIMIT, SLOT_LIMIT, VALUE_MAX,
+    BATCH_BYTES_MAX, IDENTITY_MAX, KEY_MAX, ROUND_LIMIT, SLOT_LIMIT, VALUE_MAX,
 };
 use crate::net::wire;
 use epaxos_protocol::attributes::{Attributes, Dependencies};
@@ -212,12 +212,17 @@ impl MessageCodec {
             wire::payload::Kind::Noop(wire::Noop {}) => Ok(Payload::Noop),
             wire::payload::Kind::Earlier(_) => Err(InvalidMessage::Missing("payload")),
             wire::payload::Kind::Batch(bytes) => {
-                let commands = decode_batch(self, &bytes)?;
+                let commands = self.batch(&bytes)?;
                 check_count(commands.len())?;
                 check_bytes(commands.iter().map(|command| &command.operation))?;
                 Ok(Payload::Commands(commands.into()))
             }
         }
+    }
+
+    /// Decodes the message `Batch`, and validates each command.
+    pub(super) fn batch(self, bytes: &[u8]) -> Result<Vec<Command>, InvalidMessage> {
+        decode_batch(|client, number, operation| self.command(client, number, operation), bytes)
     }
 
     #[inline]
@@ -344,14 +349,6 @@ pub fn size(operation: &Operation) -> usize {
         Operation::Get(_) | Operation::Delete(_) => 0,
     };
     operation.key().len() + value
-}
-
-pub(super) fn check_count(commands: usize) -> Result<(), InvalidMessage> {
-    match commands {
-        0 => Err(InvalidMessage::EmptyBatch),
-        1..=BATCH_MAX => Ok(()),
-        _ => Err(InvalidMessage::BatchLength(commands)),
-    }
 }
 
 pub(super) fn check_bytes<'a>(

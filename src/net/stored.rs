@@ -8,7 +8,7 @@ use prost::Message;
 use prost::bytes::Bytes;
 
 use crate::net::convert::MessageCodec;
-use crate::net::convert::commands::{decode_batch, encode_batch};
+use crate::net::convert::commands::encode_batch;
 use crate::net::convert::snapshot::{key_value, key_writes};
 use crate::net::wire;
 use epaxos_protocol::command::{Command, Key, Value};
@@ -23,7 +23,7 @@ pub fn encode_commands(commands: &[Command]) -> Bytes {
 /// Decodes commands. Returns `None` if they are invalid.
 pub fn decode_commands(bytes: &[u8]) -> Option<Arc<[Command]>> {
     let codec = MessageCodec { me: ReplicaId(0), replicas: REPLICAS_MAX };
-    decode_batch(codec, bytes).ok().map(Arc::from)
+    codec.batch(bytes).ok().map(Arc::from)
 }
 
 /// Encodes a key and its value.

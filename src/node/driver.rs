@@ -188,7 +188,9 @@ impl Driver {
     fn on_incoming(&mut self, incoming: Incoming<ControlRequest>) -> Option<Charge> {
         match incoming {
             Incoming::Peer(envelopes, charge) => {
-                envelopes.into_iter().for_each(|envelope| self.node.receive(envelope));
+                for envelope in envelopes {
+                    self.node.receive(envelope);
+                }
                 return charge;
             }
             Incoming::Connected(peer) => _ = self.act(|it, now| it.node.connected(now, peer)),

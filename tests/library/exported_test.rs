@@ -1,9 +1,9 @@
 //! Replays a recorded run, and compares the instances and stores of all replicas at its end.
 
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::timeline::branch_format::known;
-use epaxos_core::timeline::reader::Recorded;
-use epaxos_core::timeline::tree::BranchId;
+use epaxos_tui::control::cluster::Cluster;
+use epaxos_tui::timeline::branch_format::known;
+use epaxos_tui::timeline::reader::Recorded;
+use epaxos_tui::timeline::tree::BranchId;
 
 #[test]
 fn the_replay_ends_in_the_recorded_state() {

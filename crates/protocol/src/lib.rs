@@ -31,7 +31,8 @@
 //! 5. Around a replica: [`host`], [`node`], [`journal`], [`step`], [`event`], [`time`].
 //! 6. Limits and copies of the state: [`retention`], [`thresholds`], [`round_trips`], [`snapshot`],
 //!    [`stored_writes`], [`image`], [`validity`].
-//! 7. Data structures and functions: [`keys`], [`space`], [`log_size`], [`fnv`], [`rng`].
+//! 7. Data structures and functions: [`keys`], [`space`], [`log_size`], [`fnv`], [`rng`]. `retired` has the
+//!    deprecated items.
 
 pub mod attributes;
 pub mod command;

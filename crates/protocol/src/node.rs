@@ -277,7 +277,7 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
                 }
                 Effect::Send(envelope) => actions.push_back(Action::Send(envelope)),
                 Effect::Reply(reply) => clients.answer(reply, |client, reply| {
-                    actions.push_back(Action::Answer(client, reply))
+                    actions.push_back(Action::Answer(client, reply));
                 }),
                 Effect::Event(_) => {}
             }
@@ -365,7 +365,9 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
 
     /// Sets why the other replicas reject this one. It then sends, receives and answers nothing.
     pub fn set_rejection(&mut self, why: Option<Arc<str>>) {
-        why.iter().for_each(|why| self.refuse_waiting(why));
+        if let Some(why) = &why {
+            self.refuse_waiting(why);
+        }
         self.rejection = why;
     }
 

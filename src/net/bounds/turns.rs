@@ -12,9 +12,6 @@ use std::sync::{Arc, Mutex, Weak};
 use std::task::{Context, Poll, Wake, Waker};
 
 use futures::task::AtomicWaker;
-use hyper::rt::Executor;
-
-use crate::net::bounds::ConnectionHandle;
 
 /// The turns of one connection.
 #[derive(Debug, Default)]
@@ -41,34 +38,28 @@ impl Turns {
     fn calls_wait(&self) -> bool {
         self.ready.load(Ordering::Acquire) == 0
     }
-}
 
-impl ConnectionHandle {
-    /// Runs the task that reads this connection. It reads only a little in each turn, so that the calls
-    /// can take their frames in between.
-    pub async fn in_turns(self, mut task: Pin<Box<impl Future<Output = ()>>>) {
-        let turns = &self.0.turns;
+    /// Runs the task that reads the connection.
+    pub async fn read(&self, mut task: Pin<Box<impl Future<Output = ()>>>) {
         poll_fn(|context| {
-            if turns.calls_wait() {
-                turns.read.store(0, Ordering::Relaxed);
+            if self.calls_wait() {
+                self.read.store(0, Ordering::Relaxed);
             }
             let polled = task.as_mut().poll(context);
-            if turns.is_over() {
-                turns.connection.register(context.waker());
-                if turns.calls_wait() {
-                    turns.connection.wake();
+            if self.is_over() {
+                self.connection.register(context.waker());
+                if self.calls_wait() {
+                    self.connection.wake();
                 }
             }
             polled
         })
         .await;
     }
-}
 
-/// Starts the task of a call on this connection.
-impl<F: Future<Output = ()> + Send + 'static> Executor<F> for ConnectionHandle {
-    fn execute(&self, call: F) {
-        let (turns, mut call) = (self.0.turns.clone(), Box::pin(call));
+    /// Starts the task of a call on this connection.
+    pub fn start(self: &Arc<Self>, call: impl Future<Output = ()> + Send + 'static) {
+        let (turns, mut call) = (self.clone(), Box::pin(call));
         let mark = Arc::new(Mutex::new(Some(ReadyMark::new(&turns))));
         tokio::spawn(async move {
             let task = poll_fn(|context| Poll::Ready(context.waker().clone())).await;
@@ -127,6 +118,7 @@ mod tests {
     use std::pin::pin;
 
     use futures::poll;
+    use hyper::rt::Executor;
     use tokio::sync::oneshot;
 
     use super::*;

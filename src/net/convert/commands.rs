@@ -7,7 +7,7 @@
 use prost::bytes::Bytes;
 use prost::{DecodeError, Message as _, decode_length_delimiter};
 
-use crate::net::convert::{InvalidMessage, MessageCodec, check_count};
+use crate::net::invalid_message::InvalidMessage;
 use crate::net::limited_list::LimitedList;
 use crate::net::limits::BATCH_MAX;
 use crate::net::wire;
@@ -24,9 +24,29 @@ pub fn encode_batch(commands: &[Command]) -> Bytes {
     bytes.into()
 }
 
-/// Decodes the message `Batch`, and validates each command.
-pub fn decode_batch(codec: MessageCodec, bytes: &[u8]) -> Result<Vec<Command>, InvalidMessage> {
-    read_batch(codec, bytes).map_or_else(|| decode_any_batch(codec, bytes), Ok)
+/// Makes a valid command from its client, its number and its operation.
+pub trait Validate:
+    Fn(Option<WireClient>, u64, Option<Operation>) -> Result<Command, InvalidMessage> + Copy
+{
+}
+
+impl<F> Validate for F where
+    F: Fn(Option<WireClient>, u64, Option<Operation>) -> Result<Command, InvalidMessage> + Copy
+{
+}
+
+/// Returns an error if a batch cannot have this number of commands.
+pub fn check_count(commands: usize) -> Result<(), InvalidMessage> {
+    match commands {
+        0 => Err(InvalidMessage::EmptyBatch),
+        1..=BATCH_MAX => Ok(()),
+        _ => Err(InvalidMessage::BatchLength(commands)),
+    }
+}
+
+/// Decodes the message `Batch`.
+pub fn decode_batch(validate: impl Validate, bytes: &[u8]) -> Result<Vec<Command>, InvalidMessage> {
+    read_batch(validate, bytes).map_or_else(|| decode_any_batch(validate, bytes), Ok)
 }
 
 /// The identity, the number and the operation of a request, not validated yet.
@@ -38,12 +58,12 @@ pub fn decode_request(bytes: &[u8]) -> Result<RequestParts, DecodeError> {
     read_request(bytes).map_or_else(|| decode_any_request(bytes), Ok)
 }
 
-fn decode_any_batch(codec: MessageCodec, bytes: &[u8]) -> Result<Vec<Command>, InvalidMessage> {
+fn decode_any_batch(validate: impl Validate, bytes: &[u8]) -> Result<Vec<Command>, InvalidMessage> {
     let LimitedList(commands) =
         LimitedList::decode(bytes).map_err(InvalidMessage::MalformedBatch)?;
     check_count(commands.len())?;
     let convert = |wire::Command { client, number, operation }| {
-        codec.command(client, number, operation.and_then(wire::Operation::read))
+        validate(client, number, operation.and_then(wire::Operation::read))
     };
     commands.into_iter().map(convert).collect()
 }
@@ -53,7 +73,7 @@ fn decode_any_request(bytes: &[u8]) -> Result<RequestParts, DecodeError> {
     Ok((identity, number, operation.and_then(wire::Operation::read)))
 }
 
-fn read_batch(codec: MessageCodec, bytes: &[u8]) -> Option<Vec<Command>> {
+fn read_batch(validate: impl Validate, bytes: &[u8]) -> Option<Vec<Command>> {
     let mut commands = Vec::with_capacity((bytes.len() / COMMAND_BYTES).min(BATCH_MAX));
     let mut batch = FieldReader(bytes);
     while commands.len() < BATCH_MAX
@@ -66,7 +86,7 @@ fn read_batch(codec: MessageCodec, bytes: &[u8]) -> Option<Vec<Command>> {
         let number = fields.number(NUMBER).unwrap_or(0);
         let operation = read_operation(fields.bytes(OPERATION)?)?;
         fields.end()?;
-        commands.push(codec.command(Some(client), number, Some(operation)).ok()?);
+        commands.push(validate(Some(client), number, Some(operation)).ok()?);
     }
     batch.end().map(|()| commands)
 }
@@ -140,8 +160,8 @@ fn write_command(Command { request, operation }: &Command, bytes: &mut Vec<u8>) 
         Operation::Delete(key) => (DELETE, key.as_bytes(), &[]),
     };
     let part_len = |part: &[u8]| if part.is_empty() { 0 } else { delimited_len(part.len()) };
-    let parts_len = part_len(key) + part_len(value);
-    let operation_len = delimited_len(parts_len);
+    let inner_len = part_len(key) + part_len(value);
+    let operation_len = delimited_len(inner_len);
     let client_len = match &request.client {
         Client::Named(name) => delimited_len(name.len()),
         Client::Anonymous(replica) => head_len(replica.0.into()),
@@ -157,7 +177,7 @@ fn write_command(Command { request, operation }: &Command, bytes: &mut Vec<u8>) 
         write_head(NUMBER << 3, request.number, bytes);
     }
     write_length(OPERATION, operation_len, bytes);
-    write_length(kind, parts_len, bytes);
+    write_length(kind, inner_len, bytes);
     for (field, part) in [(KEY, key), (VALUE, value)] {
         if !part.is_empty() {
             write_bytes(field, part, bytes);
@@ -233,10 +253,15 @@ mod tests {
     use proptest::sample::Index;
 
     use super::*;
+    use crate::net::convert::MessageCodec;
     use epaxos_protocol::command::RequestId;
     use epaxos_protocol::id::ReplicaId;
 
     const CODEC: MessageCodec = MessageCodec { me: ReplicaId(0), replicas: 9 };
+
+    fn codec() -> impl Validate {
+        |client, number, operation| CODEC.command(client, number, operation)
+    }
 
     fn command() -> impl Strategy<Value = Command> {
         let client = prop_oneof![
@@ -277,7 +302,7 @@ mod tests {
     fn a_batch_has_a_limited_number_of_commands() {
         let request = RequestId::anonymous(CODEC.me, 1);
         let one = encode_batch(&[Command { request, operation: Operation::get("k") }]);
-        let decode = |count| decode_batch(CODEC, &one.repeat(count)).map(|batch| batch.len());
+        let decode = |count| decode_batch(codec(), &one.repeat(count)).map(|batch| batch.len());
         assert_eq!(decode(BATCH_MAX), Ok(BATCH_MAX));
         assert_eq!(decode(BATCH_MAX + 1), Err(InvalidMessage::BatchLength(BATCH_MAX + 1)));
         let too_many = "failed to decode Protobuf message: the batch has more than 1024 commands";
@@ -294,9 +319,9 @@ mod tests {
             let batch = wire::Batch { commands: commands.iter().map(generated).collect() };
             prop_assert_eq!(&bytes, &batch.encode_to_vec());
             let is_valid = commands.iter().all(|command| !command.operation.key().is_empty());
-            prop_assert_eq!(read_batch(CODEC, &bytes), is_valid.then_some(commands));
+            prop_assert_eq!(read_batch(codec(), &bytes), is_valid.then_some(commands));
             for bytes in damaged(&bytes, bit).filter(|bytes| !bytes.is_empty()) {
-                prop_assert_eq!(decode_batch(CODEC, &bytes), decode_any_batch(CODEC, &bytes));
+                prop_assert_eq!(decode_batch(codec(), &bytes), decode_any_batch(codec(), &bytes));
             }
         }
 

@@ -21,7 +21,7 @@ impl Driver {
             }
             NodeReport::Skipped => subscribers.skip(),
             NodeReport::Held(envelope, why) => {
-                subscribers.report(&ClusterEvent::Held(envelope, why))
+                subscribers.report(&ClusterEvent::Held(envelope, why));
             }
             NodeReport::Lost(envelope) => self.link(envelope.to).lose(&envelope),
         }

@@ -94,8 +94,11 @@ impl Machine {
         let disk = host.options().journaled.then(|| Disk::new(host.options().clone()));
         let gate = NodeGate::new(NetworkConditions::default(), host.options().rules);
         let node = Node::new(host, gate, options);
-        let mut unwatched = is_unwatched.then(|| node.clone());
-        unwatched.iter_mut().for_each(|copy| copy.observe(false));
+        let unwatched = is_unwatched.then(|| {
+            let mut copy = node.clone();
+            copy.observe(false);
+            copy
+        });
         let (at_gate, open, answerable) = Default::default();
         Self { node, unwatched, disk, at_gate, open, answerable, known_keys: 0 }
     }

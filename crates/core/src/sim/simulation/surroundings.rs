@@ -6,6 +6,7 @@ use std::time::Duration;
 use crate::observe::links::Delay;
 use crate::observe::network::NetworkConditions;
 use crate::sim::pairs::Forgetting;
+use crate::sim::simulation::disks::Disk;
 use crate::sim::simulation::{Checked, Simulation};
 use epaxos_protocol::host::Host;
 use epaxos_protocol::id::ReplicaId;
@@ -29,7 +30,7 @@ impl Simulation<'_> {
             self.change_gate(at)?;
         }
         for id in ReplicaId::all(self.replica_count()) {
-            let waiting = self.machines[id.index()].disk.as_ref().map_or(0, |it| it.unstored());
+            let waiting = self.machines[id.index()].disk.as_ref().map_or(0, Disk::unstored);
             if waiting > 0 {
                 let is_prompt = self.after_faults || self.happens(self.habits.promptness);
                 self.store(id, if is_prompt { waiting } else { 0 })?;
