@@ -3,16 +3,22 @@
 
 use std::io::{Read, Write};
 use std::net::TcpStream;
+use std::pin::Pin;
+use std::task::{Context, Poll};
 use std::time::Duration;
 
 use epaxos_tui::net::bounds::Limits;
 use epaxos_tui::net::handshake::Hello;
 use futures::{FutureExt, StreamExt, stream};
+use http_body::{Body, Frame};
 use prost::Message as _;
+use prost::bytes::Bytes;
 use tokio::task::JoinSet;
+use tonic::codegen::http;
 use tonic::codegen::http::uri::PathAndQuery;
 use tonic::transport::Channel;
 use tonic::{Code, Request, Response, Status, Streaming};
+use tower::ServiceExt as _;
 
 use super::test_cluster::{Raw, TIMEOUT, TestCluster, call, peak, resident};
 use super::{DISPATCH, METHODS};
@@ -167,6 +173,21 @@ async fn unread_answers_use_little_memory() {
     assert_eq!(cluster.usage().connections_stalled, 0, "other connections do not stall");
 }
 
+/// The body of a call that sends these bytes, and stays open.
+struct OpenBody(Option<Bytes>);
+
+impl Body for OpenBody {
+    type Data = Bytes;
+    type Error = Status;
+
+    fn poll_frame(
+        mut self: Pin<&mut Self>,
+        _: &mut Context<'_>,
+    ) -> Poll<Option<Result<Frame<Bytes>, Status>>> {
+        self.0.take().map_or(Poll::Pending, |bytes| Poll::Ready(Some(Ok(Frame::data(bytes)))))
+    }
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn an_open_stream_keeps_no_memory_for_a_past_message() {
     let mut cluster = TestCluster::start(None).await;
@@ -175,12 +196,17 @@ async fn an_open_stream_keeps_no_memory_for_a_past_message() {
     // An unknown field of 8 MiB follows the request.
     let padding = [vec![15 << 3 | 2, 0x80, 0x80, 0x80, 4], vec![7; 8 << 20]].concat();
     let message = [request.encode_to_vec(), padding].concat();
+    // All calls share these bytes. A generated client would keep a copy for each.
+    let length = u32::try_from(message.len()).unwrap().to_be_bytes();
+    let framed = Bytes::from([&[0], &length[..], &message].concat());
     let before = resident();
     let mut streams = Vec::new();
     for _ in 0..50 {
-        let first = vec![message.clone()];
-        let mut answers = open(&channel, &cluster.hello(1), STREAM, first).await.unwrap();
-        answers.message().await.unwrap().expect("the request has an answer");
+        let request = http::Request::post(STREAM).header("content-type", "application/grpc");
+        let request = request.body(tonic::body::Body::new(OpenBody(Some(framed.clone())))).unwrap();
+        let mut answers = channel.clone().oneshot(request).await.unwrap().into_body();
+        let first = std::future::poll_fn(|cx| Pin::new(&mut answers).poll_frame(cx)).await;
+        assert!(first.expect("a frame").unwrap().is_data(), "the request has an answer");
         streams.push(answers);
     }
     let growth = resident() - before;
