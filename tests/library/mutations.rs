@@ -17,18 +17,18 @@ use crate::support::mutations;
 use crate::support::scenario;
 use crate::support::scenario::Scenario;
 
-/// For each mutation that random runs detect: the number of replicas, the first seed that detects
+/// For each mutation that random runs detect: the number of replicas, a seed that detects
 /// it, and the violated property. [`print_first_seeds`] finds new seeds after random runs have
 /// changed.
 const DETECTED: &[(Rules, usize, u64, &str)] = &[
     (mutations::SINGLE_BALLOT, 5, 8_360, "choice"),
-    (mutations::SKIP_VALIDATE, 5, 115, "visibility"),
+    (mutations::SKIP_VALIDATE, 5, 47, "visibility"),
     (mutations::HOLDERS_THRESHOLD, 5, 60, "choice"),
     (mutations::EQUAL_TO_EACH_OTHER, 5, 2, "choice"),
     (mutations::SEQ_NOT_COMPARED, 5, 2_126, "agreement"),
     (mutations::SMALL_FAST_QUORUM, 7, 22, "choice"),
     (mutations::VALIDATE_AFTER_VOTE, 5, 5_292, "choice"),
-    (mutations::PRE_ACCEPT_AFTER_JOIN, 5, 0, "ballots"),
+    (mutations::PRE_ACCEPT_AFTER_JOIN, 5, 2, "ballots"),
     (mutations::VOTE_BELOW_PROMISE, 5, 2, "one-proposal"),
     (mutations::VOTE_AFTER_COMMIT, 5, 9, "stability"),
     (mutations::NO_PROMISE, 5, 0, "durability"),
@@ -38,14 +38,14 @@ const DETECTED: &[(Rules, usize, u64, &str)] = &[
     (mutations::DROP_Q3, 5, 156, "liveness"),
     (mutations::COUNT_CHANGED, 5, 632, "agreement"),
     (mutations::DROP_V3, 5, 426, "liveness"),
-    (mutations::DO_NOT_WAIT, 5, 115, "visibility"),
-    (mutations::FIRST_KEY_ONLY, 5, 1, "visibility"),
+    (mutations::DO_NOT_WAIT, 5, 238, "visibility"),
+    (mutations::FIRST_KEY_ONLY, 5, 0, "visibility"),
     (mutations::FREE_READS, 5, 1, "visibility"),
     (mutations::SKIP_OWN_ROW, 5, 2, "visibility"),
     (mutations::NO_UNION, 5, 2, "visibility"),
     (mutations::RECOMPUTE_REPLY, 5, 542, "agreement"),
     (mutations::UNRECORDED_PROPOSAL, 5, 0, "durability"),
-    (mutations::LATEST_ONLY, 5, 0, "closure"),
+    (mutations::LATEST_ONLY, 5, 2, "closure"),
     (mutations::OWN_FIRST, 5, 6, "order"),
     (mutations::BY_ARRIVAL, 5, 6, "order"),
     (mutations::ABANDON_NOOPS, 5, 2, "liveness"),
@@ -57,8 +57,8 @@ const DETECTED: &[(Rules, usize, u64, &str)] = &[
     (mutations::FORGET_STORE, 5, 2, "once"),
     (mutations::FETCH_UNDECIDED, 5, 5, "visibility"),
     (mutations::TRUNCATE_EARLY, 5, 0, "truncation"),
-    (mutations::NO_FENCE, 5, 4_267, "agreement"),
-    (mutations::SHORT_FENCE, 5, 4_332, "agreement"),
+    (mutations::NO_FENCE, 5, 4_554, "agreement"),
+    (mutations::SHORT_FENCE, 5, 4_554, "agreement"),
     (mutations::SNAPSHOT_WITHOUT_REQUESTS, 3, 24, "once"),
     (mutations::SNAPSHOT_WITHOUT_LOG, 5, 6, "once"),
     (mutations::W3_AT_BOUND, 5, 632, "agreement"),
@@ -71,13 +71,13 @@ const DETECTED: &[(Rules, usize, u64, &str)] = &[
 /// Mutations that only runs with disks reveal, with the same columns.
 const DETECTED_WITH_DISKS: &[(Rules, usize, u64, &str)] = &[
     (mutations::REUSE_RESERVED, 3, 95, "one-proposal"),
-    (mutations::OMIT_RESERVED, 3, 30_014, "visibility"),
+    (mutations::OMIT_RESERVED, 3, 10_214, "visibility"),
     (mutations::RELEASE_DURING_WRITE, 3, 0, "durability"),
     (mutations::ANSWER_EARLY, 3, 0, "durability"),
     (mutations::ALL_PROPOSALS_EARLY, 3, 0, "durability"),
     (mutations::RESERVE_BEFORE_WRITE, 3, 0, "durability"),
-    (mutations::SPLIT_BATCHES, 3, 0, "node"),
-    (mutations::SAME_NAME, 3, 0, "node"),
+    (mutations::SPLIT_BATCHES, 3, 1, "node"),
+    (mutations::SAME_NAME, 3, 6, "node"),
 ];
 
 /// Harmless mutations. `docs/testing.md` explains why.

@@ -94,6 +94,8 @@ fn random_runs_cover_the_protocol() {
         assert!(found.rules[rule as usize] > 0, "{rule} no longer applies with seed {seed}");
         coverage.add(&found);
     }
+    // The same holds for a late message after rule Q3 and a snapshot.
+    coverage.add(&random_run(&Plan::from_seed(6_311, Some(5))).coverage);
     let missing: Vec<_> = coverage.missing().collect();
     assert!(missing.is_empty(), "never occurred: {missing:?}");
     assert!(coverage.fasts > 0 && coverage.slows > 0 && coverage.recovered > 0);
