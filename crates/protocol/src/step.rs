@@ -243,6 +243,8 @@ impl Stepper {
 
     fn number(&mut self, outputs: &mut Vec<Output>, effects: &mut Vec<Effect>) {
         let id = self.host.id();
+        // A log keeps many steps, and none needs spare room.
+        effects.reserve_exact(outputs.len());
         effects.extend(outputs.drain(..).map(|output| Effect::of(output, id, &mut self.sent)));
     }
 

@@ -36,12 +36,18 @@
 //!
 //! The modules in reading order:
 //!
-//! * What the user can say: [`command`], [`keys`], [`prompt_command`].
+//! * What the user can say: [`command`], [`keys`], [`prompt_command`], [`timeline_command`],
+//!   [`exporting`], [`saving`], and their `usage`.
+//! * What enters and leaves: [`screen_event`], [`effect`].
+//! * The parts of a picture: [`theme`], [`glyphs`], [`text`], [`area`], [`list`], `graph`, [`draw`].
 //! * What all panes share: [`context`] has the displayed cluster, the run with its branches, and the
 //!   selection.
-//! * The panes: each module of [`panes`] is a [`pane::Pane`] with its state, its keys and its picture.
+//! * The panes: each module of [`panes`] is a [`pane`] with its state, its keys and its picture.
 //!   No pane knows another. The cost of a list depends on its visible rows, not on its length.
-//! * The whole: [`screens`] arranges the panes, [`app`] passes events on, and [`render`] draws.
+//! * Around the panes: [`prompt`] with its [`completion`], the windows of [`overlay`], the [`glossary`], and
+//!   `typing`, which tells keys from text.
+//! * The whole: [`screens`] arranges the panes by their `ids`, [`app`] has all state, `events` passes input
+//!   on, and [`render`] draws, also into a [`picture`].
 
 pub mod app;
 pub mod area;
