@@ -45,7 +45,7 @@ pub enum StepInput {
     /// The gate duplicated this message. The duplicate has the given name.
     Duplicate(Envelope, MessageId),
     /// The sender, whose step this is, gave up this message before it reached the receiver's gate.
-    /// Clusters report a [`ClusterEvent::Lost`] instead, which the view turns into this step.
+    /// Clusters report the event `Lost` instead, which the view turns into this step.
     Lose(Envelope),
     /// The replica crashed. Only its durable state remains.
     Crash,
