@@ -217,7 +217,7 @@ impl Driver {
 
     fn on_alarm(&mut self) {
         self.act(|it, now| it.node.tick(now)).ok();
-        self.resume_reports();
+        self.act(|it, _| it.resume_reports()).ok();
     }
 
     /// Calls `action` after all earlier inputs, and lets the node do the work that follows from it.
@@ -245,11 +245,16 @@ impl Driver {
 
     /// Carries out the actions of the node.
     fn carry_out(&mut self) {
+        let mut last_answered = None;
         while let Some(action) = self.node.next_action() {
             match action {
                 Action::Send(envelope) => self.link(envelope.to).buffer(envelope),
                 Action::Answer(responder, reply) => {
-                    self.stats.answer(&reply);
+                    // Several clients may wait for one command.
+                    if last_answered.as_ref() != Some(&reply.command.request) {
+                        self.stats.answer(&reply);
+                    }
+                    last_answered = Some(reply.command.request);
                     responder.answer(reply.outcome);
                 }
                 Action::Refuse(mut responder, why) => responder.reject(&why),

@@ -80,7 +80,11 @@ impl Driver {
             }
             UserOperation::SetConditions(conditions) => self.set_conditions(*conditions),
             UserOperation::SetClock(time) => self.clock.set_forward(time),
-            UserOperation::ArmBreakpoints => self.breakpoints.arm(node.gate().conditions().paused),
+            UserOperation::ArmBreakpoints => {
+                // To the monitor, a replica that has stopped by itself still runs.
+                let is_paused = node.gate().conditions().paused && !self.is_stopped_at_breakpoint;
+                self.breakpoints.arm(is_paused);
+            }
             UserOperation::ClearBreakpoint => self.breakpoints.clear(),
         }
         Ok(())
