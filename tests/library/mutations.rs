@@ -100,7 +100,7 @@ fn random_runs_detect_mutations() {
         let seeds = *seed..seed + 1;
         let correct = SimulationSearch { disks, ..SimulationSearch::new(seeds, Some(*replicas)) };
         let property = |search: &SimulationSearch| {
-            search.run(|_| {}).failure.map_or("nothing", |failure| failure.finding.property)
+            random_run(&search.plan(*seed)).finding.map_or("nothing", |finding| finding.property)
         };
         assert_eq!(property(&correct), "nothing", "seed {seed} fails without {rules:?}");
         let found = property(&SimulationSearch { rules, ..correct });

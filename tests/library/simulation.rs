@@ -94,8 +94,10 @@ fn random_runs_cover_the_protocol() {
         assert!(found.rules[rule as usize] > 0, "{rule} no longer applies with seed {seed}");
         coverage.add(&found);
     }
-    // The same holds for a late message after rule Q3 and a snapshot.
-    coverage.add(&random_run(&Plan::from_seed(6_311, Some(5))).coverage);
+    // The same holds for a late message after rule Q3 and a snapshot, and after V2 and a restart.
+    for seed in [6_311, 3_656] {
+        coverage.add(&random_run(&Plan::from_seed(seed, Some(5))).coverage);
+    }
     let missing: Vec<_> = coverage.missing().collect();
     assert!(missing.is_empty(), "never occurred: {missing:?}");
     assert!(coverage.fasts > 0 && coverage.slows > 0 && coverage.recovered > 0);
