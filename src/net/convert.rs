@@ -344,11 +344,7 @@ impl ClientRequest {
 
 /// Returns the bytes of an operation that count towards the size limit of a batch.
 pub fn size(operation: &Operation) -> usize {
-    let value = match operation {
-        Operation::Put(_, value) => value.len(),
-        Operation::Get(_) | Operation::Delete(_) => 0,
-    };
-    operation.key().len() + value
+    operation.size()
 }
 
 pub(super) fn check_bytes<'a>(

@@ -404,11 +404,6 @@ impl<C, G> Node<C, G> {
         &self.gate
     }
 
-    /// Returns the number of requests that are not proposed yet.
-    pub fn collected(&self) -> usize {
-        self.batcher.len()
-    }
-
     /// Returns when the node stores the changes of its last steps. `None` if it has passed all on.
     pub fn store_due(&self) -> Option<Time> {
         self.outbox.as_ref()?.due()

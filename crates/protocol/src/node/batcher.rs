@@ -2,7 +2,6 @@
 
 use std::collections::VecDeque;
 
-use crate::command::Operation;
 use crate::node::clients::Request;
 use crate::rules::node::NodeRules;
 
@@ -80,7 +79,7 @@ impl<C> Batcher<C> {
         while let Some((joins, _)) = self.waiting.get(count) {
             let bound = self.waiting.range(count + 1..).take_while(|it| it.0 == Joins::Always);
             let end = count + 1 + bound.count();
-            bytes += self.waiting.range(count..end).map(|it| size(&it.1.operation)).sum::<usize>();
+            bytes += self.waiting.range(count..end).map(|it| it.1.operation.size()).sum::<usize>();
             let fits = end <= self.limits.commands && bytes <= self.limits.bytes;
             if count > 0 && (*joins == Joins::Never || !fits) {
                 break;
@@ -91,17 +90,11 @@ impl<C> Batcher<C> {
     }
 }
 
-fn size(operation: &Operation) -> usize {
-    match operation {
-        Operation::Put(key, value) => key.len() + value.len(),
-        Operation::Get(key) | Operation::Delete(key) => key.len(),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::Grouping::{Alone, Independent, Together};
     use super::*;
+    use crate::command::Operation;
 
     const LIMITS: BatchLimits = BatchLimits { commands: 4, bytes: 100 };
 
