@@ -150,6 +150,23 @@ fn a_truncation_without_a_majority_violates_truncation() {
     assert_eq!(truncation_without_two(true, &[0, 1]), []);
 }
 
+/// R2 executes by itself all that the snapshot of R0 contains. It may still install the snapshot, even if
+/// R1 has sent another one since.
+#[test]
+fn a_snapshot_without_a_new_instance_can_be_installed() {
+    let (mut run, id) = (Run::new(), instance(0, 0));
+    let payload = run.put(id, 1, &[]);
+    run.execute(0, id, &payload, Outcome::Written);
+    run.report(0, &Fact::SentSnapshot { number: 1 });
+    for at in [1, 2] {
+        run.commit(at, id, &payload, attributes(1, &[]));
+        run.execute(at, id, &payload, Outcome::Written);
+    }
+    run.report(1, &Fact::SentSnapshot { number: 1 });
+    run.report(2, &Fact::Installed { from: R[0], number: 1 });
+    assert_eq!(run.violated(), []);
+}
+
 #[test]
 fn two_decisions_violate_agreement() {
     let mut run = Run::new();

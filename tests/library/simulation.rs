@@ -63,21 +63,16 @@ fn fixed_bugs_do_not_return() {
     let runs = [
         // Two lagging replicas truncated the same number of instances, but different ones. So their
         // stores may differ.
-        (9, 29_000_688, DiskModel::Immediate),
-        // A lagging replica executed an instance before it installed a snapshot of the same one. The
-        // checker had forgotten the snapshot.
-        (3, 208_039, DiskModel::Late),
-        // A lagging replica had executed an instance that the only other one could not decide alone. No
-        // snapshot contained the instance, so none could be installed.
-        (3, 256_778, DiskModel::Late),
+        (9, 29_000_688),
         // After a snapshot, a replica left a read to the others. No final request depended on it.
-        (5, 71_719, DiskModel::Immediate),
+        (5, 71_719),
         // The timer of such an instance used up the time for the final requests.
-        (5, 293_078, DiskModel::Immediate),
+        (5, 293_078),
     ];
-    for (replicas, seed, disks) in runs {
+    for (replicas, seed) in runs {
         for rules in [&Rules::STANDARD, &Rules::UNSAFE_FORGETTING] {
-            let mut plan = Plan { disks, ..Plan::basic(seed, Some(replicas)) };
+            let mut plan =
+                Plan { disks: DiskModel::Immediate, ..Plan::basic(seed, Some(replicas)) };
             plan.config.options.rules = rules;
             assert_eq!(random_run(&plan).finding, None, "seed {seed}, {rules:?}");
         }

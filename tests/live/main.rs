@@ -5,6 +5,7 @@ mod attached;
 mod breakpoints;
 mod cluster;
 mod crashes;
+mod driver;
 mod event_throttling;
 mod faults;
 mod last_commits;

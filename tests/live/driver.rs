@@ -1,0 +1,70 @@
+//! What the event loop adds to its node: statistics and breakpoints.
+
+use std::time::Duration;
+
+use epaxos_core::observe::network::NetworkConditions;
+use epaxos_core::observe::query::Query;
+use epaxos_protocol::command::{Command, Operation, Outcome, RequestId};
+use epaxos_protocol::id::ReplicaId;
+use epaxos_tui::net::client::Connection;
+use epaxos_tui::node::cluster::{ClusterOptions, EmbeddedCluster};
+use epaxos_tui::node::driver::{ControlOperation, UserOperation};
+use epaxos_tui::node::event_throttle::Subscriber;
+use tokio::runtime::Handle;
+use tokio::sync::mpsc;
+
+async fn is_paused(cluster: &EmbeddedCluster, replica: ReplicaId) -> bool {
+    let (sender, mut received) = mpsc::unbounded_channel();
+    cluster.control(replica, ControlOperation::Conditions(sender)).await.unwrap();
+    received.recv().await.unwrap().paused
+}
+
+fn put(number: u64) -> Command {
+    Command { request: RequestId::named("alice", number), operation: Operation::put("x", "1") }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_command_with_two_waiting_clients_counts_once() {
+    let cluster =
+        EmbeddedCluster::start(&ClusterOptions::new(3), None, &Handle::current()).unwrap();
+    let client = Connection::new(cluster.endpoint(ReplicaId(0))).unwrap();
+    let outcomes = client.propose_batch(&[put(1), put(2), put(1)]).await.unwrap();
+    assert_eq!(outcomes, [Outcome::Written, Outcome::Written, Outcome::Written]);
+    assert_eq!(cluster.stats().await[0].commands(), 2);
+    cluster.shutdown().await;
+}
+
+/// A command of an attached monitor can arrive after a breakpoint, and before the monitor knows of it.
+#[tokio::test(flavor = "multi_thread")]
+async fn only_a_monitor_that_has_paused_a_replica_resets_its_breakpoint() {
+    let (reports, _received) = mpsc::unbounded_channel();
+    let subscriber = Some(Subscriber::from(reports));
+    let cluster =
+        EmbeddedCluster::start(&ClusterOptions::new(3), subscriber, &Handle::current()).unwrap();
+    let set = async |replica, paused| {
+        let breakpoints = vec![Query::term("key=x").unwrap()];
+        let conditions = NetworkConditions { paused, breakpoints, ..NetworkConditions::default() };
+        cluster.control(replica, UserOperation::SetConditions(conditions.into())).await.unwrap();
+    };
+    let (leader, other) = (ReplicaId(0), ReplicaId(2));
+    set(leader, false).await;
+    let client = Connection::new(cluster.endpoint(leader)).unwrap();
+    let call = tokio::spawn(async move { client.propose(&put(1)).await });
+    let stopped = async {
+        while !is_paused(&cluster, leader).await {
+            tokio::time::sleep(Duration::from_millis(5)).await;
+        }
+    };
+    tokio::time::timeout(Duration::from_mins(1), stopped).await.expect("the proposal stops R0");
+
+    for is_known in [false, true] {
+        if is_known {
+            set(leader, true).await;
+        }
+        cluster.control(leader, UserOperation::ArmBreakpoints).await.unwrap();
+        set(other, false).await;
+        assert_eq!(is_paused(&cluster, other).await, !is_known);
+    }
+    call.abort();
+    cluster.shutdown().await;
+}
