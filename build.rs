@@ -24,7 +24,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     tonic_prost_build::configure()
         .emit_rerun_if_changed(false)
         .out_dir(own)
-        .codec_path("crate::net::codec::PieceCodec")
+        .codec_path("crate::net::codec::SmallBufferCodec")
         .bytes(".epaxos.v1.Payload")
         .bytes(".epaxos.v1.Put")
         .extern_path(".epaxos.v1.ProposeBatchRequest", "crate::net::limited_list::Proposals")
