@@ -120,7 +120,7 @@ impl NodeGate {
             Delivery::Lost => Passage::Drop(envelope),
             Delivery::Once => Passage::Deliver(envelope),
             Delivery::Twice => {
-                let copy = (self.rules.node.next_copy)(self.last_copy_of(envelope.id));
+                let copy = self.rules.node.next_copy(self.last_copy_of(envelope.id));
                 let id = MessageId { copy, ..envelope.id };
                 self.passages.push_back(Passage::Deliver(envelope.clone()));
                 // The duplicate has its own delay, and may be lost.

@@ -58,7 +58,7 @@ impl Outbox {
         let (rules, early) = (self.rules, self.early.as_ref());
         let waits = |output: &mut Effect| match output {
             Effect::Send(envelope) => {
-                !early.is_some_and(|early| (rules.leaves_early)(early, &envelope.message, durable))
+                !early.is_some_and(|early| rules.leaves_early(early, &envelope.message, durable))
             }
             Effect::Reply(_) => rules.answer_waits,
             Effect::Event(_) => false,
@@ -92,9 +92,9 @@ impl Outbox {
     /// Appends the outputs that may leave to `outputs`.
     pub fn release(&mut self, outputs: &mut Vec<Effect>) {
         let (rules, stored) = (self.rules, self.stored);
-        let known = self.next_early.partition_point(|it| (rules.permits_early)(it.0, stored));
+        let known = self.next_early.partition_point(|it| rules.permits_early(it.0, stored));
         self.early = self.next_early.drain(..known).next_back().map(|it| it.1).or(self.early);
-        let ready = self.waiting.partition_point(|it| (rules.is_stored)(it.0, stored));
+        let ready = self.waiting.partition_point(|it| rules.is_stored(it.0, stored));
         outputs.extend(self.waiting.drain(..ready).map(|(_, output)| output));
     }
 

@@ -9,16 +9,19 @@ use crate::durable::Durable;
 use crate::event::Reason;
 use crate::id::{Ballot, InstanceId, ReplicaId};
 use crate::instance::{Instance, Proposal};
+use crate::journal::EarlyProposals;
 use crate::keys::KeyAccess;
-use crate::message::{Commit, Conflict, MessageKind, RecoverReply, SnapshotContent};
+use crate::message::{Commit, Conflict, Message, MessageKind, RecoverReply, SnapshotContent};
 use crate::quorum::{PreAcceptTally, Quorums, ReplicaSet, Verdict};
+use crate::rules::node::NodeRules;
 use crate::rules::recovery::{RecoveredValue, Recovery, Validation, WaitingRecoveries};
 use crate::rules::{KnownInstances, Rules};
 
 /// Defines methods that call the fields of the same names.
 macro_rules! methods {
-    ($($name:ident $(<$life:lifetime>)? ($($argument:ident: $kind:ty),*) $(-> $result:ty)?;)*) => {
-        impl Rules {
+    ($table:ident:
+     $($name:ident $(<$life:lifetime>)? ($($argument:ident: $kind:ty),*) $(-> $result:ty)?;)*) => {
+        impl $table {
             $(pub(crate) fn $name $(<$life>)? (&self, $($argument: $kind),*) $(-> $result)? {
                 (self.$name)($($argument),*)
             })*
@@ -27,6 +30,7 @@ macro_rules! methods {
 }
 
 methods! {
+    Rules:
     attributes(known: &KnownInstances, accesses: &[KeyAccess], leader: ReplicaId) -> Attributes;
     fence<'a>(durable: &'a Durable) -> &'a Dependencies;
     covers_fences<'a>(durable: &'a Durable) -> &'a Dependencies;
@@ -69,4 +73,11 @@ methods! {
     survives(own: ReplicaId, durable: Durable) -> Durable;
     keeps_store(durable: &Durable) -> bool;
     keeps_outcomes(durable: &Durable) -> bool;
+}
+
+methods! {
+    NodeRules:
+    leaves_early(stored: &EarlyProposals, message: &Message, durable: &Durable) -> bool;
+    is_stored(entry: u64, stored: u64) -> bool;
+    permits_early(entry: u64, stored: u64) -> bool;
 }

@@ -32,4 +32,9 @@ impl NodeRules {
         keeps_batches: true,
         next_copy: |last| last + 1,
     };
+
+    /// Returns the copy number of the duplicate after the one with the number `last`.
+    pub fn next_copy(&self, last: u32) -> u32 {
+        (self.next_copy)(last)
+    }
 }
