@@ -15,6 +15,7 @@ use epaxos_protocol::id::ReplicaId;
 use epaxos_tui::node::cluster::{ClusterOptions, StartError};
 use epaxos_tui::node::live::{LiveCluster, RerunError};
 use epaxos_tui::storage::replica_storage::replica_folder;
+use epaxos_tui::tools::check::check;
 use tempfile::TempDir;
 
 fn start(folder: &Path, replicas: usize) -> Result<LiveCluster, StartError> {
@@ -87,6 +88,17 @@ fn a_cluster_continues_from_the_state_of_the_last_one() {
         let rerun = LiveCluster::rerun(run_tree.config(), &expected, |_| ()).expect("it starts");
         assert_eq!(rerun.error, Some(RerunError::Stored { at: 0 }));
     }
+}
+
+#[test]
+fn the_check_of_a_continued_run_names_the_earlier_one() {
+    let folder = TempDir::new().expect("a folder");
+    play(folder.path(), "put x 1\nsettle");
+    let (view, _) = play(folder.path(), "get x\nsettle");
+    let trace: Vec<_> = view.trace.iter().map(|line| line.to_json(3).to_string()).collect();
+    let report = check(trace.join("\n").as_bytes()).unwrap_or_else(|error| panic!("{error}"));
+    let reason = "a replica loads the state of an earlier run in event 0";
+    assert!(report.unchecked[0].ends_with(reason), "{:?}", report.unchecked);
 }
 
 #[test]

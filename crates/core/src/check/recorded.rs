@@ -47,8 +47,8 @@ pub struct Recording {
     events: u64,
     /// The replica of the last event.
     last: Option<ReplicaId>,
-    /// The first event after skipped steps. Later events may depend on the skipped ones.
-    skipped: Option<u64>,
+    /// The first event after steps that the trace lacks, and why it does. Later events may depend on them.
+    skipped: Option<(u64, &'static str)>,
     /// Whether the last line read was the end of the trace.
     ended: bool,
     /// Whether the trace contains values that are not text; of these it records only the length.
@@ -105,9 +105,11 @@ impl Recording {
             return Err(line.wrong(&why));
         }
         self.last = Some(replica);
-        if let "show" | "load" = line.event() {
-            self.skipped.get_or_insert(n);
-        }
+        self.skipped = self.skipped.or(match line.event() {
+            "show" => Some((n, "the monitor skipped steps before")),
+            "load" => Some((n, "a replica loads the state of an earlier run in")),
+            _ => None,
+        });
         if self.skipped.is_some() {
             return Ok(());
         }
@@ -136,7 +138,7 @@ impl Recording {
     pub fn finish(mut self) -> Option<Finished> {
         let smallest = || Checker::new(Quorums::new(CLUSTER_SIZES[0]), ReplyOn::Execute);
         let mut checker = self.checker.take().or_else(|| self.ended.then(smallest))?;
-        if let Some(at) = self.skipped {
+        if let Some((at, _)) = self.skipped {
             checker.skip_from(at);
         } else if let Some(replica) = self.last.filter(|_| !self.ended) {
             checker.record_fact(self.events.saturating_sub(1), replica, &Fact::TraceCutOff);
@@ -148,10 +150,9 @@ impl Recording {
 
     fn unchecked(&self, checker: &Checker) -> Vec<String> {
         let mut unchecked = Vec::new();
-        if let Some(at) = self.skipped {
+        if let Some((at, why)) = self.skipped {
             unchecked.push(format!(
-                "events from {at} on, and the properties of a finished run: the monitor skipped \
-                 steps before event {at}"
+                "events from {at} on, and the properties of a finished run: {why} event {at}"
             ));
         } else if let Some(replica) = self.last.filter(|_| !self.ended) {
             let reason = if self.is_first_form {
