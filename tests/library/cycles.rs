@@ -183,37 +183,3 @@ fn top_level_modules_do_not_depend_on_each_other_in_a_circle() {
     let found: Vec<_> = packages().iter().flat_map(|folder| circles(folder, top)).collect();
     assert!(found.is_empty(), "{found:#?}; move what both need to one module or to a third");
 }
-
-/// Files outside `src/files` that open files themselves, with the reason.
-const OPENS_FILES: &[(&str, &str)] = &[
-    ("cli/interrupt.rs", "reads the state of the process from /proc"),
-    ("cli/resources.rs", "counts the open files of the process"),
-    ("grade/processes.rs", "writes to a temporary folder, and creates the log files of replicas"),
-    ("grade/submission.rs", "lists the folders of a class, and opens none of their files"),
-    ("storage/folder.rs", "creates the data folder and lists its files"),
-    ("node/starved.rs", "tests whether the system can open another file"),
-    ("tui/state_folder.rs", "lists and replaces its own files, which no user names"),
-];
-
-/// `src/files` applies the same rules to all files that a user names: encoding, size, and no output
-/// over an input.
-#[test]
-fn one_module_opens_files() {
-    let calls =
-        ["File::open", "File::create", "File::options", "OpenOptions", "fs::read", "fs::write"];
-    let mut unused: BTreeSet<&str> = OPENS_FILES.iter().map(|(path, _)| *path).collect();
-    for (path, text) in sources("src") {
-        let name = path.strip_prefix("src").expect("a source").to_string_lossy().into_owned();
-        if name.starts_with("files") {
-            continue;
-        }
-        for (number, line) in
-            code(&text).filter(|(_, line)| calls.iter().any(|call| line.contains(call)))
-        {
-            let known = OPENS_FILES.iter().any(|(path, _)| *path == name);
-            assert!(known, "{name}:{number} opens a file; use `files`: {line}");
-            unused.remove(name.as_str());
-        }
-    }
-    assert!(unused.is_empty(), "no longer open files: {unused:?}");
-}

@@ -111,9 +111,8 @@ fn random_runs_detect_mutations() {
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
-/// Prints the number of runs until a violation, for clusters of 3, 5 and 7, for each
-/// mutation whose name contains `MUTATION`. Each one can take a minute: `MUTATION=drop cargo test
-/// --release --test library print_first_seeds -- --ignored`.
+/// Prints the first seed with a violation, for clusters of 3, 5 and 7, for each mutation whose name
+/// contains `MUTATION`. Each one can take minutes.
 #[test]
 #[ignore = "finds the seeds of the test above"]
 fn print_first_seeds() {
@@ -126,7 +125,7 @@ fn print_first_seeds() {
             let search = SimulationSearch { rules, disks, ..search };
             let failure = search.run(|_| {}).failure;
             failure.map_or("–".to_owned(), |failure| {
-                format!("{}: `{}`", failure.plan.seed + 1, failure.finding.property)
+                format!("{}: `{}`", failure.plan.seed, failure.finding.property)
             })
         });
         // Writes directly to standard error, since the output of a passing test is hidden.

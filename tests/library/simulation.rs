@@ -17,8 +17,7 @@ use epaxos_tui::tools::simulate::{Failure, SimulationSearch};
 
 use crate::support::mutations;
 
-/// The number of runs for each cluster size. A build without optimization plays some thousand per
-/// second.
+/// The number of runs for each cluster size.
 const RUNS: u64 = 3_000;
 
 /// The same for variants of the runs.

@@ -415,10 +415,9 @@ fn five_replicas_with_recovery_by_an_acceptor() {
     check_all_runs(model, 63_114, &[Q3, Q4, Q5, V1, V3, V4]);
 }
 
-/// Both leaders are lost, and the other replicas recover both commands. The test takes half a
-/// minute with optimization: `cargo test -p epaxos-core --test model -- --ignored`.
+/// Both leaders are lost, and the other replicas recover both commands.
 #[test]
-#[ignore = "takes minutes without optimization"]
+#[ignore = "takes about a minute"]
 fn five_replicas_without_both_leaders() {
     use Rule::{Q4, Q5, V1, V3, V4, W2};
 
