@@ -1,8 +1,9 @@
 //! Infers the events of external replicas from their messages.
 //!
 //! Every message reveals the state of its sender: a replica that replies to a PreAccept has
-//! recorded these attributes, and a replica that sends a Commit has decided. `epaxos/message.rs`
-//! documents what each message promises. The checkers compare the inferred events of all replicas.
+//! recorded these attributes, and a replica that sends a Commit has decided.
+//! [`epaxos_protocol::message`] documents what each message promises. The checkers compare the inferred
+//! events of all replicas.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -11,7 +11,7 @@ use smol_str::SmolStr;
 use crate::id::ReplicaId;
 
 /// A key of the store. Cheap to clone, since many messages carry the same key. A key of up to 23
-/// bytes is stored inline, without an allocation.
+/// bytes is stored inline, without an allocation. The type is part of the released interface.
 pub type Key = SmolStr;
 
 /// A value of the store: any bytes. Cheap to clone. A value of up to 23 bytes is stored inline.
