@@ -1,4 +1,4 @@
-//! What the event loop adds to its node: statistics and breakpoints.
+//! What the event loop adds to its node: batches of calls, statistics and breakpoints.
 
 use std::time::Duration;
 
@@ -10,6 +10,7 @@ use epaxos_tui::net::client::Connection;
 use epaxos_tui::node::cluster::{ClusterOptions, EmbeddedCluster};
 use epaxos_tui::node::driver::{ControlOperation, UserOperation};
 use epaxos_tui::node::event_throttle::Subscriber;
+use futures::future::try_join_all;
 use tokio::runtime::Handle;
 use tokio::sync::mpsc;
 
@@ -20,7 +21,10 @@ async fn is_paused(cluster: &EmbeddedCluster, replica: ReplicaId) -> bool {
 }
 
 fn put(number: u64) -> Command {
-    Command { request: RequestId::named("alice", number), operation: Operation::put("x", "1") }
+    Command {
+        request: RequestId::named("alice", number),
+        operation: Operation::put(&format!("k{number}"), "1"),
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -34,6 +38,23 @@ async fn a_command_with_two_waiting_clients_counts_once() {
     cluster.shutdown().await;
 }
 
+/// Each call wakes the event loop. With one worker, Tokio runs the loop before the next call.
+#[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+async fn concurrent_calls_share_instances() {
+    let options = ClusterOptions { batch: true, ..ClusterOptions::new(3) };
+    let cluster = EmbeddedCluster::start(&options, None, &Handle::current()).unwrap();
+    let client = Connection::new(cluster.endpoint(ReplicaId(0))).unwrap();
+    let calls = (0..400).map(|number| {
+        let client = client.clone();
+        tokio::spawn(async move { client.propose(&put(number)).await.unwrap() })
+    });
+    let calls = tokio::spawn(try_join_all(calls));
+    assert_eq!(calls.await.unwrap().unwrap().len(), 400);
+    let instances = cluster.stats().await[0].led;
+    assert!(instances < 200, "{instances} instances");
+    cluster.shutdown().await;
+}
+
 /// A command of an attached monitor can arrive after a breakpoint, and before the monitor knows of it.
 #[tokio::test(flavor = "multi_thread")]
 async fn only_a_monitor_that_has_paused_a_replica_resets_its_breakpoint() {
@@ -42,7 +63,7 @@ async fn only_a_monitor_that_has_paused_a_replica_resets_its_breakpoint() {
     let cluster =
         EmbeddedCluster::start(&ClusterOptions::new(3), subscriber, &Handle::current()).unwrap();
     let set = async |replica, paused| {
-        let breakpoints = vec![Query::term("key=x").unwrap()];
+        let breakpoints = vec![Query::term("key=k1").unwrap()];
         let conditions = NetworkConditions { paused, breakpoints, ..NetworkConditions::default() };
         cluster.control(replica, UserOperation::SetConditions(conditions.into())).await.unwrap();
     };
