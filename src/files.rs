@@ -13,5 +13,5 @@ mod kind;
 pub mod output;
 
 pub use crate::files::error::ReadError;
-pub use crate::files::input::{open_lines, read_bytes, read_text};
+pub use crate::files::input::{list_folder, open_lines, read_bytes, read_text};
 pub use crate::files::kind::FileKind;

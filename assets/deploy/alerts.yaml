@@ -36,3 +36,13 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} needs more than half a second for a write to its disk."
+      - alert: EpaxosCertificateExpires
+        expr: (epaxos_certificate_expiry_timestamp_seconds > 0) - time() < 30 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "The certificate of {{ $labels.instance }} has less than 30 days left. Renew it."
+      - alert: EpaxosAuthorityExpires
+        expr: (epaxos_authority_expiry_timestamp_seconds > 0) - time() < 30 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "The certificate authority of {{ $labels.instance }} has less than 30 days left. Replace it."

@@ -5,12 +5,14 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
 use anyhow::anyhow;
+use tokio_rustls::rustls::pki_types::CertificateDer;
+use tokio_rustls::rustls::pki_types::pem::PemObject;
 
 use crate::cli::arguments::certs::CertsArguments;
 use crate::cli::cluster_options::read_config;
 use crate::cli::output::print;
 use crate::files::output::{Claim, IfExists, create_folder, write_secret};
-use crate::files::{FileKind, read_text};
+use crate::files::{FileKind, list_folder, read_bytes, read_text};
 use crate::security::authority::{CertificateAuthority, KeyAndCertificate, Validity};
 use crate::security::identity::PeerIdentity;
 use epaxos_protocol::id::ReplicaId;
@@ -21,22 +23,27 @@ struct CertificateRequest {
     stem: String,
     identity: PeerIdentity,
     hosts: Vec<String>,
+    /// The claim of the certificate's file, if the program has read that file.
+    claim: Option<Claim>,
 }
 
 /// Issues the certificates that the arguments ask for, and prints their files.
 pub fn run(arguments: &CertsArguments) -> anyhow::Result<()> {
     let CertsArguments { folder, client, renew, days, .. } = arguments;
-    let requests = requests(arguments)?;
+    let mut requests = requests(arguments)?;
     let validity = Validity { now: now(), period: DAY * *days };
     let creates_authority = client.is_none() && !renew;
     // Check all files first, so that an error leaves no incomplete set.
     check_files(folder, &requests, creates_authority, *renew)?;
     let mut text = String::new();
+    if *renew && client.is_none() {
+        add_other_clients(folder, &mut requests, &mut text)?;
+    }
     let authority = if creates_authority {
         create_folder(folder)?;
         let validity = Validity { period: AUTHORITY_PERIOD, ..validity };
         let (authority, own) = CertificateAuthority::create(validity)?;
-        save(folder, AUTHORITY, &own, IfExists::Keep)?;
+        save(folder, AUTHORITY, &own, IfExists::Keep, None)?;
         describe(&mut text, folder, AUTHORITY, "certificate authority", validity);
         authority
     } else {
@@ -45,13 +52,13 @@ pub fn run(arguments: &CertsArguments) -> anyhow::Result<()> {
             certificate: read_text(&path(folder, AUTHORITY, "pem"), FileKind::Certificate)?,
         })?
     };
-    for CertificateRequest { stem, identity, hosts } in requests {
+    for CertificateRequest { stem, identity, hosts, claim } in requests {
         let hosts: Vec<_> = hosts.iter().map(String::as_str).collect();
         let key = || read_text(&path(folder, &stem, "key"), FileKind::Certificate);
         let key = renew.then(key).transpose()?;
         let own = authority.issue(&identity, &hosts, key.as_deref(), validity)?;
         let if_exists = if *renew { IfExists::Replace } else { IfExists::Keep };
-        save(folder, &stem, &own, if_exists)?;
+        save(folder, &stem, &own, if_exists, claim)?;
         describe(&mut text, folder, &stem, &identity.to_string(), validity);
     }
     Ok(print(&text)?)
@@ -61,7 +68,7 @@ pub fn run(arguments: &CertsArguments) -> anyhow::Result<()> {
 fn requests(arguments: &CertsArguments) -> anyhow::Result<Vec<CertificateRequest>> {
     let client = |name: &str| {
         let identity = PeerIdentity::Client(name.to_owned());
-        CertificateRequest { stem: name.to_owned(), identity, hosts: Vec::new() }
+        CertificateRequest { stem: name.to_owned(), identity, hosts: Vec::new(), claim: None }
     };
     if let Some(name) = &arguments.client {
         return Ok(vec![client(name)]);
@@ -72,10 +79,46 @@ fn requests(arguments: &CertsArguments) -> anyhow::Result<Vec<CertificateRequest
         stem: format!("replica-{index}"),
         identity: PeerIdentity::Replica(ReplicaId::from_index(index)),
         hosts: vec![endpoint.host],
+        claim: None,
     });
     let (stem, identity) = ("operator".to_owned(), PeerIdentity::Operator);
-    let operator = CertificateRequest { stem, identity, hosts: Vec::new() };
+    let operator = CertificateRequest { stem, identity, hosts: Vec::new(), claim: None };
     Ok(replicas.chain([client("client"), operator]).collect())
+}
+
+/// Adds the certificates in the folder that `--client` has issued. Adds a line to `text` about each one
+/// whose key is missing.
+fn add_other_clients(
+    folder: &Path,
+    requests: &mut Vec<CertificateRequest>,
+    text: &mut String,
+) -> anyhow::Result<()> {
+    for file in list_folder(folder)? {
+        let name = file.file_name().and_then(|name| name.to_str());
+        let Some(stem) = name.and_then(|name| name.strip_suffix(".pem")) else { continue };
+        let is_known = stem == AUTHORITY || requests.iter().any(|request| request.stem == stem);
+        // A link could lead to another certificate of the folder.
+        if is_known || !file.is_file() || file.is_symlink() {
+            continue;
+        }
+        // A file can be claimed only before it is read.
+        let claim = Some(Claim::new(ROLE, &file)?);
+        let certificate =
+            CertificateDer::from_pem_slice(&read_bytes(&file, FileKind::Certificate)?);
+        let identity = PeerIdentity::Client(stem.to_owned());
+        if certificate.ok().and_then(|it| PeerIdentity::of(&it)).as_ref() != Some(&identity) {
+            continue;
+        }
+        if path(folder, stem, "key").exists() {
+            let stem = stem.to_owned();
+            requests.push(CertificateRequest { stem, identity, hosts: Vec::new(), claim });
+        } else {
+            let file = file.display();
+            writeln!(text, "{file}: not renewed, because {stem}.key is missing")
+                .expect("infallible");
+        }
+    }
+    Ok(())
 }
 
 /// Returns an error if a file is missing, or would be overwritten.
@@ -117,11 +160,12 @@ fn save(
     stem: &str,
     own: &KeyAndCertificate,
     if_exists: IfExists,
+    claim: Option<Claim>,
 ) -> anyhow::Result<()> {
     if if_exists == IfExists::Keep {
         write_secret("a private key", &path(folder, stem, "key"), own.key.as_bytes())?;
     }
-    let claim = Claim::new("a certificate", &path(folder, stem, "pem"))?;
+    let claim = claim.map_or_else(|| Claim::new(ROLE, &path(folder, stem, "pem")), Ok)?;
     Ok(claim.file(if_exists)?.write(own.certificate.as_bytes())?)
 }
 
@@ -143,6 +187,9 @@ fn now() -> SystemTime {
 
 /// The name of the authority's files, without an extension.
 const AUTHORITY: &str = "ca";
+
+/// What an error message calls the file of a certificate.
+const ROLE: &str = "a certificate";
 
 const DAY: Duration = Duration::from_hours(24);
 

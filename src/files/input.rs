@@ -2,7 +2,7 @@
 
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Cursor, Read};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use crate::files::claims::note_input;
 use crate::files::error::{ReadError, size};
@@ -70,6 +70,14 @@ pub fn read_bytes(path: &Path, kind: FileKind) -> Result<Vec<u8>, ReadError> {
         return Err(ReadError::TooLarge { name: name(path), kind });
     }
     Ok(bytes)
+}
+
+/// Returns the paths in a folder, sorted.
+pub fn list_folder(folder: &Path) -> Result<Vec<PathBuf>, ReadError> {
+    let paths = std::fs::read_dir(folder).and_then(|all| all.map(|it| Ok(it?.path())).collect());
+    let mut paths: Vec<_> = paths.map_err(|source| ReadError::unreadable(folder, source))?;
+    paths.sort();
+    Ok(paths)
 }
 
 /// Like [`read_bytes`], for files that must be valid text.

@@ -16,6 +16,7 @@ use crate::net::bounds::Usage;
 use crate::net::health::Health;
 use crate::node::stats::{PathLatencies, ReplicaStats};
 use crate::node::status::ReplicaStatus;
+use crate::security::expiry::Expiry;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::instance::Path;
 
@@ -32,6 +33,8 @@ pub struct ReplicaMetrics {
     pub stats: ReplicaStats,
     /// Its connections and calls.
     pub usage: Usage,
+    /// When its credentials expire, if it uses TLS.
+    pub expiry: Option<Expiry>,
     /// The number of messages and requests rejected because of their content.
     pub rejected: u64,
     /// The number of messages that were discarded before they reached their receiver.
@@ -112,6 +115,11 @@ impl ReplicaMetrics {
         metrics.counter("rejected_calls", help, self.usage.calls_rejected);
         let help = "Requests and messages rejected because of their content";
         metrics.counter("rejected_requests", help, self.rejected);
+        let Expiry { certificate, authority } = self.expiry.unwrap_or_default();
+        let help = "Unix time at which the certificate expires, or 0 without TLS";
+        metrics.gauge("certificate_expiry_timestamp_seconds", help, certificate);
+        let help = "Unix time at which the certificate authority expires, or 0 without TLS";
+        metrics.gauge("authority_expiry_timestamp_seconds", help, authority);
     }
 
     fn add_storage(&self, metrics: &mut MetricList) {

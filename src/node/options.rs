@@ -255,6 +255,12 @@ pub enum StartError {
         /// The owner of the certificate.
         found: PeerIdentity,
     },
+    /// The certificate lacks the host of the replica in the configuration.
+    #[error(
+        "the certificate of --tls-cert is not valid for the host {0}, so no process could connect; \
+         issue it for this configuration with 'epaxos-tui certs FOLDER --config FILE --renew'"
+    )]
+    CertificateHost(String),
     /// The system did not provide the random number for an incarnation.
     #[error("cannot get a random number from the system: {0}")]
     Random(String),

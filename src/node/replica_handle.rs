@@ -20,6 +20,7 @@ use crate::node::event_throttle::Subscriber;
 use crate::node::metrics::ReplicaMetrics;
 use crate::node::status::ReplicaStatus;
 use crate::node::subscribers::LossSubscribers;
+use crate::security::expiry::Expiry;
 use epaxos_core::control::error::ControlError;
 use epaxos_protocol::id::{MessageId, ReplicaId};
 
@@ -34,6 +35,8 @@ pub(super) struct ReplicaHandle {
     /// The receivers of the losses that the links report.
     pub loss_subscribers: LossSubscribers,
     pub admission: PeerAdmission,
+    /// When the credentials expire, for the metrics.
+    pub expiry: Option<Expiry>,
     /// The health that the replica reports. It stays the same unless [`ReplicaHandle::track_health`]
     /// runs.
     pub health: watch::Sender<Health>,
@@ -56,6 +59,7 @@ impl ReplicaHandle {
             lost: Arc::default(),
             loss_subscribers: LossSubscribers::default(),
             admission,
+            expiry: None,
             health: watch::Sender::new(health),
         }
     }
@@ -116,6 +120,7 @@ impl ReplicaHandle {
             status,
             stats: counters,
             usage: self.bounds.usage(),
+            expiry: self.expiry,
             rejected: self.rejected.load(Ordering::Relaxed),
             lost: self.lost.load(Ordering::Relaxed),
         })

@@ -76,7 +76,16 @@ impl Standalone {
             None => (listen(id, endpoint)?, endpoint.clone()),
         };
         options.check_access(id, &address, &listener)?;
-        let handle = context.start_replica(id, listener)?;
+        let credentials = options.access.credentials();
+        let host = endpoint.rsplit_once(':').map_or(&**endpoint, |(host, _)| host);
+        if credentials.is_some_and(|credentials| !credentials.is_valid_for(host)) {
+            return Err(StartError::CertificateHost(host.to_owned()));
+        }
+        let mut handle = context.start_replica(id, listener)?;
+        if let Some(credentials) = credentials {
+            handle.expiry = Some(credentials.expiry);
+            context.tasks.spawn(credentials.expiry.warn_daily());
+        }
         let ClusterContext { config, tasks, .. } = context;
         tasks.spawn(handle.clone().track_health());
         Ok(Standalone { config, address, handle, tasks })

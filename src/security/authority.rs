@@ -42,13 +42,16 @@ pub enum IssueError {
     /// A key or a certificate of the authority cannot be read, or not be created.
     #[error(transparent)]
     Crypto(#[from] rcgen::Error),
+    /// The system did not provide the random bytes for a serial number.
+    #[error("cannot get a random number from the system: {0}")]
+    Random(#[from] getrandom::Error),
 }
 
 impl CertificateAuthority {
     /// Creates an authority. Returns it with its own certificate and key.
     pub fn create(validity: Validity) -> Result<(Self, KeyAndCertificate), IssueError> {
         let key = KeyPair::generate()?;
-        let mut params = params("epaxos-tui certificate authority", validity);
+        let mut params = params("epaxos-tui certificate authority", validity)?;
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
         let certificate = params.self_signed(&key)?.pem();
@@ -73,7 +76,7 @@ impl CertificateAuthority {
     ) -> Result<KeyAndCertificate, IssueError> {
         let key = key.map_or_else(KeyPair::generate, KeyPair::from_pem)?;
         let uri = identity.to_string();
-        let mut params = params(&uri, validity);
+        let mut params = params(&uri, validity)?;
         params.use_authority_key_identifier_extension = true;
         params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
         params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth];
@@ -89,12 +92,16 @@ impl CertificateAuthority {
     }
 }
 
-fn params(name: &str, Validity { now, period }: Validity) -> CertificateParams {
+fn params(name: &str, Validity { now, period }: Validity) -> Result<CertificateParams, IssueError> {
     let mut params = CertificateParams::default();
+    // The default derives from the key, which a renewal keeps. The first byte makes the number positive.
+    let mut serial = [1; 17];
+    getrandom::fill(&mut serial[1..])?;
+    params.serial_number = Some(serial.to_vec().into());
     params.distinguished_name.push(DnType::CommonName, name);
     params.not_before = (now - CLOCK_DIFFERENCE).into();
     params.not_after = (now + period).into();
-    params
+    Ok(params)
 }
 
 /// Returns the entry for a host name or an IP address. Brackets around an IPv6 address are optional.

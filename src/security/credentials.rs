@@ -5,11 +5,13 @@ use std::sync::Arc;
 use tokio_rustls::rustls::client::Resumption;
 use tokio_rustls::rustls::crypto::{CryptoProvider, ring};
 use tokio_rustls::rustls::pki_types::pem::PemObject;
-use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, UnixTime};
+use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
 use tokio_rustls::rustls::server::{NoServerSessionStorage, WebPkiClientVerifier};
 use tokio_rustls::rustls::version::TLS13;
 use tokio_rustls::rustls::{ClientConfig, Error, RootCertStore, ServerConfig};
+use webpki::EndEntityCert;
 
+use crate::security::expiry::Expiry;
 use crate::security::identity::PeerIdentity;
 use crate::security::tls_error;
 
@@ -22,6 +24,10 @@ pub struct Credentials {
     pub client: Arc<ClientConfig>,
     /// Accepts connections. Only clients with a certificate of the same authority may connect.
     pub server: Arc<ServerConfig>,
+    /// The certificate of the process.
+    pub certificate: Arc<CertificateDer<'static>>,
+    /// When the certificate and the authority expire.
+    pub expiry: Expiry,
 }
 
 /// Who may connect to a replica.
@@ -98,11 +104,15 @@ impl Credentials {
             read.ok().filter(|read| !read.is_empty()).ok_or(missing)
         };
         let mut roots = RootCertStore::empty();
-        for root in certificates(authority, CredentialsError::NoAuthority)? {
+        let authorities = certificates(authority, CredentialsError::NoAuthority)?;
+        let authority = Expiry::earliest(&authorities).ok_or(CredentialsError::NoAuthority)?;
+        for root in authorities {
             roots.add(root).map_err(|_| CredentialsError::NoAuthority)?;
         }
         let chain = certificates(certificate, CredentialsError::NoCertificate)?;
         let identity = PeerIdentity::of(&chain[0]).ok_or(CredentialsError::NoIdentity)?;
+        let certificate = Expiry::earliest(&chain).ok_or(CredentialsError::NoCertificate)?;
+        let (expiry, certificate) = (Expiry { certificate, authority }, Arc::new(chain[0].clone()));
         let key = || PrivateKeyDer::from_pem_slice(key).map_err(|_| CredentialsError::NoKey);
         let (roots, provider) = (Arc::new(roots), Arc::new(provider()));
         let verifier =
@@ -126,7 +136,23 @@ impl Credentials {
         client.resumption = Resumption::disabled();
         server.session_storage = Arc::new(NoServerSessionStorage {});
         server.send_tls13_tickets = 0;
-        Ok(Self { identity, client: Arc::new(client), server: Arc::new(server) })
+        Ok(Self {
+            identity,
+            client: Arc::new(client),
+            server: Arc::new(server),
+            certificate,
+            expiry,
+        })
+    }
+
+    /// Returns whether a process that dials `host` accepts the name in the certificate. Brackets around
+    /// an IPv6 address are optional.
+    pub fn is_valid_for(&self, host: &str) -> bool {
+        let name = ServerName::try_from(host.trim_matches(['[', ']']));
+        match (EndEntityCert::try_from(&*self.certificate), name) {
+            (Ok(own), Ok(name)) => own.verify_is_valid_for_subject_name(&name).is_ok(),
+            _ => false,
+        }
     }
 }
 

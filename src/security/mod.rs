@@ -5,5 +5,6 @@
 
 pub mod authority;
 pub mod credentials;
+pub mod expiry;
 pub mod identity;
 pub mod tls_error;

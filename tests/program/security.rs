@@ -1,7 +1,7 @@
 //! Replica processes with TLS: certificates, what their owners may do, and who is rejected.
 
 use std::fs;
-use std::io::Write;
+use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
@@ -196,6 +196,55 @@ fn certs_creates_private_keys_and_overwrites_nothing() {
 }
 
 #[test]
+fn a_renewal_includes_every_client_and_repeats_no_serial_number() {
+    let cluster = SecureConfig::new();
+    for name in ["ann", "bob"] {
+        assert!(cluster.certs(&["--client", name]).status.success());
+    }
+    fs::remove_file(cluster.path("bob.key")).unwrap();
+    fs::copy(cluster.path("ca.pem"), cluster.path("old.pem")).unwrap();
+    fs::copy(cluster.path("ca.key"), cluster.path("old.key")).unwrap();
+    let serial = |name| {
+        let certificate = CertificateDer::from_pem_slice(&cluster.read(&format!("{name}.pem")));
+        x509_parser::parse_x509_certificate(&certificate.unwrap()).unwrap().1.raw_serial().to_vec()
+    };
+    let serials = || ["replica-0", "client", "ann", "bob", "old"].map(serial);
+    let before = serials();
+    let output = cluster.certs(&["--config", "config.json", "--renew"]);
+    assert!(output.status.success(), "{output:?}");
+    assert_eq!(serials().map(|it| before.contains(&it)), [false, false, false, true, true]);
+    let printed = String::from_utf8_lossy(&output.stdout);
+    assert!(
+        printed.contains("certs/bob.pem: not renewed, because bob.key is missing"),
+        "{printed}"
+    );
+}
+
+#[test]
+fn a_replica_announces_the_end_of_its_certificate() {
+    let cluster = SecureConfig::new();
+    assert!(cluster.certs(&["--config", "config.json", "--renew", "--days", "7"]).status.success());
+    let options = cluster.options("replica-0");
+    let options = options.iter().map(String::as_str).chain(["--metrics-listen", "127.0.0.1:0"]);
+    let options: Vec<_> = options.map(AsRef::as_ref).collect();
+    let replica = Process::start_with(&[], 0, &cluster.config, &options);
+    replica.wait_for_line("the certificate of --tls-cert expires at ");
+    replica.wait_for_line("/metrics\n");
+    let (stderr, mut page) = (replica.stderr(), String::new());
+    let address = stderr.split("http://").nth(1).and_then(|rest| rest.split('/').next());
+    let mut stream = TcpStream::connect(address.expect("an address")).unwrap();
+    stream.write_all(b"GET /metrics HTTP/1.0\r\n\r\n").unwrap();
+    stream.read_to_string(&mut page).unwrap();
+    let now = SystemTime::UNIX_EPOCH.elapsed().unwrap().as_secs();
+    let days = ["certificate", "authority"].map(|name| {
+        let name = format!("epaxos_{name}_expiry_timestamp_seconds ");
+        let end = page.lines().find_map(|line| line.strip_prefix(&name)).expect("a metric");
+        (end.parse::<u64>().unwrap() - now).div_ceil(86_400)
+    });
+    assert_eq!(days, [7, 3650]);
+}
+
+#[test]
 fn replicas_and_clients_with_certificates_work_together() {
     let cluster = SecureConfig::new();
     let mut replicas: Vec<_> = (0..3).map(|id| cluster.start(id)).collect();
@@ -242,6 +291,11 @@ fn a_replica_needs_its_own_valid_certificate() {
         start("expired"),
         "the certificate of --tls-cert is not valid: the certificate has expired"
     );
+    let hostless = cluster.issue(&PeerIdentity::Replica(ReplicaId(2)), valid_from(0, 7));
+    fs::write(cluster.path("hostless.pem"), hostless.certificate).unwrap();
+    fs::write(cluster.path("hostless.key"), hostless.key).unwrap();
+    let refused = start("hostless");
+    assert!(refused.contains("is not valid for the host 127.0.0.1, so no process"), "{refused}");
 }
 
 #[tokio::test(flavor = "multi_thread")]

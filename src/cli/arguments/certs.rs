@@ -43,7 +43,7 @@ pub const EXAMPLES: &str = "\
 Examples:
   epaxos-tui certs certs --config config.json            create an authority and all certificates
   epaxos-tui certs certs --client ann                    issue a certificate for the client ann
-  epaxos-tui certs certs --config config.json --renew    renew the certificates
+  epaxos-tui certs certs --config config.json --renew    renew all certificates in the folder
 
 The authority's key, ca.key, can issue certificates for every identity. Keep it off the hosts of the
 replicas.";
