@@ -1,6 +1,8 @@
 //! A replica sends its metrics and its log to an OpenTelemetry collector.
 
 use std::ffi::OsStr;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use opentelemetry_proto::tonic::collector::logs::v1 as logs;
@@ -29,6 +31,12 @@ mod support;
 struct TestCollector {
     metrics: mpsc::UnboundedSender<metrics::ExportMetricsServiceRequest>,
     logs: mpsc::UnboundedSender<logs::ExportLogsServiceRequest>,
+    has_hung: Arc<AtomicBool>,
+}
+
+fn check_token<T>(request: &Request<T>) -> Result<(), Status> {
+    let is_known = request.metadata().get("authorization").is_some_and(|it| it == "Basic YQ==");
+    if is_known { Ok(()) } else { Err(Status::unauthenticated("the token is missing")) }
 }
 
 #[tonic::async_trait]
@@ -37,6 +45,11 @@ impl MetricsService for TestCollector {
         &self,
         request: Request<metrics::ExportMetricsServiceRequest>,
     ) -> Result<Response<metrics::ExportMetricsServiceResponse>, Status> {
+        check_token(&request)?;
+        // The replica must give up this call, and send the next metrics.
+        if !self.has_hung.swap(true, Ordering::Relaxed) {
+            std::future::pending::<()>().await;
+        }
         self.metrics.send(request.into_inner()).ok();
         Ok(Response::new(metrics::ExportMetricsServiceResponse::default()))
     }
@@ -48,6 +61,7 @@ impl LogsService for TestCollector {
         &self,
         request: Request<logs::ExportLogsServiceRequest>,
     ) -> Result<Response<logs::ExportLogsServiceResponse>, Status> {
+        check_token(&request)?;
         self.logs.send(request.into_inner()).ok();
         Ok(Response::new(logs::ExportLogsServiceResponse::default()))
     }
@@ -57,7 +71,7 @@ impl LogsService for TestCollector {
 async fn a_collector_receives_the_metrics_and_the_log() {
     let (metrics, mut received_metrics) = mpsc::unbounded_channel();
     let (logs, mut received_logs) = mpsc::unbounded_channel();
-    let collector = TestCollector { metrics, logs };
+    let collector = TestCollector { metrics, logs, has_hung: Arc::default() };
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
     let address = format!("http://{}", listener.local_addr().expect("an address"));
     let server = Server::builder()
@@ -67,7 +81,12 @@ async fn a_collector_receives_the_metrics_and_the_log() {
 
     let (ports, folder) = (Ports::reserve(3), TempDir::new().expect("a folder"));
     let config = config(folder.path(), "config.json", &ports.endpoints());
-    let prefix = ["env", "OTEL_METRIC_EXPORT_INTERVAL=200"];
+    let prefix = [
+        "env",
+        "OTEL_METRIC_EXPORT_INTERVAL=200",
+        "OTEL_EXPORTER_OTLP_METRICS_TIMEOUT=500",
+        "OTEL_EXPORTER_OTLP_HEADERS=team=a, invalid, Authorization=Basic%20YQ==",
+    ];
     let options = ["-v", "--otlp", &address].map(OsStr::new);
     let _replica = Process::start_with(&prefix, 0, &config, &options);
 

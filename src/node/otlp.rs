@@ -18,8 +18,13 @@ use opentelemetry_proto::tonic::metrics::v1::metric::Data;
 use opentelemetry_proto::tonic::metrics::v1::number_data_point::Value;
 use opentelemetry_sdk::Resource;
 use opentelemetry_sdk::logs::SdkLoggerProvider;
+use percent_encoding::percent_decode_str;
+use tokio::time::{MissedTickBehavior, timeout};
+use tonic::codegen::http::{HeaderMap, HeaderName, HeaderValue};
+use tonic::metadata::MetadataMap;
 use tonic::transport::Endpoint;
-use tracing::{Subscriber, debug};
+use tonic::{Extensions, Request, Status};
+use tracing::{Subscriber, debug, warn};
 use tracing_subscriber::Layer;
 use tracing_subscriber::filter::{LevelFilter, Targets};
 use tracing_subscriber::registry::LookupSpan;
@@ -87,6 +92,8 @@ impl OtlpExporter {
     pub(super) async fn send_metrics(self, replica: ReplicaHandle) {
         let mut client = MetricsServiceClient::new(self.endpoint.connect_lazy());
         let (start, mut interval) = (nanos_since_1970(), tokio::time::interval(metric_interval()));
+        interval.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let (metadata, limit, mut has_failed) = (metric_headers(), metric_timeout(), false);
         loop {
             interval.tick().await;
             let Some(metrics) = replica.metrics().await else { continue };
@@ -96,9 +103,14 @@ impl OtlpExporter {
             let resource = Some((&self.resource).into());
             let all = wire::ResourceMetrics { resource, scope_metrics, ..Default::default() };
             let request = ExportMetricsServiceRequest { resource_metrics: vec![all] };
-            if let Err(status) = client.export(request).await {
-                debug!("the collector has not received the metrics: {status}");
+            let request = Request::from_parts(metadata.clone(), Extensions::new(), request);
+            let answer = timeout(limit, client.export(request)).await;
+            let answer = answer.unwrap_or_else(|_| Err(Status::deadline_exceeded("no answer")));
+            // The log reports only the first of several failures in a row.
+            if let (Err(status), false) = (&answer, has_failed) {
+                warn!("the collector has not received the metrics: {status}");
             }
+            has_failed = answer.is_err();
         }
     }
 }
@@ -181,9 +193,36 @@ fn nanos_since_1970() -> u64 {
 /// Returns the time between two measurements: `OTEL_METRIC_EXPORT_INTERVAL` in milliseconds, or one
 /// minute.
 fn metric_interval() -> Duration {
-    let set = env::var("OTEL_METRIC_EXPORT_INTERVAL").ok().and_then(|text| text.parse().ok());
-    set.filter(|millis| *millis > 0).map_or(METRIC_INTERVAL, Duration::from_millis)
+    millis("OTEL_METRIC_EXPORT_INTERVAL").unwrap_or(METRIC_INTERVAL)
 }
+
+/// Returns how long the collector may take to accept metrics.
+fn metric_timeout() -> Duration {
+    let set = millis("OTEL_EXPORTER_OTLP_METRICS_TIMEOUT");
+    set.or_else(|| millis("OTEL_EXPORTER_OTLP_TIMEOUT")).unwrap_or(METRIC_TIMEOUT)
+}
+
+/// Returns the time in an environment variable, if it is a positive number of milliseconds.
+fn millis(variable: &str) -> Option<Duration> {
+    let millis = env::var(variable).ok()?.parse().ok()?;
+    (millis > 0).then(|| Duration::from_millis(millis))
+}
+
+/// Returns the metadata for the collector. The variables have the form `key=value,key=value`, with
+/// percent-encoded values. Like the SDK does for the log, this skips invalid pairs.
+fn metric_headers() -> MetadataMap {
+    let text = env::var("OTEL_EXPORTER_OTLP_METRICS_HEADERS");
+    let text = text.or_else(|_| env::var("OTEL_EXPORTER_OTLP_HEADERS")).unwrap_or_default();
+    let header = |pair: &str| {
+        let (key, value) = pair.split_once('=')?;
+        let value: Vec<u8> = percent_decode_str(value.trim()).collect();
+        Some((HeaderName::try_from(key.trim()).ok()?, HeaderValue::try_from(value).ok()?))
+    };
+    MetadataMap::from_headers(text.split(',').filter_map(header).collect::<HeaderMap>())
+}
+
+/// The time limit for sending metrics without `OTEL_EXPORTER_OTLP_TIMEOUT`.
+const METRIC_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The time between two measurements without `OTEL_METRIC_EXPORT_INTERVAL`.
 const METRIC_INTERVAL: Duration = Duration::from_mins(1);
