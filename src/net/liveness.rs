@@ -4,6 +4,9 @@
 //! therefore notices late that packets pass again. A link that closes the connection and dials
 //! again notices within [`CONNECT_TIMEOUT`].
 //!
+//! That limit applies to TCP, and again to TLS. It leaves out the name lookup, which has the limits
+//! of the system: a slow name server would otherwise make every attempt fail.
+//!
 //! The time limit concerns the remote operating system, not the remote process. While a process is
 //! stopped, its system still acknowledges data, and the connection should survive. This rules out
 //! pings that the process must answer. The TCP *user timeout* fits: it limits how long sent data
@@ -18,12 +21,16 @@
 use std::io;
 use std::time::Duration;
 
+use futures::StreamExt;
+use futures::stream::FuturesUnordered;
 use hyper_util::client::legacy::connect::HttpConnector;
+use hyper_util::client::legacy::connect::dns::{GaiAddrs, GaiResolver};
 use socket2::{SockRef, TcpKeepalive};
 use tonic::transport::{Channel, Endpoint, Error};
+use tower::ServiceExt;
 
 use crate::net::limits::WINDOW;
-use crate::net::tls::SecureConnector;
+use crate::net::tls::{Resolver, SecureConnector};
 use crate::security::credentials::Credentials;
 use epaxos_protocol::id::ReplicaId;
 
@@ -41,7 +48,7 @@ pub enum Distance {
 #[derive(Clone, Debug)]
 pub(super) struct Dialer {
     endpoint: Endpoint,
-    connector: HttpConnector,
+    connector: HttpConnector<Resolver>,
     /// The credentials for TLS, and the replica that must answer, if it is known.
     secure: Option<(Credentials, Option<ReplicaId>)>,
 }
@@ -49,12 +56,16 @@ pub(super) struct Dialer {
 impl Dialer {
     /// Returns a dialer for `address`, as `host:port`. `None` if the address is invalid.
     pub fn new(address: &str, distance: Distance) -> Option<Self> {
+        let list = |addresses: GaiAddrs| addresses.collect::<Vec<_>>().into_iter();
+        Self::with_resolver(address, distance, Resolver::new(GaiResolver::new().map_response(list)))
+    }
+
+    fn with_resolver(address: &str, distance: Distance, resolver: Resolver) -> Option<Self> {
         let endpoint = Endpoint::from_shared(format!("http://{address}")).ok()?;
         let mut endpoint = endpoint
-            .connect_timeout(CONNECT_TIMEOUT)
             .initial_stream_window_size(WINDOW)
             .initial_connection_window_size(WINDOW);
-        let mut connector = HttpConnector::new();
+        let mut connector = HttpConnector::new_with_resolver(resolver);
         connector.enforce_http(false);
         connector.set_nodelay(true);
         connector.set_connect_timeout(Some(CONNECT_TIMEOUT));
@@ -84,7 +95,12 @@ impl Dialer {
 
     fn secure_connector(&self) -> Option<SecureConnector> {
         let (credentials, expected) = self.secure.clone()?;
-        Some(SecureConnector { tcp: self.connector.clone(), credentials, expected })
+        Some(SecureConnector {
+            tcp: self.connector.clone(),
+            credentials,
+            expected,
+            limit: CONNECT_TIMEOUT,
+        })
     }
 
     /// Connects immediately.
@@ -102,6 +118,24 @@ impl Dialer {
             None => self.endpoint.connect_with_connector_lazy(self.connector.clone()),
         }
     }
+}
+
+/// Waits for `limit`, counted from the moment at which the first of these addresses is resolved, or
+/// all have failed. A time limit for first answers thus leaves out the name lookup.
+pub(crate) fn sleep_after_lookup(
+    addresses: &[String],
+    limit: Duration,
+) -> impl Future<Output = ()> + use<> {
+    let lookups = addresses.iter().cloned().map(tokio::net::lookup_host);
+    sleep_after_any(lookups.collect(), limit)
+}
+
+async fn sleep_after_any<T>(
+    lookups: FuturesUnordered<impl Future<Output = io::Result<T>>>,
+    limit: Duration,
+) {
+    lookups.any(|lookup| std::future::ready(lookup.is_ok())).await;
+    tokio::time::sleep(limit).await;
 }
 
 /// Makes the operating system close connections to `listener` whose remote end is dead. Accepted
@@ -137,3 +171,55 @@ const KEEP_ALIVE: Duration = Duration::from_secs(5);
 
 /// Time between two probes.
 const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(1);
+
+#[cfg(test)]
+mod tests {
+    use std::time::SystemTime;
+
+    use futures::FutureExt;
+    use tokio::net::TcpListener;
+    use tokio::sync::oneshot;
+
+    use super::*;
+    use crate::security::authority::{CertificateAuthority, Validity};
+    use crate::security::identity::PeerIdentity;
+
+    #[expect(clippy::disallowed_methods, reason = "certificates contain the real time")]
+    fn credentials() -> Credentials {
+        let validity = Validity { now: SystemTime::now(), period: Duration::from_hours(1) };
+        let (authority, root) = CertificateAuthority::create(validity).unwrap();
+        let own = authority.issue(&PeerIdentity::Operator, &[], None, validity).unwrap();
+        let [root, own, key] = [root.certificate, own.certificate, own.key].map(String::into_bytes);
+        Credentials::from_pem(&root, &own, &key).unwrap()
+    }
+
+    #[tokio::test]
+    async fn the_time_limit_covers_tls_but_not_the_name_lookup() {
+        // The system accepts connections, and no process answers.
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let address = listener.local_addr().unwrap();
+        let slow = Resolver::new(tower::service_fn(move |_| async move {
+            tokio::time::sleep(CONNECT_TIMEOUT + Duration::from_millis(100)).await;
+            Ok(vec![address].into_iter())
+        }));
+        let name = format!("slow.test:{}", address.port());
+        let plain = Dialer::with_resolver(&name, Distance::Network, slow).unwrap();
+        let secure = plain.clone().with_tls(Some(&credentials()), None);
+        let (plain, secure) = tokio::join!(plain.connect(), secure.connect());
+        plain.expect("the lookup may take longer than the limit");
+        let error = format!("{:?}", secure.unwrap_err());
+        assert!(error.contains("the TLS handshake got no answer"), "{error}");
+    }
+
+    #[tokio::test]
+    async fn a_limit_begins_with_the_first_resolved_name() {
+        let (senders, lookups): (Vec<_>, Vec<_>) = (0..3).map(|_| oneshot::channel()).unzip();
+        let lookups = lookups.into_iter().map(|lookup| lookup.map(Result::unwrap));
+        let mut limit = std::pin::pin!(sleep_after_any(lookups.collect(), Duration::ZERO));
+        let [failed, resolved, _pending] = senders.try_into().unwrap();
+        failed.send(Err(io::ErrorKind::NotFound.into())).unwrap();
+        assert!(tokio::time::timeout(Duration::from_millis(20), &mut limit).await.is_err());
+        resolved.send(Ok(())).unwrap();
+        limit.await;
+    }
+}

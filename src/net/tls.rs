@@ -5,11 +5,14 @@
 
 use std::error::Error;
 use std::io;
+use std::net::SocketAddr;
 use std::task::{Context, Poll};
+use std::time::Duration;
 
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use hyper_util::client::legacy::connect::HttpConnector;
+use hyper_util::client::legacy::connect::dns::Name;
 use hyper_util::rt::TokioIo;
 use tokio::io::AsyncBufReadExt;
 use tokio::net::TcpStream;
@@ -19,6 +22,7 @@ use tokio_rustls::rustls;
 use tokio_rustls::rustls::pki_types::ServerName;
 use tonic::codegen::http::Uri;
 use tower::Service;
+use tower::util::BoxCloneSyncService;
 
 use crate::security::credentials::Credentials;
 use crate::security::identity::PeerIdentity;
@@ -30,15 +34,20 @@ use epaxos_protocol::id::ReplicaId;
 #[error("{0}")]
 pub struct TrustError(String);
 
+/// Looks up the addresses of a host name.
+pub(super) type Resolver = BoxCloneSyncService<Name, std::vec::IntoIter<SocketAddr>, io::Error>;
+
 /// Opens TLS connections to one server.
 #[derive(Clone, Debug)]
 pub(super) struct SecureConnector {
     /// Opens the TCP connections.
-    pub tcp: HttpConnector,
+    pub tcp: HttpConnector<Resolver>,
     /// The credentials of this process.
     pub credentials: Credentials,
     /// The replica that must answer. `None` permits every replica.
     pub expected: Option<ReplicaId>,
+    /// The time limit for the handshake.
+    pub limit: Duration,
 }
 
 impl SecureConnector {
@@ -103,7 +112,10 @@ impl Service<Uri> for SecureConnector {
         let (connecting, connector) = (self.tcp.call(uri), self.clone());
         async move {
             let stream = connecting.await?.into_inner();
-            Ok(TokioIo::new(connector.secure(&host, stream).await?))
+            let secure = tokio::time::timeout(connector.limit, connector.secure(&host, stream));
+            let late =
+                |_| io::Error::new(io::ErrorKind::TimedOut, "the TLS handshake got no answer");
+            Ok(TokioIo::new(secure.await.map_err(late)??))
         }
         .boxed()
     }

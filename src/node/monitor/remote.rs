@@ -5,8 +5,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::sync::{mpsc, oneshot};
-use tokio::time::{Instant, sleep_until, timeout_at};
+use tokio::time::{Instant, sleep_until};
 
+use crate::net::liveness::sleep_after_lookup;
 use crate::net::monitor::MonitorHello;
 use crate::node::driver::UserOperation;
 use crate::node::event_throttle::Subscriber;
@@ -134,7 +135,7 @@ impl RemoteCluster {
         let requests = options.endpoints.iter().enumerate().map(connect).collect();
         let mut merge = Merge::new(replicas);
         let Welcome { config, conditions, .. } =
-            first_answers(replicas, &mut received, &mut merge).await?;
+            first_answers(&options.endpoints, &mut received, &mut merge).await?;
         // The first events are the states of the replicas. The caller finds them in the channel.
         release(&mut merge, &subscriber);
         // The addresses in the configuration of the replicas may have no meaning here.
@@ -207,14 +208,20 @@ type Received = mpsc::UnboundedReceiver<(ReplicaId, SessionItem)>;
 
 /// Waits until each replica has answered or was unreachable. Returns the first welcome.
 async fn first_answers(
-    replicas: usize,
+    endpoints: &[String],
     received: &mut Received,
     merge: &mut Merge<SessionItem>,
 ) -> Result<Welcome, AttachError> {
-    let deadline = Instant::now() + ATTACH_TIMEOUT;
+    let replicas = endpoints.len();
+    let mut limit = std::pin::pin!(sleep_after_lookup(endpoints, ATTACH_TIMEOUT));
     let (mut first, mut answers, mut failures): (Option<Welcome>, _, _) = (None, 0, Vec::new());
     while answers + failures.len() < replicas {
-        let Ok(Some((id, item))) = timeout_at(deadline, received.recv()).await else { break };
+        let next = tokio::select! {
+            biased;
+            next = received.recv() => next,
+            () = &mut limit => None,
+        };
+        let Some((id, item)) = next else { break };
         match item {
             SessionItem::Welcome(welcome) => {
                 let found = welcome.config.replicas();
@@ -290,5 +297,5 @@ fn release(merge: &mut Merge<SessionItem>, subscriber: &Subscriber) {
     }
 }
 
-/// How long the replicas may take to answer at first.
+/// How long the replicas may take to answer at first, after the name lookup.
 const ATTACH_TIMEOUT: Duration = Duration::from_secs(5);
