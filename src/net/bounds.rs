@@ -48,6 +48,9 @@ pub struct Limits {
     pub calls_per_connection: u32,
     /// Open calls of all connections. The server rejects further ones.
     pub calls: usize,
+    /// Bytes that the open calls of all connections occupy apart from their messages. The server
+    /// rejects further calls, except those of replicas and monitors and the first few of a connection.
+    pub call_bytes: usize,
     /// Open `ProposeStream` calls of one connection.
     pub streams_per_connection: usize,
     /// Open `Dispatch` calls of one connection.
@@ -65,7 +68,8 @@ pub struct Limits {
     /// Bytes of one connection. The limit applies separately to each state: partly received,
     /// received but not answered, and answered but not read.
     pub bytes_per_connection: usize,
-    /// Bytes of partly received messages, of all connections.
+    /// Bytes of partly received messages, of all connections. The same limit applies to the first
+    /// frames of requests that wait for these bytes.
     pub arriving_bytes: usize,
     /// Bytes of requests without an answer, of all connections.
     pub request_bytes: usize,
@@ -88,6 +92,7 @@ impl Default for Limits {
             connections: 2048,
             calls_per_connection: 16 << 10,
             calls: 64 << 10,
+            call_bytes: 192 << 20,
             streams_per_connection: 256,
             dispatches_per_connection: 4,
             auxiliary_calls: 1024,
@@ -191,17 +196,26 @@ struct Gauge {
 impl Gauge {
     /// Adds one and returns `true`, or returns `false` if the counter has reached `limit`.
     fn try_raise(&self, limit: usize) -> bool {
+        self.try_add(1, limit)
+    }
+
+    /// Adds `amount` and returns `true`, or returns `false` if the counter would exceed `limit`.
+    fn try_add(&self, amount: usize, limit: usize) -> bool {
         let raised = self.now.fetch_update(Ordering::AcqRel, Ordering::Acquire, |now| {
-            (now < limit).then_some(now + 1)
+            (now + amount <= limit).then_some(now + amount)
         });
         if let Ok(before) = raised {
-            self.most.fetch_max(before + 1, Ordering::Relaxed);
+            self.most.fetch_max(before + amount, Ordering::Relaxed);
         }
         raised.is_ok()
     }
 
     fn lower(&self) {
-        self.now.fetch_sub(1, Ordering::AcqRel);
+        self.subtract(1);
+    }
+
+    fn subtract(&self, amount: usize) {
+        self.now.fetch_sub(amount, Ordering::AcqRel);
     }
 }
 
@@ -230,6 +244,7 @@ pub struct Bounds {
     start: Instant,
     connections: Gauge,
     calls: Gauge,
+    call_bytes: Gauge,
     auxiliary_calls: Gauge,
     monitors: Gauge,
     /// Budgets for client requests: partly received, and received.
@@ -237,6 +252,8 @@ pub struct Bounds {
     /// The same budgets for messages of replicas.
     peers: [Arc<Budget>; 2],
     answers: Arc<Budget>,
+    /// The budget for the first frames of requests that wait.
+    frames: Arc<Budget>,
     waits: Arc<AtomicU64>,
     connections_admitted: AtomicU64,
     connections_rejected: AtomicU64,
@@ -262,11 +279,13 @@ impl Bounds {
             start: Instant::now(),
             connections: Gauge::default(),
             calls: Gauge::default(),
+            call_bytes: Gauge::default(),
             auxiliary_calls: Gauge::default(),
             monitors: Gauge::default(),
             clients: budgets(),
             peers: budgets(),
             answers: Budget::new(limits.answer_bytes),
+            frames: Budget::new(limits.arriving_bytes),
             waits: Arc::default(),
             connections_admitted: AtomicU64::new(0),
             connections_rejected: AtomicU64::new(0),
@@ -287,7 +306,7 @@ impl Bounds {
     pub fn usage(&self) -> Usage {
         let count = |counter: &AtomicU64| counter.load(Ordering::Relaxed);
         let most = |gauge: &Gauge| gauge.most.load(Ordering::Relaxed) as u64;
-        let budgets = self.clients.iter().chain(&self.peers).chain([&self.answers]);
+        let budgets = self.clients.iter().chain(&self.peers).chain([&self.answers, &self.frames]);
         Usage {
             connections: count(&self.connections_admitted),
             connections_open: self.connections.now.load(Ordering::Relaxed) as u64,
@@ -302,7 +321,8 @@ impl Bounds {
             waits: count(&self.waits),
             connections_most: most(&self.connections),
             calls_most: most(&self.calls),
-            bytes_most: budgets.map(|budget| budget.most() as u64).sum(),
+            bytes_most: budgets.map(|budget| budget.most() as u64).sum::<u64>()
+                + most(&self.call_bytes),
         }
     }
 
@@ -344,6 +364,7 @@ impl Bounds {
             clients: traffic(&self.clients),
             peers: traffic(&self.peers),
             answers: account(&self.answers),
+            frames: account(&self.frames),
             calls: AtomicUsize::new(0),
             streams: Gauge::default(),
             dispatches: Gauge::default(),
@@ -387,6 +408,7 @@ struct ConnectionState {
     clients: Traffic,
     peers: Traffic,
     answers: Account,
+    frames: Account,
     calls: AtomicUsize,
     streams: Gauge,
     dispatches: Gauge,

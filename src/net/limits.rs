@@ -33,3 +33,7 @@ pub const MESSAGE_MAX: usize = 2 * BATCH_BYTES_MAX;
 /// The HTTP/2 window: bytes that the other end may send before this end reads them. It has room for
 /// several answers with values of maximum length.
 pub const WINDOW: u32 = 8 << 20;
+
+/// The largest HTTP/2 frame that the other end may send, in bytes. Each frame costs a system call, and
+/// a message that spans several frames is copied.
+pub const FRAME_MAX: u32 = 128 << 10;

@@ -29,7 +29,7 @@ use socket2::{SockRef, TcpKeepalive};
 use tonic::transport::{Channel, Endpoint, Error};
 use tower::ServiceExt;
 
-use crate::net::limits::WINDOW;
+use crate::net::limits::{FRAME_MAX, WINDOW};
 use crate::net::tls::{Resolver, SecureConnector};
 use crate::security::credentials::Credentials;
 use epaxos_protocol::id::ReplicaId;
@@ -63,6 +63,7 @@ impl Dialer {
     fn with_resolver(address: &str, distance: Distance, resolver: Resolver) -> Option<Self> {
         let endpoint = Endpoint::from_shared(format!("http://{address}")).ok()?;
         let mut endpoint = endpoint
+            .max_frame_size(FRAME_MAX)
             .initial_stream_window_size(WINDOW)
             .initial_connection_window_size(WINDOW);
         let mut connector = HttpConnector::new_with_resolver(resolver);

@@ -12,6 +12,7 @@ pub mod bounds;
 pub mod bytes;
 pub mod client;
 mod codec;
+mod conformance;
 pub mod convert;
 mod deadline;
 pub mod echo;

@@ -30,12 +30,13 @@ use tonic::body::Body;
 use tonic::codegen::http;
 use tonic::server::NamedService;
 use tonic::service::Routes;
+use tonic_health::pb::health_server::HealthServer;
 use tower::ServiceBuilder;
 use tower::util::MapResponseLayer;
 use tracing::{debug, info};
 
 pub use self::answers::Answers;
-use self::chunk::{ChunkReader, StreamChunk};
+use self::chunk::{ChunkError, ChunkReader, StreamChunk};
 use self::responder::{AnswerChannel, Charged, StreamAnswer, down, response, value_len};
 pub use self::responder::{PendingRequest, Responder};
 use crate::net::batching::Batching;
@@ -48,16 +49,16 @@ use crate::net::convert::commands::{check_count, decode_request};
 use crate::net::convert::stream_dictionary::COMMAND_WEIGHT;
 use crate::net::convert::{ClientRequest, InvalidMessage, MessageCodec, check_bytes};
 use crate::net::deadline::Deadlines;
-use crate::net::framing::StreamBody;
+use crate::net::framing::{FramingError, StreamBody};
 use crate::net::handshake::{Admitted, Handshake};
-use crate::net::health::{Health, ServiceNames};
+use crate::net::health::{Health, HealthService, ServiceNames};
 use crate::net::limited_list::{LimitedList, Proposals};
 use crate::net::limits::MESSAGE_MAX;
 use crate::net::monitor::{MonitorHost, MonitorService};
 use crate::net::wire::kv_server::{Kv, KvServer};
 use crate::net::wire::monitor_server::MonitorServer;
 use crate::net::wire::replica_server::{Replica, ReplicaServer};
-use crate::net::{answer_size, health, wire};
+use crate::net::{answer_size, wire};
 use crate::security::credentials::Credentials;
 use epaxos_protocol::command::{Operation, Outcome, Payload};
 use epaxos_protocol::id::ReplicaId;
@@ -129,10 +130,9 @@ pub async fn serve<C: Send + 'static>(
     credentials: Option<Credentials>,
 ) {
     let (me, cancel) = (service.codec.me, service.cancel.clone());
-    let (reporter, health_service) = tonic_health::server::health_reporter();
     let (clients, peers) = (KvServer::<Service<C>>::NAME, ReplicaServer::<Service<C>>::NAME);
     let names = ServiceNames { clients, peers };
-    let reporting = health::report(reporter, names, service.health.clone());
+    let health_service = HealthServer::new(HealthService { names, health: service.health.clone() });
     let reflection = || {
         tonic_reflection::server::Builder::configure()
             .register_encoded_file_descriptor_set(wire::FILES)
@@ -164,7 +164,6 @@ pub async fn serve<C: Send + 'static>(
         tokio::time::sleep(SHUTDOWN_TIMEOUT).await;
     };
     tokio::select! {
-        () = reporting => {}
         () = serving => debug!("{me} has stopped serving"),
         () = timeout => debug!("{me} has stopped serving, with client connections still open"),
     }
@@ -178,6 +177,18 @@ impl<C: Send + 'static> Service<C> {
         self.bounds
             .log(Topic::InvalidContent, |more| info!("{me} rejected a {what}: {reason}{more}"));
         Status::invalid_argument(reason.to_string())
+    }
+
+    /// Like [`reject`](Self::reject), for a message above the size limit. gRPC prescribes its code.
+    fn reject_size(&self, what: &str, reason: &dyn fmt::Display) -> Status {
+        Status::resource_exhausted(self.reject(what, reason).message())
+    }
+
+    fn reject_chunk(&self, what: &str, error: &ChunkError) -> Status {
+        match error.downcast_ref() {
+            Some(FramingError::TooLarge(_)) => self.reject_size(what, error),
+            _ => self.reject(what, error),
+        }
     }
 
     /// Returns an error while the other replicas reject this one. It serves no clients then.
@@ -267,7 +278,7 @@ impl<C: Send + 'static> Service<C> {
                 pushed.map_err(|_| self.stopped())?;
             }
             if let Some(error) = error {
-                return Err(self.reject("message", &error));
+                return Err(self.reject_chunk("message", &error));
             }
         }
         // The peer has ended the stream.
@@ -311,29 +322,23 @@ impl<C: Send + 'static> Service<C> {
             let pushed = self.queue.send(Incoming::Requests(proposals)).await;
             pushed.map_err(|_| self.stopped())?;
             if let Some(error) = error {
-                return Err(self.reject("request", &error));
+                return Err(self.reject_chunk("request", &error));
             }
         }
         // The client has ended the stream.
         Ok(())
     }
 
-    /// Corrects the status of a request that could not be decoded. tonic reports an error of the
-    /// server, but the client made the mistake, and the request counts as rejected.
+    /// Corrects the status of a request that could not be decoded or was too large, and counts it as
+    /// rejected. The services themselves never use the codes that tonic gives these mistakes.
     fn correct_status(&self, response: http::Response<Body>) -> http::Response<Body> {
-        match Status::from_header_map(response.headers()) {
-            Some(status) if is_decoding_error(&status) => {
-                self.reject("request", &status.message()).into_http()
-            }
+        let Some(status) = Status::from_header_map(response.headers()) else { return response };
+        match status.code() {
+            Code::Internal => self.reject("request", &status.message()).into_http(),
+            Code::OutOfRange => self.reject_size("request", &status.message()).into_http(),
             _ => response,
         }
     }
-}
-
-/// Returns whether tonic reports that a message could not be decoded or was too large. The services
-/// themselves never use these codes.
-fn is_decoding_error(status: &Status) -> bool {
-    matches!(status.code(), Code::Internal | Code::OutOfRange)
 }
 
 #[tonic::async_trait]
@@ -538,8 +543,9 @@ fn check_known(outcome: &Outcome, key: &str) -> Result<(), Status> {
     match outcome {
         Outcome::Unknown => Err(Status::failed_precondition(format!(
             "this call had no effect, and the replica no longer knows whether an earlier call with \
-             the same identity and number had one; read {key:?}, and if the write is still needed, \
-             send it under a higher number"
+             the same identity and number had one; read {}, and if the write is still needed, \
+             send it under a higher number",
+            quoted(key)
         ))),
         Outcome::Written | Outcome::Found(_) | Outcome::NotFound => Ok(()),
     }
@@ -565,3 +571,14 @@ const WEIGHT: usize = 256;
 
 /// How long clients may keep their connections open when a replica shuts down.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_millis(500);
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_unknown_outcome_quotes_the_start_of_its_key() {
+        let status = check_known(&Outcome::Unknown, &"€".repeat(1365)).unwrap_err();
+        assert_eq!(status.message().matches('€').count(), QUOTED_MAX);
+    }
+}

@@ -116,6 +116,7 @@ async fn many_small_frames_in_a_row_do_not_close_a_connection() {
     };
     // POST, http, and the path (RFC 7541, appendix A).
     let fields = [&[0x83, 0x86, 0x04, GET.len().try_into().unwrap()], GET.as_bytes()].concat();
+    let fields = [&fields[..], b"\x0f\x10\x10application/grpc"].concat();
     let message = [vec![0, 0, 0, 0, 3], get("k").encode_to_vec()].concat();
     let mut bytes = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".to_vec();
     bytes.extend(frame(settings, 0, 0, &[]));
@@ -174,7 +175,7 @@ async fn unread_answers_use_little_memory() {
 }
 
 /// The body of a call that sends these bytes, and stays open.
-struct OpenBody(Option<Bytes>);
+pub struct OpenBody(pub Option<Bytes>);
 
 impl Body for OpenBody {
     type Data = Bytes;

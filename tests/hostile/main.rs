@@ -4,6 +4,7 @@
 #![expect(clippy::unnecessary_wraps, reason = "the functions return the types of message fields")]
 
 mod bounds;
+mod calls;
 mod connections;
 #[path = "../support/mod.rs"]
 mod support;
@@ -336,9 +337,12 @@ async fn invalid_requests_are_rejected_and_leave_no_memory_in_use() {
     let mut after_first = 0;
     for round in 0..12 {
         for (method, bytes, reason) in invalid_requests() {
+            let limit = if method == METHODS[0] { 4 << 20 } else { 16 << 20 };
+            let code =
+                if bytes.len() > limit { Code::ResourceExhausted } else { Code::InvalidArgument };
             let before = cluster.rejected();
             let end = call(&channel, &hello, method, bytes).await.unwrap_err();
-            assert_eq!((end.code(), end.message()), (Code::InvalidArgument, reason));
+            assert_eq!((end.code(), end.message()), (code, reason));
             assert_eq!(cluster.rejected(), before + 1, "{reason}");
         }
         if round == 0 {

@@ -3,6 +3,10 @@
 //! A message is charged as soon as its length is known, before the rest of it is read, so the
 //! server never has to abandon a message half-way. The transport receives an answer in pieces as
 //! the client reads it, and so holds no more than one piece.
+//!
+//! A call learns that length from a frame, which it holds while it waits for room. The weight of a
+//! stream includes one frame. Unary calls are too many for that: they charge the frames that they
+//! hold, and leave further ones in the window of the transport, which makes the client wait.
 
 use std::pin::Pin;
 use std::sync::atomic::Ordering;
@@ -15,14 +19,16 @@ use http_body::{Body as HttpBody, Frame, SizeHint};
 use prost::bytes::Bytes;
 use tonic::Status;
 use tonic::body::Body;
-use tonic::codegen::http::{Request, Response};
+use tonic::codegen::http::{HeaderValue, Request, Response, Uri};
 use tower::{Layer, Service};
-use tracing::warn;
+use tracing::{info, warn};
 
 use crate::net::access::{self, AUXILIARY, AccessError, MONITOR};
 use crate::net::bounds::budget::{Account, Charge};
 use crate::net::bounds::{Bounds, ConnectionHandle, ConnectionState, Topic};
+use crate::net::conformance::{self, shorten_status};
 use crate::net::framing::{Framing, StreamBody};
+use crate::net::limits::{FRAME_MAX, MESSAGE_MAX};
 
 /// The kind of a call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -49,6 +55,16 @@ impl CallKind {
             _ => Self::Unary,
         }
     }
+
+    /// Returns the bytes that such a call occupies apart from its metadata and its charged messages.
+    /// `None` for the few calls that clients must not displace.
+    fn weight(self) -> Option<usize> {
+        match self {
+            Self::Unary => Some(CALL_WEIGHT),
+            Self::Stream | Self::Auxiliary => Some(CALL_WEIGHT + FRAME_MAX as usize),
+            Self::Dispatch | Self::Monitor => None,
+        }
+    }
 }
 
 /// An admitted call. It counts as open until all code that serves it has dropped its clone.
@@ -59,6 +75,8 @@ pub struct AdmittedCall(Arc<CallState>);
 struct CallState {
     kind: CallKind,
     client: ConnectionHandle,
+    /// The bytes that the call counts towards the limit for open calls.
+    weight: usize,
     /// The charge for the received message, until [`AdmittedCall::settle`].
     arrived: Mutex<Option<Charge>>,
     /// The charge for the answer of a unary call.
@@ -70,6 +88,7 @@ impl Drop for CallState {
         let ConnectionState { bounds, calls, streams, dispatches, unused_since, .. } =
             &*self.client.0;
         bounds.calls.lower();
+        bounds.call_bytes.subtract(self.weight);
         match self.kind {
             CallKind::Unary => {}
             CallKind::Stream => streams.lower(),
@@ -84,11 +103,15 @@ impl Drop for CallState {
 
 impl AdmittedCall {
     /// Admits a call, unless too many are open. The error says which limit is reached.
-    fn open(client: &ConnectionHandle, kind: CallKind) -> Result<Self, String> {
+    fn open(client: &ConnectionHandle, kind: CallKind, weight: usize) -> Result<Self, String> {
         let ConnectionState { bounds, calls, streams, dispatches, .. } = &*client.0;
         let limits = &bounds.limits;
         if !bounds.calls.try_raise(limits.calls) {
             return Err(format!("{} calls are open", limits.calls));
+        }
+        if !bounds.call_bytes.try_add(weight, limits.call_bytes) {
+            bounds.calls.lower();
+            return Err(format!("the open calls occupy {} MiB", limits.call_bytes >> 20));
         }
         let (admitted, why) = match kind {
             CallKind::Unary => (true, String::new()),
@@ -114,11 +137,12 @@ impl AdmittedCall {
         };
         if !admitted {
             bounds.calls.lower();
+            bounds.call_bytes.subtract(weight);
             return Err(why);
         }
         calls.fetch_add(1, Ordering::AcqRel);
         let (arrived, answer) = (Mutex::default(), Mutex::default());
-        Ok(Self(Arc::new(CallState { kind, client: client.clone(), arrived, answer })))
+        Ok(Self(Arc::new(CallState { kind, client: client.clone(), weight, arrived, answer })))
     }
 
     /// Returns the connection of the call.
@@ -189,11 +213,14 @@ impl<S> AdmissionService<S> {
     }
 
     /// Rejects a call that the certificate of the client does not permit.
-    fn forbid(&self, bounds: &Bounds, why: &AccessError) -> Status {
+    fn forbid(&self, bounds: &Bounds, why: &AccessError) -> Response<Body> {
         bounds.calls_forbidden.fetch_add(1, Ordering::Relaxed);
         let name = &self.name;
         bounds.log(Topic::Access, |more| warn!("{name} rejected a call: {why}{more}"));
-        Status::permission_denied(format!("{name} rejects the call: {why}"))
+        let status = Status::permission_denied(format!("{name} rejects the call: {why}"));
+        let mut response = status.into_http();
+        shorten_status(response.headers_mut());
+        response
     }
 }
 
@@ -218,14 +245,22 @@ where
     fn call(&mut self, mut request: Request<Body>) -> Self::Future {
         let client = request.extensions_mut().remove::<ConnectionHandle>();
         let client = client.expect("the server adds a handle to each request");
+        if let Err(why) = conformance::check(&request) {
+            let (name, bounds) = (&self.name, &client.0.bounds);
+            bounds.log(Topic::InvalidContent, |more| info!("{name} rejected a call: {why}{more}"));
+            return Either::Left(at_once(Ok(why.response())));
+        }
         if let Some(identity) = client.0.identity.get()
             && let Err(why) =
                 access::check(identity.as_ref(), request.uri().path(), request.headers())
         {
-            let rejected = self.forbid(&client.0.bounds, &why).into_http();
-            return Either::Left(at_once(Ok(rejected)));
+            return Either::Left(at_once(Ok(self.forbid(&client.0.bounds, &why))));
         }
-        let call = match AdmittedCall::open(&client, CallKind::of(request.uri().path())) {
+        let kind = CallKind::of(request.uri().path());
+        let is_early = client.0.calls.load(Ordering::Relaxed) < FREE_CALLS;
+        let weight = kind.weight().filter(|_| !is_early);
+        let weight = weight.map_or(0, |weight| weight + copy_metadata(&mut request));
+        let call = match AdmittedCall::open(&client, kind, weight) {
             Ok(call) => call,
             Err(why) => {
                 let rejected = self.reject(&client.0.bounds, &why).into_http();
@@ -239,10 +274,27 @@ where
         }
         let answered: fn((Result<_, _>, AdmittedCall)) -> _ = |(answered, call)| {
             let answering = |body| Body::new(ResponseBody { body, rest: Bytes::new(), call });
-            answered.map(|response: Response<Body>| response.map(answering))
+            answered.map(|mut response: Response<Body>| {
+                shorten_status(response.headers_mut());
+                response.map(answering)
+            })
         };
         Either::Right(join(self.inner.call(request), at_once(call)).map(answered))
     }
+}
+
+/// Replaces the metadata of a request by a copy, and returns its weight in bytes. The original would keep
+/// a whole buffer of the transport alive.
+fn copy_metadata(request: &mut Request<Body>) -> usize {
+    *request.uri_mut() = Uri::try_from(request.uri().path()).unwrap_or_default();
+    let mut weight = request.uri().path().len();
+    for (name, value) in request.headers_mut().iter_mut() {
+        if let Ok(copy) = HeaderValue::from_bytes(value.as_bytes()) {
+            *value = copy;
+        }
+        weight += HEADER_WEIGHT + name.as_str().len() + value.len();
+    }
+    weight
 }
 
 /// The body of a request. It charges each message before the service reads it.
@@ -254,6 +306,8 @@ struct RequestBody {
     current: Option<Charge>,
     /// A frame that the service receives once its message is charged.
     waiting: Option<(BoxFuture<'static, Charge>, ChargedMessage, Frame<Bytes>)>,
+    /// Waits until a unary call may take its first frame.
+    reserving: Option<BoxFuture<'static, Charge>>,
 }
 
 /// The message for which a charge is taken.
@@ -268,7 +322,23 @@ enum ChargedMessage {
 impl RequestBody {
     fn new(body: Body, call: AdmittedCall) -> Self {
         let (framing, current, waiting) = (Framing::default(), None, None);
-        Self { body, call, framing, current, waiting }
+        Self { body, call, framing, current, waiting, reserving: None }
+    }
+
+    /// Waits until the call could hold another frame. Does not wait if no call of the connection
+    /// holds one.
+    fn poll_room(&mut self, context: &mut Context<'_>) -> Poll<Option<Charge>> {
+        let frames = &self.call.client().0.frames;
+        if self.reserving.is_none() && frames.taken() == 0 {
+            return Poll::Ready(None);
+        }
+        let reserving = self.reserving.get_or_insert_with(|| {
+            let frames = frames.clone();
+            async move { frames.take(FRAME_MAX as usize).await }.boxed()
+        });
+        let room = ready!(reserving.poll_unpin(context));
+        self.reserving = None;
+        Poll::Ready(Some(room))
     }
 
     /// Advances by `bytes`. Returns the charge that must be taken before the service receives them.
@@ -285,7 +355,8 @@ impl RequestBody {
         if was_charged {
             drop(replace_charge(&self.call.0.arrived, current));
         }
-        if self.framing.left > 0 && self.framing.len > UNCHARGED_MAX {
+        // The service rejects a message above the limit at once, so it need not wait for room.
+        if self.framing.left > 0 && (UNCHARGED_MAX + 1..=MESSAGE_MAX).contains(&self.framing.len) {
             if is_unary {
                 // A unary call has only one message. If another one follows, it must not wait for
                 // room while the call still holds the charge for the first.
@@ -317,6 +388,10 @@ impl HttpBody for RequestBody {
     ) -> Poll<Option<Result<Frame<Bytes>, Status>>> {
         let this = self.get_mut();
         if this.waiting.is_none() {
+            let is_unary = this.call.0.kind == CallKind::Unary;
+            // Later frames must not wait here: other calls wait for the charge of their message.
+            let is_first = is_unary && this.framing.len == 0;
+            let room = if is_first { ready!(this.poll_room(context)) } else { None };
             let Some(frame) = ready!(Pin::new(&mut this.body).poll_frame(context)) else {
                 return Poll::Ready(None);
             };
@@ -329,7 +404,18 @@ impl HttpBody for RequestBody {
                 this.charge(charge, slot);
                 return Poll::Ready(Some(Ok(frame)));
             }
-            this.waiting = Some((async move { account.take(due).await }.boxed(), slot, frame));
+            if is_unary && !is_first {
+                return Poll::Ready(Some(Err(Status::internal("the call has a second message"))));
+            }
+            drop(room);
+            let held = is_unary.then(|| this.call.client().0.frames.force(bytes.len()));
+            let taking = async move {
+                let _held = held;
+                account.take(due).await
+            };
+            // The original would keep a whole buffer of the transport alive.
+            let frame = Frame::data(Bytes::copy_from_slice(bytes));
+            this.waiting = Some((taking.boxed(), slot, frame));
         }
         let (taking, _, _) = this.waiting.as_mut().expect("a frame is waiting");
         let charge = ready!(taking.poll_unpin(context));
@@ -374,7 +460,10 @@ impl HttpBody for ResponseBody {
                     this.call.client().note_progress();
                     return Poll::Ready(Some(Ok(Frame::data(bytes))));
                 }
-                Err(trailers) => return Poll::Ready(Some(Ok(trailers))),
+                Err(mut trailers) => {
+                    trailers.trailers_mut().map(shorten_status);
+                    return Poll::Ready(Some(Ok(trailers)));
+                }
             }
         }
         this.call.client().note_progress();
@@ -395,6 +484,16 @@ impl HttpBody for ResponseBody {
 /// anyway.
 pub const UNCHARGED_MAX: usize = 1 << 10;
 
+/// The bytes that a call occupies: its task, its stream, its buffer, and a message that is not charged.
+const CALL_WEIGHT: usize = 8 << 10;
+
+/// The bytes that an entry of metadata occupies besides its name and its value.
+const HEADER_WEIGHT: usize = 128;
+
+/// The number of open calls of each connection that have no weight. A client with few calls is thus
+/// served while others use up the limit.
+const FREE_CALLS: usize = 8;
+
 /// Maximum size of a piece of an answer, in bytes.
 const PIECE: usize = 32 << 10;
 
@@ -406,7 +505,7 @@ mod tests {
     fn arriving(kind: CallKind) -> (RequestBody, ConnectionHandle) {
         let bounds = Bounds::new(crate::net::bounds::Limits::default());
         let client = bounds.client();
-        let call = AdmittedCall::open(&client, kind).unwrap();
+        let call = AdmittedCall::open(&client, kind, 0).unwrap();
         (RequestBody::new(Body::empty(), call), client)
     }
 
@@ -437,5 +536,10 @@ mod tests {
         assert_eq!(arriving(CallKind::Unary).0.due(&bytes), Some((5000, ChargedMessage::Arrived)));
         assert_eq!(arriving(CallKind::Stream).0.due(&bytes), None);
         assert_eq!(arriving(CallKind::Unary).0.due(&framed(&[100])), None);
+    }
+
+    #[tokio::test]
+    async fn a_message_above_the_limit_waits_for_no_room() {
+        assert_eq!(arriving(CallKind::Unary).0.due(&[0, 255, 255, 255, 255]), None);
     }
 }

@@ -23,6 +23,7 @@ use tracing::debug;
 use crate::net::bounds::accept::ServerConnection;
 use crate::net::bounds::secure::complete_handshake;
 use crate::net::bounds::{ConnectionHandle, Limits};
+use crate::net::limits::FRAME_MAX;
 use crate::security::credentials::Credentials;
 
 /// Serves each connection with a clone of `service`, until `cancel`. Returns when all clients have
@@ -79,6 +80,7 @@ fn http(limits: &Limits, client: ConnectionHandle) -> http2::Builder<ConnectionH
     let mut http = http2::Builder::new(client);
     http.initial_stream_window_size(window_bytes)
         .initial_connection_window_size(window_bytes)
+        .max_frame_size(FRAME_MAX)
         // Every open call is one HTTP/2 stream.
         .max_concurrent_streams(calls_per_connection)
         .max_header_list_size(header_bytes)
