@@ -21,7 +21,8 @@ fn the_monitor_continues_from_its_data_folder() {
     terminal.check_restored();
 
     let mut terminal = Terminal::with_monitor(120, 40, &options);
-    terminal.wait("loads its stored state");
+    // The trace has soon scrolled past the first steps, but the timeline keeps them.
+    terminal.wait("load R0  restart R0");
     terminal.keys("5");
     terminal.wait("colour");
     terminal.wait("blue");
@@ -31,7 +32,9 @@ fn the_monitor_continues_from_its_data_folder() {
     terminal.command("goto #2");
     terminal.wait("LOOKING BACK");
     terminal.wait("blue");
-    terminal.keys("$");
+    terminal.keys("1");
+    terminal.wait("loads its stored state");
+    terminal.keys("5$");
     terminal.wait_gone("LOOKING BACK");
     terminal.wait("green");
     // The graph lacks the earlier write, whose place in the order is unknown.
