@@ -1,6 +1,9 @@
 //! Compares three replicas on disk with three members of etcd on the same disk, with three replicas in
-//! memory, and with the bare gRPC stream. Each round measures all of them in turn. Needs `etcd` in the
-//! `PATH`.
+//! memory, and with the bare gRPC stream. Each round measures all of them in turn. A second table shows how long
+//! clients wait after a failure. The argument `failover` selects only that one. Needs `etcd` in the `PATH`.
+
+#[path = "etcd/failover.rs"]
+mod failover;
 
 use std::net::TcpListener;
 use std::path::Path;
@@ -30,6 +33,13 @@ fn main() -> anyhow::Result<()> {
         eprintln!("skipped the comparison, because etcd does not start: {error}");
         return Ok(());
     }
+    if !std::env::args().any(|argument| argument == "failover") {
+        throughput()?;
+    }
+    failover::compare()
+}
+
+fn throughput() -> anyhow::Result<()> {
     println!("Writes per second, median of {ROUNDS} rounds\n");
     println!("| in flight | etcd | on disk, unary calls | on disk | in memory | bare stream |");
     println!("|---:|---:|---:|---:|---:|---:|");
@@ -42,6 +52,7 @@ fn main() -> anyhow::Result<()> {
         }
         println!();
     }
+    println!();
     Ok(())
 }
 

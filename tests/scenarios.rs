@@ -38,6 +38,8 @@ fn live(path: &Path) {
         let options = ClusterOptions {
             thrifty: config.options.thrifty,
             quorum_order: config.options.quorum_order,
+            hold_after: config.options.hold_after,
+            resumes_snapshots: config.options.resumes_snapshots,
             reply_on: config.reply_on(),
             retention: config.options.retention,
             ..ClusterOptions::new(config.replicas())
@@ -83,6 +85,7 @@ fn replica_arguments(config: &ClusterConfig) -> Vec<String> {
     let options = &config.options;
     let retention = &options.retention;
     let mut arguments = vec!["--paused".to_owned(), format!("--quorum={}", options.quorum_order)];
+    arguments.extend(options.hold_after.map(|limit| format!("--hold-after={limit}")));
     if !options.thrifty {
         arguments.push("--no-thrifty".to_owned());
     }

@@ -6,9 +6,12 @@ use std::pin::Pin;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
+use fastrand::Rng;
 use futures::FutureExt;
 use futures::future::{BoxFuture, MaybeDone, maybe_done};
 use tokio::time::{Instant, sleep_until};
+
+use epaxos_core::sim::closed_loop::random_interval;
 
 /// The pace of the clients.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -20,8 +23,14 @@ pub enum Pace {
         /// The pause between an answer and the next operation.
         think: Duration,
     },
-    /// An open loop: the number of operations per second, over all clients.
+    /// An open loop: the mean number of operations per second, over all clients. They are due at random
+    /// times, like those of independent users. Clients in step would rarely form chains of conflicts.
     Rate(f64),
+}
+
+/// Returns the mean time between two operations at this rate, up to a year.
+pub(super) fn mean_interval(rate: f64) -> Duration {
+    Duration::from_secs_f64(rate.recip().min(3.2e7))
 }
 
 /// The schedule of one client.
@@ -29,8 +38,9 @@ pub enum Pace {
 pub(super) struct RequestSchedule {
     start: Instant,
     pace: Pace,
-    /// In an open loop, the number of operations that have been due.
-    count: u64,
+    /// In an open loop, when the next operation is due, since the start.
+    next: Duration,
+    rng: Rng,
     /// In a closed loop with pauses, the time when each pause ends, since the start.
     pauses: VecDeque<Duration>,
     alarm: Option<Alarm>,
@@ -68,8 +78,15 @@ const PRECISE_WAIT: Duration = Duration::from_millis(3);
 
 impl RequestSchedule {
     /// Creates the schedule of a client with this pace, from `start` on.
-    pub(super) fn new(start: Instant, pace: Pace) -> Self {
-        Self { start, pace, count: 0, pauses: VecDeque::new(), alarm: None }
+    pub(super) fn new(start: Instant, pace: Pace, seed: u64) -> Self {
+        Self {
+            start,
+            pace,
+            next: Duration::ZERO,
+            rng: Rng::with_seed(seed),
+            pauses: VecDeque::new(),
+            alarm: None,
+        }
     }
 
     /// Returns the time when the next operation was due, since the start, or `None` if it is not
@@ -89,19 +106,13 @@ impl RequestSchedule {
                 })
             }
             Pace::Rate(rate) => {
-                let due = self.scheduled(rate);
+                let due = self.next;
                 (due <= now).then(|| {
-                    self.count += 1;
+                    self.next += random_interval(mean_interval(rate), &mut self.rng);
                     due
                 })
             }
         }
-    }
-
-    /// Returns the time of the next operation of an open loop.
-    #[expect(clippy::cast_precision_loss, reason = "the number of operations is small")]
-    fn scheduled(&self, rate: f64) -> Duration {
-        Duration::from_secs_f64(self.count as f64 / rate)
     }
 
     /// Completes when the next operation is due by the clock. In a closed loop without pauses, this
@@ -114,7 +125,7 @@ impl RequestSchedule {
     pub(super) fn poll(&mut self, context: &mut Context<'_>) -> Poll<()> {
         let due = match self.pace {
             Pace::InFlight { .. } => self.pauses.front().copied(),
-            Pace::Rate(rate) => Some(self.scheduled(rate)),
+            Pace::Rate(_) => Some(self.next),
         };
         let Some(due) = due else { return Poll::Pending };
         let at = self.start + due;
@@ -132,7 +143,7 @@ mod tests {
     /// `service`.
     async fn sent(pace: Pace, service: Duration, time: Duration) -> Vec<Duration> {
         let start = Instant::now();
-        let mut due = RequestSchedule::new(start, pace);
+        let mut due = RequestSchedule::new(start, pace, 0);
         let (mut open, mut sent) = (VecDeque::new(), Vec::new());
         while start.elapsed() < time {
             let now = start.elapsed();
@@ -164,7 +175,7 @@ mod tests {
         for pace in
             [Pace::Rate(700.0), Pace::InFlight { max: 1, think: Duration::from_micros(1_300) }]
         {
-            let mut due = RequestSchedule::new(Instant::now(), pace);
+            let mut due = RequestSchedule::new(Instant::now(), pace, 0);
             for _ in 0..20 {
                 while due.take(0).is_some() {}
                 due.next().await;
@@ -175,10 +186,19 @@ mod tests {
 
     #[tokio::test]
     async fn overdue_operations_keep_their_scheduled_times() {
-        let mut due = RequestSchedule::new(Instant::now(), Pace::Rate(1_000.0));
-        std::thread::sleep(Duration::from_millis(20));
-        let late: Vec<_> = std::iter::from_fn(|| due.take(1_000)).collect();
-        assert!(late.len() >= 20);
-        assert_eq!(late[..3], [0, 1, 2].map(Duration::from_millis));
+        let late = Duration::from_secs(10);
+        let start = Instant::now() - late;
+        let times = |seed| {
+            let mut due = RequestSchedule::new(start, Pace::Rate(1_000.0), seed);
+            std::iter::from_fn(move || due.take(1_000).filter(|due| *due < late))
+                .collect::<Vec<_>>()
+        };
+        let late = times(0);
+        assert!((9_700..10_300).contains(&late.len()), "{}", late.len());
+        assert!(late[0].is_zero() && late[2] < Duration::from_millis(20) && late.is_sorted());
+        // Of exponential intervals, 1 - 1/e are shorter than their mean.
+        let is_short = |pair: &&[Duration]| pair[1] < pair[0] + Duration::from_millis(1);
+        assert!((6_100..6_550).contains(&late.windows(2).filter(is_short).count()));
+        assert!(times(0) == late && times(1) != late);
     }
 }

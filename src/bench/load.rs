@@ -2,7 +2,7 @@
 //!
 //! In a *closed* loop a client sends the next operation after an answer. This measures the maximum
 //! throughput. If the server stalls for a second, the client sends nothing in that second, so the
-//! latencies look better than those of real users. In an *open* loop operations are due at fixed
+//! latencies look better than those of real users. In an *open* loop operations are due at random
 //! times, whether or not earlier ones are answered. The latency counts from the time when an
 //! operation was due.
 
@@ -28,6 +28,7 @@ use crate::net::echo::EchoConnection;
 use crate::security::credentials::Credentials;
 use epaxos_protocol::command::{Command, Operation, RequestId};
 use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::rng::random_number;
 
 /// How a client calls a server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -123,6 +124,7 @@ impl Load {
                 .ok_or_else(|| CallError::Unreachable("the address is invalid".to_owned()))?;
             let client = LoadClient {
                 start,
+                seed: random_number(self.workload.seed, [index as u64]),
                 from: self.warm_up,
                 limit: self.limit_of(index),
                 operations: self.workload.operations(index, self.clients),
@@ -227,6 +229,8 @@ impl Server {
 /// A client.
 struct LoadClient {
     start: Instant,
+    /// The random seed of its schedule.
+    seed: u64,
     /// The time from which answers count.
     from: Duration,
     limit: Limit,
@@ -242,7 +246,7 @@ impl LoadClient {
         // The client does not wait for operations that are due later.
         let mut end = pin!(recorder.until_end());
         let mut calls = futures::stream::FuturesUnordered::new();
-        let mut schedule = RequestSchedule::new(self.start, pace);
+        let mut schedule = RequestSchedule::new(self.start, pace, self.seed);
         let call = |due_at: Duration, operation: Operation| {
             let server = server.clone();
             // Each call runs in its own task, so that calls of one client do not wait for each
@@ -287,7 +291,7 @@ impl LoadClient {
             state: state.clone(),
             operations: self.operations,
             sent: 0,
-            schedule: RequestSchedule::new(self.start, pace),
+            schedule: RequestSchedule::new(self.start, pace, self.seed),
         };
         let answers = server.propose_stream(operations).await?;
         let mut answers = answers.ready_chunks(MAX_ANSWERS);

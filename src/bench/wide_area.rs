@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use serde::Serialize;
 
-use crate::bench::due::Pace;
+use crate::bench::due::{Pace, mean_interval};
 use crate::bench::load::{Limit, Load};
 use crate::node::cluster::{ClusterOptions, StartError};
 use crate::node::stats::{PathLatencies, ReplicaStats};
@@ -53,23 +53,31 @@ pub struct SiteResult {
     pub single_leader_ms: f64,
 }
 
-/// Applies a closed-loop load in virtual time. Returns the statistics of each replica after the
+/// Applies a load in virtual time. Returns the statistics of each replica after the
 /// warm-up. Ends early when `is_ended` returns true.
 pub fn measure_virtually(
     options: &ClusterOptions,
     load: &Load,
     is_ended: impl Fn() -> bool,
 ) -> Result<Vec<ReplicaStats>, StartError> {
-    let (Pace::InFlight { max, think }, Limit::Time(duration)) = (load.pace, load.limit) else {
-        unreachable!("virtual time has a closed loop and a duration");
-    };
+    let Limit::Time(duration) = load.limit else { unreachable!("virtual time has a duration") };
     let config = options.config(vec![String::new(); options.replicas])?;
-    // Each command in flight has a loop of its own.
-    let clients = usize::try_from(max).unwrap_or(usize::MAX);
+    let conditions = options.network_conditions();
+    let (clients, mut cluster) = match load.pace {
+        Pace::InFlight { max, think } => {
+            // Each command in flight has a loop of its own.
+            let clients = usize::try_from(max).unwrap_or(usize::MAX);
+            (clients, ClosedLoop::new(&config, conditions, clients, think))
+        }
+        Pace::Rate(all) => {
+            #[expect(clippy::cast_precision_loss, reason = "the number of clients is small")]
+            let interval = mean_interval(all / load.clients as f64);
+            (load.clients, ClosedLoop::open(&config, conditions, load.clients, interval))
+        }
+    };
     let mut operations: Vec<_> =
         (0..clients).map(|client| load.workload.operations(client, clients)).collect();
     let mut operation = |client: usize| operations[client].next_operation();
-    let mut cluster = ClosedLoop::new(&config, options.network_conditions(), clients, think);
     let mut stats = vec![ReplicaStats::default(); options.replicas];
     let mut now = Time::default();
     for (end, counts) in [(now + load.warm_up, false), (now + load.warm_up + duration, true)] {

@@ -29,10 +29,12 @@ use crate::files::output::OutputFile;
 use crate::net::limits::VALUE_MAX;
 use crate::node::cluster::{ClusterOptions, EmbeddedCluster};
 use crate::tui::headless::HeadlessReport;
+use epaxos_protocol::replica::HOLD_AFTER;
 
 /// Runs the measurement, shows its progress, and prints a report.
 pub fn run(arguments: &BenchArguments) -> anyhow::Result<()> {
     let mut options = cluster_options(arguments.replicas, REPLICAS_DEFAULT, &arguments.behaviour)?;
+    options.hold_after = arguments.behaviour.hold_after(Some(HOLD_AFTER));
     options.data.clone_from(&arguments.data);
     let mut plan = plan(arguments, options.topology.as_ref().map(|_| options.replicas))?;
     plan.load.credentials = arguments.tls.credentials()?;

@@ -111,6 +111,8 @@ pub fn cluster_options(
         quorum_order: behaviour.quorum.unwrap_or(order),
         adaptive_timeouts: topology.is_some(),
         single_acceptor: behaviour.single_acceptor,
+        hold_after: behaviour.hold_after(None),
+        resumes_snapshots: behaviour.resume_snapshots,
         // One conflict sends a whole batch to the slow path, which is expensive between distant sites.
         batch: behaviour.batch || !behaviour.no_batch && topology.is_none(),
         topology,

@@ -32,7 +32,7 @@ pub fn start(verbose: u8, other: Option<LogLayer>) -> anyhow::Result<BackgroundW
 /// Returns the log filter for a verbosity.
 fn level(verbose: u8) -> &'static str {
     match verbose {
-        0 => "warn,epaxos_tui::net=info",
+        0 => "warn,epaxos_tui::net=info,epaxos_tui::node::transfer_log=info",
         1 => "warn,epaxos_tui=debug",
         2 => "info,epaxos_tui=trace",
         _ => "trace",

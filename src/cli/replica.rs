@@ -33,6 +33,7 @@ use epaxos_core::control::request::Report;
 use epaxos_core::observe::cluster_event::ClusterEvent;
 use epaxos_core::observe::counters::Counters;
 use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::replica::HOLD_AFTER;
 
 /// Runs one replica until a signal ends the process, then prints the counters. Output errors
 /// neither stop the replica nor delay its end.
@@ -77,12 +78,15 @@ pub fn run(arguments: &ReplicaArguments) -> anyhow::Result<()> {
     let mut counters = Counters::default();
     let mut printer = MessagePrinter::new(out.clone(), *debug, replicas);
     let result = runtime.block_on(async {
-        let mut interrupted = std::pin::pin!(interrupt.wait());
+        let mut interrupted = std::pin::pin!(async {
+            interrupt.wait().await;
+            replica.leave().await;
+        });
         let mut rejected = std::pin::pin!(wait_for_rejection(replica.standing()));
         loop {
             tokio::select! {
                 biased;
-                _ = &mut interrupted => return Ok(()),
+                () = &mut interrupted => return Ok(()),
                 reason = &mut rejected => return Err(anyhow!("{reason}")),
                 report = inbox.recv() => match report {
                     Some(report) => record(&report, &mut counters, &mut printer),
@@ -131,6 +135,8 @@ fn options(arguments: &ReplicaArguments, config: &Config) -> anyhow::Result<Clus
         endpoints: Some(config.addresses()),
         data: data.clone(),
         paused: *paused,
+        hold_after: behaviour.hold_after(Some(HOLD_AFTER)),
+        resumes_snapshots: true,
         listen: host.listen.clone(),
         access: host.access()?,
         ..cluster_options(Some(config.endpoints.len()), config.endpoints.len(), behaviour)?

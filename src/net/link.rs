@@ -21,10 +21,14 @@ use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use futures::Stream;
+use futures::future::OptionFuture;
 use futures::task::AtomicWaker;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
+use tonic::transport::Channel;
 use tonic::{Code, Request, Status, Streaming};
+use tonic_health::pb::HealthCheckRequest;
+use tonic_health::pb::health_client::HealthClient;
 use tracing::{debug, info, warn};
 
 use crate::net::bytes::StreamEncoder;
@@ -33,6 +37,7 @@ use crate::net::convert::stream_dictionary::DictionaryEncoder;
 use crate::net::handshake::Handshake;
 use crate::net::link::queue::{CHUNK, LinkQueue, QueueEnd, QueuedMessages};
 use crate::net::liveness::{Dialer, Distance};
+use crate::net::reachability::Contact;
 use crate::net::wire;
 use crate::net::wire::replica_client::ReplicaClient;
 use crate::security::credentials::Credentials;
@@ -48,6 +53,7 @@ pub struct PeerLink {
     buffered_bytes: u64,
     losses: LossReporter,
     is_open: Arc<AtomicBool>,
+    contact: Option<Contact>,
 }
 
 /// A callback that receives the id of each lost message.
@@ -93,6 +99,7 @@ impl PeerLink {
             buffered_bytes: 0,
             losses: losses.clone(),
             is_open: is_open.clone(),
+            contact: None,
         };
         let writer = LinkWriter {
             codec,
@@ -102,9 +109,21 @@ impl PeerLink {
             queued,
             losses,
             is_open,
+            contact: None,
             always_full: false,
         };
         Some((link, writer))
+    }
+
+    /// Makes the `writer` of this link report whether its peer is reachable.
+    pub fn probe(&mut self, writer: &mut LinkWriter, contact: Contact) {
+        writer.contact = Some(contact.clone());
+        self.contact = Some(contact);
+    }
+
+    /// Returns the contact with the peer, if the link [probes](PeerLink::probe) it.
+    pub fn contact(&self) -> Option<&Contact> {
+        self.contact.as_ref()
     }
 
     /// Queues a message, or loses it if the queue is full. The queue holds 64 Ki messages and 32
@@ -159,6 +178,8 @@ pub struct LinkWriter {
     queued: QueueEnd,
     losses: LossReporter,
     is_open: Arc<AtomicBool>,
+    /// `None` if the link does not probe its peer.
+    contact: Option<Contact>,
     /// Whether messages always contain their commands, and never refer to earlier ones.
     always_full: bool,
 }
@@ -256,8 +277,12 @@ impl LinkWriter {
             let dialled = Instant::now();
             let waits = self.handshake.waits_for_answer();
             let state = StreamState::new(if waits { HANDSHAKE } else { OPEN });
-            match self.open(&state).await {
-                Ok(mut responses) => {
+            let opened = self.open(&state).await;
+            self.contact
+                .iter()
+                .for_each(|contact| contact.set_reachable(contact.take_heard() || opened.is_ok()));
+            match opened {
+                Ok((mut responses, channel)) => {
                     if std::mem::take(&mut is_lost) {
                         info!("the link from {from} to {to} is up again");
                     } else {
@@ -266,7 +291,11 @@ impl LinkWriter {
                     self.is_open.store(true, Ordering::Relaxed);
                     reasons.clear();
                     let up = Instant::now();
-                    let why = match responses.message().await {
+                    let end = tokio::select! {
+                        end = responses.message() => end,
+                        () = self.keep_probing(channel, up - dialled) => unreachable!("it never ends"),
+                    };
+                    let why = match end {
                         Ok(_) => "the stream has ended".to_owned(),
                         Err(status) => {
                             self.handshake.ended(to, &status);
@@ -274,6 +303,8 @@ impl LinkWriter {
                         }
                     };
                     self.is_open.store(false, Ordering::Relaxed);
+                    // Only later messages show that the peer still runs.
+                    self.contact.iter().for_each(|contact| _ = contact.take_heard());
                     warn!("the link from {from} to {to} is down: {why}");
                     is_lost = true;
                     if up.elapsed() > BACKOFF_MAX {
@@ -293,17 +324,31 @@ impl LinkWriter {
             // Old messages would only delay new ones when the peer is back.
             self.losses.report_all(&self.queued.0.take_all());
             // The time spent dialling counts, so that the link finds a recovered peer soon.
-            let next = (dialled + backoff).max(Instant::now() + BACKOFF_MIN);
-            tokio::time::sleep_until(next).await;
+            tokio::time::sleep(BACKOFF_MIN).await;
+            tokio::select! {
+                () = tokio::time::sleep_until(dialled + backoff) => {}
+                Some(()) = OptionFuture::from(self.contact.as_ref().map(Contact::connected)) => {}
+            }
             backoff = (backoff * 2).min(BACKOFF_MAX);
         }
+    }
+
+    /// Probes the peer on the connection of the stream. Never completes.
+    async fn keep_probing(&self, channel: Channel, opening: Duration) {
+        let Some(contact) = &self.contact else { return std::future::pending().await };
+        // An error of the peer shows that it runs, too. One of the transport also ends the stream.
+        let probe = || {
+            let mut client = HealthClient::new(channel.clone());
+            async move { drop(client.check(HealthCheckRequest::default()).await) }
+        };
+        contact.keep_probing(opening, probe).await;
     }
 
     /// Opens a stream at the peer. The returned stream stays empty until it ends.
     async fn open(
         &self,
         state: &Arc<StreamState>,
-    ) -> Result<Streaming<wire::DispatchResponse>, OpenError> {
+    ) -> Result<(Streaming<wire::DispatchResponse>, Channel), OpenError> {
         let channel =
             self.dialer.connect().await.map_err(|error| OpenError::Other(root_cause(&error)))?;
         let dictionary = DictionaryEncoder::new(self.always_full);
@@ -314,17 +359,18 @@ impl LinkWriter {
             state: state.clone(),
         });
         *request.metadata_mut() = self.handshake.introduce(self.to).await;
-        let answer = ReplicaClient::new(channel).dispatch(request).await.map_err(|status| {
-            self.handshake.ended(self.to, &status);
-            match status.code() {
-                Code::FailedPrecondition => OpenError::Rejected(reason(&status)),
-                _ => OpenError::Other(reason(&status)),
-            }
-        })?;
+        let answer =
+            ReplicaClient::new(channel.clone()).dispatch(request).await.map_err(|status| {
+                self.handshake.ended(self.to, &status);
+                match status.code() {
+                    Code::FailedPrecondition => OpenError::Rejected(reason(&status)),
+                    _ => OpenError::Other(reason(&status)),
+                }
+            })?;
         let checked = self.handshake.check_answer(self.to, answer.metadata());
         checked.map_err(|error| OpenError::Rejected(error.to_string()))?;
         state.set(OPEN);
-        Ok(answer.into_inner())
+        Ok((answer.into_inner(), channel))
     }
 }
 

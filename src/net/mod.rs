@@ -27,6 +27,7 @@ pub mod link;
 pub mod listen;
 pub mod liveness;
 pub mod monitor;
+pub mod reachability;
 mod retired;
 pub mod server;
 pub mod stored;

@@ -20,6 +20,7 @@ use crate::net::bounds::budget::Charge;
 use crate::net::handshake::admission::PeerAdmission;
 use crate::net::limits;
 use crate::net::link::PeerLink;
+use crate::net::reachability::Contact;
 use crate::net::server::{Incoming, PendingRequest, Responder};
 use crate::node::breakpoints::{Breakpoints, StopSignal};
 use crate::node::clock::Clock;
@@ -36,6 +37,7 @@ use epaxos_protocol::host::{Host, panic_message};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::kv::Store;
 use epaxos_protocol::node::{Action, BatchLimits, Grouping, Node, NodeOptions, Request, Requester};
+use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_protocol::replica::{Options, StoredState};
 use epaxos_protocol::time::Time;
 
@@ -93,6 +95,8 @@ pub struct Driver {
     breakpoints: Breakpoints,
     /// Whether a breakpoint has paused the gate, and no monitor has set its conditions since.
     is_stopped_at_breakpoint: bool,
+    /// The peers that the links cannot reach. `None` until one is lost, and within one process.
+    unreachable: Option<ReplicaSet>,
     stats: ReplicaStats,
 }
 
@@ -128,6 +132,7 @@ impl Driver {
             subscribers: Subscribers::new(config.subscriber),
             breakpoints: Breakpoints::new(config.stop_signal),
             is_stopped_at_breakpoint: false,
+            unreachable: None,
             stats: ReplicaStats::default(),
         }
     }
@@ -199,12 +204,18 @@ impl Driver {
     fn on_incoming(&mut self, incoming: Incoming<ControlRequest>) -> Option<Charge> {
         match incoming {
             Incoming::Peer(envelopes, charge) => {
+                if let Some(contact) = envelopes.first().and_then(|it| self.contact(it.id.sender)) {
+                    contact.record_message();
+                }
                 for envelope in envelopes {
                     self.node.receive(envelope);
                 }
                 return charge;
             }
-            Incoming::Connected(peer) => _ = self.act(|it, now| it.node.connected(now, peer)),
+            Incoming::Connected(peer) => {
+                self.contact(peer).into_iter().for_each(Contact::record_connection);
+                self.act(|it, now| it.node.connected(now, peer)).ok();
+            }
             Incoming::Requests(requests) => self.request(requests, Grouping::Independent),
             Incoming::RequestBatch(requests) => self.request(requests, Grouping::Together),
             Incoming::OwnInstance(requests) => self.request(requests, Grouping::Alone),
@@ -245,8 +256,10 @@ impl Driver {
         // After a panic, the remaining inputs find a replica that is down.
         while let Err(panic) = self.catch_panic(|it| {
             it.carry_out();
+            it.report_unreachable();
             while it.node.advance(it.clock.now()) {
                 it.carry_out();
+                it.report_unreachable();
             }
         }) {
             result = Err(panic);
@@ -262,10 +275,10 @@ impl Driver {
                 Action::Send(envelope) => self.link(envelope.to).buffer(envelope),
                 Action::Answer(responder, reply) => {
                     // Several clients may wait for one command.
-                    if last_answered.as_ref() != Some(&reply.command.request) {
+                    if last_answered.as_ref() != Some(&reply.command) {
                         self.stats.answer(&reply);
                     }
-                    last_answered = Some(reply.command.request);
+                    last_answered = Some(reply.command);
                     responder.answer(reply.outcome);
                 }
                 Action::Refuse(mut responder, why) => responder.reject(&why),
@@ -297,6 +310,10 @@ impl Driver {
 
     fn invalid_state(&self, violation: String) -> ControlError {
         ControlError::InvalidState { replica: self.id(), violation }
+    }
+
+    fn contact(&self, peer: ReplicaId) -> Option<&Contact> {
+        self.links.get(peer.index())?.as_ref()?.contact()
     }
 
     fn link(&mut self, to: ReplicaId) -> &mut PeerLink {

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Instant;
 
-use tokio::sync::{mpsc, oneshot};
+use tokio::sync::{mpsc, oneshot, watch};
 use tokio_util::sync::CancellationToken;
 use tracing::{error, info};
 
@@ -20,6 +20,7 @@ use crate::net::health::Health;
 use crate::net::link::PeerLink;
 use crate::net::liveness::{Distance, enable_keep_alive};
 use crate::net::monitor::MonitorHost;
+use crate::net::reachability::Contact;
 use crate::net::server::{Incoming, Service, serve};
 use crate::node::breakpoints::StopSignal;
 use crate::node::clock;
@@ -39,6 +40,7 @@ use epaxos_core::observe::network::NetworkConditions;
 use epaxos_protocol::command::Key;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::kv::Store;
+use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_protocol::replica::{Options, StoredState};
 
 /// The parts that all replicas of a cluster share.
@@ -211,6 +213,8 @@ impl ClusterContext {
         replica: &ReplicaHandle,
         codec: MessageCodec,
     ) -> Result<Vec<Option<PeerLink>>, StartError> {
+        let (unreachable, changes) = watch::channel(ReplicaSet::default());
+        self.tasks.spawn(replica.clone().track_unreachable(changes));
         let link = |(index, endpoint): (usize, &String)| {
             let to = ReplicaId::from_index(index);
             if to == replica.id {
@@ -218,8 +222,11 @@ impl ClusterContext {
             }
             let (at, losses) = ((endpoint.as_str(), self.distance), replica.losses());
             let handshake = Arc::new(replica.admission.clone());
-            let (link, writer) = PeerLink::new(codec, to, at, handshake, losses)
+            let (mut link, mut writer) = PeerLink::new(codec, to, at, handshake, losses)
                 .ok_or_else(|| StartError::Endpoint { endpoint: endpoint.clone() })?;
+            if self.distance == Distance::Network {
+                link.probe(&mut writer, Contact::new(to, unreachable.clone()));
+            }
             let Tasks { tracker, cancel } = &self.tasks;
             let writer = writer.with_tls(self.credentials.as_ref());
             tracker.spawn(writer.run(cancel.clone()));

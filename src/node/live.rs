@@ -479,6 +479,14 @@ impl Cluster for LiveCluster {
         self.control(replica, UserOperation::Reconnect(peers))
     }
 
+    fn set_unreachable(
+        &mut self,
+        replica: ReplicaId,
+        peers: ReplicaSet,
+    ) -> Result<(), ControlError> {
+        self.control(replica, UserOperation::SetUnreachable(peers))
+    }
+
     fn set_conditions(&mut self, new: NetworkConditions) -> Result<(), ControlError> {
         self.replicas.check_access(ReplicaId(0))?;
         self.drain_inbox();

@@ -34,3 +34,4 @@ pub mod storage_thread;
 mod storage_writer;
 mod subscribers;
 mod tasks;
+mod transfer_log;

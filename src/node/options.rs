@@ -2,6 +2,7 @@
 
 use std::io;
 use std::net::TcpListener;
+use std::num::NonZeroU64;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -44,6 +45,10 @@ pub struct ClusterOptions {
     pub adaptive_timeouts: bool,
     /// See [`ReplicaOptions::single_acceptor`].
     pub single_acceptor: bool,
+    /// See [`ReplicaOptions::hold_after`].
+    pub hold_after: Option<NonZeroU64>,
+    /// See [`ReplicaOptions::resumes_snapshots`].
+    pub resumes_snapshots: bool,
     /// The sites of the replicas. The gates delay each message by the distance.
     pub topology: Option<Arc<Topology>>,
     /// Whether waiting proposals are combined into one instance.
@@ -95,6 +100,8 @@ impl ClusterOptions {
             quorum_order: QuorumOrder::Ring,
             adaptive_timeouts: false,
             single_acceptor: false,
+            hold_after: None,
+            resumes_snapshots: false,
             topology: None,
             batch: false,
             separate_commands: false,
@@ -170,6 +177,8 @@ impl ClusterOptions {
             quorum_order: self.quorum_order,
             adaptive_timeouts: self.adaptive_timeouts,
             single_acceptor: self.single_acceptor,
+            hold_after: self.hold_after,
+            resumes_snapshots: self.resumes_snapshots,
             reply_on: self.reply_on,
             seed: self.seed,
             retention: self.retention,

@@ -20,9 +20,11 @@ use crate::node::event_throttle::Subscriber;
 use crate::node::metrics::ReplicaMetrics;
 use crate::node::status::ReplicaStatus;
 use crate::node::subscribers::LossSubscribers;
+use crate::node::transfer_log::TransferLog;
 use crate::security::expiry::Expiry;
 use epaxos_core::control::error::ControlError;
 use epaxos_protocol::id::{MessageId, ReplicaId};
+use epaxos_protocol::quorum::ReplicaSet;
 
 /// Access to a running replica from outside its event loop.
 #[derive(Clone, Debug)]
@@ -82,11 +84,37 @@ impl ReplicaHandle {
         }
     }
 
+    /// Tells the event loop which peers the links cannot reach, whenever that changes.
+    pub async fn track_unreachable(self, mut unreachable: watch::Receiver<ReplicaSet>) {
+        while unreachable.changed().await.is_ok() {
+            let peers = *unreachable.borrow_and_update();
+            self.control(ControlOperation::SetUnreachable(peers)).await.ok();
+        }
+    }
+
+    /// Lets the replica finish its open instances, and propose no others. Returns when the process may end.
+    pub async fn leave(&self) {
+        let (sender, mut may_end) = mpsc::unbounded_channel();
+        let finished = async {
+            while self.control(ControlOperation::Leave(sender.clone())).await.is_ok()
+                && may_end.try_recv() == Ok(false)
+            {
+                tokio::time::sleep(Duration::from_millis(1)).await;
+            }
+        };
+        tokio::time::timeout(LEAVE_TIMEOUT, finished).await.ok();
+        tokio::time::sleep(FLUSH_TIME).await;
+    }
+
     /// Updates the health of the replica from time to time. Never completes.
     pub async fn track_health(self) {
+        let mut transfers = TransferLog::default();
         loop {
             let health = match tokio::time::timeout(STATUS_TIMEOUT, self.status()).await {
-                Ok(Some(status)) => status.health,
+                Ok(Some(status)) => {
+                    transfers.update(self.id, &status);
+                    status.health
+                }
                 Ok(None) => Health::Failed(format!("{} has stopped", self.id).into()),
                 // The event loop does not read its queue while the disk is too slow.
                 Err(_) => Health::Unready(format!("{} is busy", self.id).into()),
@@ -150,6 +178,12 @@ impl ReplicaHandle {
         doing.await.map_err(|_| stopped)?
     }
 }
+
+/// How long a replica that ends may take to finish its instances. The others then recover them.
+const LEAVE_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// The time for the last Commits and answers to leave the process.
+const FLUSH_TIME: Duration = Duration::from_millis(10);
 
 /// The time between two updates of the health.
 const STATUS_INTERVAL: Duration = Duration::from_millis(500);

@@ -143,6 +143,12 @@ impl Standalone {
         self.tasks.spawn(exporter.clone().send_metrics(self.handle.clone()));
     }
 
+    /// Finishes the open instances, so that no other replica has to recover them, and takes no new
+    /// requests. Takes at most two seconds. Call this before [`Standalone::shutdown`].
+    pub async fn leave(&self) {
+        self.handle.leave().await;
+    }
+
     /// Stops the replica and waits for the end of its tasks.
     pub async fn shutdown(&self) {
         self.tasks.shutdown().await;

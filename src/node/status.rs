@@ -2,6 +2,7 @@
 
 use crate::net::health::Health;
 use crate::node::storage_stats::StorageStats;
+use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::log_size::LogSize;
 
 /// The state of a replica at one moment.
@@ -9,7 +10,7 @@ use epaxos_protocol::log_size::LogSize;
 pub struct ReplicaStatus {
     /// Whether the replica serves clients.
     pub health: Health,
-    /// The number of other replicas to which a stream is open.
+    /// The number of other replicas to which a stream is open, and that answer.
     pub connected: usize,
     /// The number of instances that the replica has executed, including truncated ones.
     pub executed: u64,
@@ -18,6 +19,8 @@ pub struct ReplicaStatus {
     pub lag: u64,
     /// The number of snapshots that the replica has installed since it last started.
     pub installed_snapshots: u64,
+    /// The sender of the snapshot that the replica fetches, the parts that have arrived, and all parts.
+    pub snapshot: Option<(ReplicaId, u32, u32)>,
     /// The number of instances in the log.
     pub instances: usize,
     /// The executed commands in the log.

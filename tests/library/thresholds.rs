@@ -26,6 +26,7 @@ const FIXED: &[(&str, &[&str])] = &[
         &["UNMEASURED", "ROUND_TRIP_MAX", "FRESH", "PROBE_INTERVAL", "POSTPONED_MAX"],
     ),
     ("it changes the layout in memory, and no result", &["EXTENSION_MAX", "SPARE_MAX"]),
+    ("it belongs to an option, which runs vary", &["HOLD_AFTER_MAX"]),
     ("it is retired", &["PREFETCHED"]),
     (
         "it chooses between searches for the same order, which an oracle compares",

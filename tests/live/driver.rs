@@ -35,6 +35,10 @@ async fn a_command_with_two_waiting_clients_counts_once() {
     let outcomes = client.propose_batch(&[put(1), put(2), put(1)]).await.unwrap();
     assert_eq!(outcomes, [Outcome::Written, Outcome::Written, Outcome::Written]);
     assert_eq!(cluster.stats().await[0].commands(), 2);
+    // Two operations under one number are two commands.
+    let other = Command { operation: Operation::get("y"), ..put(3) };
+    client.propose_batch(&[put(3), other]).await.unwrap();
+    assert_eq!(cluster.stats().await[0].commands(), 4);
     cluster.shutdown().await;
 }
 

@@ -10,6 +10,7 @@ mod deployment;
 mod durability;
 mod environment;
 mod exits;
+mod failover;
 mod files;
 mod grade;
 mod gradebook;

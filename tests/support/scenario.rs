@@ -71,6 +71,8 @@ impl<C: Cluster, Make: FnMut(ClusterConfig) -> Result<C, String>> Scenario<C, Ma
         }
         let options = &mut config.options;
         options.quorum_order = arguments.take_key("quorum").unwrap_or("ring").parse()?;
+        options.hold_after = arguments.take_key("hold-after").map(str::parse).transpose()?;
+        options.resumes_snapshots = arguments.take_key("resume").map_or(Ok(false), str::parse)?;
         options.seed = arguments.take_key("seed").map_or(Ok(options.seed), str::parse)?;
         if let Some(millis) = arguments.take_key("recover-after-ms") {
             options.timeouts.recover = Some(Duration::from_millis(millis.parse()?));

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use strum::{Display, EnumCount, IntoStaticStr, VariantArray};
 
 use crate::attributes::{Attributes, Dependencies};
-use crate::command::{Command, Outcome, Payload, RequestId};
+use crate::command::{Command, Key, Outcome, Payload, RequestId, text};
 use crate::component::Component;
 use crate::id::{Ballot, InstanceId, ReplicaId};
 use crate::instance::{Path, Phase};
@@ -31,6 +31,15 @@ pub enum Event {
         /// The earlier instance of this replica that had these commands and was decided to be a
         /// no-op.
         instead_of: Option<InstanceId>,
+    },
+    /// This replica holds client commands back until earlier instances of its own are executed.
+    HeldBack {
+        /// The commands.
+        commands: Arc<[Command]>,
+        /// The cause.
+        cause: HeldFor,
+        /// The instances behind which the commands wait.
+        behind: Vec<InstanceId>,
     },
     /// A client repeated a request, or may have done so. The request has no effect now. The client
     /// receives the outcome of the first one, or [`Outcome::Unknown`].
@@ -153,6 +162,7 @@ impl Event {
     pub fn name(&self) -> &'static str {
         match self {
             Self::Proposed { .. } => "propose",
+            Self::HeldBack { .. } => "hold-back",
             Self::Repeated { .. } => "repeat",
             Self::Status(_) => "status",
             Self::Executed { .. } => "execute",
@@ -187,11 +197,30 @@ impl Event {
             | Self::Silent { instance, .. }
             | Self::Ignored { instance, .. } => Some(*instance),
             Self::Repeated { .. }
+            | Self::HeldBack { .. }
             | Self::Searched { .. }
             | Self::Truncated { .. }
             | Self::CaughtUp
             | Self::SnapshotInstalled { .. }
             | Self::AnswersAgain { .. } => None,
+        }
+    }
+}
+
+/// Why a leader holds commands back; see [`Options::hold_after`](crate::replica::Options::hold_after).
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub enum HeldFor {
+    /// Enough of its instances of this key wait in a conflict.
+    Key(Key),
+    /// The commands have several keys, and such a batch of the leader has waited too long in a conflict.
+    Batches,
+}
+
+impl fmt::Display for HeldFor {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Key(key) => write!(f, "key {}", text(key.as_bytes())),
+            Self::Batches => f.write_str("batches"),
         }
     }
 }
@@ -556,7 +585,8 @@ pub struct Reply {
     /// The time from the proposal to the commit at this replica; `None` if this repeats an earlier
     /// answer.
     pub commit_latency: Option<Duration>,
-    /// The time from the proposal to the execution at this replica; `None` if the client is
+    /// The time from the arrival to the execution at this replica, which includes the time for which it
+    /// has held the command back; `None` if the client is
     /// answered before the execution, or if this repeats an earlier answer.
     pub execute_latency: Option<Duration>,
     /// How the command was committed; `None` if this repeats an earlier answer.

@@ -21,7 +21,8 @@
 //!    client repeats its request with the same number, at any replica.
 //! 6. **Wake.** Send [`Input::Wake`] at the time of [`Replica::next_wake`], which every step may
 //!    change. A wake before that time does nothing. Send [`Input::Reconnect`] when links work again
-//!    after a failure, because messages may be lost.
+//!    after a failure, because messages may be lost. [`Input::Unreachable`] is optional, and shortens
+//!    the wait for a dead replica.
 //! 7. **Crash.** Take the last journal entry first. Keep only the stored state, and discard all
 //!    outputs that have not left the process.
 //!    Tell the waiting clients that the replica is down. Their requests may still take effect. A

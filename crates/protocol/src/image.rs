@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::attributes::{Attributes, Dependencies};
 use crate::command::{Command, Key, Outcome};
-use crate::event::TimerKind;
+use crate::event::{HeldFor, TimerKind};
 use crate::id::{InstanceId, ReplicaId};
 use crate::instance::{Instance, Path};
 use crate::journal::{LogProgress, StoredContents};
@@ -81,8 +81,30 @@ pub struct RunningImage {
     pub outgoing: Option<OutgoingImage>,
     /// The number of snapshots that it has installed since it started.
     pub installed_snapshots: u64,
+    /// Whether the last of them had several parts.
+    #[serde(default)]
+    pub installed_parts: bool,
     /// The amount executed since the last progress report.
     pub unreported: LogSize,
+    /// The own instances that count against the limit for holding commands back, by slot.
+    #[serde(default)]
+    pub counted: BTreeMap<u64, CountedImage>,
+    /// The commands that the replica holds back, in the groups in which they arrived.
+    #[serde(default)]
+    pub held: Vec<(HeldFor, Vec<Vec<Command>>)>,
+}
+
+/// An own instance behind which a leader may hold commands back.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct CountedImage {
+    /// Its keys, in order.
+    pub keys: Vec<Key>,
+    /// Whether it has depended on an unexecuted instance of another leader.
+    pub has_conflict: bool,
+    /// The key whose limit it reaches alone.
+    pub fills: Option<Key>,
+    /// From when batches wait behind it, if they do.
+    pub overdue: Option<Time>,
 }
 
 /// The keys that a replica knows. They have the numbers from 0, without gaps apart from the free ones.
@@ -117,6 +139,9 @@ pub struct RequestImage {
     pub command: Command,
     /// When it arrived.
     pub proposed: Time,
+    /// How long the replica has held it back.
+    #[serde(default)]
+    pub held: Duration,
     /// When and how it was committed.
     pub committed: Option<(Time, Path)>,
     /// The answer, if the client has received it before the execution.
@@ -181,6 +206,9 @@ pub struct PeerImage {
     pub last_received: Time,
     /// If it is silent: when it was last asked, and the deadline for a reply that ends the silence.
     pub silent: Option<(Time, Time)>,
+    /// Whether the host has reported it as unreachable.
+    #[serde(default)]
+    pub is_unreachable: bool,
     /// Its distance.
     pub distance: DistanceImage,
     /// The prefixes that it has reported as truncated.
@@ -230,7 +258,10 @@ pub struct IncomingImage {
     pub parts: u32,
     /// The number of parts that have arrived.
     pub received: u32,
-    /// Their content.
+    /// The number of parts that the replica has requested.
+    #[serde(default)]
+    pub requested: u32,
+    /// The content of the parts that have arrived.
     pub content: SnapshotContent,
     /// How often the request was repeated since the last part.
     pub resends: u32,
@@ -247,10 +278,16 @@ pub struct IncomingImage {
 pub struct OutgoingImage {
     /// The number of instances that were executed at its time.
     pub number: u64,
-    /// The executed prefixes at that time.
+    /// The executed prefixes at that time. Once the receivers have installed it, their prefixes.
     pub executed: Dependencies,
-    /// The parts.
+    /// The parts. None once the receivers have installed it.
     pub parts: Vec<SnapshotContent>,
     /// The replicas that have requested a part.
     pub receivers: ReplicaSet,
+    /// The number of parts that have left.
+    #[serde(default)]
+    pub sent: u32,
+    /// Their approximate size.
+    #[serde(default)]
+    pub sent_bytes: u64,
 }

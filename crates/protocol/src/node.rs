@@ -33,7 +33,7 @@ use crate::journal::JournalEntry;
 use crate::kv::Store;
 use crate::message::Envelope;
 use crate::quorum::ReplicaSet;
-use crate::replica::StoredState;
+use crate::replica::{Replica, StoredState};
 use crate::step::{Effect, StepInput, Stepper};
 use crate::time::Time;
 
@@ -83,6 +83,8 @@ pub struct Node<C, G = OpenGate> {
     rejection: Option<Arc<str>>,
     /// Why the replica can store nothing more.
     disk_failure: Option<Arc<str>>,
+    /// Whether the node finishes its work before its process ends.
+    is_leaving: bool,
     /// Whether the durable state may be invalid: it comes from a file, or from a replica that panicked.
     is_unchecked: bool,
     /// The input of the running step, if it is observed. It remains after a panic.
@@ -112,6 +114,7 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
             connected: ReplicaSet::default(),
             rejection: None,
             disk_failure: None,
+            is_leaving: false,
             is_unchecked,
             current: None,
             effects: Vec::new(),
@@ -155,7 +158,7 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
     pub fn advance(&mut self, now: Time) -> bool {
         if let Some(passage) = self.gate.next_passage(now) {
             self.pass(now, passage);
-        } else if self.batcher.len() > 0 {
+        } else if self.batcher.len() > 0 && !self.is_leaving {
             self.propose(now);
         } else if self.store_due().is_some_and(|due| due <= now || self.gate.is_paused()) {
             self.store();
@@ -180,6 +183,15 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
     /// far ahead of the disk that they must wait.
     pub fn has_room(&self) -> bool {
         self.outbox.as_ref().is_none_or(Outbox::has_room)
+    }
+
+    /// Proposes no further requests: they wait until the node ends. Returns whether the earlier ones are
+    /// answered, and no other replica would have to recover an instance of this one.
+    pub fn leave(&mut self) -> bool {
+        self.is_leaving = true;
+        self.clients.is_empty()
+            && !self.host().replica().is_some_and(Replica::is_deciding)
+            && self.outbox.as_ref().is_none_or(Outbox::is_empty)
     }
 
     /// Ends the node in order. Returns the last entry to store, if it has a journal.
@@ -302,6 +314,11 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
         self.step(now, StepInput::Reconnect(peers));
     }
 
+    /// Tells the replica, which must be up, that exactly these peers are unreachable.
+    pub fn set_unreachable(&mut self, now: Time, peers: ReplicaSet) {
+        self.step(now, StepInput::Unreachable(peers));
+    }
+
     /// Crashes the replica, which must be up. The process and the disk continue.
     pub fn crash(&mut self, now: Time) {
         self.stop(now, StepInput::Crash);
@@ -419,6 +436,9 @@ impl<C, G> Node<C, G> {
     pub fn check_leads(&self) -> Result<(), Arc<str>> {
         match self.exclusion() {
             Some(why) => Err(why.clone()),
+            None if self.is_leaving => {
+                Err(format!("{} is shutting down; ask another replica", self.id()).into())
+            }
             None => self.host().check_leads().map_err(|error| error.to_string().into()),
         }
     }

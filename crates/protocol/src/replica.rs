@@ -17,6 +17,8 @@
 //! |---|---|---|
 //! | a request is stale or repeated | `ballots` | |
 //! | a reply is missing | `timers`, `silent`, `load` | `Attempts`, `Peers` |
+//! | conflicts never end | `holding` | `Held` |
+//! | a peer is known to be down | `unreachable` | `Peers` |
 //! | a leader has crashed | `recovery`, `validation` | `Recoveries` |
 //! | a decision is missing | `catch_up` | `Fetches` |
 //! | the log grows | `truncation`, `lagging`, `limits` | `Truncation` |
@@ -31,6 +33,7 @@ mod catch_up;
 mod commit;
 mod durable_store;
 mod first_release;
+mod holding;
 mod image;
 mod invariants;
 mod lagging;
@@ -47,12 +50,13 @@ mod state;
 mod stored_state;
 mod timers;
 mod truncation;
+mod unreachable;
 mod unstored;
 mod validation;
 
 pub use self::durable_store::DurableStore;
 pub use self::limits::{AHEAD_MAX, BACKLOG_BYTES_MAX, LAGGING_BYTES_MAX};
-pub use self::options::{Options, ReplyOn, Timeouts};
+pub use self::options::{HOLD_AFTER, HOLD_AFTER_MAX, Options, ReplyOn, Timeouts};
 pub use self::requests::REMEMBERED_WRITES;
 pub use self::stored_state::{JournalError, StoredState};
 
@@ -65,7 +69,7 @@ use crate::instance::Instance;
 use crate::message::Message;
 use crate::quorum::ReplicaSet;
 use crate::replica::state::{
-    Attempts, Conflicts, Fetches, Peers, Recoveries, Snapshots, Truncation,
+    Attempts, Conflicts, Fetches, Held, Peers, Recoveries, Snapshots, Truncation,
 };
 use crate::replica::unstored::Unstored;
 use crate::rules::Rules;
@@ -89,6 +93,8 @@ pub enum Input {
     /// The links from these replicas work again. Messages that they sent in the meantime may be
     /// lost.
     Reconnect(ReplicaSet),
+    /// The host cannot reach exactly these replicas. This only shortens waits, so it may be wrong.
+    Unreachable(ReplicaSet),
 }
 
 /// An action that the host must carry out.
@@ -130,6 +136,7 @@ pub struct Replica<M> {
     store: DurableStore<M>,
 
     // Failures and limits.
+    held: Held,
     peers: Peers,
     recoveries: Recoveries,
     fetches: Fetches,
@@ -168,6 +175,7 @@ impl<M: StateMachine> Replica<M> {
             }
             Input::Wake => self.on_wake(now, out),
             Input::Reconnect(peers) => self.request_progress(peers, out),
+            Input::Unreachable(peers) => self.on_unreachable(now, peers, out),
         }
     }
 
@@ -299,6 +307,11 @@ impl<M: StateMachine> Replica<M> {
     /// Returns whether a committed instance waits for the decision of another one.
     pub fn is_blocked(&self) -> bool {
         self.execution.pending() > 0
+    }
+
+    /// Returns whether the replica is trying to decide an instance.
+    pub fn is_deciding(&self) -> bool {
+        self.attempts.len() > 0
     }
 
     /// Turns events on or off.

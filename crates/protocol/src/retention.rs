@@ -2,6 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::log_size::LogSize;
+
 /// The limits of a replica's log. An instance may hold one command or a thousand, of one byte or a
 /// million. So commands and bytes have separate limits, and the first one reached applies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -25,6 +27,13 @@ pub struct Retention {
     /// A replica fetches missed decisions if it lacks at least this many. Fewer are usually still
     /// on their way.
     pub fetch_after: u64,
+}
+
+impl Retention {
+    /// Returns how much a replica retains for a lagging one.
+    pub(crate) fn lag_limit(&self) -> LogSize {
+        LogSize { commands: self.max_lag, bytes: self.max_lag_bytes }
+    }
 }
 
 impl Default for Retention {

@@ -53,6 +53,8 @@ pub enum StepInput {
     Restart,
     /// The links from these replicas to this one work again. They may have lost messages.
     Reconnect(ReplicaSet),
+    /// The host cannot reach exactly these replicas.
+    Unreachable(ReplicaSet),
     /// The replica panicked with this message. It is down, and only its durable state remains. The
     /// effects of the step that panicked are lost.
     Panic(String),
@@ -112,6 +114,7 @@ impl StepInput {
             Self::Crash => "crash",
             Self::Restart => "restart",
             Self::Reconnect(_) => "reconnect",
+            Self::Unreachable(_) => "unreachable",
             Self::Panic(_) => "panic",
             Self::Show(_) => "show",
             Self::Load(_) => "load",
@@ -130,6 +133,7 @@ impl StepInput {
             | Self::Crash
             | Self::Restart
             | Self::Reconnect(_)
+            | Self::Unreachable(_)
             | Self::Panic(_)
             | Self::Show(_)
             | Self::Load(_) => None,
@@ -155,6 +159,7 @@ impl StepInput {
             }
             Self::Wake => Some(Input::Wake),
             Self::Reconnect(peers) => Some(Input::Reconnect(peers)),
+            Self::Unreachable(peers) => Some(Input::Unreachable(peers)),
             _ => None,
         }
     }

@@ -59,6 +59,14 @@ pub enum Threshold {
     NearSlots,
     /// A busy leader probes a distant peer once in this many instances, if the estimate is not fresh.
     ProbeSlots,
+    /// The commands up to which a leader combines those that it has held back.
+    BatchCommands,
+    /// The same in bytes of keys and values.
+    BatchBytes,
+    /// The parts of a resumable snapshot that may be on their way.
+    SnapshotWindow,
+    /// How often the receiver of a resumable snapshot repeats a request before it asks another replica.
+    SnapshotResends,
 }
 
 impl Threshold {
@@ -94,6 +102,10 @@ impl Threshold {
             Self::LaggingBytes => 4 << 20,
             Self::NearSlots => 64,
             Self::ProbeSlots => 256,
+            Self::BatchCommands => 1024,
+            Self::BatchBytes => 8 << 20,
+            Self::SnapshotWindow => 4,
+            Self::SnapshotResends => 2,
         }
     }
 

@@ -1,5 +1,6 @@
 //! The options of a replica, which all commands with a cluster share.
 
+use std::num::NonZeroU64;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -11,7 +12,7 @@ use crate::cli::arguments::size::Size;
 use epaxos_core::script::topology;
 use epaxos_protocol::command::Key;
 use epaxos_protocol::id::{ParseIdError, ReplicaId};
-use epaxos_protocol::replica::ReplyOn;
+use epaxos_protocol::replica::{HOLD_AFTER_MAX, ReplyOn};
 use epaxos_protocol::retention::{
     FETCH_AFTER, GOSSIP_BYTES, GOSSIP_EVERY, MAX_LAG, MAX_LAG_BYTES, RETAIN, RETAIN_BYTES,
 };
@@ -36,6 +37,9 @@ pub struct Behaviour {
     /// Give each proposal its own instance
     #[arg(long, help_heading = "Cluster")]
     pub no_batch: bool,
+    /// Hold new commands back while COUNT own instances of their key wait in a conflict [default: 3 for replica and bench, else never]
+    #[arg(long, value_name = "COUNT|never", value_parser = KnownValues::new(parse_hold_after, ["never"]), hide_possible_values = true, help_heading = "Cluster")]
+    pub hold_after: Option<HoldAfter>,
     /// Choose when clients receive their answer
     #[arg(long, value_name = "WHEN", value_enum, default_value_t = ReplyOnArgument::Execute, help_heading = "Cluster")]
     pub reply_on: ReplyOnArgument,
@@ -72,6 +76,9 @@ pub struct Behaviour {
     /// Fetch missed decisions when at least COUNT are missing
     #[arg(long, value_name = "COUNT", default_value_t = FETCH_AFTER, value_parser = clap::value_parser!(u64).range(1..), help_heading = "Log retention")]
     pub fetch_after: u64,
+    /// Let the transfer of a snapshot outlast late parts, and the writes during it [default for replica]
+    #[arg(long, help_heading = "Log retention")]
+    pub resume_snapshots: bool,
     /// Lower a built-in threshold, such as fetch-size=2, as the scripts of 'sim' require; for replicas in memory
     #[arg(long, value_name = "NAME=VALUE", value_parser = parse_threshold, conflicts_with = "data", help_heading = "Log retention")]
     pub threshold: Vec<(String, u64)>,
@@ -81,6 +88,23 @@ pub struct Behaviour {
     /// Make a replica panic once, when a command names this key, such as R2=boom
     #[arg(long, value_name = "R=KEY", value_parser = parse_panic_at, hide = true)]
     pub panic_at: Option<(ReplicaId, Key)>,
+}
+
+/// The value of `--hold-after`. `None` stands for `never`.
+#[derive(Clone, Copy, Debug)]
+pub struct HoldAfter(Option<NonZeroU64>);
+
+impl Behaviour {
+    /// Returns the limit of `--hold-after`, or else `default`.
+    pub fn hold_after(&self, default: Option<NonZeroU64>) -> Option<NonZeroU64> {
+        self.hold_after.map_or(default, |HoldAfter(limit)| limit)
+    }
+}
+
+fn parse_hold_after(text: &str) -> Result<HoldAfter, String> {
+    let limit = text.parse().ok().filter(|limit: &NonZeroU64| limit.get() <= HOLD_AFTER_MAX);
+    let expected = || format!("expected a number from 1 to {HOLD_AFTER_MAX}, or never");
+    (limit.is_some() || text == "never").then_some(HoldAfter(limit)).ok_or_else(expected)
 }
 
 fn parse_quorum(text: &str) -> Result<QuorumOrder, String> {

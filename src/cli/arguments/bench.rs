@@ -71,7 +71,7 @@ pub struct BenchArguments {
     #[arg(long, value_name = "N", value_parser = parse_positive, conflicts_with = "topology", help_heading = "Measurement")]
     pub rounds: Option<usize>,
     /// Simulate the cluster of --topology in virtual time
-    #[arg(long = "virtual", requires = "topology", conflicts_with_all = ["data", "rate", "count", "batch", "call"], help_heading = "Measurement")]
+    #[arg(long = "virtual", requires = "topology", conflicts_with_all = ["data", "count", "batch", "call"], help_heading = "Measurement")]
     pub virtual_time: bool,
     /// Draw the result in FILE, as SVG
     #[arg(long, value_name = "FILE")]

@@ -18,6 +18,7 @@ impl Driver {
         match operation {
             ControlOperation::User(operation) => return self.on_user_operation(now, operation),
             ControlOperation::SetRejection(reason) => self.node.set_rejection(reason),
+            ControlOperation::SetUnreachable(peers) => self.unreachable = Some(peers),
             ControlOperation::Subscribe(subscriber, resumes) => {
                 if let Some(behind) = self.subscribers.add(subscriber, resumes) {
                     self.show(behind);
@@ -44,6 +45,10 @@ impl Driver {
                 self.stats.messages = self.node.stepper().sent;
                 self.stats.led = host.durable().next_slot;
                 sender.send(self.stats.clone()).ok();
+            }
+            ControlOperation::Leave(sender) => {
+                let is_stuck = conditions.paused || !self.has_majority();
+                sender.send(self.node.leave() || is_stuck).ok();
             }
             ControlOperation::Status(sender) => drop(sender.send(self.status())),
             ControlOperation::Footprints(sender) => {
@@ -78,6 +83,11 @@ impl Driver {
                 node.host().check_up()?;
                 node.reconnect(now, peers);
             }
+            UserOperation::SetUnreachable(peers) => {
+                node.host().check_up()?;
+                node.set_unreachable(now, peers);
+                self.unreachable = self.unreachable.and(Some(peers));
+            }
             UserOperation::SetConditions(conditions) => self.set_conditions(*conditions),
             UserOperation::SetClock(time) => self.clock.set_forward(time),
             UserOperation::ArmBreakpoints => {
@@ -88,6 +98,21 @@ impl Driver {
             UserOperation::ClearBreakpoint => self.breakpoints.clear(),
         }
         Ok(())
+    }
+
+    /// Tells the replica which peers the links cannot reach, if that is news and the replica can act on it.
+    /// While a new cluster starts, peers come and go without any consequence.
+    pub(super) fn report_unreachable(&mut self) {
+        let (Some(peers), Some(replica)) = (self.unreachable, self.node.host().replica()) else {
+            return;
+        };
+        if peers != replica.unreachable()
+            && (replica.executed() > 0 || !replica.durable().instances.is_empty())
+            && !self.node.gate().conditions().paused
+        {
+            self.node.set_unreachable(self.clock.now(), peers);
+            self.carry_out();
+        }
     }
 
     /// Returns the step that an input would cause now. Executes it on a copy of the replica.

@@ -34,6 +34,10 @@ pub enum ControlOperation {
     /// Stop taking part in the protocol, for this reason, because other replicas reject this one.
     /// `None` lets the replica take part again.
     SetRejection(Option<Arc<str>>),
+    /// The links cannot reach exactly these replicas.
+    SetUnreachable(ReplicaSet),
+    /// Propose no more requests. Send whether the process may end now.
+    Leave(mpsc::UnboundedSender<bool>),
     /// Send the statistics.
     Stats(mpsc::UnboundedSender<ReplicaStats>),
     /// Send the state for health checks and metrics.
@@ -75,6 +79,8 @@ pub enum UserOperation {
     Restart,
     /// Report that the links from these replicas work again.
     Reconnect(ReplicaSet),
+    /// Report that exactly these replicas are unreachable.
+    SetUnreachable(ReplicaSet),
     /// Set the clock forward.
     SetClock(Time),
     /// Arm the breakpoints again: the next matching step stops the replica.

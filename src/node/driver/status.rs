@@ -5,6 +5,7 @@ use crate::net::link::PeerLink;
 use crate::node::driver::Driver;
 use crate::node::status::ReplicaStatus;
 use epaxos_protocol::attributes::Dependencies;
+use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::log_size::LogSize;
 use epaxos_protocol::replica::Replica;
 
@@ -22,6 +23,7 @@ impl Driver {
             executed: replica.map_or(0, Replica::executed),
             lag,
             installed_snapshots: replica.map_or(0, Replica::installed_snapshots),
+            snapshot: replica.and_then(Replica::snapshot_progress),
             instances: durable.instances.len(),
             retained: replica.map_or(LogSize::NONE, Replica::retained),
             keys: replica.map_or(0, |replica| replica.machine().len()),
@@ -38,10 +40,8 @@ impl Driver {
             Err(reason) => return Health::Failed(reason),
             Ok(()) => {}
         }
-        // The replica itself belongs to the majority.
-        let (connected, needed) = (self.connected_peers(), self.links.len() / 2);
-        if connected < needed {
-            let id = self.id();
+        if !self.has_majority() {
+            let (id, connected, needed) = (self.id(), self.connected_peers(), self.links.len() / 2);
             let reason = format!(
                 "{id} reaches {connected} other replicas, and needs {needed} for a majority"
             );
@@ -50,7 +50,15 @@ impl Driver {
         Health::Ready
     }
 
+    /// Returns whether the replica reaches enough others to form a majority with them.
+    pub(super) fn has_majority(&self) -> bool {
+        self.connected_peers() >= self.links.len() / 2
+    }
+
     fn connected_peers(&self) -> usize {
-        self.links.iter().flatten().filter(|link| PeerLink::is_open(link)).count()
+        let unreachable = self.unreachable.unwrap_or_default();
+        let links = ReplicaId::all(self.links.len()).zip(&self.links);
+        let reachable = links.filter(|(peer, _)| !unreachable.contains(*peer));
+        reachable.filter(|(_, link)| link.as_ref().is_some_and(PeerLink::is_open)).count()
     }
 }

@@ -73,7 +73,8 @@ impl Quiescence {
             | StepInput::Wake
             | StepInput::Restart
             | StepInput::Load(_)
-            | StepInput::Reconnect(_) => {}
+            | StepInput::Reconnect(_)
+            | StepInput::Unreachable(_) => {}
         }
         for effect in &step.effects {
             if let Effect::Reply(reply) = effect {

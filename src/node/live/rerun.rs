@@ -138,6 +138,9 @@ impl LiveCluster {
             StepInput::Crash => self.control(replica, UserOperation::Crash),
             StepInput::Restart => self.control(replica, UserOperation::Restart),
             StepInput::Reconnect(peers) => self.control(replica, UserOperation::Reconnect(*peers)),
+            StepInput::Unreachable(peers) => {
+                self.control(replica, UserOperation::SetUnreachable(*peers))
+            }
             StepInput::Load(_) | StepInput::Show(_) => return Err(RerunError::Stored { at }),
             StepInput::Panic(_) => return Err(RerunError::Panic { at }),
         };
@@ -183,6 +186,8 @@ fn options(config: &ClusterConfig) -> ClusterOptions {
         quorum_order: own.quorum_order,
         adaptive_timeouts: own.adaptive_timeouts,
         single_acceptor: own.single_acceptor,
+        hold_after: own.hold_after,
+        resumes_snapshots: own.resumes_snapshots,
         // Each proposal arrives alone, with all commands of its instance.
         batch: false,
         reply_on: own.reply_on,

@@ -153,7 +153,9 @@ impl MonitorSessions {
 /// Returns a replica in the operation that the cluster does not have.
 fn unknown_replica(operation: &UserOperation, replicas: usize) -> Option<ReplicaId> {
     match operation {
-        UserOperation::Reconnect(peers) => peers.iter().find(|id| id.index() >= replicas),
+        UserOperation::Reconnect(peers) | UserOperation::SetUnreachable(peers) => {
+            peers.iter().find(|id| id.index() >= replicas)
+        }
         _ => None,
     }
 }

@@ -147,6 +147,9 @@ fn rows(coverage: &Coverage) -> Vec<(String, u64)> {
         ("snapshots installed", coverage.installed),
         ("requests repeated", coverage.repeated),
         ("fetches", coverage.fetches),
+        ("held back", coverage.held_back),
+        ("unreachable reported", coverage.suspicions),
+        ("steady loads", coverage.steady_loads),
         ("histories undecided", coverage.undecided),
         ("longest settling, ms", coverage.longest_settling_us / 1000),
     ];

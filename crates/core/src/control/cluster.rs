@@ -117,6 +117,15 @@ pub trait Cluster {
     /// Makes a replica ask `peers` for missed decisions, as after the repair of their links.
     fn reconnect(&mut self, replica: ReplicaId, peers: ReplicaSet) -> Result<(), ControlError>;
 
+    /// Tells a replica that it cannot reach exactly these peers, as its probes would.
+    fn set_unreachable(
+        &mut self,
+        replica: ReplicaId,
+        _peers: ReplicaSet,
+    ) -> Result<(), ControlError> {
+        Err(ControlError::NoProbes(replica))
+    }
+
     /// Sets the network conditions.
     fn set_conditions(&mut self, conditions: NetworkConditions) -> Result<(), ControlError>;
 

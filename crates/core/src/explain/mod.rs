@@ -25,6 +25,7 @@ mod content;
 mod dependency;
 mod evidence;
 mod execution;
+mod held;
 mod ignored;
 mod inferred;
 mod knowledge;
@@ -109,7 +110,9 @@ fn answer(builder: &mut AnswerBuilder<'_>, about: About) -> String {
         About::Noop(id) => noop::explain(builder, id),
         About::Message(id) => message::explain(builder, id),
         About::Entry(id) => sentence::explain(builder, id),
-        About::Replica(id) => replica::explain(builder, id),
+        About::Replica(id) => {
+            held::explain(builder, id).unwrap_or_else(|| replica::explain(builder, id))
+        }
     }
 }
 

@@ -1,6 +1,7 @@
 //! States briefly why a client's request has no answer yet.
 
 use crate::explain::evidence::Evidence;
+use crate::explain::held;
 use crate::observe::view::View;
 use epaxos_protocol::command::RequestId;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
@@ -8,6 +9,10 @@ use epaxos_protocol::id::{InstanceId, ReplicaId};
 /// Returns what the answer to a request waits for, or `None` if no replica leads the request.
 pub fn waits_for(view: &View, request: &RequestId) -> Option<String> {
     let evidence = Evidence(view);
+    let held = |at| Some((at, held::action(evidence.replica(at).held_back.get(request)?)?));
+    if let Some((at, action)) = evidence.replicas().find_map(held) {
+        return Some(format!("{at} {action}"));
+    }
     let (leader, id) = leader_of(evidence, request)?;
     let replica = evidence.replica(leader);
     if !replica.up {

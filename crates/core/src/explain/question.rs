@@ -43,7 +43,7 @@ pub enum About {
     Message(MessageId),
     /// What happened in an entry of the event log.
     Entry(EntryId),
-    /// Why a replica is behind the others.
+    /// Why a replica holds commands back, or else why it is behind the others.
     Replica(ReplicaId),
 }
 

@@ -5,12 +5,14 @@ use crate::explain::content::{
     changed_reply, conflicts, dependencies, differs, recovery_state, results_of,
 };
 use crate::explain::evidence::{Evidence, sent};
+use crate::explain::held;
 use crate::explain::ignored::why_ignored;
 use crate::explain::inferred;
 use crate::explain::phrase::{by_path, line, names, short};
 use crate::observe::cluster_event::{Effect, StepInput};
 use crate::observe::count::counted;
 use crate::observe::log::{Entry, EntryId};
+use crate::observe::trace::reach;
 use crate::observe::view::View;
 use epaxos_protocol::attributes::Attributes;
 use epaxos_protocol::command::Payload;
@@ -58,7 +60,8 @@ pub fn sentence(view: &View, entry: &Entry) -> String {
         | StepInput::Deliver(_)
         | StepInput::Wake
         | StepInput::Restart
-        | StepInput::Reconnect(_) => {
+        | StepInput::Reconnect(_)
+        | StepInput::Unreachable(_) => {
             Sentence::of(Evidence(view), entry).text() + &reserved(view, entry)
         }
     })
@@ -131,6 +134,9 @@ impl<'a> Sentence<'a> {
             StepInput::Reconnect(peers) => {
                 sentence.add(format!("is connected to {} again", names(peers.iter())));
                 sentence.add_catch_up();
+            }
+            StepInput::Unreachable(peers) => {
+                sentence.add(format!("learns that it {}", reach(*peers)))
             }
             _ => {}
         }
@@ -281,6 +287,7 @@ impl<'a> Sentence<'a> {
                 self.add(format!("{proposal} {}", dependencies(attributes)));
                 self.add_request(*instance, MessageKind::PreAccept, "to pre-accept it");
             }
+            Event::HeldBack { .. } => self.actions.extend(held::action(event)),
             Event::Repeated { request } => {
                 self.add(format!(
                     "has already received request {request} and does not propose it again"

@@ -94,6 +94,7 @@ fn input(block: &mut String, entry: &Arc<Entry>) {
         StepInput::Crash
         | StepInput::Restart
         | StepInput::Reconnect(_)
+        | StepInput::Unreachable(_)
         | StepInput::Panic(_)
         | StepInput::Show(_)
         | StepInput::Load(_) => {

@@ -116,7 +116,7 @@ pub struct BundledLesson {
 }
 
 /// The built-in lessons, in the recommended order.
-pub const LESSONS: [BundledLesson; 11] = [
+pub const LESSONS: [BundledLesson; 12] = [
     BundledLesson {
         name: "fast-path",
         text: include_str!("../../assets/lessons/1-fast-path.lesson"),
@@ -146,6 +146,7 @@ pub const LESSONS: [BundledLesson; 11] = [
         name: "space-time",
         text: include_str!("../../assets/lessons/11-space-time.lesson"),
     },
+    BundledLesson { name: "hot-key", text: include_str!("../../assets/lessons/12-hot-key.lesson") },
 ];
 
 /// Returns the index of the built-in lesson with a name or a number from 1.

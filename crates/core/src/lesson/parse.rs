@@ -1,12 +1,14 @@
 //! Parses the text of a lesson. Checks every line before the lesson is played.
 
+use std::num::NonZeroU64;
+
 use crate::lesson::expectation::Expectation;
 use crate::lesson::side_pane::{self, SidePane};
 use crate::lesson::{CHOICES_MAX, Lesson, LessonChoice, LessonError, LessonQuestion, LessonStep};
 use crate::observe::cluster_event::ClusterConfig;
 use crate::script::grammar::ScriptCommand;
 use epaxos_protocol::quorum::{CLUSTER_SIZES, Quorums};
-use epaxos_protocol::replica::ReplyOn;
+use epaxos_protocol::replica::{HOLD_AFTER_MAX, ReplyOn};
 
 /// The text that the next line continues.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -182,6 +184,13 @@ impl LessonParser {
                 // A lesson is too short for the usual intervals.
                 (retention.retain, retention.gossip_every) = (0, 1);
             }
+            ("hold-after", number) => {
+                let limit =
+                    number.parse().ok().filter(|it: &NonZeroU64| it.get() <= HOLD_AFTER_MAX);
+                let range =
+                    || format!("hold-after must be a whole number from 1 to {HOLD_AFTER_MAX}");
+                options.hold_after = Some(limit.ok_or_else(range)?);
+            }
             ("points", number) => {
                 let number = number.parse().ok().filter(|number| *number <= POINTS_MAX);
                 let range = || format!("points must be a whole number from 0 to {POINTS_MAX}");
@@ -193,7 +202,7 @@ impl LessonParser {
             _ => {
                 return Err(format!(
                     "unknown setting \"{name}\"; the settings are replicas, thrifty, quorum, \
-                     reply-on, max-lag, points and panes"
+                     reply-on, max-lag, hold-after, points and panes"
                 ));
             }
         }

@@ -135,6 +135,7 @@ impl Counters {
             | StepInput::Crash
             | StepInput::Restart
             | StepInput::Reconnect(_)
+            | StepInput::Unreachable(_)
             | StepInput::Panic(_)
             | StepInput::Load(_) => {}
         }
@@ -212,6 +213,7 @@ impl Counters {
             | Event::Lagging { .. }
             | Event::CaughtUp
             | Event::Silent { .. }
+            | Event::HeldBack { .. }
             | Event::AnswersAgain { .. } => {}
             Event::RuleApplied { rule, .. } => self.rules[*rule as usize] += 1,
             Event::TimerFired(_) => self.timers += 1,

@@ -79,6 +79,7 @@ impl<'a> EventFields<'a> {
                 self.commands.extend(commands.iter());
                 self.seqs.push(attributes.seq);
             }
+            Event::HeldBack { commands, .. } => self.commands.extend(commands.iter()),
             Event::Status(change) => {
                 self.paths.extend(change.path());
                 self.phases.push(change.to);

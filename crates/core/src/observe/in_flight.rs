@@ -52,6 +52,7 @@ impl InFlight {
                     | StepInput::Crash
                     | StepInput::Restart
                     | StepInput::Reconnect(_)
+                    | StepInput::Unreachable(_)
                     | StepInput::Panic(_)
                     | StepInput::Load(_) => {}
                     StepInput::Show(snapshot) => self.show(step.replica, snapshot),

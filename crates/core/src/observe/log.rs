@@ -119,6 +119,7 @@ impl Log {
             | StepInput::Crash
             | StepInput::Restart
             | StepInput::Reconnect(_)
+            | StepInput::Unreachable(_)
             | StepInput::Panic(_)
             | StepInput::Show(_)
             | StepInput::Load(_) => None,
@@ -265,6 +266,7 @@ pub fn instance_of(entry: &Entry) -> Option<InstanceId> {
         StepInput::Crash
         | StepInput::Restart
         | StepInput::Reconnect(_)
+        | StepInput::Unreachable(_)
         | StepInput::Panic(_)
         | StepInput::Show(_)
         | StepInput::Load(_) => None,

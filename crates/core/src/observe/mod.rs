@@ -17,6 +17,7 @@ pub mod encoding;
 pub mod fields;
 pub mod filter;
 pub mod former_names;
+mod held_back;
 pub mod in_flight;
 pub mod links;
 pub mod load;

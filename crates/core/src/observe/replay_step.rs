@@ -48,6 +48,8 @@ pub enum ReplayInput {
     Restart,
     /// The links from these replicas to this one work again.
     Reconnect(ReplicaSet),
+    /// The replica cannot reach exactly these replicas.
+    Unreachable(ReplicaSet),
     /// The replica panicked with this message, and is down.
     Panic(String),
     /// The replica loaded the state that an earlier process has stored.
@@ -81,6 +83,7 @@ impl ReplayInput {
             StepInput::Crash => Self::Crash,
             StepInput::Restart => Self::Restart,
             StepInput::Reconnect(peers) => Self::Reconnect(*peers),
+            StepInput::Unreachable(peers) => Self::Unreachable(*peers),
             StepInput::Panic(sentence) => Self::Panic(sentence.clone()),
             StepInput::Load(stored) => Self::Load(stored.clone()),
             StepInput::Show(snapshot) => Self::Show(snapshot.clone()),
@@ -99,6 +102,7 @@ impl ReplayInput {
             | Self::Crash
             | Self::Restart
             | Self::Reconnect(_)
+            | Self::Unreachable(_)
             | Self::Panic(_)
             | Self::Show(_)
             | Self::Load(_) => None,

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use crate::observe::cluster_event::{Effect, Snapshot, StepInput};
 use crate::observe::counters::{Counters, measured};
+use crate::observe::held_back::HeldBack;
 use crate::observe::log::{Entry, EntryId};
 use crate::observe::silence::SignsOfLife;
 use epaxos_protocol::attributes::{Attributes, Dependencies};
@@ -54,6 +55,7 @@ pub struct ReplicaView {
     /// See also [`ReplicaView::unanswering`].
     pub silent: ReplicaSet,
     pub(super) signs_of_life: SignsOfLife,
+    pub(crate) held_back: HeldBack,
     /// The slots of its row that it had reserved when its process ended, and for which its journal has
     /// no proposal. It recovers them after its restart.
     pub(super) reserved: BTreeSet<u64>,
@@ -130,6 +132,7 @@ impl ReplicaView {
             is_loaded: false,
             lagging: None,
             silent: ReplicaSet::default(),
+            held_back: HeldBack::default(),
             signs_of_life: SignsOfLife::new(options.timeouts.resend),
             reserved: BTreeSet::new(),
             phases: [0; Phase::ALL.len()],
@@ -184,6 +187,7 @@ impl ReplicaView {
                 self.panic = Some(sentence.clone());
             }
             StepInput::Restart => self.restart(),
+            StepInput::Unreachable(peers) => peers.iter().for_each(|peer| self.find_silent(peer)),
             StepInput::Show(snapshot) => self.show(entry, snapshot),
             StepInput::Load(stored) => self.load(entry.id, stored),
             _ => {}
@@ -217,12 +221,10 @@ impl ReplicaView {
                 {
                     self.reserved.insert(instance.slot);
                 }
-                Event::Silent { peer, .. } => {
-                    self.silent.insert(*peer);
-                    self.signs_of_life.forget(*peer);
-                }
+                Event::Silent { peer, .. } => self.find_silent(*peer),
                 Event::AnswersAgain { peer } => _ = self.silent.remove(*peer),
                 Event::Proposed { .. }
+                | Event::HeldBack { .. }
                 | Event::Repeated { .. }
                 | Event::Searched { .. }
                 | Event::Recovering { .. }
@@ -233,6 +235,7 @@ impl ReplicaView {
             }
         }
         self.signs_of_life.step(step, self.silent);
+        self.held_back.step(step);
     }
 
     /// Applies the commands that the replica has executed to the store.
@@ -387,6 +390,11 @@ impl ReplicaView {
     }
 
     /// Marks the replica as down, and removes its volatile state.
+    fn find_silent(&mut self, peer: ReplicaId) {
+        self.silent.insert(peer);
+        self.signs_of_life.forget(peer);
+    }
+
     fn stop(&mut self) {
         self.up = false;
         self.silent = ReplicaSet::default();

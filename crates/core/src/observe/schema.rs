@@ -253,6 +253,17 @@ pub static EVENTS: &[EventSchema] = &[
         ],
     },
     EventSchema {
+        event: "hold-back",
+        groups: &[
+            COMMON,
+            &[
+                COMMAND,
+                always("requests", FieldType::Names(NameKind::Request)),
+                always("behind", FieldType::Names(NameKind::Instance)),
+            ],
+        ],
+    },
+    EventSchema {
         event: "repeat",
         groups: &[COMMON, &[always("request", FieldType::Name(NameKind::Request))]],
     },
@@ -317,6 +328,10 @@ pub static EVENTS: &[EventSchema] = &[
     EventSchema { event: "restart", groups: &[COMMON] },
     EventSchema {
         event: "reconnect",
+        groups: &[COMMON, &[always("peers", FieldType::Names(NameKind::Replica))]],
+    },
+    EventSchema {
+        event: "unreachable",
         groups: &[COMMON, &[always("peers", FieldType::Names(NameKind::Replica))]],
     },
     EventSchema { event: "load", groups: &[COMMON] },

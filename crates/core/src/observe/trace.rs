@@ -185,6 +185,7 @@ fn fmt_input(f: &mut fmt::Formatter<'_>, replica: ReplicaId, input: &StepInput) 
         StepInput::Crash => write!(f, "{replica} crashes and keeps its durable state"),
         StepInput::Restart => write!(f, "{replica} restarts with its durable state"),
         StepInput::Reconnect(peers) => write!(f, "{replica} reconnects to {peers}"),
+        StepInput::Unreachable(peers) => write!(f, "{replica} {}", reach(*peers)),
         StepInput::Panic(sentence) => write!(f, "{replica} fails: {sentence}"),
         StepInput::Show(snapshot) => {
             let unseen = counted(snapshot.skipped, "unseen step");
@@ -203,11 +204,23 @@ fn fmt_input(f: &mut fmt::Formatter<'_>, replica: ReplicaId, input: &StepInput) 
     }
 }
 
+/// Returns what a replica learns if these peers are unreachable, without the subject.
+pub fn reach(unreachable: ReplicaSet) -> String {
+    if unreachable.is_empty() {
+        "reaches all replicas".to_owned()
+    } else {
+        format!("cannot reach {unreachable}")
+    }
+}
+
 fn fmt_event(f: &mut fmt::Formatter<'_>, replica: ReplicaId, event: &Event) -> fmt::Result {
     match event {
         Event::Proposed { instance, commands, instead_of, .. } => {
             write!(f, "{replica} propose {instance} {}", Payload::Commands(commands.clone()))?;
             instead_of.map_or(Ok(()), |noop| write!(f, " instead of {noop}"))
+        }
+        Event::HeldBack { commands, cause, .. } => {
+            write!(f, "{replica} holds back {} ({cause})", Payload::Commands(commands.clone()))
         }
         Event::Repeated { request } => write!(f, "{replica} repeated {request}"),
         Event::Status(StatusChange { instance, to, payload: Payload::Noop, cause, .. }) => {
@@ -288,7 +301,9 @@ fn input_fields(input: &StepInput, replicas: usize) -> Fields {
             fields.push(("copy", text(copy)));
             fields
         }
-        StepInput::Reconnect(peers) => vec![("peers", names(*peers))],
+        StepInput::Reconnect(peers) | StepInput::Unreachable(peers) => {
+            vec![("peers", names(*peers))]
+        }
         StepInput::Panic(sentence) => vec![("reason", text(sentence))],
         StepInput::Show(snapshot) => vec![("unseen", json!(snapshot.skipped))],
         StepInput::Wake | StepInput::Crash | StepInput::Restart | StepInput::Load(_) => Vec::new(),
@@ -356,6 +371,11 @@ fn event_fields(event: &Event, replicas: usize) -> Fields {
             fields.extend(attribute_fields(attributes, replicas));
             fields
         }
+        Event::HeldBack { commands, behind, .. } => vec![
+            ("command", text(Payload::Commands(commands.clone()))),
+            ("requests", commands.iter().map(|command| text(&command.request)).collect()),
+            ("behind", behind.iter().map(text).collect()),
+        ],
         Event::Repeated { request } => vec![("request", text(request))],
         Event::Status(change) => status_fields(change, replicas),
         Event::Executed { instance, payload, results, order, component } => {

@@ -235,6 +235,13 @@ pub enum ScriptCommand {
         /// Replicas to ask [default: all others]
         from: Vec<ReplicaId>,
     },
+    /// Tell a replica which others it cannot reach
+    Unreachable {
+        /// Replica
+        replica: ReplicaId,
+        /// Unreachable replicas [default: none]
+        peers: Vec<ReplicaId>,
+    },
     /// Wait until all messages are delivered or held, and print the answers
     Settle,
     /// Fail if a proposal has no answer yet
@@ -334,7 +341,7 @@ impl ScriptCommand {
                 link(*from, *to).map_err(ParseError)?;
                 return Ok(self);
             }
-            Self::Reconnect { replica, from } => {
+            Self::Reconnect { replica, from } | Self::Unreachable { replica, peers: from } => {
                 if from.contains(replica) {
                     return Err(ParseError(format!("{replica} has no link to itself")));
                 }
@@ -528,10 +535,8 @@ impl ScriptCommand {
             Self::Seed { seed } => ("seed", vec![seed.to_string()]),
             Self::Crash { replica } => ("crash", vec![replica.to_string()]),
             Self::Restart { replica } => ("restart", vec![replica.to_string()]),
-            Self::Reconnect { replica, from } => (
-                "reconnect",
-                std::iter::once(replica).chain(from).map(ToString::to_string).collect(),
-            ),
+            Self::Reconnect { replica, from } => ("reconnect", replicas(*replica, from)),
+            Self::Unreachable { replica, peers } => ("unreachable", replicas(*replica, peers)),
             Self::Settle => ("settle", vec![]),
             Self::Answered => ("answered", vec![]),
             Self::Sleep { duration } => ("sleep", vec![time_word(*duration)]),
@@ -580,4 +585,8 @@ impl fmt::Display for BatchWord {
             Self::At(At(replica)) => write!(f, "@{replica}"),
         }
     }
+}
+
+fn replicas(first: ReplicaId, others: &[ReplicaId]) -> Vec<String> {
+    std::iter::once(&first).chain(others).map(ToString::to_string).collect()
 }

@@ -105,6 +105,9 @@ impl Session {
                 };
                 no_output(cluster.reconnect(*replica, from))
             }
+            ScriptCommand::Unreachable { replica, peers } => {
+                no_output(cluster.set_unreachable(*replica, peers.iter().copied().collect()))
+            }
             ScriptCommand::Settle => {
                 cluster.settle()?;
                 Ok(self.answers(cluster))
@@ -141,7 +144,10 @@ impl Session {
             | ScriptCommand::Crash { replica }
             | ScriptCommand::Restart { replica }
             | ScriptCommand::Preview { next: PendingInput::Wake(replica) } => vec![*replica],
-            ScriptCommand::Reconnect { replica, from } => [&[*replica], from.as_slice()].concat(),
+            ScriptCommand::Reconnect { replica, from }
+            | ScriptCommand::Unreachable { replica, peers: from } => {
+                [&[*replica], from.as_slice()].concat()
+            }
             ScriptCommand::Status { instance } => {
                 instance.iter().map(|instance| instance.replica).collect()
             }

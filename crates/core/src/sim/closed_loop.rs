@@ -1,16 +1,19 @@
-//! Clients in a closed loop, in virtual time. Steps take no time, and each message takes the delay
+//! Clients in a closed or an open loop, in virtual time. Steps take no time, and each message takes the delay
 //! of its link. Minutes of traffic between distant sites need about a second.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use fastrand::Rng;
+
 use crate::observe::cluster_event::{ClusterConfig, Effect, StepInput};
 use crate::observe::network::NetworkConditions;
 use crate::sim::replicas::Replicas;
-use epaxos_protocol::command::{Command, Operation, RequestId};
+use epaxos_protocol::command::{Client, Command, Operation, RequestId};
 use epaxos_protocol::event::Reply;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::message::Envelope;
+use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_protocol::rng::random_number;
 use epaxos_protocol::time::Time;
 
@@ -21,11 +24,15 @@ pub struct ClosedLoop {
     replicas: Replicas,
     conditions: NetworkConditions,
     think: Duration,
+    /// In an open loop, the random numbers for the time between two requests. Its mean is `think`.
+    arrivals: Option<Rng>,
+    /// The number of commands in a request of an open loop.
+    pub(super) batch: usize,
     /// The future arrivals, by their time and then in the order of their causes.
     agenda: BTreeMap<(Time, u64), Arrival>,
     scheduled: u64,
-    /// The client of each request without an answer.
-    waiting: BTreeMap<RequestId, usize>,
+    /// The client and the time of each request without an answer.
+    waiting: BTreeMap<RequestId, (usize, Time)>,
     /// The number of requests that each replica has received.
     requests: Vec<u64>,
     /// The number of timers that have fired. Without faults, none should.
@@ -36,6 +43,7 @@ pub struct ClosedLoop {
 enum Arrival {
     Request { client: usize },
     Message(Envelope),
+    Unreachable { at: ReplicaId, peer: ReplicaId },
 }
 
 impl ClosedLoop {
@@ -53,6 +61,8 @@ impl ClosedLoop {
             replicas: Replicas::new(&config),
             conditions,
             think,
+            arrivals: None,
+            batch: 1,
             agenda: BTreeMap::new(),
             scheduled: 0,
             waiting: BTreeMap::new(),
@@ -64,6 +74,37 @@ impl ClosedLoop {
             cluster.schedule(Time(start), Arrival::Request { client });
         }
         cluster
+    }
+
+    /// Like [`ClosedLoop::new`], for clients that do not wait for answers. Each sends its requests at random
+    /// times, on average one in each `interval`.
+    pub fn open(
+        config: &ClusterConfig,
+        conditions: NetworkConditions,
+        clients: usize,
+        interval: Duration,
+    ) -> Self {
+        let arrivals = Some(Rng::with_seed(config.options.seed));
+        Self { arrivals, ..Self::new(config, conditions, clients, interval) }
+    }
+
+    /// Kills the process of a replica, with its clients. The others notice when they dial again.
+    pub fn kill(&mut self, peer: ReplicaId, now: Time) {
+        self.replicas.apply(peer, StepInput::Crash, now);
+        self.waiting.retain(|request, _| request.client != Client::Anonymous(peer));
+        for at in peer.successors(self.requests.len()) {
+            self.schedule(now + Duration::from_millis(10), Arrival::Unreachable { at, peer });
+        }
+    }
+
+    /// Returns the replica and the time of the oldest request without an answer.
+    pub fn oldest_request(&self) -> Option<(ReplicaId, Time)> {
+        let (client, since) = self.waiting.values().min_by_key(|(_, since)| *since)?;
+        Some((self.replica_of(*client), *since))
+    }
+
+    fn replica_of(&self, client: usize) -> ReplicaId {
+        ReplicaId::from_index(client % self.requests.len())
     }
 
     fn schedule(&mut self, time: Time, arrival: Arrival) {
@@ -80,6 +121,9 @@ impl ClosedLoop {
         answered: &mut dyn FnMut(ReplicaId, &Reply),
     ) {
         while let Some((now, replica, input)) = self.next_input(end, operation) {
+            if !self.replicas.host(replica).is_up() {
+                continue;
+            }
             for effect in self.replicas.apply(replica, input, now).effects {
                 match effect {
                     Effect::Send(envelope) => {
@@ -88,9 +132,11 @@ impl ClosedLoop {
                         self.schedule(now + delay, Arrival::Message(envelope));
                     }
                     Effect::Reply(reply) => {
-                        if let Some(client) = self.waiting.remove(&reply.command.request) {
+                        if let Some((client, _)) = self.waiting.remove(&reply.command.request) {
                             answered(replica, &reply);
-                            self.schedule(now + self.think, Arrival::Request { client });
+                            if self.arrivals.is_none() {
+                                self.schedule(now + self.think, Arrival::Request { client });
+                            }
                         }
                     }
                     Effect::Event(_) => {}
@@ -115,16 +161,44 @@ impl ClosedLoop {
         }
         Some(match arrival?.remove() {
             Arrival::Message(envelope) => (limit, envelope.to, StepInput::Deliver(envelope)),
+            Arrival::Unreachable { at, peer } => {
+                (limit, at, StepInput::Unreachable(ReplicaSet::from_iter([peer])))
+            }
             Arrival::Request { client } => {
-                let replica = ReplicaId::from_index(client % self.requests.len());
-                let request = RequestId::anonymous(replica, self.requests[replica.index()]);
-                self.requests[replica.index()] += 1;
-                self.waiting.insert(request.clone(), client);
-                let command = Command { request, operation: operation(client) };
-                (limit, replica, StepInput::Propose(vec![command]))
+                let commands = self.request(limit, client, operation);
+                (limit, self.replica_of(client), StepInput::Propose(commands))
             }
         })
     }
+
+    /// Returns the commands of a client's next request. There are none if its replica is down.
+    fn request(
+        &mut self,
+        now: Time,
+        client: usize,
+        operation: &mut dyn FnMut(usize) -> Operation,
+    ) -> Vec<Command> {
+        let replica = self.replica_of(client);
+        if !self.replicas.host(replica).is_up() {
+            return Vec::new();
+        }
+        if let Some(rng) = &mut self.arrivals {
+            let next = now + random_interval(self.think, rng).max(Duration::from_micros(1));
+            self.schedule(next, Arrival::Request { client });
+        }
+        let command = |_| {
+            let request = RequestId::anonymous(replica, self.requests[replica.index()]);
+            self.requests[replica.index()] += 1;
+            self.waiting.insert(request.clone(), (client, now));
+            Command { request, operation: operation(client) }
+        };
+        (0..self.batch).map(command).collect()
+    }
+}
+
+/// Returns the time between two requests of independent users: it is exponentially distributed.
+pub fn random_interval(mean: Duration, rng: &mut Rng) -> Duration {
+    mean.mul_f64(-(1.0 - rng.f64()).ln())
 }
 
 /// The clients start at random times within this period, so that they do not move in step.

@@ -308,6 +308,16 @@ impl Cluster for SimulatedCluster {
         Ok(())
     }
 
+    fn set_unreachable(
+        &mut self,
+        replica: ReplicaId,
+        peers: ReplicaSet,
+    ) -> Result<(), ControlError> {
+        self.host(replica).check_up()?;
+        self.apply(replica, StepInput::Unreachable(peers));
+        Ok(())
+    }
+
     fn set_conditions(&mut self, conditions: NetworkConditions) -> Result<(), ControlError> {
         self.publish(ClusterEvent::Conditions(conditions));
         let flights: Vec<_> =

@@ -57,6 +57,12 @@ pub struct Coverage {
     pub repeated: u64,
     /// Fetch messages for missing decisions.
     pub fetches: u64,
+    /// Times that a leader held commands back.
+    pub held_back: u64,
+    /// Reports of unreachable replicas.
+    pub suspicions: u64,
+    /// Runs with a steady load.
+    pub steady_loads: u64,
     /// Histories of a key for which the linearizability check reached no verdict.
     pub undecided: u64,
     /// The longest time from the end of the faults until a cluster was idle, in microseconds.
@@ -86,6 +92,7 @@ impl Coverage {
                 self.truncations += 1;
                 self.partial_truncations += u64::from(!lagging.is_empty());
             }
+            Event::HeldBack { .. } => self.held_back += 1,
             Event::Lagging { .. } => self.lagging += 1,
             Event::CaughtUp => self.caught_up += 1,
             Event::SnapshotInstalled { .. } => self.installed += 1,
@@ -125,6 +132,9 @@ impl Coverage {
         self.installed += other.installed;
         self.repeated += other.repeated;
         self.fetches += other.fetches;
+        self.held_back += other.held_back;
+        self.suspicions += other.suspicions;
+        self.steady_loads += other.steady_loads;
         self.undecided += other.undecided;
         self.longest_settling_us = self.longest_settling_us.max(other.longest_settling_us);
     }

@@ -15,3 +15,4 @@ pub mod replicas;
 pub mod schedule;
 pub mod shrink;
 pub mod simulation;
+pub mod steady;

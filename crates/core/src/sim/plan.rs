@@ -9,6 +9,7 @@ mod limits;
 mod rounds;
 
 use std::collections::BTreeMap;
+use std::num::NonZeroU64;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -17,7 +18,9 @@ use fastrand::Rng;
 use crate::observe::cluster_event::ClusterConfig;
 use crate::observe::topology::Topology;
 use crate::sim::plan::choice::{member, one_of, random_replica};
-use crate::sim::plan::limits::{random_retention, random_retention_in_bytes, random_thresholds};
+use crate::sim::plan::limits::{
+    lower_later_thresholds, random_retention, random_retention_in_bytes, random_thresholds,
+};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::quorum::{CLUSTER_SIZES, ReplicaSet};
 use epaxos_protocol::replica::ReplyOn;
@@ -28,6 +31,7 @@ pub use self::rounds::{Frozen, LateRound};
 /// The conditions of one run. Unless stated otherwise, percentages are shares of all actions,
 /// messages or operations.
 #[derive(Clone, Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "the conditions are independent")]
 pub struct Plan {
     /// The random seed for everything else.
     pub seed: u64,
@@ -94,6 +98,10 @@ pub struct Plan {
     pub unwatched: ReplicaSet,
     /// Whether the clients that repeat no requests have no name.
     pub anonymous: bool,
+    /// Actions that tell a replica which others are unreachable, in percent.
+    pub suspicions: u8,
+    /// Whether a [steady load](crate::sim::steady) follows the run.
+    pub steady_load: bool,
 }
 
 /// How the disk of a replica stores changes.
@@ -131,7 +139,17 @@ impl Plan {
                 ReplicaId::all(plan.config.replicas()).filter(|_| rng.bool()).collect();
             plan.anonymous = rng.bool();
         }
-        plan
+        lower_later_thresholds(&mut plan.config.options.thresholds, &mut rng);
+        if seed % 4 == 1 { plan.for_servers(&mut rng) } else { plan }
+    }
+
+    /// Returns a variant with what replicas do in processes of their own.
+    fn for_servers(mut self, rng: &mut Rng) -> Self {
+        let options = &mut self.config.options;
+        options.hold_after = NonZeroU64::new(one_of(rng, [0, 1, 1, 2, 3]));
+        options.resumes_snapshots = rng.u8(..4) != 0;
+        let steady_load = options.hold_after.is_some() && rng.u8(..100) == 0;
+        Self { suspicions: one_of(rng, [0, 2, 5, 15]), steady_load, ..self }
     }
 
     /// Returns the plan without the conditions that a script cannot cause: lost writes, and anonymous
@@ -235,6 +253,8 @@ impl Plan {
             rounds: Vec::new(),
             unwatched: ReplicaSet::default(),
             anonymous: false,
+            suspicions: 0,
+            steady_load: false,
             partitions,
             crashes,
             last_leader_crashes: rng.bool(),

@@ -6,6 +6,7 @@ use crate::control::cluster::ProposedOperation;
 use crate::observe::cluster_event::ClusterConfig;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_protocol::message::{Envelope, MessageKind};
+use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_protocol::replica::ReplyOn;
 use epaxos_protocol::retention::Retention;
 use epaxos_protocol::round_trips::QuorumOrder;
@@ -30,6 +31,8 @@ pub enum ScheduledAction<M = MessageChoice> {
     Crash(ReplicaId),
     /// Restart a replica.
     Restart(ReplicaId),
+    /// Tell a replica which others it cannot reach.
+    Unreachable(ReplicaId, ReplicaSet),
 }
 
 impl<M> ScheduledAction<M> {
@@ -46,6 +49,7 @@ impl<M> ScheduledAction<M> {
             Self::Wake(id) => ScheduledAction::Wake(id),
             Self::Crash(id) => ScheduledAction::Crash(id),
             Self::Restart(id) => ScheduledAction::Restart(id),
+            Self::Unreachable(id, peers) => ScheduledAction::Unreachable(id, peers),
         })
     }
 }
@@ -170,6 +174,12 @@ pub fn flags(config: &ClusterConfig) -> String {
             write!(flags, " --recover-after {}ms", after.as_millis())
                 .expect("writing to a string succeeds");
         }
+    }
+    if let Some(limit) = config.options.hold_after {
+        write!(flags, " --hold-after {limit}").expect("writing to a string succeeds");
+    }
+    if config.options.resumes_snapshots {
+        flags.push_str(" --resume-snapshots");
     }
     let (retention, default) = (&config.options.retention, Retention::default());
     for (flag, value, default) in [

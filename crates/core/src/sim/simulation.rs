@@ -26,6 +26,7 @@ use fastrand::Rng;
 
 use crate::check::Checker;
 use crate::control::cluster::{ProposedOperation, Proposer};
+use crate::script::grammar::ScriptCommand;
 use crate::sim::coverage::Coverage;
 use crate::sim::pairs::{Forgetting, PairTracker};
 use crate::sim::plan::{DiskModel, Plan};
@@ -49,7 +50,7 @@ use epaxos_protocol::time::Time;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Finding {
     /// The name of the violated property: a [`crate::check::Property`], [`INVARIANT`],
-    /// [`DURABILITY`], [`NODE`], [`UNWATCHED`] or [`LIVENESS`].
+    /// [`DURABILITY`], [`NODE`], [`UNWATCHED`], [`LIVENESS`] or [`STEADY_LOAD`].
     pub property: &'static str,
     /// The evidence, as a sentence.
     pub sentence: String,
@@ -72,6 +73,9 @@ pub const UNWATCHED: &str = "unwatched";
 
 /// The name of the property that after the faults all commands are decided, executed and answered.
 pub const LIVENESS: &str = "liveness";
+
+/// The name of the property that under steady load every command is executed within a bounded time.
+pub const STEADY_LOAD: &str = "steady-load";
 
 /// The result of a run.
 #[derive(Clone, Debug)]
@@ -355,7 +359,7 @@ impl<'a> Simulation<'a> {
     fn execute(&mut self, action: ChosenAction) -> Checked {
         let is_possible = match &action {
             ChosenAction::Propose(id, _) => self.leads(*id),
-            ChosenAction::Crash(id) => self.is_up(*id),
+            ChosenAction::Crash(id) | ChosenAction::Unreachable(id, _) => self.is_up(*id),
             ChosenAction::Deliver(_) | ChosenAction::Duplicate(_) | ChosenAction::Drop(_) => true,
             ChosenAction::Wake(id) => self.host(*id).next_timer().is_some(),
             ChosenAction::Restart(id) => !self.is_up(*id),
@@ -375,6 +379,7 @@ impl<'a> Simulation<'a> {
             ChosenAction::Wake(id) => self.wake(id),
             ChosenAction::Crash(id) => self.crash(id),
             ChosenAction::Restart(id) => self.restart(id),
+            ChosenAction::Unreachable(id, peers) => self.set_unreachable(id, peers),
         }
     }
 
@@ -485,6 +490,17 @@ impl<'a> Simulation<'a> {
         self.pairs.record_forgetting(id, Forgetting::Restart, self.sent);
         let restarted = self.call(id, |node| node.restart(now))?;
         restarted.map_err(|sentence| self.finding(INVARIANT, sentence))?;
+        self.end_action(id)
+    }
+
+    fn set_unreachable(&mut self, id: ReplicaId, peers: ReplicaSet) -> Checked {
+        self.write_command(ScriptCommand::Unreachable {
+            replica: id,
+            peers: peers.iter().collect(),
+        });
+        self.coverage.suspicions += 1;
+        let now = self.set_clock(id, self.now);
+        self.call(id, |node| node.set_unreachable(now, peers))?;
         self.end_action(id)
     }
 

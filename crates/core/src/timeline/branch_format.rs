@@ -179,6 +179,10 @@ fn commands(step: &ReplayStep, played: &SimulatedCluster) -> Result<Vec<String>,
         ReplayInput::Reconnect(peers) => {
             grammar::ScriptCommand::Reconnect { replica, from: peers.iter().collect() }.to_string()
         }
+        ReplayInput::Unreachable(peers) => {
+            grammar::ScriptCommand::Unreachable { replica, peers: peers.iter().collect() }
+                .to_string()
+        }
         ReplayInput::Load(_) | ReplayInput::Show(_) => return Err(STORED.to_owned()),
         ReplayInput::Panic(_) | ReplayInput::Failed(_) => {
             return Err("the replica panicked".to_owned());

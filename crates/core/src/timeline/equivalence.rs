@@ -30,6 +30,7 @@ fn normalized(step: &Step) -> Step {
         | StepInput::Crash
         | StepInput::Restart
         | StepInput::Reconnect(_)
+        | StepInput::Unreachable(_)
         | StepInput::Panic(_)
         | StepInput::Show(_)
         | StepInput::Load(_) => {}
@@ -79,7 +80,9 @@ fn normalize_message(message: &mut Message) {
 
 fn normalize_event(event: &mut Event) {
     match event {
-        Event::Proposed { commands, .. } => *commands = normalized_commands(commands),
+        Event::Proposed { commands, .. } | Event::HeldBack { commands, .. } => {
+            *commands = normalized_commands(commands)
+        }
         Event::Repeated { request } => *request = no_name(),
         Event::Status(change) => normalize_payload(&mut change.payload),
         Event::Executed { payload, results, .. } => {

@@ -235,9 +235,14 @@ fn replay_step(record: &StepRecord, replicas: usize) -> Result<ReplayStep, Strin
         "timer" => ReplayInput::Wake,
         "crash" => ReplayInput::Crash,
         "restart" => ReplayInput::Restart,
-        "reconnect" => {
+        event @ ("reconnect" | "unreachable") => {
             let peers = record.peers.iter().flatten().map(|peer| replica(peer, replicas));
-            ReplayInput::Reconnect(peers.collect::<Result<_, _>>()?)
+            let input = if event == "reconnect" {
+                ReplayInput::Reconnect
+            } else {
+                ReplayInput::Unreachable
+            };
+            input(peers.collect::<Result<_, _>>()?)
         }
         "load" => ReplayInput::Load(Arc::new(unpack_stored(state()?, id, replicas)?)),
         "show" => ReplayInput::Show(Arc::new(unpack_shown(state()?, id, replicas)?)),

@@ -86,7 +86,7 @@ impl Recorder {
                 (record.message, record.copy) = (name(envelope.id), name(*copy));
             }
             StepInput::Panic(sentence) => record.sentence = Some(sentence.clone()),
-            StepInput::Reconnect(peers) => {
+            StepInput::Reconnect(peers) | StepInput::Unreachable(peers) => {
                 record.peers = Some(peers.iter().map(|peer| peer.to_string()).collect());
             }
             StepInput::Wake | StepInput::Crash | StepInput::Restart => {}

@@ -3,6 +3,7 @@
 //! steps; it is missing if the recording was interrupted. `docs/recording.md` lists the fields.
 
 use std::collections::BTreeMap;
+use std::num::NonZeroU64;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -11,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use crate::observe::cluster_event::ClusterConfig;
 use epaxos_protocol::command::{Client, Command, Key, Operation, RequestId};
 use epaxos_protocol::id::{ParseIdError, ReplicaId};
-use epaxos_protocol::replica::{Options, ReplyOn, Timeouts};
+use epaxos_protocol::replica::{HOLD_AFTER_MAX, Options, ReplyOn, Timeouts};
 use epaxos_protocol::retention::{FETCH_AFTER, Retention};
 use epaxos_protocol::round_trips::QuorumOrder;
 use epaxos_protocol::rules::Rules;
@@ -56,6 +57,10 @@ pub(super) struct Header {
     adaptive_timeouts: bool,
     #[serde(default, skip_serializing_if = "is_default")]
     single_acceptor: bool,
+    #[serde(default, skip_serializing_if = "is_default")]
+    hold_after: Option<NonZeroU64>,
+    #[serde(default, skip_serializing_if = "is_default")]
+    resumes_snapshots: bool,
     /// Without this field, the replicas follow [`Rules::UNSAFE_FORGETTING`].
     #[serde(default, skip_serializing_if = "is_default")]
     safe_forgetting: bool,
@@ -88,7 +93,7 @@ pub(super) struct StepRecord {
     pub commands: Option<Vec<CommandRecord>>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sentence: Option<String>,
-    /// The replicas whose links work again.
+    /// The replicas whose links work again, or that are unreachable.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub peers: Option<Vec<String>>,
     /// Whether the step reached a replica and had no effects.
@@ -192,6 +197,8 @@ impl Header {
             quorum_order: config.options.quorum_order,
             adaptive_timeouts: config.options.adaptive_timeouts,
             single_acceptor: config.options.single_acceptor,
+            hold_after: config.options.hold_after,
+            resumes_snapshots: config.options.resumes_snapshots,
             safe_forgetting: *rules != Rules::UNSAFE_FORGETTING && !rules.is_first_release,
             thresholds: lowered.map(|(threshold, value)| (threshold.to_string(), value)).collect(),
         }
@@ -212,6 +219,9 @@ impl Header {
         if self.single_acceptor && self.replicas != 3 {
             return Err("a single acceptor needs 3 replicas".to_owned());
         }
+        if self.hold_after.is_some_and(|limit| limit.get() > HOLD_AFTER_MAX) {
+            return Err(format!("hold_after is at most {HOLD_AFTER_MAX}"));
+        }
         let lowered = self.thresholds.iter().map(|(name, value)| (name.as_str(), *value));
         let mut config = ClusterConfig { batch: self.batch, ..ClusterConfig::new(self.replicas) };
         config.options = Options {
@@ -219,6 +229,8 @@ impl Header {
             quorum_order: self.quorum_order,
             adaptive_timeouts: self.adaptive_timeouts,
             single_acceptor: self.single_acceptor,
+            hold_after: self.hold_after,
+            resumes_snapshots: self.resumes_snapshots,
             reply_on: match self.reply_on {
                 ReplyTime::Execute => ReplyOn::Execute,
                 ReplyTime::Commit => ReplyOn::Commit,

@@ -453,6 +453,10 @@ impl SearchState {
                 host(*id).check_serves().ok()?;
                 (*id, StepInput::Propose(self.proposer.name(proposals.clone())))
             }
+            ScheduledAction::Unreachable(id, peers) => {
+                host(*id).check_up().ok()?;
+                (*id, StepInput::Unreachable(*peers))
+            }
             ScheduledAction::Deliver(address) => {
                 let envelope = self.flights.remove(address.find(self.flights.iter())?);
                 let up = host(envelope.to).is_up();

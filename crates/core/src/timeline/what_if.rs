@@ -286,6 +286,7 @@ impl WhatIf {
             | ReplayInput::Crash
             | ReplayInput::Restart
             | ReplayInput::Reconnect(_)
+            | ReplayInput::Unreachable(_)
             | ReplayInput::Show(_)
             | ReplayInput::Load(_)) => input.clone(),
         };

@@ -98,6 +98,11 @@ impl Outbox {
         outputs.extend(self.waiting.drain(..ready).map(|(_, output)| output));
     }
 
+    /// Returns whether no output waits.
+    pub fn is_empty(&self) -> bool {
+        self.current.is_empty() && self.waiting.is_empty()
+    }
+
     /// Returns whether the replica is not too far ahead of the disk.
     pub fn has_room(&self) -> bool {
         self.waiting.len() < WAITING_MAX && self.entries - self.stored < ENTRIES_MAX

@@ -28,6 +28,7 @@ impl<M: StateMachine> Replica<M> {
         let asked = self.choose_peers(now, self.options.quorums.slow(), answered);
         let payload = self.durable.instances[id].payload.clone().expect("the leader recorded it");
         self.ask_for_votes(now, id, asked, cause, (payload, attributes), out);
+        self.note_conflict(now, id);
     }
 
     /// Votes for a value in the ballot of the attempt, and sends Accept to the `asked` replicas.

@@ -54,7 +54,8 @@ impl<M: StateMachine> Replica<M> {
                 continue;
             }
             // After a loss, another replica may have answered the same question.
-            let is_asked = lost && self.fetches.is_open(row);
+            // After a snapshot, the link may be slow, and must not carry the reply twice.
+            let is_asked = (lost || self.closes_gap()) && self.fetches.is_open(row);
             if !self.fetches.check_arriving(row, decided) && !is_asked {
                 self.fetch(row, from, end, out);
             }
@@ -97,6 +98,7 @@ impl<M: StateMachine> Replica<M> {
         let row = on.replica;
         if end >= on.slot.saturating_add(self.options.retention.fetch_after.max(1))
             && !self.fetches.is_open(row)
+            && !self.closes_gap()
         {
             let from =
                 if row == self.options.id { self.options.others().next() } else { Some(row) };

@@ -94,6 +94,7 @@ impl<M: StateMachine> Replica<M> {
         if is_leader && self.rules.proposes_again(payload) {
             self.propose_again(now, id, out);
         }
+        self.note_conflict(now, id);
         self.execute(now, pass, out);
         self.check_all_waiting(now, out);
     }
@@ -105,6 +106,7 @@ impl<M: StateMachine> Replica<M> {
             self.execute_component(now, component, out);
         }
         self.on_blocked(now, &pass.blocked, out);
+        self.release_held(now, pass, out);
         if let Some(last) = pass.components.last() {
             self.rejoin(now, last, out);
             self.gossip(last, out);

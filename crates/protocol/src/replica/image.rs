@@ -2,6 +2,8 @@
 
 mod check;
 
+use std::num::NonZeroU64;
+
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
@@ -93,6 +95,7 @@ impl<M: StateMachine> Replica<M> {
             peers: peers.map(|peer| self.peers.image(peer)).collect(),
             ..RunningImage::default()
         });
+        self.held.store_in(&mut running);
         self.recoveries.store_in(&mut running);
         self.fetches.store_in(&mut running);
         self.truncation.store_in(&mut running);
@@ -127,6 +130,7 @@ impl<M: StateMachine> Replica<M> {
             "the execution cannot wait in this way"
         );
         self.peers = Peers::from_images(&image.peers);
+        self.held.restore(&image, self.options.hold_after.map_or(1, NonZeroU64::get));
         self.recoveries.restore(&image);
         self.fetches.restore(&image);
         self.truncation.restore(&image);

@@ -18,6 +18,10 @@ impl<M: StateMachine> Replica<M> {
         self.check_log()?;
         self.attempts.check(&self.durable)?;
         self.recoveries.check()?;
+        self.held.check(|slot| {
+            let own = self.durable.instances.get(InstanceId::new(self.options.id, slot));
+            own.is_some_and(|instance| instance.phase != Phase::Executed)
+        })?;
         let is_current = self.truncation.is_of(&self.durable, &self.options);
         ensure!(is_current, "the retained amount or the lagging replicas are wrong");
         let last = self.durable.instances.row(self.options.id).next_back();

@@ -17,7 +17,7 @@ use crate::command::StateMachine;
 use crate::event::{Event, Reason};
 use crate::id::{InstanceId, ReplicaId};
 use crate::message::{Message, Truncated};
-use crate::replica::state::Attempts;
+use crate::replica::state::{Attempts, Held};
 use crate::replica::{Output, Replica};
 use crate::time::Time;
 
@@ -91,6 +91,9 @@ impl<M: StateMachine> Replica<M> {
             out.push(Output::Send { to: from, message: self.progress_report(instance, false) });
             return Err(Reason::NotWaiting);
         }
+        if self.follows_snapshot() {
+            self.fetches.cancel(from);
+        }
         if self.missing().is_some() {
             self.snapshots.extend_lag(&truncated);
             return Ok(());
@@ -98,6 +101,7 @@ impl<M: StateMachine> Replica<M> {
         self.attempts = Attempts::new(self.options.quorums.replicas());
         self.recoveries.cancel_all();
         self.store.requests.close_all();
+        self.held = Held::default();
         self.await_decisions(now, from, truncated);
         self.emit(out, || Event::Lagging { by: from, instance });
         Ok(())

@@ -34,10 +34,10 @@ pub const LAGGING_BYTES_MAX: u64 = Threshold::LaggingBytes.default_value();
 const INSTANCE_BYTES: u64 = 768;
 
 impl<M: StateMachine> Replica<M> {
-    /// Returns the approximate memory for instances that are not executed, in bytes.
+    /// Returns the approximate memory for commands that are not executed, in bytes.
     pub fn backlog_bytes(&self) -> u64 {
         let instances = self.unexecuted() + self.recoveries.waiting().len() as u64;
-        self.unexecuted_bytes + instances * INSTANCE_BYTES
+        self.unexecuted_bytes + instances * INSTANCE_BYTES + self.held.bytes()
     }
 
     /// Returns the number of instances in the log that are not executed.
@@ -178,8 +178,8 @@ impl<M: StateMachine> Replica<M> {
             return true;
         }
         // A lagging replica executes nothing beyond its gap, however many instances of the row it
-        // has committed.
-        let (next, most) = if self.missing().is_some() {
+        // has committed. After a snapshot its gap closes, and it would have to fetch what it ignores.
+        let (next, most) = if self.missing().is_some() && !self.follows_snapshot() {
             (self.execution.executed(id.replica), Threshold::LaggingBytes)
         } else {
             (self.execution.committed(id.replica), Threshold::BacklogBytes)

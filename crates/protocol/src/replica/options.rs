@@ -1,5 +1,6 @@
 //! The configuration of a replica.
 
+use std::num::NonZeroU64;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -78,6 +79,12 @@ impl Timeouts {
     }
 }
 
+/// The value of [`Options::hold_after`] in servers and benchmarks.
+pub const HOLD_AFTER: NonZeroU64 = NonZeroU64::new(3).unwrap();
+
+/// The highest value of [`Options::hold_after`].
+pub const HOLD_AFTER_MAX: u64 = 1_000_000;
+
 /// The configuration of a replica.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[expect(clippy::struct_excessive_bools, reason = "the options are independent")]
@@ -97,6 +104,15 @@ pub struct Options {
     /// trip, even after a conflict. All replicas of a cluster must agree on this for its whole life,
     /// because their recoveries must follow rule Q6.
     pub single_acceptor: bool,
+    /// The number of own instances of a key that may wait in a conflict. The leader holds further
+    /// commands of this key back. Without a limit, steady conflicts can keep them from ever executing.
+    /// [`HOLD_AFTER`] suits a server.
+    #[serde(default)]
+    pub hold_after: Option<NonZeroU64>,
+    /// Whether the transfer of a snapshot outlasts late parts, and the writes during it. A server should
+    /// set this.
+    #[serde(default)]
+    pub resumes_snapshots: bool,
     /// When the replica answers clients.
     pub reply_on: ReplyOn,
     /// Delays before the replica tries again.
@@ -148,6 +164,8 @@ impl Options {
             quorum_order: QuorumOrder::Ring,
             adaptive_timeouts: false,
             single_acceptor: false,
+            hold_after: None,
+            resumes_snapshots: false,
             reply_on: ReplyOn::default(),
             timeouts: Timeouts::default(),
             seed: 0,

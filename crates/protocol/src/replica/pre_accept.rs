@@ -38,7 +38,7 @@ impl<M: StateMachine> Replica<M> {
             !is_repeated
         });
         if !commands.is_empty() {
-            self.lead(now, commands.into(), None, out);
+            self.lead_or_hold(now, commands, out);
         }
     }
 
@@ -68,6 +68,7 @@ impl<M: StateMachine> Replica<M> {
         self.attempts.begin(id, ballot, Stage::PreAccepting(tally), self.resend_time(now, 0));
         let message = Message::PreAccept(PreAccept { instance: id, ballot, payload, attributes });
         self.send_request(asked, &message, out);
+        self.note_conflict(now, id);
     }
 
     /// Handles the proposal of a command leader: adds the interfering instances that this replica

@@ -26,7 +26,11 @@ impl<M: StateMachine> Replica<M> {
         let is_led = id.replica == self.options.id && self.joined_ballot(id).is_initial();
         let is_attempted = self.attempts.stage(id).is_some();
         if !(self.is_decided(id) || is_led || is_attempted || self.missing().is_some()) {
+            let tries = self.recoveries.tries(id);
             self.recoveries.schedule(now, id, self.timeouts(), &self.options);
+            if let Some(delay) = self.takeover_delay(id) {
+                self.recoveries.begin_by(now + delay.saturating_mul(1 << tries.min(16)), id);
+            }
         }
     }
 

@@ -45,6 +45,8 @@ pub(super) struct Requests {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct OpenRequest {
     proposed: Time,
+    /// How long the replica has held the command back.
+    held: Duration,
     committed: Option<(Time, Path)>,
     /// The answer, if the client received it before execution.
     answered: Option<Outcome>,
@@ -57,7 +59,7 @@ impl OpenRequest {
         Reply {
             command: command.clone(),
             outcome,
-            commit_latency: self.committed.map(|(time, _)| latency(time)),
+            commit_latency: self.committed.map(|(time, _)| latency(time).saturating_sub(self.held)),
             execute_latency: executed.map(latency),
             path: self.committed.map(|(_, path)| path),
         }
@@ -73,7 +75,8 @@ impl Requests {
 
     /// Records that a new command has arrived here.
     pub(super) fn open(&mut self, command: &Command, now: Time) {
-        let open = OpenRequest { proposed: now, committed: None, answered: None };
+        let open =
+            OpenRequest { proposed: now, held: Duration::ZERO, committed: None, answered: None };
         match command.request.client {
             Client::Named(_) => drop(self.named.insert(command.clone(), open)),
             Client::Anonymous(_) => {
@@ -148,18 +151,18 @@ impl Requests {
             (Command { request, operation: operation.clone() }, open)
         });
         let images = named.chain(anonymous).map(|(command, open)| {
-            let OpenRequest { proposed, committed, answered } = open.clone();
-            RequestImage { command, proposed, committed, answered }
+            let OpenRequest { proposed, held, committed, answered } = open.clone();
+            RequestImage { command, proposed, held, committed, answered }
         });
         images.collect()
     }
 
     /// Opens the result of [`Requests::open_images`].
     pub(super) fn restore_open(&mut self, images: Vec<RequestImage>) {
-        for RequestImage { command, proposed, committed, answered } in images {
+        for RequestImage { command, proposed, held, committed, answered } in images {
             self.open(&command, proposed);
             if let Some(open) = self.get_mut(&command) {
-                (open.committed, open.answered) = (committed, answered);
+                (open.held, open.committed, open.answered) = (held, committed, answered);
             }
         }
     }
@@ -235,6 +238,11 @@ impl Requests {
             open.answered = Some(outcome.clone());
             out.push(Output::Reply(open.reply(command, outcome, None)));
         }
+    }
+
+    /// Records that a command is no longer held back. Returns whether it is still open.
+    pub(super) fn end_hold(&mut self, command: &Command, now: Time) -> bool {
+        self.get_mut(command).map(|open| open.held = now.since(open.proposed)).is_some()
     }
 
     /// Whether a command arrived here and is not executed.

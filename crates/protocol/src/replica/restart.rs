@@ -8,7 +8,7 @@ use crate::instance::Phase;
 use crate::quorum::{PreAcceptTally, ReplicaSet};
 use crate::replica::requests::Requests;
 use crate::replica::state::{
-    Attempts, Conflicts, Fetches, Peers, Recoveries, Snapshots, Stage, Truncation,
+    Attempts, Conflicts, Fetches, Held, Peers, Recoveries, Snapshots, Stage, Truncation,
 };
 use crate::replica::unstored::Unstored;
 use crate::replica::{DurableStore, Options, Output, Replica};
@@ -93,6 +93,7 @@ impl<M: StateMachine> Replica<M> {
             attempts: Attempts::new(replicas),
             execution: Execution::new(replicas),
             store,
+            held: Held::default(),
             peers: Peers::default(),
             recoveries: Recoveries::new(replicas),
             fetches: Fetches::default(),

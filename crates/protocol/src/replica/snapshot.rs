@@ -1,7 +1,7 @@
 //! Snapshots: a lagging replica fetches the state of another replica, and continues from there.
 //!
 //! The lagging replica first waits: another one may still have the decisions that it lacks. If it
-//! executes nothing more, it asks for a snapshot, one part at a time. `outgoing.rs` creates the
+//! executes nothing more, it asks for a snapshot, part by part. `outgoing.rs` creates the
 //! snapshot, and `install.rs` installs it.
 
 mod install;
@@ -26,6 +26,22 @@ impl<M: StateMachine> Replica<M> {
         self.snapshots.installed()
     }
 
+    /// Returns the sender of the snapshot that this replica fetches, the number of parts that have arrived,
+    /// and the number of all. `None` before the first part.
+    pub fn snapshot_progress(&self) -> Option<(ReplicaId, u32, u32)> {
+        self.snapshots.progress()
+    }
+
+    /// Whether this replica can expect the sender of its last snapshot to retain what it lacks.
+    pub(super) fn follows_snapshot(&self) -> bool {
+        self.options.resumes_snapshots && self.snapshots.follows_one()
+    }
+
+    /// Whether this replica still lags after a snapshot, and fetches the decisions that follow it.
+    pub(super) fn closes_gap(&self) -> bool {
+        self.follows_snapshot() && self.missing().is_some()
+    }
+
     /// Prepares the request for a snapshot, because this replica lags. `from` has reported that. The
     /// replica first waits for decisions.
     pub(super) fn await_decisions(&mut self, now: Time, from: ReplicaId, missing: Dependencies) {
@@ -35,7 +51,7 @@ impl<M: StateMachine> Replica<M> {
 
     /// Asks for a snapshot if no decisions arrive, or repeats the request if no part arrives.
     pub(super) fn on_snapshot_timer(&mut self, now: Time, out: &mut Vec<Output>) {
-        match self.snapshots.on_timer(self.executed(), &self.options) {
+        match self.snapshots.on_timer(self.executed(), self.unreachable(), &self.options) {
             SnapshotStep::Wait => self.set_snapshot_timer(now),
             SnapshotStep::Request => self.request_part(now, out),
             SnapshotStep::Skip(peer) => {
@@ -54,6 +70,10 @@ impl<M: StateMachine> Replica<M> {
         out: &mut Vec<Output>,
     ) -> Result<(), Reason> {
         let number = message.number;
+        if self.options.resumes_snapshots && self.snapshots.is_repeated(from, &message) {
+            // The link is slow, and the next part is behind this one.
+            self.set_snapshot_timer(now);
+        }
         let Some(content) = self.snapshots.add_part(from, message)? else {
             self.request_part(now, out);
             return Ok(());
@@ -80,11 +100,13 @@ impl<M: StateMachine> Replica<M> {
         self.send_decisions(peer, unreported, out);
     }
 
-    /// Requests the next part.
+    /// Requests the next parts.
     fn request_part(&mut self, now: Time, out: &mut Vec<Output>) {
         self.set_snapshot_timer(now);
-        let (to, request) = self.snapshots.request(self.executed());
-        out.push(Output::Send { to, message: Message::FetchSnapshot(request) });
+        let (to, requests) = self.snapshots.request(self.executed(), &self.options);
+        out.extend(
+            requests.into_iter().map(|it| Output::Send { to, message: Message::FetchSnapshot(it) }),
+        );
     }
 
     fn set_snapshot_timer(&mut self, now: Time) {
@@ -95,7 +117,14 @@ impl<M: StateMachine> Replica<M> {
     /// Returns when the timer of a lagging replica is next due, and the instance that it names.
     fn snapshot_timer(&self, now: Time, missing: &Dependencies) -> (Time, InstanceId) {
         let first = missing.first_beyond(&self.executed_prefixes());
-        let due = self.resend_time(now, self.snapshots.resends());
+        let resends = self.snapshots.resends();
+        // Large messages are on their way then. Asking again would only put more of them on a slow link.
+        let is_receiving = self.options.resumes_snapshots && self.snapshots.progress().is_some();
+        let due = if is_receiving || self.follows_snapshot() {
+            now + self.timeouts().resend_max.saturating_mul(1 << resends.min(2))
+        } else {
+            self.resend_time(now, resends)
+        };
         (due, first.expect("a lagging replica lacks an instance"))
     }
 }

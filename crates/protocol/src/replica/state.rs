@@ -4,6 +4,7 @@
 mod attempts;
 mod conflicts;
 mod fetches;
+mod held;
 mod peers;
 mod recoveries;
 mod snapshots;
@@ -12,7 +13,8 @@ mod truncation;
 pub(super) use self::attempts::{Attempts, Stage};
 pub(super) use self::conflicts::Conflicts;
 pub(super) use self::fetches::Fetches;
+pub(super) use self::held::Held;
 pub(super) use self::peers::Peers;
 pub(super) use self::recoveries::Recoveries;
-pub(super) use self::snapshots::{SnapshotStep, Snapshots};
+pub(super) use self::snapshots::{ITEM_BYTES, SnapshotStep, Snapshots};
 pub(super) use self::truncation::Truncation;

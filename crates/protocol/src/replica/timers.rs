@@ -75,7 +75,7 @@ impl<M: StateMachine> Replica<M> {
     /// Repeats the request of an attempt to all replicas that have not replied, even if this replica is
     /// thrifty. A validation also asks the replicas outside Q to join again: their replies may end its
     /// wait (rule W4).
-    fn resend(&mut self, instance: InstanceId, out: &mut Vec<Output>) {
+    pub(super) fn resend(&mut self, instance: InstanceId, out: &mut Vec<Output>) {
         let unanswered = self.attempts.ask_all(instance, self.others());
         let ballot = self.attempts.ballot(instance).expect("the timer belongs to an attempt");
         let known = &self.durable.instances[instance];

@@ -96,7 +96,11 @@ impl<M: StateMachine> Replica<M> {
         // lost.
         let lost = self.fetches.record_progress(from) || message.catching_up;
         let known = self.rows_to_fetch(if lost { &message.decided } else { &executed });
-        self.fetch_missed(now, from, &known, lost, out);
+        // A request to a replica that lacks the decisions would replace one to the snapshot's sender.
+        let lacks = || !self.executed_prefixes().covers(&message.truncated);
+        if !(self.closes_gap() && lacks()) {
+            self.fetch_missed(now, from, &known, lost, out);
+        }
     }
 
     /// Truncates the log if enough instances can go.
@@ -109,7 +113,8 @@ impl<M: StateMachine> Replica<M> {
         }
         let own = self.executed_prefixes();
         let Self { options, durable, truncation, snapshots, .. } = self;
-        snapshots.release(durable, |it| truncation.retains_too_much(it, &own, durable, options));
+        snapshots
+            .release(durable, options, |it, most| truncation.retains_more(most, it, &own, durable));
         let by_all = self.options.others().fold(own, |by_all, peer| {
             self.rules.truncates(&by_all, &self.durable.executed_by[peer.index()])
         });

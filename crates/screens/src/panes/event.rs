@@ -20,6 +20,8 @@ use epaxos_core::observe::count::counted;
 use epaxos_core::observe::in_flight::Flight;
 use epaxos_core::observe::log::{Entry, EntryId};
 use epaxos_core::observe::network::HeldBy;
+use epaxos_core::observe::trace::reach;
+use epaxos_protocol::command::Payload;
 use epaxos_protocol::event::{Event, StatusChange};
 use epaxos_protocol::instance::Phase;
 use epaxos_protocol::message::Envelope;
@@ -206,6 +208,7 @@ fn headline(entry: &Entry) -> Vec<String> {
         StepInput::Load(_) => vec![format!("{replica} loads its stored state")],
         StepInput::Restart => vec![format!("{replica} restarts with its durable state")],
         StepInput::Reconnect(peers) => vec![format!("{replica} reconnects to {peers}")],
+        StepInput::Unreachable(peers) => vec![format!("{replica} {}", reach(*peers))],
         StepInput::Panic(sentence) => vec![format!("{replica} fails: {sentence}")],
         StepInput::Show(sight) => vec![
             format!("{replica} reports its state"),
@@ -261,6 +264,14 @@ fn describe(event: &Event) -> String {
     match event {
         Event::Proposed { instance, attributes, .. } => {
             format!("proposed as {instance} {attributes}")
+        }
+        Event::HeldBack { commands, behind, .. } => {
+            let behind: Vec<_> = behind.iter().take(8).map(ToString::to_string).collect();
+            format!(
+                "holds {} back behind {}",
+                Payload::Commands(commands.clone()),
+                behind.join(" ")
+            )
         }
         Event::Repeated { request } => format!("{request} is repeated and has no effect"),
         Event::Executed { instance, payload, order, component, .. } => {

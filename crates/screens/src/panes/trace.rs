@@ -190,6 +190,7 @@ fn style(theme: Theme, line: &TraceLine) -> Style {
             Event::Lagging { .. } => theme.bad(),
             Event::Recovering { .. }
             | Event::CaughtUp
+            | Event::HeldBack { .. }
             | Event::SnapshotInstalled { .. }
             | Event::Silent { .. }
             | Event::AnswersAgain { .. }

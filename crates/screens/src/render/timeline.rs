@@ -159,6 +159,7 @@ fn words(cx: &Context, input: &ReplayInput, replica: ReplicaId) -> Option<String
         ReplayInput::Crash | ReplayInput::Panic(_) | ReplayInput::Failed(_) => "crash",
         ReplayInput::Restart => "restart",
         ReplayInput::Reconnect(_) => "reconnect",
+        ReplayInput::Unreachable(_) => "unreachable",
         ReplayInput::Load(_) => "load",
         ReplayInput::Show(_) => "gap",
     };
@@ -198,7 +199,10 @@ fn describe(cx: &Context, entry: &Entry) -> (Option<String>, Style) {
         StepInput::Drop(_) | StepInput::Lose(_) | StepInput::Crash | StepInput::Panic(_) => {
             theme.bad()
         }
-        StepInput::Duplicate(..) | StepInput::Wake | StepInput::Show(_) => theme.notable(),
+        StepInput::Duplicate(..)
+        | StepInput::Wake
+        | StepInput::Show(_)
+        | StepInput::Unreachable(_) => theme.notable(),
         StepInput::Restart | StepInput::Reconnect(_) | StepInput::Load(_) => theme.good(),
     };
     (words(cx, &ReplayInput::of(&entry.step.input), entry.step.replica), style)

@@ -50,6 +50,7 @@ impl<'a> EventFields<'a> {
             | StepInput::Crash
             | StepInput::Restart
             | StepInput::Reconnect(_)
+            | StepInput::Unreachable(_)
             | StepInput::Panic(_)
             | StepInput::Show(_)
             | StepInput::Load(_) => {}

@@ -161,6 +161,10 @@ impl SimulatedCluster {
                 host.check_down()?;
                 StepInput::Restart
             }
+            ReplayInput::Unreachable(peers) => {
+                host.check_up()?;
+                StepInput::Unreachable(*peers)
+            }
             ReplayInput::Reconnect(peers) => {
                 host.check_up()?;
                 StepInput::Reconnect(*peers)

@@ -32,9 +32,9 @@ pub(super) fn random_retention_in_bytes(rng: &mut Rng) -> Retention {
 /// Lowers each threshold with the same random chance.
 pub(super) fn random_thresholds(rng: &mut Rng) -> Thresholds {
     let chance = one_of(rng, [20, 50, 90]);
-    let lowered = Threshold::ALL.map(|_| rng.u8(..100) < chance);
+    let lowered = [(); EARLY].map(|()| rng.u8(..100) < chance);
     let mut thresholds = Thresholds::default();
-    for threshold in Threshold::ALL {
+    for threshold in Threshold::ALL.into_iter().take(EARLY) {
         // A leader must not have more undecided slots than the others accept.
         let is_implied = lowered[Threshold::SlotsAhead as usize]
             && matches!(threshold, Threshold::BacklogBytes | Threshold::ReservedSlots);
@@ -45,6 +45,20 @@ pub(super) fn random_thresholds(rng: &mut Rng) -> Thresholds {
     }
     thresholds
 }
+
+/// Lowers half of the thresholds after the [`EARLY`] ones.
+pub(super) fn lower_later_thresholds(thresholds: &mut Thresholds, rng: &mut Rng) {
+    for threshold in Threshold::ALL.into_iter().skip(EARLY) {
+        if rng.bool() {
+            let value = one_of(rng, low_values(threshold));
+            thresholds.set(threshold, value).expect("the value is in the range");
+        }
+    }
+}
+
+/// The number of thresholds that a plan draws early. It draws the others last, so that a new threshold
+/// does not change the rest of each run, and the seeds in tests stay valid.
+const EARLY: usize = 20;
 
 fn low_values(threshold: Threshold) -> [u64; 3] {
     match threshold {
@@ -60,8 +74,13 @@ fn low_values(threshold: Threshold) -> [u64; 3] {
         | Threshold::RecoveredAtOnce
         | Threshold::FetchSize
         | Threshold::NearSlots
+        | Threshold::BatchCommands
         | Threshold::ProbeSlots => [1, 2, 3],
-        Threshold::RememberedReadBytes | Threshold::FetchBytes => [1, 4, 12],
+        Threshold::RememberedReadBytes | Threshold::FetchBytes | Threshold::BatchBytes => {
+            [1, 4, 12]
+        }
+        Threshold::SnapshotWindow => [1, 2, 2],
+        Threshold::SnapshotResends => [1; 3],
         // One, two or four items.
         Threshold::SnapshotPartBytes => [1, 250, 500],
         Threshold::SlotsAhead => [10, 12, 16],

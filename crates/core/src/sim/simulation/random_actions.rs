@@ -33,6 +33,9 @@ impl Simulation<'_> {
             let all = ReplicaId::all(self.replica_count());
             self.partition = all.filter(|_| self.rng.u8(..3) == 0).collect();
         }
+        if self.plan.suspicions > 0 && self.percent(self.plan.suspicions) {
+            return self.random_suspicion();
+        }
         if self.percent(self.plan.timers) {
             let replica = self.random_replica(|host| host.next_timer().is_some());
             return replica.map(ChosenAction::Wake);
@@ -52,6 +55,15 @@ impl Simulation<'_> {
         // that time.
         self.next_losses = sent.into_iter().map(MessageChoice::oldest).collect();
         Some(ChosenAction::Crash(id))
+    }
+
+    /// Returns a report of unreachable replicas, which is often wrong.
+    fn random_suspicion(&mut self) -> Option<ChosenAction> {
+        let id = self.random_replica(Host::is_up)?;
+        let (peers, chance) =
+            (id.successors(self.replica_count()), [0, 15, 60][self.rng.usize(..3)]);
+        let peers = peers.filter(|peer| self.percent(if self.is_up(*peer) { chance } else { 90 }));
+        Some(ChosenAction::Unreachable(id, peers.collect()))
     }
 
     fn random_proposal(&mut self) -> Option<ChosenAction> {

@@ -1,13 +1,15 @@
 //! The settling phase of a run: the faults have ended, and the cluster must finish all work.
 
 use crate::observe::network::NetworkConditions;
-use crate::sim::simulation::{Checked, LIVENESS, NODE, SETTLING_MAX, Simulation};
+use crate::sim::simulation::{Checked, LIVENESS, NODE, SETTLING_MAX, STEADY_LOAD, Simulation};
+use crate::sim::steady::check_steady_load;
 use epaxos_protocol::attributes::Dependencies;
 use epaxos_protocol::command::{Operation, Payload};
 use epaxos_protocol::durable::Durable;
 use epaxos_protocol::event::{Timer, TimerKind};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::instance::Phase;
+use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_protocol::time::Time;
 
 impl Simulation<'_> {
@@ -21,6 +23,12 @@ impl Simulation<'_> {
             if !self.is_up(id) && self.plan.all_restart {
                 self.restart(id)?;
             }
+        }
+        if self.plan.suspicions > 0 {
+            // The probes find the truth.
+            let all = ReplicaSet::all(self.replica_count());
+            let down: ReplicaSet = all.iter().filter(|id| !self.is_up(*id)).collect();
+            all.without(down).iter().try_for_each(|id| self.set_unreachable(id, down))?;
         }
         let start = self.clocks.into_iter().max().unwrap_or_default();
         self.write_command("run");
@@ -60,7 +68,13 @@ impl Simulation<'_> {
         }
         self.checker.finish();
         self.coverage.undecided += self.checker.undecided().len() as u64;
-        self.check()
+        self.check()?;
+        if !self.plan.steady_load {
+            return Ok(());
+        }
+        self.coverage.steady_loads += 1;
+        check_steady_load(&self.plan.config.options, self.plan.seed)
+            .map_err(|sentence| self.finding(STEADY_LOAD, sentence))
     }
 
     /// Writes the keys of reads that a replica [leaves to others](Self::is_left_to_others). The

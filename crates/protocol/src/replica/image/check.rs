@@ -9,7 +9,7 @@ use crate::event::TimerKind;
 use crate::id::{InstanceId, ReplicaId};
 use crate::image::{AttemptImage, ReplicaImage, RunningImage, StageImage};
 use crate::message::RecoverReply;
-use crate::replica::{Options, Replica, Timeouts};
+use crate::replica::{HOLD_AFTER_MAX, Options, Replica, Timeouts};
 use crate::validity::{COUNT_MAX, ClusterRange, InvalidState, ensure};
 
 impl Options {
@@ -21,6 +21,7 @@ impl Options {
         ensure!(
             replicas == image.progress.executed_by.len()
                 && (replicas == 3 || !self.single_acceptor)
+                && self.hold_after.is_none_or(|limit| limit.get() <= HOLD_AFTER_MAX)
                 && timeouts.all(|it| (Duration::from_micros(1)..=DURATION_MAX).contains(&it)),
             "the options are impossible"
         );
@@ -55,7 +56,13 @@ pub(super) fn running(
             && (image.keys.left as u64) < COUNT_MAX,
         "the conflict index is impossible"
     );
-    ensure!(image.requests.iter().all(|it| valid.command(&it.command)), "a request is impossible");
+    let held = image.held.iter().flat_map(|(_, groups)| groups).flatten();
+    ensure!(
+        image.requests.iter().map(|it| &it.command).chain(held).all(|it| valid.command(it))
+            && image.counted.values().all(|it| it.keys.is_sorted_by(|one, next| one < next))
+            && (image.counted.is_empty() || options.hold_after.is_some()),
+        "a request is impossible"
+    );
     ensure!(
         image.attempts.is_sorted_by(|one, next| one.instance < next.instance)
             && image
@@ -77,6 +84,7 @@ pub(super) fn running(
     ensure!(
         image.peers.len() == valid.0
             && image.peers[own.index()].silent.is_none()
+            && image.peers.iter().all(|peer| peer.silent.is_some() || !peer.is_unreachable)
             && has_valid_peers
             && valid.replicas(image.progress_requested),
         "the state of a peer is impossible"
@@ -93,10 +101,11 @@ pub(super) fn running(
             && valid.prefixes(&it.missing)
             && valid.snapshot(&it.content)
             && it.number < COUNT_MAX
-            && it.resends.max(it.received) < REPETITIONS_MAX
+            && it.resends.max(it.received).max(it.requested) < REPETITIONS_MAX
     });
     let has_valid_outgoing = image.outgoing.iter().all(|it| {
-        !it.parts.is_empty()
+        (options.resumes_snapshots || !it.parts.is_empty())
+            && it.sent_bytes < COUNT_MAX
             && it.parts.iter().all(|part| valid.snapshot(part))
             && valid.replicas(it.receivers)
             && valid.prefixes(&it.executed)

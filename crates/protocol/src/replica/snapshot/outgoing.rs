@@ -2,13 +2,14 @@
 //!
 //! While it has the copy, it retains all instances that it has executed since. The receiver can
 //! then fetch their decisions. This ends when the receivers have caught up, or when these instances
-//! exceed the limits for a lagging replica.
+//! become too many.
 
 use crate::command::StateMachine;
 use crate::event::Reason;
 use crate::id::ReplicaId;
 use crate::instance::Phase;
 use crate::message::{FetchSnapshot, Message, SnapshotContent, SnapshotProgress};
+use crate::replica::state::ITEM_BYTES;
 use crate::replica::{Output, Replica, require};
 use crate::thresholds::Threshold;
 
@@ -59,6 +60,10 @@ impl<M: StateMachine> Replica<M> {
             parts.next(instance.bytes()).executed.extend(decision);
         }
         let mut parts = parts.list;
+        if self.options.resumes_snapshots && parts.len() > 1 {
+            // Even on a slow link, an empty first part soon shows the receiver who sends.
+            parts.insert(0, SnapshotContent::default());
+        }
         parts[0].progress = Some(SnapshotProgress {
             truncated: self.durable.truncated,
             executed_by: self.durable.executed_by.clone(),
@@ -91,6 +96,3 @@ impl Parts {
         self.list.last_mut().expect("there is always a part")
     }
 }
-
-/// The approximate size of an item without its keys and values, in bytes.
-const ITEM_BYTES: u64 = 100;

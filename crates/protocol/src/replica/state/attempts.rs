@@ -116,6 +116,11 @@ impl Attempts {
         }
     }
 
+    /// Returns the instances of all attempts.
+    pub fn instances(&self) -> Vec<InstanceId> {
+        self.all.iter().map(|(id, _)| id).collect()
+    }
+
     /// Returns the attempts that depend on the decisions of other instances.
     pub fn validating(&self) -> &BTreeSet<InstanceId> {
         &self.validating

@@ -45,6 +45,11 @@ impl Fetches {
         self.progress_requested.remove(from)
     }
 
+    /// Forgets the requests to a replica that will not answer them.
+    pub fn cancel(&mut self, from: ReplicaId) {
+        self.rows.retain(|_, fetching| fetching.from != from);
+    }
+
     /// Whether a row has a request.
     pub fn is_open(&self, row: ReplicaId) -> bool {
         self.rows.contains_key(&row)

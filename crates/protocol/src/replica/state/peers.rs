@@ -20,6 +20,8 @@ use crate::time::Time;
 pub struct Peers {
     /// The replicas that did not reply in time; see `replica/silent.rs`.
     silent: BTreeMap<ReplicaId, Silence>,
+    /// Those among them that the host cannot reach; see `replica/unreachable.rs`.
+    unreachable: ReplicaSet,
     /// For each replica, when its last message arrived while this replica was loaded; see
     /// `replica/load.rs`. Empty until it first is.
     last_received: Vec<Time>,
@@ -115,6 +117,16 @@ impl Peers {
         true
     }
 
+    pub fn unreachable(&self) -> ReplicaSet {
+        self.unreachable
+    }
+
+    /// Replaces the unreachable replicas, and returns the earlier ones. These stay silent until they reply.
+    pub fn set_unreachable(&mut self, now: Time, peers: ReplicaSet) -> ReplicaSet {
+        peers.iter().for_each(|peer| _ = self.mark_silent(now, peer));
+        std::mem::replace(&mut self.unreachable, peers)
+    }
+
     /// Allows silent replicas a short time to reply to a repeated request. A later reply may be a
     /// late one to the first request.
     pub fn extend_deadlines(&mut self, now: Time, options: &Options) {
@@ -136,7 +148,10 @@ impl Peers {
                 | MessageKind::Nack
         );
         let is_in_time = self.silent.get(&from).is_some_and(|silence| now < silence.deadline);
-        is_reply && is_in_time && self.silent.remove(&from).is_some()
+        is_reply
+            && is_in_time
+            && !self.unreachable.contains(from)
+            && self.silent.remove(&from).is_some()
     }
 
     /// Records that a message from a replica has arrived.
@@ -148,12 +163,14 @@ impl Peers {
     /// Whether a [recorded](Self::record_received) message shows that a replica is up.
     pub fn is_up(&self, now: Time, peer: ReplicaId, options: &Options) -> bool {
         let received = self.last_received(peer);
-        received != Time::default() && now.since(received) <= options.timeouts.resend_max
+        received != Time::default()
+            && now.since(received) <= options.timeouts.resend_max
+            && !self.unreachable.contains(peer)
     }
 
     /// Returns what outlasts the installation of a snapshot: the silent replicas.
     pub fn after_snapshot(&self) -> Self {
-        Self { silent: self.silent.clone(), ..Self::default() }
+        Self { silent: self.silent.clone(), unreachable: self.unreachable, ..Self::default() }
     }
 
     /// Returns the image of a peer, without its truncated prefixes.
@@ -161,6 +178,7 @@ impl Peers {
         PeerImage {
             last_received: self.last_received(peer),
             silent: self.silent.get(&peer).map(|silence| (silence.asked, silence.deadline)),
+            is_unreachable: self.unreachable.contains(peer),
             distance: self.round_trips.image(peer),
             ..PeerImage::default()
         }
@@ -170,6 +188,7 @@ impl Peers {
         let silence = |(asked, deadline)| Silence { asked, deadline };
         let peers = ReplicaId::all(images.len()).zip(images);
         Self {
+            unreachable: peers.clone().filter(|(_, it)| it.is_unreachable).map(|it| it.0).collect(),
             silent: peers.filter_map(|(id, it)| Some((id, silence(it.silent?)))).collect(),
             last_received: images.iter().map(|peer| peer.last_received).collect(),
             round_trips: RoundTrips::from_images(images.iter().map(|peer| peer.distance)),

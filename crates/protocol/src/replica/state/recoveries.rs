@@ -63,6 +63,25 @@ impl Recoveries {
         }
     }
 
+    /// Moves the timer of an instance forward to `due`, if it is set and later.
+    pub fn begin_by(&mut self, due: Time, id: InstanceId) {
+        let later = self.scheduled.get_mut(id).and_then(|schedule| schedule.due.as_mut());
+        if let Some(later) = later.filter(|later| **later > due) {
+            self.timers.remove(&timer(std::mem::replace(later, due), id));
+            self.timers.insert(timer(due, id));
+        }
+    }
+
+    /// Returns the instances whose timer is set.
+    pub fn instances(&self) -> Vec<InstanceId> {
+        self.timers.iter().map(|(_, timer)| timer.instance).collect()
+    }
+
+    /// Returns how often the timer of an instance was set.
+    pub fn tries(&self, id: InstanceId) -> u32 {
+        self.scheduled.get(id).map_or(0, |schedule| schedule.tries)
+    }
+
     /// Removes the timer of an instance. Returns how often it was set.
     pub fn stop(&mut self, id: InstanceId) -> u32 {
         let Some(schedule) = self.scheduled.get_mut(id) else { return 0 };

@@ -5,9 +5,12 @@ use crate::durable::Durable;
 use crate::event::{Reason, Timer, TimerKind};
 use crate::id::{InstanceId, ReplicaId};
 use crate::image::{IncomingImage, OutgoingImage, RunningImage};
+use crate::log_size::LogSize;
 use crate::message::{FetchSnapshot, SnapshotContent, SnapshotPart};
 use crate::quorum::ReplicaSet;
 use crate::replica::Options;
+use crate::stored_writes::StoredWrites;
+use crate::thresholds::Threshold;
 use crate::time::Time;
 
 /// The snapshots in transit. A lagging replica has exactly one timer, that of its snapshot. A crash
@@ -19,6 +22,8 @@ pub struct Snapshots {
     outgoing: Option<Box<OutgoingImage>>,
     /// The number of snapshots that the replica has installed since it started.
     installed: u64,
+    /// Whether the last of them had several parts.
+    was_large: bool,
 }
 
 /// What a lagging replica does when its timer fires.
@@ -56,6 +61,7 @@ impl Snapshots {
             number: executed,
             parts: 0,
             received: 0,
+            requested: 0,
             content: SnapshotContent::default(),
             resends: 0,
             executed,
@@ -91,8 +97,24 @@ impl Snapshots {
         self.incoming.as_ref().map_or(0, |incoming| incoming.resends)
     }
 
+    /// Returns the sender of the snapshot, and how many of how many parts have arrived, if any has.
+    pub fn progress(&self) -> Option<(ReplicaId, u32, u32)> {
+        let incoming = self.incoming.as_ref().filter(|incoming| incoming.received > 0)?;
+        Some((incoming.from, incoming.received, incoming.parts))
+    }
+
+    /// Whether the replica has installed a snapshot of several parts, and has not requested another one.
+    pub fn follows_one(&self) -> bool {
+        self.was_large && self.incoming.as_ref().is_none_or(|incoming| !incoming.is_requested)
+    }
+
     /// Returns what to do when the timer fires. The replica has `executed` instances.
-    pub fn on_timer(&mut self, executed: u64, options: &Options) -> SnapshotStep {
+    pub fn on_timer(
+        &mut self,
+        executed: u64,
+        unreachable: ReplicaSet,
+        options: &Options,
+    ) -> SnapshotStep {
         let incoming = self.incoming();
         if !incoming.is_requested {
             if incoming.executed < executed {
@@ -103,25 +125,42 @@ impl Snapshots {
             return SnapshotStep::Request;
         }
         incoming.resends += 1;
+        incoming.requested = incoming.received;
         let IncomingImage { from, number, received, resends, .. } = *incoming;
-        let next = from.successors(options.quorums.replicas()).find(|next| *next != options.id);
-        let next = next.expect("a cluster has other replicas");
+        let mut others = from.successors(options.quorums.replicas()).filter(|it| *it != options.id);
+        let next = others.find(|next| !unreachable.contains(*next)).unwrap_or(from);
         if received == 0 {
             self.start_again(next, number);
             return SnapshotStep::Skip(from);
         }
         // If only one message was lost, the parts that have arrived remain useful.
-        if resends > 1 {
+        let resumes = options.resumes_snapshots;
+        let most = if resumes { options.thresholds[Threshold::SnapshotResends] } else { 1 };
+        if u64::from(resends) > most && next != from {
             self.start_again(next, executed);
         }
         SnapshotStep::Request
     }
 
-    /// Returns the request for the next part, and its receiver. The replica has `executed` instances.
-    pub fn request(&mut self, executed: u64) -> (ReplicaId, FetchSnapshot) {
-        let IncomingImage { from, number, received: part, instance, .. } = *self.incoming();
-        let number = if part == 0 { number.max(executed) } else { number };
-        (from, FetchSnapshot { instance, number, part })
+    /// Returns the requests for the next parts, and their receiver. The replica has `executed` instances.
+    pub fn request(&mut self, executed: u64, options: &Options) -> (ReplicaId, Vec<FetchSnapshot>) {
+        let incoming = self.incoming();
+        let IncomingImage { from, number, received, requested, parts, instance, .. } = *incoming;
+        if received == 0 {
+            return (from, vec![FetchSnapshot { instance, number: number.max(executed), part: 0 }]);
+        }
+        let window = u32::try_from(options.thresholds[Threshold::SnapshotWindow]).unwrap_or(1);
+        incoming.requested =
+            parts.min(received + if options.resumes_snapshots { window } else { 1 });
+        let next = requested.max(received)..incoming.requested;
+        (from, next.map(|part| FetchSnapshot { instance, number, part }).collect())
+    }
+
+    /// Whether a part has arrived before.
+    pub fn is_repeated(&self, from: ReplicaId, message: &SnapshotPart) -> bool {
+        self.incoming.as_ref().is_some_and(|it| {
+            (from, message.number) == (it.from, it.number) && message.part < it.received
+        })
     }
 
     /// Adds a part. Returns the content of the snapshot if it is complete.
@@ -136,7 +175,7 @@ impl Snapshots {
         if part == 0 {
             (incoming.from, incoming.number, incoming.parts) = (from, number, parts);
             incoming.content = SnapshotContent::default();
-            incoming.is_requested = true;
+            (incoming.is_requested, incoming.requested) = (true, 0);
         }
         (incoming.received, incoming.resends) = (part + 1, 0);
         let SnapshotContent { progress, executed, values, writes } = &mut incoming.content;
@@ -157,7 +196,8 @@ impl Snapshots {
 
     /// Returns the state after the installation of a snapshot: none is in transit.
     pub fn after_snapshot(&self) -> Self {
-        Self { installed: self.installed + 1, ..Self::default() }
+        let was_large = self.incoming.as_ref().is_some_and(|incoming| incoming.parts > 1);
+        Self { installed: self.installed + 1, was_large, ..Self::default() }
     }
 
     pub fn installed(&self) -> u64 {
@@ -173,13 +213,14 @@ impl Snapshots {
 impl Snapshots {
     /// Whether the replica offers a snapshot of at least `number` executed instances.
     pub fn offers(&self, number: u64) -> bool {
-        self.outgoing.as_ref().is_some_and(|outgoing| outgoing.number >= number)
+        self.outgoing.as_ref().is_some_and(|it| it.number >= number && !it.parts.is_empty())
     }
 
     /// Offers a snapshot of `number` executed instances, with these prefixes, in place of an older one.
     pub fn offer(&mut self, number: u64, executed: Dependencies, parts: Vec<SnapshotContent>) {
-        let receivers = ReplicaSet::default();
-        self.outgoing = Some(Box::new(OutgoingImage { number, executed, parts, receivers }));
+        let (receivers, sent, sent_bytes) = Default::default();
+        let outgoing = OutgoingImage { number, executed, parts, receivers, sent, sent_bytes };
+        self.outgoing = Some(Box::new(outgoing));
     }
 
     /// Returns the requested part of the offered snapshot, or its first part if the request is for
@@ -191,17 +232,47 @@ impl Snapshots {
         let is_known = outgoing.number == request.number && request.part < parts;
         let part = if is_known { request.part } else { 0 };
         let content = outgoing.parts[part as usize].clone();
+        if part >= outgoing.sent {
+            outgoing.sent = part + 1;
+            outgoing.sent_bytes += size(&content);
+        }
         SnapshotPart { instance: request.instance, number: outgoing.number, part, parts, content }
     }
 
-    /// Deletes the offered snapshot if its receivers have executed what it contains, or if its
-    /// prefixes are too old to retain what follows them.
-    pub fn release(&mut self, durable: &Durable, is_too_old: impl FnOnce(&Dependencies) -> bool) {
-        self.outgoing.take_if(|it| {
-            let has_executed =
-                |peer: ReplicaId| durable.executed_by[peer.index()].covers(&it.executed);
-            it.receivers.iter().all(has_executed) || is_too_old(&it.executed)
-        });
+    /// Deletes the offered snapshot if its receivers no longer need it, or if too much must be retained
+    /// for them. `exceeds` says whether the log after some prefixes exceeds a size.
+    ///
+    /// A resumable snapshot of several parts may retain as much more as has been sent, so a transfer that is faster than the
+    /// writes is never given up. Its receivers must fetch all of this after the installation, so it stays
+    /// without its parts, and follows them until they are well within the usual limits.
+    pub fn release(
+        &mut self,
+        durable: &Durable,
+        options: &Options,
+        exceeds: impl Fn(&Dependencies, LogSize) -> bool,
+    ) {
+        let Some(outgoing) = &mut self.outgoing else { return };
+        let reported = outgoing.receivers.iter().map(|peer| durable.executed_by[peer.index()]);
+        let by_all = reported.reduce(|one, other| one.intersection(&other));
+        let by_all = by_all.unwrap_or(outgoing.executed);
+        let is_installed = by_all.covers(&outgoing.executed);
+        let LogSize { commands, bytes } = options.retention.lag_limit();
+        let is_needed = if options.resumes_snapshots && outgoing.parts.len() != 1 {
+            if is_installed {
+                (outgoing.executed, outgoing.parts) = (by_all, Vec::new());
+            }
+            let half = LogSize { commands: commands / 2, bytes: bytes / 2 };
+            let most = LogSize {
+                commands: commands.saturating_add(outgoing.sent_bytes / ITEM_BYTES),
+                bytes: bytes.saturating_add(outgoing.sent_bytes),
+            };
+            (!is_installed || exceeds(&by_all, half)) && !exceeds(&outgoing.executed, most)
+        } else {
+            !is_installed && !exceeds(&outgoing.executed, LogSize { commands, bytes })
+        };
+        if !is_needed {
+            self.outgoing = None;
+        }
     }
 
     /// Returns the part of `prefixes` that the receivers of the offered snapshot do not need.
@@ -215,13 +286,26 @@ impl Snapshots {
         image.incoming = self.incoming.as_deref().cloned();
         image.outgoing = self.outgoing.as_deref().cloned();
         image.installed_snapshots = self.installed;
+        image.installed_parts = self.was_large;
     }
 
     pub fn restore(&mut self, image: &RunningImage) {
         self.incoming = image.incoming.clone().map(Box::new);
         self.outgoing = image.outgoing.clone().map(Box::new);
         self.installed = image.installed_snapshots;
+        self.was_large = image.installed_parts;
     }
+}
+
+/// The approximate size of an item of a snapshot without its keys and values, in bytes.
+pub const ITEM_BYTES: u64 = 100;
+
+/// Returns the approximate size of a part, in bytes.
+fn size(SnapshotContent { executed, values, writes, .. }: &SnapshotContent) -> u64 {
+    let values = values.iter().map(|(key, value)| (key.len() + value.len()) as u64);
+    let executed = executed.iter().map(|decision| decision.payload.bytes());
+    let items = values.chain(executed).chain(writes.iter().map(StoredWrites::bytes));
+    items.map(|bytes| bytes + ITEM_BYTES).sum()
 }
 
 /// Whether a part continues the snapshot, or begins one that the replica can use.

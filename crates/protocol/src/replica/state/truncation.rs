@@ -193,9 +193,10 @@ impl Truncation {
     pub fn excluded(&self, own: &Dependencies, durable: &Durable, options: &Options) -> ReplicaSet {
         let executed_by = |peer: ReplicaId| &durable.executed_by[peer.index()];
         let mut excluded = self.lagging;
-        if exceeds_max_lag(self.retained(), options) {
+        let most = options.retention.lag_limit();
+        if exceeds(self.retained(), most) {
             for peer in options.others().filter(|peer| !self.lagging.contains(*peer)) {
-                if self.retains_too_much(executed_by(peer), own, durable, options) {
+                if self.retains_more(most, executed_by(peer), own, durable) {
                     excluded.insert(peer);
                 }
             }
@@ -209,29 +210,28 @@ impl Truncation {
         excluded
     }
 
-    /// Whether the log retains more for a replica that has executed these prefixes than
-    /// [`Retention`] allows. Reads the retained instances only if their total exceeds a limit, which
-    /// is rare.
-    pub fn retains_too_much(
+    /// Whether the log retains more than `most` for a replica that has executed these prefixes. Reads
+    /// the retained instances only if their total exceeds it, which is rare.
+    pub fn retains_more(
         &self,
+        most: LogSize,
         executed: &Dependencies,
         own: &Dependencies,
         durable: &Durable,
-        options: &Options,
     ) -> bool {
-        let mut rows = ReplicaId::all(options.quorums.replicas());
+        let mut rows = ReplicaId::all(durable.instances.rows());
         let slots = |row| executed.prefix(row).max(durable.truncated.prefix(row))..own.prefix(row);
         // Each instance counts as at least one command.
         let count = rows.clone().map(slots).map(|slots| slots.end.saturating_sub(slots.start));
-        if count.sum::<u64>() > options.retention.max_lag {
+        if count.sum::<u64>() > most.commands {
             return true;
         }
         let mut amount = LogSize::NONE;
-        exceeds_max_lag(self.retained(), options)
+        exceeds(self.retained(), most)
             && rows.any(|row| {
                 slots(row).any(|slot| {
                     amount += LogSize::of(&durable.instances[InstanceId::new(row, slot)]);
-                    exceeds_max_lag(amount, options)
+                    exceeds(amount, most)
                 })
             })
     }
@@ -300,9 +300,8 @@ impl Truncation {
     }
 }
 
-/// Whether [`Retention`] forbids to retain this amount for a replica.
-fn exceeds_max_lag(amount: LogSize, options: &Options) -> bool {
-    amount.commands > options.retention.max_lag || amount.bytes > options.retention.max_lag_bytes
+fn exceeds(amount: LogSize, most: LogSize) -> bool {
+    amount.commands > most.commands || amount.bytes > most.bytes
 }
 
 /// Whether truncating up to `up_to` removes enough to be worth the work.

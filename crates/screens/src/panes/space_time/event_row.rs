@@ -17,6 +17,7 @@ use epaxos_core::observe::causality::CausalOrder;
 use epaxos_core::observe::cluster_event::{Effect, StepInput};
 use epaxos_core::observe::count::counted;
 use epaxos_core::observe::log::{Entry, EntryId};
+use epaxos_core::observe::trace::reach;
 use epaxos_protocol::command::Payload;
 use epaxos_protocol::event::Event;
 use epaxos_protocol::id::ReplicaId;
@@ -162,6 +163,7 @@ impl EventDrawing<'_> {
             StepInput::Reconnect(peers) => {
                 self.local(buffer, "▲", &format!("reconnects to {peers}"), true);
             }
+            StepInput::Unreachable(peers) => self.local(buffer, "▲", &reach(*peers), true),
             StepInput::Show(sight) => {
                 let note = format!("{} skipped", counted(sight.skipped, "step"));
                 self.local(buffer, "◇", &note, true);

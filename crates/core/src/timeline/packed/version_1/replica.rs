@@ -54,6 +54,8 @@ impl PostcardCursor<'_> {
             quorum_order: self.one_of(&[QuorumOrder::Ring, QuorumOrder::Nearest])?,
             adaptive_timeouts: self.plain()?,
             single_acceptor: self.plain()?,
+            hold_after: None,
+            resumes_snapshots: false,
             reply_on: self.one_of(&[ReplyOn::Execute, ReplyOn::Commit])?,
             timeouts: Timeouts {
                 fast_path: self.duration()?,
@@ -175,6 +177,7 @@ impl PostcardCursor<'_> {
 
     fn request(&mut self, command: Command) -> Parsed<RequestImage> {
         Ok(RequestImage {
+            held: std::time::Duration::ZERO,
             command,
             proposed: self.time()?,
             committed: self.option(|it| Ok((it.time()?, it.path()?)))?,
@@ -348,6 +351,7 @@ impl PostcardCursor<'_> {
             })
         })?;
         let peers = ReplicaId::all(replicas).map(|id| PeerImage {
+            is_unreachable: false,
             last_received: received.get(id.index()).copied().unwrap_or_default(),
             silent: silent.get(&id).copied(),
             distance: distances.get(id.index()).copied().unwrap_or_default(),
@@ -367,6 +371,7 @@ impl PostcardCursor<'_> {
         let (content, (resends, executed)) = (self.snapshot_content()?, self.plain()?);
         let (due, Timer { instance, .. }) = self.timer()?;
         Ok(IncomingImage {
+            requested: 0,
             missing,
             from,
             is_requested,
@@ -383,6 +388,8 @@ impl PostcardCursor<'_> {
 
     fn outgoing(&mut self) -> Parsed<OutgoingImage> {
         Ok(OutgoingImage {
+            sent: 0,
+            sent_bytes: 0,
             number: self.plain()?,
             executed: self.prefixes()?,
             parts: self.list(Self::snapshot_content)?,

@@ -1,0 +1,128 @@
+//! Holding commands back, so that a chain of dependencies ends.
+//!
+//! Under steady conflicts, each instance depends on a later one of another leader. None is ready before
+//! the last one is committed, and there is no last one. A leader therefore stops adding to a chain: it
+//! holds new commands back until its own instances in the chain are executed, and then proposes them as
+//! one batch. No rule of safety is involved, since a client might have sent these commands as late.
+//!
+//! A chain stays within one key, unless a batch connects two. So there are two [causes](HeldFor).
+
+use std::collections::BTreeMap;
+
+use crate::command::{Command, StateMachine};
+use crate::event::{Event, HeldFor};
+use crate::execution::Pass;
+use crate::id::InstanceId;
+use crate::replica::{Output, Replica};
+use crate::thresholds::{Threshold, Thresholds};
+use crate::time::Time;
+
+impl<M: StateMachine> Replica<M> {
+    /// Proposes new commands, or holds them back. They stay together in either case.
+    pub(super) fn lead_or_hold(
+        &mut self,
+        now: Time,
+        commands: Vec<Command>,
+        out: &mut Vec<Output>,
+    ) {
+        let limit = self.options.hold_after;
+        let Some(cause) = limit.and_then(|limit| self.held.cause(now, &commands, limit.get()))
+        else {
+            return self.lead(now, commands.into(), None, out);
+        };
+        self.emit(out, || self.held_event(&cause, &commands));
+        self.held.hold(cause, commands);
+    }
+
+    /// Returns the commands that this replica holds back, as an [`Event::HeldBack`] for each group.
+    pub fn held_back(&self) -> impl Iterator<Item = Event> {
+        self.held.groups().map(|(cause, commands)| self.held_event(cause, commands))
+    }
+
+    fn held_event(&self, cause: &HeldFor, commands: &[Command]) -> Event {
+        let behind = self.held.behind(cause).map(|slot| InstanceId::new(self.id(), slot)).collect();
+        Event::HeldBack { commands: commands.into(), cause: cause.clone(), behind }
+    }
+
+    /// Counts an own instance against the limit if it depends on an unexecuted one of another leader.
+    /// Without conflicts, no instance counts.
+    pub(super) fn note_conflict(&mut self, now: Time, id: InstanceId) {
+        if self.options.hold_after.is_none() || id.replica != self.id() {
+            return;
+        }
+        let instance = &self.durable.instances[id];
+        let is_open = |on: InstanceId| on.replica != id.replica && !self.execution.is_executed(on);
+        if let Some(payload) = &instance.payload
+            && instance.attributes.deps.iter().any(is_open)
+        {
+            self.held.count_conflict(id.slot, payload, now + self.timeouts().resend);
+        }
+    }
+
+    /// Proposes the commands that were held behind the instances which a pass has executed.
+    pub(super) fn release_held(&mut self, now: Time, pass: &Pass, out: &mut Vec<Output>) {
+        let Some(limit) = self.options.hold_after else { return };
+        let (own, mut freed) = (self.id(), BTreeMap::new());
+        for id in pass.components.iter().flatten().filter(|id| id.replica == own) {
+            self.held.uncount(id.slot, limit.get(), &mut freed);
+        }
+        for (cause, had_conflict) in freed {
+            let mut groups = self.held.release(now, &cause, limit.get());
+            // A repetition at another replica may have been executed meanwhile.
+            for group in &mut groups {
+                group.retain(|command| self.store.requests.end_hold(command, now));
+            }
+            for batch in batches(groups, &self.options.thresholds) {
+                let id = InstanceId::new(own, self.durable.next_slot);
+                self.lead(now, batch.into(), None, out);
+                // The other leaders release their commands now too. Waiting for news of these conflicts
+                // would let the chain grow for another round trip.
+                if had_conflict && let Some(payload) = &self.durable.instances[id].payload {
+                    self.held.fill(id.slot, payload, &cause, limit.get(), now);
+                }
+            }
+        }
+    }
+}
+
+/// Combines groups of commands, in order, into as few instances as the limits permit.
+fn batches(groups: Vec<Vec<Command>>, thresholds: &Thresholds) -> Vec<Vec<Command>> {
+    let (mut batches, mut bytes) = (Vec::<Vec<Command>>::new(), 0);
+    for group in groups.into_iter().filter(|group| !group.is_empty()) {
+        let size: u64 = group.iter().map(|command| command.operation.size() as u64).sum();
+        let fits = |last: &&mut Vec<_>| {
+            (last.len() + group.len()) as u64 <= thresholds[Threshold::BatchCommands]
+                && bytes + size <= thresholds[Threshold::BatchBytes]
+        };
+        if let Some(last) = batches.last_mut().filter(fits) {
+            last.extend(group);
+            bytes += size;
+        } else {
+            batches.push(group);
+            bytes = size;
+        }
+    }
+    batches
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::command::{Operation, RequestId};
+
+    #[test]
+    fn released_groups_stay_whole_and_within_the_limits() {
+        let sizes = |groups: &[&[usize]]| -> Vec<Vec<usize>> {
+            let command = |size: &usize| Command {
+                request: RequestId::named("ann", 1),
+                operation: Operation::get(&"k".repeat(*size)),
+            };
+            let groups = groups.iter().map(|group| group.iter().map(command).collect()).collect();
+            let limits = Thresholds::from_named([("batch-commands", 3), ("batch-bytes", 10)]);
+            let batches = batches(groups, &limits.unwrap());
+            batches.iter().map(|it| it.iter().map(|it| it.operation.size()).collect()).collect()
+        };
+        assert_eq!(sizes(&[&[1], &[], &[2], &[3, 4], &[1]]), [vec![1, 2], vec![3, 4, 1]]);
+        assert_eq!(sizes(&[&[6], &[4], &[1], &[11]]), [vec![6, 4], vec![1], vec![11]]);
+    }
+}

@@ -1,0 +1,79 @@
+//! Unreachable replicas: those that the host has found dead, frozen or cut off.
+//!
+//! The timers alone must allow for the slowest healthy peer. The host knows more: it sees a stream break,
+//! or its probes go unanswered. The replica then does at once what its timers would do later, so a wrong
+//! report is as safe as a timer that fires early.
+
+use std::time::Duration;
+
+use crate::command::StateMachine;
+use crate::id::InstanceId;
+use crate::quorum::ReplicaSet;
+use crate::replica::state::Stage;
+use crate::replica::{Output, Replica};
+use crate::time::Time;
+
+impl<M: StateMachine> Replica<M> {
+    /// Returns the replicas that the host has last reported as unreachable.
+    pub fn unreachable(&self) -> ReplicaSet {
+        self.peers.unreachable()
+    }
+
+    /// Handles the report that exactly these replicas are unreachable.
+    pub(super) fn on_unreachable(&mut self, now: Time, peers: ReplicaSet, out: &mut Vec<Output>) {
+        let peers = peers.iter().filter(|peer| self.others().contains(*peer)).collect();
+        let before = self.peers.set_unreachable(now, peers);
+        let (lost, found) = (peers.without(before), before.without(peers));
+        // They have missed all messages meanwhile, and may have just started for the first time.
+        if !found.is_empty() && self.executed() > 0 {
+            self.request_progress(found, out);
+        }
+        for id in self.attempts.instances() {
+            let mut unanswered = self.attempts.unanswered(id, self.others());
+            if let Some(validation) = self.attempts.validation(id) {
+                unanswered = validation.quorum.without(validation.answered);
+            }
+            if unanswered.without(lost) == unanswered {
+                continue;
+            }
+            match self.attempts.stage(id) {
+                Some(Stage::PreAccepting(_) | Stage::Accepting { .. }) => self.resend(id, out),
+                // A validation needs all members of its quorum.
+                Some(Stage::Validating(_)) if self.reaches_majority() => {
+                    self.recover_instance(now, id, out);
+                }
+                _ => {}
+            }
+        }
+        for id in self.recoveries.instances() {
+            if let Some(delay) = self.takeover_delay(id) {
+                self.recoveries.begin_by(now + delay, id);
+            }
+        }
+    }
+
+    /// Returns how soon to recover an instance whose ballot belongs to an unreachable replica.
+    ///
+    /// The reachable replicas take turns in ring order, so their recoveries do not duel: the Recover of the
+    /// first one gives the instance a reachable owner, and the others then wait as usual. A replica
+    /// without a majority is probably the one that is cut off. Its ballots could only disturb the others.
+    pub(super) fn takeover_delay(&self, id: InstanceId) -> Option<Duration> {
+        let unreachable = self.unreachable();
+        if unreachable.is_empty() || !self.reaches_majority() {
+            return None;
+        }
+        let owner = Some(self.joined_ballot(id).replica).filter(|it| unreachable.contains(*it))?;
+        let successors = owner.successors(self.options.quorums.replicas());
+        let before = successors.take_while(|peer| *peer != self.id());
+        let turn = self.timeouts().fast_path;
+        // The first one waits a little, too: the last messages of the owner may still arrive.
+        let first = (turn / 10).max(Duration::from_micros(1));
+        Some(
+            before.filter(|peer| !unreachable.contains(*peer)).fold(first, |delay, _| delay + turn),
+        )
+    }
+
+    fn reaches_majority(&self) -> bool {
+        self.unreachable().len() <= self.options.quorums.failures()
+    }
+}

@@ -1,0 +1,141 @@
+//! Which peers a replica can reach.
+//!
+//! An open connection proves little: the system of a frozen process keeps it alive. A link therefore
+//! probes its peer with calls that the process itself must answer. A peer is *unreachable* while a dial
+//! has failed or a probe is overdue, unless its own messages still arrive. A busy peer may answer a probe
+//! late, and one behind a slow link too.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use tokio::sync::{Notify, watch};
+use tokio::time::{Instant, MissedTickBehavior, interval};
+
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::quorum::ReplicaSet;
+
+/// What the event loop and the task of a link know about one peer.
+#[derive(Clone, Debug)]
+pub struct Contact(Arc<ContactState>);
+
+#[derive(Debug)]
+struct ContactState {
+    peer: ReplicaId,
+    /// All unreachable peers of the replica.
+    unreachable: watch::Sender<ReplicaSet>,
+    /// Whether a message of the peer has arrived since the last tick.
+    is_heard: AtomicBool,
+    /// Signals that the peer has opened a stream.
+    connected: Notify,
+}
+
+impl Contact {
+    /// Returns the contact with a peer. It keeps the peer's entry in `unreachable` up to date.
+    pub fn new(peer: ReplicaId, unreachable: watch::Sender<ReplicaSet>) -> Self {
+        let (is_heard, connected) = Default::default();
+        Self(Arc::new(ContactState { peer, unreachable, is_heard, connected }))
+    }
+
+    /// Records that a message of the peer has arrived.
+    pub fn record_message(&self) {
+        self.0.is_heard.store(true, Ordering::Relaxed);
+    }
+
+    /// Records that the peer has opened a stream. A link that waits to dial again does so at once.
+    pub fn record_connection(&self) {
+        self.0.connected.notify_one();
+    }
+
+    pub(super) async fn connected(&self) {
+        self.0.connected.notified().await;
+    }
+
+    pub(super) fn set_reachable(&self, is_reachable: bool) {
+        let ContactState { peer, unreachable, .. } = &*self.0;
+        unreachable.send_if_modified(|all| {
+            if is_reachable { all.remove(*peer) } else { all.insert(*peer) }
+        });
+    }
+
+    /// Returns whether a message of the peer has arrived since the last call.
+    pub(super) fn take_heard(&self) -> bool {
+        self.0.is_heard.swap(false, Ordering::Relaxed)
+    }
+
+    /// Probes a peer whose stream took `opening` to open, for ever. `probe` completes with the answer.
+    pub(super) async fn keep_probing<F: Future<Output = ()>>(
+        &self,
+        opening: Duration,
+        mut probe: impl FnMut() -> F,
+    ) {
+        let mut ticks = interval(PROBE_INTERVAL);
+        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        ticks.reset();
+        let mut patience = Patience { round_trip: opening, silence: Duration::ZERO };
+        loop {
+            self.set_reachable(true);
+            ticks.tick().await;
+            let (sent, mut answer) = (Instant::now(), std::pin::pin!(probe()));
+            loop {
+                tokio::select! {
+                    biased;
+                    () = &mut answer => break,
+                    _ = ticks.tick() => self.set_reachable(patience.tick(self.take_heard())),
+                }
+            }
+            patience.answer(sent.elapsed());
+        }
+    }
+}
+
+/// Decides when a probe is overdue. It counts ticks, and not time: if this process was stopped itself,
+/// its peers are not to blame.
+#[derive(Debug)]
+struct Patience {
+    round_trip: Duration,
+    silence: Duration,
+}
+
+impl Patience {
+    /// Counts a tick without an answer. Returns whether the peer is still reachable.
+    fn tick(&mut self, is_heard: bool) -> bool {
+        self.silence = if is_heard { Duration::ZERO } else { self.silence + PROBE_INTERVAL };
+        self.silence < SILENCE_MAX + 2 * self.round_trip
+    }
+
+    /// Records an answer after this time. One late answer, as after a freeze, says little about the distance.
+    fn answer(&mut self, time: Duration) {
+        let round_trip = time.min(2 * self.round_trip + PROBE_INTERVAL / 10);
+        *self = Self { round_trip, silence: Duration::ZERO };
+    }
+}
+
+/// The time between two probes.
+const PROBE_INTERVAL: Duration = Duration::from_millis(150);
+
+/// How long a peer may be silent during a probe, in addition to two round trips.
+const SILENCE_MAX: Duration = Duration::from_millis(500);
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Returns for how many milliseconds a silent peer counts as reachable after answers with these times.
+    fn patience(answers: &[u64]) -> u128 {
+        let mut patience =
+            Patience { round_trip: Duration::from_millis(answers[0]), silence: Duration::ZERO };
+        answers.iter().for_each(|time| patience.answer(Duration::from_millis(*time)));
+        assert!((0..1000).all(|_| patience.tick(true)), "its messages still arrive");
+        while patience.tick(false) {}
+        patience.silence.as_millis()
+    }
+
+    #[test]
+    fn a_distant_peer_gets_more_time_but_one_that_was_frozen_does_not() {
+        assert_eq!(patience(&[1, 1]), 600);
+        assert_eq!(patience(&[1_900, 1_900]), 4_350);
+        assert_eq!(patience(&[1, 60_000]), 600);
+        assert_eq!(patience(&[1, 300, 300, 300, 300]), 1_200);
+    }
+}
