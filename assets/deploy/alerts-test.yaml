@@ -4,6 +4,17 @@ evaluation_interval: 15s
 tests:
   - interval: 15s
     input_series:
+      - {series: 'epaxos_paused{job="epaxos", instance="r0"}', values: 0x20}
+      - {series: 'epaxos_paused{job="epaxos", instance="r1", by="monitor ann"}', values: 1x20}
+    alert_rule_test:
+      - {eval_time: 45s, alertname: EpaxosReplicaPaused, exp_alerts: []}
+      - eval_time: 2m
+        alertname: EpaxosReplicaPaused
+        exp_alerts:
+          - exp_labels: {severity: warning, job: epaxos, instance: r1, by: monitor ann}
+            exp_annotations: {summary: "r1 is paused by monitor ann. Attach a monitor, and type run."}
+  - interval: 15s
+    input_series:
       - {series: 'up{job="epaxos", instance="r0"}', values: 1x40}
       - {series: 'up{job="epaxos", instance="r1"}', values: 1x40}
       - {series: 'up{job="epaxos", instance="r2"}', values: 1x8 0x32}

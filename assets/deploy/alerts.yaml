@@ -20,6 +20,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} serves no clients. Its page /readyz gives the reason."
+      - alert: EpaxosReplicaPaused
+        expr: epaxos_paused == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is paused by {{ $labels.by }}. Attach a monitor, and type run."
       - alert: EpaxosReplicaLags
         expr: epaxos_lag_instances > 10000 and deriv(epaxos_lag_instances[5m]) >= 0
         for: 5m

@@ -18,6 +18,7 @@ use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent};
 use epaxos_core::observe::trace::TraceLine;
 use epaxos_core::observe::view::View;
 use epaxos_core::timeline::recorder::Recorder;
+use epaxos_core::timeline::tree::Ended;
 
 /// The output files of a run. They are opened before the cluster starts, so that an unwritable path
 /// is reported before there are results to lose.
@@ -63,7 +64,9 @@ impl RecordingWriter {
         let end = self.recorder.end();
         self.write(&end);
         self.flush();
-        self.failed.take().map_or(Ok(()), Err)
+        let refusal = self.recorder.ended().filter(|ended| *ended == Ended::Excerpt);
+        let refusal = refusal.map(|why| io::Error::other(format!("--record has stopped: {why}")));
+        self.failed.take().or(refusal).map_or(Ok(()), Err)
     }
 }
 

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use anyhow::{Context, anyhow};
 use rustix::io::Errno;
 use tokio::signal::unix::SignalKind;
+use tokio_util::sync::CancellationToken;
 use tracing_subscriber::layer::SubscriberExt;
 use tracing_subscriber::util::SubscriberInitExt;
 
@@ -91,21 +92,29 @@ impl MonitorSetup {
         cluster.on_lines(self.files.tracer());
         self.files.record(&mut cluster);
         let (config, backlog) = (cluster.view().config.clone(), cluster.backlog());
-        self.show_served(config, live::spawn(cluster).context("cannot start a thread")?, backlog)
+        let lost = CancellationToken::new();
+        cluster.cancel_waits_with(lost.clone());
+        let cluster = live::spawn(cluster).context("cannot start a thread")?;
+        self.show_served(config, cluster, backlog, lost)
     }
 
     /// Shows replicas of another implementation until the user quits.
     pub fn show_external(self, cluster: ExternalCluster) -> anyhow::Result<()> {
         let config = cluster.view().config.clone();
-        self.show_served(config, cluster.spawn().context("cannot start a thread")?, Arc::default())
+        let cluster = cluster.spawn().context("cannot start a thread")?;
+        self.show_served(config, cluster, Arc::default(), CancellationToken::new())
     }
 
+    /// Cancels `lost` before the cluster ends, unless the user has quit.
     fn show_served(
         self,
         config: ClusterConfig,
         ClusterHandle { requests, reports, thread }: ClusterHandle,
         backlog: Arc<Backlog>,
+        lost: CancellationToken,
     ) -> anyhow::Result<()> {
+        let last_sender = requests.clone();
+        let lost = lost.drop_guard();
         let runtime = resources::screen_runtime()?;
         let seen = if self.is_plain {
             runtime.block_on(plain::monitor(&self.screen, config, requests, reports, &backlog))
@@ -113,7 +122,13 @@ impl MonitorSetup {
             let _runtime = runtime.enter();
             tui::run(self.screen, config, requests, reports, backlog)
         };
-        // The screen held the sender of requests. Without a sender, the cluster's thread ends.
+        if seen.is_ok() && self.interrupt.check().is_ok() {
+            lost.disarm();
+        } else {
+            drop(lost);
+        }
+        // Without a sender of requests, the cluster's thread ends.
+        drop(last_sender);
         let served = thread.join().map_err(|_| anyhow!("the cluster's thread ended in a panic"))?;
         // The process exits soon. Freeing the whole view first would delay the shell prompt.
         let (seen, served) = (ManuallyDrop::new(seen), ManuallyDrop::new(served));

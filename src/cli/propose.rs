@@ -45,7 +45,7 @@ pub fn run(
             .map(|(id, endpoint)| {
                 let identity = format!("{identity}-{id}");
                 let client = NamedClient::connect_with(endpoint, &identity, credentials.as_ref())?;
-                Ok::<_, ClientError>(client.numbering_from(now))
+                Ok::<_, ClientError>(client.numbering_from(now).telling_deadline())
             })
             .collect::<Result<_, _>>()?;
         for attempt in 0..count as usize {

@@ -24,6 +24,7 @@ use crate::config::Config;
 use crate::net::handshake::admission::{MembershipStatus, RejectionReporter};
 use crate::net::listen::wait_for_name;
 use crate::node::cluster::ClusterOptions;
+use crate::node::event_throttle::Subscriber;
 #[cfg(feature = "otlp")]
 use crate::node::otlp::OtlpExporter;
 use crate::node::standalone::Standalone;
@@ -68,8 +69,8 @@ pub fn run(arguments: &ReplicaArguments) -> anyhow::Result<()> {
         runtime.shutdown_background();
         return Ok(());
     }
-    let replica =
-        Standalone::start_with_callback(&options, id, Some(reports.into()), tell, handle)?;
+    let counting = Subscriber { reads_states: false, ..reports.into() };
+    let replica = Standalone::start_with_callback(&options, id, Some(counting), tell, handle)?;
     announce(id, &replica, host, options.access == AccessPolicy::Everyone, &runtime, &log)?;
     #[cfg(feature = "otlp")]
     if let Some(exporter) = &exporter {

@@ -1,6 +1,7 @@
 //! A client's connection to one replica.
 
 use std::error::Error;
+use std::time::Duration;
 
 use futures::stream::BoxStream;
 use futures::{Stream, StreamExt};
@@ -10,6 +11,7 @@ use tonic::{Code, ConnectError, Response, Status};
 
 use crate::net::answer_size;
 use crate::net::batching::Batching;
+use crate::net::deadline::MAY_TAKE_EFFECT;
 use crate::net::limited_list::LimitedList;
 use crate::net::limits::{BATCH_MAX, IDENTITY_MAX, VALUE_MAX};
 use crate::net::link::reason;
@@ -37,6 +39,9 @@ pub enum CallError {
     /// The replica rejected the request.
     #[error("rejected: {0}")]
     Rejected(String),
+    /// The replica has ended the call at its deadline. The request may still take effect.
+    #[error("{0}")]
+    Expired(String),
     /// The answer does not match the request.
     #[error("the replica sent an invalid answer")]
     InvalidAnswer,
@@ -82,7 +87,20 @@ impl Connection {
 
     /// Proposes one command.
     pub async fn propose(&self, command: &Command) -> Result<Outcome, CallError> {
-        let request = || self.batching.request(write(command));
+        self.propose_within(command, None).await
+    }
+
+    /// Proposes one command, and tells the replica the time limit, if there is one.
+    pub(crate) async fn propose_within(
+        &self,
+        command: &Command,
+        limit: Option<Duration>,
+    ) -> Result<Outcome, CallError> {
+        let request = || {
+            let mut request = self.batching.request(write(command));
+            limit.into_iter().for_each(|limit| request.set_timeout(limit));
+            request
+        };
         let answer = self.call(|mut stub| async move { stub.propose(request()).await }).await?;
         answer.outcome.map(Into::into).ok_or(CallError::InvalidAnswer)
     }
@@ -162,6 +180,9 @@ impl From<Status> for CallError {
             Code::PermissionDenied => Self::Untrusted(why),
             Code::InvalidArgument | Code::OutOfRange | Code::ResourceExhausted => {
                 Self::Rejected(why)
+            }
+            Code::DeadlineExceeded if status.message().ends_with(MAY_TAKE_EFFECT) => {
+                Self::Expired(status.message().trim_end_matches(MAY_TAKE_EFFECT).to_owned())
             }
             _ if has_cause::<ConnectError>(&status) => Self::NotConnected(why),
             _ => Self::Unreachable(why),

@@ -4,13 +4,18 @@
 //! CANCELLED, which means that the client gave up, and would ignore the deadline once the answer
 //! has begun. The replica therefore serves connections without tonic's server
 //! (`server/connections.rs`).
+//!
+//! A replica that is not ready ends a call a little earlier, with the reason. At the deadline itself, the
+//! client would have stopped listening.
 
 use std::pin::{Pin, pin};
+use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
 use futures::future::{BoxFuture, Either};
 use http_body::{Frame, SizeHint};
+use tokio::sync::watch;
 use tokio::time::{Instant, Sleep, sleep_until};
 use tonic::Status;
 use tonic::body::Body;
@@ -18,21 +23,25 @@ use tonic::codegen::Bytes;
 use tonic::codegen::http::{HeaderMap, Request, Response};
 use tower::{Layer, Service};
 
-/// A layer that ends calls at their deadlines.
-#[derive(Clone, Copy, Debug)]
-pub struct Deadlines;
+use crate::net::health::Health;
+
+/// A layer that ends calls at their deadlines, at a replica with this health.
+#[derive(Clone, Debug)]
+pub struct Deadlines(pub SharedHealth);
 
 impl<S> Layer<S> for Deadlines {
     type Service = Timed<S>;
 
     fn layer(&self, inner: S) -> Timed<S> {
-        Timed(inner)
+        Timed(inner, self.0.clone())
     }
 }
 
+type SharedHealth = Arc<watch::Receiver<Health>>;
+
 /// A service whose calls end at their deadlines.
 #[derive(Clone, Debug)]
-pub struct Timed<S>(S);
+pub struct Timed<S>(S, SharedHealth);
 
 impl<S, B> Service<Request<B>> for Timed<S>
 where
@@ -50,11 +59,11 @@ where
 
     fn call(&mut self, request: Request<B>) -> Self::Future {
         let timeout = timeout(request.headers());
-        let deadline = timeout.map(|timeout| Instant::now() + timeout);
+        let limit = timeout.map(|timeout| TimeLimit::new(timeout, self.1.clone()));
         let call = self.0.call(request);
-        match deadline {
+        match limit {
             None => Either::Left(call),
-            Some(deadline) => Either::Right(Box::pin(answer_in_time(call, deadline))),
+            Some(limit) => Either::Right(Box::pin(answer_in_time(call, limit))),
         }
     }
 }
@@ -62,20 +71,49 @@ where
 /// Returns the answer of a call, or DEADLINE_EXCEEDED if the deadline passes first.
 async fn answer_in_time<E>(
     call: impl Future<Output = Result<Response<Body>, E>>,
-    deadline: Instant,
+    mut limit: TimeLimit,
 ) -> Result<Response<Body>, E> {
     let mut call = pin!(call);
-    let mut alarm = Box::pin(sleep_until(deadline));
     let answer = std::future::poll_fn(|context| {
         // Check the deadline first: on a busy machine the call may be ready at the same time.
-        if has_passed(alarm.as_mut(), context) {
-            return Poll::Ready(None);
+        if let Some(status) = limit.check(context) {
+            return Poll::Ready(Err(status));
         }
-        call.as_mut().poll(context).map(Some)
+        call.as_mut().poll(context).map(Ok)
     });
     match answer.await {
-        None => Ok(expired().into_http()),
-        Some(answer) => Ok(answer?.map(|body| Body::new(TimedBody { body, alarm, over: false }))),
+        Err(status) => Ok(status.into_http()),
+        Ok(answer) => Ok(answer?.map(|body| Body::new(TimedBody { body, limit, over: false }))),
+    }
+}
+
+/// The deadline of a call. Its alarm first rings a little earlier.
+struct TimeLimit {
+    deadline: Instant,
+    alarm: Pin<Box<Sleep>>,
+    health: SharedHealth,
+}
+
+impl TimeLimit {
+    fn new(timeout: Duration, health: SharedHealth) -> Self {
+        let deadline = Instant::now() + timeout;
+        let alarm = Box::pin(sleep_until(deadline - NOTICE_MAX.min(timeout / 10)));
+        Self { deadline, alarm, health }
+    }
+
+    /// Returns the status with which the call must end now, if it must.
+    fn check(&mut self, context: &mut Context<'_>) -> Option<Status> {
+        while has_passed(self.alarm.as_mut(), context) {
+            if let Health::Unready(reason) = &*self.health.borrow() {
+                let text = format!("no answer within the deadline: {reason}{MAY_TAKE_EFFECT}");
+                return Some(Status::deadline_exceeded(text));
+            }
+            if self.alarm.deadline() == self.deadline {
+                return Some(expired());
+            }
+            self.alarm.as_mut().reset(self.deadline);
+        }
+        None
     }
 }
 
@@ -86,15 +124,14 @@ fn has_passed(alarm: Pin<&mut Sleep>, context: &mut Context<'_>) -> bool {
 }
 
 fn expired() -> Status {
-    Status::deadline_exceeded(
-        "the deadline passed before the answer was complete; the request may still take effect",
-    )
+    let text = format!("the deadline passed before the answer was complete{MAY_TAKE_EFFECT}");
+    Status::deadline_exceeded(text)
 }
 
 /// The body of an answer. It ends at the deadline of its call.
 struct TimedBody {
     body: Body,
-    alarm: Pin<Box<Sleep>>,
+    limit: TimeLimit,
     over: bool,
 }
 
@@ -115,12 +152,13 @@ impl http_body::Body for TimedBody {
             Poll::Ready(_) => true,
             Poll::Pending => false,
         };
-        if ends || !has_passed(self.alarm.as_mut(), context) {
+        if ends {
             return frame;
         }
+        let Some(status) = self.limit.check(context) else { return frame };
         self.over = true;
         let mut trailers = HeaderMap::new();
-        expired().add_header(&mut trailers).ok();
+        status.add_header(&mut trailers).ok();
         Poll::Ready(Some(Ok(Frame::trailers(trailers))))
     }
 
@@ -153,6 +191,12 @@ fn timeout(headers: &HeaderMap) -> Option<Duration> {
         _ => None,
     }
 }
+
+/// The end of the message of a call that has reached its deadline.
+pub(super) const MAY_TAKE_EFFECT: &str = "; the request may still take effect";
+
+/// A replica that is not ready answers a tenth of the time limit before the deadline, and at most this.
+const NOTICE_MAX: Duration = Duration::from_millis(500);
 
 /// Maximum number of digits of a timeout, as defined by the gRPC protocol.
 const DIGITS_MAX: usize = 8;

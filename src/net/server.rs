@@ -140,6 +140,7 @@ pub async fn serve<C: Send + 'static>(
     };
     let compiled = "the compiled descriptors are valid";
     let correcting = service.clone();
+    let deadlines = Deadlines(service.health.clone().into());
     let (bounds, name) = (service.bounds.clone(), me.to_string());
     let monitors = service.monitors.clone();
     let monitors = monitors.map(|host| MonitorService { me, host, cancel: cancel.clone() });
@@ -154,7 +155,7 @@ pub async fn serve<C: Send + 'static>(
     let layered = ServiceBuilder::new()
         .layer(AdmissionLayer::new(&name))
         .layer(MapResponseLayer::new(move |response| correcting.correct_status(response)))
-        .layer(Deadlines)
+        .layer(deadlines)
         .service(routes.prepare());
     let secure = credentials.map(|credentials| (credentials, Arc::from(&*name)));
     let connections = accept::incoming(listener, bounds.clone(), name, secure.is_some());

@@ -47,6 +47,8 @@ pub struct NamedClient {
     identity: Arc<str>,
     next: Arc<AtomicU64>,
     timeout: Duration,
+    /// Whether the replica learns the time limit.
+    tells_deadline: bool,
 }
 
 impl NamedClient {
@@ -69,6 +71,7 @@ impl NamedClient {
             identity: identity.into(),
             next: Arc::new(AtomicU64::new(1)),
             timeout: TIMEOUT,
+            tells_deadline: false,
         })
     }
 
@@ -76,6 +79,13 @@ impl NamedClient {
     #[must_use]
     pub fn with_timeout(self, timeout: Duration) -> Self {
         Self { timeout, ..self }
+    }
+
+    /// Tells the replica the time limit of each call, which costs a timer there. A replica that is not
+    /// ready then says why it has not answered.
+    #[must_use]
+    pub fn telling_deadline(self) -> Self {
+        Self { tells_deadline: true, ..self }
     }
 
     /// Sets the number of the next request. Replicas take a request for a repetition if an earlier one
@@ -102,8 +112,15 @@ impl NamedClient {
         let mut maybe_received = false;
         let mut end = deadline;
         loop {
-            let source = match timeout_at(end, self.connection.propose(command)).await {
+            let limit = self.tells_deadline.then(|| end.saturating_duration_since(Instant::now()));
+            let source = match timeout_at(end, self.connection.propose_within(command, limit)).await
+            {
                 Ok(Ok(outcome)) => return Ok(outcome),
+                // The connection has a timer of its own for such a call.
+                Ok(Err(CallError::Unreachable(_))) if limit.is_some() && Instant::now() >= end => {
+                    maybe_received = true;
+                    break;
+                }
                 Ok(Err(source)) => source,
                 Err(_) => {
                     maybe_received = true;

@@ -2,6 +2,7 @@
 //! [node](epaxos_protocol::node), and carries out the node's actions.
 
 mod control;
+mod monitors;
 mod operation;
 mod reports;
 mod status;
@@ -24,6 +25,7 @@ use crate::net::reachability::Contact;
 use crate::net::server::{Incoming, PendingRequest, Responder};
 use crate::node::breakpoints::{Breakpoints, StopSignal};
 use crate::node::clock::Clock;
+use crate::node::driver::monitors::Monitors;
 use crate::node::event_throttle::Subscriber;
 use crate::node::stats::ReplicaStats;
 use crate::node::storage_thread::StorageThread;
@@ -41,7 +43,7 @@ use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_protocol::replica::{Options, StoredState};
 use epaxos_protocol::time::Time;
 
-pub use self::operation::{ControlOperation, ControlRequest, UserOperation};
+pub use self::operation::{ControlOperation, ControlRequest, MonitorAction, UserOperation};
 
 /// The configuration and connections of a [`Driver`].
 #[derive(Debug)]
@@ -97,6 +99,7 @@ pub struct Driver {
     is_stopped_at_breakpoint: bool,
     /// The peers that the links cannot reach. `None` until one is lost, and within one process.
     unreachable: Option<ReplicaSet>,
+    monitors: Monitors,
     stats: ReplicaStats,
 }
 
@@ -111,6 +114,7 @@ impl Driver {
     pub fn new(mut config: DriverConfig) -> Self {
         let (observed, journaled) = (config.subscriber.is_some(), config.storage.is_some());
         let options = Options { observed, journaled, ..config.options };
+        let monitors = Monitors::new(&config.conditions);
         let gate = NodeGate::new(config.conditions, options.rules);
         let host = match config.storage.as_mut().and_then(|storage| storage.state.take()) {
             Some(state) => Host::stored(options, state),
@@ -133,6 +137,7 @@ impl Driver {
             breakpoints: Breakpoints::new(config.stop_signal),
             is_stopped_at_breakpoint: false,
             unreachable: None,
+            monitors,
             stats: ReplicaStats::default(),
         }
     }
@@ -148,7 +153,7 @@ impl Driver {
         let mut alarm = pin!(sleep(Duration::ZERO));
         let (mut read, mut charges) = (Vec::with_capacity(READ_MAX), Vec::new());
         if !self.node.host().is_up()
-            && let Err(reason) = self.node.resume(self.clock.now())
+            && let Err(reason) = self.resume()
         {
             self.fail_storage(&self.invalid_state(reason).to_string().into());
         }

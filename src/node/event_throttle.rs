@@ -29,12 +29,14 @@ pub struct Subscriber {
     /// Whether the subscriber is in another process. Events and snapshots then cost more, because
     /// the replica must encode them.
     pub is_remote: bool,
+    /// Whether the subscriber reads the states of replicas. One that only counts steps does not.
+    pub reads_states: bool,
 }
 
 /// Creates a subscriber without a limit: it receives every event, at any delay.
 impl From<mpsc::UnboundedSender<Report>> for Subscriber {
     fn from(reports: mpsc::UnboundedSender<Report>) -> Self {
-        Self { reports, backlog: Arc::default(), is_remote: false }
+        Self { reports, backlog: Arc::default(), is_remote: false, reads_states: true }
     }
 }
 
@@ -80,6 +82,11 @@ impl EventThrottle {
     /// Returns whether the replica reports its steps.
     pub fn is_reporting(&self) -> bool {
         self.skipped.is_none()
+    }
+
+    /// Returns the subscriber.
+    pub fn subscriber(&self) -> &Subscriber {
+        &self.subscriber
     }
 
     /// Returns whether the subscriber has left.
@@ -214,6 +221,12 @@ const MIN_PAUSE: Duration = Duration::from_secs(1);
 /// The maximum length of a pause. For each subscriber, a snapshot copies the replica with its
 /// store. The cost of this copy must be small compared to the pause.
 const MAX_PAUSE: Duration = Duration::from_secs(8);
+
+/// The size of the largest replica that a subscriber in another process receives whole.
+pub(super) const WHOLE_BYTES: u64 = 4 << 20;
+
+/// How much it receives of the store of a larger one, and how much of its log.
+pub(super) const EXCERPT_BYTES: u64 = 1 << 20;
 
 /// The weight that a replica reports to another process beyond the constant rate.
 const REMOTE_BURST: u64 = 100_000;

@@ -3,7 +3,7 @@
 use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio_util::sync::CancellationToken;
@@ -52,6 +52,7 @@ pub(super) struct ClusterContext {
     /// The credentials for TLS, if the replicas use it.
     pub credentials: Option<Credentials>,
     pub panic_at: Option<(ReplicaId, Key)>,
+    pub monitor_timeout: Duration,
     pub start: Instant,
     pub subscriber: Option<Subscriber>,
     /// The signal that stops all replicas at a breakpoint.
@@ -83,6 +84,7 @@ impl ClusterContext {
             limits: options.limits.clone(),
             credentials: options.access.credentials().cloned(),
             panic_at: options.panic_at.clone(),
+            monitor_timeout: options.monitor_timeout,
             start: clock::start(),
             subscriber,
             stop_signal: Arc::default(),
@@ -198,6 +200,7 @@ impl ClusterContext {
             replica: handle.clone(),
             config: config.clone().into(),
             process: self.process,
+            timeout: self.monitor_timeout,
         };
         let monitors: Option<Arc<dyn MonitorHost>> = Some(Arc::new(sessions));
         let service =

@@ -146,11 +146,11 @@ impl LiveCluster {
         self.subscribers.ended = ended;
     }
 
-    /// Stops the cluster and waits for its end. A cluster in other processes continues. Returns the
-    /// final view.
+    /// Stops the cluster and waits for its end. A cluster in other processes continues, and keeps its
+    /// conditions unless the waits are [cancelled](Self::cancel_waits_with). Returns the final view.
     pub fn shutdown(self) -> View {
-        let Self { runtime, replicas, view, .. } = self;
-        runtime.block_on(replicas.end());
+        let Self { runtime, replicas, view, subscribers, .. } = self;
+        runtime.block_on(replicas.end(!subscribers.ended.is_cancelled()));
         runtime.shutdown_timeout(SHUTDOWN_TIMEOUT);
         view
     }

@@ -58,7 +58,10 @@ impl Collector for ReplicaMetrics {
         let labels =
             [("replica", self.id.to_string()), ("version", env!("CARGO_PKG_VERSION").into())];
         encoder.encode_descriptor("replica", help, None, MetricType::Info)?.encode_info(&labels)?;
-        self.list().iter().try_for_each(|metric| metric.encode(&mut encoder))
+        self.list().iter().try_for_each(|metric| {
+            let by = self.status.paused_by.as_deref().filter(|_| metric.name == "paused");
+            metric.encode(&mut encoder, by)
+        })
     }
 }
 
@@ -89,6 +92,8 @@ impl ReplicaMetrics {
         let installed = self.status.installed_snapshots;
         let is_ready = u64::from(*health == Health::Ready);
         metrics.gauge("ready", "1 if the replica serves clients, otherwise 0", is_ready);
+        let help = "1 if the replica is paused, otherwise 0; the label `by` says who has paused it";
+        metrics.gauge("paused", help, u64::from(self.status.paused_by.is_some()));
         metrics.counter("executed_instances", "Executed instances of all leaders", *executed);
         let help = "Instances that another replica has executed, and this one has not";
         metrics.gauge("lag_instances", help, *lag);
@@ -154,8 +159,8 @@ pub enum MetricValues {
 }
 
 impl Metric {
-    /// Writes the metric for Prometheus.
-    fn encode(&self, encoder: &mut DescriptorEncoder) -> fmt::Result {
+    /// Writes the metric for Prometheus. A gauge may have the label `by`.
+    fn encode(&self, encoder: &mut DescriptorEncoder, by: Option<&str>) -> fmt::Result {
         let kind = match self.values {
             MetricValues::Gauge(_) => MetricType::Gauge,
             MetricValues::Counters(_) => MetricType::Counter,
@@ -164,7 +169,10 @@ impl Metric {
         let mut metric = encoder.encode_descriptor(self.name, self.help, None, kind)?;
         let labels = |path: &Option<Path>| path.map(|path| ("path", path.name()));
         match &self.values {
-            MetricValues::Gauge(value) => metric.encode_gauge(value),
+            MetricValues::Gauge(value) => match by {
+                Some(by) => metric.encode_family(&[("by", by)])?.encode_gauge(value),
+                None => metric.encode_gauge(value),
+            },
             MetricValues::Counters(values) => values.iter().try_for_each(|(path, value)| {
                 let labels = Vec::from_iter(labels(path));
                 let mut metric = metric.encode_family(&labels)?;

@@ -88,6 +88,8 @@ pub struct ClusterOptions {
     /// A replica and a key. The replica panics once, when it first receives a command on this key.
     /// For tests of crash handling.
     pub panic_at: Option<(ReplicaId, Key)>,
+    /// How long the conditions and the crashes of a vanished monitor last.
+    pub monitor_timeout: Duration,
 }
 
 impl ClusterOptions {
@@ -119,6 +121,7 @@ impl ClusterOptions {
             access: AccessPolicy::default(),
             limits: Limits::default(),
             panic_at: None,
+            monitor_timeout: Duration::from_secs(30),
         }
     }
 

@@ -88,6 +88,9 @@ impl Standalone {
         }
         let ClusterContext { config, tasks, .. } = context;
         tasks.spawn(handle.clone().track_health());
+        if options.paused {
+            tracing::warn!("{id} is paused by --paused, until a monitor resumes it");
+        }
         Ok(Standalone { config, address, handle, tasks })
     }
 

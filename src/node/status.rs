@@ -1,5 +1,7 @@
 //! The state of a replica for health checks and metrics.
 
+use std::sync::Arc;
+
 use crate::net::health::Health;
 use crate::node::storage_stats::StorageStats;
 use epaxos_protocol::id::ReplicaId;
@@ -10,6 +12,8 @@ use epaxos_protocol::log_size::LogSize;
 pub struct ReplicaStatus {
     /// Whether the replica serves clients.
     pub health: Health,
+    /// Who has paused the replica, if it is paused.
+    pub paused_by: Option<Arc<str>>,
     /// The number of other replicas to which a stream is open, and that answer.
     pub connected: usize,
     /// The number of instances that the replica has executed, including truncated ones.

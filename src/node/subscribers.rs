@@ -45,6 +45,18 @@ impl Subscribers {
         self.throttles.iter().any(EventThrottle::is_reporting)
     }
 
+    /// Returns whether a subscriber reads the states of the replica.
+    pub fn read_states(&self) -> bool {
+        self.throttles.iter().any(|throttle| throttle.subscriber().reads_states)
+    }
+
+    /// Returns whether a subscriber receives the whole state of a large replica too. One in this process
+    /// shares the keys and values with the replica.
+    pub fn takes_any_state(&self, behind: Behind) -> bool {
+        let subscriber = self.throttles[behind.index].subscriber();
+        subscriber.reads_states && !subscriber.is_remote
+    }
+
     /// Reports a step. Calls `before` once before the first report, if there is one.
     pub fn step(&mut self, step: &Arc<Step>, before: impl FnOnce(&Arc<Step>)) {
         self.steps += 1;

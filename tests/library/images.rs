@@ -52,7 +52,12 @@ pub fn attached_recording(run: &RunTree, first: u64, every: u64) -> String {
             let held = flights.filter(|it| it.to == id && it.id.number % 2 == 0);
             let held = held.map(|it| (it.clone(), HeldBy::Pause)).collect();
             let host = whole.host(id).clone();
-            let snapshot = Arc::new(Snapshot { skipped: 1, host, sent: sent[id.index()], held });
+            let snapshot = Arc::new(Snapshot {
+                skipped: 1,
+                sent: sent[id.index()],
+                held,
+                ..Snapshot::of(host)
+            });
             let (now, input) = (whole.replicas().clock(id), ReplayInput::Show(snapshot));
             seen.replay(&ReplayStep { replica: id, now, input, unseen: None }).unwrap();
         }

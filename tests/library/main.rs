@@ -7,6 +7,7 @@ mod counts;
 mod cycles;
 mod decisions;
 mod documents;
+mod excerpts;
 mod export;
 mod exported_test;
 mod faulty_disk;

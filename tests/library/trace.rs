@@ -221,7 +221,7 @@ fn view_of_installed_snapshot() -> View {
 fn view_of_skipped_events() -> View {
     let config = ClusterConfig::new(REPLICAS);
     let host = Host::new(config.options.clone());
-    let snapshot = Snapshot { skipped: 48_123, host, sent: 0, held: Vec::new() };
+    let snapshot = Snapshot { skipped: 48_123, ..Snapshot::of(host) };
     let mut view = View::new(config);
     view.apply(ClusterEvent::Step(
         Step {

@@ -3,12 +3,15 @@
 use std::sync::{Arc, Mutex};
 
 use epaxos_core::control::cluster::Cluster;
+use epaxos_core::control::pending_input::PendingInput;
 use epaxos_core::observe::cluster_event::ClusterEvent;
+use epaxos_core::observe::encoding::encode;
 use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::script::session::Session;
 use epaxos_core::timeline::branch_format::{BranchFormat, known};
 use epaxos_core::timeline::reader::Recorded;
 use epaxos_core::timeline::tree::{BranchId, RunTree};
+use epaxos_protocol::command::Operation;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_tui::node::cluster::ClusterOptions;
 use epaxos_tui::node::live::LiveCluster;
@@ -113,6 +116,25 @@ fn an_attached_monitor_sees_causes_before_their_effects() {
     for id in ReplicaId::all(5) {
         assert_eq!(guest.view().replica(id).executed_total(), 500, "{id}");
     }
+    guest.shutdown();
+    owner.shutdown();
+}
+
+#[test]
+fn a_monitor_receives_a_bounded_part_of_a_large_store() {
+    let mut owner = LiveCluster::start(&ClusterOptions::new(3), false).expect("free ports");
+    for key in 0..100 {
+        let put = Operation::put(&format!("k{key:02}"), &"v".repeat(100_000));
+        owner.propose(ReplicaId(0), vec![put]).expect("R0 is up");
+    }
+    perform(&mut owner, "settle");
+    let mut guest = attach(&owner, "guest");
+    guest.on_events(|event, _| assert!(encode(event).len() < 3 << 20, "of 10 MB"));
+    let output = perform(&mut guest, "settle\nput z 1\nsettle\nstatus");
+    assert!(output.iter().any(|line| line.ends_with(" z=1} keys-not-shown=90")));
+    perform(&mut guest, "pause\nput z 2");
+    let refusal = guest.preview(PendingInput::Wake(ReplicaId(0))).expect_err("R0 is large");
+    assert_eq!(refusal.to_string(), "R0 is too large for a preview, which copies its state");
     guest.shutdown();
     owner.shutdown();
 }

@@ -97,6 +97,45 @@ fn a_replica_is_ready_while_it_reaches_a_majority() {
 }
 
 #[test]
+fn a_paused_replica_says_who_has_paused_it() {
+    let cluster = Cluster::new();
+    let (first, address) = cluster.observed(0, &["--paused"]);
+    let _others = [1, 2].map(|id| Process::listening(id, &cluster.config));
+    let _runtime = cluster.runtime.enter();
+    let client = NamedClient::connect(&cluster.ports.endpoints()[0], "ann").expect("an address");
+    let client = client.with_timeout(std::time::Duration::from_secs(1)).telling_deadline();
+    let check = |by: &str| {
+        let reason = format!("R0 is paused by {by}");
+        first.wait_for_line(&reason);
+        wait_for(&reason, || {
+            let (status, text) = get(&address, "/readyz");
+            (status == 503 && text.starts_with(&reason)).then_some(())
+        });
+        assert_eq!(get(&address, "/livez").0, 200);
+        assert!(get(&address, "/metrics").1.contains(&format!("epaxos_paused{{by=\"{by}")));
+        // On a busy machine, the client may give up first.
+        wait_for("the client learns the reason", || {
+            let failed = cluster.runtime.block_on(client.propose(Operation::put("x", "1")));
+            failed.expect_err("R0 is paused").to_string().contains(&reason).then_some(())
+        });
+    };
+    let run = |script: &str| {
+        let file = cluster.folder.path().join("test.script");
+        fs::write(&file, script).expect("a file");
+        let mut run = assert_cmd::Command::new(env!("CARGO_BIN_EXE_epaxos-tui"));
+        run.env("USER", "bob").arg("run").arg(file).arg("--attach").arg(&cluster.config);
+        run.assert().success();
+    };
+    check("--paused");
+    run("run");
+    first.wait_for_line("R0 is resumed by monitor bob (process ");
+    wait_for("R0 is ready", || (get(&address, "/readyz").0 == 200).then_some(()));
+    assert!(get(&address, "/metrics").1.contains("\nepaxos_paused 0\n"));
+    run("settle\npause");
+    check("monitor bob (process ");
+}
+
+#[test]
 fn a_failed_replica_is_not_alive() {
     let cluster = Cluster::new();
     let (_first, address) = cluster.observed(0, &["--panic-at", "R0=boom"]);

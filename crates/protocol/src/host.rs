@@ -242,6 +242,14 @@ impl<M: StateMachine + Default + Clone> Host<M> {
         }
     }
 
+    /// Returns the store, unless a crash has lost it.
+    pub(crate) fn store(&self) -> Option<&DurableStore<M>> {
+        match &self.state {
+            State::Up(replica) => Some(replica.store()),
+            State::Down(left) => left.1.as_ref(),
+        }
+    }
+
     /// Creates a replica that is down. `stored` is the state in which an earlier process has left
     /// it.
     pub fn stored(options: Options, mut stored: StoredState<M>) -> Self {

@@ -30,7 +30,7 @@
 //! 4. The order of execution: [`execution`], [`component`]. The store: [`kv`].
 //! 5. Around a replica: [`host`], [`node`], [`journal`], [`step`], [`event`], [`time`].
 //! 6. Limits and copies of the state: [`retention`], [`thresholds`], [`round_trips`], [`snapshot`],
-//!    [`stored_writes`], [`image`], [`validity`].
+//!    [`stored_writes`], [`image`], [`excerpt`], [`validity`].
 //! 7. Data structures and functions: [`keys`], [`space`], [`log_size`], [`fnv`], [`rng`]. `retired` has the
 //!    deprecated items.
 
@@ -39,6 +39,7 @@ pub mod command;
 pub mod component;
 pub mod durable;
 pub mod event;
+pub mod excerpt;
 pub mod execution;
 pub mod fnv;
 pub mod host;

@@ -25,13 +25,14 @@
 //! | a replica lacks truncated instances | `snapshot` | `Snapshots` |
 //! | this replica has crashed | `restart`, `unstored`, `stored_state`, `durable_store` | |
 //!
-//! `image`, `invariants` and `first_release` serve recordings and tests.
+//! `image`, `extent`, `invariants` and `first_release` serve monitors, recordings and tests.
 
 mod accept;
 mod ballots;
 mod catch_up;
 mod commit;
 mod durable_store;
+mod extent;
 mod first_release;
 mod holding;
 mod image;

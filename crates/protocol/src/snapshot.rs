@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::attributes::Dependencies;
 use crate::command::{Key, Value};
+use crate::excerpt::Omitted;
 use crate::id::InstanceId;
 use crate::instance::Instance;
 
@@ -13,12 +14,15 @@ use crate::instance::Instance;
 pub struct InstalledState {
     /// For each row, the slots that are no longer in the log.
     pub truncated: Dependencies,
-    /// The complete log.
+    /// The log.
     pub instances: Vec<(InstanceId, Instance)>,
-    /// All keys and their values, in key order.
+    /// The keys and their values, in key order.
     pub values: Vec<(Key, Value)>,
     /// The number of instances whose effects the values contain.
     pub executed: u64,
+    /// What `instances` and `values` lack, in the copy for a monitor in another process.
+    #[serde(default, skip_serializing_if = "Omitted::is_nothing")]
+    pub omitted: Omitted,
 }
 
 impl InstalledState {

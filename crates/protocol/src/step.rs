@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::command::Command;
 use crate::event::{Event, Reply, Timer};
+use crate::excerpt::Excerpt;
 use crate::host::Host;
 use crate::id::{InstanceId, MessageId, ReplicaId};
 use crate::kv::Store;
@@ -87,6 +88,10 @@ pub struct Snapshot {
     pub sent: u64,
     /// The messages held at its gate, in order of arrival.
     pub held: Vec<(Envelope, HeldBy)>,
+    /// A part of a replica that is too large to show whole. `host` then says only whether it is up, and
+    /// the later steps cannot be replayed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub excerpt: Option<Box<Excerpt>>,
 }
 
 /// Why a gate holds a message.

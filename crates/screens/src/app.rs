@@ -157,8 +157,10 @@ impl App {
 
     /// Executes a command of a key, a click or the palette.
     pub(crate) fn execute(&mut self, command: UiCommand) {
+        let is_typed = command == UiCommand::Enter && self.mode == Mode::Prompt;
+        let is_typed_quit = is_typed && ["q", "quit"].contains(&self.prompt.text().trim());
         let cx = &mut self.context;
-        cx.feedback.asked_to_leave &= command == UiCommand::Quit;
+        cx.feedback.asked_to_leave &= command == UiCommand::Quit || is_typed_quit;
         match (command, &mut self.overlay) {
             (UiCommand::Go(to), Some(overlay)) => overlay.go(to, cx),
             (UiCommand::Why, _) => self.show_answer(),

@@ -16,7 +16,8 @@ impl Driver {
     pub(super) fn control(&mut self, now: Time, operation: ControlOperation) -> Controlled {
         let (host, conditions) = (self.node.host(), self.node.gate().conditions());
         match operation {
-            ControlOperation::User(operation) => return self.on_user_operation(now, operation),
+            ControlOperation::User(operation) => return self.execute(now, None, operation),
+            ControlOperation::Monitor(name, action) => return self.on_monitor(now, &name, action),
             ControlOperation::SetRejection(reason) => self.node.set_rejection(reason),
             ControlOperation::SetUnreachable(peers) => self.unreachable = Some(peers),
             ControlOperation::Subscribe(subscriber, resumes) => {
@@ -38,6 +39,7 @@ impl Driver {
                     breakpoints,
                     ..conditions.clone()
                 });
+                self.note_removed_breakpoints();
             }
             // In the cases below, the requester may have stopped waiting.
             ControlOperation::Stats(sender) => {
@@ -61,7 +63,7 @@ impl Driver {
         Ok(())
     }
 
-    fn on_user_operation(&mut self, now: Time, operation: UserOperation) -> Controlled {
+    pub(super) fn on_user_operation(&mut self, now: Time, operation: UserOperation) -> Controlled {
         let node = &mut self.node;
         match operation {
             UserOperation::Deliver(id) => node.gate_mut().deliver(id)?,
@@ -116,7 +118,7 @@ impl Driver {
     }
 
     /// Returns the step that an input would cause now. Executes it on a copy of the replica.
-    fn preview(&self, now: Time, next: PendingInput) -> Result<Step, ControlError> {
+    pub(super) fn preview(&self, now: Time, next: PendingInput) -> Result<Step, ControlError> {
         self.node.host().check_up()?;
         let (now, input) = match next {
             PendingInput::Deliver(id) => {

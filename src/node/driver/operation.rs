@@ -31,6 +31,8 @@ pub struct ControlRequest {
 pub enum ControlOperation {
     /// An operation of a user or a script.
     User(UserOperation),
+    /// An action of the monitor with this name, which runs in another process.
+    Monitor(Arc<str>, MonitorAction),
     /// Stop taking part in the protocol, for this reason, because other replicas reject this one.
     /// `None` lets the replica take part again.
     SetRejection(Option<Arc<str>>),
@@ -57,6 +59,21 @@ pub enum ControlOperation {
     /// Send the network conditions.
     Conditions(mpsc::UnboundedSender<NetworkConditions>),
     /// Send the step that an input would cause now, without executing it.
+    Preview(PendingInput, mpsc::UnboundedSender<Step>),
+}
+
+/// What a monitor in another process does.
+#[derive(Clone, Debug)]
+pub enum MonitorAction {
+    /// It opens a session.
+    Attach,
+    /// It executes an operation.
+    Execute(UserOperation),
+    /// It leaves on purpose. Its conditions and its crash outlast it.
+    Keep,
+    /// One of its sessions is over. After the last one, its conditions and its crash end.
+    Forget,
+    /// It asks for the step that an input would cause now. A large replica refuses.
     Preview(PendingInput, mpsc::UnboundedSender<Step>),
 }
 

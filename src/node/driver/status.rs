@@ -19,6 +19,7 @@ impl Driver {
         let lag = replica.map_or(0, |replica| executed.slots_beyond(&replica.executed_prefixes()));
         ReplicaStatus {
             health: self.health(),
+            paused_by: self.monitors.paused_by().cloned(),
             connected: self.connected_peers(),
             executed: replica.map_or(0, Replica::executed),
             lag,
@@ -33,6 +34,12 @@ impl Driver {
 
     /// Returns whether the replica serves clients. It needs a majority for that.
     fn health(&self) -> Health {
+        if let Some(by) = self.monitors.crashed_by() {
+            return Health::Failed(format!("{} is crashed by monitor {by}", self.id()).into());
+        }
+        if let Some(by) = self.monitors.paused_by().filter(|_| self.node.host().is_up()) {
+            return Health::Unready(format!("{} is paused by {by}", self.id()).into());
+        }
         match self.node.check_leads() {
             Err(reason) if self.node.host().is_up() || self.node.exclusion().is_some() => {
                 return Health::Unready(reason);

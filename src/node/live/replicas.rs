@@ -116,11 +116,13 @@ impl LiveReplicas {
         }
     }
 
-    /// Stops the replicas of this process, or leaves those of others.
-    pub async fn end(&self) {
+    /// Stops the replicas of this process, or leaves those of others. These keep their conditions only
+    /// if the monitor leaves on purpose.
+    pub async fn end(&self, on_purpose: bool) {
         match self {
             Self::Embedded(cluster) => cluster.shutdown().await,
-            Self::Remote(cluster) => cluster.leave().await,
+            Self::Remote(cluster) if on_purpose => cluster.leave().await,
+            Self::Remote(cluster) => cluster.vanish().await,
         }
     }
 }

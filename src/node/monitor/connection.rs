@@ -36,6 +36,7 @@ pub(super) struct RemoteRequest {
 pub(super) enum RemoteOperation {
     Execute(UserOperation),
     Preview(PendingInput),
+    Leave,
 }
 
 /// What a session passes to the merge.
@@ -175,6 +176,7 @@ impl MonitorConnection {
         match operation {
             RemoteOperation::Execute(operation) => MonitorRequest::Execute(number, operation),
             RemoteOperation::Preview(input) => MonitorRequest::Preview(number, input),
+            RemoteOperation::Leave => MonitorRequest::Leave(number),
         }
     }
 

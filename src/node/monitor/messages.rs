@@ -28,6 +28,8 @@ pub(super) enum MonitorRequest {
     Execute(u64, UserOperation),
     /// Return the step that an input would cause now, under this number.
     Preview(u64, PendingInput),
+    /// The monitor leaves on purpose, and its conditions stay. The result has this number.
+    Leave(u64),
 }
 
 /// A report of a replica.

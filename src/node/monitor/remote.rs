@@ -4,8 +4,9 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::future::join_all;
 use tokio::sync::{mpsc, oneshot};
-use tokio::time::{Instant, sleep_until};
+use tokio::time::{Instant, sleep_until, timeout};
 
 use crate::net::liveness::sleep_after_lookup;
 use crate::net::monitor::MonitorHello;
@@ -198,8 +199,17 @@ impl RemoteCluster {
         }
     }
 
-    /// Ends all sessions. The replicas continue.
+    /// Ends all sessions on purpose. The replicas continue under the present conditions.
     pub async fn leave(&self) {
+        let replicas = ReplicaId::all(self.requests.len()).filter(|_| !self.read_only);
+        let told = join_all(replicas.map(|id| self.request(id, RemoteOperation::Leave)));
+        // A replica that does not receive this ends the conditions of the monitor.
+        timeout(LEAVE_TIMEOUT, told).await.ok();
+        self.vanish().await;
+    }
+
+    /// Ends all sessions without a word. The replicas end the conditions of this monitor later.
+    pub async fn vanish(&self) {
         self.tasks.shutdown().await;
     }
 }
@@ -299,3 +309,6 @@ fn release(merge: &mut Merge<SessionItem>, subscriber: &Subscriber) {
 
 /// How long the replicas may take to answer at first, after the name lookup.
 const ATTACH_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// How long they may take to confirm that the monitor leaves.
+const LEAVE_TIMEOUT: Duration = Duration::from_secs(2);

@@ -10,15 +10,17 @@ use tokio::sync::mpsc;
 use tracing::info;
 
 use crate::net::monitor::{MonitorHello, MonitorHost, MonitorStream};
-use crate::node::driver::{ControlOperation, UserOperation};
-use crate::node::event_throttle::Subscriber;
+use crate::node::driver::{ControlOperation, MonitorAction, UserOperation};
+use crate::node::event_throttle::{EXCERPT_BYTES, Subscriber, WHOLE_BYTES};
 use crate::node::monitor::messages;
 use crate::node::monitor::messages::{MonitorReport, MonitorRequest, Welcome};
 use crate::node::monitor::packing::pack;
 use crate::node::replica_handle::ReplicaHandle;
+use epaxos_core::control::error::ControlError;
 use epaxos_core::control::request::Report;
-use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent, Effect};
 use epaxos_core::observe::encoding::decode;
+use epaxos_protocol::event::Event;
 use epaxos_protocol::id::ReplicaId;
 
 /// Serves the monitors of one replica.
@@ -28,6 +30,8 @@ pub(in crate::node) struct MonitorSessions {
     pub config: Arc<ClusterConfig>,
     /// A number that no other process has.
     pub process: u128,
+    /// How long the conditions of a vanished monitor last.
+    pub timeout: Duration,
 }
 
 impl fmt::Debug for MonitorSessions {
@@ -44,29 +48,49 @@ impl MonitorHost for MonitorSessions {
     fn serve(&self, hello: MonitorHello, stream: MonitorStream) -> BoxFuture<'static, ()> {
         let host = self.clone();
         Box::pin(async move {
-            let (id, name) = (host.replica.id, hello.name.clone());
-            info!("monitor {name} attaches to {id}");
-            let (replica, mut has_breakpoints) = (host.replica.clone(), false);
-            // The session ends when the monitor leaves or the replica stops.
-            host.run(hello, stream, &mut has_breakpoints).await;
-            if has_breakpoints {
-                // No other monitor would resume the replica. It may have stopped.
-                replica.control(ControlOperation::RemoveBreakpoints).await.ok();
-                replica.control(ControlOperation::ReportChange(name.as_str().into())).await.ok();
+            let (replica, name) = (&host.replica, printable(&hello.name));
+            info!("monitor {name} attaches to {}", replica.id);
+            // The replica may stop at any time, and all its operations then fail.
+            if !hello.read_only {
+                host.act(&hello, MonitorAction::Attach).await.ok();
             }
-            info!("monitor {name} has left {id}");
+            let mut end = SessionEnd::default();
+            host.run(&hello, stream, &mut end).await;
+            if end.has_breakpoints {
+                // No other monitor would resume the replica.
+                replica.control(ControlOperation::RemoveBreakpoints).await.ok();
+                replica
+                    .control(ControlOperation::ReportChange(hello.name.as_str().into()))
+                    .await
+                    .ok();
+            }
+            info!("monitor {name} has left {}", replica.id);
+            if !hello.read_only {
+                if !end.is_on_purpose {
+                    tokio::time::sleep(host.timeout).await;
+                }
+                host.act(&hello, MonitorAction::Forget).await.ok();
+            }
         })
     }
 }
 
+/// How a session has ended.
+#[derive(Default)]
+struct SessionEnd {
+    /// Whether the monitor leaves breakpoints behind.
+    has_breakpoints: bool,
+    /// Whether it has said that it leaves.
+    is_on_purpose: bool,
+}
+
 impl MonitorSessions {
-    /// Serves one monitor. Returns `None` when the session ends. `has_breakpoints` then says whether
-    /// the monitor leaves breakpoints behind.
+    /// Serves one monitor. Returns `None` when the monitor leaves or the replica stops.
     async fn run(
-        self,
-        hello: MonitorHello,
+        &self,
+        hello: &MonitorHello,
         mut stream: MonitorStream,
-        has_breakpoints: &mut bool,
+        end: &mut SessionEnd,
     ) -> Option<()> {
         let (reports, mut events) = mpsc::unbounded_channel();
         let subscriber = Subscriber { is_remote: true, ..reports.into() };
@@ -106,9 +130,10 @@ impl MonitorSessions {
                         if let MonitorRequest::Execute(_, UserOperation::SetConditions(new)) = &request
                             && !hello.read_only
                         {
-                            *has_breakpoints = !new.breakpoints.is_empty();
+                            end.has_breakpoints = !new.breakpoints.is_empty();
                         }
-                        let result = self.execute(request, &hello).await;
+                        end.is_on_purpose = matches!(request, MonitorRequest::Leave(_));
+                        let result = self.execute(request, hello).await;
                         // All events of the operation are in the channel now.
                         let waiting = std::iter::from_fn(|| events.try_recv().ok());
                         let mut batch = to_messages(waiting);
@@ -120,14 +145,25 @@ impl MonitorSessions {
         }
     }
 
+    async fn act(&self, hello: &MonitorHello, action: MonitorAction) -> Result<(), ControlError> {
+        self.replica.control(ControlOperation::Monitor(printable(&hello.name), action)).await
+    }
+
     async fn execute(&self, request: MonitorRequest, hello: &MonitorHello) -> MonitorReport {
         let id = self.replica.id;
         let (number, operation) = match request {
             MonitorRequest::Preview(number, next) => {
                 let (sender, mut step) = mpsc::unbounded_channel();
-                let done = self.replica.control(ControlOperation::Preview(next, sender)).await;
+                let done = self.act(hello, MonitorAction::Preview(next, sender)).await;
                 let step = done.map(|()| step.try_recv().ok().map(Box::new));
                 return MonitorReport::Result(number, step.map_err(|error| error.to_string()));
+            }
+            MonitorRequest::Leave(number) => {
+                if !hello.read_only {
+                    // A replica that has stopped has no conditions.
+                    self.act(hello, MonitorAction::Keep).await.ok();
+                }
+                return MonitorReport::Result(number, Ok(None));
             }
             MonitorRequest::Execute(number, operation) => (number, operation),
             MonitorRequest::Acknowledge { .. } => unreachable!("the caller handles it"),
@@ -138,7 +174,7 @@ impl MonitorSessions {
             Err(format!("unknown replica {unknown}"))
         } else {
             let changes_conditions = matches!(operation, UserOperation::SetConditions(_));
-            let done = self.replica.control(operation).await;
+            let done = self.act(hello, MonitorAction::Execute(operation)).await;
             if changes_conditions && done.is_ok() {
                 let report = ControlOperation::ReportChange(hello.name.as_str().into());
                 // The replica may stop at any time.
@@ -160,9 +196,34 @@ fn unknown_replica(operation: &UserOperation, replicas: usize) -> Option<Replica
     }
 }
 
+/// Returns the name of a monitor in a form that fits into a log line, a label and a status.
+fn printable(name: &str) -> Arc<str> {
+    let is_plain = |c: char| !c.is_control() && !['"', '\\'].contains(&c);
+    let name = name.chars().take(NAME_MAX).map(|c| if is_plain(c) { c } else { '?' });
+    name.collect::<String>().into()
+}
+
+/// Leaves out most of a large snapshot that the replica has installed.
+fn shorten(mut event: ClusterEvent) -> ClusterEvent {
+    let installs = |it: &Effect| matches!(it.event(), Some(Event::SnapshotInstalled { .. }));
+    if let ClusterEvent::Step(step) = &mut event
+        && step.effects.iter().any(installs)
+    {
+        for effect in &mut Arc::make_mut(step).effects {
+            if let Effect::Event(event) = effect
+                && let Event::SnapshotInstalled { state, .. } = &mut **event
+            {
+                let whole = Some(state.excerpt(WHOLE_BYTES)).filter(|it| it.omitted.is_nothing());
+                *state = Arc::new(whole.unwrap_or_else(|| state.excerpt(EXCERPT_BYTES)));
+            }
+        }
+    }
+    event
+}
+
 fn to_messages(reports: impl IntoIterator<Item = Report>) -> Vec<MonitorReport> {
     let events = reports.into_iter().filter_map(|report| match report {
-        Report::Event(event) => Some(MonitorReport::Event(event)),
+        Report::Event(event) => Some(MonitorReport::Event(shorten(event))),
         // Replicas report only events.
         Report::CommandOutput { .. } | Report::Answer(_) => None,
     });
@@ -180,3 +241,42 @@ const BUSY_INTERVAL: Duration = Duration::from_millis(20);
 
 /// The maximum number of events in a message.
 const BATCH_MAX: usize = 256;
+
+/// The maximum number of characters in the name of a monitor.
+const NAME_MAX: usize = 100;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use epaxos_core::observe::cluster_event::{Step, StepInput};
+    use epaxos_core::timeline::digest::Digests;
+    use epaxos_protocol::snapshot::InstalledState;
+    use epaxos_protocol::time::Time;
+
+    /// The digest stays the same, so a recording that has all parts of the snapshot still replays.
+    #[test]
+    fn a_monitor_receives_a_part_of_a_large_installed_snapshot() {
+        for (keys, bytes_max) in [(3_000, WHOLE_BYTES), (30_000, 2 * EXCERPT_BYTES)] {
+            let values = (0..keys).map(|key| (format!("k{key:05}").into(), vec![1; 1000].into()));
+            let state = InstalledState { values: values.collect(), ..Default::default() }.into();
+            let event = Event::SnapshotInstalled { from: ReplicaId(1), number: 1, state };
+            let (input, effects) = (StepInput::Wake, vec![Effect::Event(event.into())]);
+            let step = Step { replica: ReplicaId(0), now: Time(0), input, effects, timer: None };
+            let digest = Digests::new(3).add(&step);
+            let messages = to_messages([Report::Event(ClusterEvent::Step(step.into()))]);
+            let [MonitorReport::Event(ClusterEvent::Step(sent))] = &messages[..] else { panic!() };
+            assert_eq!(Digests::new(3).add(sent), digest);
+            let Some(Event::SnapshotInstalled { state, .. }) = sent.effects[0].event() else {
+                panic!()
+            };
+            assert_eq!((state.keys(), state.omitted.is_nothing()), (keys, keys == 3_000));
+            assert!((pack(messages).len() as u64) < bytes_max);
+        }
+    }
+
+    #[test]
+    fn a_name_cannot_break_a_line_or_a_label() {
+        assert_eq!(&*printable("a\"\n\\ü (process 1)"), "a???ü (process 1)");
+        assert_eq!(printable(&"a".repeat(10_000)).len(), NAME_MAX);
+    }
+}

@@ -131,3 +131,23 @@ fn a_monitor_explains_why_it_cannot_attach() {
     terminal.keys(&format!("{program} attach --config {}\r", config.display()));
     terminal.wait("epaxos-tui: no replica answers: R0, R1, R2: ");
 }
+
+#[test]
+fn a_monitor_restores_the_cluster_before_it_leaves() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let ports = Ports::reserve(3);
+    let config = config(folder.path(), "config.json", &ports.endpoints());
+    let _replicas = [0, 1, 2].map(|id| Process::listening(id, &config));
+    let mut monitor = attach(&config, "");
+    for command in ["hold", "crash R1", "pause"] {
+        monitor.command(command);
+    }
+    monitor.wait("PAUSED");
+    monitor.keys("q");
+    monitor.wait("the cluster stays paused, and R1 stays down");
+    monitor.keys("\x12");
+    monitor.check_restored();
+    let program = env!("CARGO_BIN_EXE_epaxos-tui");
+    monitor.keys(&format!("{program} propose --config {} --at 1 put x 1\r", config.display()));
+    monitor.wait("wrote \"x\": \"1\" to R1");
+}

@@ -254,6 +254,7 @@ impl PageData {
     fn update_key(&mut self, view: &View, at: ReplicaId, key: &Key) {
         let value = view.replica(at).store.get(key);
         let value = value.map(|value| self.text(&one_line(&readable(value), 40)));
+        let value = value.or_else(|| (!view.replica(at).knows_key(key)).then(|| self.text("?")));
         include(&mut self.keys, (at, key.clone()), value.is_some());
         self.set(format!("s {} {}", at.index(), readable(key.as_bytes())), json!(value));
     }

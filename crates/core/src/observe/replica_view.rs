@@ -12,6 +12,7 @@ use crate::observe::silence::SignsOfLife;
 use epaxos_protocol::attributes::{Attributes, Dependencies};
 use epaxos_protocol::command::{Payload, StateMachine};
 use epaxos_protocol::event::{Cause, CommandResult, Event, StatusChange, Timer};
+use epaxos_protocol::excerpt::Omitted;
 use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};
 use epaxos_protocol::instance::{Instance, Path, Phase};
 use epaxos_protocol::kv::Store;
@@ -63,6 +64,8 @@ pub struct ReplicaView {
     pub phases: [u64; Phase::ALL.len()],
     /// Its store.
     pub store: Store,
+    /// What the last report of its state has left out. The store also has the keys written since.
+    pub omitted: Omitted,
     /// Its counters.
     pub counters: Counters,
     /// How many steps it has taken part in.
@@ -137,6 +140,7 @@ impl ReplicaView {
             reserved: BTreeSet::new(),
             phases: [0; Phase::ALL.len()],
             store: Store::default(),
+            omitted: Omitted::default(),
             counters: Counters::default(),
             steps: 0,
             last: None,
@@ -159,6 +163,11 @@ impl ReplicaView {
     /// late, or have restarted.
     pub fn unanswering(&self) -> ReplicaSet {
         self.signs_of_life.missing(self.silent, self.now)
+    }
+
+    /// Returns whether the monitor knows the value of a key, or knows that it has none.
+    pub fn knows_key(&self, key: &str) -> bool {
+        !self.omitted.may_contain(key) || self.store.get(key).is_some()
     }
 
     /// Returns whether the replica is up, and the monitor can reach it.
@@ -307,14 +316,28 @@ impl ReplicaView {
 
     /// Replaces the view of the replica by a snapshot.
     fn show(&mut self, entry: &Entry, snapshot: &Snapshot) {
-        let durable = snapshot.host.durable();
         self.throttled = None;
         self.up = snapshot.host.is_up();
-        self.keeps_store = durable.keeps_store();
-        self.replace_log(entry.id, &durable.truncated, durable.instances.iter());
-        let own = durable.instances.row(entry.step.replica);
-        self.reserved = own.filter(|(_, it)| is_reserved(it)).map(|(slot, _)| slot).collect();
-        let silent = snapshot.host.replica().map(Replica::silent).unwrap_or_default();
+        let reserved = |(id, instance): (InstanceId, &Instance)| {
+            (id.replica == entry.step.replica && is_reserved(instance)).then_some(id.slot)
+        };
+        let (silent, missing) = if let Some(excerpt) = &snapshot.excerpt {
+            self.install(entry.id, &excerpt.state);
+            self.keeps_store = excerpt.keeps_store;
+            let instances = excerpt.state.instances.iter();
+            self.reserved = instances.filter_map(|(id, it)| reserved((*id, it))).collect();
+            (excerpt.silent, excerpt.missing.as_ref())
+        } else {
+            let (durable, replica) = (snapshot.host.durable(), snapshot.host.replica());
+            self.keeps_store = durable.keeps_store();
+            self.replace_log(entry.id, &durable.truncated, durable.instances.iter());
+            self.reserved = durable.instances.iter().filter_map(reserved).collect();
+            if let Some(replica) = replica {
+                (self.store, self.omitted) = (replica.machine().clone(), Omitted::default());
+                self.executed_truncated = replica.executed();
+            }
+            (replica.map(Replica::silent).unwrap_or_default(), replica.and_then(Replica::missing))
+        };
         for peer in silent.without(self.silent).iter() {
             // Without a timer, the replica waits for no answer. The skipped steps may contain some.
             match entry.step.timer {
@@ -323,10 +346,8 @@ impl ReplicaView {
             }
         }
         self.silent = silent;
-        if let Some(replica) = snapshot.host.replica() {
-            self.store = replica.machine().clone();
-            self.executed_truncated = replica.executed();
-            let missing = replica.missing().and_then(|it| it.first_beyond(&self.truncated));
+        if self.up {
+            let missing = missing.and_then(|it| it.first_beyond(&self.truncated));
             let before = self.lagging.map(|(by, _)| by);
             self.lagging = missing.map(|id| (before.unwrap_or(id.replica), id));
         }
@@ -341,7 +362,7 @@ impl ReplicaView {
         self.is_loaded = true;
         self.replace_log(entry, &durable.truncated, durable.instances.iter());
         self.executed_truncated = store.executed();
-        self.store = store.machine().clone();
+        (self.store, self.omitted) = (store.machine().clone(), Omitted::default());
     }
 
     /// Replaces the log and the store of the replica by those that it has after the installation of
@@ -352,6 +373,7 @@ impl ReplicaView {
         self.keeps_store = true;
         self.executed_truncated = state.executed;
         self.store = Store::from_contents(state.values.clone());
+        self.omitted = state.omitted.clone();
     }
 
     fn replace_log<'a>(
@@ -409,7 +431,7 @@ impl ReplicaView {
         if std::mem::take(&mut self.is_loaded) || self.keeps_store {
             return;
         }
-        self.store = Store::default();
+        (self.store, self.omitted) = (Store::default(), Omitted::default());
         self.executed.clear();
         self.executed_truncated = 0;
         let executed = self.instances.iter().filter(|(_, view)| view.phase == Phase::Executed);

@@ -8,7 +8,7 @@ use std::time::Duration;
 use serde_json::{Map, Value, json};
 
 use crate::observe::cluster_event::{Effect, Step, StepInput};
-use crate::observe::count::counted;
+use crate::observe::count::{counted, left_out};
 use crate::observe::log::Entry;
 use epaxos_protocol::attributes::Attributes;
 use epaxos_protocol::command::{Outcome, Payload};
@@ -189,7 +189,11 @@ fn fmt_input(f: &mut fmt::Formatter<'_>, replica: ReplicaId, input: &StepInput) 
         StepInput::Panic(sentence) => write!(f, "{replica} fails: {sentence}"),
         StepInput::Show(snapshot) => {
             let unseen = counted(snapshot.skipped, "unseen step");
-            write!(f, "{replica} reports its state, after {unseen}")
+            write!(f, "{replica} reports its state, after {unseen}")?;
+            snapshot
+                .excerpt
+                .iter()
+                .try_for_each(|it| write!(f, "; {}", left_out(&it.state.omitted)))
         }
         StepInput::Load(_) => write!(f, "{replica} loads its stored state"),
         StepInput::Drop(Envelope { id, message, .. }) => {
@@ -270,7 +274,7 @@ fn fmt_event(f: &mut fmt::Formatter<'_>, replica: ReplicaId, event: &Event) -> f
         }
         Event::CaughtUp => write!(f, "{replica} has caught up"),
         Event::SnapshotInstalled { from, number, state } => {
-            let (keys, truncated) = (counted(state.values.len(), "key"), state.truncated);
+            let (keys, truncated) = (counted(state.keys(), "key"), state.truncated);
             write!(
                 f,
                 "{replica} installs snapshot {number} of {from}: {keys} truncated={truncated}"
@@ -409,7 +413,7 @@ fn event_fields(event: &Event, replicas: usize) -> Fields {
             ("from", text(from)),
             ("number", json!(number)),
             ("truncated", json!(state.truncated.vector(replicas))),
-            ("keys", json!(state.values.len())),
+            ("keys", json!(state.keys())),
         ],
         Event::Silent { peer, instance } => {
             vec![("peer", text(peer)), ("instance", text(instance))]

@@ -518,7 +518,11 @@ fn replica_status(view: &View, id: ReplicaId) -> String {
         silent if silent.is_empty() => String::new(),
         silent => format!(" silent={silent}"),
     };
-    format!("{id} {phases}{truncated}{silent} store={{{}}}{lagging}", store.join(" "))
+    let omitted = match replica.omitted.keys {
+        0 => String::new(),
+        keys => format!(" keys-not-shown={keys}"),
+    };
+    format!("{id} {phases}{truncated}{silent} store={{{}}}{omitted}{lagging}", store.join(" "))
 }
 
 /// Formats the execution order at each replica.

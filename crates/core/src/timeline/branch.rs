@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
-use crate::observe::cluster_event::Step;
+use crate::observe::cluster_event::{Step, StepInput};
 use crate::observe::log::Entry;
 use crate::observe::network::NetworkConditions;
 use crate::observe::replay_step::{ReplayInput, ReplayStep};
@@ -53,6 +53,16 @@ pub enum Ended {
     Skipped,
     /// The branch has reached the largest number of steps that it may have.
     Full,
+    /// A replica has shown only a part of its state, from which no replay can continue.
+    Excerpt,
+}
+
+impl Ended {
+    /// Returns why a run cannot be recorded from this step on.
+    pub(super) fn at(step: &Step) -> Option<Self> {
+        matches!(&step.input, StepInput::Show(shown) if shown.excerpt.is_some())
+            .then_some(Self::Excerpt)
+    }
 }
 
 impl fmt::Display for Ended {
@@ -60,6 +70,7 @@ impl fmt::Display for Ended {
         f.write_str(match self {
             Self::Skipped => "the monitor skipped the events that follow",
             Self::Full => "a branch holds at most 1,000,000 steps",
+            Self::Excerpt => "the monitor has only a part of the state of a large replica",
         })
     }
 }
@@ -87,6 +98,10 @@ impl Branch {
 
     pub(super) fn record(&mut self, entry: &Entry) {
         let step = &entry.step;
+        if let Some(ended) = Ended::at(step) {
+            self.ended = Some(ended);
+            return;
+        }
         let silent = step.effects.is_empty() && step.input.input().is_some();
         self.push(ReplayStep::of_entry(entry), silent);
         if entry.inferred {

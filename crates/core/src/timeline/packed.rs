@@ -41,8 +41,10 @@ pub(super) fn unpack_stored(
 
 /// Reads the state that the replica `id` of `replicas` has shown.
 pub(super) fn unpack_shown(text: &str, id: ReplicaId, replicas: usize) -> Result<Snapshot, String> {
-    unpack(text, "state", version_1::snapshot, |Snapshot { skipped, host, sent, held }| {
-        host.id() == id
+    unpack(text, "state", version_1::snapshot, |snapshot| {
+        let Snapshot { skipped, host, sent, held, excerpt } = snapshot;
+        excerpt.is_none()
+            && host.id() == id
             && host.options().quorums.replicas() == replicas
             && *skipped.max(sent) < COUNT_MAX
             && held.iter().all(|(it, _)| it.to == id && ClusterRange(replicas).envelope(it))

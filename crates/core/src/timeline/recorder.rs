@@ -34,7 +34,7 @@ impl Recorder {
             ClusterEvent::Conditions(new) | ClusterEvent::ChangedBy { conditions: new, .. } => {
                 self.conditions = Some(new.clone());
             }
-            ClusterEvent::Throttled { .. } => self.ended = Some(Ended::Skipped),
+            ClusterEvent::Throttled { .. } => _ = self.ended.get_or_insert(Ended::Skipped),
             ClusterEvent::Step(_)
             | ClusterEvent::Lost(_)
             | ClusterEvent::Held(..)
@@ -50,9 +50,17 @@ impl Recorder {
         while self.ended.is_none()
             && let Some(entry) = log.get(self.written)
         {
-            lines.push(line(&self.record(entry)));
+            self.ended = Ended::at(&entry.step);
+            if self.ended.is_none() {
+                lines.push(line(&self.record(entry)));
+            }
         }
         lines
+    }
+
+    /// Returns why the recording lacks the later steps of the run, if it does.
+    pub fn ended(&self) -> Option<Ended> {
+        self.ended
     }
 
     /// Returns the last line.

@@ -210,7 +210,15 @@ impl RunTree {
     pub fn check_reproducible(&self) -> Result<(), String> {
         let reason = "the simulator cannot run replicas of another implementation; you can look at \
                       earlier steps, and goto now returns to the replicas";
-        if self.config().external { Err(reason.to_owned()) } else { Ok(()) }
+        if self.config().external { Err(reason.to_owned()) } else { self.check_whole() }
+    }
+
+    /// Checks that the monitor has had the whole state of each replica. Every replay needs this.
+    pub fn check_whole(&self) -> Result<(), String> {
+        match self.main().ended {
+            Some(ended @ Ended::Excerpt) => Err(format!("this run cannot be replayed: {ended}")),
+            _ => Ok(()),
+        }
     }
 
     /// Returns the name if it is valid and unused.
@@ -434,6 +442,7 @@ impl RunTree {
             .entry(BranchId::MAIN)
             .or_insert_with(|| Branch::new(String::new(), None));
         main.steps = self.steps(id, 0).cloned().collect();
+        main.ended = self.get(id).and_then(|it| it.ended).filter(|it| *it == Ended::Excerpt);
         let mut from = 0;
         for (branch, to) in line {
             let settings = self.get(branch).map(|branch| branch.settings.range(from..to));

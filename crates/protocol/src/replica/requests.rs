@@ -182,6 +182,11 @@ impl Requests {
         self.remembered.stored_writes()
     }
 
+    /// Returns the approximate size of the records of writes, in bytes.
+    pub(super) fn written_bytes(&self) -> u64 {
+        self.remembered.written_bytes()
+    }
+
     /// Closes all requests without an answer.
     pub(super) fn close_all(&mut self) {
         self.named.clear();

@@ -23,6 +23,8 @@ pub struct StoreDigests {
     read: Option<Duration>,
     /// Whether the replicas are another implementation, whose stores the monitor cannot see.
     are_unknown: bool,
+    /// The most keys that the monitor lacks of one store.
+    omitted: u64,
 }
 
 impl StoreDigests {
@@ -30,6 +32,7 @@ impl StoreDigests {
     /// far: the digests of another cluster are discarded.
     pub fn sync(&mut self, view: &View, switches: u64) {
         self.are_unknown = view.config.external;
+        self.omitted = view.replicas.iter().map(|it| it.omitted.keys).max().unwrap_or(0);
         if self.switches != switches {
             self.switches = switches;
             self.keys_at = u64::MAX;
@@ -97,11 +100,16 @@ impl StoreDigests {
 
     /// Returns the digest of a replica's store: `?` if it is unknown, None if it is empty.
     pub fn of(&self, replica: ReplicaId) -> Option<String> {
-        if self.are_unknown {
+        if self.are_unknown || self.omitted > 0 {
             return Some("?".to_owned());
         }
         let (_, digest) = self.known.get(replica.index())?;
         (*digest != EMPTY).then(|| format!("{:05x}", digest & 0x000f_ffff))
+    }
+
+    /// Returns the most keys that the monitor lacks of one store. It cannot compare such stores.
+    pub fn omitted(&self) -> u64 {
+        self.omitted
     }
 
     /// Whether all stores are equal.

@@ -18,6 +18,14 @@ pub(super) fn on_key(app: &mut App, event: KeyEvent) {
     if event.modifiers.contains(KeyModifiers::ALT) {
         return on_alt(app, event);
     }
+    let restores = event.code == KeyCode::Char('r') && event.modifiers == KeyModifiers::CONTROL;
+    if restores {
+        // The key that quits may still wait.
+        interrupt(app);
+        if app.context.offers_to_restore() {
+            return app.context.restore_and_leave();
+        }
+    }
     let character = match event.code {
         KeyCode::Char(typed) if !event.modifiers.contains(KeyModifiers::CONTROL) => Some(typed),
         _ => None,

@@ -294,8 +294,7 @@ fn describe(event: &Event) -> String {
         }
         Event::CaughtUp => "has caught up".to_owned(),
         Event::SnapshotInstalled { from, number, state } => {
-            let (instances, keys) =
-                (counted(*number, "instance"), counted(state.values.len() as u64, "key"));
+            let (instances, keys) = (counted(*number, "instance"), counted(state.keys(), "key"));
             format!("installs a snapshot of {from}: {instances} executed, {keys}")
         }
         Event::Silent { peer, instance } => format!("{peer} is silent: no answer about {instance}"),

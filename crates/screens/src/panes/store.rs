@@ -16,6 +16,7 @@ use crate::text;
 use crate::text::{cell, whole};
 use epaxos_core::observe::count::counted;
 use epaxos_core::observe::fields::EventFields;
+use epaxos_core::observe::view::ReplicaView;
 use epaxos_protocol::command;
 use epaxos_protocol::command::{Key, Value};
 use epaxos_protocol::id::ReplicaId;
@@ -113,7 +114,7 @@ impl Pane for StorePane {
         let values =
             ReplicaId::all(cx.replicas()).map(|id| match cx.view.replica(id).store.get(key) {
                 Some(value) => format!("  {id} {}", command::text(value)),
-                None => format!("  {id} -"),
+                None => format!("  {id} {}", absent(cx.view.replica(id), key)),
             });
         let values = values.collect::<Vec<_>>().join("\n");
         Some(format!("{}\n{values}", command::text(key.as_bytes())))
@@ -129,7 +130,10 @@ impl Pane for StorePane {
         }
         let keys = self.keys(cx);
         let stores = if cx.digests.all_equal() { "all stores equal" } else { "stores differ" };
-        let remark = format!("{}, {stores}", counted(keys.len(), "key"));
+        let remark = match cx.digests.omitted() {
+            0 => format!("{}, {stores}", counted(keys.len(), "key")),
+            omitted => format!("a part: {}, {omitted} left out", counted(keys.len(), "key")),
+        };
         let mut rows = framed(frame, place, theme, &self.filter.title("Stores"), &remark);
         let seen = keys.get(self.list.offset..).unwrap_or_default();
         let columns = StoreColumns::of(cx, usize::from(rows.width), seen);
@@ -141,7 +145,10 @@ impl Pane for StorePane {
         }
         draw_lines(frame, heading, vec![Line::from(titles)]);
         if keys.is_empty() {
-            let hint = "   Nothing has been written yet.";
+            let hint = match cx.digests.omitted() {
+                0 => "   Nothing has been written yet.",
+                _ => "   The stores are large. A key appears here when it is written.",
+            };
             return draw_lines(frame, rows, vec![Line::styled(hint, theme.dim())]);
         }
         let seen = (self.list.offset..).zip(seen).take(usize::from(rows.height));
@@ -169,8 +176,8 @@ impl StoreColumns {
 
 fn row(cx: &Context, key: &Key, selected: bool, columns: &StoreColumns) -> Line<'static> {
     let theme = cx.theme();
-    let values: Vec<Option<&Value>> =
-        cx.view.replicas.iter().map(|replica| replica.store.get(key)).collect();
+    let known = cx.view.replicas.iter().filter(|replica| replica.knows_key(key));
+    let values: Vec<Option<&Value>> = known.map(|replica| replica.store.get(key)).collect();
     let differs = values.windows(2).any(|pair| pair[0] != pair[1]);
     let mark = if selected { glyphs::SELECTED } else { " " };
     let differing = if differs { "≠ " } else { "  " };
@@ -182,9 +189,10 @@ fn row(cx: &Context, key: &Key, selected: bool, columns: &StoreColumns) -> Line<
     // Highlight the values that differ from the most common one.
     let count = |value: Option<&Value>| values.iter().filter(|other| **other == value).count();
     let usual = values.iter().max_by_key(|value| count(**value)).copied().flatten();
-    for value in &values {
-        let shown = value.map_or_else(|| "-".to_owned(), |value| command::text(value));
-        let style = match (*value == usual, value) {
+    for replica in &cx.view.replicas {
+        let value = replica.store.get(key);
+        let shown = value.map_or_else(|| absent(replica, key).to_owned(), |it| command::text(it));
+        let style = match (value == usual || !replica.knows_key(key), value) {
             (false, _) => theme.notable().patch(theme.selection()),
             (true, None) => theme.dim(),
             (true, Some(_)) => theme.text(),
@@ -195,6 +203,11 @@ fn row(cx: &Context, key: &Key, selected: bool, columns: &StoreColumns) -> Line<
         spans.push(Span::raw(" ".repeat(space)));
     }
     Line::from(spans).style(if selected { theme.strong() } else { Style::new() })
+}
+
+/// Returns the text for a key that the displayed store lacks.
+fn absent(replica: &ReplicaView, key: &str) -> &'static str {
+    if replica.knows_key(key) { "-" } else { "?" }
 }
 
 /// The text in place of the stores of another implementation.

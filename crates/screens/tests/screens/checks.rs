@@ -66,7 +66,7 @@ pub fn throttled(skipped: u64) -> ScreenEvent {
 /// Reports a snapshot of R0 in its initial state, which ends the throttling.
 pub fn snapshot() -> ScreenEvent {
     let host = Host::new(ClusterConfig::new(5).options);
-    let snapshot = Snapshot { skipped: 2_345, host, sent: 0, held: Vec::new() };
+    let snapshot = Snapshot { skipped: 2_345, ..Snapshot::of(host) };
     ScreenEvent::Reports(vec![Report::Event(ClusterEvent::Step(
         Step {
             replica: ReplicaId(0),

@@ -6,6 +6,7 @@ mod clients;
 mod commands;
 mod content;
 mod contrast;
+mod excerpt;
 mod faults;
 mod filter;
 mod finding;

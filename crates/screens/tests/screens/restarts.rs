@@ -94,7 +94,7 @@ fn a_snapshot_shows_reserved_slots_and_executions_but_no_order() {
         cluster.settle().expect("the cluster settles");
     }
     let host = cluster.host(R0).clone();
-    let input = StepInput::Show(Arc::new(Snapshot { skipped: 1, host, sent: 0, held: Vec::new() }));
+    let input = StepInput::Show(Arc::new(Snapshot { skipped: 1, ..Snapshot::of(host) }));
     let step = Step { replica: R0, now: Time(0), input, effects: Vec::new(), timer: None };
     let mut view = View::new(ClusterConfig::new(3));
     view.apply(ClusterEvent::Step(step.into()));

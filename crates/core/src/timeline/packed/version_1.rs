@@ -42,6 +42,7 @@ pub(super) fn snapshot(bytes: &[u8]) -> Result<Snapshot, String> {
             host: cursor.host()?,
             sent: cursor.plain()?,
             held: cursor.list(|cursor| Ok((cursor.envelope()?, held_by(cursor)?)))?,
+            excerpt: None,
         })
     })
 }

@@ -66,6 +66,12 @@ impl RequestOutcomes {
         recent.iter().filter_map(|it| Some(((**it).clone(), outcomes.get(it)?.clone()))).collect()
     }
 
+    /// Returns the approximate size of the records of writes, in bytes.
+    pub(super) fn written_bytes(&self) -> u64 {
+        let records = self.writes.sorted().into_iter();
+        records.map(|(key, writes)| (key.len() + writes.bytes()) as u64).sum()
+    }
+
     /// Returns a copy without the reads.
     pub(super) fn without_reads(&self) -> Self {
         Self { writes: self.writes.clone(), reads: Reads::default() }

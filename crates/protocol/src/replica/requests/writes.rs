@@ -90,6 +90,13 @@ impl Writes {
         }
     }
 
+    /// Returns the approximate size of the record, in bytes.
+    pub(super) fn bytes(&self) -> usize {
+        let older = self.older.as_ref().map_or(0, |older| older.clients.len() + older.ranges);
+        let name = self.recent.back().map_or(0, |write| write.client.len());
+        (self.recent.len() + older) * (size_of::<Write>() + name)
+    }
+
     /// Records that a write of the key takes effect.
     pub(super) fn insert(
         &mut self,

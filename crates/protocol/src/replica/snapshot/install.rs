@@ -12,6 +12,7 @@ use crate::attributes::Dependencies;
 use crate::command::StateMachine;
 use crate::durable::Durable;
 use crate::event::Event;
+use crate::excerpt::Omitted;
 use crate::id::{InstanceId, ReplicaId};
 use crate::instance::{Instance, Phase};
 use crate::journal::StoredContents;
@@ -71,7 +72,8 @@ impl<M: StateMachine> Replica<M> {
         self.emit(out, || {
             let Durable { instances, truncated, .. } = &self.durable;
             let instances = instances.iter().map(|(id, it)| (id, it.clone())).collect();
-            let state = InstalledState { truncated: *truncated, instances, values, executed };
+            let (truncated, omitted) = (*truncated, Omitted::default());
+            let state = InstalledState { truncated, instances, values, executed, omitted };
             Event::SnapshotInstalled { from, number, state: Arc::new(state) }
         });
         if self.executed_prefixes().covers(&missing) {

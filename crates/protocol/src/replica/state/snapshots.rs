@@ -289,6 +289,12 @@ impl Snapshots {
         image.installed_parts = self.was_large;
     }
 
+    /// Returns the contents of both snapshots.
+    pub fn contents(&self) -> impl Iterator<Item = &SnapshotContent> {
+        let outgoing = self.outgoing.iter().flat_map(|outgoing| &outgoing.parts);
+        self.incoming.iter().map(|incoming| &incoming.content).chain(outgoing)
+    }
+
     pub fn restore(&mut self, image: &RunningImage) {
         self.incoming = image.incoming.clone().map(Box::new);
         self.outgoing = image.outgoing.clone().map(Box::new);

@@ -5,8 +5,11 @@ use crate::context::{Context, Severity, ShownCluster};
 use crate::effect::UiEffect;
 use epaxos_core::observe::count::counted;
 use epaxos_core::observe::network::NetworkConditions;
-use epaxos_core::observe::view::View;
+use epaxos_core::observe::view::{ReplicaView, View};
+use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::timeline::saved_run::SavedRun;
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::quorum::ReplicaSet;
 
 impl Context {
     /// Returns whether the monitor saves this run when it ends. The data of other clusters stays
@@ -43,17 +46,43 @@ impl Context {
         self.leave_or_ask(Some(question).filter(|_| !self.feedback.asked_to_leave));
     }
 
-    fn leave_or_ask(&mut self, otherwise: Option<String>) {
+    /// Returns whether the monitor has just offered to restore the cluster.
+    pub(crate) fn offers_to_restore(&self) -> bool {
+        self.feedback.asked_to_leave && self.legacy().is_some()
+    }
+
+    /// Ends the pause and the faults of the live cluster, restarts its crashed replicas, and quits.
+    pub(crate) fn restore_and_leave(&mut self) {
+        let live = self.live_view();
+        let lines = ["unbreak", "release", "heal", "delay 0", "run"].into_iter();
+        let commands = lines.filter_map(|line| ScriptCommand::parse(line).ok().flatten());
+        let restarts = crashed(live).iter().map(|replica| ScriptCommand::Restart { replica });
+        for command in commands.chain(restarts).collect::<Vec<_>>() {
+            self.request(command);
+        }
+        self.feedback.effects.push(UiEffect::Quit);
+    }
+
+    fn live_view(&self) -> &View {
         let replay = self.timeline.replay.as_ref();
-        let live = replay.and_then(|replay| replay.live()).map_or(&self.view, |(view, _)| view);
-        let legacy = match self.settings.cluster {
-            ShownCluster::Attached if !self.feedback.asked_to_leave => legacy(live)
-                .map(|it| format!("{it}; change that first"))
-                .or_else(|| self.unsaved_work()),
-            _ if !self.feedback.asked_to_leave => self.unsaved_work(),
-            _ => None,
-        };
-        match legacy.map(|it| format!("{it}, or quit again to leave")).or(otherwise) {
+        replay.and_then(|replay| replay.live()).map_or(&self.view, |(view, _)| view)
+    }
+
+    /// Describes what would hold up the cluster after the end of the monitor.
+    fn legacy(&self) -> Option<String> {
+        let live = Some(self.live_view());
+        let live = live.filter(|_| self.settings.cluster == ShownCluster::Attached)?;
+        let down = crashed(live).iter().map(|id| format!("{id} stays down"));
+        let parts: Vec<_> = disturbance(live).into_iter().chain(down).collect();
+        (!parts.is_empty()).then(|| parts.join(", and "))
+    }
+
+    fn leave_or_ask(&mut self, otherwise: Option<String>) {
+        let offer =
+            |it| format!("{it}; quit again to leave it so, or Ctrl-R to restore it and leave");
+        let warning = || self.unsaved_work().map(|it| format!("{it}, or quit again to leave"));
+        let question = self.legacy().map(offer).or_else(warning);
+        match question.filter(|_| !self.feedback.asked_to_leave).or(otherwise) {
             Some(question) => {
                 self.feedback.asked_to_leave = true;
                 self.notify(question, Severity::Bad);
@@ -63,8 +92,14 @@ impl Context {
     }
 }
 
+/// Returns the replicas that a user has crashed inside their processes.
+fn crashed(view: &View) -> ReplicaSet {
+    let is_crashed = |it: &ReplicaView| !it.up && it.unreachable.is_none() && it.panic.is_none();
+    ReplicaId::all(view.replicas.len()).filter(|id| is_crashed(view.replica(*id))).collect()
+}
+
 /// Describes the conditions that hold up the cluster. `None` if there are none.
-fn legacy(view: &View) -> Option<String> {
+fn disturbance(view: &View) -> Option<String> {
     let conditions = NetworkConditions { topology: None, ..view.conditions.clone() };
     if conditions.is_open() {
         return None;

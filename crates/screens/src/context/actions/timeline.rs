@@ -51,6 +51,9 @@ impl Context {
     pub(super) fn go_to(&mut self, branch: BranchId, at: u64) -> Result<(), String> {
         let len = self.timeline.run_tree.get(branch).map_or(0, Branch::len);
         let at = at.min(len);
+        if branch == BranchId::MAIN {
+            self.timeline.run_tree.check_whole()?;
+        }
         if branch == BranchId::MAIN
             && at == len
             && self.timeline.is_live()
@@ -171,6 +174,11 @@ impl Context {
     /// Goes to the next or the previous step.
     pub(super) fn step_by(&mut self, forward: bool) {
         let (branch, at) = self.timeline.position();
+        if self.timeline.replay.is_none()
+            && let Err(reason) = self.timeline.run_tree.check_whole()
+        {
+            return self.notify(reason, Severity::Bad);
+        }
         // The latest steps were not recorded, so the previous position is the end of the recorded
         // ones.
         if self.timeline.replay.is_none()
