@@ -39,7 +39,7 @@ fn the_monitor_says_that_it_shows_a_part_and_does_not_go_back() {
     for command in ["goto start", "branch other"] {
         user.type_in(command);
         user.press("Enter");
-        assert!(user.text().contains("this run cannot be replayed"), "{}", user.text());
+        assert!(user.text().contains("only a part of the state"), "{}", user.text());
         assert!(user.app.context.timeline.replay.is_none());
         user.press("Esc i");
     }
