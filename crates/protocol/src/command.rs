@@ -331,6 +331,10 @@ pub trait StateMachine {
     /// [`KeyMap::prefetch`](crate::keys::KeyMap::prefetch).
     fn prefetch(&self, _keys: &[&Key]) {}
 
+    /// May replace values in a part of a snapshot by clones of equal own ones, so that both share
+    /// their memory. This must change no value.
+    fn share_values(&self, _contents: &mut [(Key, Value)]) {}
+
     /// Returns the complete state for a snapshot: all keys and their values, in key order.
     fn contents(&self) -> Vec<(Key, Value)>;
 

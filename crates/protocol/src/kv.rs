@@ -1,6 +1,7 @@
 //! The replicated state: a key-value store. It does not depend on replication.
 
 use std::collections::BTreeSet;
+use std::hash::{Hash, Hasher};
 
 use serde::{Deserialize, Serialize};
 
@@ -9,12 +10,37 @@ use crate::fnv::{OFFSET, fnv};
 use crate::keys::KeyMap;
 
 /// A key-value store.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(from = "UncountedStore")]
 pub struct Store {
     values: KeyMap<Value>,
     /// The keys that have a value. Most writes change the value of an existing key, and do not
     /// access this set.
     order: BTreeSet<Key>,
+    /// The bytes of all keys and values.
+    #[serde(skip)]
+    bytes: usize,
+}
+
+/// The serialized fields of a [`Store`].
+#[derive(Deserialize)]
+struct UncountedStore {
+    values: KeyMap<Value>,
+    order: BTreeSet<Key>,
+}
+
+impl From<UncountedStore> for Store {
+    fn from(UncountedStore { values, order }: UncountedStore) -> Self {
+        let bytes = values.sorted().iter().map(|(key, value)| key.len() + value.len()).sum();
+        Self { values, order, bytes }
+    }
+}
+
+/// The number of bytes follows from the contents.
+impl Hash for Store {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        (&self.values, &self.order).hash(state);
+    }
 }
 
 impl Store {
@@ -25,9 +51,12 @@ impl Store {
 
     /// Sets the value of a key.
     pub fn insert(&mut self, key: &Key, value: Value) {
+        self.bytes += value.len();
         if let Some(known) = self.values.get_mut(key) {
+            self.bytes -= known.len();
             *known = value;
         } else {
+            self.bytes += key.len();
             self.values.insert(key.clone(), value);
             self.order.insert(key.clone());
         }
@@ -47,6 +76,11 @@ impl Store {
     /// Returns the number of keys.
     pub fn len(&self) -> usize {
         self.values.len()
+    }
+
+    /// Returns the bytes of all keys and values.
+    pub fn bytes(&self) -> u64 {
+        self.bytes as u64
     }
 
     /// Returns whether the store has no keys.
@@ -83,7 +117,8 @@ impl StateMachine for Store {
                 .map_or(Outcome::NotFound, |value| Outcome::Found(value.clone())),
             // Deleting a missing key succeeds, too: afterwards the key has no value.
             Operation::Delete(key) => {
-                if self.values.remove(key).is_some() {
+                if let Some(value) = self.values.remove(key) {
+                    self.bytes -= key.len() + value.len();
                     self.order.remove(key);
                 }
                 Outcome::Written
@@ -93,6 +128,14 @@ impl StateMachine for Store {
 
     fn prefetch(&self, keys: &[&Key]) {
         self.values.prefetch(keys, |value| _ = std::hint::black_box(value.len()));
+    }
+
+    fn share_values(&self, contents: &mut [(Key, Value)]) {
+        for (key, value) in contents {
+            if let Some(own) = self.values.get(key).filter(|own| *own == value) {
+                *value = own.clone();
+            }
+        }
     }
 
     fn contents(&self) -> Vec<(Key, Value)> {
@@ -132,6 +175,32 @@ mod tests {
         assert_eq!(store.apply(&Operation::delete("x")), Outcome::Written);
         assert_eq!(store.apply(&Operation::get("x")), Outcome::NotFound);
         assert!(store.is_empty());
+    }
+
+    #[test]
+    fn the_bytes_follow_every_write() {
+        let mut store = store(&[Operation::put("a", "123"), Operation::put("bc", "4")]);
+        assert_eq!(store.bytes(), 7);
+        store.apply(&Operation::put("a", "1"));
+        assert_eq!(store.bytes(), 5);
+        for _ in 0..2 {
+            store.apply(&Operation::delete("bc"));
+            assert_eq!(store.bytes(), 2);
+        }
+        assert_eq!(Store::from_contents(store.contents()), store);
+        let Store { values, order, .. } = store.clone();
+        assert_eq!(Store::from(UncountedStore { values, order }), store);
+    }
+
+    #[test]
+    fn only_equal_values_share_their_memory() {
+        let (old, new) = ("o".repeat(100), "n".repeat(100));
+        let own = store(&[Operation::put("a", &old), Operation::put("b", &old)]);
+        let puts = [("a", &old), ("b", &new), ("c", &old)].map(|it| Operation::put(it.0, it.1));
+        let mut contents = store(&puts).contents();
+        own.share_values(&mut contents);
+        assert_eq!(contents, store(&puts).contents());
+        assert_eq!(contents[0].1.as_ptr(), own.get("a").unwrap().as_ptr());
     }
 
     #[test]

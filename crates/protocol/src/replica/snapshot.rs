@@ -66,9 +66,10 @@ impl<M: StateMachine> Replica<M> {
         &mut self,
         now: Time,
         from: ReplicaId,
-        message: SnapshotPart,
+        mut message: SnapshotPart,
         out: &mut Vec<Output>,
     ) -> Result<(), Reason> {
+        self.store.machine.share_values(&mut message.content.values);
         let number = message.number;
         if self.options.resumes_snapshots && self.snapshots.is_repeated(from, &message) {
             // The link is slow, and the next part is behind this one.
