@@ -101,8 +101,9 @@ impl StorageWriter {
         if changes.checkpoint.is_some() {
             self.checkpoint = CheckpointStage::None;
         }
-        let is_long =
-            self.storage.journal_bytes() >= self.storage.checkpoint_bytes().max(JOURNAL_BYTES_MIN);
+        // A checkpoint keeps the values of the journal in memory.
+        let longest = (self.storage.checkpoint_bytes() / 2).max(JOURNAL_BYTES_MIN);
+        let is_long = self.storage.journal_bytes() >= longest;
         if is_long && matches!(self.checkpoint, CheckpointStage::None) {
             self.checkpoint = CheckpointStage::Due;
             // The result of this write wakes the event loop.

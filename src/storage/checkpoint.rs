@@ -9,6 +9,7 @@ use crate::storage::format::{from_instance, from_progress, to_instance, to_progr
 use crate::storage::invalid_part::InvalidPart;
 use crate::storage::record_file::RecordFile;
 use crate::storage::v1;
+use epaxos_protocol::command::{Key, Value};
 use epaxos_protocol::durable::Durable;
 use epaxos_protocol::journal::{LogProgress, StoredContents};
 use epaxos_protocol::kv::Store;
@@ -21,18 +22,82 @@ pub fn write(
     state: &StoredState<Store>,
     is_cancelled: impl Fn() -> bool,
 ) -> Result<u64, StorageCause> {
-    let (mut position, mut parts) = (file.first_position(), 0);
-    for part in encode(state) {
-        if is_cancelled() {
+    write_with(file, state, &is_cancelled, |writer| {
+        state.store.machine().iter().try_for_each(|(key, value)| writer.add_value(key, value))
+    })
+}
+
+/// Like [`write()`], with the values that `add_values` adds in key order. The parts of two equal states
+/// are equal.
+pub(super) fn write_with(
+    file: &RecordFile,
+    state: &StoredState<Store>,
+    is_cancelled: &dyn Fn() -> bool,
+    add_values: impl FnOnce(&mut CheckpointWriter) -> Result<(), StorageCause>,
+) -> Result<u64, StorageCause> {
+    let StoredState { durable, store, reserved } = state;
+    let (position, part) = (file.first_position(), Vec::with_capacity(PART_BYTES));
+    let mut writer = CheckpointWriter { file, is_cancelled, position, parts: 0, part };
+    let progress = LogProgress { reserved: *reserved, ..LogProgress::of(durable) };
+    writer.add(&v1::CheckpointPart {
+        progress: Some(to_progress(&progress)),
+        executed: store.executed(),
+        ..v1::CheckpointPart::default()
+    })?;
+    for (id, instance) in durable.instances.iter() {
+        let instances = vec![to_instance(id, instance, false)];
+        writer.add(&v1::CheckpointPart { instances, ..v1::CheckpointPart::default() })?;
+    }
+    add_values(&mut writer)?;
+    for writes in store.writes() {
+        let writes = vec![encode_writes(writes)];
+        writer.add(&v1::CheckpointPart { writes, ..v1::CheckpointPart::default() })?;
+    }
+    writer.end_part()?;
+    file.truncate(writer.position)?;
+    Ok(writer.parts)
+}
+
+/// Writes a checkpoint part by part.
+pub(super) struct CheckpointWriter<'a> {
+    file: &'a RecordFile,
+    is_cancelled: &'a dyn Fn() -> bool,
+    /// The position of the next part.
+    position: u64,
+    /// The number of parts on the disk.
+    parts: u64,
+    /// The beginning of the next part.
+    part: Vec<u8>,
+}
+
+impl CheckpointWriter<'_> {
+    /// Adds the next key and its value.
+    pub fn add_value(&mut self, key: &Key, value: &Value) -> Result<(), StorageCause> {
+        let values = vec![encode_value(key, value)];
+        self.add(&v1::CheckpointPart { values, ..v1::CheckpointPart::default() })
+    }
+
+    fn add(&mut self, piece: &v1::CheckpointPart) -> Result<(), StorageCause> {
+        if self.part.len() >= PART_BYTES {
+            self.end_part()?;
+        }
+        // Concatenated messages decode as one message whose lists are concatenated.
+        piece.encode(&mut self.part).expect("a vector has room");
+        Ok(())
+    }
+
+    fn end_part(&mut self) -> Result<(), StorageCause> {
+        if (self.is_cancelled)() {
             return Err(StorageCause::Cancelled);
         }
-        position = file.write(position, parts, &part, file.alignment())?;
+        let Self { file, position, parts, part, .. } = self;
+        *position = file.write(*position, *parts, part, file.alignment())?;
         // Small steps do not hold up the writes of the journal.
         file.sync()?;
-        parts += 1;
+        *parts += 1;
+        part.clear();
+        Ok(())
     }
-    file.truncate(position)?;
-    Ok(parts)
 }
 
 /// Reads a checkpoint with this number of parts. `options` are those of the replica.
@@ -41,54 +106,46 @@ pub fn read(
     parts: u64,
     options: &Options,
 ) -> Result<StoredState<Store>, StorageCause> {
+    read_with(file, parts, options, &|_| Ok(()))
+}
+
+/// Like [`read`]. `filter` may replace the values of each part.
+pub(super) fn read_with(
+    file: &RecordFile,
+    parts: u64,
+    options: &Options,
+    filter: &ValueFilter,
+) -> Result<StoredState<Store>, StorageCause> {
     let mut reader = CheckpointReader::new(options.quorums.replicas());
-    let mut position = file.first_position();
-    for number in 0..parts {
-        let record = file.read(position)?.filter(|record| record.number == number);
-        let record = record.ok_or(InvalidPart("a part of the checkpoint"))?;
-        reader.read(&record.body)?;
-        position = record.next;
-    }
+    for_each_part(file, parts, |part| {
+        let known = reader.contents.values.len();
+        reader.read(part)?;
+        filter(&mut reader.contents.values[known..])
+    })?;
     Ok(reader.finish(options)?)
 }
 
-/// Encodes a state. The result has at least one part, and the parts of two equal states are equal.
-fn encode(state: &StoredState<Store>) -> impl Iterator<Item = Vec<u8>> {
-    let StoredState { durable, store, reserved } = state;
-    let progress = LogProgress { reserved: *reserved, ..LogProgress::of(durable) };
-    let first = v1::CheckpointPart {
-        progress: Some(to_progress(&progress)),
-        executed: store.executed(),
-        ..v1::CheckpointPart::default()
-    };
-    let instances = durable.instances.iter().map(|(id, instance)| v1::CheckpointPart {
-        instances: vec![to_instance(id, instance, false)],
-        ..v1::CheckpointPart::default()
-    });
-    let values = store.machine().iter().map(|(key, value)| v1::CheckpointPart {
-        values: vec![encode_value(key, value)],
-        ..v1::CheckpointPart::default()
-    });
-    let writes = store.writes().into_iter().map(|writes| v1::CheckpointPart {
-        writes: vec![encode_writes(writes)],
-        ..v1::CheckpointPart::default()
-    });
-    // Concatenated messages decode as one message whose lists are concatenated.
-    let mut pieces = std::iter::once(first).chain(instances).chain(values).chain(writes).peekable();
-    std::iter::from_fn(move || {
-        pieces.peek()?;
-        let mut part = Vec::with_capacity(PART_BYTES);
-        while part.len() < PART_BYTES
-            && let Some(piece) = pieces.next()
-        {
-            piece.encode(&mut part).expect("a vector has room");
-        }
-        Some(part)
-    })
+/// Passes each part of a checkpoint to `visit`, in order. Stops at the first error.
+pub(super) fn for_each_part(
+    file: &RecordFile,
+    parts: u64,
+    mut visit: impl FnMut(v1::CheckpointPart) -> Result<(), StorageCause>,
+) -> Result<(), StorageCause> {
+    let invalid = InvalidPart("a part of the checkpoint");
+    let mut position = file.first_position();
+    for number in 0..parts {
+        let record = file.read(position)?.filter(|it| it.number == number).ok_or(invalid)?;
+        visit(v1::CheckpointPart::decode(record.body.as_slice()).map_err(|_| invalid)?)?;
+        position = record.next;
+    }
+    Ok(())
 }
 
+/// Changes the values of a part before a reader keeps them. An error stops the reader.
+pub(super) type ValueFilter<'a> = dyn Fn(&mut [(Key, Value)]) -> Result<(), StorageCause> + 'a;
+
 /// The minimum size of a part, except for the last one, in bytes.
-const PART_BYTES: usize = 1 << 20;
+pub(super) const PART_BYTES: usize = 1 << 20;
 
 /// Reads a checkpoint part by part.
 #[derive(Debug)]
@@ -110,9 +167,8 @@ impl CheckpointReader {
     }
 
     /// Reads the next part.
-    fn read(&mut self, part: &[u8]) -> Result<(), InvalidPart> {
+    fn read(&mut self, part: v1::CheckpointPart) -> Result<(), InvalidPart> {
         let invalid = InvalidPart("a part of the checkpoint");
-        let part = v1::CheckpointPart::decode(part).map_err(|_| invalid)?;
         if let Some(progress) = part.progress {
             let progress = from_progress(&progress)?;
             self.reserved = Some(progress.reserved);

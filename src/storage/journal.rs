@@ -14,6 +14,7 @@
 //! confirm the last record as well.
 
 use std::io;
+use std::ops::Range;
 
 use prost::Message;
 use tracing::warn;
@@ -71,6 +72,7 @@ impl Segment {
                 checkpoint: settings.checkpoint.or(latest.checkpoint),
                 peers: settings.peers.or(latest.peers),
                 starts: settings.starts.or(latest.starts),
+                installation: settings.installation.or(latest.installation),
             };
             segment.advance(record.next);
         }
@@ -186,6 +188,12 @@ impl Journal {
         self.settings.checkpoint.as_ref().map_or(0, |checkpoint| checkpoint.end)
     }
 
+    /// Returns the records of the last complete installation, unless the valid checkpoint covers them.
+    pub(super) fn installation(&self) -> Option<Range<u64>> {
+        let v1::Installation { first, end } = self.settings.installation?;
+        (first >= self.first_needed()).then_some(first..end)
+    }
+
     /// Returns the number of the next record.
     pub fn end(&self) -> u64 {
         self.segments[self.active].end
@@ -208,10 +216,13 @@ impl Journal {
         if let Some(starts) = &record.starts {
             self.settings.starts = Some(starts.clone());
         }
+        self.settings.installation = record.installation.or(self.settings.installation);
         let segment = &mut self.segments[self.active];
         if segment.bytes() == 0 {
             // The next checkpoint lets the other file be overwritten.
-            let v1::JournalSettings { checkpoint, peers, starts } = self.settings.clone();
+            let v1::JournalSettings { checkpoint, peers, starts, installation } =
+                self.settings.clone();
+            record.installation = installation;
             (record.checkpoint, record.peers, record.starts) = (checkpoint, peers, starts);
         }
         self.needs_marks = false;
@@ -279,6 +290,11 @@ impl JournalPart {
         self.end
     }
 
+    /// Returns the records with these numbers.
+    pub(super) fn within(&self, numbers: Range<u64>) -> Self {
+        Self { segments: self.segments.clone(), first: numbers.start, end: numbers.end }
+    }
+
     /// Passes each record to `apply`, in order. Stops at the first error.
     pub fn for_each(
         &self,
@@ -288,7 +304,7 @@ impl JournalPart {
         let mut expected = self.first;
         for segment in &self.segments {
             let mut position = segment.file.first_position();
-            while position < segment.position && expected < segment.end {
+            while position < segment.position && expected < segment.end.min(self.end) {
                 let record = segment.file.read(position)?.ok_or_else(invalid)?;
                 let NumberedRecord { number, body, next } = record;
                 position = next;

@@ -3,8 +3,8 @@
 //!
 //! The checkpoint is the complete state of the replica at some time, and the [`journal`] contains
 //! all [changes](epaxos_protocol::journal) since then. To load the state, the storage reads the
-//! checkpoint and applies the journal. It makes a new checkpoint in the same way, unless the caller
-//! has a copy of the state.
+//! checkpoint and applies the journal. For a new checkpoint, it merges the changes of the journal
+//! into the last one, unless the caller has a copy of the state.
 //!
 //! | file | content |
 //! |---|---|
@@ -24,11 +24,13 @@ pub mod error;
 mod folder;
 pub mod format;
 pub mod identity;
+mod installation;
 pub mod invalid_part;
 pub mod journal;
 pub mod medium;
 mod opening;
 pub mod record_file;
 pub mod replica_storage;
+mod state_files;
 pub mod summary;
 mod v1;

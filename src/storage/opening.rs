@@ -113,7 +113,8 @@ impl OpenFiles {
     ) -> Result<(), StorageCause> {
         let (files, file) = (placed(&self.files, self.identity), self.spare_checkpoint());
         let index = FIRST_CHECKPOINT + file as usize;
-        let mut settings = self.journal.settings().clone();
+        let mut settings =
+            v1::JournalSettings { installation: None, ..self.journal.settings().clone() };
         if self.journal.end() > 0 {
             // Until the owner changes, the earlier release can still open the folder.
             let parts = write_state(&files[index])?;

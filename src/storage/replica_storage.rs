@@ -9,14 +9,14 @@ use tracing::info;
 use crate::net::handshake::history::Starts;
 use crate::storage::error::{FORMAT_VERSION, StorageCause, StorageError};
 use crate::storage::folder::{self, FILES, Media};
-use crate::storage::format::{from_entry, from_replica, to_entry};
+use crate::storage::format::{from_replica, to_entry};
 use crate::storage::identity::StorageIdentity;
 use crate::storage::invalid_part::InvalidPart;
-use crate::storage::journal::JournalPart;
 use crate::storage::medium::Medium;
 use crate::storage::opening::OpenFiles;
 use crate::storage::record_file::RecordFile;
-use crate::storage::{checkpoint, v1};
+use crate::storage::state_files::{StateBase, StateFiles};
+use crate::storage::{checkpoint, installation, v1};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::journal::JournalEntry;
 use epaxos_protocol::kv::Store;
@@ -68,16 +68,6 @@ pub struct CheckpointSource {
     target: (RecordFile, u32),
 }
 
-/// The files that contain a state.
-#[derive(Debug)]
-struct StateFiles {
-    replica: ReplicaId,
-    /// The valid checkpoint, and the number of its parts.
-    checkpoint: Option<(RecordFile, u64)>,
-    /// The journal since the checkpoint.
-    journal: JournalPart,
-}
-
 impl CheckpointSource {
     /// Uses this copy of the state instead of the files. It must be the state after the last entry
     /// before [`ReplicaStorage::begin_checkpoint`].
@@ -95,44 +85,13 @@ impl CheckpointSource {
         is_cancelled: impl Fn() -> bool,
     ) -> Result<NewCheckpoint, StorageCause> {
         let (target, file) = self.target;
-        let state = match self.copy {
-            Some(copy) => *copy,
-            None => self.files.load(options, &is_cancelled)?,
-        };
         let end = self.files.journal.end();
-        let parts = checkpoint::write(&target.of_generation(end), &state, is_cancelled)?;
-        Ok(NewCheckpoint(v1::Checkpoint { file, parts, end }))
-    }
-}
-
-impl StateFiles {
-    /// Loads the state. Stops with an error if `is_cancelled` returns true.
-    fn load(
-        &self,
-        options: &Options,
-        is_cancelled: impl Fn() -> bool,
-    ) -> Result<StoredState<Store>, StorageCause> {
-        let options = &Options { id: self.replica, ..options.clone() };
-        let mut state = match &self.checkpoint {
-            Some((file, parts)) => checkpoint::read(file, *parts, options)?,
-            None => StoredState::new(options.id, options.quorums.replicas()),
+        let target = target.of_generation(end);
+        let parts = match self.copy {
+            Some(copy) => checkpoint::write(&target, &copy, is_cancelled)?,
+            None => self.files.write_checkpoint(&target, options, &is_cancelled)?,
         };
-        self.journal.for_each(|record| {
-            if is_cancelled() {
-                return Err(StorageCause::Cancelled);
-            }
-            for entry in record.entries {
-                let entry = from_entry(entry, &state.durable)?;
-                state.apply(entry, options)?;
-            }
-            Ok(())
-        })?;
-        let StoredState { durable, store, reserved } = &state;
-        let checked = durable.check(options.id, Some(store.executed()), *reserved);
-        let replica = options.id;
-        checked
-            .map_err(|invalid| StorageCause::State { replica, violation: invalid.to_string() })?;
-        Ok(state)
+        Ok(NewCheckpoint(v1::Checkpoint { file, parts, end }))
     }
 }
 
@@ -191,7 +150,7 @@ impl ReplicaStorage {
         if self.files.is_former() {
             let StorageIdentity { replica, replicas, .. } = self.identity();
             info!("{replica} migrates {} to version {FORMAT_VERSION}", self.path.display());
-            let state = self.state_files()?.load(&Options::new(replica, replicas), || false)?;
+            let state = self.state_files()?.load(&Options::new(replica, replicas))?;
             self.files.begin_migration(|file| checkpoint::write(file, &state, || false))?;
         }
         self.files.prepare_writing()?;
@@ -228,7 +187,14 @@ impl ReplicaStorage {
 
     fn append(&mut self, changes: &StorageChanges) -> Result<(), StorageCause> {
         let StorageChanges { entries, peers, checkpoint, starts } = changes;
+        // An installation replaces the effects of all earlier entries.
+        let last = entries.iter().rposition(|entry| entry.installed.is_some());
+        let installation =
+            last.map(|at| installation::write(&mut self.files.journal, &entries[at]));
+        let entries = &entries[last.map_or(0, |at| at + 1)..];
         self.files.journal.append(v1::JournalRecord {
+            installation: installation.transpose()?,
+            part: None,
             entries: entries.iter().map(to_entry).collect(),
             peers: peers.as_deref().map(to_peers),
             checkpoint: checkpoint.as_ref().map(|NewCheckpoint(checkpoint)| *checkpoint),
@@ -265,21 +231,21 @@ impl ReplicaStorage {
 
     fn state_files(&self) -> Result<StateFiles, StorageCause> {
         let (replica, journal) = (self.identity().replica, self.files.journal.records());
-        Ok(StateFiles { replica, checkpoint: self.checkpoint()?, journal })
+        let base = match (self.files.journal.installation(), self.checkpoint()?) {
+            (Some(records), _) => StateBase::Installation(records),
+            (None, Some((file, parts))) => StateBase::Checkpoint(file, parts),
+            (None, None) => StateBase::Empty,
+        };
+        Ok(StateFiles { replica, base, journal })
     }
 
     /// Begins a checkpoint of the stored state. The caller writes it in another thread, and passes
     /// the result to [`ReplicaStorage::write`]. Only one checkpoint may be in progress.
     pub fn begin_checkpoint(&mut self) -> Result<CheckpointSource, StorageError> {
         let mut begin = || {
-            let checkpoint = self.checkpoint()?;
             let file = self.files.spare_checkpoint();
             let target = (self.files.checkpoint_file(file)?.clone(), file);
-            let files = StateFiles {
-                replica: self.identity().replica,
-                checkpoint,
-                journal: self.files.journal.split()?,
-            };
+            let files = StateFiles { journal: self.files.journal.split()?, ..self.state_files()? };
             Ok(CheckpointSource { files, copy: None, target })
         };
         begin().map_err(|cause| self.error(cause))
@@ -287,7 +253,7 @@ impl ReplicaStorage {
 
     /// Loads the state of the replica. `options` are its options.
     pub fn load(&self, options: &Options) -> Result<StoredState<Store>, StorageError> {
-        let loaded = self.state_files().and_then(|files| files.load(options, || false));
+        let loaded = self.state_files().and_then(|files| files.load(options));
         loaded.map_err(|cause| self.error(cause))
     }
 

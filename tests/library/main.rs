@@ -28,6 +28,7 @@ mod steady_load;
 mod storage;
 mod storage_accidents;
 mod storage_faults;
+mod storage_snapshots;
 mod thresholds;
 mod tidy;
 mod timeline;

@@ -1,0 +1,143 @@
+//! Rebuilds the state of a replica from its files: in memory, or as a new checkpoint.
+
+use std::ops::Range;
+
+use crate::storage::checkpoint::{self, ValueFilter};
+use crate::storage::contents::from_values;
+use crate::storage::error::StorageCause;
+use crate::storage::format::from_entry;
+use crate::storage::installation;
+use crate::storage::invalid_part::InvalidPart;
+use crate::storage::journal::JournalPart;
+use crate::storage::record_file::RecordFile;
+use epaxos_protocol::command::{Key, Value};
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::kv::Store;
+use epaxos_protocol::replica::{Options, StoredState};
+
+/// The files that contain a state.
+#[derive(Debug)]
+pub struct StateFiles {
+    pub replica: ReplicaId,
+    pub base: StateBase,
+    /// The journal since the checkpoint.
+    pub journal: JournalPart,
+}
+
+/// The latest complete state in the files.
+#[derive(Debug)]
+pub enum StateBase {
+    /// The state of a new replica.
+    Empty,
+    /// The valid checkpoint, and the number of its parts.
+    Checkpoint(RecordFile, u64),
+    /// The installation of a snapshot, in these records of the journal.
+    Installation(Range<u64>),
+}
+
+impl StateFiles {
+    /// Loads the state.
+    pub fn load(&self, options: &Options) -> Result<StoredState<Store>, StorageCause> {
+        self.rebuild(options, &|_| Ok(()))
+    }
+
+    /// Writes the state as a checkpoint, and returns the number of its parts. Of the values, only those
+    /// written since the base are in memory. Stops with an error if `is_cancelled` returns true.
+    pub fn write_checkpoint(
+        &self,
+        target: &RecordFile,
+        options: &Options,
+        is_cancelled: &dyn Fn() -> bool,
+    ) -> Result<u64, StorageCause> {
+        let state = self.rebuild(options, &|values| {
+            for (_, value) in values {
+                *value = Value::borrowed(&IN_BASE);
+            }
+            if is_cancelled() { Err(StorageCause::Cancelled) } else { Ok(()) }
+        })?;
+        checkpoint::write_with(target, &state, is_cancelled, |writer| {
+            let mut rest = state.store.machine().iter().peekable();
+            let mut add = |key: &Key, value: &Value| {
+                if is_in_base(value) {
+                    return Err(InvalidPart("the order of the keys").into());
+                }
+                writer.add_value(key, value)
+            };
+            self.for_each_base_value(|base_key, base_value| {
+                while let Some((key, value)) = rest.next_if(|(key, _)| *key <= base_key) {
+                    add(
+                        key,
+                        if key == base_key && is_in_base(value) { base_value } else { value },
+                    )?;
+                }
+                Ok(())
+            })?;
+            rest.try_for_each(|(key, value)| add(key, value))
+        })
+    }
+
+    /// Applies the journal to the base. `filter` receives the values of each part of the base, and no
+    /// values for each later record.
+    fn rebuild(
+        &self,
+        options: &Options,
+        filter: &ValueFilter,
+    ) -> Result<StoredState<Store>, StorageCause> {
+        let options = &Options { id: self.replica, ..options.clone() };
+        let mut state = StoredState::new(options.id, options.quorums.replicas());
+        let mut later = None;
+        match &self.base {
+            StateBase::Empty => {}
+            StateBase::Checkpoint(file, parts) => {
+                state = checkpoint::read_with(file, *parts, options, filter)?;
+            }
+            StateBase::Installation(records) => {
+                let entry = installation::read(&self.journal.within(records.clone()), filter)?;
+                state.apply(entry, options)?;
+                later = Some(self.journal.within(records.end..self.journal.end()));
+            }
+        }
+        later.as_ref().unwrap_or(&self.journal).for_each(|record| {
+            filter(&mut [])?;
+            for entry in record.entries {
+                let entry = from_entry(entry, &state.durable)?;
+                state.apply(entry, options)?;
+            }
+            Ok(())
+        })?;
+        let StoredState { durable, store, reserved } = &state;
+        let checked = durable.check(options.id, Some(store.executed()), *reserved);
+        let replica = options.id;
+        checked
+            .map_err(|invalid| StorageCause::State { replica, violation: invalid.to_string() })?;
+        Ok(state)
+    }
+
+    /// Passes the keys and values of the base to `visit`, in key order.
+    fn for_each_base_value(
+        &self,
+        mut visit: impl FnMut(&Key, &Value) -> Result<(), StorageCause>,
+    ) -> Result<(), StorageCause> {
+        let mut visit_all = |values: &[Vec<u8>]| {
+            from_values(values)?.iter().try_for_each(|(key, value)| visit(key, value))
+        };
+        match &self.base {
+            StateBase::Empty => Ok(()),
+            StateBase::Checkpoint(file, parts) => {
+                checkpoint::for_each_part(file, *parts, |part| visit_all(&part.values))
+            }
+            StateBase::Installation(records) => {
+                installation::for_each_part(&self.journal.within(records.clone()), |part| {
+                    visit_all(&part.installed.unwrap_or_default().values)
+                })
+            }
+        }
+    }
+}
+
+/// Stands for a value of the base. Its address tells it from the values of clients.
+static IN_BASE: [u8; 1] = [0];
+
+fn is_in_base(value: &Value) -> bool {
+    value.as_ptr() == IN_BASE.as_ptr()
+}
