@@ -1,5 +1,6 @@
 //! `epaxos-tui replica`: runs one replica as a process.
 
+mod memory;
 mod printer;
 
 use std::io::{self, Write};
@@ -135,6 +136,10 @@ fn options(arguments: &ReplicaArguments, config: &Config) -> anyhow::Result<Clus
     Ok(ClusterOptions {
         endpoints: Some(config.addresses()),
         data: data.clone(),
+        max_store_bytes: arguments
+            .max_store_bytes
+            .map(|size| size.0)
+            .or_else(memory::default_quota),
         paused: *paused,
         hold_after: behaviour.hold_after(Some(HOLD_AFTER)),
         resumes_snapshots: true,

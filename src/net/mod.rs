@@ -31,7 +31,7 @@ pub mod reachability;
 mod retired;
 pub mod server;
 pub mod stored;
-mod throttle;
+pub(crate) mod throttle;
 pub mod tls;
 
 pub use self::retired::{encode_cache, task_group};

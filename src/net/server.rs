@@ -294,6 +294,7 @@ impl<C: Send + 'static> Service<C> {
         mut requests: ChunkReader,
         answers: &mpsc::UnboundedSender<StreamAnswer>,
         room: &Semaphore,
+        refused: &CancellationToken,
     ) -> Result<(), Status> {
         let read_one = |bytes: &[u8], chunk: &mut Vec<_>| {
             let (identity, number, operation) = decode_request(bytes)?;
@@ -302,7 +303,9 @@ impl<C: Send + 'static> Service<C> {
             chunk.push((request, identity, number));
             Ok(weight)
         };
-        while let Some(StreamChunk { read, weight, error }) = requests.next(read_one).await {
+        while let Some(StreamChunk { read, weight, error }) =
+            refused.run_until_cancelled(requests.next(read_one)).await.flatten()
+        {
             self.check_membership()?;
             let count = u32::try_from(read.len()).expect("a chunk is small");
             match room.acquire_many(count).await {
@@ -326,7 +329,7 @@ impl<C: Send + 'static> Service<C> {
                 return Err(self.reject_chunk("request", &error));
             }
         }
-        // The client has ended the stream.
+        // The client has ended the stream, or the replica has refused a request.
         Ok(())
     }
 
@@ -431,8 +434,9 @@ impl<C: Send + 'static> Replica for Service<C> {
         let client = call.client().clone();
         let answered = Answers::new(stream, room.clone(), client.clone());
         let (service, requests) = (self.clone(), ChunkReader::new(StreamBody::take(&request)));
+        let refused = answered.refused.clone();
         client.execute(async move {
-            let receiving = service.receive_requests(&call, requests, &answers, &room);
+            let receiving = service.receive_requests(&call, requests, &answers, &room, &refused);
             let received = service.cancel.child_token().run_until_cancelled(receiving).await;
             if let Err(status) = received.unwrap_or_else(|| Err(service.stopped())) {
                 // An error ends the stream, so the earlier requests get their answers first.

@@ -27,6 +27,7 @@ use crate::node::breakpoints::{Breakpoints, StopSignal};
 use crate::node::clock::Clock;
 use crate::node::driver::monitors::Monitors;
 use crate::node::event_throttle::Subscriber;
+use crate::node::quota::StoreQuota;
 use crate::node::stats::ReplicaStats;
 use crate::node::storage_thread::StorageThread;
 use crate::node::storage_writer::Stored;
@@ -100,6 +101,7 @@ pub struct Driver {
     /// The peers that the links cannot reach. `None` until one is lost, and within one process.
     unreachable: Option<ReplicaSet>,
     monitors: Monitors,
+    quota: StoreQuota,
     stats: ReplicaStats,
 }
 
@@ -138,8 +140,15 @@ impl Driver {
             is_stopped_at_breakpoint: false,
             unreachable: None,
             monitors,
+            quota: StoreQuota::default(),
             stats: ReplicaStats::default(),
         }
+    }
+
+    /// Refuses writes that would let the store grow beyond `max_bytes`.
+    #[must_use]
+    pub fn with_quota(self, max_bytes: Option<u64>) -> Self {
+        Self { quota: StoreQuota::new(max_bytes), ..self }
     }
 
     /// Returns the id of the replica.
@@ -233,7 +242,8 @@ impl Driver {
         None
     }
 
-    fn request(&mut self, requests: Vec<PendingRequest>, grouping: Grouping) {
+    fn request(&mut self, mut requests: Vec<PendingRequest>, grouping: Grouping) {
+        self.quota.admit(self.node.host(), &mut requests, grouping);
         let requests = requests.into_iter().map(|PendingRequest { request, responder }| Request {
             id: request.id,
             operation: request.operation,
@@ -269,6 +279,7 @@ impl Driver {
         }) {
             result = Err(panic);
         }
+        self.quota.note_proposed();
         result
     }
 

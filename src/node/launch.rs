@@ -49,6 +49,7 @@ pub(super) struct ClusterContext {
     pub config: ClusterConfig,
     pub conditions: NetworkConditions,
     pub limits: Limits,
+    pub max_store_bytes: Option<u64>,
     /// The credentials for TLS, if the replicas use it.
     pub credentials: Option<Credentials>,
     pub panic_at: Option<(ReplicaId, Key)>,
@@ -82,6 +83,7 @@ impl ClusterContext {
             config: options.config(endpoints)?,
             conditions: options.network_conditions(),
             limits: options.limits.clone(),
+            max_store_bytes: options.max_store_bytes,
             credentials: options.access.credentials().cloned(),
             panic_at: options.panic_at.clone(),
             monitor_timeout: options.monitor_timeout,
@@ -190,7 +192,7 @@ impl ClusterContext {
                 admission: handle.admission.clone(),
             }),
         });
-        tracker.spawn(supervise(driver, cancel.clone()));
+        tracker.spawn(supervise(driver.with_quota(self.max_store_bytes), cancel.clone()));
         tracker.spawn(cancel.clone().run_until_cancelled_owned(handle.clone().track_rejections()));
         let ReplicaHandle { queue, rejected, bounds, health, .. } = handle.clone();
         let health = health.subscribe();

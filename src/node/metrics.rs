@@ -14,6 +14,7 @@ use prometheus_client::registry::Registry;
 
 use crate::net::bounds::Usage;
 use crate::net::health::Health;
+use crate::node::quota::QuotaStatus;
 use crate::node::stats::{PathLatencies, ReplicaStats};
 use crate::node::status::ReplicaStatus;
 use crate::security::expiry::Expiry;
@@ -103,6 +104,21 @@ impl ReplicaMetrics {
         let help = "Keys and values of the executed commands in the log";
         metrics.gauge("log_executed_bytes", help, retained.bytes);
         metrics.gauge("store_keys", "Keys in the key-value store", *keys as u64);
+        let QuotaStatus { bytes, max_bytes, refused } = self.status.quota;
+        metrics.gauge("store_bytes", "Size of the key-value store, as its quota counts it", bytes);
+        if let Some(max_bytes) = max_bytes {
+            metrics.gauge("store_max_bytes", "Quota of the key-value store", max_bytes);
+        }
+        metrics.counter(
+            "quota_rejections",
+            "Requests rejected because the store was full",
+            refused,
+        );
+        metrics.gauge(
+            "cluster_replicas",
+            "Replicas in the configuration",
+            self.status.replicas as u64,
+        );
     }
 
     fn add_network(&self, metrics: &mut MetricList) {

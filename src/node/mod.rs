@@ -24,6 +24,7 @@ pub mod monitor;
 mod options;
 #[cfg(feature = "otlp")]
 pub mod otlp;
+mod quota;
 mod replica_handle;
 pub mod standalone;
 mod starved;

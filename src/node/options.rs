@@ -85,6 +85,8 @@ pub struct ClusterOptions {
     pub access: AccessPolicy,
     /// The resource limits for the clients of each replica.
     pub limits: Limits,
+    /// The size of the store above which a replica refuses writes that let it grow, in bytes.
+    pub max_store_bytes: Option<u64>,
     /// A replica and a key. The replica panics once, when it first receives a command on this key.
     /// For tests of crash handling.
     pub panic_at: Option<(ReplicaId, Key)>,
@@ -120,6 +122,7 @@ impl ClusterOptions {
             listen: None,
             access: AccessPolicy::default(),
             limits: Limits::default(),
+            max_store_bytes: None,
             panic_at: None,
             monitor_timeout: Duration::from_secs(30),
         }

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use crate::net::health::Health;
+use crate::node::quota::QuotaStatus;
 use crate::node::storage_stats::StorageStats;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::log_size::LogSize;
@@ -31,6 +32,10 @@ pub struct ReplicaStatus {
     pub retained: LogSize,
     /// The number of keys in the store.
     pub keys: usize,
+    /// The size of the store, and its limit.
+    pub quota: QuotaStatus,
+    /// The number of replicas in the cluster.
+    pub replicas: usize,
     /// `None` if the replica keeps its state in memory.
     pub storage: Option<StorageStats>,
 }

@@ -20,6 +20,7 @@ fn files_are_short() {
 /// Files outside `src/files` that open files themselves, with the reason.
 const OPENS_FILES: &[(&str, &str)] = &[
     ("cli/interrupt.rs", "reads the state of the process from /proc"),
+    ("cli/replica/memory.rs", "reads the memory limits of the process from /proc and /sys"),
     ("cli/resources.rs", "counts the open files of the process"),
     ("grade/processes.rs", "writes to a temporary folder, and creates the log files of replicas"),
     ("grade/submission.rs", "lists the folders of a class, and opens none of their files"),

@@ -20,6 +20,7 @@ mod interface;
 mod membership;
 mod network;
 mod python_replica;
+mod quota;
 mod released;
 mod screens;
 mod security;

@@ -7,6 +7,7 @@ use clap::{Args, ValueHint};
 use crate::cli::arguments::behaviour::Behaviour;
 use crate::cli::arguments::host::{HostArguments, ReplicaArgument, parse_replica};
 use crate::cli::arguments::known::KnownValues;
+use crate::cli::arguments::size::Size;
 
 /// The arguments of `replica`.
 #[derive(Debug, Args)]
@@ -20,6 +21,9 @@ pub struct ReplicaArguments {
     /// Store the state of the replica in FOLDER, and continue from it
     #[arg(long, value_name = "FOLDER", value_hint = ValueHint::DirPath)]
     pub data: Option<PathBuf>,
+    /// Refuse writes that let the store grow beyond SIZE, such as 2GiB [default: from the memory limit]
+    #[arg(long, value_name = "SIZE")]
+    pub max_store_bytes: Option<Size>,
     /// Start with all messages held and the clock stopped, until a monitor continues
     #[arg(long)]
     pub paused: bool,

@@ -9,7 +9,8 @@ use futures::future::BoxFuture;
 use futures::{FutureExt, Stream};
 use tokio::sync::Semaphore;
 use tokio::sync::mpsc;
-use tonic::Status;
+use tokio_util::sync::CancellationToken;
+use tonic::{Code, Status};
 
 use super::responder::{StreamAnswer, response, value_len};
 use crate::net::bounds::ConnectionHandle;
@@ -31,6 +32,11 @@ pub struct Answers {
     next: Option<(BoxFuture<'static, Charge>, StreamAnswer)>,
     /// The charge for the previous answer, which the transport still holds.
     charge: Option<Charge>,
+    /// Why the replica has refused a request. It ends the stream after all other answers, so that the
+    /// requests without an answer are exactly those without an effect.
+    refusal: Option<Status>,
+    /// Stops the reading of requests after a refusal.
+    pub(super) refused: CancellationToken,
 }
 
 impl fmt::Debug for Answers {
@@ -47,12 +53,9 @@ impl Stream for Answers {
         // The transport asks for the next answer after it has passed on the previous one.
         this.charge = None;
         if this.next.is_none() {
-            if this.taken.is_empty() {
-                this.room.add_permits(std::mem::take(&mut this.written));
-                ready!(this.stream.poll_recv_many(context, &mut this.taken, TAKEN_MAX));
-                this.taken.reverse();
-            }
-            let Some(answered) = this.taken.pop() else { return Poll::Ready(None) };
+            let Some(answered) = ready!(this.poll_answer(context)) else {
+                return Poll::Ready(this.refusal.take().map(Err));
+            };
             let bytes = match &answered {
                 Ok((_, _, outcome)) => value_len(&outcome.it),
                 Err(_) => 0,
@@ -77,7 +80,37 @@ impl Answers {
         room: Arc<Semaphore>,
         client: ConnectionHandle,
     ) -> Self {
-        Self { stream, taken: Vec::new(), written: 0, room, client, next: None, charge: None }
+        let (taken, refused) = (Vec::new(), CancellationToken::new());
+        Self {
+            stream,
+            taken,
+            written: 0,
+            room,
+            client,
+            next: None,
+            charge: None,
+            refusal: None,
+            refused,
+        }
+    }
+
+    /// Returns the next answer that is no refusal.
+    fn poll_answer(&mut self, context: &mut Context<'_>) -> Poll<Option<StreamAnswer>> {
+        loop {
+            if self.taken.is_empty() {
+                self.room.add_permits(std::mem::take(&mut self.written));
+                ready!(self.stream.poll_recv_many(context, &mut self.taken, TAKEN_MAX));
+                self.taken.reverse();
+            }
+            match self.taken.pop() {
+                Some(Err(status)) if status.code() == Code::ResourceExhausted => {
+                    self.written += 1;
+                    self.refusal.get_or_insert(status);
+                    self.refused.cancel();
+                }
+                answered => return Poll::Ready(answered),
+            }
+        }
     }
 
     fn write(&mut self, answered: StreamAnswer) -> Result<wire::ProposeResponse, Status> {

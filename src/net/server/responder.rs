@@ -95,7 +95,15 @@ impl Responder {
 
     /// Sends an error instead of an answer.
     pub fn reject(&mut self, why: &str) {
-        let status = Status::unavailable(why);
+        self.fail(Status::unavailable(why));
+    }
+
+    /// Tells the client that the request has no effect, because the store is full.
+    pub fn reject_as_full(&mut self, why: &str) {
+        self.fail(Status::resource_exhausted(why));
+    }
+
+    fn fail(&mut self, status: Status) {
         match self.channel.take() {
             Some(AnswerChannel::Unary(sender)) => drop(sender.send(Err(status))),
             Some(AnswerChannel::Stream { answers, .. }) => drop(answers.send(Err(status))),

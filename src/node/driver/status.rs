@@ -28,6 +28,8 @@ impl Driver {
             instances: durable.instances.len(),
             retained: replica.map_or(LogSize::NONE, Replica::retained),
             keys: replica.map_or(0, |replica| replica.machine().len()),
+            quota: self.quota.status(replica),
+            replicas: self.links.len(),
             storage: self.storage.as_ref().map(|storage| storage.thread.stats()),
         }
     }

@@ -8,7 +8,7 @@
 //! correct peer. It then fetches the missing instances from the sender, and accepts later messages.
 
 use crate::attributes::{Attributes, Dependencies};
-use crate::command::StateMachine;
+use crate::command::{Command, StateMachine};
 use crate::event::Reason;
 use crate::id::{InstanceId, REPLICAS_MAX, ReplicaId};
 use crate::message::{Commit, Message, SnapshotContent, ValidateReply};
@@ -49,6 +49,16 @@ impl<M: StateMachine> Replica<M> {
     /// Whether the replica has room for new commands from clients.
     pub fn has_room(&self) -> bool {
         self.backlog_bytes() < self.options.thresholds[Threshold::BacklogBytes]
+    }
+
+    /// Returns the number of keys with a record of the writes of named clients.
+    pub fn write_records(&self) -> usize {
+        self.store.requests.written_keys()
+    }
+
+    /// Whether a command repeats an earlier request, and so has no effect of its own.
+    pub fn is_repetition(&self, command: &Command) -> bool {
+        self.store.requests.is_repeated(command).0
     }
 
     /// Checks what applies to every message, before its handler sees it.
@@ -219,7 +229,7 @@ impl<M: StateMachine> Replica<M> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::command::{Command, Operation, Payload, RequestId, Value};
+    use crate::command::{Operation, Payload, RequestId, Value};
     use crate::event::Event;
     use crate::id::Ballot;
     use crate::instance::{Path, Proposal};

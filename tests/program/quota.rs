@@ -1,0 +1,155 @@
+//! A replica with a full store refuses writes that let it grow, and serves all other requests.
+
+use std::io::{Read, Write};
+use std::net::TcpStream;
+use std::path::PathBuf;
+
+use epaxos_protocol::command::{Command, Operation, Outcome, RequestId};
+use epaxos_tui::net::client::{CallError, Connection};
+use futures::{StreamExt, stream};
+use tempfile::TempDir;
+use tokio::runtime::Runtime;
+use tonic::client::Grpc;
+use tonic::transport::Endpoint;
+use tonic::{Code, Request};
+use tonic_prost::ProstCodec;
+
+use crate::support::ports::Ports;
+use crate::support::processes::{Process, config, wait_for};
+
+/// Room for ten values of [`put`], and not for eleven.
+const QUOTA: &str = "1050000";
+
+#[derive(prost::Message)]
+struct PutRequest {
+    #[prost(string, tag = "1")]
+    key: String,
+    #[prost(bytes, tag = "2")]
+    value: Vec<u8>,
+}
+
+/// The configuration of three replicas.
+struct Cluster {
+    ports: Ports,
+    folder: TempDir,
+    config: PathBuf,
+    runtime: Runtime,
+}
+
+impl Cluster {
+    fn new() -> Self {
+        let (ports, folder) = (Ports::reserve(3), TempDir::new().unwrap());
+        let config = config(folder.path(), "config.json", &ports.endpoints());
+        Self { ports, folder, config, runtime: Runtime::new().unwrap() }
+    }
+
+    fn start(&self, id: usize) -> Process {
+        let options = ["--max-store-bytes", QUOTA, "--metrics-listen", "127.0.0.1:0"];
+        Process::durable_with(id, &self.config, &self.folder.path().join("data"), &options)
+    }
+
+    fn connect(&self) -> Connection {
+        let _runtime = self.runtime.enter();
+        Connection::new(&self.ports.endpoints()[0]).unwrap()
+    }
+
+    fn propose(&self, number: u64, operation: Operation) -> Result<Outcome, CallError> {
+        self.runtime.block_on(self.connect().propose(&command(number, operation)))
+    }
+}
+
+fn command(number: u64, operation: Operation) -> Command {
+    Command { request: RequestId::named("ann", number), operation }
+}
+
+fn put(key: u64) -> Operation {
+    Operation::put(&key.to_string(), &"v".repeat(100_000))
+}
+
+fn metric(replica: &Process, name: &str) -> u64 {
+    replica.wait_for_line("/metrics\n");
+    let stderr = replica.stderr();
+    let address = stderr.split_once("http://").unwrap().1.split('/').next().unwrap();
+    let (mut stream, mut page) = (TcpStream::connect(address).unwrap(), String::new());
+    stream.write_all(b"GET /metrics HTTP/1.0\r\n\r\n").unwrap();
+    stream.read_to_string(&mut page).unwrap();
+    let line = page.lines().find(|line| line.starts_with(name)).expect(name);
+    line.rsplit(' ').next().unwrap().parse().unwrap()
+}
+
+#[track_caller]
+fn assert_full<T: std::fmt::Debug>(result: &Result<T, CallError>) {
+    let is_full = |why: &str| why.contains("the store of R0 has no room for a write");
+    assert!(matches!(result, Err(CallError::Rejected(why)) if is_full(why)), "{result:?}");
+}
+
+#[test]
+fn a_full_store_refuses_only_writes_that_let_it_grow() {
+    let cluster = Cluster::new();
+    let [mut first, _second, _third] = [0, 1, 2].map(|id| cluster.start(id));
+    for key in 0..10 {
+        assert_eq!(cluster.propose(key, put(key)), Ok(Outcome::Written));
+    }
+    assert_full(&cluster.propose(10, put(10)));
+    assert_full(&cluster.propose(11, Operation::put("0", &"v".repeat(200_000))));
+    let batch = [command(12, Operation::delete("1")), command(13, put(10))];
+    assert_full(&cluster.runtime.block_on(cluster.connect().propose_batch(&batch)));
+    let status = cluster.runtime.block_on(async {
+        let address = format!("http://{}", cluster.ports.endpoints()[0]);
+        let mut client = Grpc::new(Endpoint::new(address).unwrap().connect_lazy());
+        client.ready().await.unwrap();
+        let request = Request::new(PutRequest { key: "k".into(), value: vec![0; 100_000] });
+        let (path, codec) = ("/epaxos.v1.Kv/Put".parse().unwrap(), ProstCodec::<_, ()>::default());
+        client.unary(request, path, codec).await.unwrap_err()
+    });
+    assert_eq!(status.code(), Code::ResourceExhausted, "{status}");
+    first.wait_for_line("of 1050000 bytes; delete keys, or raise --max-store-bytes");
+    assert_eq!(metric(&first, "epaxos_quota_rejections_total"), 5);
+    assert_eq!(metric(&first, "epaxos_store_max_bytes").to_string(), QUOTA);
+    let bytes = metric(&first, "epaxos_store_bytes");
+    assert_eq!(bytes, 10 * (1 + 100_000 + 192 + 320));
+    assert_eq!(metric(&first, "epaxos_ready"), 1);
+
+    first.signal("TERM");
+    first.wait_for_end();
+    let first = cluster.start(0);
+    let read = wait_for("an answer", || cluster.propose(14, Operation::get("1")).ok());
+    assert!(matches!(read, Outcome::Found(_)), "the batch has no effect");
+    assert_eq!(metric(&first, "epaxos_store_bytes"), bytes);
+    assert_full(&cluster.propose(15, put(10)));
+    assert_eq!(cluster.propose(16, put(2)), Ok(Outcome::Written), "the same size");
+    assert_eq!(cluster.propose(17, Operation::delete("3")), Ok(Outcome::Written));
+    assert_eq!(cluster.propose(18, put(10)), Ok(Outcome::Written));
+    assert_eq!(cluster.propose(3, put(3)), Ok(Outcome::Written), "a repetition");
+    assert_full(&cluster.propose(19, put(3)));
+}
+
+/// Without a majority, all admitted writes are in the backlog.
+#[test]
+fn a_stream_answers_all_admitted_writes_before_it_ends() {
+    let cluster = Cluster::new();
+    let first = cluster.start(0);
+    let puts = stream::iter((0..11).map(|key| (key, put(key)))).chain(stream::pending());
+    let answers = cluster.runtime.block_on(cluster.connect().propose_stream(puts)).unwrap();
+    first.wait_for_line("has no room for a write");
+    assert_eq!(metric(&first, "epaxos_store_bytes"), 0);
+    let _others = [1, 2].map(|id| cluster.start(id));
+    let mut answers: Vec<_> = cluster.runtime.block_on(answers.collect());
+    assert_full(&answers.pop().unwrap());
+    let mut answers: Vec<_> = answers.into_iter().map(Result::unwrap).collect();
+    answers.sort();
+    assert_eq!(answers, Vec::from_iter((0..10).map(|key| (key, Outcome::Written))));
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn the_default_follows_the_limits_of_the_process() {
+    for resource in ["-v", "-d"] {
+        let (cluster, script) = (Cluster::new(), format!("ulimit {resource} 2097152; exec \"$@\""));
+        let options = ["--metrics-listen".as_ref(), "127.0.0.1:0".as_ref()];
+        let replica =
+            Process::start_with(&["sh", "-c", &script, "sh"], 0, &cluster.config, &options);
+        // The machine may have a lower limit.
+        assert!((1..=512 << 20).contains(&metric(&replica, "epaxos_store_max_bytes")));
+    }
+}
