@@ -2,6 +2,87 @@
 rule_files: [alerts.yaml]
 evaluation_interval: 15s
 tests:
+  - name: all replicas go down, and then vanish from the service discovery
+    interval: 15s
+    input_series:
+      - {series: 'up{job="epaxos", instance="r0"}', values: 1x8 0x12 stale}
+      - {series: 'up{job="epaxos", instance="r1"}', values: 1x8 0x12 stale}
+      - {series: 'up{job="epaxos", instance="r2"}', values: 1x8 0x12 stale}
+      - {series: 'epaxos_ready{job="epaxos", instance="r0"}', values: 1x8 stale}
+      - {series: 'epaxos_ready{job="epaxos", instance="r1"}', values: 1x8 stale}
+      - {series: 'epaxos_ready{job="epaxos", instance="r2"}', values: 1x8 stale}
+    alert_rule_test:
+      - {eval_time: 2m, alertname: EpaxosNoMajority, exp_alerts: []}
+      - eval_time: 3m
+        alertname: EpaxosNoMajority
+        exp_alerts: &no_majority
+          - exp_labels: {severity: critical, job: epaxos}
+            exp_annotations:
+              summary: The cluster serves no clients, because a majority of its replicas is not ready.
+      - {eval_time: 15m, alertname: EpaxosNoMajority, exp_alerts: *no_majority}
+  - name: one replica vanishes from the service discovery
+    interval: 15s
+    input_series:
+      - {series: 'up{job="epaxos", instance="r0"}', values: 1x40}
+      - {series: 'up{job="epaxos", instance="r1"}', values: 1x40}
+      - {series: 'up{job="epaxos", instance="r2"}', values: 1x16 stale}
+      - {series: 'epaxos_cluster_replicas{job="epaxos", instance="r0"}', values: 3x40}
+    alert_rule_test:
+      - {eval_time: 4m, alertname: EpaxosReplicaMissing, exp_alerts: []}
+      - eval_time: 7m
+        alertname: EpaxosReplicaMissing
+        exp_alerts:
+          - exp_labels: {severity: warning, job: epaxos}
+            exp_annotations: {summary: Prometheus finds no target for 1 of the replicas.}
+  - name: a store fills up
+    interval: 1m
+    input_series:
+      - {series: 'epaxos_store_bytes{job="epaxos", instance="r0"}', values: 0+100x10 1000x20}
+      - {series: 'epaxos_store_max_bytes{job="epaxos", instance="r0"}', values: 1000x30}
+      - {series: 'epaxos_quota_rejections_total{job="epaxos", instance="r0"}', values: 0x10 5x20}
+    alert_rule_test:
+      - {eval_time: 8m, alertname: EpaxosStoreAlmostFull, exp_alerts: []}
+      - {eval_time: 10m, alertname: EpaxosStoreFull, exp_alerts: []}
+      - eval_time: 12m
+        alertname: EpaxosStoreAlmostFull
+        exp_alerts:
+          - exp_labels: {severity: warning, job: epaxos, instance: r0}
+            exp_annotations: {summary: r0 uses more than 80 % of --max-store-bytes.}
+      - eval_time: 12m
+        alertname: EpaxosStoreFull
+        exp_alerts:
+          - exp_labels: {severity: critical, job: epaxos, instance: r0}
+            exp_annotations: {summary: "r0 rejects writes. Delete keys, or raise --max-store-bytes."}
+      - {eval_time: 20m, alertname: EpaxosStoreFull, exp_alerts: []}
+  - name: r0 is not ready, lags and has a slow disk, while r1 catches up
+    interval: 1m
+    input_series:
+      - {series: 'epaxos_ready{job="epaxos", instance="r0"}', values: 0x10}
+      - {series: 'epaxos_ready{job="epaxos", instance="r1"}', values: 1x10}
+      - {series: 'epaxos_lag_instances{job="epaxos", instance="r0"}', values: 20000x10}
+      - {series: 'epaxos_lag_instances{job="epaxos", instance="r1"}', values: 90000-1000x10}
+      - {series: 'epaxos_journal_write_seconds_bucket{job="epaxos", instance="r0", le="0.5"}', values: 0x10}
+      - {series: 'epaxos_journal_write_seconds_bucket{job="epaxos", instance="r0", le="1.0"}', values: 0+60x10}
+      - {series: 'epaxos_journal_write_seconds_bucket{job="epaxos", instance="r0", le="+Inf"}', values: 0+60x10}
+      - {series: 'epaxos_journal_write_seconds_bucket{job="epaxos", instance="r1", le="0.5"}', values: 0+60x10}
+      - {series: 'epaxos_journal_write_seconds_bucket{job="epaxos", instance="r1", le="+Inf"}', values: 0+60x10}
+    alert_rule_test:
+      - eval_time: 8m
+        alertname: EpaxosReplicaNotReady
+        exp_alerts:
+          - exp_labels: {severity: warning, job: epaxos, instance: r0}
+            exp_annotations: {summary: r0 serves no clients. Its page /readyz gives the reason.}
+      - eval_time: 8m
+        alertname: EpaxosReplicaLags
+        exp_alerts:
+          - exp_labels: {severity: warning, job: epaxos, instance: r0}
+            exp_annotations:
+              summary: r0 lacks 20000 instances and does not catch up. Beyond --max-lag, the others continue without it.
+      - eval_time: 8m
+        alertname: EpaxosSlowDisk
+        exp_alerts:
+          - exp_labels: {severity: warning, job: epaxos, instance: r0}
+            exp_annotations: {summary: r0 needs more than half a second for a write to its disk.}
   - interval: 15s
     input_series:
       - {series: 'epaxos_paused{job="epaxos", instance="r0"}', values: 0x20}

@@ -3,7 +3,10 @@ groups:
   - name: epaxos
     rules:
       - alert: EpaxosNoMajority
-        expr: sum by (job) (epaxos_ready) <= count by (job) (up{job="epaxos"}) / 2
+        # A replica that is down has no series, and a sum over no series has no value.
+        expr: >-
+          sum by (job) (epaxos_ready{job="epaxos"}) <= count by (job) (up{job="epaxos"}) / 2
+          or absent(epaxos_ready{job="epaxos"})
         for: 30s
         labels: {severity: critical}
         annotations:
@@ -14,6 +17,24 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} does not answer. Start it with its data folder."
+      - alert: EpaxosReplicaMissing
+        # With service discovery, a replica that has vanished has no series `up` either.
+        expr: max by (job) (epaxos_cluster_replicas{job="epaxos"}) - count by (job) (up{job="epaxos"}) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: Prometheus finds no target for {{ $value }} of the replicas.
+      - alert: EpaxosStoreAlmostFull
+        expr: epaxos_store_bytes > 0.8 * epaxos_store_max_bytes
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} uses more than 80 % of --max-store-bytes."
+      - alert: EpaxosStoreFull
+        expr: increase(epaxos_quota_rejections_total[5m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} rejects writes. Delete keys, or raise --max-store-bytes."
       - alert: EpaxosReplicaNotReady
         expr: epaxos_ready == 0
         for: 2m
@@ -36,7 +57,7 @@ groups:
             the others continue without it.
       - alert: EpaxosSlowDisk
         expr: >-
-          histogram_quantile(0.99, sum by (instance, le) (rate(epaxos_journal_write_seconds_bucket[5m])))
+          histogram_quantile(0.99, sum by (job, instance, le) (rate(epaxos_journal_write_seconds_bucket[5m])))
           > 0.5
         for: 5m
         labels: {severity: warning}

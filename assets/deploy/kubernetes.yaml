@@ -66,6 +66,7 @@ spec:
           ports:
             - {name: grpc, containerPort: 9000}
             - {name: metrics, containerPort: 9090}
+          # The probes use HTTP, because the gRPC probes of Kubernetes cannot use TLS.
           # A replica that loads a large state does not answer yet.
           startupProbe:
             httpGet: {path: /livez, port: metrics}
@@ -75,10 +76,12 @@ spec:
             httpGet: {path: /livez, port: metrics}
             timeoutSeconds: 5
           readinessProbe:
-            grpc: {port: 9000, service: epaxos.v1.Kv}
+            httpGet: {path: /readyz, port: metrics}
             periodSeconds: 5
           resources:
-            requests: {cpu: 500m, memory: 512Mi}
+            requests: {cpu: 500m, memory: 2Gi}
+            # The quota of the store follows from this limit.
+            limits: {memory: 2Gi}
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
