@@ -98,7 +98,9 @@ impl Connection {
     ) -> Result<Outcome, CallError> {
         let request = || {
             let mut request = self.batching.request(write(command));
-            limit.into_iter().for_each(|limit| request.set_timeout(limit));
+            if let Some(limit) = limit {
+                request.set_timeout(limit);
+            }
             request
         };
         let answer = self.call(|mut stub| async move { stub.propose(request()).await }).await?;

@@ -125,7 +125,9 @@ mod tests {
     fn patience(answers: &[u64]) -> u128 {
         let mut patience =
             Patience { round_trip: Duration::from_millis(answers[0]), silence: Duration::ZERO };
-        answers.iter().for_each(|time| patience.answer(Duration::from_millis(*time)));
+        for time in answers {
+            patience.answer(Duration::from_millis(*time));
+        }
         assert!((0..1000).all(|_| patience.tick(true)), "its messages still arrive");
         while patience.tick(false) {}
         patience.silence.as_millis()

@@ -69,7 +69,7 @@ mod tests {
         let warnings = expiry.warnings(day(71));
         let expired = "the certificate of --tls-cert expired at 1970-02-10T00:00:00Z; renew it";
         assert!(warnings[0].starts_with(expired), "{warnings:?}");
-        let expires = "the authority of --tls-ca expires at 1970-04-11T00:00:00Z; replace it";
-        assert_eq!(warnings[1], expires);
+        let authority = "the authority of --tls-ca expires at 1970-04-11T00:00:00Z; replace it";
+        assert_eq!(warnings[1], authority);
     }
 }

@@ -49,9 +49,11 @@ pub(super) fn write_with(
         writer.add(&v1::CheckpointPart { instances, ..v1::CheckpointPart::default() })?;
     }
     add_values(&mut writer)?;
-    for writes in store.writes() {
-        let writes = vec![encode_writes(writes)];
-        writer.add(&v1::CheckpointPart { writes, ..v1::CheckpointPart::default() })?;
+    for record in store.writes() {
+        writer.add(&v1::CheckpointPart {
+            writes: vec![encode_writes(record)],
+            ..v1::CheckpointPart::default()
+        })?;
     }
     writer.end_part()?;
     file.truncate(writer.position)?;

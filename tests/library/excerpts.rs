@@ -61,9 +61,9 @@ fn each_growing_part_of_a_replica_counts() {
             assert!(!host.fits_in(BYTES) && host.fits_in(100 * BYTES), "{part}");
             let mut view = View::new(ClusterConfig::new(3));
             view.apply(shown(&cluster, R0));
-            let (seen, real) = (view.replica(R0), cluster.view().replica(R0));
+            let (seen, whole) = (view.replica(R0), cluster.view().replica(R0));
             assert_eq!((seen.up, seen.executed_total()), (is_up, 400), "{part}");
-            assert_eq!(seen.store.len() as u64 + seen.omitted.keys, real.store.len() as u64);
+            assert_eq!(seen.store.len() as u64 + seen.omitted.keys, whole.store.len() as u64);
             let instances = seen.instances.len() as u64 + seen.omitted.instances;
             assert_eq!(instances, host.durable().instances.len() as u64, "{part}");
             if is_up {

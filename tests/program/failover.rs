@@ -52,7 +52,7 @@ fn the_others_take_over_from_a_dead_or_frozen_leader() {
 #[test]
 fn a_replica_is_not_ready_while_a_majority_is_frozen() {
     let cluster = connected(&[]);
-    [1, 2].into_iter().for_each(|id| process(&cluster, id).signal("STOP"));
+    (1..3).for_each(|id| process(&cluster, id).signal("STOP"));
     wait_for_page(&cluster, 0, "/readyz", "R0 reaches 0 other replicas, and needs 1");
     process(&cluster, 2).signal("CONT");
     wait_for_page(&cluster, 0, "/readyz", "200 OK");

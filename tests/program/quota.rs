@@ -138,7 +138,7 @@ fn a_stream_answers_all_admitted_writes_before_it_ends() {
     assert_full(&answers.pop().unwrap());
     let mut answers: Vec<_> = answers.into_iter().map(Result::unwrap).collect();
     answers.sort();
-    assert_eq!(answers, Vec::from_iter((0..10).map(|key| (key, Outcome::Written))));
+    assert_eq!(answers, (0..10).map(|key| (key, Outcome::Written)).collect::<Vec<_>>());
 }
 
 #[cfg(target_os = "linux")]

@@ -136,7 +136,7 @@ impl<'a> Sentence<'a> {
                 sentence.add_catch_up();
             }
             StepInput::Unreachable(peers) => {
-                sentence.add(format!("learns that it {}", reach(*peers)))
+                sentence.add(format!("learns that it {}", reach(*peers)));
             }
             _ => {}
         }

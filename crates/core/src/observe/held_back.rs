@@ -6,6 +6,7 @@ use std::sync::Arc;
 use crate::observe::cluster_event::{Effect, Step, StepInput};
 use epaxos_protocol::command::RequestId;
 use epaxos_protocol::event::Event;
+use epaxos_protocol::replica::Replica;
 
 /// For each held request, the [`Event::HeldBack`] of its group.
 #[derive(Clone, Debug, Default)]
@@ -19,7 +20,7 @@ impl HeldBack {
             StepInput::Show(snapshot) => {
                 self.0.clear();
                 let replica = snapshot.host.replica().into_iter();
-                replica.flat_map(|it| it.held_back()).for_each(|event| self.record(&event));
+                replica.flat_map(Replica::held_back).for_each(|event| self.record(&event));
             }
             _ => {}
         }

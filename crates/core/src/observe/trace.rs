@@ -217,6 +217,22 @@ pub fn reach(unreachable: ReplicaSet) -> String {
     }
 }
 
+fn fmt_results(f: &mut fmt::Formatter<'_>, results: &[CommandResult]) -> fmt::Result {
+    if !results.is_empty() {
+        f.write_str(" =")?;
+    }
+    for (index, result) in results.iter().enumerate() {
+        let separator = if index == 0 { " " } else { "; " };
+        let repeated = match result {
+            CommandResult { outcome: Outcome::Unknown, .. } => " (no effect)",
+            CommandResult { repeated: true, .. } => " (repeated, no effect)",
+            CommandResult { .. } => "",
+        };
+        write!(f, "{separator}{}{repeated}", result.outcome)?;
+    }
+    Ok(())
+}
+
 fn fmt_event(f: &mut fmt::Formatter<'_>, replica: ReplicaId, event: &Event) -> fmt::Result {
     match event {
         Event::Proposed { instance, commands, instead_of, .. } => {
@@ -235,18 +251,7 @@ fn fmt_event(f: &mut fmt::Formatter<'_>, replica: ReplicaId, event: &Event) -> f
         }
         Event::Executed { instance, payload, results, component, .. } => {
             write!(f, "{replica} {instance} executed {payload}")?;
-            if !results.is_empty() {
-                f.write_str(" =")?;
-            }
-            for (index, result) in results.iter().enumerate() {
-                let separator = if index == 0 { " " } else { "; " };
-                let repeated = match result {
-                    CommandResult { outcome: Outcome::Unknown, .. } => " (no effect)",
-                    CommandResult { repeated: true, .. } => " (repeated, no effect)",
-                    CommandResult { .. } => "",
-                };
-                write!(f, "{separator}{}{repeated}", result.outcome)?;
-            }
+            fmt_results(f, results)?;
             match component.len() {
                 1 => Ok(()),
                 members => write!(f, " (in a component of {members})"),

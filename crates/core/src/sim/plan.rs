@@ -228,14 +228,11 @@ impl Plan {
         if truncates {
             config.options.retention = random_retention(&mut rng);
         }
+        let keys: &[u8] = if truncates { &[1, 3, 8] } else { &[1, 1, 1, 2, 3] };
         let plan = Self {
             seed,
             config,
-            keys: if truncates {
-                [1, 3, 8][rng.usize(..3)]
-            } else {
-                [1, 1, 1, 2, 3][rng.usize(..5)]
-            },
+            keys: keys[rng.usize(..keys.len())],
             writes: [50, 80, 100][rng.usize(..3)],
             batches,
             batch_max,

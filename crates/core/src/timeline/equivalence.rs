@@ -81,7 +81,7 @@ fn normalize_message(message: &mut Message) {
 fn normalize_event(event: &mut Event) {
     match event {
         Event::Proposed { commands, .. } | Event::HeldBack { commands, .. } => {
-            *commands = normalized_commands(commands)
+            *commands = normalized_commands(commands);
         }
         Event::Repeated { request } => *request = no_name(),
         Event::Status(change) => normalize_payload(&mut change.payload),

@@ -94,9 +94,20 @@ pub(super) fn running(
         fetches.all(|(row, it)| valid.replica(*row) && is_peer(it.from) && it.bytes < COUNT_MAX),
         "a request for decisions is impossible"
     );
+    ensure!(snapshots(image, options), "a snapshot is impossible");
+    let counts = [image.installed_snapshots, image.unreported.commands, image.unreported.bytes];
+    ensure!(counts.iter().all(|count| *count < COUNT_MAX), "a counter is impossible");
+    let mut undecided = image.pending_truncation.iter().flat_map(|(_, undecided)| undecided);
+    ensure!(undecided.all(|id| valid.id(*id)), "the planned truncation is impossible");
+    Ok(())
+}
+
+fn snapshots(image: &RunningImage, options: &Options) -> bool {
+    let valid = ClusterRange(options.quorums.replicas());
     let has_valid_incoming = image.incoming.iter().all(|it| {
         image.attempts.is_empty()
-            && is_peer(it.from)
+            && valid.replica(it.from)
+            && it.from != options.id
             && valid.id(it.instance)
             && valid.prefixes(&it.missing)
             && valid.snapshot(&it.content)
@@ -110,12 +121,7 @@ pub(super) fn running(
             && valid.replicas(it.receivers)
             && valid.prefixes(&it.executed)
     });
-    ensure!(has_valid_incoming && has_valid_outgoing, "a snapshot is impossible");
-    let counts = [image.installed_snapshots, image.unreported.commands, image.unreported.bytes];
-    ensure!(counts.iter().all(|count| *count < COUNT_MAX), "a counter is impossible");
-    let mut undecided = image.pending_truncation.iter().flat_map(|(_, undecided)| undecided);
-    ensure!(undecided.all(|id| valid.id(*id)), "the planned truncation is impossible");
-    Ok(())
+    has_valid_incoming && has_valid_outgoing
 }
 
 fn attempt(image: &AttemptImage, durable: &Durable, options: &Options) -> bool {

@@ -57,6 +57,8 @@ impl<M: StateMachine> Replica<M> {
         let retained = durable.instances.iter().filter(|(_, it)| it.phase == Phase::Executed);
         let truncated = durable.truncated.slots_beyond(&Dependencies::NONE);
         let executed = truncated + retained.count() as u64;
+        // The memory of the old store serves the new one.
+        self.store = DurableStore::new(self.options.id, M::from_contents(Vec::new()));
         let contents = StoredContents { executed, values: values.clone(), writes };
         let journaled = self.options.journaled.then(|| Box::new(contents.clone()));
         let store = DurableStore::from_contents(self.options.id, contents);

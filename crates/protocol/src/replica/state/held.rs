@@ -123,7 +123,9 @@ impl Held {
             self.insert(*slot, counted.clone(), limit);
         }
         for (cause, groups) in &image.held {
-            groups.iter().for_each(|group| self.hold(cause.clone(), group.clone()));
+            for group in groups {
+                self.hold(cause.clone(), group.clone());
+            }
         }
     }
 

@@ -9,7 +9,6 @@ use crate::log_size::LogSize;
 use crate::message::{FetchSnapshot, SnapshotContent, SnapshotPart};
 use crate::quorum::ReplicaSet;
 use crate::replica::Options;
-use crate::stored_writes::StoredWrites;
 use crate::thresholds::Threshold;
 use crate::time::Time;
 
@@ -307,11 +306,9 @@ impl Snapshots {
 pub const ITEM_BYTES: u64 = 100;
 
 /// Returns the approximate size of a part, in bytes.
-fn size(SnapshotContent { executed, values, writes, .. }: &SnapshotContent) -> u64 {
-    let values = values.iter().map(|(key, value)| (key.len() + value.len()) as u64);
-    let executed = executed.iter().map(|decision| decision.payload.bytes());
-    let items = values.chain(executed).chain(writes.iter().map(StoredWrites::bytes));
-    items.map(|bytes| bytes + ITEM_BYTES).sum()
+fn size(part: &SnapshotContent) -> u64 {
+    let items = part.executed.len() + part.values.len() + part.writes.len();
+    part.bytes() + items as u64 * ITEM_BYTES
 }
 
 /// Whether a part continues the snapshot, or begins one that the replica can use.
