@@ -277,10 +277,10 @@ impl LinkWriter {
             let dialled = Instant::now();
             let waits = self.handshake.waits_for_answer();
             let state = StreamState::new(if waits { HANDSHAKE } else { OPEN });
-            let opened = self.open(&state).await;
-            self.contact
-                .iter()
-                .for_each(|contact| contact.set_reachable(contact.take_heard() || opened.is_ok()));
+            let opened = match &self.contact {
+                Some(contact) => contact.dial(self.open(&state)).await,
+                None => self.open(&state).await,
+            };
             match opened {
                 Ok((mut responses, channel)) => {
                     if std::mem::take(&mut is_lost) {

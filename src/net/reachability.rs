@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use tokio::sync::{Notify, watch};
-use tokio::time::{Instant, MissedTickBehavior, interval};
+use tokio::time::{Instant, Interval, MissedTickBehavior, interval_at};
 
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::quorum::ReplicaSet;
@@ -51,7 +51,7 @@ impl Contact {
         self.0.connected.notified().await;
     }
 
-    pub(super) fn set_reachable(&self, is_reachable: bool) {
+    fn set_reachable(&self, is_reachable: bool) {
         let ContactState { peer, unreachable, .. } = &*self.0;
         unreachable.send_if_modified(|all| {
             if is_reachable { all.remove(*peer) } else { all.insert(*peer) }
@@ -63,15 +63,37 @@ impl Contact {
         self.0.is_heard.swap(false, Ordering::Relaxed)
     }
 
+    /// Awaits an attempt to open a stream. The system of a frozen peer accepts the connection, so the
+    /// attempt counts as a probe.
+    pub(super) async fn dial<T, E>(
+        &self,
+        attempt: impl Future<Output = Result<T, E>>,
+    ) -> Result<T, E> {
+        let (mut attempt, mut ticks) = (std::pin::pin!(attempt), ticks());
+        let mut patience = Patience { round_trip: Duration::ZERO, silence: Duration::ZERO };
+        loop {
+            tokio::select! {
+                biased;
+                result = &mut attempt => {
+                    self.set_reachable(self.take_heard() || result.is_ok());
+                    return result;
+                }
+                _ = ticks.tick() => {
+                    if !patience.tick(self.take_heard()) {
+                        self.set_reachable(false);
+                    }
+                }
+            }
+        }
+    }
+
     /// Probes a peer whose stream took `opening` to open, for ever. `probe` completes with the answer.
     pub(super) async fn keep_probing<F: Future<Output = ()>>(
         &self,
         opening: Duration,
         mut probe: impl FnMut() -> F,
     ) {
-        let mut ticks = interval(PROBE_INTERVAL);
-        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        ticks.reset();
+        let mut ticks = ticks();
         let mut patience = Patience { round_trip: opening, silence: Duration::ZERO };
         loop {
             self.set_reachable(true);
@@ -87,6 +109,12 @@ impl Contact {
             patience.answer(sent.elapsed());
         }
     }
+}
+
+fn ticks() -> Interval {
+    let mut ticks = interval_at(Instant::now() + PROBE_INTERVAL, PROBE_INTERVAL);
+    ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    ticks
 }
 
 /// Decides when a probe is overdue. It counts ticks, and not time: if this process was stopped itself,
@@ -131,6 +159,18 @@ mod tests {
         assert!((0..1000).all(|_| patience.tick(true)), "its messages still arrive");
         while patience.tick(false) {}
         patience.silence.as_millis()
+    }
+
+    #[tokio::test]
+    async fn a_peer_that_never_completes_the_handshake_is_unreachable() {
+        let (sender, mut unreachable) = watch::channel(ReplicaSet::default());
+        let contact = Contact::new(ReplicaId(1), sender);
+        tokio::select! {
+            _ = contact.dial(std::future::pending::<Result<(), ()>>()) => unreachable!(),
+            _ = unreachable.changed() => assert!(unreachable.borrow().contains(ReplicaId(1))),
+        }
+        contact.dial(async { Ok::<_, ()>(()) }).await.unwrap();
+        assert!(unreachable.borrow().is_empty());
     }
 
     #[test]

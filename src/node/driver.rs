@@ -98,8 +98,10 @@ pub struct Driver {
     breakpoints: Breakpoints,
     /// Whether a breakpoint has paused the gate, and no monitor has set its conditions since.
     is_stopped_at_breakpoint: bool,
-    /// The peers that the links cannot reach. `None` until one is lost, and within one process.
-    unreachable: Option<ReplicaSet>,
+    /// The peers that the links cannot reach. Within one process, there are none.
+    unreachable: ReplicaSet,
+    /// Whether a user has told the replica otherwise. That lasts until they leave, or the links have news.
+    is_overruled: bool,
     monitors: Monitors,
     quota: StoreQuota,
     stats: ReplicaStats,
@@ -138,7 +140,8 @@ impl Driver {
             subscribers: Subscribers::new(config.subscriber),
             breakpoints: Breakpoints::new(config.stop_signal),
             is_stopped_at_breakpoint: false,
-            unreachable: None,
+            unreachable: ReplicaSet::default(),
+            is_overruled: false,
             monitors,
             quota: StoreQuota::default(),
             stats: ReplicaStats::default(),

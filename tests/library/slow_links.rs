@@ -6,6 +6,7 @@ use std::time::Duration;
 use epaxos_protocol::command::{Command, Operation, RequestId, Value};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::kv::Store;
+use epaxos_protocol::message::Message;
 use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_protocol::replica::{Input, Options, Output, Replica};
 use epaxos_protocol::time::Time;
@@ -23,6 +24,8 @@ struct Network {
     /// When the link has carried all its messages. `None` while the late replica is absent.
     link_free: Option<Time>,
     carried: u64,
+    /// The number of further Commits to lose after the installation.
+    losses: u64,
     writes: u64,
     /// The number of keys that the writes use in turn.
     keys: u64,
@@ -46,6 +49,7 @@ impl Network {
             scheduled: 0,
             link_free: None,
             carried: 0,
+            losses: 0,
             writes: 0,
             keys: megabytes * MB / VALUE_BYTES,
             value: vec![b'v'; usize::try_from(VALUE_BYTES).unwrap()].into(),
@@ -86,6 +90,15 @@ impl Network {
             self.replicas[at.index()].step(self.now, input, &mut out);
             for output in out {
                 let Output::Send { to, message } = output else { continue };
+                let is_fetched = to == LATE
+                    && self.replicas[2].installed_snapshots() > 0
+                    && matches!(message, Message::Commit(_))
+                    && self.replicas[at.index()].durable().executed_by[1]
+                        .contains(message.instance());
+                if is_fetched && self.losses > 0 {
+                    self.losses -= 1;
+                    continue;
+                }
                 let mut arrival = self.now + Duration::from_micros(100);
                 match &mut self.link_free {
                     None if to == LATE => continue,
@@ -145,6 +158,14 @@ fn a_transfer_outlasts_many_times_the_writes_that_a_replica_may_lag() {
     network.replicas.iter().for_each(Replica::check_invariants);
     let retained = network.replicas.iter().map(|it| it.retained().bytes);
     assert!(retained.max() < Some(4 * MB), "the sender truncates again");
+}
+
+#[test]
+fn a_lost_decision_after_the_installation_costs_no_second_snapshot() {
+    let mut network = Network { losses: 1, ..Network::new(40, true) };
+    network.run(150, MB / 4);
+    assert!(network.has_caught_up() && network.losses == 0);
+    assert_eq!(network.replicas[2].installed_snapshots(), 1);
 }
 
 #[test]

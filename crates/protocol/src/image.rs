@@ -81,7 +81,7 @@ pub struct RunningImage {
     pub outgoing: Option<OutgoingImage>,
     /// The number of snapshots that it has installed since it started.
     pub installed_snapshots: u64,
-    /// Whether the last of them had several parts.
+    /// Whether the last of them had several parts, until the replica has caught up.
     #[serde(default)]
     pub installed_parts: bool,
     /// The amount executed since the last progress report.

@@ -158,7 +158,7 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
     pub fn advance(&mut self, now: Time) -> bool {
         if let Some(passage) = self.gate.next_passage(now) {
             self.pass(now, passage);
-        } else if self.batcher.len() > 0 && !self.is_leaving {
+        } else if self.batcher.len() > 0 && (!self.is_leaving || self.clients.is_empty()) {
             self.propose(now);
         } else if self.store_due().is_some_and(|due| due <= now || self.gate.is_paused()) {
             self.store();
@@ -185,8 +185,8 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
         self.outbox.as_ref().is_none_or(Outbox::has_room)
     }
 
-    /// Proposes no further requests: they wait until the node ends. Returns whether the earlier ones are
-    /// answered, and no other replica would have to recover an instance of this one.
+    /// Refuses further requests, but only after the earlier ones are answered: a refusal may end a stream.
+    /// Returns whether they are, and no other replica would have to recover an instance of this one.
     pub fn leave(&mut self) -> bool {
         self.is_leaving = true;
         self.clients.is_empty()

@@ -34,7 +34,7 @@ pub struct Behaviour {
     /// Combine waiting proposals into one instance [default for clients, except with --topology; not for typed commands and scripts]
     #[arg(long, overrides_with = "no_batch", help_heading = "Cluster")]
     pub batch: bool,
-    /// Give each proposal its own instance
+    /// Give each proposal its own instance, unless it was held back
     #[arg(long, help_heading = "Cluster")]
     pub no_batch: bool,
     /// Hold new commands back while COUNT own instances of their key wait in a conflict [default: 3 for replica and bench, else never]

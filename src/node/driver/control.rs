@@ -19,7 +19,9 @@ impl Driver {
             ControlOperation::User(operation) => return self.execute(now, None, operation),
             ControlOperation::Monitor(name, action) => return self.on_monitor(now, &name, action),
             ControlOperation::SetRejection(reason) => self.node.set_rejection(reason),
-            ControlOperation::SetUnreachable(peers) => self.unreachable = Some(peers),
+            ControlOperation::SetUnreachable(peers) => {
+                (self.unreachable, self.is_overruled) = (peers, false);
+            }
             ControlOperation::Subscribe(subscriber, resumes) => {
                 if let Some(behind) = self.subscribers.add(subscriber, resumes) {
                     self.show(behind);
@@ -88,7 +90,7 @@ impl Driver {
             UserOperation::SetUnreachable(peers) => {
                 node.host().check_up()?;
                 node.set_unreachable(now, peers);
-                self.unreachable = self.unreachable.and(Some(peers));
+                self.is_overruled = true;
             }
             UserOperation::SetConditions(conditions) => self.set_conditions(*conditions),
             UserOperation::SetClock(time) => self.clock.set_forward(time),
@@ -105,14 +107,15 @@ impl Driver {
     /// Tells the replica which peers the links cannot reach, if that is news and the replica can act on it.
     /// While a new cluster starts, peers come and go without any consequence.
     pub(super) fn report_unreachable(&mut self) {
-        let (Some(peers), Some(replica)) = (self.unreachable, self.node.host().replica()) else {
+        let Some(replica) = self.node.host().replica() else {
             return;
         };
-        if peers != replica.unreachable()
+        if self.unreachable != replica.unreachable()
+            && !self.is_overruled
             && (replica.executed() > 0 || !replica.durable().instances.is_empty())
             && !self.node.gate().conditions().paused
         {
-            self.node.set_unreachable(self.clock.now(), peers);
+            self.node.set_unreachable(self.clock.now(), self.unreachable);
             self.carry_out();
         }
     }

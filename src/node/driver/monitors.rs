@@ -84,6 +84,7 @@ impl Driver {
         action: MonitorAction,
     ) -> Result<(), ControlError> {
         let (has_conditions, has_crash) = self.monitors.owned_by(name);
+        self.is_overruled &= !matches!(action, MonitorAction::Keep | MonitorAction::Forget);
         match action {
             MonitorAction::Attach => *self.monitors.sessions.entry(name.clone()).or_default() += 1,
             MonitorAction::Execute(operation) => return self.execute(now, Some(name), operation),

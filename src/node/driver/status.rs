@@ -65,9 +65,8 @@ impl Driver {
     }
 
     fn connected_peers(&self) -> usize {
-        let unreachable = self.unreachable.unwrap_or_default();
         let links = ReplicaId::all(self.links.len()).zip(&self.links);
-        let reachable = links.filter(|(peer, _)| !unreachable.contains(*peer));
+        let reachable = links.filter(|(peer, _)| !self.unreachable.contains(*peer));
         reachable.filter(|(_, link)| link.as_ref().is_some_and(PeerLink::is_open)).count()
     }
 }

@@ -82,6 +82,11 @@ impl<M: StateMachine> Replica<M> {
         require(message.ballot > own, Reason::StaleBallot)?;
         // Joining is always safe. The next recovery by this replica uses a higher ballot.
         self.join(now, message.instance, message.ballot, out);
+        if self.takeover_delay(message.instance).is_some() {
+            // The owner is unreachable only from here. Two hurried replicas would outbid each other.
+            self.recoveries.stop(message.instance);
+            self.recoveries.schedule(now, message.instance, self.timeouts(), &self.options);
+        }
         Ok(())
     }
 

@@ -189,8 +189,13 @@ impl<M: StateMachine> Replica<M> {
         }
         // A lagging replica executes nothing beyond its gap, however many instances of the row it
         // has committed. After a snapshot its gap closes, and it would have to fetch what it ignores.
-        let (next, most) = if self.missing().is_some() && !self.follows_snapshot() {
-            (self.execution.executed(id.replica), Threshold::LaggingBytes)
+        let (next, most) = if self.missing().is_some() {
+            let most = if self.follows_snapshot() {
+                Threshold::BacklogBytes
+            } else {
+                Threshold::LaggingBytes
+            };
+            (self.execution.executed(id.replica), most)
         } else {
             (self.execution.committed(id.replica), Threshold::BacklogBytes)
         };

@@ -28,7 +28,8 @@ impl<M: StateMachine> Replica<M> {
         if !(self.is_decided(id) || is_led || is_attempted || self.missing().is_some()) {
             let tries = self.recoveries.tries(id);
             self.recoveries.schedule(now, id, self.timeouts(), &self.options);
-            if let Some(delay) = self.takeover_delay(id) {
+            let is_new = self.recoveries.tries(id) > tries;
+            if is_new && let Some(delay) = self.takeover_delay(id) {
                 self.recoveries.begin_by(now + delay.saturating_mul(1 << tries.min(16)), id);
             }
         }

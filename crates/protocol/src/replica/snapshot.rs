@@ -13,7 +13,7 @@ use crate::attributes::Dependencies;
 use crate::command::StateMachine;
 use crate::event::Reason;
 use crate::id::{InstanceId, ReplicaId};
-use crate::message::{Message, SnapshotPart};
+use crate::message::{Executed, Message, SnapshotPart};
 use crate::replica::state::SnapshotStep;
 use crate::replica::{Output, Replica};
 use crate::time::Time;
@@ -42,6 +42,17 @@ impl<M: StateMachine> Replica<M> {
         self.follows_snapshot() && self.missing().is_some()
     }
 
+    /// Ends the catching up after a snapshot if the report of a peer shows that little is missing.
+    pub(super) fn check_caught_up(&mut self, report: &Executed) {
+        if self.snapshots.follows_one() && self.missing().is_none() {
+            let own = self.executed_prefixes();
+            let is_near = report.executed.slots_beyond(&own) < self.options.retention.fetch_after;
+            if is_near && own.covers(&report.truncated) {
+                self.snapshots.stop_following();
+            }
+        }
+    }
+
     /// Prepares the request for a snapshot, because this replica lags. `from` has reported that. The
     /// replica first waits for decisions.
     pub(super) fn await_decisions(&mut self, now: Time, from: ReplicaId, missing: Dependencies) {
@@ -53,6 +64,10 @@ impl<M: StateMachine> Replica<M> {
     pub(super) fn on_snapshot_timer(&mut self, now: Time, out: &mut Vec<Output>) {
         match self.snapshots.on_timer(self.executed(), self.unreachable(), &self.options) {
             SnapshotStep::Wait => self.set_snapshot_timer(now),
+            SnapshotStep::Refetch => {
+                self.set_snapshot_timer(now);
+                self.request_progress(self.others(), out);
+            }
             SnapshotStep::Request => self.request_part(now, out),
             SnapshotStep::Skip(peer) => {
                 self.request_part(now, out);

@@ -83,6 +83,7 @@ impl<M: StateMachine> Replica<M> {
         self.truncation.record_report(from, message, &mut self.durable, &self.options);
         let executed = self.durable.executed_by[from.index()];
         self.forget_installed();
+        self.check_caught_up(message);
         if self.is_lagging(from) {
             self.send_truncated(from, out);
         } else if message.catching_up

@@ -44,7 +44,8 @@ impl Peers {
     ///
     /// The order of preference is: responsive replicas in [`QuorumOrder`], silent replicas that are
     /// due for a retry, `lagging` replicas, whose replies this replica ignores. Replicas in `answered`
-    /// have replied to an earlier request about the instance and count as responsive.
+    /// have replied to an earlier request about the instance and count as responsive, unless they are
+    /// unreachable.
     pub fn choose(
         &mut self,
         now: Time,
@@ -53,7 +54,7 @@ impl Peers {
         lagging: ReplicaSet,
         options: &Options,
     ) -> ReplicaSet {
-        let silent = self.silent().without(lagging).without(answered);
+        let silent = self.silent().without(lagging).without(answered.without(self.unreachable));
         let is_responsive = |peer: &ReplicaId| !lagging.contains(*peer) && !silent.contains(*peer);
         let mut responsive: SmallVec<[_; REPLICAS_MAX]> =
             options.others().filter(is_responsive).collect();

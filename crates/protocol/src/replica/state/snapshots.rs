@@ -21,7 +21,7 @@ pub struct Snapshots {
     outgoing: Option<Box<OutgoingImage>>,
     /// The number of snapshots that the replica has installed since it started.
     installed: u64,
-    /// Whether the last of them had several parts.
+    /// Whether the last of them had several parts, until the replica has caught up.
     was_large: bool,
 }
 
@@ -30,6 +30,8 @@ pub struct Snapshots {
 pub enum SnapshotStep {
     /// It waits: decisions are still arriving.
     Wait,
+    /// It asks for the decisions again: they have stopped arriving after a snapshot.
+    Refetch,
     /// It requests a part.
     Request,
     /// It requests the first part from the next replica, since this one has sent nothing.
@@ -107,6 +109,11 @@ impl Snapshots {
         self.was_large && self.incoming.as_ref().is_none_or(|incoming| !incoming.is_requested)
     }
 
+    /// Records that the replica has fetched all that followed its snapshot.
+    pub fn stop_following(&mut self) {
+        self.was_large = false;
+    }
+
     /// Returns what to do when the timer fires. The replica has `executed` instances.
     pub fn on_timer(
         &mut self,
@@ -114,13 +121,18 @@ impl Snapshots {
         unreachable: ReplicaSet,
         options: &Options,
     ) -> SnapshotStep {
+        let follows = options.resumes_snapshots && self.follows_one();
         let incoming = self.incoming();
         if !incoming.is_requested {
             if incoming.executed < executed {
-                incoming.executed = executed;
+                (incoming.executed, incoming.resends) = (executed, 0);
                 return SnapshotStep::Wait;
             }
-            incoming.is_requested = true;
+            if follows && incoming.resends == 0 {
+                incoming.resends = 1;
+                return SnapshotStep::Refetch;
+            }
+            (incoming.is_requested, incoming.resends) = (true, 0);
             return SnapshotStep::Request;
         }
         incoming.resends += 1;
@@ -135,7 +147,7 @@ impl Snapshots {
         // If only one message was lost, the parts that have arrived remain useful.
         let resumes = options.resumes_snapshots;
         let most = if resumes { options.thresholds[Threshold::SnapshotResends] } else { 1 };
-        if u64::from(resends) > most && next != from {
+        if (u64::from(resends) > most || unreachable.contains(from)) && next != from {
             self.start_again(next, executed);
         }
         SnapshotStep::Request
