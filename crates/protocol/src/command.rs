@@ -186,9 +186,23 @@ pub struct Command {
     pub operation: Operation,
 }
 
+impl Command {
+    /// Creates a sweep as the anonymous request `number` of `replica`.
+    pub fn sweep(replica: ReplicaId, number: u64) -> Self {
+        Self { request: RequestId::anonymous(replica, number), operation: Operation::delete("") }
+    }
+
+    /// Returns whether the command is a *sweep*, with which replicas forget the writes of deleted keys.
+    /// It interferes with every write. Its form is an anonymous delete of the empty key.
+    pub fn is_sweep(&self) -> bool {
+        matches!(&self.operation, Operation::Delete(key) if key.is_empty())
+            && matches!(self.request.client, Client::Anonymous(_))
+    }
+}
+
 impl fmt::Display for Command {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.operation.fmt(f)
+        if self.is_sweep() { f.write_str("sweep") } else { self.operation.fmt(f) }
     }
 }
 
@@ -262,9 +276,25 @@ impl Payload {
         self.operations().map(Operation::key).collect()
     }
 
-    /// Returns whether any two operations of the two payloads interfere.
+    /// Returns whether a command is a write. A sweep is one.
+    pub fn has_write(&self) -> bool {
+        self.operations().any(Operation::is_write)
+    }
+
+    /// Returns whether a command is a [sweep](Command::is_sweep).
+    pub fn has_sweep(&self) -> bool {
+        self.commands().iter().any(Command::is_sweep)
+    }
+
+    /// Returns whether one of the two payloads has a sweep, and the other one a write.
+    pub fn interferes_by_sweep(&self, other: &Payload) -> bool {
+        self.has_sweep() && other.has_write() || other.has_sweep() && self.has_write()
+    }
+
+    /// Returns whether any two commands of the two payloads interfere.
     pub fn interferes_with(&self, other: &Payload) -> bool {
         self.operations().any(|mine| other.operations().any(|theirs| mine.interferes_with(theirs)))
+            || self.interferes_by_sweep(other)
     }
 }
 
@@ -273,11 +303,11 @@ impl fmt::Display for Payload {
         if let Self::Noop = self {
             return f.write_str("no-op");
         }
-        for (index, operation) in self.operations().enumerate() {
+        for (index, command) in self.commands().iter().enumerate() {
             if index > 0 {
                 f.write_str("; ")?;
             }
-            operation.fmt(f)?;
+            command.fmt(f)?;
         }
         Ok(())
     }

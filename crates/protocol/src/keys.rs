@@ -50,26 +50,42 @@ pub enum KeyAccesses {
     One(KeyAccess),
     /// Any other number of keys: a no-op has none, a batch may have several.
     Many(Box<[KeyAccess]>),
+    /// The keys of an instance with a [sweep](crate::command::Command::is_sweep). It also interferes with
+    /// the writes of all other keys.
+    Sweep(Box<[KeyAccess]>),
 }
+
+/// The key under which the conflict index has the sweeps. A client that writes it only causes needless
+/// dependencies.
+static SWEEPS: Key = Key::new_static("\0sweeps");
 
 impl KeyAccesses {
     /// Creates the accesses of a batch, which may contain a key several times.
-    fn of(mut accesses: Vec<KeyAccess>) -> Self {
+    fn of(accesses: Vec<KeyAccess>) -> Self {
+        Self::Many(Self::distinct(accesses))
+    }
+
+    fn distinct(mut accesses: Vec<KeyAccess>) -> Box<[KeyAccess]> {
         // Sorts the writes of a key first, so that `dedup` keeps one. A single number per access
         // sorts faster, and a batch can have many.
         accesses.sort_unstable_by_key(|KeyAccess { key, write }| {
             u64::from(key.0.get()) << 1 | u64::from(!write)
         });
         accesses.dedup_by_key(|access| access.key);
-        Self::Many(accesses.into())
+        accesses.into()
     }
 
     /// Returns the accesses as a slice.
     pub fn as_slice(&self) -> &[KeyAccess] {
         match self {
             Self::One(access) => std::slice::from_ref(access),
-            Self::Many(accesses) => accesses,
+            Self::Many(accesses) | Self::Sweep(accesses) => accesses,
         }
+    }
+
+    /// Returns whether the instance writes a key.
+    pub fn has_write(&self) -> bool {
+        self.as_slice().iter().any(|access| access.write)
     }
 }
 
@@ -125,6 +141,11 @@ impl Keys {
             key: self.id(operation.key()),
             write: operation.is_write(),
         };
+        if payload.has_sweep() {
+            let mut accesses: Vec<_> = payload.operations().map(access).collect();
+            accesses.push(KeyAccess { key: self.id(&SWEEPS), write: true });
+            return KeyAccesses::Sweep(KeyAccesses::distinct(accesses));
+        }
         if let [command] = payload.commands() {
             return KeyAccesses::One(access(&command.operation));
         }
@@ -180,6 +201,11 @@ impl Keys {
     /// Returns the id of a key, if it has one.
     pub fn get(&self, key: &Key) -> Option<KeyId> {
         self.ids.get(key).copied()
+    }
+
+    /// Returns the access that interferes with the known sweeps, if there are any.
+    pub(crate) fn sweeps(&self) -> Option<KeyAccess> {
+        self.get(&SWEEPS).map(|key| KeyAccess { key, write: false })
     }
 
     /// Returns the keys that a payload accesses, without those that have no id.

@@ -22,11 +22,12 @@ mod batcher;
 mod clients;
 mod gate;
 mod outbox;
+mod sweeps;
 
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use crate::command::{Key, Payload};
+use crate::command::{Command, Key, Payload};
 use crate::host::{Host, HostError};
 use crate::id::ReplicaId;
 use crate::journal::JournalEntry;
@@ -74,6 +75,10 @@ pub struct Node<C, G = OpenGate> {
     gate: G,
     batcher: Batcher<C>,
     clients: Clients<C>,
+    /// Whether all replicas can execute sweeps.
+    permits_sweeps: bool,
+    /// The last sweep that this node has proposed.
+    last_sweep: Option<Command>,
     /// `None` if the replica has no journal, or the disk has failed.
     outbox: Option<Outbox>,
     actions: VecDeque<Action<C>>,
@@ -109,6 +114,8 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
             gate,
             batcher: Batcher::new(options.batch),
             clients: Clients::new(options.first_request),
+            permits_sweeps: false,
+            last_sweep: None,
             outbox,
             actions: VecDeque::new(),
             connected: ReplicaSet::default(),
@@ -160,6 +167,8 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
             self.pass(now, passage);
         } else if self.batcher.len() > 0 && (!self.is_leaving || self.clients.is_empty()) {
             self.propose(now);
+        } else if self.needs_sweep() {
+            self.sweep(now);
         } else if self.store_due().is_some_and(|due| due <= now || self.gate.is_paused()) {
             self.store();
         } else {

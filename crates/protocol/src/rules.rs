@@ -114,6 +114,12 @@ pub struct Rules {
     pub execution_order: fn(own: ReplicaId, durable: &Durable, id: InstanceId) -> Attributes,
     /// A repeated request does not take effect again. It has the outcome of the first one.
     pub settles_request: fn(first: &Outcome) -> bool,
+    /// A sweep depends on every known write, and a write on every known sweep. Adds these dependencies.
+    /// They do not raise `seq`, or all writes would take the slow path while only some replicas have
+    /// forgotten a sweep.
+    pub orders_sweeps: fn(deps: &mut Dependencies, found: &Dependencies),
+    /// A sweep keeps the request numbers of the records that it drops.
+    pub keeps_swept_numbers: fn() -> bool,
 
     // Missed decisions and truncation.
     /// A replica that asks for missed decisions receives nothing else.
@@ -176,6 +182,8 @@ impl Rules {
         ends_wait: recovery::ends_wait,
         execution_order,
         settles_request: |_| true,
+        orders_sweeps: Dependencies::merge,
+        keeps_swept_numbers: || true,
         decision,
         truncates: Dependencies::intersection,
         forgets_keys: Dependencies::intersection,

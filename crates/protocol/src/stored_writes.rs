@@ -12,7 +12,8 @@ use crate::command::Key;
 pub struct StoredWrites {
     /// The key.
     pub key: Key,
-    /// The latest writes, in order of execution.
+    /// The latest writes, in order of execution. The last one appears twice if a
+    /// [sweep](crate::command::Command::is_sweep) has marked the record.
     pub recent: Vec<RecentWrite>,
     /// The request numbers of older writes, by client, in client order.
     pub older: Vec<ClientNumbers>,
@@ -45,6 +46,11 @@ pub struct ClientNumbers {
 }
 
 impl StoredWrites {
+    /// Returns whether these are numbers from records that sweeps have dropped. They apply to every key.
+    pub fn is_swept(&self) -> bool {
+        self.key.is_empty() && self.recent.is_empty() && !self.older.is_empty()
+    }
+
     /// Returns the approximate size of the record in bytes.
     pub fn bytes(&self) -> u64 {
         let recent = self.recent.iter().map(|write| write.client.len() + size_of::<RecentWrite>());

@@ -67,6 +67,8 @@ pub enum Threshold {
     SnapshotWindow,
     /// How often the receiver of a resumable snapshot repeats a request before it asks another replica.
     SnapshotResends,
+    /// The new records of deleted keys that a sweep needs to have an effect.
+    SweptRecords,
 }
 
 impl Threshold {
@@ -106,13 +108,14 @@ impl Threshold {
             Self::BatchBytes => 8 << 20,
             Self::SnapshotWindow => 4,
             Self::SnapshotResends => 2,
+            Self::SweptRecords => 20_000,
         }
     }
 
     /// Returns the lowest value with which a replica works.
     pub const fn min_value(self) -> u64 {
         match self {
-            Self::KeyGrowth | Self::ReservedSlots | Self::Postponements => 0,
+            Self::KeyGrowth | Self::ReservedSlots | Self::Postponements | Self::SweptRecords => 0,
             _ => 1,
         }
     }

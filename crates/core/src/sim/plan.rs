@@ -19,7 +19,8 @@ use crate::observe::cluster_event::ClusterConfig;
 use crate::observe::topology::Topology;
 use crate::sim::plan::choice::{member, one_of, random_replica};
 use crate::sim::plan::limits::{
-    lower_later_thresholds, random_retention, random_retention_in_bytes, random_thresholds,
+    lower_later_thresholds, random_retention, random_retention_in_bytes, random_sweeps,
+    random_thresholds,
 };
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::quorum::{CLUSTER_SIZES, ReplicaSet};
@@ -102,6 +103,8 @@ pub struct Plan {
     pub suspicions: u8,
     /// Whether a [steady load](crate::sim::steady) follows the run.
     pub steady_load: bool,
+    /// Whether replicas propose sweeps: when they need one, and also at random.
+    pub sweeps: bool,
 }
 
 /// How the disk of a replica stores changes.
@@ -140,6 +143,7 @@ impl Plan {
             plan.anonymous = rng.bool();
         }
         lower_later_thresholds(&mut plan.config.options.thresholds, &mut rng);
+        plan.sweeps = random_sweeps(seed, &mut plan.config.options.thresholds);
         if seed % 4 == 1 { plan.for_servers(&mut rng) } else { plan }
     }
 
@@ -152,11 +156,11 @@ impl Plan {
         Self { suspicions: one_of(rng, [0, 2, 5, 15]), steady_load, ..self }
     }
 
-    /// Returns the plan without the conditions that a script cannot cause: lost writes, and anonymous
-    /// clients.
+    /// Returns the plan without the conditions that a script cannot cause: lost writes, anonymous
+    /// clients, and sweeps.
     #[must_use]
     pub fn scriptable(self) -> Self {
-        Self { disks: DiskModel::Immediate, anonymous: false, ..self }
+        Self { disks: DiskModel::Immediate, anonymous: false, sweeps: false, ..self }
     }
 
     /// Returns a variant with rounds, in which replicas truncate. Each round begins with a few
@@ -221,9 +225,8 @@ impl Plan {
         };
         let batch_max = [2, 6][rng.usize(..2)];
         let repeats = if one_in(&mut rng, 3) { [10, 40][rng.usize(..2)] } else { 0 };
-        if one_in(&mut rng, 6) {
-            config.options.reply_on = ReplyOn::Commit;
-        }
+        config.options.reply_on =
+            if one_in(&mut rng, 6) { ReplyOn::Commit } else { ReplyOn::Execute };
         let truncates = one_in(&mut rng, 3);
         if truncates {
             config.options.retention = random_retention(&mut rng);
@@ -252,6 +255,7 @@ impl Plan {
             anonymous: false,
             suspicions: 0,
             steady_load: false,
+            sweeps: false,
             partitions,
             crashes,
             last_leader_crashes: rng.bool(),

@@ -1,5 +1,7 @@
 //! The dependency graph of the instances that are committed but not executed.
 
+mod sweeps;
+
 use serde::{Deserialize, Serialize};
 use smallvec::SmallVec;
 
@@ -57,6 +59,9 @@ pub struct Graph {
     classified: usize,
     /// The length of `unindexed` above which executed instances are removed from it.
     unindexed_limit: usize,
+    /// The vertices with a sweep.
+    #[serde(default)]
+    sweeps: Vec<VertexId>,
 }
 
 impl Graph {
@@ -73,6 +78,7 @@ impl Graph {
             unindexed: Vec::new(),
             classified: 0,
             unindexed_limit: UNINDEXED_LIMIT_MIN,
+            sweeps: Vec::new(),
         }
     }
 
@@ -95,7 +101,9 @@ impl Graph {
         );
         assert!(self.cell(instance).is_none(), "{instance} is already committed");
 
+        let is_sweep = matches!(accesses, KeyAccesses::Sweep(_));
         let vertex = self.place(Vertex { instance, attributes, accesses });
+        self.sweeps.extend(is_sweep.then_some(vertex));
         let cell = Cell::Pending(Pending { vertex, covered_key: None, seq: attributes.seq });
         if self.rows[instance.replica.index()].commit(instance.slot, cell) {
             self.admit_one(instance);
@@ -314,9 +322,10 @@ impl Graph {
     ///
     /// Returns the highest `seq` among the targets if it is known without the index.
     pub fn edges(&mut self, vertex: VertexId, edges: &mut Edges, links: &mut Links) -> Option<u64> {
+        let has_more = !self.sweeps.is_empty() && self.sweep_edges(vertex, edges);
         let start = edges.end();
         if let Some(highest) = self.direct_edges(vertex, edges) {
-            return Some(highest);
+            return (!has_more).then_some(highest);
         }
         edges.truncate(start);
         self.update_index();
@@ -444,6 +453,7 @@ impl Graph {
             self.states[vertex.index()] = VertexState::Candidate;
             self.waiting.forget(vertex);
             self.vacant.push(vertex);
+            self.sweeps.retain(|sweep| *sweep != vertex);
         }
     }
 
@@ -454,6 +464,7 @@ impl Graph {
         self.states.clear();
         self.waiting.clear();
         self.vacant.clear();
+        self.sweeps.clear();
         self.unindexed.clear();
         self.classified = 0;
         self.unindexed_limit = UNINDEXED_LIMIT_MIN;

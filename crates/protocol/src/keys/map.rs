@@ -126,6 +126,16 @@ impl<V> KeyMap<V> {
         all
     }
 
+    /// Returns all keys and values. No result may depend on their order.
+    pub(crate) fn unordered(&self) -> impl Iterator<Item = &(Key, V)> {
+        self.entries.iter()
+    }
+
+    /// Frees memory if the map has room for more than twice its keys.
+    pub(crate) fn shrink(&mut self) {
+        self.entries.shrink_to(2 * self.len(), |(held, _)| hash(held));
+    }
+
     /// Returns the number of keys.
     pub fn len(&self) -> usize {
         self.entries.len()

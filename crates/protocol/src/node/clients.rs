@@ -45,11 +45,16 @@ impl<C: Requester> Clients<C> {
         self.named.is_empty() && self.anonymous.is_empty()
     }
 
+    /// Returns the number for an anonymous request.
+    pub fn take_number(&mut self) -> u64 {
+        self.next_number += 1;
+        self.next_number - 1
+    }
+
     /// Keeps the client of a request to the replica `at`, and returns the command to propose.
     pub fn add(&mut self, at: ReplicaId, Request { id, operation, client }: Request<C>) -> Command {
         let Some(request) = id else {
-            let number = self.next_number;
-            self.next_number += 1;
+            let number = self.take_number();
             self.anonymous.insert(number, client);
             return Command { request: RequestId::anonymous(at, number), operation };
         };

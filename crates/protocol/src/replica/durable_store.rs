@@ -1,6 +1,6 @@
 //! The key-value store with the outcomes of client requests, as it survives a crash.
 
-use crate::command::{Command, Outcome, Payload, StateMachine};
+use crate::command::{Command, Key, Operation, Outcome, Payload, StateMachine};
 use crate::id::ReplicaId;
 use crate::journal::StoredContents;
 use crate::replica::requests::Requests;
@@ -81,6 +81,10 @@ impl<M: StateMachine> DurableStore<M> {
             return (outcome, true);
         }
         let outcome = self.machine.apply(&command.operation);
+        if command.is_sweep() {
+            let get = |key: &Key| self.machine.apply(&Operation::Get(key.clone()));
+            self.requests.sweep(get, rules, thresholds);
+        }
         self.requests.remember(command, &outcome, thresholds);
         (outcome, false)
     }

@@ -101,6 +101,9 @@ impl<M: StateMachine> Replica<M> {
         mut attributes: Attributes,
     ) -> Attributes {
         attributes.merge(&self.conflicts.attributes(id, payload, &self.options));
+        if payload.has_sweep() {
+            self.rules.orders_sweeps(&mut attributes.deps, &self.known_writes(id));
+        }
         attributes.deps.merge(self.rules.fence(&self.durable));
         attributes
     }

@@ -8,12 +8,13 @@ mod writes;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use crate::command::{Client, Command, Operation, Outcome, RequestId};
+use crate::command::{Client, Command, Key, Operation, Outcome, RequestId};
 use crate::event::Reply;
 use crate::id::ReplicaId;
 use crate::image::RequestImage;
 use crate::instance::Path;
 use crate::replica::Output;
+use crate::rules::Rules;
 use crate::space::Row;
 use crate::stored_writes::StoredWrites;
 use crate::thresholds::Thresholds;
@@ -266,6 +267,21 @@ impl Requests {
     /// effect.
     pub(super) fn outcome(&self, command: &Command) -> Option<Outcome> {
         self.remembered.get(command)
+    }
+
+    /// Returns the outcomes of executed commands.
+    pub(super) fn remembered(&self) -> &RequestOutcomes {
+        &self.remembered
+    }
+
+    /// Executes a sweep. `get` reads a key of the store.
+    pub(super) fn sweep(
+        &mut self,
+        get: impl FnMut(&Key) -> Outcome,
+        rules: &Rules,
+        thresholds: &Thresholds,
+    ) {
+        self.remembered.sweep(get, rules, thresholds);
     }
 
     /// Records the outcome of a command, if its client can repeat it.

@@ -61,6 +61,8 @@ methods! {
 
     execution_order(own: ReplicaId, durable: &Durable, id: InstanceId) -> Attributes;
     settles_request(first: &Outcome) -> bool;
+    orders_sweeps(deps: &mut Dependencies, found: &Dependencies);
+    keeps_swept_numbers() -> bool;
 
     decision(id: InstanceId, known: &Instance) -> Option<Commit>;
     truncates(one: &Dependencies, other: &Dependencies) -> Dependencies;

@@ -60,9 +60,23 @@ pub(super) fn lower_later_thresholds(thresholds: &mut Thresholds, rng: &mut Rng)
 /// does not change the rest of each run, and the seeds in tests stay valid.
 const EARLY: usize = 20;
 
+/// Returns whether a run has sweeps, which an eighth do. Lowers their threshold then.
+pub(super) fn random_sweeps(seed: u64, thresholds: &mut Thresholds) -> bool {
+    let mut rng = Rng::with_seed(seed ^ SWEEPS);
+    let has_sweeps = rng.u64(..).is_multiple_of(8);
+    if has_sweeps {
+        let value = one_of(&mut rng, low_values(Threshold::SweptRecords));
+        thresholds.set(Threshold::SweptRecords, value).expect("the value is in the range");
+    }
+    has_sweeps
+}
+
+/// Makes the random numbers of [`random_sweeps`] differ from all others.
+const SWEEPS: u64 = 0x7377_6565_77a0_007a;
+
 fn low_values(threshold: Threshold) -> [u64; 3] {
     match threshold {
-        Threshold::KeyGrowth => [0, 0, 1],
+        Threshold::KeyGrowth | Threshold::SweptRecords => [0, 0, 1],
         Threshold::Postponements | Threshold::ReservedSlots => [0, 1, 2],
         Threshold::TruncationSize
         | Threshold::RememberedWrites

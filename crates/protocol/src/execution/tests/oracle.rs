@@ -174,8 +174,20 @@ fn in_commit_order() -> impl Strategy<Value = Vec<Decision>> {
     })
 }
 
+/// Replaces some payloads by sweeps.
+fn with_sweeps(logs: impl Strategy<Value = Vec<Decision>>) -> impl Strategy<Value = Vec<Decision>> {
+    (logs, any::<[u16; 2]>()).prop_map(|(mut decisions, [one, other])| {
+        let chosen =
+            decisions.iter_mut().enumerate().filter(|(at, _)| (one & other) >> at & 1 == 1);
+        chosen.for_each(|(_, it)| it.payload = payload([operation("del ")].into_iter()));
+        decisions
+    })
+}
+
 fn any_log() -> impl Strategy<Value = Vec<Decision>> {
     prop_oneof![
+        with_sweeps(decisions(4, 3, true)),
+        with_sweeps(in_commit_order()),
         decisions(3, 2, false),
         decisions(3, 2, true),
         decisions(1, 6, true),

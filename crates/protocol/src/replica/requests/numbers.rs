@@ -37,22 +37,16 @@ impl Numbers {
         self.0.get(self.at(number)).is_some_and(|(first, _)| *first <= number)
     }
 
-    pub(super) fn insert(&mut self, number: u64) {
-        if self.contains(number) {
-            return;
+    /// Adds the numbers from `first` to `last`, inclusive.
+    pub(super) fn insert_range(&mut self, first: u64, last: u64) {
+        // The ranges from `start` to `end` overlap or touch the new one.
+        let start = self.at(first.saturating_sub(1));
+        let end = self.0.partition_point(|(other, _)| *other <= last.saturating_add(1));
+        if start == end {
+            return self.0.insert(start, (first, last));
         }
-        let at = self.at(number);
-        let extends_previous = at > 0 && self.0[at - 1].1 + 1 == number;
-        let extends_next = self.0.get(at).is_some_and(|(first, _)| number + 1 == *first);
-        match (extends_previous, extends_next) {
-            (true, true) => {
-                self.0[at - 1].1 = self.0[at].1;
-                self.0.remove(at);
-            }
-            (true, false) => self.0[at - 1].1 = number,
-            (false, true) => self.0[at].0 = number,
-            (false, false) => self.0.insert(at, (number, number)),
-        }
+        self.0[start] = (first.min(self.0[start].0), last.max(self.0[end - 1].1));
+        self.0.drain(start + 1..end);
     }
 
     /// Merges the lowest two ranges, which adds the numbers between them. Does nothing if there is
@@ -78,7 +72,25 @@ mod tests {
 
     use super::*;
 
+    impl Numbers {
+        fn insert(&mut self, number: u64) {
+            self.insert_range(number, number);
+        }
+    }
+
     proptest! {
+        #[test]
+        fn a_range_adds_each_of_its_numbers(
+            ranges in proptest::collection::vec((0..60_u64, 0..9_u64), 0..12),
+        ) {
+            let (mut at_once, mut singly) = (Numbers::default(), Numbers::default());
+            for (first, more) in ranges {
+                at_once.insert_range(first, first + more);
+                (first..=first + more).for_each(|number| singly.insert(number));
+                prop_assert_eq!(&at_once, &singly);
+            }
+        }
+
         #[test]
         fn ranges_are_equivalent_to_a_set(inserted in proptest::collection::vec(0..40_u64, 0..60)) {
             let (mut numbers, mut set) = (Numbers::default(), BTreeSet::new());

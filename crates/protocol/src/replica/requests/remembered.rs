@@ -3,9 +3,10 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use crate::command::{Client, Command, Outcome};
+use crate::command::{Client, Command, Key, Outcome};
 use crate::keys::KeyMap;
-use crate::replica::requests::writes::{WriteStatus, Writes};
+use crate::replica::requests::writes::{Swept, WriteStatus, Writes};
+use crate::rules::Rules;
 use crate::stored_writes::StoredWrites;
 use crate::thresholds::{Threshold, Thresholds};
 
@@ -15,8 +16,12 @@ use crate::thresholds::{Threshold, Thresholds};
 /// have no effect and no order among each other. Each replica therefore keeps the outcomes of its
 /// own latest reads, and executes an older read again if a client repeats it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub(super) struct RequestOutcomes {
+pub(in crate::replica) struct RequestOutcomes {
     writes: KeyMap<Writes>,
+    /// The number of records in `writes` that a sweep has marked.
+    marked: usize,
+    /// What remains of the records that sweeps have dropped.
+    swept: Swept,
     reads: Reads,
 }
 
@@ -38,9 +43,11 @@ impl RequestOutcomes {
         if !operation.is_write() {
             return self.reads.outcomes.get(command).cloned();
         }
-        let writes = self.writes.get(operation.key())?;
-        match writes.status(client, request.number, operation) {
-            WriteStatus::New => None,
+        let writes = self.writes.get(operation.key());
+        match writes.map_or(WriteStatus::New, |it| it.status(client, request.number, operation)) {
+            WriteStatus::New => {
+                self.swept.may_contain(client, request.number).then_some(Outcome::Unknown)
+            }
             WriteStatus::Written => Some(Outcome::Written),
             WriteStatus::Unknown => Some(Outcome::Unknown),
         }
@@ -52,10 +59,49 @@ impl RequestOutcomes {
         let Client::Named(client) = &request.client else { return };
         if operation.is_write() {
             let writes = self.writes.get_or_insert_with(operation.key(), |_| Writes::default());
+            self.marked -= usize::from(std::mem::take(&mut writes.is_marked));
             writes.insert(client, request.number, operation, thresholds);
         } else {
             self.reads.insert(command, outcome.clone(), thresholds);
         }
+    }
+
+    /// Executes a sweep: of the records of keys without a value, drops the marked ones and marks the others.
+    /// `get` reads a key of the store.
+    pub(super) fn sweep(
+        &mut self,
+        mut get: impl FnMut(&Key) -> Outcome,
+        rules: &Rules,
+        thresholds: &Thresholds,
+    ) {
+        let (mut marked, mut unmarked) = (Vec::new(), Vec::new());
+        for (key, writes) in self.writes.unordered() {
+            let list = if writes.is_marked { &mut marked } else { &mut unmarked };
+            if !(writes.is_marked && writes.has_floor()) && get(key) == Outcome::NotFound {
+                list.push(key.clone());
+            }
+        }
+        // Two replicas may propose a sweep at once. The second one must not drop the latest records.
+        if (unmarked.len() as u64) < thresholds[Threshold::SweptRecords] {
+            return;
+        }
+        self.marked = self.marked + unmarked.len() - marked.len();
+        for key in &unmarked {
+            self.writes.get_mut(key).expect("the key has a record").is_marked = true;
+        }
+        let dropped = marked.iter().filter_map(|key| self.writes.remove(key));
+        self.swept.add(dropped.filter(|_| rules.keeps_swept_numbers()), thresholds);
+        self.writes.shrink();
+    }
+
+    /// Returns the number of records that no sweep has marked.
+    pub(in crate::replica) fn unmarked(&self) -> usize {
+        self.writes.len() - self.marked
+    }
+
+    /// Returns whether a sweep has left a trace.
+    pub(in crate::replica) fn has_swept(&self) -> bool {
+        self.marked > 0 || !self.swept.is_empty()
     }
 }
 
@@ -74,7 +120,8 @@ impl RequestOutcomes {
 
     /// Returns a copy without the reads.
     pub(super) fn without_reads(&self) -> Self {
-        Self { writes: self.writes.clone(), reads: Reads::default() }
+        let (writes, swept) = (self.writes.clone(), self.swept.clone());
+        Self { writes, marked: self.marked, swept, reads: Reads::default() }
     }
 
     /// Returns the number of keys with remembered writes.
@@ -84,16 +131,22 @@ impl RequestOutcomes {
 
     /// Returns the records of all written keys in their stored form, in key order.
     pub(super) fn stored_writes(&self) -> Vec<StoredWrites> {
-        self.writes.sorted().into_iter().map(|(key, writes)| writes.to_stored(key)).collect()
+        let of_keys = self.writes.sorted().into_iter().map(|(key, writes)| writes.to_stored(key));
+        self.swept.to_stored().chain(of_keys).collect()
     }
 
     /// Returns the outcomes with these writes and without reads. `None` if a record is invalid.
     pub(super) fn from_stored_writes(stored: Vec<StoredWrites>) -> Option<Self> {
-        let mut writes = KeyMap::default();
+        let (mut writes, mut swept) = (KeyMap::default(), Swept::default());
         for stored in stored {
-            writes.insert(stored.key.clone(), Writes::from_stored(stored)?);
+            if stored.is_swept() {
+                swept.restore(stored)?;
+            } else {
+                writes.insert(stored.key.clone(), Writes::from_stored(stored)?);
+            }
         }
-        Some(Self { writes, reads: Reads::default() })
+        let marked = writes.unordered().filter(|(_, writes)| writes.is_marked).count();
+        Some(Self { writes, marked, swept, reads: Reads::default() })
     }
 }
 

@@ -9,6 +9,9 @@ use crate::replica::requests::numbers::Numbers;
 use crate::thresholds::{Threshold, Thresholds};
 
 mod stored;
+mod swept;
+
+pub(super) use self::swept::Swept;
 
 /// Whether a write of a named client has taken effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -41,6 +44,8 @@ pub(super) struct Writes {
     /// The latest writes, in order of execution.
     recent: VecDeque<Write>,
     older: Option<Box<Older>>,
+    /// Whether a sweep has found the key without a value, and no named client has written it since.
+    pub(super) is_marked: bool,
 }
 
 /// One write of the key.
@@ -108,10 +113,15 @@ impl Writes {
         if self.recent.len() as u64 == thresholds[Threshold::RememberedWrites]
             && let Some(Write { client, number, .. }) = self.recent.pop_front()
         {
-            self.older.get_or_insert_default().insert(client, number, thresholds);
+            self.older.get_or_insert_default().insert(client, (number, number), thresholds);
         }
         let digest = digest(operation);
         self.recent.push_back(Write { client: client.clone(), number, digest });
+    }
+
+    /// Returns whether the record has dropped a client. It then stands for numbers of all clients.
+    pub(super) fn has_floor(&self) -> bool {
+        self.older.as_ref().is_some_and(|older| older.floor.is_some())
     }
 }
 
@@ -123,7 +133,8 @@ impl Older {
         }
     }
 
-    fn insert(&mut self, client: Arc<str>, number: u64, thresholds: &Thresholds) {
+    /// Adds the numbers from `first` to `last`.
+    fn insert(&mut self, client: Arc<str>, (first, last): (u64, u64), thresholds: &Thresholds) {
         self.count += 1;
         // A client that was dropped earlier may have used any number up to `floor`.
         let floor = self.floor;
@@ -138,7 +149,7 @@ impl Older {
         used.since = self.count;
         self.by_age.insert(self.count, client);
         let before = used.numbers.ranges();
-        used.numbers.insert(number);
+        used.numbers.insert_range(first, last);
         let ranges = self.ranges - before + used.numbers.ranges();
         if ranges as u64 > thresholds[Threshold::RememberedRanges] {
             used.numbers.close_lowest_gap();

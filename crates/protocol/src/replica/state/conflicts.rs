@@ -49,7 +49,11 @@ impl Conflicts {
         let accesses = self.keys.accesses(payload);
         let Self { index, undecided_noops, .. } = self;
         let known = KnownInstances { replica: options.id, index, undecided_noops };
-        let attributes = options.rules.attributes(&known, accesses.as_slice(), id.replica);
+        let mut attributes = options.rules.attributes(&known, accesses.as_slice(), id.replica);
+        if let Some(sweeps) = self.keys.sweeps().filter(|_| accesses.has_write()) {
+            let of_sweeps = options.rules.attributes(&known, &[sweeps], id.replica);
+            options.rules.orders_sweeps(&mut attributes.deps, &of_sweeps.deps);
+        }
         self.undecided.insert(id, accesses);
         attributes
     }
@@ -95,7 +99,14 @@ impl Conflicts {
 
     /// Returns prefixes that contain every known instance that interferes with a payload.
     pub fn interfering(&self, payload: &Payload) -> Dependencies {
-        self.index.interfering(self.keys.known_accesses(payload).as_slice(), None).deps
+        if payload.has_sweep() {
+            return Dependencies::from_prefixes(|_| u64::MAX, self.undecided.rows());
+        }
+        let mut deps =
+            self.index.interfering(self.keys.known_accesses(payload).as_slice(), None).deps;
+        let sweeps = self.keys.sweeps().filter(|_| payload.has_write());
+        deps.merge(&self.index.interfering(sweeps.as_slice(), None).deps);
+        deps
     }
 
     /// Returns the number of known keys.

@@ -24,7 +24,8 @@ impl Writes {
             number: *number,
             digest: *digest,
         });
-        let recent = recent.collect();
+        let mut recent: Vec<_> = recent.collect();
+        recent.extend(recent.last().filter(|_| self.is_marked).cloned());
         let Some(older) = &self.older else {
             return StoredWrites { key: key.clone(), recent, ..StoredWrites::default() };
         };
@@ -45,7 +46,9 @@ impl Writes {
     /// Returns the record with this stored form. `None` if the form is invalid: two clients have
     /// the same age, or ranges overlap.
     pub(in crate::replica::requests) fn from_stored(stored: StoredWrites) -> Option<Self> {
-        let StoredWrites { key: _, recent, older, count, floor } = stored;
+        let StoredWrites { key: _, mut recent, older, count, floor } = stored;
+        let is_marked = matches!(&recent[..], [.., one, other] if one == other);
+        recent.truncate(recent.len() - usize::from(is_marked));
         let recent = recent.into_iter();
         let recent =
             recent.map(|RecentWrite { client, number, digest }| Write { client, number, digest });
@@ -54,7 +57,8 @@ impl Writes {
             return None;
         }
         if count == 0 {
-            return (older.is_empty() && floor.is_none()).then_some(Self { recent, older: None });
+            let record = Self { recent, older: None, is_marked };
+            return (older.is_empty() && floor.is_none()).then_some(record);
         }
         let (mut clients, mut by_age, mut ranges) = (BTreeMap::new(), BTreeMap::new(), 0);
         for ClientNumbers { client, ranges: used, since } in older {
@@ -66,6 +70,6 @@ impl Writes {
             clients.insert(client, UsedNumbers { numbers, since });
         }
         let older = Older { clients, by_age, count, ranges, floor };
-        Some(Self { recent, older: Some(Box::new(older)) })
+        Some(Self { recent, older: Some(Box::new(older)), is_marked })
     }
 }
