@@ -241,7 +241,11 @@ impl MessageCodec {
             }
         };
         let request = RequestId { client, number };
-        Ok(Command { request, operation: operation(unchecked)? })
+        let command = Command { request, operation: present(unchecked, "operation")? };
+        if !command.is_sweep() {
+            check_operation(&command.operation)?;
+        }
+        Ok(command)
     }
 
     /// Encodes a message of this replica. `dictionary` contains the earlier commands of its stream.
@@ -365,11 +369,17 @@ fn identity(name: String) -> Result<Option<Arc<str>>, InvalidMessage> {
 #[inline]
 fn operation(operation: Option<Operation>) -> Result<Operation, InvalidMessage> {
     let operation = present(operation, "operation")?;
+    check_operation(&operation)?;
+    Ok(operation)
+}
+
+#[inline]
+fn check_operation(operation: &Operation) -> Result<(), InvalidMessage> {
     check_key(operation.key())?;
-    if let Operation::Put(_, value) = &operation {
+    if let Operation::Put(_, value) = operation {
         check_value(value)?;
     }
-    Ok(operation)
+    Ok(())
 }
 
 fn check_key(key: &str) -> Result<(), InvalidMessage> {

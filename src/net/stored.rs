@@ -45,3 +45,35 @@ pub fn encode_writes(writes: StoredWrites) -> Vec<u8> {
 pub fn decode_writes(bytes: &[u8]) -> Option<StoredWrites> {
     key_writes(wire::KeyWrites::decode(bytes).ok()?).ok()
 }
+
+#[cfg(test)]
+mod tests {
+    use epaxos_protocol::command::{Operation, RequestId};
+    use epaxos_protocol::stored_writes::{ClientNumbers, RecentWrite};
+
+    use super::*;
+
+    #[test]
+    fn only_a_sweep_has_the_empty_key() {
+        let passes = |it: Command| {
+            decode_commands(&encode_commands(std::slice::from_ref(&it))) == Some([it].into())
+        };
+        let sweep = Command::sweep(ReplicaId(1), 7);
+        assert!(passes(sweep.clone()));
+        assert!(!passes(Command { request: RequestId::named("ann", 7), ..sweep.clone() }));
+        assert!(!passes(Command { operation: Operation::get(""), ..sweep.clone() }));
+        assert!(!passes(Command { operation: Operation::put("", "1"), ..sweep }));
+    }
+
+    #[test]
+    fn only_swept_numbers_have_the_empty_key() {
+        let passes = |it: StoredWrites| decode_writes(&encode_writes(it.clone())) == Some(it);
+        let older = vec![ClientNumbers { client: "ann".into(), ranges: vec![(1, 5)], since: 5 }];
+        let swept = StoredWrites { older, count: 5, ..StoredWrites::default() };
+        let recent = vec![RecentWrite { client: "ann".into(), number: 6, digest: 0 }; 2];
+        assert!(passes(swept.clone()));
+        assert!(passes(StoredWrites { key: "x".into(), recent: recent.clone(), ..swept.clone() }));
+        assert!(!passes(StoredWrites { recent, ..swept }));
+        assert!(!passes(StoredWrites::default()));
+    }
+}

@@ -194,6 +194,7 @@ impl ClusterContext {
         });
         tracker.spawn(supervise(driver.with_quota(self.max_store_bytes), cancel.clone()));
         tracker.spawn(cancel.clone().run_until_cancelled_owned(handle.clone().track_rejections()));
+        tracker.spawn(cancel.clone().run_until_cancelled_owned(handle.clone().track_features()));
         let ReplicaHandle { queue, rejected, bounds, health, .. } = handle.clone();
         let health = health.subscribe();
         let handshake = Arc::new(handle.admission.clone());

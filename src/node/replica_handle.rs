@@ -12,6 +12,7 @@ use tokio::sync::watch;
 use crate::net::bounds::{Bounds, Limits};
 use crate::net::handshake::Handshake;
 use crate::net::handshake::admission::PeerAdmission;
+use crate::net::handshake::history::SWEEP;
 use crate::net::health::Health;
 use crate::net::link::LossReporter;
 use crate::net::server::Incoming;
@@ -73,6 +74,20 @@ impl ReplicaHandle {
             lost.fetch_add(1, Ordering::Relaxed);
             subscribers.report(id);
         })
+    }
+
+    /// Tells the event loop whether all peers have shown that they can execute sweeps. Never completes.
+    pub async fn track_features(self) {
+        let mut is_permitted = false;
+        loop {
+            let mut peers = self.id.successors(self.admission.identity().endpoints.len());
+            let features = |peer| self.admission.features_of(peer).unwrap_or_default();
+            if peers.all(|peer| features(peer).iter().any(|it| it == SWEEP)) != is_permitted {
+                is_permitted = !is_permitted;
+                self.control(ControlOperation::PermitSweeps(is_permitted)).await.ok();
+            }
+            tokio::time::sleep(STATUS_INTERVAL).await;
+        }
     }
 
     /// Tells the event loop whenever another replica starts or stops rejecting this one.

@@ -14,6 +14,7 @@ mod load;
 mod recording;
 mod requests;
 mod stored;
+mod sweeps;
 mod vanishing;
 
 #[path = "../support/mod.rs"]

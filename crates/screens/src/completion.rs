@@ -41,6 +41,7 @@ impl KnownNames {
             .iter()
             .flat_map(|(_, instance)| instance.payload.operations())
             .map(|operation| operation.key().to_string())
+            .filter(|key| !key.is_empty())
             .collect();
         let stores = view.replicas.iter().flat_map(|replica| replica.store.iter().take(NAMES_MAX));
         keys.extend(stores.map(|(key, _)| key.to_string()));

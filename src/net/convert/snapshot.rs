@@ -124,7 +124,6 @@ pub(in crate::net) fn key_value(
 /// Decodes the writes of a key. Rejects an impossible record, because the receiver relies on it.
 pub(in crate::net) fn key_writes(writes: wire::KeyWrites) -> Result<StoredWrites, InvalidMessage> {
     let wire::KeyWrites { key, recent, older, count, floor } = writes;
-    check_key(&key)?;
     let client = |name| identity(name)?.ok_or(InvalidMessage::EmptyIdentity);
     let recent = recent.into_iter().map(|write| {
         let wire::Write { client: name, number, digest } = write;
@@ -141,6 +140,9 @@ pub(in crate::net) fn key_writes(writes: wire::KeyWrites) -> Result<StoredWrites
         count,
         floor,
     };
+    if !writes.is_swept() {
+        check_key(&writes.key)?;
+    }
     if writes.is_valid() { Ok(writes) } else { Err(InvalidMessage::Writes) }
 }
 

@@ -32,7 +32,10 @@ pub const FOOTPRINT: &str = "epaxos-footprint";
 
 /// The features of this program. With `fence`, a replica covers the instances that it has forgotten.
 /// With `history`, it sends the keys of this module.
-pub const FEATURES: [&str; 2] = ["fence", "history"];
+pub const FEATURES: [&str; 3] = ["fence", "history", SWEEP];
+
+/// The feature of a replica that can execute sweeps.
+pub const SWEEP: &str = "sweep";
 
 /// The incarnations of the replicas of a cluster, as far as one of them knows.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -22,6 +22,7 @@ impl Driver {
             ControlOperation::SetUnreachable(peers) => {
                 (self.unreachable, self.is_overruled) = (peers, false);
             }
+            ControlOperation::PermitSweeps(is_permitted) => self.node.permit_sweeps(is_permitted),
             ControlOperation::Subscribe(subscriber, resumes) => {
                 if let Some(behind) = self.subscribers.add(subscriber, resumes) {
                     self.show(behind);

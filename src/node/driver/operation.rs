@@ -40,6 +40,8 @@ pub enum ControlOperation {
     SetUnreachable(ReplicaSet),
     /// Propose no more requests. Send whether the process may end now.
     Leave(mpsc::UnboundedSender<bool>),
+    /// Set whether all replicas can execute sweeps.
+    PermitSweeps(bool),
     /// Send the statistics.
     Stats(mpsc::UnboundedSender<ReplicaStats>),
     /// Send the state for health checks and metrics.

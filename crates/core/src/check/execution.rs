@@ -54,6 +54,8 @@ struct Times {
     /// For each read operation, by its index in the instance: the number of writes of its key
     /// executed before it.
     reads: BTreeMap<usize, usize>,
+    /// For an instance with a write: the number of sweeps executed before it.
+    sweeps: Option<usize>,
 }
 
 /// The effect of a command.
@@ -193,6 +195,7 @@ impl Executions {
             local.key_state(operation).unexecuted.remove(id);
         }
         self.check_closure(execution, consensus, report);
+        self.check_sweeps(execution, report);
         for (index, (command, result)) in payload.commands().iter().zip(results).enumerate() {
             if !result.repeated {
                 self.check_effect(execution, index, command, result, consensus, report);
@@ -200,6 +203,23 @@ impl Executions {
                 self.check_unknown(replica, id, command, report);
             }
         }
+    }
+
+    /// Checks that a write follows the same number of sweeps at all replicas.
+    fn check_sweeps(&mut self, execution: &ExecutionRecord<'_>, report: &mut ViolationLog) {
+        let ExecutionRecord { replica, id, payload, .. } = *execution;
+        if !payload.has_write() {
+            return;
+        }
+        let sweeps = &mut self.replicas[replica.index()].sweeps;
+        let times = self.instances.get_or_insert_with(id, Times::default);
+        let first = *times.sweeps.get_or_insert(*sweeps);
+        if first != *sweeps {
+            let sentence =
+                format!("{id} follows {first} sweeps at one replica, but {sweeps} at {replica}");
+            report.violation(Property::Order, replica, id, sentence);
+        }
+        *sweeps += payload.commands().iter().filter(|it| it.is_sweep()).count();
     }
 
     /// Checks that all dependencies of an instance are decided and, at the end of its component,
@@ -332,7 +352,7 @@ impl Executions {
     }
 
     /// Checks that a replica reports an unknown outcome only for a write, and only after enough
-    /// other writes of its key.
+    /// other writes of its key, or after two sweeps.
     fn check_unknown(
         &self,
         replica: ReplicaId,
@@ -343,7 +363,8 @@ impl Executions {
         let Command { request, operation } = command;
         let key_state = self.replicas[replica.index()].keys.get(operation.key());
         let writes = key_state.map_or(0, |key_state| key_state.writes);
-        if !operation.is_write() || writes as u64 <= self.remembered_writes {
+        let may_be_swept = self.replicas[replica.index()].sweeps > 1;
+        if !operation.is_write() || writes as u64 <= self.remembered_writes && !may_be_swept {
             let sentence = format!(
                 "{replica} reports an unknown outcome for {request} ({operation}), after {writes} \
                  writes of its key"

@@ -79,7 +79,7 @@ impl History {
         self.clock += 1;
         match fact {
             Fact::Proposed { commands, .. } => {
-                for command in commands.iter() {
+                for command in commands.iter().filter(|it| !it.is_sweep()) {
                     // A repeated or reproposed command keeps the time of its first request.
                     if !self.calls.contains_key(command) {
                         self.calls.insert(command.clone(), (self.clock, None, replica));

@@ -19,6 +19,8 @@ pub(super) struct Local {
     /// For each row, the length of the decided prefix.
     pub(super) prefix: Vec<u64>,
     pub(super) executed: u64,
+    /// The number of executed sweeps.
+    pub(super) sweeps: usize,
     /// The instances that the replica has truncated.
     pub(super) truncated: Dependencies,
     /// Whether the store survives a crash. This is so if the host stores it, after the replica has
@@ -53,6 +55,7 @@ impl Local {
             decided: Rows::new(replicas),
             prefix: vec![0; replicas],
             executed: 0,
+            sweeps: 0,
             truncated: Dependencies::NONE,
             keeps_store: false,
             has_installed: false,
@@ -136,7 +139,7 @@ impl Local {
         }
         self.keys = KeyMap::default();
         self.store = Store::default();
-        self.executed = 0;
+        (self.executed, self.sweeps) = (0, 0);
         let ids: Vec<_> = self.decided.iter().map(|(id, _)| id).collect();
         for id in ids {
             self.decided.insert(id, false);

@@ -6,7 +6,7 @@ use crate::check::consensus::Consensus;
 use crate::check::fact::Record;
 use crate::check::property::Property;
 use crate::check::violation::ViolationLog;
-use epaxos_protocol::command::Operation;
+use epaxos_protocol::command::Key;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_protocol::keys::KeyMap;
 
@@ -16,6 +16,10 @@ pub(super) struct Visibility {
     replicas: usize,
     /// For each key and row, the decided instances that access the key.
     keys: KeyMap<Vec<DecidedAccesses>>,
+    /// For each row, the decided instances with a sweep.
+    sweeps: Vec<DecidedAccesses>,
+    /// For each row, the other decided instances with a write.
+    writes: Vec<DecidedAccesses>,
 }
 
 /// The decided instances of a row that access a key, by slot, and whether they write it.
@@ -23,7 +27,8 @@ type DecidedAccesses = BTreeMap<u64, bool>;
 
 impl Visibility {
     pub(super) fn new(replicas: usize) -> Self {
-        Self { replicas, keys: KeyMap::default() }
+        let rows = vec![DecidedAccesses::new(); replicas];
+        Self { replicas, keys: KeyMap::default(), sweeps: rows.clone(), writes: rows }
     }
 
     /// Compares a decision with all others that it interferes with and does not depend on. It skips
@@ -42,32 +47,48 @@ impl Visibility {
             let sentence = format!("{id} depends on itself: {attributes}");
             report.violation(Property::Visibility, replica, id, sentence);
         }
-        let replicas = self.replicas;
-        for operation in payload.operations() {
-            let new = |_| vec![DecidedAccesses::default(); replicas];
-            let rows = self.keys.get_or_insert_with(operation.key(), new);
-            for row in ReplicaId::all(replicas) {
-                while let Some(first) = rows[row.index()].first_entry()
-                    && *first.key() < consensus.truncated().prefix(row)
-                {
-                    first.remove();
-                }
-                let outside = rows[row.index()].range(attributes.deps.prefix(row)..);
-                for (slot, _) in outside.filter(|(_, write)| **write || operation.is_write()) {
+        let mut compare = |rows: &[DecidedAccesses], is_write: bool, key: Option<&Key>| {
+            for (row, accesses) in ReplicaId::all(rows.len()).zip(rows) {
+                let first = attributes.deps.prefix(row).max(consensus.truncated().prefix(row));
+                for (slot, _) in accesses.range(first..).filter(|(_, write)| **write || is_write) {
                     let other = InstanceId::new(row, *slot);
                     let decision = consensus.decision(other);
                     let knows = decision.is_some_and(|(_, of)| of.deps.contains(id));
                     if other != id && !knows && !is_finished(other) {
-                        let sentence = format!(
-                            "{id} and {other} both access {}, but neither depends on the other",
-                            operation.key()
+                        let tie = key.map_or_else(
+                            || "are a sweep and a write".to_owned(),
+                            |key| format!("both access {key}"),
                         );
+                        let sentence =
+                            format!("{id} and {other} {tie}, but neither depends on the other");
                         report.violation(Property::Visibility, replica, id, sentence);
                     }
                 }
             }
-            let write = rows[id.replica.index()].entry(id.slot).or_default();
-            *write |= Operation::is_write(operation);
+        };
+        let add = |rows: &mut [DecidedAccesses], is_write: bool| {
+            for (row, accesses) in ReplicaId::all(rows.len()).zip(rows.iter_mut()) {
+                while let Some(first) = accesses.first_entry()
+                    && *first.key() < consensus.truncated().prefix(row)
+                {
+                    first.remove();
+                }
+            }
+            *rows[id.replica.index()].entry(id.slot).or_default() |= is_write;
+        };
+        let replicas = self.replicas;
+        for operation in payload.operations() {
+            let new = |_| vec![DecidedAccesses::default(); replicas];
+            let rows = self.keys.get_or_insert_with(operation.key(), new);
+            compare(rows, operation.is_write(), Some(operation.key()));
+            add(rows, operation.is_write());
+        }
+        if payload.has_sweep() {
+            compare(&self.writes, true, None);
+            add(&mut self.sweeps, true);
+        } else if payload.has_write() {
+            compare(&self.sweeps, true, None);
+            add(&mut self.writes, true);
         }
     }
 }

@@ -230,6 +230,7 @@ fn edges(view: &View, kept: &BTreeMap<InstanceId, &InstanceView>) -> Edges {
     let mut truncated = Dependencies::NONE;
     view.replicas.iter().for_each(|replica| truncated.merge(&replica.truncated));
     let accessed: BTreeMap<_, _> = kept.iter().map(|(id, own)| (*id, accessed_keys(own))).collect();
+    let has_sweeps = kept.values().any(|own| own.payload.has_sweep());
     let known_to_any =
         |id: InstanceId| view.replicas.iter().any(|replica| replica.instances.get(id).is_some());
     let mut edges: Edges = kept.keys().map(|id| (*id, BTreeSet::new())).collect();
@@ -238,7 +239,10 @@ fn edges(view: &View, kept: &BTreeMap<InstanceId, &InstanceView>) -> Edges {
         for last in own.attributes.deps.iter() {
             let first = InstanceId::new(last.replica, 0);
             let members = accessed.range(first..=last).filter(|(other, _)| *other != id);
-            let met = members.filter(|(_, theirs)| interfere(&accessed[id], theirs));
+            let met = members.filter(|(other, theirs)| {
+                interfere(&accessed[id], theirs)
+                    || has_sweeps && own.payload.interferes_by_sweep(&kept[*other].payload)
+            });
             found.extend(met.map(|(other, _)| *other));
             let is_there = last.replica.index() < view.config.replicas();
             if last != *id && is_there && !known_to_any(last) && !truncated.contains(last) {
@@ -260,8 +264,8 @@ fn accessed_keys(own: &InstanceView) -> BTreeMap<&Key, bool> {
     keys
 }
 
-/// Returns whether two instances interfere. Equals [`Payload::interferes_with`], but is fast if
-/// both carry many commands.
+/// Returns whether two instances without sweeps interfere. Equals [`Payload::interferes_with`], but is
+/// fast if both carry many commands.
 ///
 /// [`Payload::interferes_with`]: epaxos_protocol::command::Payload::interferes_with
 fn interfere(mine: &BTreeMap<&Key, bool>, theirs: &BTreeMap<&Key, bool>) -> bool {

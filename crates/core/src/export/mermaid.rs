@@ -132,7 +132,7 @@ fn replies(block: &mut String, entry: &Entry) {
     let replies: Vec<&Reply> = replies.collect();
     let at = entry.step.replica.to_string();
     for reply in replies.iter().take(REPLIES_MAX) {
-        let label = format!("{}: {}", reply.command.operation, reply.outcome);
+        let label = format!("{}: {}", reply.command, reply.outcome);
         arrow(block, &at, "-->>", CLIENTS, &label);
     }
     if let Some(more) = replies.len().checked_sub(REPLIES_MAX).filter(|more| *more > 0) {

@@ -74,10 +74,10 @@ pub fn entry(entry: &Arc<Entry>, most: usize) -> String {
 
 /// Formats a payload. Shows a batch by its first operation.
 pub fn payload(payload: &Payload, most: usize) -> String {
-    let mut operations = payload.operations();
-    let Some(first) = operations.next() else { return payload.to_string() };
+    let mut commands = payload.commands().iter();
+    let Some(first) = commands.next() else { return payload.to_string() };
     let first = one_line(&first.to_string(), most);
-    match operations.count() {
+    match commands.count() {
         0 => first,
         more => format!("{first} and {more} more"),
     }

@@ -232,6 +232,9 @@ fn word(text: &str) -> Result<String, String> {
 }
 
 fn one_command(command: &Command) -> Result<String, String> {
+    if command.is_sweep() {
+        return Err("a script cannot propose a sweep".to_owned());
+    }
     let Command { request, operation: asked } = command;
     let typed = operation(asked)?;
     match request.client {

@@ -31,6 +31,7 @@ pub fn labels(instance: KnownInstance, columns: usize) -> [String; LabelForm::CO
     };
     let commands = known.payload.commands();
     let (command, key) = match commands.first() {
+        Some(first) if first.is_sweep() => (first.to_string(), first.to_string()),
         Some(first) => (brief(&first.operation), access(&first.operation)),
         None => (known.payload.to_string(), known.payload.to_string()),
     };

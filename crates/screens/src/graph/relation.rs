@@ -43,12 +43,13 @@ impl<'a> KnownInstance<'a> {
             *writes.entry(operation.key().as_bytes()).or_default() |= operation.is_write();
         }
         move |other| {
-            let Some((_, (_, other))) = self.known.zip(other.known) else { return true };
-            other.payload.operations().any(|operation| {
-                writes
-                    .get(operation.key().as_bytes())
-                    .is_some_and(|own| *own || operation.is_write())
-            })
+            let Some(((_, own), (_, other))) = self.known.zip(other.known) else { return true };
+            own.payload.interferes_by_sweep(&other.payload)
+                || other.payload.operations().any(|operation| {
+                    writes
+                        .get(operation.key().as_bytes())
+                        .is_some_and(|own| *own || operation.is_write())
+                })
         }
     }
 }
@@ -130,6 +131,9 @@ fn conflicts(instances: &[KnownInstance]) -> Vec<u64> {
             let key = operation.key().as_bytes();
             ((crc32fast::hash(key), key), index, operation.is_write())
         }));
+        // No key has this hash and text. Each write reads it, and each sweep writes it.
+        let of_sweeps = ((u32::MAX, &[][..]), index, known.payload.has_sweep());
+        accesses.extend(known.payload.has_write().then_some(of_sweeps));
     }
     accesses.sort_unstable_by_key(|(key, ..)| *key);
     let mut conflicts = vec![unknown; instances.len()];

@@ -168,6 +168,7 @@ fn words(cx: &Context, input: &ReplayInput, replica: ReplicaId) -> Option<String
 
 fn proposal(commands: &[Command]) -> String {
     match commands {
+        [sweep] if sweep.is_sweep() => sweep.to_string(),
         [Command { operation, .. }] => {
             let verb = match operation {
                 Operation::Put(..) => "put",

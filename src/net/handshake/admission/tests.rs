@@ -286,7 +286,7 @@ async fn a_replica_of_the_earlier_release_is_accepted_without_its_features() {
     );
     meet(&[&zero, &two]).await;
     let features = [1, 2, 3].map(|id| zero.features_of(ReplicaId(id)).map(|it| it.join(" ")));
-    assert_eq!(features, [Some(String::new()), Some("fence history".to_owned()), None]);
+    assert_eq!(features, [Some(String::new()), Some("fence history sweep".to_owned()), None]);
 
     insert(&mut earlier, "epaxos-roster", "- 12");
     let status = zero.admit(&earlier).await.unwrap_err();

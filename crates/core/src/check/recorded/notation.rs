@@ -53,6 +53,7 @@ pub(super) fn operations(text: &str) -> Result<OperationNotation, NotATrace> {
             }
             ["get", key] => Operation::get(key),
             ["del", key] => Operation::delete(key),
+            ["sweep"] => Operation::delete(""),
             _ => return Err(NotATrace::Wrong(format!("\"{text}\" is not a command"))),
         });
     }

@@ -79,6 +79,7 @@ fn command(payload: &Payload, is_short: bool) -> [String; 2] {
     let mut operations = payload.operations();
     let first = match operations.next() {
         None => return [payload.to_string(), String::new()],
+        Some(_) if payload.commands()[0].is_sweep() => payload.commands()[0].to_string(),
         Some(Operation::Put(key, value)) => {
             let written = |bytes: &[u8]| match bytes.len() {
                 ..=TEXT_MAX => epaxos_protocol::command::text(bytes),
