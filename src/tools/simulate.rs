@@ -266,7 +266,7 @@ impl Failure {
         head.remark(&format!("Run this script: epaxos-tui run FILE {}", flags(config)));
         if !self.is_scriptable {
             head.remark(
-                "The run needs late writes or anonymous clients, which a script cannot cause.",
+                "The run needs late writes, anonymous clients or sweeps, which a script cannot cause.",
             );
         }
         let body = self.shrunken.script.as_ref().map(ToString::to_string).unwrap_or_default();

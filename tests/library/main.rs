@@ -29,6 +29,7 @@ mod storage;
 mod storage_accidents;
 mod storage_faults;
 mod storage_snapshots;
+mod sweeps;
 mod thresholds;
 mod tidy;
 mod timeline;

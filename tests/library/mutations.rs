@@ -66,6 +66,8 @@ const DETECTED: &[(Rules, usize, u64, &str)] = &[
     (mutations::UNFENCED_KEYS, 5, 4_554, "agreement"),
     (mutations::FENCE_ENDS, 5, 4_554, "agreement"),
     (Rules::UNSAFE_FORGETTING, 5, 4_554, "agreement"),
+    (mutations::UNORDERED_SWEEPS, 5, 45, "visibility"),
+    (mutations::SWEEP_FORGETS, 5, 114, "once"),
 ];
 
 /// Mutations that only runs with disks reveal, with the same columns.

@@ -83,6 +83,8 @@ pub const ALL: &[Rules] = &[
     RESERVE_BEFORE_WRITE,
     SPLIT_BATCHES,
     SAME_NAME,
+    UNORDERED_SWEEPS,
+    SWEEP_FORGETS,
 ];
 
 /// One ballot serves as promise and as vote: a replica reports its vote in a ballot that it joined
@@ -572,3 +574,9 @@ pub const SPLIT_BATCHES: Rules =
 /// The gate gives a duplicate the name of its original.
 pub const SAME_NAME: Rules =
     of_node("same-name", NodeRules { next_copy: |last| last, ..STANDARD.node });
+
+pub const UNORDERED_SWEEPS: Rules =
+    Rules { name: "unordered-sweeps", orders_sweeps: |_, _| {}, ..STANDARD };
+
+pub const SWEEP_FORGETS: Rules =
+    Rules { name: "sweep-forgets", keeps_swept_numbers: || false, ..STANDARD };

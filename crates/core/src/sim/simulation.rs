@@ -112,6 +112,8 @@ struct Simulation<'a> {
     proposer: Proposer,
     /// The proposals of clients that repeat their requests.
     repeatable: Vec<ProposedOperation>,
+    /// In a run with sweeps, the proposals that are repeated at its end.
+    repeated_at_end: Vec<ProposedOperation>,
     /// The replica that last received a proposal.
     last_leader: Option<ReplicaId>,
     /// Messages that are lost next, because their sender has crashed.
@@ -207,7 +209,7 @@ impl<'a> Simulation<'a> {
         let machine = |id| {
             let host = Host::new(Options { id, ..options.clone() });
             let options = NodeOptions { batch: habits.batch, ..NodeOptions::default() };
-            Machine::new(host, options, plan.unwatched.contains(id))
+            Machine::new(host, options, plan.unwatched.contains(id), plan.sweeps)
         };
         Self {
             plan,
@@ -225,6 +227,7 @@ impl<'a> Simulation<'a> {
             now: Time::default(),
             proposer: Proposer::default(),
             repeatable: Vec::new(),
+            repeated_at_end: Vec::new(),
             last_leader: None,
             next_losses: Vec::new(),
             node_actions: Vec::new(),
@@ -398,11 +401,14 @@ impl<'a> Simulation<'a> {
                 self.keys.push(operation.key().clone());
             }
         }
+        let named = proposals.iter().filter(|it| self.plan.sweeps && it.request.is_some());
+        self.repeated_at_end.extend(named.cloned());
         let is_independent = self.habits.busy > 0 && !self.after_faults && self.happens(50);
         let mut requests = Vec::with_capacity(proposals.len());
         for ProposedOperation { operation, request } in proposals {
-            let id =
-                request.or_else(|| (!self.plan.anonymous).then(|| self.proposer.next_request()));
+            let is_anonymous =
+                self.plan.anonymous || self.plan.sweeps && operation.key().is_empty();
+            let id = request.or_else(|| (!is_anonymous).then(|| self.proposer.next_request()));
             let ticket = Ticket(self.tickets);
             self.tickets += 1;
             let is_bound = !is_independent && !requests.is_empty();

@@ -87,27 +87,35 @@ pub(super) struct Machine {
     pub answerable: Vec<Command>,
     /// The number of keys that the replica knew after its last step.
     pub known_keys: usize,
+    permits_sweeps: bool,
 }
 
 impl Machine {
-    pub fn new(host: Host<Store>, options: NodeOptions, is_unwatched: bool) -> Self {
+    pub fn new(
+        host: Host<Store>,
+        options: NodeOptions,
+        is_unwatched: bool,
+        permits_sweeps: bool,
+    ) -> Self {
         let disk = host.options().journaled.then(|| Disk::new(host.options().clone()));
         let gate = NodeGate::new(NetworkConditions::default(), host.options().rules);
-        let node = Node::new(host, gate, options);
+        let mut node = Node::new(host, gate, options);
+        node.permit_sweeps(permits_sweeps);
         let unwatched = is_unwatched.then(|| {
             let mut copy = node.clone();
             copy.observe(false);
             copy
         });
         let (at_gate, open, answerable) = Default::default();
-        Self { node, unwatched, disk, at_gate, open, answerable, known_keys: 0 }
+        Self { node, unwatched, disk, at_gate, open, answerable, known_keys: 0, permits_sweeps }
     }
 
     /// Replaces the process by one whose replica is down, with the state on the disk.
     pub fn kill(&mut self, options: NodeOptions) {
         let mut disk = self.disk.take().expect("the replica has a disk");
         let host = disk.crash();
-        *self = Self { disk: Some(disk), ..Self::new(host, options, self.unwatched.is_some()) };
+        let new = Self::new(host, options, self.unwatched.is_some(), self.permits_sweeps);
+        *self = Self { disk: Some(disk), ..new };
     }
 
     pub fn host(&self) -> &Host<Store> {

@@ -134,7 +134,14 @@ impl Simulation<'_> {
 
     /// Returns what is wrong with the commands of a new instance.
     fn check_batch(&mut self, id: ReplicaId, commands: &[Command]) -> Option<String> {
-        let mut waiting = self.machines[id.index()].open.iter_mut().filter(|it| !it.is_proposed);
+        let open = &mut self.machines[id.index()].open;
+        let is_own = |it: &Command| it.is_sweep() && open.iter().all(|it| it.is_proposed);
+        if self.plan.sweeps && matches!(commands, [command] if is_own(command)) {
+            // The node has used the number of a request.
+            self.tickets += 1;
+            return None;
+        }
+        let mut waiting = open.iter_mut().filter(|it| !it.is_proposed);
         for command in commands {
             match waiting.next() {
                 Some(open) if open.operation == command.operation => open.is_proposed = true,

@@ -81,10 +81,14 @@ impl Simulation<'_> {
 
     /// Returns a command of a proposal. Some clients name their requests and repeat them.
     pub(super) fn random_command(&mut self) -> ProposedOperation {
-        if self.plan.repeats == 0 {
+        if self.plan.sweeps && self.percent(30) {
+            return Operation::delete("").into();
+        }
+        let repeats = if self.plan.sweeps { 40 } else { self.plan.repeats };
+        if repeats == 0 {
             return self.random_operation().into();
         }
-        if !self.repeatable.is_empty() && self.percent(self.plan.repeats) {
+        if !self.repeatable.is_empty() && self.percent(repeats) {
             let again = self.repeatable[self.rng.usize(..self.repeatable.len())].clone();
             // Sometimes a client reuses the number of a request for another operation.
             let operation =
@@ -106,6 +110,7 @@ impl Simulation<'_> {
         }
         match self.rng.u8(..6) {
             0 => Operation::delete(key),
+            1..4 if self.plan.sweeps => Operation::delete(key),
             _ => Operation::put(key, &self.rng.u8(..100).to_string()),
         }
     }

@@ -9,7 +9,9 @@ use epaxos_protocol::durable::Durable;
 use epaxos_protocol::event::{Timer, TimerKind};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::instance::Phase;
+use epaxos_protocol::kv::Store;
 use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::replica::Replica;
 use epaxos_protocol::time::Time;
 
 impl Simulation<'_> {
@@ -54,6 +56,7 @@ impl Simulation<'_> {
         let settled = self
             .settle(start)
             .and_then(|()| self.overwrite_left_reads(start))
+            .and_then(|()| self.repeat_after_sweeps(start))
             .and_then(|()| self.check_end());
         match settled {
             Err(finding) if finding.property == LIVENESS && !self.has_quorum() => {}
@@ -92,6 +95,22 @@ impl Simulation<'_> {
             let writes: Vec<_> = reads.map(|read| Operation::delete(read.key()).into()).collect();
             if !writes.is_empty() && self.leads(id) {
                 self.propose(id, writes)?;
+                self.settle(start.max(self.now))?;
+            }
+        }
+        Ok(())
+    }
+
+    /// In a run with sweeps, proposes two more, and repeats the requests whose records these may have dropped.
+    fn repeat_after_sweeps(&mut self, start: Time) -> Checked {
+        if !self.plan.sweeps {
+            return Ok(());
+        }
+        let sweep = vec![Operation::delete("").into()];
+        for proposals in [sweep.clone(), sweep, self.repeated_at_end.clone()] {
+            let leader = ReplicaId::all(self.replica_count()).find(|id| self.leads(*id));
+            if let Some(id) = leader.filter(|_| !proposals.is_empty()) {
+                self.propose(id, proposals)?;
                 self.settle(start.max(self.now))?;
             }
         }
@@ -174,6 +193,11 @@ impl Simulation<'_> {
         for (id, replica) in stores {
             if replica.machine() != one.machine() {
                 let sentence = format!("{first} and {id} have different stores at the end");
+                return Err(self.finding(LIVENESS, sentence));
+            }
+            let writes = |it: &Replica<Store>| it.image().store.map(|store| store.contents.writes);
+            if self.plan.sweeps && writes(replica) != writes(one) {
+                let sentence = format!("{first} and {id} remember different writes at the end");
                 return Err(self.finding(LIVENESS, sentence));
             }
         }

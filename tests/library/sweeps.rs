@@ -1,0 +1,212 @@
+//! Sweeps bound the records of deleted keys, and no write takes effect twice.
+
+use std::collections::VecDeque;
+
+use epaxos_core::sim::plan::Plan;
+use epaxos_protocol::command::{Command, Payload, RequestId};
+use epaxos_protocol::kv::Store;
+use epaxos_protocol::replica::DurableStore;
+use epaxos_protocol::rules::Rules;
+use epaxos_protocol::stored_writes::StoredWrites;
+use epaxos_protocol::thresholds::Thresholds;
+use epaxos_protocol::{
+    Action, Envelope, Grouping, Host, Node, NodeOptions, OpenGate, Operation, Options, Outcome,
+    ReplicaId, Request, Requester, Time,
+};
+
+const THRESHOLD: u64 = 20;
+
+struct Caller;
+
+impl Requester for Caller {}
+
+/// Three nodes whose messages arrive in order.
+struct Trio(Vec<Node<Caller>>);
+
+impl Trio {
+    fn new(permits_sweeps: bool) -> Self {
+        let thresholds = Thresholds::from_named([("swept-records", THRESHOLD)]).unwrap();
+        let node = |id| {
+            let host = Host::new(Options { observed: false, thresholds, ..Options::new(id, 3) });
+            let mut node = Node::new(host, OpenGate::default(), NodeOptions::default());
+            node.permit_sweeps(permits_sweeps);
+            node
+        };
+        Self(ReplicaId::all(3).map(node).collect())
+    }
+
+    /// Sends a request to a node that its number selects, and lets the nodes finish their work.
+    fn send(&mut self, id: Option<RequestId>, operation: Operation) -> Outcome {
+        let at = id.as_ref().map_or(0, |id| usize::try_from(id.number % 3).unwrap());
+        self.0[at].request([Request { id, operation, client: Caller }], Grouping::Independent);
+        let (mut network, mut outcome) = (VecDeque::<Envelope>::new(), None);
+        loop {
+            for node in &mut self.0 {
+                while node.advance(Time(0)) {}
+                while let Some(action) = node.next_action() {
+                    match action {
+                        Action::Send(envelope) => network.push_back(envelope),
+                        Action::Answer(_, reply) => outcome = Some(reply.outcome),
+                        _ => {}
+                    }
+                }
+            }
+            let Some(envelope) = network.pop_front() else { return outcome.expect("an answer") };
+            self.0[envelope.to.index()].receive(envelope);
+        }
+    }
+
+    fn put(&mut self, key: u64) -> Outcome {
+        self.send(Some(RequestId::named("ann", 3 * key)), Operation::put(&key.to_string(), "v"))
+    }
+
+    /// Deletes a key, in turn by a named and by an anonymous client.
+    fn delete(&mut self, key: u64) -> Outcome {
+        let id = key.is_multiple_of(2).then(|| RequestId::named("ann", 3 * key + 1));
+        self.send(id, Operation::delete(&key.to_string()))
+    }
+
+    /// Returns the records, which must be the same at all nodes.
+    fn records(&self) -> Vec<StoredWrites> {
+        let of = |node: &Node<Caller>| {
+            node.host().replica().unwrap().image().store.unwrap().contents.writes
+        };
+        assert!(self.0.iter().all(|node| of(node) == of(&self.0[0])));
+        of(&self.0[0])
+    }
+}
+
+#[test]
+fn deleted_keys_leave_few_records_and_no_write_takes_effect_twice() {
+    let mut trio = Trio::new(true);
+    assert_eq!(trio.put(0), Outcome::Written);
+    for key in 1..=1500 {
+        assert_eq!((trio.put(key), trio.delete(key)), (Outcome::Written, Outcome::Written));
+        assert_eq!(trio.put(key.saturating_sub(THRESHOLD)), Outcome::Written, "after {key}");
+        if key % 7 == 0 {
+            assert!(trio.records().len() as u64 <= 2 * THRESHOLD + 8, "after {key}");
+        }
+    }
+    assert_eq!(trio.put(0), Outcome::Written, "a key with a value keeps its record");
+    assert!((1..1400).all(|key| trio.put(key) == Outcome::Unknown));
+    (1400..=1500).for_each(|key| _ = trio.put(key));
+    assert!(trio.0.iter().all(|node| node.host().replica().unwrap().machine().len() == 1));
+}
+
+#[test]
+fn the_first_sweep_needs_the_permission_of_the_host() {
+    let mut trio = Trio::new(false);
+    let fill = |trio: &mut Trio, keys: std::ops::Range<u64>| {
+        keys.for_each(|key| _ = (trio.put(key), trio.delete(key)));
+        trio.records().len()
+    };
+    assert_eq!(fill(&mut trio, 0..100), 100);
+    trio.0[2].permit_sweeps(true);
+    fill(&mut trio, 100..101);
+    trio.0[2].permit_sweeps(false);
+    assert!(fill(&mut trio, 101..200) < 50);
+}
+
+/// Otherwise a replica that has forgotten the sweep would propose another `seq` than its acceptors.
+#[test]
+fn a_write_depends_on_a_sweep_but_keeps_its_seq() {
+    let mut trio = Trio::new(false);
+    trio.send(None, Operation::delete(""));
+    trio.put(0);
+    let (_, put) = trio.0[0].host().durable().instances.iter().last().unwrap();
+    assert_eq!(put.attributes.to_string(), "seq=1 deps={R0.0}");
+}
+
+/// A store that executes commands directly.
+struct Direct(DurableStore<Store>, Thresholds);
+
+impl Direct {
+    fn new(thresholds: &[(&str, u64)]) -> Self {
+        let thresholds = Thresholds::from_named(thresholds.iter().copied()).unwrap();
+        Self(DurableStore::new(ReplicaId(0), Store::default()), thresholds)
+    }
+
+    fn execute(&mut self, command: Command) {
+        self.0.execute_with(&Payload::one(command), &Rules::STANDARD, &self.1);
+    }
+
+    fn write(&mut self, client: &str, number: u64, operation: Operation) {
+        self.execute(Command { request: RequestId::named(client, number), operation });
+    }
+
+    /// Executes a sweep, and checks that the stored form has the whole state.
+    fn sweep(&mut self) {
+        self.execute(Command::sweep(ReplicaId(0), 0));
+        assert_eq!(DurableStore::from_image(self.0.image()).as_ref(), Ok(&self.0));
+    }
+
+    fn keys(&self) -> Vec<String> {
+        let records = self.0.writes().into_iter().filter(|it| !it.is_swept());
+        records.map(|it| it.key.to_string()).collect()
+    }
+}
+
+#[test]
+fn a_sweep_without_enough_new_records_does_nothing() {
+    let mut store = Direct::new(&[("swept-records", 2)]);
+    for (number, key) in (0..).zip(["a", "b", "c"]) {
+        store.write("ann", number, Operation::delete(key));
+        store.sweep();
+        store.sweep();
+    }
+    assert_eq!(store.keys(), ["a", "b", "c"]);
+    store.write("ann", 3, Operation::delete("a"));
+    store.sweep();
+    assert_eq!(store.keys(), ["a", "c"], "a write removes the mark");
+}
+
+#[test]
+fn no_write_takes_effect_twice_when_all_limits_are_exceeded() {
+    let low = ["remembered-writes", "remembered-clients", "remembered-ranges", "swept-records"];
+    let mut store = Direct::new(&low.map(|name| (name, 1)));
+    let put = |store: &mut Direct, number: u64| {
+        let client = format!("client{}", number / 3);
+        store.write(&client, 2 * number, Operation::put(&(number / 3).to_string(), "v"));
+    };
+    for number in 0..3000 {
+        put(&mut store, number);
+        assert_eq!(store.0.machine().len(), 1, "{number} is new");
+        let request = RequestId::anonymous(ReplicaId(0), 0);
+        store.execute(Command { request, operation: Operation::delete(&(number / 3).to_string()) });
+        if number % 90 == 89 {
+            store.sweep();
+        }
+    }
+    assert!(store.0.writes().len() <= 256 + 60);
+    assert!(store.0.writes().iter().any(|it| it.is_swept() && it.floor.is_some()));
+    (0..3000).for_each(|number| put(&mut store, number));
+    assert!(store.0.machine().is_empty());
+}
+
+#[test]
+fn a_record_with_a_floor_stays() {
+    let low = [("remembered-writes", 1), ("remembered-clients", 1), ("swept-records", 0)];
+    let mut store = Direct::new(&low);
+    for client in ["ann", "bob", "eve"] {
+        store.write(client, 1, Operation::delete("x"));
+    }
+    store.sweep();
+    store.sweep();
+    assert_eq!(store.keys(), ["x"]);
+}
+
+#[test]
+fn a_sweep_has_a_name_and_interferes_with_writes() {
+    let named =
+        |operation| Payload::one(Command { request: RequestId::named("ann", 1), operation });
+    let sweep = Payload::one(Command::sweep(ReplicaId(0), 0));
+    assert_eq!(sweep.to_string(), "sweep");
+    assert!(sweep.interferes_with(&named(Operation::put("x", "1"))));
+    assert!(!sweep.interferes_with(&named(Operation::get("x"))));
+    assert!(!named(Operation::delete("")).has_sweep());
+}
+
+#[test]
+fn an_eighth_of_the_random_runs_has_sweeps() {
+    assert!((90..160).contains(&(0..1000).filter(|it| Plan::from_seed(*it, None).sweeps).count()));
+}
