@@ -97,10 +97,12 @@ impl StoreQuota {
     }
 }
 
-/// Returns the approximate memory of the store, in bytes.
+/// Returns the approximate memory of the store, in bytes. Records beyond the keys do not count: sweeps
+/// bound them, and a store without room could never reach its next sweep.
 fn store_bytes(replica: &Replica<Store>) -> u64 {
     let store = replica.machine();
-    store.bytes() + store.len() as u64 * KEY_BYTES + replica.write_records() as u64 * RECORD_BYTES
+    let records = replica.write_records().min(store.len()) as u64;
+    store.bytes() + store.len() as u64 * KEY_BYTES + records * RECORD_BYTES
 }
 
 /// Returns the bytes that a request adds to the store if its key is new.

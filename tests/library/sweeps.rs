@@ -184,6 +184,21 @@ fn no_write_takes_effect_twice_when_all_limits_are_exceeded() {
 }
 
 #[test]
+fn one_client_with_huge_numbers_locks_nobody_out() {
+    let mut store = Direct::new(&[("remembered-clients", 2), ("swept-records", 1)]);
+    for number in 0..3000 {
+        let client = format!("client{number}");
+        let number = if number == 0 { 1 << 60 } else { number };
+        store.write(&client, number, Operation::delete(&client));
+        if number % 90 == 89 {
+            store.sweep();
+        }
+    }
+    let floors: Vec<_> = store.0.writes().iter().filter_map(|it| it.floor).collect();
+    assert!(floors.len() > 250 && floors.iter().all(|floor| *floor < 3000), "{floors:?}");
+}
+
+#[test]
 fn a_record_with_a_floor_stays() {
     let low = [("remembered-writes", 1), ("remembered-clients", 1), ("swept-records", 0)];
     let mut store = Direct::new(&low);

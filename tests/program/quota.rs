@@ -153,3 +153,15 @@ fn the_default_follows_the_limits_of_the_process() {
         assert!((1..=512 << 20).contains(&metric(&replica, "epaxos_store_max_bytes")));
     }
 }
+
+#[test]
+fn deleted_keys_leave_the_whole_quota() {
+    let cluster = Cluster::new();
+    let replicas = [0, 1, 2].map(|id| cluster.start(id));
+    for key in 0..3 {
+        assert_eq!(cluster.propose(2 * key, put(key)), Ok(Outcome::Written));
+        let delete = Operation::delete(&key.to_string());
+        assert_eq!(cluster.propose(2 * key + 1, delete), Ok(Outcome::Written));
+    }
+    assert_eq!(metric(&replicas[0], "epaxos_store_bytes"), 0);
+}

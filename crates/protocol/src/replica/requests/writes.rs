@@ -113,7 +113,13 @@ impl Writes {
         if self.recent.len() as u64 == thresholds[Threshold::RememberedWrites]
             && let Some(Write { client, number, .. }) = self.recent.pop_front()
         {
-            self.older.get_or_insert_default().insert(client, (number, number), thresholds);
+            let older = self.older.get_or_insert_default();
+            older.insert(client, (number, number), thresholds);
+            if older.excess(thresholds) > 0
+                && let Some((_, oldest)) = older.by_age.pop_first()
+            {
+                older.drop_client(&oldest);
+            }
         }
         let digest = digest(operation);
         self.recent.push_back(Write { client: client.clone(), number, digest });
@@ -155,14 +161,18 @@ impl Older {
             used.numbers.close_lowest_gap();
         }
         self.ranges = self.ranges - before + used.numbers.ranges();
-        if self.clients.len() as u64 > thresholds[Threshold::RememberedClients] {
-            self.drop_oldest_client();
-        }
     }
 
-    fn drop_oldest_client(&mut self) {
-        let Some((_, client)) = self.by_age.pop_first() else { return };
-        if let Some(used) = self.clients.remove(&client) {
+    /// Returns the number of clients beyond the limit.
+    fn excess(&self, thresholds: &Thresholds) -> usize {
+        let most = usize::try_from(thresholds[Threshold::RememberedClients]).unwrap_or(usize::MAX);
+        self.clients.len().saturating_sub(most)
+    }
+
+    /// Replaces the set of a client by the floor.
+    fn drop_client(&mut self, client: &str) {
+        if let Some(used) = self.clients.remove(client) {
+            self.by_age.remove(&used.since);
             self.ranges -= used.numbers.ranges();
             self.floor = self.floor.max(used.numbers.highest());
         }

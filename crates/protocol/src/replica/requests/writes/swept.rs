@@ -34,10 +34,19 @@ impl Swept {
                 ranges.extend(used.numbers.as_ranges().iter().map(|it| (*it, client.clone())));
             }
         }
-        // A full group then drops the clients with the lowest numbers, which keeps its floor low.
         ranges.sort_unstable();
         for (range, client) in ranges {
             self.0.entry(group(&client)).or_default().insert(client, range, thresholds);
+        }
+        // The floor applies to all keys. One client with huge numbers must not raise it for all others.
+        for group in self.0.values_mut().filter(|group| group.excess(thresholds) > 0) {
+            let clients =
+                group.clients.iter().map(|(name, it)| (it.numbers.highest(), name.clone()));
+            let mut clients: Vec<_> = clients.collect();
+            clients.sort_unstable();
+            for (_, client) in clients.into_iter().take(group.excess(thresholds)) {
+                group.drop_client(&client);
+            }
         }
     }
 
