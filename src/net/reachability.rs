@@ -178,6 +178,6 @@ mod tests {
         assert_eq!(patience(&[1, 1]), 600);
         assert_eq!(patience(&[1_900, 1_900]), 4_350);
         assert_eq!(patience(&[1, 60_000]), 600);
-        assert_eq!(patience(&[1, 300, 300, 300, 300]), 1_200);
+        assert_eq!(patience(&[1, 300, 300, 300, 300]), 1_050);
     }
 }

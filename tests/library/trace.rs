@@ -217,6 +217,19 @@ fn view_of_installed_snapshot() -> View {
     cluster.view().clone()
 }
 
+/// Returns the view after a leader has held a command back, and a replica has become unreachable.
+fn view_of_held_command() -> View {
+    let mut config = ClusterConfig::new(REPLICAS);
+    config.options.hold_after = std::num::NonZeroU64::new(1);
+    let mut cluster = SimulatedCluster::new(config);
+    let mut session = Session::default();
+    let script = "pause\nput x 1 @R4\ndeliver to=R0\nput x 2 @R0\nput x 6 @R0\nunreachable R2 R1\n";
+    for (_, command) in Script::parse(script).unwrap().commands {
+        session.perform(&mut cluster, &command).expect("the command is valid");
+    }
+    cluster.view().clone()
+}
+
 /// Returns the view of a replica whose events were skipped.
 fn view_of_skipped_events() -> View {
     let config = ClusterConfig::new(REPLICAS);
@@ -258,7 +271,8 @@ fn lines() -> Vec<TraceLine> {
     let installed = view_of_installed_snapshot();
     let loaded = view_of_stored_state();
     let others = [&repeated, &panicked, &lost, &truncated, &skipped, &healed, &installed, &loaded];
-    let lines = others.into_iter().flat_map(|view| &view.trace);
+    let held = view_of_held_command();
+    let lines = others.into_iter().chain([&held]).flat_map(|view| &view.trace);
     documented.view().trace.iter().chain(lines).cloned().collect()
 }
 

@@ -472,10 +472,10 @@ fn unknown_names_cause_an_error_message() {
             .stderr(contains(format!("export {format} FILE")));
     }
     program()
-        .args(["learn", "12"])
+        .args(["learn", "13"])
         .assert()
         .code(2)
-        .stderr(contains("unknown lesson 12; choose 1 to 11"));
+        .stderr(contains("unknown lesson 13; choose 1 to 12"));
 }
 
 #[test]

@@ -56,6 +56,7 @@ pub const ALL: &[Rules] = &[
     OWN_FIRST,
     BY_ARRIVAL,
     ABANDON_NOOPS,
+    ABANDON_HELD,
     EXECUTE_REPEATED,
     FORGET_PROMISES,
     FORGET_PRE_ACCEPTS,
@@ -416,6 +417,9 @@ pub const BY_ARRIVAL: Rules = Rules {
 
 pub const ABANDON_NOOPS: Rules =
     Rules { name: "abandon-noops", proposes_again: |_| false, ..STANDARD };
+
+pub const ABANDON_HELD: Rules =
+    Rules { name: "abandon-held", proposes_held: |_| false, ..STANDARD };
 
 pub const EXECUTE_REPEATED: Rules =
     Rules { name: "execute-repeated", settles_request: |_| false, ..STANDARD };

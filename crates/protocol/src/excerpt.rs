@@ -1,79 +1,15 @@
 //! A part of the state of a large replica, for observers. Its cost does not depend on the size of the
 //! replica. No replica can continue from it.
 
-use serde::{Deserialize, Serialize};
-
 use crate::attributes::Dependencies;
 use crate::command::{Key, Value};
 use crate::host::Host;
 use crate::id::{InstanceId, ReplicaId};
 use crate::instance::Instance;
 use crate::kv::Store;
-use crate::quorum::ReplicaSet;
-use crate::replica::{DurableStore, Options, Replica};
+use crate::replica::{Budget, DurableStore, Options, Replica};
 use crate::snapshot::InstalledState;
-use crate::step::Snapshot;
-
-/// What an observer sees of a replica that is too large to show whole.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Excerpt {
-    /// The first keys of the store, and the latest instances of each row. The executed instances before
-    /// these count as truncated.
-    pub state: InstalledState,
-    /// Whether the store survives a crash.
-    pub keeps_store: bool,
-    /// The replicas that have not answered in time.
-    pub silent: ReplicaSet,
-    /// The prefixes that the replica lacks, if it lags.
-    pub missing: Option<Dependencies>,
-}
-
-/// What a copy of a state leaves out.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Omitted {
-    /// The number of keys.
-    pub keys: u64,
-    /// The first of them. The copy has all keys before this one.
-    pub first_key: Option<Key>,
-    /// The number of instances.
-    pub instances: u64,
-}
-
-impl Omitted {
-    /// Returns whether the copy has all keys and instances.
-    pub fn is_nothing(&self) -> bool {
-        self.keys == 0 && self.instances == 0
-    }
-
-    /// Returns whether a key that the copy lacks may have a value.
-    pub fn may_contain(&self, key: &str) -> bool {
-        self.first_key.as_ref().is_some_and(|first| first.as_str() <= key)
-    }
-}
-
-/// The bytes that a copy may still take. Each item costs some, so a budget also limits their number.
-#[derive(Debug)]
-pub(crate) struct Budget(u64);
-
-impl Budget {
-    /// Pays for `items` that contain `bytes`. Returns `false` if too little is left.
-    pub fn take(&mut self, items: usize, bytes: u64) -> bool {
-        let left = self.0.checked_sub(items as u64 * ITEM_BYTES + bytes);
-        self.0 = left.unwrap_or(0);
-        left.is_some()
-    }
-
-    /// Pays for a key and its value.
-    pub fn take_value(&mut self, key: &Key, value: &Value) -> bool {
-        self.take(1, (key.len() + value.len()) as u64)
-    }
-
-    fn take_instance(&mut self, instance: &Instance) -> bool {
-        let commands = instance.payload.as_ref().map_or(0, |payload| payload.commands().len());
-        // The ballots and the attributes are as large as four commands.
-        self.take(4 + commands, instance.bytes())
-    }
-}
+use crate::step::{Excerpt, Snapshot};
 
 impl Host<Store> {
     /// Returns whether a copy of the replica takes at most about `bytes`. Reads no more than that.
@@ -189,6 +125,3 @@ impl InstalledState {
         self.omitted.instances = (all - self.instances.len()) as u64;
     }
 }
-
-/// The cost of a key, a command or a record, besides its bytes.
-const ITEM_BYTES: u64 = 100;

@@ -64,6 +64,8 @@ pub struct Rules {
     /// If its instance is decided as a no-op, and only then, the leader proposes the commands
     /// again.
     pub proposes_again: fn(decided: &Payload) -> bool,
+    /// A leader proposes every command that it has held back, unless it is executed by then.
+    pub proposes_held: fn(is_open: bool) -> bool,
 
     // Ballots and votes.
     /// Only the owner of a ballot sends requests in it.
@@ -166,6 +168,7 @@ impl Rules {
         slow_path: PreAcceptTally::union,
         has_single_acceptor: PreAcceptTally::has_single_acceptor,
         proposes_again: |decided| *decided == Payload::Noop,
+        proposes_held: |is_open| is_open,
         owns_ballot: |replica, ballot| ballot.replica == replica,
         next_ballot: |replica, joined| Ballot { round: joined.round + 1, replica },
         refuses,

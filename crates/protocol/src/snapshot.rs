@@ -5,7 +5,6 @@ use serde::{Deserialize, Serialize};
 
 use crate::attributes::Dependencies;
 use crate::command::{Key, Value};
-use crate::excerpt::Omitted;
 use crate::id::InstanceId;
 use crate::instance::Instance;
 
@@ -31,5 +30,28 @@ impl InstalledState {
         let instances: u64 = self.instances.iter().map(|(_, instance)| instance.bytes()).sum();
         let values: usize = self.values.iter().map(|(key, value)| key.len() + value.len()).sum();
         instances + values as u64
+    }
+}
+
+/// What a copy of a state leaves out.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Omitted {
+    /// The number of keys.
+    pub keys: u64,
+    /// The first of them. The copy has all keys before this one.
+    pub first_key: Option<Key>,
+    /// The number of instances.
+    pub instances: u64,
+}
+
+impl Omitted {
+    /// Returns whether the copy has all keys and instances.
+    pub fn is_nothing(&self) -> bool {
+        self.keys == 0 && self.instances == 0
+    }
+
+    /// Returns whether a key that the copy lacks may have a value.
+    pub fn may_contain(&self, key: &str) -> bool {
+        self.first_key.as_ref().is_some_and(|first| first.as_str() <= key)
     }
 }

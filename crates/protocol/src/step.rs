@@ -5,15 +5,16 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
+use crate::attributes::Dependencies;
 use crate::command::Command;
 use crate::event::{Event, Reply, Timer};
-use crate::excerpt::Excerpt;
 use crate::host::Host;
 use crate::id::{InstanceId, MessageId, ReplicaId};
 use crate::kv::Store;
 use crate::message::Envelope;
 use crate::quorum::ReplicaSet;
 use crate::replica::{Input, Output, StoredState};
+use crate::snapshot::InstalledState;
 use crate::time::Time;
 
 /// One step of a replica: an input and its effects. Replaying the inputs of a replica in order,
@@ -92,6 +93,20 @@ pub struct Snapshot {
     /// the later steps cannot be replayed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub excerpt: Option<Box<Excerpt>>,
+}
+
+/// What an observer sees of a replica that is too large to show whole.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Excerpt {
+    /// The first keys of the store, and the latest instances of each row. The executed instances before
+    /// these count as truncated.
+    pub state: InstalledState,
+    /// Whether the store survives a crash.
+    pub keeps_store: bool,
+    /// The replicas that have not answered in time.
+    pub silent: ReplicaSet,
+    /// The prefixes that the replica lacks, if it lags.
+    pub missing: Option<Dependencies>,
 }
 
 /// Why a gate holds a message.

@@ -24,7 +24,7 @@ fn plural(thing: &str) -> String {
 }
 
 /// Describes what the monitor lacks of a large replica.
-pub fn left_out(omitted: &epaxos_protocol::excerpt::Omitted) -> String {
+pub fn left_out(omitted: &epaxos_protocol::snapshot::Omitted) -> String {
     let (keys, instances) = (counted(omitted.keys, "key"), counted(omitted.instances, "instance"));
     format!("the monitor shows a part, without {keys} and {instances}")
 }

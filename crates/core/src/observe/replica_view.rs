@@ -12,7 +12,6 @@ use crate::observe::silence::SignsOfLife;
 use epaxos_protocol::attributes::{Attributes, Dependencies};
 use epaxos_protocol::command::{Payload, StateMachine};
 use epaxos_protocol::event::{Cause, CommandResult, Event, StatusChange, Timer};
-use epaxos_protocol::excerpt::Omitted;
 use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};
 use epaxos_protocol::instance::{Instance, Path, Phase};
 use epaxos_protocol::kv::Store;
@@ -21,6 +20,7 @@ use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_protocol::replica::Options;
 use epaxos_protocol::replica::{Replica, StoredState};
 use epaxos_protocol::snapshot::InstalledState;
+use epaxos_protocol::snapshot::Omitted;
 use epaxos_protocol::space::Rows;
 use epaxos_protocol::time::Time;
 

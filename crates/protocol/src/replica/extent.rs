@@ -1,10 +1,35 @@
 //! Whether a copy of the state fits into a [budget](crate::excerpt). The remembered reads have a small
 //! limit of their own, and the other parts grow only with the log.
 
-use crate::excerpt::Budget;
+use crate::command::{Key, Value};
+use crate::instance::Instance;
 use crate::kv::Store;
 use crate::message::SnapshotContent;
 use crate::replica::{DurableStore, Replica};
+
+/// The bytes that a copy may still take. Each item costs some, so a budget also limits their number.
+#[derive(Debug)]
+pub(crate) struct Budget(pub u64);
+
+impl Budget {
+    /// Pays for `items` that contain `bytes`. Returns `false` if too little is left.
+    pub fn take(&mut self, items: usize, bytes: u64) -> bool {
+        let left = self.0.checked_sub(items as u64 * ITEM_BYTES + bytes);
+        self.0 = left.unwrap_or(0);
+        left.is_some()
+    }
+
+    /// Pays for a key and its value.
+    pub fn take_value(&mut self, key: &Key, value: &Value) -> bool {
+        self.take(1, (key.len() + value.len()) as u64)
+    }
+
+    pub fn take_instance(&mut self, instance: &Instance) -> bool {
+        let commands = instance.payload.as_ref().map_or(0, |payload| payload.commands().len());
+        // The ballots and the attributes are as large as four commands.
+        self.take(4 + commands, instance.bytes())
+    }
+}
 
 impl<M> Replica<M> {
     /// Returns the store with the outcomes of requests.
@@ -33,3 +58,6 @@ impl DurableStore<Store> {
             && budget.take(0, self.requests.written_bytes())
     }
 }
+
+/// The cost of a key, a command or a record, besides its bytes.
+const ITEM_BYTES: u64 = 100;

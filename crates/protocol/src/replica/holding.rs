@@ -70,7 +70,9 @@ impl<M: StateMachine> Replica<M> {
             let mut groups = self.held.release(now, &cause, limit.get());
             // A repetition at another replica may have been executed meanwhile.
             for group in &mut groups {
-                group.retain(|command| self.store.requests.end_hold(command, now));
+                group.retain(|command| {
+                    self.rules.proposes_held(self.store.requests.end_hold(command, now))
+                });
             }
             for batch in batches(groups, &self.options.thresholds) {
                 let id = InstanceId::new(own, self.durable.next_slot);

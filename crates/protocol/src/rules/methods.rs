@@ -39,6 +39,7 @@ methods! {
     slow_path(votes: &PreAcceptTally) -> Attributes;
     has_single_acceptor(votes: &PreAcceptTally) -> bool;
     proposes_again(decided: &Payload) -> bool;
+    proposes_held(is_open: bool) -> bool;
 
     owns_ballot(sender: ReplicaId, ballot: Ballot) -> bool;
     next_ballot(own: ReplicaId, joined: Ballot) -> Ballot;

@@ -12,13 +12,12 @@ use crate::attributes::Dependencies;
 use crate::command::StateMachine;
 use crate::durable::Durable;
 use crate::event::Event;
-use crate::excerpt::Omitted;
 use crate::id::{InstanceId, ReplicaId};
 use crate::instance::{Instance, Phase};
 use crate::journal::StoredContents;
 use crate::message::{Commit, SnapshotContent, SnapshotProgress};
 use crate::replica::{DurableStore, Output, Replica};
-use crate::snapshot::InstalledState;
+use crate::snapshot::{InstalledState, Omitted};
 use crate::time::Time;
 
 /// Why a replica cannot install a snapshot.
