@@ -76,6 +76,14 @@ fn random_loads_make_progress_and_show_the_livelock_without_holding() {
     assert!(findings.contains("with 1 keys") && findings.contains("with 400 keys"), "{findings}");
 }
 
+/// Each request has two of three keys, so the batches that were held for one key keep the others busy.
+#[test]
+fn the_commands_of_one_key_do_not_starve_behind_those_of_others() {
+    let (thrifty, hold_after) = (false, NonZeroU64::new(1));
+    let options = Options { thrifty, hold_after, ..Options::new(ReplicaId(0), 9) };
+    assert_eq!(check_steady_load(&options, 9_033), Ok(()));
+}
+
 #[test]
 fn the_clients_of_the_others_hardly_notice_a_dead_replica() {
     for (replicas, seed) in [3, 5, 7].into_iter().cycle().zip(0..12) {

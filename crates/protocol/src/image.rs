@@ -89,9 +89,18 @@ pub struct RunningImage {
     /// The own instances that count against the limit for holding commands back, by slot.
     #[serde(default)]
     pub counted: BTreeMap<u64, CountedImage>,
-    /// The commands that the replica holds back, in the groups in which they arrived.
+    /// The commands that the replica holds back.
     #[serde(default)]
-    pub held: Vec<(HeldFor, Vec<Vec<Command>>)>,
+    pub held: Vec<(HeldFor, HeldImage)>,
+}
+
+/// The commands that a leader holds back for one cause.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct HeldImage {
+    /// The last own slot that counted when the first of them arrived.
+    pub behind: u64,
+    /// The commands, in the groups in which they arrived.
+    pub groups: Vec<Vec<Command>>,
 }
 
 /// An own instance behind which a leader may hold commands back.

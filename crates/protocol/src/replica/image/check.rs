@@ -56,7 +56,7 @@ pub(super) fn running(
             && (image.keys.left as u64) < COUNT_MAX,
         "the conflict index is impossible"
     );
-    let held = image.held.iter().flat_map(|(_, groups)| groups).flatten();
+    let held = image.held.iter().flat_map(|(_, it)| &it.groups).flatten();
     ensure!(
         image.requests.iter().map(|it| &it.command).chain(held).all(|it| valid.command(it))
             && image.counted.values().all(|it| it.keys.is_sorted_by(|one, next| one < next))

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::command::{Command, Key, Operation, Payload};
 use crate::event::HeldFor;
-use crate::image::{CountedImage, RunningImage};
+use crate::image::{CountedImage, HeldImage, RunningImage};
 use crate::keys::KeyMap;
 use crate::time::Time;
 use crate::validity::{InvalidState, ensure};
@@ -19,9 +19,8 @@ pub struct Held {
     counts: KeyMap<u64>,
     /// Those with several keys: when each is overdue, and its slot.
     batches: BTreeSet<(Time, u64)>,
-    /// The held commands, in the groups in which they arrived.
-    queues: BTreeMap<HeldFor, Vec<Vec<Command>>>,
-    /// Their approximate size.
+    queues: BTreeMap<HeldFor, HeldImage>,
+    /// The approximate size of the held commands.
     bytes: u64,
 }
 
@@ -49,20 +48,26 @@ impl Held {
     }
 
     pub fn groups(&self) -> impl Iterator<Item = (&HeldFor, &Vec<Command>)> {
-        self.queues.iter().flat_map(|(cause, groups)| groups.iter().map(move |it| (cause, it)))
+        self.queues.iter().flat_map(|(cause, it)| it.groups.iter().map(move |it| (cause, it)))
     }
 
     pub fn hold(&mut self, cause: HeldFor, commands: Vec<Command>) {
         self.bytes += size(&commands);
-        self.queues.entry(cause).or_default().push(commands);
+        let behind = self.counted.last_key_value().map_or(0, |(slot, _)| *slot);
+        let new = || HeldImage { behind, groups: Vec::new() };
+        self.queues.entry(cause).or_insert_with(new).groups.push(commands);
     }
 
-    /// Takes the commands that wait for a cause, unless it still holds.
+    /// Takes the commands that wait for a cause, unless it still holds. Later instances do not keep them
+    /// waiting: batches that were held for other keys could take turns for ever.
     pub fn release(&mut self, now: Time, cause: &HeldFor, limit: u64) -> Vec<Vec<Command>> {
-        if self.is_full(now, cause, limit) {
+        let first = self.behind(cause).next();
+        let is_behind =
+            self.queues.get(cause).zip(first).is_some_and(|(it, first)| first <= it.behind);
+        if is_behind && self.is_full(now, cause, limit) {
             return Vec::new();
         }
-        let groups = self.queues.remove(cause).unwrap_or_default();
+        let groups = self.queues.remove(cause).map(|it| it.groups).unwrap_or_default();
         self.bytes -= groups.iter().map(|group| size(group)).sum::<u64>();
         groups
     }
@@ -122,11 +127,8 @@ impl Held {
         for (slot, counted) in &image.counted {
             self.insert(*slot, counted.clone(), limit);
         }
-        for (cause, groups) in &image.held {
-            for group in groups {
-                self.hold(cause.clone(), group.clone());
-            }
-        }
+        self.queues = image.held.iter().cloned().collect();
+        self.bytes = self.groups().map(|(_, group)| size(group)).sum();
     }
 
     fn count(&self, key: &Key) -> u64 {
