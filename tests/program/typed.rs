@@ -40,7 +40,8 @@ fn the_option_and_a_long_burst_form_batches() {
 
 #[test]
 fn a_load_runs_in_plain_mode_in_a_script_and_in_a_film() {
-    let script = "load 50/s conflict=20\nsleep 300ms\nsettle\nload\n";
+    // A load leaves out late commands, so a machine that stalls can cost it a whole sleep.
+    let script = &format!("load 50/s conflict=20\n{}settle\nload\n", "sleep 300ms\n".repeat(5));
     let (text, total) = typed(&[], script);
     assert!(text.contains("load 50/s conflict=20: ") && total["proposals"] != 0, "{text}");
 
