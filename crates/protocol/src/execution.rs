@@ -82,8 +82,8 @@
 //! # Limitations
 //!
 //! Under sustained contention a component may keep growing before it completes. The leaders
-//! prevent that ([`hold_after`](crate::replica::Options::hold_after)). This module does not execute an instance early if its
-//! commands commute with those it waits for.
+//! prevent that ([`hold_after`](crate::replica::Options::hold_after)). This module does not execute
+//! an instance early if its commands commute with those it waits for.
 
 mod components;
 mod edges;
