@@ -10,12 +10,14 @@ use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::script::session::Session;
 use epaxos_core::timeline::branch_format::{BranchFormat, known};
 use epaxos_core::timeline::reader::Recorded;
-use epaxos_core::timeline::tree::{BranchId, RunTree};
+use epaxos_core::timeline::tree::BranchId;
 use epaxos_protocol::command::Operation;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_tui::node::cluster::ClusterOptions;
 use epaxos_tui::node::live::LiveCluster;
 use epaxos_tui::node::monitor::remote::AttachOptions;
+
+use crate::run_tree::record;
 
 /// Executes the lines of a script.
 fn perform(cluster: &mut LiveCluster, script: &str) -> Vec<String> {
@@ -42,13 +44,7 @@ fn an_attached_run_is_reproducible_from_its_first_snapshot() {
     perform(&mut owner, "put x 1\nput y 1 @R1\nsettle\nhold kind=Commit\nput x 2\nsettle");
 
     let mut guest = attach(&owner, "guest");
-    let run_tree = Arc::new(Mutex::new(RunTree::new(guest.view().config.clone())));
-    let shared = run_tree.clone();
-    guest.on_events(move |event, view| {
-        let mut run_tree = shared.lock().unwrap();
-        run_tree.record_event(BranchId::MAIN, event);
-        run_tree.record_steps(BranchId::MAIN, &view.log);
-    });
+    let run_tree = record(&mut guest);
     let output = perform(&mut guest, "settle\nrelease\nsettle\nget x @R2\nsettle\nput x 3\nsettle");
     assert!(output.iter().any(|line| line == "get x = 2"), "{output:?}");
     perform(&mut guest, "crash R1\nput y 4\nsettle\nrestart R1\nsettle");

@@ -13,6 +13,7 @@ mod leader_kills;
 mod load;
 mod recording;
 mod requests;
+mod run_tree;
 mod stored;
 mod sweeps;
 mod vanishing;

@@ -1,7 +1,6 @@
 //! Clusters in one process that continue from the state of an earlier one.
 
 use std::path::Path;
-use std::sync::{Arc, Mutex};
 
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::observe::view::View;
@@ -18,6 +17,8 @@ use epaxos_tui::storage::replica_storage::replica_folder;
 use epaxos_tui::tools::check::check;
 use tempfile::TempDir;
 
+use crate::run_tree::record;
+
 fn start(folder: &Path, replicas: usize) -> Result<LiveCluster, StartError> {
     let data = Some(folder.to_owned());
     // Leaders ask all replicas, because one of them may be down.
@@ -28,13 +29,7 @@ fn start(folder: &Path, replicas: usize) -> Result<LiveCluster, StartError> {
 /// Runs a script on a cluster that stores its state in `folder`. Returns its last view and its run.
 fn play(folder: &Path, script: &str) -> (View, RunTree) {
     let mut cluster = start(folder, 3).expect("the folder is valid");
-    let run_tree = Arc::new(Mutex::new(RunTree::new(cluster.view().config.clone())));
-    let shared = run_tree.clone();
-    cluster.on_events(move |event, view| {
-        let mut run_tree = shared.lock().unwrap();
-        run_tree.record_event(BranchId::MAIN, event);
-        run_tree.record_steps(BranchId::MAIN, &view.log);
-    });
+    let run_tree = record(&mut cluster);
     let mut session = Session::default();
     for line in script.lines() {
         let command = ScriptCommand::parse(line).expect(line).expect(line);

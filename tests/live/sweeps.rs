@@ -1,31 +1,25 @@
 //! Replicas that communicate over gRPC propose sweeps, and the monitor follows them.
 
-use std::sync::{Arc, Mutex};
-
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::script::session::Session;
 use epaxos_core::timeline::branch_format::BranchFormat;
 use epaxos_core::timeline::reader::Recorded;
-use epaxos_core::timeline::tree::{BranchId, RunTree};
+use epaxos_core::timeline::tree::BranchId;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::thresholds::Thresholds;
 use epaxos_tui::node::cluster::ClusterOptions;
 use epaxos_tui::node::live::LiveCluster;
 use epaxos_tui::tools::check::check;
 
+use crate::run_tree::record;
+
 #[test]
 fn a_live_cluster_sweeps_and_its_run_is_reproducible() {
     let thresholds = Thresholds::from_named([("swept-records", 4)]).unwrap();
     let options = ClusterOptions { thresholds, ..ClusterOptions::new(3) };
     let mut cluster = LiveCluster::start(&options, false).expect("free ports");
-    let run_tree = Arc::new(Mutex::new(RunTree::new(cluster.view().config.clone())));
-    let shared = run_tree.clone();
-    cluster.on_events(move |event, view| {
-        let mut run_tree = shared.lock().unwrap();
-        run_tree.record_event(BranchId::MAIN, event);
-        run_tree.record_steps(BranchId::MAIN, &view.log);
-    });
+    let run_tree = record(&mut cluster);
     let mut session = Session::default();
     let mut play = |cluster: &mut LiveCluster, line: &str| {
         let command = ScriptCommand::parse(line).expect(line).expect(line);

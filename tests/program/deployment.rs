@@ -39,10 +39,7 @@ impl Cluster {
         let arguments = [&["--metrics-listen", "127.0.0.1:0"], arguments].concat();
         let arguments: Vec<_> = arguments.iter().map(AsRef::as_ref).collect();
         let process = Process::start_with(&[], id, &self.config, &arguments);
-        process.wait_for_line("/metrics\n");
-        let stderr = process.stderr();
-        let (_, address) = stderr.split_once("serves metrics at http://").expect("the address");
-        let address = address.split('/').next().expect("a part").to_owned();
+        let address = metrics_address(&process);
         (process, address)
     }
 
@@ -59,8 +56,16 @@ impl Cluster {
     }
 }
 
+/// Waits until a replica serves its pages, and returns their address.
+pub fn metrics_address(process: &Process) -> String {
+    process.wait_for_line("/metrics\n");
+    let stderr = process.stderr();
+    let (_, address) = stderr.split_once("serves metrics at http://").expect("the address");
+    address.split('/').next().expect("a part").to_owned()
+}
+
 /// Returns the status and the text of an HTTP page.
-fn get(address: &str, path: &str) -> (u16, String) {
+pub fn get(address: &str, path: &str) -> (u16, String) {
     let mut stream = TcpStream::connect(address).expect("the server listens");
     write!(stream, "GET {path} HTTP/1.1\r\nHost: {address}\r\n\r\n").expect("a request");
     let mut answer = String::new();

@@ -1,7 +1,5 @@
 //! A replica with a full store refuses writes that let it grow, and serves all other requests.
 
-use std::io::{Read, Write};
-use std::net::TcpStream;
 use std::path::PathBuf;
 
 use epaxos_protocol::command::{Command, Operation, Outcome, RequestId};
@@ -14,6 +12,7 @@ use tonic::transport::Endpoint;
 use tonic::{Code, Request};
 use tonic_prost::ProstCodec;
 
+use crate::deployment::{get, metrics_address};
 use crate::support::ports::Ports;
 use crate::support::processes::{Process, config, wait_for};
 
@@ -67,12 +66,7 @@ fn put(key: u64) -> Operation {
 }
 
 fn metric(replica: &Process, name: &str) -> u64 {
-    replica.wait_for_line("/metrics\n");
-    let stderr = replica.stderr();
-    let address = stderr.split_once("http://").unwrap().1.split('/').next().unwrap();
-    let (mut stream, mut page) = (TcpStream::connect(address).unwrap(), String::new());
-    stream.write_all(b"GET /metrics HTTP/1.0\r\n\r\n").unwrap();
-    stream.read_to_string(&mut page).unwrap();
+    let (_, page) = get(&metrics_address(replica), "/metrics");
     let line = page.lines().find(|line| line.starts_with(name)).expect(name);
     line.rsplit(' ').next().unwrap().parse().unwrap()
 }
