@@ -4,10 +4,10 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use crate::check::compare_and_set;
-use crate::check::linearization::{self, Call, OrderVerdict, bisect};
+use crate::check::compare_and_set::{self, Evidence};
+use crate::check::linearization::{self, Call, OrderVerdict, Unexplained, bisect};
 use crate::observe::count::counted;
-use epaxos_protocol::command::{Key, Operation, Outcome, RequestId, text};
+use epaxos_protocol::command::{Key, Operation, Outcome, RequestId, Value, text};
 use epaxos_protocol::id::ReplicaId;
 
 /// The calls of all clients, and the faults in the meantime. Times count events.
@@ -68,36 +68,32 @@ impl ClientCall {
 impl ClientHistory {
     /// Checks the calls of each key.
     pub fn verdicts(&self) -> Vec<KeyVerdict> {
+        self.verdicts_from(None)
+    }
+
+    /// Checks the calls of each key, which has the value `initial` at first.
+    ///
+    /// Many stores answer "not found" for a key that still has its initial value. So a read may do
+    /// that before the first write, unless some call deletes the key or expects it to be missing.
+    pub fn verdicts_from(&self, initial: Option<&Value>) -> Vec<KeyVerdict> {
         let mut keys: BTreeMap<&Key, Vec<usize>> = BTreeMap::new();
         for (index, call) in self.calls.iter().enumerate() {
             keys.entry(call.call.operation.key()).or_default().push(index);
         }
-        keys.into_iter().map(|(key, indices)| self.verdict(key, &indices)).collect()
+        keys.into_iter().map(|(key, indices)| self.verdict(key, &indices, initial)).collect()
     }
 
-    fn verdict(&self, key: &Key, indices: &[usize]) -> KeyVerdict {
+    fn verdict(&self, key: &Key, indices: &[usize], initial: Option<&Value>) -> KeyVerdict {
         let own = indices.iter().map(|index| &self.calls[*index]);
-        let (calls, conditions): (Vec<_>, Vec<_>) =
+        let (mut calls, mut conditions): (Vec<_>, Vec<_>) =
             own.map(|it| (it.call.clone(), it.condition.as_ref())).unzip();
-        let search = |answers| {
-            if conditions.iter().any(Option::is_some) {
-                compare_and_set::order(&calls, &conditions, answers)
-            } else {
-                linearization::order(&calls, answers)
-            }
-        };
-        let found = hinted_order(&calls, &conditions).map_or_else(|| search(usize::MAX), Ok);
-        let verdict = found.as_ref().err().copied().unwrap_or(OrderVerdict::Holds);
-        let unexplained =
-            (verdict == OrderVerdict::Violated).then(|| bisect(&calls, search)).flatten();
-        let order = unexplained.map_or(found, |it| search(it.explained)).unwrap_or_default();
-        let order = order.into_iter().map(|index| indices[index]).collect();
-        KeyVerdict {
-            key: key.clone(),
-            verdict,
-            order,
-            offender: unexplained.map(|it| indices[it.call]),
+        if let Some(value) = initial {
+            prepend(Operation::Put(key.clone(), value.clone()), &mut calls, &mut conditions);
         }
+        let Evidence { verdict, order, offender } = evidence(&calls, &conditions);
+        let original = |index: usize| Some(indices[index.checked_sub(initial.iter().len())?]);
+        let order = order.into_iter().filter_map(original).collect();
+        KeyVerdict { key: key.clone(), verdict, order, offender: offender.and_then(original) }
     }
 
     /// Describes a violation: the end of the prefix, the offending call, and the calls at its time.
@@ -118,6 +114,44 @@ impl ClientHistory {
         let concurrent = self.calls.iter().rev().filter(overlaps).take(NEIGHBOURS);
         lines.extend(concurrent.map(|other| format!("  at the same time: {other}")));
         lines
+    }
+}
+
+/// Puts the write of the initial value before the calls of a key.
+fn prepend(operation: Operation, calls: &mut Vec<Call>, conditions: &mut Vec<Option<&Outcome>>) {
+    for call in calls.iter_mut() {
+        call.asked += 1;
+        call.answer.iter_mut().for_each(|(time, _)| *time += 1);
+    }
+    let may_seem_missing = calls.iter().any(|it| matches!(it.answer, Some((_, Outcome::NotFound))))
+        && !calls.iter().any(|it| matches!(it.operation, Operation::Delete(_)))
+        && !conditions.contains(&Some(&Outcome::NotFound));
+    // Without an answer and with this condition, it takes effect at any time before the first write.
+    let answer = (!may_seem_missing).then_some((1, Outcome::Written));
+    calls.insert(0, Call { operation, asked: 0, answer, hint: 0 });
+    conditions.insert(0, may_seem_missing.then_some(&Outcome::NotFound));
+}
+
+/// Decides on the calls of one key, with the cheapest search that can.
+fn evidence(calls: &[Call], conditions: &[Option<&Outcome>]) -> Evidence {
+    let holds = |order| Evidence { verdict: OrderVerdict::Holds, order, offender: None };
+    if let Some(order) = hinted_order(calls, conditions) {
+        return holds(order);
+    }
+    if conditions.iter().any(Option::is_some) {
+        return compare_and_set::search(calls, conditions);
+    }
+    let search = |answers| linearization::order(calls, answers);
+    match search(usize::MAX) {
+        Ok(order) => holds(order),
+        Err(OrderVerdict::Undecided) => compare_and_set::search(calls, conditions),
+        Err(verdict) => match bisect(calls, search) {
+            Some(Unexplained { call, explained }) => {
+                let order = search(explained).unwrap_or_default();
+                Evidence { verdict, order, offender: Some(call) }
+            }
+            None => Evidence { verdict, ..compare_and_set::search(calls, conditions) },
+        },
     }
 }
 
