@@ -82,6 +82,9 @@ pub fn exit_status(result: anyhow::Result<()>) -> u8 {
             }
             // If standard error is closed, the exit status still reports the failure.
             writeln!(io::stderr(), "epaxos-tui: {}", error_message(&error)).ok();
+            if error.is::<error::Undecided>() {
+                return 3;
+            }
             if error.is::<UsageError>() { 2 } else { 1 }
         }
     }

@@ -208,8 +208,11 @@ pub enum CliCommand {
 /// The arguments of `check`.
 #[derive(Clone, Debug, Args)]
 pub struct CheckArguments {
-    /// Trace with one JSON object per line, or history in EDN or JSON; - for standard input
+    /// Trace with one JSON object per line, or history of Jepsen; - for standard input
     pub trace: PathBuf,
+    /// Begin each register of a history with VALUE, in EDN or JSON [default: nil]
+    #[arg(long, value_name = "VALUE", allow_negative_numbers = true)]
+    pub initial: Option<String>,
     /// Print the result as one JSON object
     #[arg(long)]
     pub json: bool,
@@ -455,8 +458,10 @@ Examples:
   epaxos-tui check trace.jsonl               check the trace
   epaxos-tui run script.txt --json | epaxos-tui check -
   epaxos-tui check history.edn --plot history.svg
+  epaxos-tui check jepsen.log --initial 0
 
-Exit status: 0 if all checked properties hold, 1 after a violation or if the trace is unreadable.";
+Exit status: 0 if all checked properties hold, 1 after a violation or if the trace is unreadable,
+3 if linearizability is undecided.";
 
 const FILM_EXAMPLES: &str = "\
 Examples:

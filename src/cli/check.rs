@@ -6,6 +6,7 @@ use std::path::Path;
 use anyhow::{Context, anyhow};
 
 use crate::cli::arguments::CheckArguments;
+use crate::cli::error::{Undecided, UsageError};
 use crate::cli::files::open_output;
 use crate::cli::monitor;
 use crate::cli::output::print;
@@ -13,11 +14,15 @@ use crate::files::{FileKind, open_lines};
 use crate::tools::check::{self, CheckReport};
 use crate::tools::jepsen;
 use epaxos_core::export::history;
+use epaxos_protocol::command::{Operation, Outcome, Value};
 use epaxos_screens::screens::layout::Screen;
 
-/// Checks a file, and prints the result. Fails if the file shows a violation.
+/// Checks a file, and prints the result. Fails if the file shows a violation, or if that stays
+/// undecided.
 pub fn run(arguments: &CheckArguments) -> anyhow::Result<()> {
-    let report = report(&arguments.trace)?;
+    let initial = arguments.initial.as_deref().map(jepsen::value).transpose();
+    let initial = initial.map_err(|reason| UsageError(format!("--initial: {reason}")))?.flatten();
+    let (report, hint) = report(&arguments.trace, initial.as_ref())?;
     let text = if arguments.json { format!("{}\n", report.to_json()) } else { report.to_text() };
     let printed = print(&text);
     if let Some(file) = &arguments.plot {
@@ -38,23 +43,42 @@ pub fn run(arguments: &CheckArguments) -> anyhow::Result<()> {
         })?;
     }
     match report.violations.len() {
+        0 if report.has_undecided => Err(Undecided.into()),
         0 => Ok(printed?),
-        1 => Err(anyhow!("the trace has a violation")),
-        count => Err(anyhow!("the trace has {count} violations")),
+        1 => Err(anyhow!("the trace has a violation{hint}")),
+        count => Err(anyhow!("the trace has {count} violations{hint}")),
     }
 }
 
-fn report(file: &Path) -> anyhow::Result<CheckReport> {
+/// Returns the report, and advice to append to the message about a violation.
+fn report(file: &Path, initial: Option<&Value>) -> anyhow::Result<(CheckReport, &'static str)> {
     let mut input = open_lines(file, FileKind::Trace)?;
     let read = || {
         let mut start = Vec::new();
-        input.by_ref().take(4096).read_to_end(&mut start).map_err(check::CheckError::from)?;
+        input.by_ref().take(1 << 16).read_to_end(&mut start).map_err(check::CheckError::from)?;
         let whole = start.as_slice().chain(input);
         if !jepsen::is_history(&start) {
-            return anyhow::Ok(check::check(whole)?);
+            let reason = "--initial is for histories of Jepsen; the keys of a trace begin empty";
+            anyhow::ensure!(initial.is_none(), UsageError(reason.to_owned()));
+            return anyhow::Ok((check::check(whole)?, ""));
         }
-        let history = jepsen::read(&std::io::read_to_string(whole)?);
-        history.map(CheckReport::of_history).map_err(anyhow::Error::msg)
+        let history = jepsen::read_from(&std::io::read_to_string(whole)?, initial);
+        let report = CheckReport::of_history_from(history.map_err(anyhow::Error::msg)?, initial);
+        let may_lack_initial = initial.is_none() && begins_with_a_value(&report);
+        let hint = "; if the registers do not begin empty, add --initial VALUE";
+        Ok((report, if may_lack_initial { hint } else { "" }))
     };
     read().with_context(|| format!("cannot check {}", file.display()))
+}
+
+/// Returns whether an offending call has found a value before the first write of its key.
+fn begins_with_a_value(CheckReport { history, verdicts, .. }: &CheckReport) -> bool {
+    verdicts.iter().any(|verdict| {
+        let Some(offender) = verdict.offender.map(|index| &history.calls[index]) else {
+            return false;
+        };
+        let found = offender.condition.as_ref().or(offender.call.answer.as_ref().map(|it| &it.1));
+        let mut earlier = verdict.order.iter().map(|index| &history.calls[*index].call.operation);
+        matches!(found, Some(Outcome::Found(_))) && !earlier.any(Operation::is_write)
+    })
 }

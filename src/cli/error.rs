@@ -5,6 +5,11 @@
 #[error("{0}")]
 pub struct UsageError(pub String);
 
+/// A check has found no violation, but could not rule one out. Exit status 3.
+#[derive(Debug, thiserror::Error)]
+#[error("undecided: too many operations overlap to find a linear order or to rule one out")]
+pub struct Undecided;
+
 /// Joins an error and its causes to one line. Skips a cause that the text already contains.
 pub fn error_message(error: &anyhow::Error) -> String {
     let mut message = String::new();

@@ -14,7 +14,7 @@ use epaxos_core::observe::cluster_event::{ClusterConfig, Effect, Step, StepInput
 use epaxos_core::observe::count::counted;
 use epaxos_core::observe::log::Log;
 use epaxos_core::timeline::tree::{BranchId, RunTree};
-use epaxos_protocol::command::Command;
+use epaxos_protocol::command::{self, Command};
 use epaxos_protocol::event::Reply;
 use epaxos_protocol::time::Time;
 
@@ -37,6 +37,8 @@ pub struct CheckReport {
     pub history: ClientHistory,
     /// The verdict on the calls of each key.
     pub verdicts: Vec<KeyVerdict>,
+    /// Whether a search for a linear order has used up its budget without a result.
+    pub has_undecided: bool,
 }
 
 /// An error that prevents the check of a trace.
@@ -98,6 +100,7 @@ pub fn check(mut trace: impl BufRead) -> Result<CheckReport, CheckError> {
         checker.client_history().filter(|_| shows(&Property::Linearizability)).unwrap_or_default();
     Ok(CheckReport {
         verdicts: history.verdicts(),
+        has_undecided: !checker.undecided().is_empty(),
         history,
         events,
         decided: checker.decided(),
@@ -115,7 +118,12 @@ const CHECKED_AT_END: [Property; 3] =
 impl CheckReport {
     /// Checks a history of clients for linearizability.
     pub fn of_history(history: ClientHistory) -> Self {
-        let (verdicts, property) = (history.verdicts(), Property::Linearizability);
+        Self::of_history_from(history, None)
+    }
+
+    /// Checks a history of clients in which every key has the value `initial` at first.
+    pub fn of_history_from(history: ClientHistory, initial: Option<&command::Value>) -> Self {
+        let (verdicts, property) = (history.verdicts_from(initial), Property::Linearizability);
         let with = |wanted| verdicts.iter().filter(move |it| it.verdict == wanted);
         let violations =
             with(OrderVerdict::Violated).map(|KeyVerdict { key, offender, .. }| {
@@ -135,6 +143,7 @@ impl CheckReport {
             properties: Vec::from_iter(is_decided.then_some(property)),
             violations,
             skipped_from: None,
+            has_undecided: !unchecked.is_empty(),
             unchecked,
             history,
             verdicts,
@@ -205,6 +214,9 @@ impl CheckReport {
             let sign = if holds { "ok  " } else { "FAIL" };
             writeln!(text, "{sign} {property:<16} {}", property.summary()).expect("infallible");
         }
+        if self.has_undecided && !self.properties.contains(&Property::Linearizability) {
+            writeln!(text, "?    {:<16} undecided", Property::Linearizability).expect("infallible");
+        }
         for finding in self.findings() {
             writeln!(text, "{finding}").expect("infallible");
         }
@@ -232,6 +244,7 @@ impl CheckReport {
             "violations": violations.collect::<Vec<_>>(),
             "blind_since": self.skipped_from,
             "unchecked": self.unchecked,
+            "undecided": self.has_undecided,
         })
     }
 }

@@ -75,3 +75,110 @@ fn invalid_histories_are_refused_with_the_reason() {
         check(history).code(1).stderr(contains(reason));
     }
 }
+
+fn check_with(history: &str, options: &str) -> Assert {
+    let folder = tempfile::tempdir().unwrap();
+    fs::write(folder.path().join("h"), history).unwrap();
+    run(folder.path(), &format!("check h {options}"))
+}
+
+/// Returns a history of one process from rows of `f`, the value of the request, and that of the answer.
+fn sequence(rows: &[[&str; 3]]) -> String {
+    let entry = |kind: &str, f: &str, value: &str| {
+        format!("{{:process 0 :type :{kind} :f :{f} :value {value}}}\n")
+    };
+    let both = |[f, asked, answer]: &[&str; 3]| entry("invoke", f, asked) + &entry("ok", f, answer);
+    rows.iter().map(both).collect::<Vec<_>>().concat()
+}
+
+#[test]
+fn values_keep_their_type_and_may_be_pairs() {
+    for (written, read, status) in [
+        ("3", "\"3\"", 1),
+        (":a", "\"a\"", 1),
+        ("5N", "5", 0),
+        ("\"event\"", "\"event\"", 0),
+        ("[1 5]", "(1 5)", 0),
+        ("[1 5]", "[2 5]", 1),
+    ] {
+        let history = sequence(&[["write", written, written], ["read", "nil", read]]);
+        check(&history).code(status).stdout(contains("linearizability"));
+    }
+    let swap = "[[1 5] [2 6]]";
+    check(&sequence(&[["write", "[1 5]", "nil"], ["cas", swap, swap], ["read", "nil", "[2 6]"]]))
+        .success();
+}
+
+#[test]
+fn other_models_are_named() {
+    for (row, model) in [
+        (["transfer", "{:from 0 :to 1 :amount 2}", "nil"], "a bank"),
+        (["read", "nil", "{0 7, 1 3}"], "a bank"),
+        (["add", "1", "1"], "a set or a counter"),
+        (["txn", "[[:append 1 2]]", "nil"], "list-append transactions"),
+        (["read", "[[:r 1 nil]]", "[[:r 1 2]]"], "transactions"),
+        (["enqueue", "1", "1"], "a queue"),
+    ] {
+        check(&sequence(&[row])).code(1).stderr(contains(format!("a history of {model},")));
+    }
+}
+
+#[test]
+fn logs_are_read_with_every_prefix() {
+    let rows = [
+        "0\t:invoke\t:write\t1",
+        ":nemesis\t:info\t:start\tCut off {",
+        "0   :info   :write  :timed-out",
+        "1\t:invoke\t:read\tnil",
+        "1\t:ok\t:read\t1",
+    ];
+    for prefix in
+        ["", "INFO  jepsen.util - ", "2024-05-06 07:08:09,1\tINFO\t[worker 0] jepsen.print: "]
+    {
+        let log = rows.map(|row| format!("{prefix}{row}\r\n")).concat();
+        let log = format!("INFO  jepsen.core - Worker 0 starting\n{log}");
+        check(&log).success().stdout(contains("3 events"));
+        check(&log.replace(":read\t1", ":read\t2")).code(1).stdout(contains("get x = 2"));
+        check(&log.replace(":read\t1", ":read")).code(1).stderr(contains("line 6: expected"));
+    }
+}
+
+#[test]
+fn a_history_without_any_effect_is_linearizable() {
+    check(&sequence(&[["cas", "[1 2]", "[1 2]"]]).replace(":ok", ":fail")).success();
+    check("[{:process :nemesis :type :info :f :kill}]").success();
+}
+
+#[test]
+fn registers_begin_with_the_initial_value() {
+    let read = |value| ["read", "nil", value];
+    let history = sequence(&[read("0"), ["cas", "[0 1]", "[0 1]"]]);
+    check(&history).code(1).stderr(contains("add --initial"));
+    check_with(&history, "--initial 0").success();
+    check_with(&history, "--initial \"0\"").code(1).stdout(contains("next answer: p0#0"));
+    check_with(&history, "--initial [0").code(2);
+    for (rows, status) in [
+        ([read("nil"), read("-1")], 0),
+        ([read("-1"), read("nil")], 1),
+        ([["write", "-1", "-1"], read("nil")], 1),
+        ([["delete", "nil", "nil"], read("-1")], 1),
+        ([["delete", "nil", "nil"], read("nil")], 0),
+    ] {
+        check_with(&sequence(&rows), "--initial -1").code(status).stdout(contains("4 events"));
+    }
+}
+
+/// The violation at the end is certain only after all orders of forty concurrent writes.
+#[test]
+fn an_undecided_history_has_its_own_status() {
+    let mut lines = vec!["99 :invoke :write 99".to_owned()];
+    for kind in ["invoke", "ok"] {
+        lines.extend(
+            (0..40).map(|n| format!("{n} :{kind} :write {n}\n{} :{kind} :read {n}", n + 40)),
+        );
+    }
+    for call in [":cas [99 0]", ":read 99"] {
+        lines.push(format!("0 :invoke {call}\n0 :ok {call}"));
+    }
+    check(&lines.join("\n")).code(3).stdout(contains("undecided")).stderr(contains("undecided"));
+}
