@@ -121,7 +121,7 @@ impl Problem {
             Outcome::Found(value) => Some(value),
             _ => None,
         };
-        let effect = |(call, condition): (&'a Call, &Option<&'a Outcome>)| match &call.operation {
+        let effect = |(call, condition): (&'a Call, Option<&'a Outcome>)| match &call.operation {
             Operation::Put(_, value) => Some((condition.map(content), Some(value))),
             Operation::Delete(_) => Some((condition.map(content), None)),
             // A read without an answer gives no information.
@@ -129,7 +129,7 @@ impl Problem {
                 call.answer.as_ref().map(|(_, it)| (Some(content(it)), content(it)))
             }
         };
-        let effects: Vec<_> = calls.iter().zip(conditions).map(effect).collect();
+        let effects: Vec<_> = calls.iter().zip(conditions.iter().copied()).map(effect).collect();
         let mut ids: BTreeMap<Option<&Value>, ValueId> = BTreeMap::from([(None, EMPTY)]);
         for needed in effects.iter().flatten().filter_map(|(needs, _)| *needs) {
             let next = ids.len();
@@ -210,6 +210,9 @@ enum Strategy {
     /// Advances all states together. Beyond this number of ways, it merges them into one that has
     /// the spares of both, so its order may be impossible.
     Generous(usize),
+    /// Advances all states together. Counts spares only from this number of answers before the end of
+    /// the longest known order, so its order may be impossible.
+    Forgetful(usize),
 }
 
 /// A state without its spares.
@@ -248,13 +251,15 @@ struct Attempt<'a> {
     trail: Vec<(usize, Option<usize>)>,
     /// Whether no way was dropped or merged so far.
     is_exact: bool,
+    /// The number of answers before which spares are not counted.
+    free_until: usize,
     spent: usize,
 }
 
 impl<'a> Attempt<'a> {
     fn new(problem: &'a Problem, strategy: Strategy) -> Self {
         let (queue, visited, trail) = Default::default();
-        Self { problem, strategy, queue, visited, trail, is_exact: true, spent: 0 }
+        Self { problem, strategy, queue, visited, trail, is_exact: true, free_until: 0, spent: 0 }
     }
 
     /// Searches until the bounds meet or the budget is spent, and tightens them. Returns the part
@@ -267,7 +272,10 @@ impl<'a> Attempt<'a> {
             after_spare: false,
             last: None,
         });
-        let is_generous = matches!(self.strategy, Strategy::Generous(_));
+        if let Strategy::Forgetful(window) = self.strategy {
+            (self.free_until, self.is_exact) = (bounds.explained.saturating_sub(window), false);
+        }
+        let is_generous = matches!(self.strategy, Strategy::Generous(_) | Strategy::Forgetful(_));
         let (mut furthest, mut best) = (0, None);
         while furthest < bounds.limit && self.spent < budget {
             let Some((_, mut state)) = self.queue.pop_first() else {
@@ -302,7 +310,8 @@ impl<'a> Attempt<'a> {
     /// Records the visit of a state. Returns whether the search continues from it.
     fn admit(&mut self, state: &mut State) -> bool {
         let ways = self.visited.entry(state.position.clone()).or_default();
-        self.spent += ways.len() * (1 + state.used.len() / 16);
+        let others = ways.iter().filter(|way| !Rc::ptr_eq(way, &state.used)).count();
+        self.spent += 1 + others * (1 + state.used.len() / 16);
         let covers =
             |a: &Used, b: &Used| Rc::ptr_eq(a, b) || a.iter().zip(&**b).all(|(a, b)| a <= b);
         if ways.iter().any(|way| covers(way, &state.used)) {
@@ -353,10 +362,12 @@ impl<'a> Attempt<'a> {
                 let unused = calls.get(state.used[*kind] as usize);
                 let Some((_, call)) = unused.filter(|(start, _)| *start <= now) else { continue };
                 if fits(*effect) {
-                    let mut next =
-                        State { after_spare: true, cost: state.cost + 1, ..state.clone() };
-                    Rc::make_mut(&mut next.used)[*kind] += 1;
-                    self.spent += spares.len() / 2;
+                    let mut next = State { after_spare: true, ..state.clone() };
+                    if now >= self.free_until {
+                        Rc::make_mut(&mut next.used)[*kind] += 1;
+                        next.cost += 1;
+                        self.spent += spares.len() / 2;
+                    }
                     self.append(&mut next, *call, *effect);
                     self.enqueue(next);
                 } else {
@@ -396,7 +407,7 @@ impl<'a> Attempt<'a> {
         let placed = state.position.begun - state.position.open.len();
         let priority = match self.strategy {
             Strategy::Deep => answered.len() - self.explained(&state.position),
-            Strategy::Thrifty(_) | Strategy::Generous(_) => placed,
+            _ => placed,
         };
         self.spent += STATE_SIZE + state.position.open.len();
         self.queue.insert((priority, state.cost, self.spent), state);
@@ -407,12 +418,13 @@ impl<'a> Attempt<'a> {
 const EMPTY: ValueId = 0;
 
 /// The attempts in their order. Each group shares a budget, in units.
-const PLAN: [(usize, &[Strategy]); 3] = [
+const PLAN: [(usize, &[Strategy]); 5] = [
     (1, &[Strategy::Deep]),
+    (40, &[Strategy::Thrifty(1)]),
+    (40, &[Strategy::Forgetful(4), Strategy::Forgetful(32)]),
     (
-        80,
+        60,
         &[
-            Strategy::Thrifty(1),
             Strategy::Generous(1),
             Strategy::Thrifty(8),
             Strategy::Generous(8),
@@ -420,7 +432,7 @@ const PLAN: [(usize, &[Strategy]); 3] = [
             Strategy::Generous(64),
         ],
     ),
-    (40, &[Strategy::Deep]),
+    (20, &[Strategy::Deep]),
 ];
 
 /// The unit of the budgets, in words of the states that an attempt creates or compares.

@@ -97,7 +97,8 @@ impl Sample {
 
     /// Asserts that an order is possible, and returns the number of answers that it explains.
     fn replay(&self, order: &[usize]) -> usize {
-        let (mut register, mut rest) = (Outcome::NotFound, Vec::from_iter(0..self.calls.len()));
+        let (mut register, mut rest) =
+            (Outcome::NotFound, (0..self.calls.len()).collect::<Vec<_>>());
         for index in order {
             register = self.step(*index, &register, &rest).expect("the call can be next");
             rest.remove(rest.binary_search(index).expect("a call occurs once"));
@@ -120,7 +121,7 @@ fn every_strategy_agrees_with_brute_force() {
             let needs = (leaves.is_none() || rng.bool()).then(|| rng.u32(..values));
             sample.add(needs, leaves, 2 * number, end);
         }
-        let longest = sample.brute_force(&Outcome::NotFound, &Vec::from_iter(0..9));
+        let longest = sample.brute_force(&Outcome::NotFound, &(0..9).collect::<Vec<_>>());
         let (found, answered) = (sample.search(), by_answer(&sample.calls));
         assert_eq!(found.offender, answered.get(longest).copied(), "seed {seed}");
         let expected = found.offender.map_or(OrderVerdict::Holds, |_| OrderVerdict::Violated);
@@ -161,7 +162,13 @@ fn the_bounds_of_all_strategies_contain_the_exact_result() {
         };
         let (longest, limit) = run(Strategy::Deep).into_inner();
         assert_eq!(longest, limit, "seed {seed}");
-        for strategy in PLAN[1].1 {
+        for window in [0, 2, 8] {
+            let mut bounds =
+                Bounds { explained: longest, order: Vec::new(), limit: problem.answered.len() };
+            Attempt::new(&problem, Strategy::Forgetful(window)).run(usize::MAX, &mut bounds);
+            assert!(bounds.explained == longest && bounds.limit >= longest, "seed {seed}");
+        }
+        for strategy in PLAN.iter().flat_map(|(_, strategies)| *strategies) {
             let bounds = run(*strategy);
             assert!(bounds.contains(&longest), "seed {seed}");
             inexact += usize::from(bounds.start() < bounds.end());
