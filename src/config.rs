@@ -14,6 +14,7 @@ use serde::Deserialize;
 use crate::files;
 use crate::files::fields::AnyCase;
 use crate::files::{FileKind, ReadError};
+use epaxos_core::observe::json_error::name_comment;
 use epaxos_protocol::quorum::CLUSTER_SIZES;
 
 /// The endpoints of a cluster, in the order of the replicas.
@@ -84,6 +85,7 @@ impl Config {
     /// Parses the text of the file at `path`.
     fn parse(path: &Path, text: &str) -> Result<Self, ConfigError> {
         let AnyCase(file): AnyCase<ConfigFile> = serde_json::from_str(text)
+            .map_err(|error| name_comment(error, text))
             .map_err(|source| ConfigError::Malformed { path: path.to_owned(), source })?;
         if !CLUSTER_SIZES.contains(&file.replicas.len()) {
             return Err(ConfigError::Size { path: path.to_owned(), found: file.replicas.len() });

@@ -12,7 +12,7 @@ use crate::cli::arguments::screen::ScreenArguments;
 use crate::cli::error::UsageError;
 use crate::cli::files::write_folder;
 use crate::cli::monitor;
-use crate::cli::output::print;
+use crate::cli::output::{print, warn_about};
 use crate::files::{FileKind, read_text};
 use crate::tools::lesson_site;
 use epaxos_core::export::Format;
@@ -86,7 +86,9 @@ pub(super) fn read(word: &Path) -> anyhow::Result<Lesson> {
         None if is_number(word) => return Err(unknown_lesson(word)),
         None => read_text(word, FileKind::Lesson)?,
     };
-    Ok(Lesson::parse(&text).with_context(|| word.display().to_string())?.with_fitting_rules())
+    let lesson = Lesson::parse(&text).with_context(|| word.display().to_string())?;
+    warn_about(word, &lesson.warnings);
+    Ok(lesson.with_fitting_rules())
 }
 
 /// Returns the index of the built-in lesson with this number or name.

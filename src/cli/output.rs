@@ -1,6 +1,8 @@
-//! Standard output.
+//! Standard output, and warnings.
 
+use std::fmt::Display;
 use std::io::{self, Write};
+use std::path::Path;
 
 /// A failure to write to standard output.
 #[derive(Debug, thiserror::Error)]
@@ -12,6 +14,13 @@ pub struct OutputError(#[source] pub io::Error);
 pub fn print(text: &str) -> Result<(), OutputError> {
     let mut out = io::stdout().lock();
     out.write_all(text.as_bytes()).and_then(|()| out.flush()).map_err(OutputError)
+}
+
+/// Writes the warnings about a file to standard error.
+pub fn warn_about(file: &Path, warnings: &[impl Display]) {
+    for warning in warnings {
+        writeln!(io::stderr(), "epaxos-tui: warning: {}: {warning}", file.display()).ok();
+    }
 }
 
 /// Returns whether the error is a closed pipe at standard output, as with `| head`: not a failure.

@@ -13,8 +13,8 @@ use epaxos_core::explain::sentence;
 use epaxos_core::lesson::{Lesson, LessonQuestion};
 use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent};
 use epaxos_core::observe::view::View;
-use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::script::session::ScriptRequest;
+use epaxos_core::script::typed::TypedLine;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_screens::app::App;
 use epaxos_screens::context::checks::Checks;
@@ -40,11 +40,12 @@ pub(super) async fn monitor(
         tokio::select! {
             () = options.ended.cancelled() => break,
             line = lines.recv(), if !is_busy => {
-                let line = line.transpose()?.filter(|line| !["quit", "q"].contains(&line.trim()));
-                match line.map(|line| ScriptCommand::parse(&line)) {
+                let line = line.transpose()?.filter(|line| !is_quit(line));
+                match line.map(|line| TypedLine::parse(&line)) {
                     None => break,
                     Some(Ok(None)) => {}
-                    Some(Ok(Some(command))) => {
+                    Some(Ok(Some(TypedLine { command, warning }))) => {
+                        warning.iter().try_for_each(|text| say(&format!("Warning: {text}")))?;
                         let request = ScriptRequest { id: 0, default_replica: ReplicaId(0), command };
                         is_busy = requests.send(request).is_ok();
                     }
@@ -70,6 +71,10 @@ pub(super) async fn monitor(
         }
     }
     Ok(view)
+}
+
+fn is_quit(line: &str) -> bool {
+    ["quit", "q"].iter().any(|word| line.trim().eq_ignore_ascii_case(word))
 }
 
 /// Applies an event, and returns its description.

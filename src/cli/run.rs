@@ -13,7 +13,7 @@ use crate::cli::cluster_options::script_options;
 use crate::cli::error::{UsageError, error_message};
 use crate::cli::files::OutputFiles;
 use crate::cli::interrupt::Interrupt;
-use crate::cli::output::OutputError;
+use crate::cli::output::{OutputError, warn_about};
 use crate::cli::resources;
 use crate::files::{FileKind, read_text};
 use crate::node::cluster::ClusterOptions;
@@ -39,6 +39,7 @@ pub fn run(
     // Parses the whole script before it starts the cluster.
     let script = Script::parse(&read_text(file, FileKind::Script)?)
         .with_context(|| file.display().to_string())?;
+    warn_about(file, &script.warnings);
     let target = match running {
         Some(config) => ScriptTarget::Running(attach::options(config, tls, false)?),
         None if tls.ca.is_some() => {

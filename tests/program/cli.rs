@@ -161,7 +161,7 @@ fn a_script_runs_on_a_live_cluster() {
 fn an_invalid_script_is_rejected_before_it_runs() {
     let script = "put x 1\nsettel\n";
     let rejected = program().args(["run", "-"]).write_stdin(script).assert().code(1).stdout("");
-    rejected.stderr("epaxos-tui: -: line 2: unknown command 'settel'\n");
+    rejected.stderr("epaxos-tui: -: line 2: unknown command 'settel'; did you mean settle?\n");
     let failed = program().args(["run", "-"]).write_stdin("deliver R0-9\n").assert().code(1);
     failed.stderr("epaxos-tui: -: line 1: no message R0-9 is on its way\n");
 }

@@ -51,3 +51,39 @@ fn a_load_runs_in_plain_mode_in_a_script_and_in_a_film() {
     fs::write(folder.path().join("f"), "type load 50/s\nwait load#3\nshow 1").unwrap();
     run(folder.path(), "film f --output f.svg").success();
 }
+
+#[test]
+fn a_doubtful_line_runs_with_a_warning_in_each_front_end() {
+    let lines = "SET x “a b”\nsettle;\nget x;\nsettle\n";
+    let warning = "the semicolon is part of the text x;";
+    let (text, total) = typed(&[], &format!("{lines}QUIT\nput y 1\nsettle\n"));
+    assert!(text.contains(&format!("Warning: {warning}")) && total["proposals"] == 2, "{text}");
+
+    let folder = tempfile::tempdir().unwrap();
+    fs::write(folder.path().join("s"), lines).unwrap();
+    run(folder.path(), "run s")
+        .success()
+        .stdout(contains("put x \"a b\" = ok"))
+        .stderr(contains(format!("epaxos-tui: warning: s: line 3: {warning}")));
+
+    fs::write(folder.path().join("a.lesson"), "# A\n## B\nText.\n> get x;\n").unwrap();
+    run(folder.path(), "learn --check a.lesson")
+        .success()
+        .stderr(contains(format!("a.lesson: line 4: {warning}")));
+}
+
+#[test]
+fn a_comment_in_json_is_named() {
+    let folder = tempfile::tempdir().unwrap();
+    for (command, text) in [
+        ("attach --config", "{\n// five\n\"Replicas\": []}"),
+        ("order", "[\n/* none */]"),
+        ("check", "[{\"type\": \"ok\", \"process\": 0}\n// more\n]"),
+        ("replay --check", "// a run\n"),
+    ] {
+        fs::write(folder.path().join("f"), text).unwrap();
+        run(folder.path(), &format!("{command} f"))
+            .failure()
+            .stderr(contains("JSON has no comments; remove the comment at line"));
+    }
+}

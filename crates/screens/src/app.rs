@@ -330,7 +330,9 @@ impl App {
             }),
         };
         match result {
-            Ok(()) => drop(self.prompt.accept()),
+            Ok(()) => {
+                self.context.feedback.warning = prompt_command::warning(&self.prompt.accept())
+            }
             Err(sentence) => self.prompt.reject(sentence),
         }
     }

@@ -39,6 +39,7 @@ impl App {
     fn process(&mut self, event: ScreenEvent) {
         if event.is_input() {
             self.context.end_demo();
+            self.context.feedback.warning = None;
         }
         match event {
             ScreenEvent::Key(key) => keys::on_key(self, key),
@@ -100,6 +101,7 @@ impl App {
             self.prompt.remember(line);
         }
         self.context.notify(counted(commands.len(), "pasted command"), Severity::Plain);
+        self.context.feedback.warning = lines.iter().find_map(|line| prompt_command::warning(line));
         for command in commands {
             if let Err(sentence) = self.execute_line(command) {
                 self.context.notify(sentence, Severity::Bad);

@@ -10,6 +10,7 @@ use crate::theme::Theme;
 use crate::timeline_command;
 use crate::timeline_command::TimelineCommand;
 use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::typed::TypedLine;
 use epaxos_protocol::id::{ParseIdError, ReplicaId};
 
 pub use crate::usage::CommandUsage;
@@ -101,16 +102,21 @@ pub fn usages() -> impl Iterator<Item = &'static CommandUsage> {
 pub fn parse(line: &str) -> Result<Option<PromptLine>, String> {
     let line = line.trim();
     let (name, rest) = line.split_once(char::is_whitespace).unwrap_or((line, ""));
-    if let Some(parsed) = screen_command(name, rest.trim()) {
+    if let Some(parsed) = screen_command(&name.to_ascii_lowercase(), rest.trim()) {
         return parsed.map(|command| Some(PromptLine::Screen(command)));
     }
     let script = ScriptCommand::parse(line).map_err(|error| error.to_string());
-    match (script, UiCommand::parse(line)) {
+    match (script, UiCommand::parse(&line.to_ascii_lowercase())) {
         // Without arguments, a name such as `drop` is incomplete in the script language. On the
         // screen, it applies to the selection.
         (Err(_), Some(command)) => Ok(Some(PromptLine::Screen(ScreenCommand::Ui(command)))),
         (script, _) => Ok(script?.map(PromptLine::Cluster)),
     }
+}
+
+/// Returns why a valid line may not do what the user means.
+pub(crate) fn warning(line: &str) -> Option<String> {
+    TypedLine::parse(line).ok()??.warning
 }
 
 /// Parses a command of the screen. Returns `None` for a command of the script language and for an
@@ -277,6 +283,7 @@ mod tests {
             [parsed("q"), parsed("quit")],
             [ScreenCommand::Ui(UiCommand::Quit), ScreenCommand::Ui(UiCommand::Quit)]
         );
+        assert_eq!([parsed("QUIT"), parsed("Drop")], [parsed("quit"), parsed("drop")]);
         assert_eq!(parsed("drop"), ScreenCommand::Ui(UiCommand::Drop));
     }
 

@@ -1,6 +1,7 @@
 //! The entries of a history, from each of its forms: EDN, JSON, and the columns of a log.
 
 use crate::tools::jepsen::datum::{Datum, read_edn};
+use epaxos_core::observe::json_error::name_comment;
 
 /// The request of an operation, its end, or a fault.
 pub(super) struct Entry {
@@ -21,7 +22,7 @@ pub(super) fn read(text: &str) -> Result<Vec<Entry>, String> {
     let values = if is_json(text) {
         let values = serde_json::Deserializer::from_str(text).into_iter();
         let values: Result<_, _> = values.map(|value| value.map(Datum::of_json)).collect();
-        values.map_err(|error| format!("invalid JSON: {error}"))?
+        values.map_err(|error| format!("invalid JSON: {}", name_comment(error, text)))?
     } else if is_log(text) {
         return read_log(text);
     } else {

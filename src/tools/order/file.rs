@@ -7,6 +7,7 @@ use serde_json::Value;
 
 use crate::files::fields::AnyCase;
 use crate::tools::order::Committed;
+use epaxos_core::observe::json_error::name_comment;
 use epaxos_protocol::attributes::{Attributes, Dependencies};
 use epaxos_protocol::command::{Command, Key, Operation, Payload, RequestId};
 use epaxos_protocol::id::{InstanceId, ParseIdError, REPLICAS_MAX, ReplicaId};
@@ -212,7 +213,7 @@ fn explain(text: &str, error: &serde_json::Error) -> OrderError {
     let entries = match serde_json::from_str::<Value>(text) {
         Ok(Value::Array(entries)) => entries,
         Ok(other) => return OrderError::NotAnArray(kind(&other)),
-        Err(error) => return OrderError::NotJson(error.to_string()),
+        Err(error) => return OrderError::NotJson(name_comment(error, text).to_string()),
     };
     for (index, entry) in entries.into_iter().enumerate() {
         let mut fields = entry.as_object().into_iter().flatten();

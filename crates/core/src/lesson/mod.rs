@@ -33,6 +33,8 @@ pub struct Lesson {
     pub points: u32,
     /// The steps, at least one.
     pub steps: Vec<LessonStep>,
+    /// The valid commands that may not do what their author meant.
+    pub warnings: Vec<LessonError>,
 }
 
 /// A step: commands, an explanation, and a question about the next step.

@@ -6,7 +6,7 @@ use crate::lesson::expectation::Expectation;
 use crate::lesson::side_pane::{self, SidePane};
 use crate::lesson::{CHOICES_MAX, Lesson, LessonChoice, LessonError, LessonQuestion, LessonStep};
 use crate::observe::cluster_event::ClusterConfig;
-use crate::script::grammar::ScriptCommand;
+use crate::script::typed::TypedLine;
 use epaxos_protocol::quorum::{CLUSTER_SIZES, Quorums};
 use epaxos_protocol::replica::{HOLD_AFTER_MAX, ReplyOn};
 
@@ -30,6 +30,7 @@ struct LessonParser {
     points: u32,
     panes: Vec<SidePane>,
     steps: Vec<LessonStep>,
+    warnings: Vec<LessonError>,
     continues: Continuation,
 }
 
@@ -43,6 +44,7 @@ impl Lesson {
             points: POINTS_DEFAULT,
             panes: Vec::new(),
             steps: Vec::new(),
+            warnings: Vec::new(),
             continues: Continuation::Nothing,
         };
         let mut last = 1;
@@ -210,8 +212,9 @@ impl LessonParser {
     }
 
     fn command(&mut self, line: usize, text: &str) -> Result<(), String> {
-        let command = ScriptCommand::parse(text).map_err(|error| error.to_string())?;
-        let command = command.ok_or("the command after > is missing")?;
+        let typed = TypedLine::parse(text).map_err(|error| error.to_string())?;
+        let TypedLine { command, warning } = typed.ok_or("the command after > is missing")?;
+        self.warnings.extend(warning.map(|reason| LessonError::new(line, reason)));
         self.continues = Continuation::Nothing;
         self.current_step()?.commands.push((line, command));
         Ok(())
@@ -297,8 +300,8 @@ impl LessonParser {
                     .map_err(|(line, why)| (Some(line), why.to_owned()))?;
             }
         }
-        let Self { about, config, points, steps, .. } = self;
-        Ok(Lesson { title, about, config, points, steps })
+        let Self { about, config, points, steps, warnings, .. } = self;
+        Ok(Lesson { title, about, config, points, steps, warnings })
     }
 }
 

@@ -19,6 +19,7 @@ pub mod filter;
 pub mod former_names;
 mod held_back;
 pub mod in_flight;
+pub mod json_error;
 pub mod links;
 pub mod load;
 pub mod log;

@@ -12,10 +12,10 @@ use clap::{CommandFactory, Parser, Subcommand};
 
 use crate::control::cluster::ProposedOperation;
 use crate::control::pending_input::PendingInput;
-use crate::observe::former_names::Named;
 use crate::observe::links::Delay;
 use crate::script::load::{ConflictWord, LoadWord};
 use crate::script::topology;
+use crate::script::typed::{TypedLine, command_name};
 use crate::script::why::TypedQuestion;
 use crate::script::words::{
     At, BreakpointTerm, BurstOption, DupTarget, Duplication, MessageSelector, MessageTerm,
@@ -271,7 +271,7 @@ pub enum ScriptCommand {
 /// An invalid line, with the reason as one sentence.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
-pub struct ParseError(String);
+pub struct ParseError(pub(super) String);
 
 /// The clap parser for the words of a line.
 #[derive(Debug, Parser)]
@@ -284,13 +284,7 @@ struct Words {
 impl ScriptCommand {
     /// Parses one line. Returns `None` for an empty line or a comment, which starts with `#`.
     pub fn parse(line: &str) -> Result<Option<ScriptCommand>, ParseError> {
-        let line = line.trim();
-        if line.is_empty() || line.starts_with('#') {
-            return Ok(None);
-        }
-        let words = shlex::split(line)
-            .ok_or_else(|| ParseError("a quotation mark is not closed".to_owned()))?;
-        Self::from_words(words).map(Some)
+        Ok(TypedLine::parse(line)?.map(|typed| typed.command))
     }
 
     /// Parses a command from its words.
@@ -298,7 +292,7 @@ impl ScriptCommand {
         words: impl IntoIterator<Item = String>,
     ) -> Result<ScriptCommand, ParseError> {
         let mut words = words.into_iter();
-        let name = words.next().map(|name| Named::ScriptCommand.present(&name).to_owned());
+        let name = words.next().map(|name| command_name(&name));
         let words = name.into_iter().chain(words);
         let words = Words::try_parse_from(words).map_err(|error| ParseError(sentence(&error)))?;
         words.command.checked()
@@ -425,7 +419,7 @@ impl ScriptCommand {
     /// unknown command.
     pub fn explain(name: &str) -> Option<Vec<String>> {
         let mut words = Words::command();
-        let command = words.find_subcommand_mut(Named::ScriptCommand.present(name))?;
+        let command = words.find_subcommand_mut(command_name(name))?;
         let mut lines = vec![format!("{}: {}", usage(command), about(command))];
         let own =
             |argument: &&clap::Arg| !["help", "version"].contains(&argument.get_id().as_str());

@@ -1,7 +1,7 @@
 //! The script language: commands from the monitor's prompt, script files, scenarios and lessons.
 //!
 //! * [`grammar`] parses a line to a command, [`words`] its arguments, and [`why`] its questions.
-//!   [`mod@file`] parses a whole script.
+//!   [`typed`] repairs a line or warns about it, and [`mod@file`] parses a whole script.
 //! * [`session`] executes commands on any cluster with a control interface (`control`).
 //! * [`load`] has the arguments and the output of the command `load`.
 //! * [`conditions`] converts network conditions to commands and back.
@@ -14,6 +14,7 @@ pub mod grammar;
 pub mod load;
 pub mod session;
 pub mod topology;
+pub mod typed;
 pub mod why;
 pub mod words;
 

@@ -19,6 +19,7 @@ use crate::script::faults::{self, check_rule_count};
 use crate::script::grammar::{BatchWord, ScriptCommand};
 use crate::script::load;
 use crate::script::topology;
+use crate::script::typed::unknown_command;
 use crate::script::words::{
     BreakpointTerm, BurstOption, Duplication, MessageSelector, MessageTerm, ProposalWord, StepCount,
 };
@@ -562,8 +563,6 @@ pub fn help(command: Option<&str>) -> ScriptResult {
             .into_iter()
             .map(|(name, about)| format!("{name:8} {about}"))
             .collect()),
-        Some(name) => {
-            ScriptCommand::explain(name).ok_or_else(|| format!("unknown command '{name}'"))
-        }
+        Some(name) => ScriptCommand::explain(name).ok_or_else(|| unknown_command(name)),
     }
 }

@@ -8,6 +8,7 @@ use serde_json::Value;
 use crate::control::cluster::Cluster;
 use crate::observe::cluster_event::ClusterEvent;
 use crate::observe::former_names::Named;
+use crate::observe::json_error::name_comment;
 use crate::observe::network::NetworkConditions;
 use crate::observe::replay_step::{ReplayInput, ReplayStep};
 use crate::script::conditions;
@@ -126,7 +127,8 @@ impl Recorded {
         }
         let text = as_text(bytes)?;
         let invalid = |error: serde_json::Error| format!("the line is not a step: {error}");
-        let value: Value = serde_json::from_str(text).map_err(invalid)?;
+        let value: Value =
+            serde_json::from_str(text).map_err(|error| invalid(name_comment(error, text)))?;
         if value.get("end").is_some() {
             let EndRecord { end, why } = serde_json::from_value(value).map_err(invalid)?;
             self.why = why;
@@ -190,7 +192,8 @@ fn as_text(line: &[u8]) -> Result<&str, String> {
 /// Reads the first line. Returns also whether the digests can be compared.
 fn header(line: &str) -> Result<(Header, bool), NotARecording> {
     let odd = |error: serde_json::Error| NotARecording::Header(error.to_string());
-    let value: Value = serde_json::from_str(line).map_err(odd)?;
+    let value: Value =
+        serde_json::from_str(line).map_err(|error| odd(name_comment(error, line)))?;
     match value.get("epaxos_recording").and_then(Value::as_u64) {
         Some(VERSION) => {
             let is_first_form = value.get("keep").is_some();

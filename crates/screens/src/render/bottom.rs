@@ -27,6 +27,11 @@ pub fn render_message(frame: &mut Frame, area: Rect, app: &App) {
     if let Some(demo) = &app.context.demo {
         return render_sentence(frame, area, &demo.sentence, theme.notable().patch(theme.strong()));
     }
+    if let Some(warning) = &app.context.feedback.warning {
+        let said = app.context.feedback.message.as_ref().map(|(said, _)| format!("{said}; "));
+        let sentence = format!("! {}warning: {warning}", said.unwrap_or_default());
+        return render_sentence(frame, area, &sentence, theme.notable());
+    }
     let (mark, said, style) = match (app.prompt.error(), &app.context.feedback.message) {
         (Some(error), _) if app.mode == Mode::Prompt => ("! ", &*error.message, theme.bad()),
         // In a presentation, the last event matters more than the confirmation of a command.

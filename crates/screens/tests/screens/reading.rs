@@ -196,3 +196,17 @@ fn the_header_warns_that_strangers_can_connect() {
         assert_eq!(header.contains("INSECURE"), insecure, "{header}");
     }
 }
+
+#[test]
+fn a_warning_outlasts_the_answer_until_the_next_key() {
+    let mut user = User::new((120, 40));
+    user.press(":");
+    user.type_in("put x @R2");
+    user.press("Enter");
+    let text = user.text();
+    assert!(text.contains("= ok; warning: @R2 is a key or value here, not the replica"), "{text}");
+    user.type_in("SET\u{a0}y “a b”");
+    assert!(!user.text().contains("warning"));
+    user.press("Enter");
+    assert!(user.text().contains("put y \"a b\" = ok"), "{}", user.text());
+}

@@ -11,6 +11,7 @@ use serde_json::error::Category;
 use crate::check::recorded::error::NotATrace;
 use crate::check::recorded::first_form::{self, Operations};
 use crate::check::recorded::notation::request;
+use crate::observe::json_error::name_comment;
 use crate::observe::schema::{EVENTS, EventSchema, Field, FieldType, NameKind, Vocabulary};
 use epaxos_protocol::attributes::Dependencies;
 use epaxos_protocol::command::RequestId;
@@ -74,7 +75,8 @@ impl Line {
 
     /// Like [`Line::read`]. `proposed` completes a reply of the first form.
     pub(super) fn read_after(text: &[u8], proposed: &Operations) -> Result<Self, NotATrace> {
-        let mut fields: Fields = serde_json::from_slice(text).map_err(|error| not_json(&error))?;
+        let mut fields: Fields =
+            serde_json::from_slice(text).map_err(|error| not_json(&name_comment(error, text)))?;
         let is_first_form = first_form::convert(&mut fields.all, proposed);
         let event = fields.get("event").ok_or_else(|| wrong("the field \"event\" is missing"))?;
         let event = event.as_str().ok_or_else(|| wrong("\"event\" must be a text"))?;

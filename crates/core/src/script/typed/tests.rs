@@ -1,0 +1,97 @@
+//! Tests of lines as people type them.
+
+use super::*;
+use proptest::prelude::*;
+
+fn typed(line: &str) -> TypedLine {
+    TypedLine::parse(line).expect(line).expect("a command")
+}
+
+#[test]
+fn a_line_with_one_reading_is_accepted() {
+    for (line, meant) in [
+        ("PUT X One", "put X One"),
+        ("set x 1", "put x 1"),
+        ("Delete x @R2", "del x @R2"),
+        ("RECOVER R1", "restart R1"),
+        ("put\u{a0}x\u{a0}1", "put x 1"),
+        ("put x\u{202f}1", "put x 1"),
+        ("put\u{3000}x 'a\u{a0}b'", "put x 'a\u{a0}b'"),
+        ("\u{200b}settle", "settle"),
+        ("put x “hello world”", "put x 'hello world'"),
+        ("put „my key“ ‘it’s fine’ @R1;", "put 'my key' 'it’s fine' @R1"),
+        ("put x “it's fine”", "put x \"it's fine\""),
+        ("batch “SET x 1” “get y”", "batch 'put x 1' 'get y'"),
+        ("settle;", "settle"),
+        ("get x ; # a comment", "get x"),
+        ("sleep 200 ms", "sleep 200ms"),
+        ("delay 5 ms..40 ms R0 R1", "delay 5ms..40ms R0 R1"),
+        ("loss 5 %", "loss 5"),
+    ] {
+        let command = typed(meant).command;
+        assert_eq!(typed(line), TypedLine { command, warning: None }, "{line}");
+    }
+}
+
+#[test]
+fn a_valid_line_keeps_its_meaning_and_gets_a_warning() {
+    for (line, quoted, warning) in [
+        ("put x @R2", "put x '@R2'", "@R2 is a key or value here, not the replica"),
+        ("get at=R2", "get 'at=R2'", "at=R2 is a key or value here, not the replica"),
+        ("put x as=bob#7 @R1", "put x 'as=bob#7' @R1", "not the name of the request"),
+        ("get x;", "get 'x;'", "the semicolon is part of the text x;"),
+        ("put x 'a b';", "put x 'a b;'", "the semicolon is part"),
+        ("put x, 1", "put 'x,' 1", "the comma is part of the text x,"),
+        ("put x “a”", "put x '“a”'", "the typographic quotation mark is part of the text “a”"),
+        ("get x\u{a0}@R1", "get 'x\u{a0}@R1'", "the special space U+00A0 is part of"),
+        ("get x\u{200b}", "get 'x\u{200b}'", "the invisible character U+200B is part of"),
+        ("batch 'get x;' @R1", "batch \"get 'x;'\" @R1", "the semicolon is part"),
+        ("break key=x;", "break 'key=x;'", "the semicolon is part"),
+    ] {
+        let (doubtful, meant) = (typed(line), typed(quoted));
+        assert_eq!((doubtful.command, None), (meant.command, meant.warning), "{line}");
+        assert!(doubtful.warning.expect(line).contains(warning), "{line}");
+    }
+    let path = typed(r"put x C:\tmp");
+    assert_eq!(path.command, typed("put x C:tmp").command);
+    assert!(path.warning.unwrap().contains("loses its backslash"));
+    for line in
+        ["put x @R2 @R1", "put x @home", "put x a;b", "get x # y;", r"put x a\ b", "get l’a"]
+    {
+        assert_eq!(typed(line).warning, None, "{line}");
+    }
+}
+
+#[test]
+fn an_error_names_the_cause() {
+    let spaces = "quote a text with spaces";
+    for (line, error) in [
+        ("put x a b c @R1", &*format!("'b' is one word too many; {spaces}: put x 'a b c' @R1")),
+        ("put x 5 ms", &format!("'ms' is one word too many; {spaces}: put x '5 ms'")),
+        ("get my key", &format!("'key' is one word too many; {spaces}: get 'my key'")),
+        ("put x 1 @R1 now", "'now' is one word too many"),
+        ("put x “a b", "the quotation mark '“' is not closed"),
+        ("put x 1; get x", "a line holds one command; begin a new line before 'get'"),
+        ("pause; step", "a line holds one command; begin a new line before 'step'"),
+        ("put x = 1", WITHOUT_EQUALS),
+        ("put x=1", WITHOUT_EQUALS),
+        ("put x #fff", "'#fff' begins a comment; put it in quotation marks: put x '#fff'"),
+        ("batch get x", "put each operation in quotation marks, such as batch 'put x 1' 'get y'"),
+        ("Settel", "unknown command 'Settel'; did you mean settle?"),
+        ("read\u{a0}x", "unknown command 'read'; did you mean get?"),
+        ("// two writes", "unknown command '//'; a comment begins with #"),
+        ("fly", "unknown command 'fly'"),
+    ] {
+        assert_eq!(TypedLine::parse(line).expect_err(line).to_string(), error);
+    }
+}
+
+proptest! {
+    #[test]
+    fn no_repair_changes_a_valid_line(line in "(put|get|sleep) [x1s “”'\";#@R\\\\\u{a0}\u{200b}]{0,12}") {
+        let parsed = ScriptCommand::parse(&line);
+        if let Some(Ok(command)) = shlex::split(line.trim()).map(ScriptCommand::from_words) {
+            prop_assert_eq!(parsed, Ok(Some(command)));
+        }
+    }
+}
