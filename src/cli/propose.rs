@@ -79,7 +79,7 @@ fn answer_text(
         (OperationArguments::Get { key }, Outcome::Found(value)) => {
             format!("read {key:?}: {:?} from R{id}\n", String::from_utf8_lossy(value))
         }
-        (OperationArguments::Get { key }, Outcome::NotFound | Outcome::Written) => {
+        (OperationArguments::Get { key }, _) => {
             anyhow::bail!("R{id} has no value for {key:?}")
         }
     })

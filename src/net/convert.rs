@@ -2,6 +2,7 @@
 //! message that a replica of this cluster could have sent, or an error that explains the problem.
 
 pub(super) mod commands;
+mod operations;
 mod recovery;
 pub(super) mod snapshot;
 pub(super) mod stream_dictionary;
@@ -11,9 +12,8 @@ mod truncation;
 
 use std::sync::Arc;
 
-use prost::bytes::Bytes;
-
 use crate::net::convert::commands::{check_count, decode_batch, encode_batch};
+use crate::net::convert::operations::check_operation;
 use crate::net::convert::stream_dictionary::{DictionaryDecoder, DictionaryEncoder};
 use crate::net::invalid_message::{present, within};
 use crate::net::limits::{
@@ -21,13 +21,14 @@ use crate::net::limits::{
 };
 use crate::net::wire;
 use epaxos_protocol::attributes::{Attributes, Dependencies};
-use epaxos_protocol::command::{Client, Command, Operation, Outcome, Payload, RequestId};
+use epaxos_protocol::command::{Client, Command, Operation, Payload, RequestId};
 use epaxos_protocol::id::{Ballot, InstanceId, MessageId, ReplicaId};
 use epaxos_protocol::instance::Path;
 use epaxos_protocol::message::{
     Accept, AcceptReply, Commit, Envelope, Message, PreAccept, PreAcceptReply,
 };
 
+pub(super) use crate::net::convert::operations::{Unchecked, read_operation};
 pub use crate::net::invalid_message::InvalidMessage;
 
 /// Encodes and decodes the messages between the replicas of one cluster.
@@ -230,7 +231,7 @@ impl MessageCodec {
         self,
         client: Option<wire::command::Client>,
         number: u64,
-        unchecked: Option<Operation>,
+        unchecked: Unchecked,
     ) -> Result<Command, InvalidMessage> {
         let client = match present(client, "client")? {
             wire::command::Client::Identity(name) => {
@@ -241,7 +242,7 @@ impl MessageCodec {
             }
         };
         let request = RequestId { client, number };
-        let command = Command { request, operation: present(unchecked, "operation")? };
+        let command = Command { request, operation: unchecked? };
         if !command.is_sweep() {
             check_operation(&command.operation)?;
         }
@@ -334,7 +335,7 @@ impl ClientRequest {
     pub(super) fn read(
         name: String,
         number: Option<u64>,
-        unchecked: Option<Operation>,
+        unchecked: Unchecked,
     ) -> Result<Self, InvalidMessage> {
         let request = match (identity(name)?, number) {
             (Some(client), Some(number)) => {
@@ -367,19 +368,10 @@ fn identity(name: String) -> Result<Option<Arc<str>>, InvalidMessage> {
 }
 
 #[inline]
-fn operation(operation: Option<Operation>) -> Result<Operation, InvalidMessage> {
-    let operation = present(operation, "operation")?;
+fn operation(operation: Unchecked) -> Result<Operation, InvalidMessage> {
+    let operation = operation?;
     check_operation(&operation)?;
     Ok(operation)
-}
-
-#[inline]
-fn check_operation(operation: &Operation) -> Result<(), InvalidMessage> {
-    check_key(operation.key())?;
-    if let Operation::Put(_, value) = operation {
-        check_value(value)?;
-    }
-    Ok(())
 }
 
 fn check_key(key: &str) -> Result<(), InvalidMessage> {
@@ -400,33 +392,6 @@ fn path(path: i32) -> Result<Path, InvalidMessage> {
         Ok(wire::Path::Slow) => Ok(Path::Slow),
         Ok(wire::Path::Recovery) => Ok(Path::Recovery),
         Ok(wire::Path::Unspecified) | Err(_) => Err(InvalidMessage::Path(path)),
-    }
-}
-
-impl wire::Operation {
-    /// Returns the operation, if it has a kind. The lengths of its key and value are not validated yet.
-    pub(super) fn read(self) -> Option<Operation> {
-        use wire::operation::Kind;
-        Some(match self.kind? {
-            Kind::Put(wire::Put { key, value }) => Operation::Put(key.into(), value[..].into()),
-            Kind::Get(wire::Get { key }) => Operation::Get(key.into()),
-            Kind::Delete(wire::Delete { key }) => Operation::Delete(key.into()),
-        })
-    }
-}
-
-impl From<&Operation> for wire::Operation {
-    fn from(operation: &Operation) -> Self {
-        use wire::operation::Kind;
-        let key = operation.key().as_str().to_owned();
-        let kind = match operation {
-            Operation::Put(_, value) => {
-                Kind::Put(wire::Put { key, value: Bytes::copy_from_slice(value) })
-            }
-            Operation::Get(_) => Kind::Get(wire::Get { key }),
-            Operation::Delete(_) => Kind::Delete(wire::Delete { key }),
-        };
-        Self { kind: Some(kind) }
     }
 }
 
@@ -459,28 +424,5 @@ impl From<&Payload> for wire::Payload {
             Payload::Commands(batch) => wire::payload::Kind::Batch(encode_batch(batch)),
         };
         Self { kind: Some(kind) }
-    }
-}
-
-impl From<Outcome> for wire::propose_response::Outcome {
-    fn from(outcome: Outcome) -> Self {
-        match outcome {
-            Outcome::Written => Self::Written(wire::Written {}),
-            Outcome::Found(value) => Self::Found(value.to_vec()),
-            Outcome::NotFound => Self::NotFound(wire::NotFound {}),
-            Outcome::Unknown => Self::Unknown(wire::Unknown {}),
-        }
-    }
-}
-
-impl From<wire::propose_response::Outcome> for Outcome {
-    fn from(outcome: wire::propose_response::Outcome) -> Self {
-        use wire::propose_response::Outcome as Wire;
-        match outcome {
-            Wire::Written(wire::Written {}) => Self::Written,
-            Wire::Found(value) => Self::Found(value.into()),
-            Wire::NotFound(wire::NotFound {}) => Self::NotFound,
-            Wire::Unknown(wire::Unknown {}) => Self::Unknown,
-        }
     }
 }

@@ -80,6 +80,7 @@ fn to_request(number: Option<u64>, operation: &Operation) -> wire::ProposeReques
         Operation::Put(_, value) => Kind::Put(wire::Put { key, value: value.to_vec() }),
         Operation::Get(_) => Kind::Get(wire::Get { key }),
         Operation::Delete(_) => Kind::Delete(wire::Delete { key }),
+        Operation::Transaction(_) | Operation::List(_) => unreachable!("no benchmark has these"),
     };
     let operation = Some(wire::Operation { kind: Some(kind) });
     wire::ProposeRequest { identity: String::new(), number, operation }

@@ -3,6 +3,7 @@
 use crate::net::limits::{
     BATCH_BYTES_MAX, BATCH_MAX, CONFLICTS_MAX, IDENTITY_MAX, KEY_MAX, VALUE_MAX,
 };
+use epaxos_protocol::command::InvalidTransaction;
 use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};
 use epaxos_protocol::instance::Phase;
 
@@ -94,6 +95,9 @@ pub enum InvalidMessage {
         /// The ballot that the sender has joined.
         ballot: Ballot,
     },
+    /// The parts of a transaction do not fit.
+    #[error(transparent)]
+    Transaction(#[from] InvalidTransaction),
     /// The path has an unknown value.
     #[error("the path {0} is unknown")]
     Path(i32),

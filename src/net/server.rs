@@ -37,7 +37,7 @@ use tracing::{debug, info};
 
 pub use self::answers::Answers;
 use self::chunk::{ChunkError, ChunkReader, StreamChunk};
-use self::responder::{AnswerChannel, Charged, StreamAnswer, down, response, value_len};
+use self::responder::{AnswerChannel, Charged, StreamAnswer, down, response};
 pub use self::responder::{PendingRequest, Responder};
 use crate::net::batching::Batching;
 use crate::net::bounds::budget::Charge;
@@ -238,7 +238,7 @@ impl<C: Send + 'static> Service<C> {
         for answer in answers {
             outcomes.push(answer.await.map_err(|_| self.stopped())??);
         }
-        call.answer(outcomes.iter().map(|outcome| value_len(&outcome.it)).sum()).await;
+        call.answer(outcomes.iter().map(|outcome| outcome.it.size()).sum()).await;
         Ok(outcomes)
     }
 
@@ -354,7 +354,7 @@ impl<C: Send + 'static> Kv for Service<C> {
         let call = admitted_call(&request);
         let wire::PutRequest { key, value, identity, number } = request.into_inner();
         let put = Operation::Put(key.into(), value.into());
-        let request = ClientRequest::read(identity, number, Some(put.clone()));
+        let request = ClientRequest::read(identity, number, Ok(put.clone()));
         let outcome = self.propose_one(&call, request, Batching::Allowed).await?;
         check_known(&outcome, put.key())?;
         Ok(Response::new(wire::PutResponse {}))
@@ -367,12 +367,10 @@ impl<C: Send + 'static> Kv for Service<C> {
         let call = admitted_call(&request);
         let wire::GetRequest { key, identity, number } = request.into_inner();
         let get = Operation::Get(key.into());
-        let request = ClientRequest::read(identity, number, Some(get.clone()));
+        let request = ClientRequest::read(identity, number, Ok(get.clone()));
         match self.propose_one(&call, request, Batching::Allowed).await? {
             Outcome::Found(value) => Ok(Response::new(wire::GetResponse { value: value.to_vec() })),
-            Outcome::NotFound | Outcome::Written | Outcome::Unknown => {
-                Err(Status::not_found(format!("the key {} has no value", quoted(get.key()))))
-            }
+            _ => Err(Status::not_found(format!("the key {} has no value", quoted(get.key())))),
         }
     }
 
@@ -383,7 +381,7 @@ impl<C: Send + 'static> Kv for Service<C> {
         let call = admitted_call(&request);
         let wire::DeleteRequest { key, identity, number } = request.into_inner();
         let delete = Operation::Delete(key.into());
-        let request = ClientRequest::read(identity, number, Some(delete.clone()));
+        let request = ClientRequest::read(identity, number, Ok(delete.clone()));
         let outcome = self.propose_one(&call, request, Batching::Allowed).await?;
         check_known(&outcome, delete.key())?;
         Ok(Response::new(wire::DeleteResponse {}))
@@ -531,7 +529,7 @@ fn weigh_payload(payload: &Payload) -> usize {
 }
 
 fn read(request: wire::ProposeRequest) -> Result<ClientRequest, InvalidMessage> {
-    let operation = request.operation.and_then(wire::Operation::read);
+    let operation = convert::read_operation(request.operation);
     ClientRequest::read(request.identity, request.number, operation)
 }
 
@@ -552,7 +550,7 @@ fn check_known(outcome: &Outcome, key: &str) -> Result<(), Status> {
              send it under a higher number",
             quoted(key)
         ))),
-        Outcome::Written | Outcome::Found(_) | Outcome::NotFound => Ok(()),
+        _ => Ok(()),
     }
 }
 

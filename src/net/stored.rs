@@ -70,7 +70,8 @@ mod tests {
         let passes = |it: StoredWrites| decode_writes(&encode_writes(it.clone())) == Some(it);
         let older = vec![ClientNumbers { client: "ann".into(), ranges: vec![(1, 5)], since: 5 }];
         let swept = StoredWrites { older, count: 5, ..StoredWrites::default() };
-        let recent = vec![RecentWrite { client: "ann".into(), number: 6, digest: 0 }; 2];
+        let recent =
+            vec![RecentWrite { client: "ann".into(), number: 6, digest: 0, result: None }; 2];
         assert!(passes(swept.clone()));
         assert!(passes(StoredWrites { key: "x".into(), recent: recent.clone(), ..swept.clone() }));
         assert!(!passes(StoredWrites { recent, ..swept }));

@@ -218,7 +218,7 @@ fn a_sweep_has_a_name_and_interferes_with_writes() {
     assert_eq!(sweep.to_string(), "sweep");
     assert!(sweep.interferes_with(&named(Operation::put("x", "1"))));
     assert!(!sweep.interferes_with(&named(Operation::get("x"))));
-    assert!(!named(Operation::delete("")).has_sweep());
+    assert!(!named(Operation::delete("")).has_scan());
 }
 
 #[test]

@@ -29,7 +29,7 @@ fn a_live_cluster_sweeps_and_its_run_is_reproducible() {
     };
     let sweeps = |cluster: &LiveCluster| -> Vec<_> {
         let instances = cluster.view().replica(ReplicaId(0)).instances.iter();
-        instances.filter(|(_, it)| it.payload.has_sweep()).map(|(id, _)| id).collect()
+        instances.filter(|(_, it)| it.payload.has_scan()).map(|(id, _)| id).collect()
     };
     play(&mut cluster, "put x 1 as=ann#1");
     play(&mut cluster, "del x");

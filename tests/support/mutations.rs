@@ -580,7 +580,7 @@ pub const SAME_NAME: Rules =
     of_node("same-name", NodeRules { next_copy: |last| last, ..STANDARD.node });
 
 pub const UNORDERED_SWEEPS: Rules =
-    Rules { name: "unordered-sweeps", orders_sweeps: |_, _| {}, ..STANDARD };
+    Rules { name: "unordered-sweeps", orders_scans: |_, _| {}, ..STANDARD };
 
 pub const SWEEP_FORGETS: Rules =
     Rules { name: "sweep-forgets", keeps_swept_numbers: || false, ..STANDARD };

@@ -1,5 +1,9 @@
 //! Client commands: operations on the key-value store, and the batches that instances carry.
 
+mod listing;
+mod notation;
+mod transaction;
+
 use std::cmp::Ordering;
 use std::fmt;
 use std::sync::Arc;
@@ -9,6 +13,19 @@ use serde::{Deserialize, Serialize};
 use smol_str::SmolStr;
 
 use crate::id::ReplicaId;
+
+pub use self::listing::{Listing, PAGE_KEYS_MAX, Page};
+pub use self::notation::{NotAnOperation, text};
+pub use self::transaction::{
+    Condition, InvalidTransaction, TRANSACTION_PARTS_MAX, Transaction, TransactionResult,
+};
+
+/// The most bytes of a page, and of the values that one transaction returns. With all its keys, an answer
+/// then fits into the 4 MiB that a gRPC client accepts by default.
+pub const ANSWER_BYTES_MAX: usize = 2 << 20;
+
+/// The hidden key of all [scans](Command::is_scan). A client that writes it only causes needless dependencies.
+pub static SCANS: Key = Key::new_static("\0sweeps");
 
 /// A key of the store. Cheap to clone, since many messages carry the same key. A key of up to 23
 /// bytes is stored inline, without an allocation. The type is part of the released interface.
@@ -99,14 +116,34 @@ pub enum Operation {
     Get(Key),
     /// Removes a key.
     Delete(Key),
+    /// Compares keys, and executes one of two lists of operations. A compare-and-swap is the simplest case.
+    Transaction(Arc<Transaction>),
+    /// Reads a page of the keys with a prefix.
+    List(Arc<Listing>),
+}
+
+impl From<Transaction> for Operation {
+    fn from(transaction: Transaction) -> Self {
+        Self::Transaction(Arc::new(transaction))
+    }
+}
+
+impl From<Listing> for Operation {
+    fn from(listing: Listing) -> Self {
+        Self::List(Arc::new(listing))
+    }
 }
 
 impl Operation {
-    /// Returns the bytes of the key and the value.
+    /// Returns the bytes of the keys and the values.
     pub fn size(&self) -> usize {
         match self {
             Self::Put(key, value) => key.len() + value.len(),
             Self::Get(key) | Self::Delete(key) => key.len(),
+            Self::Transaction(transaction) => transaction.size(),
+            Self::List(listing) => {
+                listing.prefix.len() + listing.after.as_deref().map_or(0, str::len)
+            }
         }
     }
 
@@ -125,53 +162,64 @@ impl Operation {
         Self::Delete(key.into())
     }
 
-    /// Returns the key that the operation accesses.
+    /// Returns the main key; see [`Operation::accesses`] for all. For a transaction, it is the smallest key that
+    /// a branch writes, whose record of named writes has the request. For a list, it is the prefix.
     pub fn key(&self) -> &Key {
         match self {
             Self::Put(key, _) | Self::Get(key) | Self::Delete(key) => key,
+            Self::Transaction(transaction) => transaction.key(),
+            Self::List(listing) => &listing.prefix,
         }
     }
 
-    /// Returns whether the operation is a write: a put or a delete.
+    /// Returns the keys that the operation names, each with whether it may be written there. A transaction may
+    /// name a key several times. A list names none.
+    pub fn accesses(&self) -> impl Iterator<Item = (&Key, bool)> + Clone {
+        (0..).map_while(move |index| match self {
+            Self::Put(key, _) | Self::Delete(key) => (index == 0).then_some((key, true)),
+            Self::Get(key) => (index == 0).then_some((key, false)),
+            Self::Transaction(transaction) => transaction.access(index),
+            Self::List(_) => None,
+        })
+    }
+
+    /// Returns whether the operation is a write: a put, a delete, or a transaction with one in any branch.
     pub fn is_write(&self) -> bool {
-        !matches!(self, Self::Get(_))
-    }
-
-    /// Returns whether the order of the two operations can affect a result: they access the same
-    /// key, and at least one of them writes it.
-    pub fn interferes_with(&self, other: &Operation) -> bool {
-        (self.is_write() || other.is_write()) && self.key() == other.key()
-    }
-}
-
-impl fmt::Display for Operation {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Put(key, value) => write!(f, "put {} {}", Text(key), text(value)),
-            Self::Get(key) => write!(f, "get {}", Text(key)),
-            Self::Delete(key) => write!(f, "del {}", Text(key)),
+            Self::Put(..) | Self::Delete(_) => true,
+            Self::Get(_) | Self::List(_) => false,
+            Self::Transaction(transaction) => transaction.operations().any(Self::is_write),
         }
     }
-}
 
-/// Formats a value on one line: as text, or as its length if it is not UTF-8.
-pub fn text(value: &[u8]) -> String {
-    match std::str::from_utf8(value) {
-        Ok(value) => Text(value).to_string(),
-        Err(_) => format!("<{} bytes>", value.len()),
+    /// Returns whether the operation is a list.
+    pub fn is_list(&self) -> bool {
+        matches!(self, Self::List(_))
     }
-}
 
-/// A key or a text value on one line. Quoted if a script would not read it as one word.
-struct Text<'a>(&'a str);
+    /// For a put or a delete, returns the key and its new content.
+    pub fn change(&self) -> Option<(&Key, Option<&Value>)> {
+        match self {
+            Self::Put(key, value) => Some((key, Some(value))),
+            Self::Delete(key) => Some((key, None)),
+            Self::Get(_) | Self::Transaction(_) | Self::List(_) => None,
+        }
+    }
 
-impl fmt::Display for Text<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let plain = |c: char| c.is_alphanumeric() || "_-./:+,%&=~".contains(c);
-        if !self.0.is_empty() && self.0.chars().all(plain) {
-            f.write_str(self.0)
-        } else {
-            write!(f, "{:?}", self.0)
+    /// Returns a key that both operations name and at least one of them may write.
+    pub fn contested_key(&self, other: &Operation) -> Option<&Key> {
+        let is_contested = |(key, is_write): &(&Key, bool)| {
+            other.accesses().any(|theirs| (*is_write || theirs.1) && *key == theirs.0)
+        };
+        self.accesses().find(is_contested).map(|(key, _)| key)
+    }
+
+    /// Returns whether replicas must agree on the order of the two operations: they have a
+    /// [contested key](Operation::contested_key), or one is a list and the other a write or a list.
+    pub fn interferes_with(&self, other: &Operation) -> bool {
+        match (self, other) {
+            (Self::List(_), rest) | (rest, Self::List(_)) => rest.is_write() || rest.is_list(),
+            _ => self.contested_key(other).is_some(),
         }
     }
 }
@@ -193,10 +241,16 @@ impl Command {
     }
 
     /// Returns whether the command is a *sweep*, with which replicas forget the writes of deleted keys.
-    /// It interferes with every write. Its form is an anonymous delete of the empty key.
+    /// Its form is an anonymous delete of the empty key.
     pub fn is_sweep(&self) -> bool {
         matches!(&self.operation, Operation::Delete(key) if key.is_empty())
             && matches!(self.request.client, Client::Anonymous(_))
+    }
+
+    /// Returns whether the command is a *scan*: a list or a sweep. A scan cannot name its keys, so it interferes
+    /// with every write, and with every other scan.
+    pub fn is_scan(&self) -> bool {
+        self.operation.is_list() || self.is_sweep()
     }
 }
 
@@ -281,20 +335,30 @@ impl Payload {
         self.operations().any(Operation::is_write)
     }
 
-    /// Returns whether a command is a [sweep](Command::is_sweep).
-    pub fn has_sweep(&self) -> bool {
-        self.commands().iter().any(Command::is_sweep)
+    /// Returns the [accesses](Operation::accesses) of all operations.
+    pub fn accesses(&self) -> impl Iterator<Item = (&Key, bool)> + Clone {
+        self.operations().flat_map(Operation::accesses)
     }
 
-    /// Returns whether one of the two payloads has a sweep, and the other one a write.
-    pub fn interferes_by_sweep(&self, other: &Payload) -> bool {
-        self.has_sweep() && other.has_write() || other.has_sweep() && self.has_write()
+    /// Returns whether a command is a [scan](Command::is_scan).
+    pub fn has_scan(&self) -> bool {
+        self.commands().iter().any(Command::is_scan)
+    }
+
+    /// Returns whether the payload interferes with every scan: it has a write or a scan.
+    pub fn affects_scans(&self) -> bool {
+        self.operations().any(|operation| operation.is_write() || operation.is_list())
+    }
+
+    /// Returns whether one of the two payloads has a scan, and the other one a write or a scan.
+    pub fn interferes_by_scan(&self, other: &Payload) -> bool {
+        self.has_scan() && other.affects_scans() || other.has_scan() && self.affects_scans()
     }
 
     /// Returns whether any two commands of the two payloads interfere.
     pub fn interferes_with(&self, other: &Payload) -> bool {
         self.operations().any(|mine| other.operations().any(|theirs| mine.interferes_with(theirs)))
-            || self.interferes_by_sweep(other)
+            || self.interferes_by_scan(other)
     }
 }
 
@@ -326,16 +390,38 @@ pub enum Outcome {
     /// A write that may have taken effect earlier: the replicas no longer remember. It has no
     /// effect now.
     Unknown,
+    /// The result of a transaction.
+    Transacted(Arc<TransactionResult>),
+    /// The result of a list.
+    Listed(Arc<Page>),
 }
 
-impl fmt::Display for Outcome {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+impl Outcome {
+    /// Returns the value that a get has found.
+    pub fn value(&self) -> Option<&Value> {
+        if let Self::Found(value) = self { Some(value) } else { None }
+    }
+
+    /// Returns the bytes of all keys and values.
+    pub fn size(&self) -> usize {
         match self {
-            Self::Written => f.write_str("ok"),
-            Self::Found(value) => f.write_str(&text(value)),
-            Self::NotFound => f.write_str("not found"),
-            Self::Unknown => f.write_str("unknown"),
+            Self::Written | Self::NotFound | Self::Unknown => 0,
+            Self::Found(value) => value.len(),
+            Self::Transacted(result) => result.size(),
+            Self::Listed(page) => page.size(),
         }
+    }
+
+    /// Returns whether a client may receive this answer for the result `full`: both are equal, except for
+    /// [omitted values](TransactionResult::reads).
+    pub fn reports(&self, full: &Outcome) -> bool {
+        let (Self::Transacted(mine), Self::Transacted(full)) = (self, full) else {
+            return self == full;
+        };
+        let mut reads = mine.reads.iter().zip(&full.reads);
+        mine.succeeded == full.succeeded
+            && mine.reads.len() == full.reads.len()
+            && reads.all(|(mine, full)| mine == full || mine.0 == full.0 && mine.1 == Self::Unknown)
     }
 }
 
@@ -343,8 +429,8 @@ impl fmt::Display for Outcome {
 /// and accesses it only through this trait.
 pub trait StateMachine {
     /// Applies one operation and returns its outcome. The result must depend only on the operations
-    /// applied so far, since every replica applies the same ones. A write returns
-    /// [`Outcome::Written`].
+    /// applied so far, since every replica applies the same ones. A put or a delete returns
+    /// [`Outcome::Written`]. [`Transaction::apply_to`] and [`Listing::page`] help with the other operations.
     fn apply(&mut self, operation: &Operation) -> Outcome;
 
     /// Applies several operations in order, and appends their outcomes to `outcomes`.
@@ -373,38 +459,4 @@ pub trait StateMachine {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn operations_interfere_if_they_share_a_key_and_one_writes() {
-        let put = Operation::put("x", "1");
-        assert!(put.interferes_with(&Operation::put("x", "2")));
-        assert!(put.interferes_with(&Operation::get("x")));
-        assert!(Operation::delete("x").interferes_with(&Operation::get("x")));
-        assert!(!Operation::get("x").interferes_with(&Operation::get("x")));
-        assert!(!put.interferes_with(&Operation::put("y", "1")));
-    }
-
-    #[test]
-    fn clients_are_ordered_by_their_names_wherever_these_are_stored() {
-        let clients = || {
-            let named = ["ann", "bob"].map(|name| Client::Named(name.into()));
-            [named, [0, 1].map(|replica| Client::Anonymous(ReplicaId(replica)))].concat()
-        };
-        let (first, copies) = (clients(), clients());
-        for (one, client) in first.iter().enumerate() {
-            for other in 0..first.len() {
-                assert_eq!(client.cmp(&first[other]), one.cmp(&other));
-                assert_eq!(client.cmp(&copies[other]), one.cmp(&other));
-            }
-        }
-    }
-
-    #[test]
-    fn text_that_is_not_one_word_is_quoted() {
-        assert_eq!(Operation::put("x", "hello world").to_string(), "put x \"hello world\"");
-        assert_eq!(Operation::put("é", "").to_string(), "put é \"\"");
-        assert_eq!(text(&[0xff, 0xfe]), "<2 bytes>");
-    }
-}
+mod tests;

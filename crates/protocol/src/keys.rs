@@ -7,8 +7,9 @@ mod retired;
 use std::num::NonZeroU32;
 
 use serde::{Deserialize, Serialize};
+use smallvec::SmallVec;
 
-use crate::command::{Key, Operation, Payload};
+use crate::command::{Key, Operation, Payload, SCANS};
 use crate::thresholds::Threshold;
 
 pub use self::by_key::ByKey;
@@ -50,14 +51,10 @@ pub enum KeyAccesses {
     One(KeyAccess),
     /// Any other number of keys: a no-op has none, a batch may have several.
     Many(Box<[KeyAccess]>),
-    /// The keys of an instance with a [sweep](crate::command::Command::is_sweep). It also interferes with
-    /// the writes of all other keys.
-    Sweep(Box<[KeyAccess]>),
+    /// The keys of an instance with a [scan](crate::command::Command::is_scan), including a write of [`SCANS`].
+    /// The instance also interferes with the writes of all other keys.
+    Scan(Box<[KeyAccess]>),
 }
-
-/// The key under which the conflict index has the sweeps. A client that writes it only causes needless
-/// dependencies.
-static SWEEPS: Key = Key::new_static("\0sweeps");
 
 impl KeyAccesses {
     /// Creates the accesses of a batch, which may contain a key several times.
@@ -79,7 +76,7 @@ impl KeyAccesses {
     pub fn as_slice(&self) -> &[KeyAccess] {
         match self {
             Self::One(access) => std::slice::from_ref(access),
-            Self::Many(accesses) | Self::Sweep(accesses) => accesses,
+            Self::Many(accesses) | Self::Scan(accesses) => accesses,
         }
     }
 
@@ -136,20 +133,41 @@ impl Keys {
 
     /// Returns the keys that a payload accesses. Assigns an id to each new key.
     pub fn accesses(&mut self, payload: &Payload) -> KeyAccesses {
+        self.declared_accesses(payload, |_| true)
+    }
+
+    /// Like [`Keys::accesses`]. An operation of a transaction counts if `declares` is true of its branch.
+    pub(crate) fn declared_accesses(
+        &mut self,
+        payload: &Payload,
+        declares: fn(succeeded: bool) -> bool,
+    ) -> KeyAccesses {
         self.ids.prefetch(&payload.batch_keys(), |_| {});
-        let mut access = |operation: &Operation| KeyAccess {
-            key: self.id(operation.key()),
-            write: operation.is_write(),
-        };
-        if payload.has_sweep() {
-            let mut accesses: Vec<_> = payload.operations().map(access).collect();
-            accesses.push(KeyAccess { key: self.id(&SWEEPS), write: true });
-            return KeyAccesses::Sweep(KeyAccesses::distinct(accesses));
+        let (mut accesses, mut has_scan) = (SmallVec::<[_; 1]>::new(), false);
+        accesses.reserve_exact(payload.commands().len());
+        let mut add = |key: &Key, write| accesses.push(KeyAccess { key: self.id(key), write });
+        for command in payload.commands() {
+            has_scan |= command.is_scan();
+            match &command.operation {
+                Operation::Put(key, _) | Operation::Delete(key) => add(key, true),
+                Operation::Get(key) => add(key, false),
+                Operation::Transaction(transaction) => {
+                    transaction.conditions().iter().for_each(|it| add(&it.key, false));
+                    let branches = [true, false].into_iter().filter(|it| declares(*it));
+                    let operations = branches.flat_map(|it| transaction.branch(it));
+                    operations.for_each(|it| add(it.key(), it.is_write()));
+                }
+                Operation::List(_) => {}
+            }
         }
-        if let [command] = payload.commands() {
-            return KeyAccesses::One(access(&command.operation));
+        if has_scan {
+            add(&SCANS, true);
+            return KeyAccesses::Scan(KeyAccesses::distinct(accesses.into_vec()));
         }
-        KeyAccesses::of(payload.operations().map(access).collect())
+        match accesses[..] {
+            [access] => KeyAccesses::One(access),
+            _ => KeyAccesses::of(accesses.into_vec()),
+        }
     }
 
     /// Returns the id of a key. Assigns one if the key is new.
@@ -203,22 +221,18 @@ impl Keys {
         self.ids.get(key).copied()
     }
 
-    /// Returns the access that interferes with the known sweeps, if there are any.
-    pub(crate) fn sweeps(&self) -> Option<KeyAccess> {
-        self.get(&SWEEPS).map(|key| KeyAccess { key, write: false })
+    /// Returns the access that interferes with the known scans, if there are any.
+    pub(crate) fn scans(&self) -> Option<KeyAccess> {
+        self.get(&SCANS).map(|key| KeyAccess { key, write: false })
     }
 
-    /// Returns the keys that a payload accesses, without those that have no id.
+    /// Returns the keys that a payload names, without those that have no id.
     pub fn known_accesses(&self, payload: &Payload) -> KeyAccesses {
-        let access = |operation: &Operation| {
-            let key = self.get(operation.key())?;
-            Some(KeyAccess { key, write: operation.is_write() })
-        };
-        match payload.commands() {
-            [command] => {
-                access(&command.operation).map_or_else(KeyAccesses::default, KeyAccesses::One)
-            }
-            _ => KeyAccesses::of(payload.operations().filter_map(access).collect()),
+        let access = |(key, write)| Some(KeyAccess { key: self.get(key)?, write });
+        let accesses: Vec<_> = payload.accesses().filter_map(access).collect();
+        match accesses[..] {
+            [access] => KeyAccesses::One(access),
+            _ => KeyAccesses::of(accesses),
         }
     }
 }

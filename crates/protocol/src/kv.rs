@@ -2,10 +2,12 @@
 
 use std::collections::BTreeSet;
 use std::hash::{Hash, Hasher};
+use std::ops::Bound;
+use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use crate::command::{Key, Operation, Outcome, StateMachine, Value};
+use crate::command::{Key, Listing, Operation, Outcome, Page, StateMachine, Value};
 use crate::fnv::{OFFSET, fnv};
 use crate::keys::KeyMap;
 
@@ -64,8 +66,17 @@ impl Store {
 
     /// Returns all keys and their values, in key order.
     pub fn iter(&self) -> impl ExactSizeIterator<Item = (&Key, &Value)> {
-        let value = |key| self.values.get(key).expect("each key in `order` has a value");
-        self.order.iter().map(move |key| (key, value(key)))
+        self.order.iter().map(|key| self.entry(key))
+    }
+
+    /// Returns one page of a list. The time depends on the length of the page, and hardly on the store.
+    pub fn page(&self, listing: &Listing) -> Page {
+        let keys = self.order.range::<Key, _>((listing.start(), Bound::Unbounded));
+        listing.page(keys.map(|key| self.entry(key)))
+    }
+
+    fn entry<'a>(&'a self, key: &'a Key) -> (&'a Key, &'a Value) {
+        (key, self.values.get(key).expect("each key in `order` has a value"))
     }
 
     /// Returns all keys in order.
@@ -123,6 +134,8 @@ impl StateMachine for Store {
                 }
                 Outcome::Written
             }
+            Operation::Transaction(it) => Outcome::Transacted(Arc::new(it.apply_to(self))),
+            Operation::List(listing) => Outcome::Listed(Arc::new(self.page(listing))),
         }
     }
 

@@ -463,9 +463,9 @@ impl<C, G> Node<C, G> {
 
 /// Returns whether an input contains a command that accesses `key`.
 fn accesses(input: &StepInput, key: &Key) -> bool {
-    if let StepInput::Propose(commands) = input {
-        return commands.iter().any(|command| command.operation.key() == key);
-    }
-    let payload = input.message().and_then(|envelope| envelope.message.payload());
-    payload.into_iter().flat_map(Payload::operations).any(|operation| operation.key() == key)
+    let commands = match input {
+        StepInput::Propose(commands) => commands,
+        _ => input.message().and_then(|it| it.message.payload()).map_or(&[][..], Payload::commands),
+    };
+    commands.iter().flat_map(|command| command.operation.accesses()).any(|(other, _)| other == key)
 }

@@ -22,7 +22,7 @@
 //! | a leader has crashed | `recovery`, `validation` | `Recoveries` |
 //! | a decision is missing | `catch_up` | `Fetches` |
 //! | the log grows | `truncation`, `lagging`, `limits` | `Truncation` |
-//! | the records of deleted keys grow | `sweeps` | |
+//! | a list, or the records of deleted keys grow | `scans` | |
 //! | a replica lacks truncated instances | `snapshot` | `Snapshots` |
 //! | this replica has crashed | `restart`, `unstored`, `stored_state`, `durable_store` | |
 //!
@@ -46,11 +46,11 @@ mod pre_accept;
 mod recovery;
 mod requests;
 mod restart;
+mod scans;
 mod silent;
 mod snapshot;
 mod state;
 mod stored_state;
-mod sweeps;
 mod timers;
 mod truncation;
 mod unreachable;

@@ -20,7 +20,7 @@ use std::fmt;
 use std::hash::{Hash, Hasher};
 
 use crate::attributes::{Attributes, Dependencies};
-use crate::command::{Outcome, Payload};
+use crate::command::{Outcome, Payload, TransactionResult};
 use crate::durable::Durable;
 use crate::event::Reason;
 use crate::id::{Ballot, InstanceId, REPLICAS_MAX, ReplicaId};
@@ -45,6 +45,8 @@ pub struct Rules {
     /// exceeds theirs (figure 2).
     pub attributes:
         fn(known: &KnownInstances, accesses: &[KeyAccess], leader: ReplicaId) -> Attributes,
+    /// A transaction accesses the keys of both branches, since its order is fixed before it takes one.
+    pub declares_branch: fn(succeeded: bool) -> bool,
     /// A command also depends on the fence: all instances that the replica may have forgotten. So the
     /// replica never confirms a proposal that lacks a forgotten conflict.
     pub fence: fn(durable: &Durable) -> &Dependencies,
@@ -116,10 +118,12 @@ pub struct Rules {
     pub execution_order: fn(own: ReplicaId, durable: &Durable, id: InstanceId) -> Attributes,
     /// A repeated request does not take effect again. It has the outcome of the first one.
     pub settles_request: fn(first: &Outcome) -> bool,
-    /// A sweep depends on every known write, and a write on every known sweep. Adds these dependencies.
+    /// The record of a named transaction has its result, also if it has failed and written nothing.
+    pub remembers_result: fn(result: &TransactionResult) -> bool,
+    /// A scan depends on every known write, and a write on every known scan. Adds these dependencies.
     /// They do not raise `seq`, or all writes would take the slow path while only some replicas have
-    /// forgotten a sweep.
-    pub orders_sweeps: fn(deps: &mut Dependencies, found: &Dependencies),
+    /// forgotten a scan.
+    pub orders_scans: fn(deps: &mut Dependencies, found: &Dependencies),
     /// A sweep keeps the request numbers of the records that it drops.
     pub keeps_swept_numbers: fn() -> bool,
 
@@ -162,6 +166,7 @@ impl Rules {
         name: "standard",
         is_first_release: false,
         attributes,
+        declares_branch: |_| true,
         fence: |durable| &durable.fence,
         covers_fences: |durable| &durable.truncated,
         fast_path: PreAcceptTally::verdict,
@@ -185,7 +190,8 @@ impl Rules {
         ends_wait: recovery::ends_wait,
         execution_order,
         settles_request: |_| true,
-        orders_sweeps: Dependencies::merge,
+        remembers_result: |_| true,
+        orders_scans: Dependencies::merge,
         keeps_swept_numbers: || true,
         decision,
         truncates: Dependencies::intersection,

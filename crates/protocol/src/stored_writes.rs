@@ -5,7 +5,14 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use crate::command::Key;
+use crate::command::{Key, TransactionResult};
+
+/// The most bytes of keys and values that a record keeps of the reads of one transaction.
+pub const KEPT_READ_BYTES_MAX: usize = 1 << 10;
+
+/// The approximate size of a [`RecentWrite`] without its name and result. The parts of a snapshot, and so
+/// recordings, depend on it.
+const RECENT_WRITE_BYTES: usize = 32;
 
 /// The writes of one key by named clients. A replica uses them to recognize repeated requests.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -32,6 +39,9 @@ pub struct RecentWrite {
     pub number: u64,
     /// A digest of the operation.
     pub digest: u64,
+    /// The result of a transaction. It has no reads if these exceed [`KEPT_READ_BYTES_MAX`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub result: Option<Arc<TransactionResult>>,
 }
 
 /// The request numbers that one client has used.
@@ -53,7 +63,9 @@ impl StoredWrites {
 
     /// Returns the approximate size of the record in bytes.
     pub fn bytes(&self) -> u64 {
-        let recent = self.recent.iter().map(|write| write.client.len() + size_of::<RecentWrite>());
+        let recent = self.recent.iter().map(|RecentWrite { client, result, .. }| {
+            client.len() + RECENT_WRITE_BYTES + result.as_deref().map_or(0, TransactionResult::size)
+        });
         let older = self.older.iter().map(|numbers| {
             let ranges = size_of_val(numbers.ranges.as_slice());
             numbers.client.len() + size_of::<ClientNumbers>() + ranges

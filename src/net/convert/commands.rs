@@ -8,12 +8,13 @@
 use prost::bytes::Bytes;
 use prost::{DecodeError, Message as _, decode_length_delimiter};
 
+use crate::net::convert::{self, Unchecked};
 use crate::net::invalid_message::InvalidMessage;
 use crate::net::limited_list::LimitedList;
 use crate::net::limits::BATCH_MAX;
 use crate::net::wire;
 use crate::net::wire::command::Client as WireClient;
-use epaxos_protocol::command::{Client, Command, Operation};
+use epaxos_protocol::command::{Client, Command, Operation, RequestId};
 
 /// Encodes commands as the message `Batch`.
 pub fn encode_batch(commands: &[Command]) -> Bytes {
@@ -27,12 +28,12 @@ pub fn encode_batch(commands: &[Command]) -> Bytes {
 
 /// Makes a valid command from its client, its number and its operation.
 pub trait Validate:
-    Fn(Option<WireClient>, u64, Option<Operation>) -> Result<Command, InvalidMessage> + Copy
+    Fn(Option<WireClient>, u64, Unchecked) -> Result<Command, InvalidMessage> + Copy
 {
 }
 
 impl<F> Validate for F where
-    F: Fn(Option<WireClient>, u64, Option<Operation>) -> Result<Command, InvalidMessage> + Copy
+    F: Fn(Option<WireClient>, u64, Unchecked) -> Result<Command, InvalidMessage> + Copy
 {
 }
 
@@ -51,7 +52,7 @@ pub fn decode_batch(validate: impl Validate, bytes: &[u8]) -> Result<Vec<Command
 }
 
 /// The identity, the number and the operation of a request, not validated yet.
-pub type RequestParts = (String, Option<u64>, Option<Operation>);
+pub type RequestParts = (String, Option<u64>, Unchecked);
 
 /// Decodes the message `ProposeRequest`.
 #[inline]
@@ -64,14 +65,14 @@ fn decode_any_batch(validate: impl Validate, bytes: &[u8]) -> Result<Vec<Command
         LimitedList::decode(bytes).map_err(InvalidMessage::MalformedBatch)?;
     check_count(commands.len())?;
     let convert = |wire::Command { client, number, operation }| {
-        validate(client, number, operation.and_then(wire::Operation::read))
+        validate(client, number, convert::read_operation(operation))
     };
     commands.into_iter().map(convert).collect()
 }
 
 fn decode_any_request(bytes: &[u8]) -> Result<RequestParts, DecodeError> {
     let wire::ProposeRequest { identity, number, operation } = wire::ProposeRequest::decode(bytes)?;
-    Ok((identity, number, operation.and_then(wire::Operation::read)))
+    Ok((identity, number, convert::read_operation(operation)))
 }
 
 fn read_batch(validate: impl Validate, bytes: &[u8]) -> Option<Vec<Command>> {
@@ -87,7 +88,7 @@ fn read_batch(validate: impl Validate, bytes: &[u8]) -> Option<Vec<Command>> {
         let number = fields.number(NUMBER).unwrap_or(0);
         let operation = read_operation(fields.bytes(OPERATION)?)?;
         fields.end()?;
-        commands.push(validate(Some(client), number, Some(operation)).ok()?);
+        commands.push(validate(Some(client), number, Ok(operation)).ok()?);
     }
     batch.end().map(|()| commands)
 }
@@ -101,7 +102,7 @@ fn read_request(bytes: &[u8]) -> Option<RequestParts> {
     };
     let number = fields.number(REQUEST_NUMBER);
     let operation = read_operation(fields.bytes(REQUEST_OPERATION)?)?;
-    fields.end().map(|()| (identity, number, Some(operation)))
+    fields.end().map(|()| (identity, number, Ok(operation)))
 }
 
 #[inline]
@@ -159,6 +160,9 @@ fn write_command(Command { request, operation }: &Command, bytes: &mut Vec<u8>) 
         Operation::Put(key, value) => (PUT, key.as_bytes(), value),
         Operation::Get(key) => (GET, key.as_bytes(), &[]),
         Operation::Delete(key) => (DELETE, key.as_bytes(), &[]),
+        Operation::Transaction(_) | Operation::List(_) => {
+            return write_any_command(request, operation, bytes);
+        }
     };
     let part_len = |part: &[u8]| if part.is_empty() { 0 } else { delimited_len(part.len()) };
     let inner_len = part_len(key) + part_len(value);
@@ -184,6 +188,16 @@ fn write_command(Command { request, operation }: &Command, bytes: &mut Vec<u8>) 
             write_bytes(field, part, bytes);
         }
     }
+}
+
+fn write_any_command(request: &RequestId, operation: &Operation, bytes: &mut Vec<u8>) {
+    let client = Some(match &request.client {
+        Client::Named(name) => WireClient::Identity(name.to_string()),
+        Client::Anonymous(replica) => WireClient::AnonymousAt(replica.0.into()),
+    });
+    let command =
+        wire::Command { client, number: request.number, operation: Some(operation.into()) };
+    write_bytes(COMMANDS, &command.encode_to_vec(), bytes);
 }
 
 #[inline]
@@ -255,7 +269,6 @@ mod tests {
 
     use super::*;
     use crate::net::convert::MessageCodec;
-    use epaxos_protocol::command::RequestId;
     use epaxos_protocol::id::ReplicaId;
 
     const CODEC: MessageCodec = MessageCodec { me: ReplicaId(0), replicas: 9 };
@@ -335,7 +348,7 @@ mod tests {
             let request = wire::ProposeRequest { identity, number, operation: written };
             let bytes = request.encode_to_vec();
             let is_usual = !operation.key().is_empty();
-            let parts = (request.identity, number, Some(operation));
+            let parts = (request.identity, number, Ok(operation));
             prop_assert_eq!(read_request(&bytes), is_usual.then_some(parts));
             for bytes in damaged(&bytes, bit) {
                 prop_assert_eq!(decode_request(&bytes), decode_any_request(&bytes));

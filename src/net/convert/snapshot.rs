@@ -1,5 +1,7 @@
 //! Conversion of the messages with snapshots.
 
+use std::sync::Arc;
+
 use crate::net::convert::{MessageCodec, check_key, check_value, identity, path};
 use crate::net::invalid_message::{InvalidMessage, within};
 use crate::net::limits::SLOT_LIMIT;
@@ -125,9 +127,10 @@ pub(in crate::net) fn key_value(
 pub(in crate::net) fn key_writes(writes: wire::KeyWrites) -> Result<StoredWrites, InvalidMessage> {
     let wire::KeyWrites { key, recent, older, count, floor } = writes;
     let client = |name| identity(name)?.ok_or(InvalidMessage::EmptyIdentity);
-    let recent = recent.into_iter().map(|write| {
-        let wire::Write { client: name, number, digest } = write;
-        Ok(RecentWrite { client: client(name)?, number, digest })
+    let recent = recent.into_iter().map(|write| -> Result<_, InvalidMessage> {
+        let wire::Write { client: name, number, digest, result } = write;
+        let result = result.map(|result| Arc::new(result.into()));
+        Ok(RecentWrite { client: client(name)?, number, digest, result })
     });
     let older = older.into_iter().map(|wire::UsedNumbers { client: name, ranges, since }| {
         let ranges = ranges_from_bounds(&ranges).ok_or(InvalidMessage::Writes)?;
@@ -135,8 +138,8 @@ pub(in crate::net) fn key_writes(writes: wire::KeyWrites) -> Result<StoredWrites
     });
     let writes = StoredWrites {
         key: key.into(),
-        recent: recent.collect::<Result<_, InvalidMessage>>()?,
-        older: older.collect::<Result<_, _>>()?,
+        recent: recent.collect::<Result<_, _>>()?,
+        older: older.collect::<Result<_, InvalidMessage>>()?,
         count,
         floor,
     };
@@ -162,11 +165,13 @@ impl From<(&Key, &Value)> for wire::KeyValue {
 impl From<StoredWrites> for wire::KeyWrites {
     fn from(writes: StoredWrites) -> Self {
         let StoredWrites { key, recent, older, count, floor } = writes;
-        let recent = recent.into_iter().map(|RecentWrite { client, number, digest }| wire::Write {
-            client: client.to_string(),
-            number,
-            digest,
-        });
+        let recent =
+            recent.into_iter().map(|RecentWrite { client, number, digest, result }| wire::Write {
+                client: client.to_string(),
+                number,
+                digest,
+                result: result.as_deref().map(Into::into),
+            });
         let older = older.into_iter().map(|numbers| wire::UsedNumbers {
             client: numbers.client.to_string(),
             ranges: numbers.bounds(),

@@ -5,6 +5,7 @@ use proptest::prelude::*;
 use prost::Message as _;
 
 use super::*;
+use epaxos_protocol::command::Outcome;
 use epaxos_protocol::instance::{Phase, Proposal};
 use epaxos_protocol::message::{
     Conflict, FetchSnapshot, Nack, Recover, RecoverReply, SnapshotContent, SnapshotPart,
@@ -135,7 +136,12 @@ fn snapshot_part(executed: Commit, is_first: bool) -> SnapshotPart {
     let progress = SnapshotProgress { truncated: prefixes, executed_by: vec![prefixes; REPLICAS] };
     let writes = StoredWrites {
         key: "x".into(),
-        recent: vec![RecentWrite { client: "alice".into(), number: 9, digest: u64::MAX }],
+        recent: vec![RecentWrite {
+            client: "alice".into(),
+            number: 9,
+            digest: u64::MAX,
+            result: None,
+        }],
         older: vec![ClientNumbers { client: "bob".into(), ranges: vec![(1, 3), (5, 5)], since: 4 }],
         count: 4,
         floor: Some(2),
@@ -175,7 +181,7 @@ proptest! {
         operation in operation(),
         value in vec(any::<u8>(), 0..9),
     ) {
-        prop_assert_eq!(super::operation(wire::Operation::from(&operation).read()), Ok(operation));
+        prop_assert_eq!(super::operation(read_operation(Some((&operation).into()))), Ok(operation));
         for outcome in [
             Outcome::Written,
             Outcome::NotFound,
@@ -443,7 +449,7 @@ fn errors_in_payloads_are_explained() {
 
 #[test]
 fn only_a_name_and_a_number_together_identify_a_request() {
-    let get = || Some(Operation::get("x"));
+    let get = || Ok(Operation::get("x"));
     let request =
         |name: &str, number| ClientRequest::read(name.to_owned(), number, get()).unwrap().id;
     assert_eq!(request("", None), None);

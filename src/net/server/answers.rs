@@ -12,7 +12,7 @@ use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 use tonic::{Code, Status};
 
-use super::responder::{StreamAnswer, response, value_len};
+use super::responder::{StreamAnswer, response};
 use crate::net::bounds::ConnectionHandle;
 use crate::net::bounds::budget::Charge;
 use crate::net::bounds::calls::UNCHARGED_MAX;
@@ -57,7 +57,7 @@ impl Stream for Answers {
                 return Poll::Ready(this.refusal.take().map(Err));
             };
             let bytes = match &answered {
-                Ok((_, _, outcome)) => value_len(&outcome.it),
+                Ok((_, _, outcome)) => outcome.it.size(),
                 Err(_) => 0,
             };
             if bytes <= UNCHARGED_MAX {

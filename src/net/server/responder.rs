@@ -79,7 +79,7 @@ impl Responder {
 
     /// Sends the answer, if the client still waits.
     pub fn answer(mut self, outcome: Outcome) {
-        let bytes = value_len(&outcome);
+        let bytes = outcome.size();
         // The value is in memory already, so it is charged even if the budget is exhausted.
         let value = (bytes > UNCHARGED_MAX).then(|| self.client.requests().force(bytes));
         let outcome = Charged { it: outcome, _request: self.charge.clone(), _value: value };
@@ -133,14 +133,6 @@ impl fmt::Debug for Responder {
 /// it under the same identity and number, at any replica.
 pub(super) fn down(replica: ReplicaId) -> Status {
     Status::unavailable(format!("{replica} is down"))
-}
-
-/// Returns the length of the value in an outcome.
-pub(super) fn value_len(outcome: &Outcome) -> usize {
-    match outcome {
-        Outcome::Found(value) => value.len(),
-        Outcome::NotFound | Outcome::Written | Outcome::Unknown => 0,
-    }
 }
 
 pub(super) fn response(

@@ -171,10 +171,8 @@ fn hinted_order(calls: &[Call], conditions: &[Option<&Outcome>]) -> Option<Vec<u
         {
             return None;
         }
-        match operation {
-            Operation::Put(_, value) => content = Outcome::Found(value.clone()),
-            Operation::Delete(_) => content = Outcome::NotFound,
-            Operation::Get(_) => {}
+        if let Some((_, value)) = operation.change() {
+            content = value.cloned().map_or(Outcome::NotFound, Outcome::Found);
         }
     }
     Some(order)

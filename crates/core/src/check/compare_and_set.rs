@@ -17,7 +17,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 use crate::check::linearization::{Call, OrderVerdict, by_answer};
-use epaxos_protocol::command::{Operation, Outcome, Value};
+use epaxos_protocol::command::{Outcome, Value};
 
 /// A verdict with its evidence. Calls are indices.
 #[derive(Debug)]
@@ -121,14 +121,12 @@ impl Problem {
             Outcome::Found(value) => Some(value),
             _ => None,
         };
-        let effect = |(call, condition): (&'a Call, Option<&'a Outcome>)| match &call.operation {
-            Operation::Put(_, value) => Some((condition.map(content), Some(value))),
-            Operation::Delete(_) => Some((condition.map(content), None)),
-            // A read without an answer gives no information.
-            Operation::Get(_) => {
-                call.answer.as_ref().map(|(_, it)| (Some(content(it)), content(it)))
-            }
-        };
+        let effect =
+            |(call, condition): (&'a Call, Option<&'a Outcome>)| match call.operation.change() {
+                Some((_, value)) => Some((condition.map(content), value)),
+                // A read without an answer gives no information.
+                None => call.answer.as_ref().map(|(_, it)| (Some(content(it)), content(it))),
+            };
         let effects: Vec<_> = calls.iter().zip(conditions.iter().copied()).map(effect).collect();
         let mut ids: BTreeMap<Option<&Value>, ValueId> = BTreeMap::from([(None, EMPTY)]);
         for needed in effects.iter().flatten().filter_map(|(needs, _)| *needs) {

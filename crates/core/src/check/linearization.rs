@@ -23,7 +23,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use epaxos_protocol::command::{Operation, Outcome, Value};
 
-/// An operation of a client. All calls of a history access the same key.
+/// An operation of a client. For this search, all calls are puts, gets and deletes of one key.
 #[derive(Clone, Debug)]
 pub struct Call {
     /// The operation.
@@ -202,13 +202,11 @@ impl OrderSearch {
         let mut steps = Vec::with_capacity(calls.len());
         for (index, (call, is_answered)) in calls.iter().zip(is_answered).enumerate() {
             let answer = call.answer.as_ref().filter(|_| is_answered);
-            let (value, write) = match (&call.operation, answer) {
-                (Operation::Put(_, value), _) => (Some(value), true),
-                (Operation::Delete(_), _) => (None, true),
-                (Operation::Get(_), Some((_, Outcome::Found(value)))) => (Some(value), false),
-                (Operation::Get(_), Some(_)) => (None, false),
+            let (value, write) = match (call.operation.change(), answer) {
+                (Some((_, value)), _) => (value, true),
+                (None, Some((_, read))) => (read.value(), false),
                 // A read without an answer gives no information.
-                (Operation::Get(_), None) => continue,
+                (None, None) => continue,
             };
             let new = values.len();
             let value = *values.entry(value).or_insert(new);

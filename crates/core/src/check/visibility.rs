@@ -83,7 +83,7 @@ impl Visibility {
             compare(rows, operation.is_write(), Some(operation.key()));
             add(rows, operation.is_write());
         }
-        if payload.has_sweep() {
+        if payload.has_scan() {
             compare(&self.writes, true, None);
             add(&mut self.sweeps, true);
         } else if payload.has_write() {

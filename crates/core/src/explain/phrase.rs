@@ -50,7 +50,7 @@ pub(super) fn named(evidence: Evidence<'_>, id: InstanceId) -> String {
 /// Returns why two payloads interfere, as the end of a sentence about both: `both write x`. Returns
 /// `None` if they do not interfere.
 pub(super) fn tie(one: &Payload, other: &Payload) -> Option<String> {
-    if one.interferes_by_sweep(other) {
+    if one.interferes_by_scan(other) {
         return Some("a sweep interferes with every write".to_owned());
     }
     let mut pairs = one.operations().flat_map(|mine| {
@@ -70,7 +70,7 @@ pub(super) fn no_tie(one: &Payload, other: &Payload) -> &'static str {
     let shares = operations.any(|mine| other.operations().any(|theirs| mine.key() == theirs.key()));
     match (one, other) {
         (Payload::Noop, _) | (_, Payload::Noop) => "a no-op interferes with nothing",
-        _ if one.has_sweep() || other.has_sweep() => "a sweep interferes only with writes",
+        _ if one.has_scan() || other.has_scan() => "a sweep interferes only with writes",
         _ if shares => "both only read the keys that they share",
         _ => "they have no key in common",
     }

@@ -230,7 +230,7 @@ fn edges(view: &View, kept: &BTreeMap<InstanceId, &InstanceView>) -> Edges {
     let mut truncated = Dependencies::NONE;
     view.replicas.iter().for_each(|replica| truncated.merge(&replica.truncated));
     let accessed: BTreeMap<_, _> = kept.iter().map(|(id, own)| (*id, accessed_keys(own))).collect();
-    let has_sweeps = kept.values().any(|own| own.payload.has_sweep());
+    let has_sweeps = kept.values().any(|own| own.payload.has_scan());
     let known_to_any =
         |id: InstanceId| view.replicas.iter().any(|replica| replica.instances.get(id).is_some());
     let mut edges: Edges = kept.keys().map(|id| (*id, BTreeSet::new())).collect();
@@ -241,7 +241,7 @@ fn edges(view: &View, kept: &BTreeMap<InstanceId, &InstanceView>) -> Edges {
             let members = accessed.range(first..=last).filter(|(other, _)| *other != id);
             let met = members.filter(|(other, theirs)| {
                 interfere(&accessed[id], theirs)
-                    || has_sweeps && own.payload.interferes_by_sweep(&kept[*other].payload)
+                    || has_sweeps && own.payload.interferes_by_scan(&kept[*other].payload)
             });
             found.extend(met.map(|(other, _)| *other));
             let is_there = last.replica.index() < view.config.replicas();

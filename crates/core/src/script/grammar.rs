@@ -404,6 +404,7 @@ impl ScriptCommand {
             }
             Operation::Get(_) => Self::Get { key, to },
             Operation::Delete(_) => Self::Del { key, to },
+            Operation::Transaction(_) | Operation::List(_) => unreachable!("no script has these"),
         }
     }
 

@@ -247,14 +247,8 @@ fn one_command(command: &Command) -> Result<String, String> {
 }
 
 fn operation(operation: &Operation) -> Result<String, String> {
-    Ok(match operation {
-        Operation::Put(key, value) => {
-            let value = std::str::from_utf8(value).map_err(|_| "a value is not text".to_owned())?;
-            format!("put {} {}", word(key)?, word(value)?)
-        }
-        Operation::Get(key) => format!("get {}", word(key)?),
-        Operation::Delete(key) => format!("del {}", word(key)?),
-    })
+    let quoted = |it: &Cow<'_, [u8]>| word(std::str::from_utf8(it).or(Err("a value is not text"))?);
+    Ok(operation.words().iter().map(quoted).collect::<Result<Vec<_>, _>>()?.join(" "))
 }
 
 /// Returns a branch as a Rust test. The test replays the run, compares the digest after each step,

@@ -140,6 +140,34 @@ pub(super) struct CommandRecord {
     /// The value of a put in Base64, if it is not text.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     bytes: Option<String>,
+    /// The [words](Operation::words) of a transaction or a list.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    words: Vec<Word>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(untagged)]
+enum Word {
+    Text(String),
+    Base64 { bytes: String },
+}
+
+impl Word {
+    fn of(word: &[u8]) -> Self {
+        let encoded = |_| Self::Base64 { bytes: STANDARD.encode(word) };
+        std::str::from_utf8(word).map_or_else(encoded, |text| Self::Text(text.to_owned()))
+    }
+
+    fn decode(&self) -> Result<Vec<u8>, String> {
+        match self {
+            Self::Text(text) => Ok(text.clone().into_bytes()),
+            Self::Base64 { bytes } => decode(bytes),
+        }
+    }
+}
+
+fn decode(base64: &str) -> Result<Vec<u8>, String> {
+    STANDARD.decode(base64).map_err(|error| format!("\"{base64}\" is not Base64: {error}"))
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -148,6 +176,8 @@ enum Verb {
     Put,
     Get,
     Del,
+    Txn,
+    List,
 }
 
 fn default_fetch_after() -> u64 {
@@ -274,7 +304,10 @@ impl CommandRecord {
             Operation::Put(_, value) => (Verb::Put, Some(value)),
             Operation::Get(_) => (Verb::Get, None),
             Operation::Delete(_) => (Verb::Del, None),
+            Operation::Transaction(_) => (Verb::Txn, None),
+            Operation::List(_) => (Verb::List, None),
         };
+        let words = matches!(op, Verb::Txn | Verb::List).then(|| command.operation.words());
         let text = value.map(|value| std::str::from_utf8(value));
         Self {
             client,
@@ -284,6 +317,7 @@ impl CommandRecord {
             key: command.operation.key().to_string(),
             value: text.and_then(Result::ok).map(str::to_owned),
             bytes: text.and_then(Result::err).and(value).map(|value| STANDARD.encode(value)),
+            words: words.iter().flatten().map(|word| Word::of(word)).collect(),
         }
     }
 
@@ -301,13 +335,14 @@ impl CommandRecord {
         let key = Key::from(self.key.as_str());
         let operation = match (self.op, &self.value, &self.bytes) {
             (Verb::Put, Some(value), None) => Operation::Put(key, value.as_bytes().into()),
-            (Verb::Put, None, Some(bytes)) => {
-                let not_base64 = |error| format!("\"{bytes}\" is not Base64: {error}");
-                Operation::Put(key, STANDARD.decode(bytes).map_err(not_base64)?.into())
+            (Verb::Put, None, Some(bytes)) => Operation::Put(key, decode(bytes)?.into()),
+            (Verb::Txn | Verb::List, None, None) => {
+                let words: Result<Vec<_>, _> = self.words.iter().map(Word::decode).collect();
+                Operation::from_words(&words?).map_err(|error| format!("in \"words\", {error}"))?
             }
             (Verb::Get, None, None) => Operation::Get(key),
             (Verb::Del, None, None) => Operation::Delete(key),
-            _ => return Err("a put needs one value, and a get or del none".to_owned()),
+            _ => return Err("a put needs one value, and any other command none".to_owned()),
         };
         Ok(Command { request: RequestId { client, number: self.number }, operation })
     }

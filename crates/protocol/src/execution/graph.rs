@@ -1,6 +1,8 @@
 //! The dependency graph of the instances that are committed but not executed.
 
-mod sweeps;
+mod scans;
+
+use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use smallvec::SmallVec;
@@ -59,9 +61,9 @@ pub struct Graph {
     classified: usize,
     /// The length of `unindexed` above which executed instances are removed from it.
     unindexed_limit: usize,
-    /// The vertices with a sweep.
+    /// The vertices with a scan.
     #[serde(default)]
-    sweeps: Vec<VertexId>,
+    scans: BTreeMap<InstanceId, VertexId>,
 }
 
 impl Graph {
@@ -78,7 +80,7 @@ impl Graph {
             unindexed: Vec::new(),
             classified: 0,
             unindexed_limit: UNINDEXED_LIMIT_MIN,
-            sweeps: Vec::new(),
+            scans: BTreeMap::new(),
         }
     }
 
@@ -101,9 +103,9 @@ impl Graph {
         );
         assert!(self.cell(instance).is_none(), "{instance} is already committed");
 
-        let is_sweep = matches!(accesses, KeyAccesses::Sweep(_));
+        let is_scan = matches!(accesses, KeyAccesses::Scan(_));
         let vertex = self.place(Vertex { instance, attributes, accesses });
-        self.sweeps.extend(is_sweep.then_some(vertex));
+        self.scans.extend(is_scan.then_some((instance, vertex)));
         let cell = Cell::Pending(Pending { vertex, covered_key: None, seq: attributes.seq });
         if self.rows[instance.replica.index()].commit(instance.slot, cell) {
             self.admit_one(instance);
@@ -322,7 +324,7 @@ impl Graph {
     ///
     /// Returns the highest `seq` among the targets if it is known without the index.
     pub fn edges(&mut self, vertex: VertexId, edges: &mut Edges, links: &mut Links) -> Option<u64> {
-        let has_more = !self.sweeps.is_empty() && self.sweep_edges(vertex, edges);
+        let has_more = !self.scans.is_empty() && self.scan_edges(vertex, edges);
         let start = edges.end();
         if let Some(highest) = self.direct_edges(vertex, edges) {
             return (!has_more).then_some(highest);
@@ -453,7 +455,7 @@ impl Graph {
             self.states[vertex.index()] = VertexState::Candidate;
             self.waiting.forget(vertex);
             self.vacant.push(vertex);
-            self.sweeps.retain(|sweep| *sweep != vertex);
+            self.scans.remove(&instance);
         }
     }
 
@@ -464,7 +466,7 @@ impl Graph {
         self.states.clear();
         self.waiting.clear();
         self.vacant.clear();
-        self.sweeps.clear();
+        self.scans.clear();
         self.unindexed.clear();
         self.classified = 0;
         self.unindexed_limit = UNINDEXED_LIMIT_MIN;

@@ -84,7 +84,8 @@ impl<M: StateMachine> Replica<M> {
         let requests = &mut self.store.requests;
         for command in payload.commands() {
             requests.committed(command, path, now);
-            if self.options.reply_on == ReplyOn::Commit && command.operation.is_write() {
+            // The outcome of any other operation depends on the store.
+            if self.options.reply_on == ReplyOn::Commit && command.operation.change().is_some() {
                 // The replica may learn at execution that the outcome is unknown.
                 let outcome = requests.outcome(command).unwrap_or(Outcome::Written);
                 requests.answer_early(command, outcome, out);

@@ -85,7 +85,9 @@ impl<M: StateMachine> DurableStore<M> {
             let get = |key: &Key| self.machine.apply(&Operation::Get(key.clone()));
             self.requests.sweep(get, rules, thresholds);
         }
-        self.requests.remember(command, &outcome, thresholds);
+        if !matches!(&outcome, Outcome::Transacted(result) if !rules.remembers_result(result)) {
+            self.requests.remember(command, &outcome, thresholds);
+        }
         (outcome, false)
     }
 }

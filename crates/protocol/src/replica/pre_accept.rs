@@ -101,8 +101,8 @@ impl<M: StateMachine> Replica<M> {
         mut attributes: Attributes,
     ) -> Attributes {
         attributes.merge(&self.conflicts.attributes(id, payload, &self.options));
-        if payload.has_sweep() {
-            self.rules.orders_sweeps(&mut attributes.deps, &self.known_writes(id));
+        if payload.has_scan() {
+            self.rules.orders_scans(&mut attributes.deps, &self.known_writes(id));
         }
         attributes.deps.merge(self.rules.fence(&self.durable));
         attributes

@@ -87,9 +87,9 @@ impl<M: StateMachine> Replica<M> {
             options.journaled.then(|| Box::new(Unstored::since(&durable, &options.thresholds)));
         Self {
             rules: options.rules,
+            conflicts: Conflicts::new(&options),
             options,
             durable,
-            conflicts: Conflicts::new(replicas),
             attempts: Attempts::new(replicas),
             execution: Execution::new(replicas),
             store,

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use crate::attributes::{Attributes, Dependencies};
-use crate::command::{Outcome, Payload};
+use crate::command::{Outcome, Payload, TransactionResult};
 use crate::durable::Durable;
 use crate::event::Reason;
 use crate::id::{Ballot, InstanceId, ReplicaId};
@@ -62,7 +62,8 @@ methods! {
 
     execution_order(own: ReplicaId, durable: &Durable, id: InstanceId) -> Attributes;
     settles_request(first: &Outcome) -> bool;
-    orders_sweeps(deps: &mut Dependencies, found: &Dependencies);
+    remembers_result(result: &TransactionResult) -> bool;
+    orders_scans(deps: &mut Dependencies, found: &Dependencies);
     keeps_swept_numbers() -> bool;
 
     decision(id: InstanceId, known: &Instance) -> Option<Commit>;

@@ -51,7 +51,9 @@ fn brief(operation: &Operation) -> String {
         Operation::Put(_, value) if value.len().max(operation.key().len()) > BYTES_MAX => {
             format!("put {key} {}", glyphs::CUT)
         }
-        Operation::Put(..) => operation.to_string(),
+        Operation::Put(..) | Operation::Transaction(_) | Operation::List(_) => {
+            operation.to_string()
+        }
         Operation::Get(_) => Operation::get(key).to_string(),
         Operation::Delete(_) => Operation::delete(key).to_string(),
     }

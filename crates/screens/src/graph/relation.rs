@@ -44,7 +44,7 @@ impl<'a> KnownInstance<'a> {
         }
         move |other| {
             let Some(((_, own), (_, other))) = self.known.zip(other.known) else { return true };
-            own.payload.interferes_by_sweep(&other.payload)
+            own.payload.interferes_by_scan(&other.payload)
                 || other.payload.operations().any(|operation| {
                     writes
                         .get(operation.key().as_bytes())
@@ -132,7 +132,7 @@ fn conflicts(instances: &[KnownInstance]) -> Vec<u64> {
             ((crc32fast::hash(key), key), index, operation.is_write())
         }));
         // No key has this hash and text. Each write reads it, and each sweep writes it.
-        let of_sweeps = ((u32::MAX, &[][..]), index, known.payload.has_sweep());
+        let of_sweeps = ((u32::MAX, &[][..]), index, known.payload.has_scan());
         accesses.extend(known.payload.has_write().then_some(of_sweeps));
     }
     accesses.sort_unstable_by_key(|(key, ..)| *key);

@@ -174,6 +174,8 @@ fn proposal(commands: &[Command]) -> String {
                 Operation::Put(..) => "put",
                 Operation::Get(_) => "get",
                 Operation::Delete(_) => "del",
+                Operation::Transaction(_) => "txn",
+                Operation::List(_) => "list",
             };
             format!("{verb} {}", text::cut(operation.key(), KEY_MAX))
         }

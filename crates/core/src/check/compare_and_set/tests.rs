@@ -1,5 +1,6 @@
 use super::*;
 use crate::check::linearization::verdict;
+use epaxos_protocol::command::Operation;
 
 /// Calls with their conditions.
 #[derive(Default)]
@@ -75,7 +76,7 @@ impl Sample {
         let (needs, after) = match operation {
             Operation::Put(_, it) => (self.conditions[index].as_ref(), Outcome::Found(it.clone())),
             Operation::Delete(_) => (self.conditions[index].as_ref(), Outcome::NotFound),
-            Operation::Get(_) => (answer.as_ref().map(|it| &it.1), register.clone()),
+            _ => (answer.as_ref().map(|it| &it.1), register.clone()),
         };
         (!rest.iter().any(is_earlier) && needs.is_none_or(|it| it == register)).then_some(after)
     }

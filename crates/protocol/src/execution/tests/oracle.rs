@@ -10,6 +10,7 @@ use proptest::prelude::*;
 use super::Numbered;
 use super::{Decision, execution, operation, payload};
 use crate::attributes::{Attributes, Dependencies};
+use crate::command::Listing;
 use crate::execution::{Blocked, Execution};
 use crate::id::{InstanceId, ReplicaId};
 
@@ -174,20 +175,23 @@ fn in_commit_order() -> impl Strategy<Value = Vec<Decision>> {
     })
 }
 
-/// Replaces some payloads by sweeps.
-fn with_sweeps(logs: impl Strategy<Value = Vec<Decision>>) -> impl Strategy<Value = Vec<Decision>> {
+/// Replaces some payloads by scans.
+fn with_scans(logs: impl Strategy<Value = Vec<Decision>>) -> impl Strategy<Value = Vec<Decision>> {
     (logs, any::<[u16; 2]>()).prop_map(|(mut decisions, [one, other])| {
         let chosen =
             decisions.iter_mut().enumerate().filter(|(at, _)| (one & other) >> at & 1 == 1);
-        chosen.for_each(|(_, it)| it.payload = payload([operation("del ")].into_iter()));
+        for (at, decision) in chosen {
+            let scan = if at % 3 == 0 { operation("del ") } else { Listing::of("x").into() };
+            decision.payload = payload([scan].into_iter());
+        }
         decisions
     })
 }
 
 fn any_log() -> impl Strategy<Value = Vec<Decision>> {
     prop_oneof![
-        with_sweeps(decisions(4, 3, true)),
-        with_sweeps(in_commit_order()),
+        with_scans(decisions(4, 3, true)),
+        with_scans(in_commit_order()),
         decisions(3, 2, false),
         decisions(3, 2, true),
         decisions(1, 6, true),

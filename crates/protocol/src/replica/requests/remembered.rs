@@ -49,6 +49,7 @@ impl RequestOutcomes {
                 self.swept.may_contain(client, request.number).then_some(Outcome::Unknown)
             }
             WriteStatus::Written => Some(Outcome::Written),
+            WriteStatus::Transacted(result) => Some(Outcome::Transacted(result)),
             WriteStatus::Unknown => Some(Outcome::Unknown),
         }
     }
@@ -60,7 +61,7 @@ impl RequestOutcomes {
         if operation.is_write() {
             let writes = self.writes.get_or_insert_with(operation.key(), |_| Writes::default());
             self.marked -= usize::from(std::mem::take(&mut writes.is_marked));
-            writes.insert(client, request.number, operation, thresholds);
+            writes.insert(client, request.number, operation, outcome, thresholds);
         } else {
             self.reads.insert(command, outcome.clone(), thresholds);
         }
@@ -169,11 +170,7 @@ impl Reads {
 
 /// Returns the size of a read and its outcome, in bytes.
 fn size(command: &Command, outcome: &Outcome) -> usize {
-    let value = match outcome {
-        Outcome::Found(value) => value.len(),
-        Outcome::NotFound | Outcome::Written | Outcome::Unknown => 0,
-    };
-    command.operation.size() + value
+    command.operation.size() + outcome.size()
 }
 
 #[cfg(test)]

@@ -3,9 +3,10 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use crate::command::Operation;
+use crate::command::{Operation, Outcome, TransactionResult};
 use crate::fnv::{OFFSET, fnv};
 use crate::replica::requests::numbers::Numbers;
+use crate::stored_writes::KEPT_READ_BYTES_MAX;
 use crate::thresholds::{Threshold, Thresholds};
 
 mod stored;
@@ -14,12 +15,14 @@ mod swept;
 pub(super) use self::swept::Swept;
 
 /// Whether a write of a named client has taken effect.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum WriteStatus {
     /// It has not taken effect.
     New,
     /// It has taken effect.
     Written,
+    /// It is a transaction, and was executed with this result.
+    Transacted(Arc<TransactionResult>),
     /// It may have taken effect.
     Unknown,
 }
@@ -55,6 +58,22 @@ struct Write {
     number: u64,
     /// A digest of the operation, since two operations under one number are two requests.
     digest: u64,
+    /// The result of a transaction; see [`RecentWrite::result`](crate::stored_writes::RecentWrite::result).
+    result: Option<Arc<TransactionResult>>,
+}
+
+impl Write {
+    /// Returns the status of a repetition with this operation.
+    fn status(&self, operation: &Operation) -> WriteStatus {
+        let (Some(result), Operation::Transaction(transaction)) = (&self.result, operation) else {
+            return WriteStatus::Written;
+        };
+        WriteStatus::Transacted(if result.reads.is_empty() {
+            Arc::new(transaction.result_without_values(result.succeeded))
+        } else {
+            Arc::clone(result)
+        })
+    }
 }
 
 /// The numbers of writes that are no longer in `recent`.
@@ -82,11 +101,12 @@ struct UsedNumbers {
 impl Writes {
     /// Returns whether a write of the key has taken effect.
     pub(super) fn status(&self, client: &str, number: u64, operation: &Operation) -> WriteStatus {
-        let mut same = self.recent.iter().filter(|it| it.number == number && *it.client == *client);
-        if let Some(first) = same.next() {
+        let same = self.recent.iter().filter(|it| it.number == number && *it.client == *client);
+        let mut same = same.peekable();
+        if same.peek().is_some() {
             let digest = digest(operation);
-            if first.digest == digest || same.any(|it| it.digest == digest) {
-                return WriteStatus::Written;
+            if let Some(write) = same.find(|it| it.digest == digest) {
+                return write.status(operation);
             }
         }
         match &self.older {
@@ -99,7 +119,9 @@ impl Writes {
     pub(super) fn bytes(&self) -> usize {
         let older = self.older.as_ref().map_or(0, |older| older.clients.len() + older.ranges);
         let name = self.recent.back().map_or(0, |write| write.client.len());
+        let results = self.recent.iter().filter_map(|write| write.result.as_deref());
         (self.recent.len() + older) * (size_of::<Write>() + name)
+            + results.map(TransactionResult::size).sum::<usize>()
     }
 
     /// Records that a write of the key takes effect.
@@ -108,6 +130,7 @@ impl Writes {
         client: &Arc<str>,
         number: u64,
         operation: &Operation,
+        outcome: &Outcome,
         thresholds: &Thresholds,
     ) {
         if self.recent.len() as u64 == thresholds[Threshold::RememberedWrites]
@@ -122,7 +145,14 @@ impl Writes {
             }
         }
         let digest = digest(operation);
-        self.recent.push_back(Write { client: client.clone(), number, digest });
+        let result = match outcome {
+            Outcome::Transacted(result) if result.size() > KEPT_READ_BYTES_MAX => {
+                Some(Arc::new(TransactionResult { succeeded: result.succeeded, reads: Vec::new() }))
+            }
+            Outcome::Transacted(result) => Some(Arc::clone(result)),
+            _ => None,
+        };
+        self.recent.push_back(Write { client: client.clone(), number, digest, result });
     }
 
     /// Returns whether the record has dropped a client. It then stands for numbers of all clients.
@@ -179,12 +209,16 @@ impl Older {
     }
 }
 
-/// Returns a number that distinguishes operations on the same key.
+/// Returns a number that distinguishes operations on the same key. Stored records depend on this function.
 fn digest(operation: &Operation) -> u64 {
     match operation {
         Operation::Put(_, value) => fnv(fnv(OFFSET, b"p"), value),
         Operation::Get(_) => fnv(OFFSET, b"g"),
         Operation::Delete(_) => fnv(OFFSET, b"d"),
+        Operation::Transaction(_) | Operation::List(_) => {
+            let add = |hash, word: &[u8]| fnv(fnv(hash, &(word.len() as u64).to_le_bytes()), word);
+            operation.words().iter().fold(fnv(OFFSET, b"t"), |hash, word| add(hash, word))
+        }
     }
 }
 
@@ -204,7 +238,13 @@ mod tests {
         let operation = Operation::put("x", "1");
         let status = writes.status(client, number, &operation);
         if status == WriteStatus::New {
-            writes.insert(&client.into(), number, &operation, &Thresholds::default());
+            writes.insert(
+                &client.into(),
+                number,
+                &operation,
+                &Outcome::Written,
+                &Thresholds::default(),
+            );
         }
         status
     }
@@ -277,7 +317,7 @@ mod tests {
         assert_eq!(execute(&mut writes, "alice", 7), WriteStatus::New);
         let delete = Operation::delete("x");
         assert_eq!(writes.status("alice", 7, &delete), WriteStatus::New);
-        writes.insert(&"alice".into(), 7, &delete, &Thresholds::default());
+        writes.insert(&"alice".into(), 7, &delete, &Outcome::Written, &Thresholds::default());
         assert_eq!(writes.status("alice", 7, &delete), WriteStatus::Written);
         assert_eq!(execute(&mut writes, "alice", 7), WriteStatus::Written);
         execute_others(&mut writes, REMEMBERED_WRITES, 1);

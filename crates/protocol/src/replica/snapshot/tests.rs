@@ -31,6 +31,11 @@ impl StateMachine for Values {
                 self.0.remove(key);
                 Outcome::Written
             }
+            Operation::Transaction(it) => Outcome::Transacted(it.apply_to(self).into()),
+            Operation::List(it) => {
+                let entries = self.0.range::<Key, _>((it.start(), std::ops::Bound::Unbounded));
+                Outcome::Listed(it.page(entries).into())
+            }
         }
     }
 

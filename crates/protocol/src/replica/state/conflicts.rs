@@ -10,7 +10,7 @@ use crate::index::ConflictIndex;
 use crate::instance::{Instance, Proposal};
 use crate::keys::{KeyAccess, KeyAccesses, KeyId, Keys};
 use crate::replica::Options;
-use crate::rules::KnownInstances;
+use crate::rules::{KnownInstances, Rules};
 use crate::space::Rows;
 use crate::thresholds::Threshold;
 use crate::validity::{InvalidState, ensure};
@@ -26,15 +26,18 @@ pub struct Conflicts {
     /// Undecided instances in which the replica has voted for a no-op. Each one counts as
     /// interfering with every command, since the cluster may still decide its commands.
     undecided_noops: BTreeSet<InstanceId>,
+    rules: &'static Rules,
 }
 
 impl Conflicts {
-    pub fn new(replicas: usize) -> Self {
+    pub fn new(options: &Options) -> Self {
+        let replicas = options.quorums.replicas();
         Self {
             keys: Keys::default(),
             index: ConflictIndex::new(replicas),
             undecided: Rows::new(replicas),
             undecided_noops: BTreeSet::new(),
+            rules: options.rules,
         }
     }
 
@@ -46,13 +49,13 @@ impl Conflicts {
         payload: &Payload,
         options: &Options,
     ) -> Attributes {
-        let accesses = self.keys.accesses(payload);
+        let accesses = self.keys.declared_accesses(payload, self.rules.declares_branch);
         let Self { index, undecided_noops, .. } = self;
         let known = KnownInstances { replica: options.id, index, undecided_noops };
         let mut attributes = options.rules.attributes(&known, accesses.as_slice(), id.replica);
-        if let Some(sweeps) = self.keys.sweeps().filter(|_| accesses.has_write()) {
-            let of_sweeps = options.rules.attributes(&known, &[sweeps], id.replica);
-            options.rules.orders_sweeps(&mut attributes.deps, &of_sweeps.deps);
+        if let Some(scans) = self.keys.scans().filter(|_| accesses.has_write()) {
+            let of_scans = options.rules.attributes(&known, &[scans], id.replica);
+            options.rules.orders_scans(&mut attributes.deps, &of_scans.deps);
         }
         self.undecided.insert(id, accesses);
         attributes
@@ -63,11 +66,13 @@ impl Conflicts {
     pub fn record(&mut self, id: InstanceId, instance: &Instance, before: Option<(Payload, u64)>) {
         let payload = instance.payload.as_ref().expect("every change sets the payload");
         let seq = instance.attributes.seq;
-        let accesses = self.undecided.get_or_insert_with(id, || self.keys.accesses(payload));
+        let accesses = self.undecided.get_or_insert_with(id, || {
+            self.keys.declared_accesses(payload, self.rules.declares_branch)
+        });
         // An equal payload at another address only repeats work, with the same result.
         let is_replaced = before.as_ref().is_some_and(|(known, _)| !known.ptr_eq(payload));
         if is_replaced {
-            *accesses = self.keys.accesses(payload);
+            *accesses = self.keys.declared_accesses(payload, self.rules.declares_branch);
         }
         if is_replaced || before.is_none_or(|(_, known)| known != seq) {
             self.index.record(id, accesses.as_slice(), seq);
@@ -92,20 +97,20 @@ impl Conflicts {
 
     /// Lets the index find an instance by the keys of its leader's proposal, and returns these.
     pub fn index_proposal(&mut self, id: InstanceId, proposal: &Proposal) -> KeyAccesses {
-        let accesses = self.keys.accesses(&proposal.payload);
+        let accesses = self.keys.declared_accesses(&proposal.payload, self.rules.declares_branch);
         self.index.record(id, accesses.as_slice(), proposal.attributes.seq);
         accesses
     }
 
     /// Returns prefixes that contain every known instance that interferes with a payload.
     pub fn interfering(&self, payload: &Payload) -> Dependencies {
-        if payload.has_sweep() {
+        if payload.has_scan() {
             return Dependencies::from_prefixes(|_| u64::MAX, self.undecided.rows());
         }
         let mut deps =
             self.index.interfering(self.keys.known_accesses(payload).as_slice(), None).deps;
-        let sweeps = self.keys.sweeps().filter(|_| payload.has_write());
-        deps.merge(&self.index.interfering(sweeps.as_slice(), None).deps);
+        let scans = self.keys.scans().filter(|_| payload.has_write());
+        deps.merge(&self.index.interfering(scans.as_slice(), None).deps);
         deps
     }
 
@@ -141,9 +146,9 @@ impl Conflicts {
         let initial = instance.initial.as_ref().filter(|_| !is_decided);
         let payload = instance.payload.as_ref();
         let initial = initial.map(|initial| &initial.payload).filter(|it| Some(*it) != payload);
-        let operations = [payload, initial].into_iter().flatten().flat_map(Payload::operations);
-        for write in operations.filter(|operation| operation.is_write()) {
-            let key = self.keys.get(write.key());
+        let accesses = [payload, initial].into_iter().flatten().flat_map(Payload::accesses);
+        for (key, _) in accesses.filter(|(_, is_write)| *is_write) {
+            let key = self.keys.get(key);
             let is_indexed = key.is_some_and(|key| self.index.has_write(id, key));
             ensure!(is_indexed, "{id} is missing from the conflict index");
         }

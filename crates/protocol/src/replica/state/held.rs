@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::command::{Command, Key, Operation, Payload};
+use crate::command::{Command, Key, Payload, SCANS};
 use crate::event::HeldFor;
 use crate::image::{CountedImage, HeldImage, RunningImage};
 use crate::keys::KeyMap;
@@ -30,8 +30,8 @@ impl Held {
         if self.counted.is_empty() {
             return None;
         }
-        let mut keys = commands.iter().map(|command| command.operation.key());
-        let first = commands.first()?.operation.key();
+        let mut keys = keys(commands);
+        let first = keys.clone().next()?;
         if self.is_full(now, &HeldFor::Batches, limit) && keys.clone().any(|key| key != first) {
             return Some(HeldFor::Batches);
         }
@@ -168,7 +168,7 @@ impl Held {
 
 impl CountedImage {
     fn of(payload: &Payload, has_conflict: bool, overdue: Time) -> Self {
-        let mut keys: Vec<_> = payload.operations().map(Operation::key).cloned().collect();
+        let mut keys: Vec<_> = keys(payload.commands()).cloned().collect();
         keys.sort_unstable();
         keys.dedup();
         Self { overdue: (keys.len() > 1).then_some(overdue), keys, has_conflict, fills: None }
@@ -177,6 +177,13 @@ impl CountedImage {
     fn weight(&self, key: &Key, limit: u64) -> u64 {
         if self.fills.as_ref() == Some(key) { limit } else { 1 }
     }
+}
+
+/// Returns the keys through which commands form chains. All lists share a hidden one.
+fn keys(commands: &[Command]) -> impl Iterator<Item = &Key> + Clone {
+    commands.iter().flat_map(|Command { operation, .. }| {
+        operation.accesses().map(|(key, _)| key).chain(operation.is_list().then_some(&SCANS))
+    })
 }
 
 fn size(commands: &[Command]) -> u64 {

@@ -122,7 +122,7 @@ impl PostcardCursor<'_> {
 
     pub fn recent_write(&mut self) -> Parsed<RecentWrite> {
         let (client, number, digest): (&str, _, _) = self.plain()?;
-        Ok(RecentWrite { client: client.into(), number, digest })
+        Ok(RecentWrite { client: client.into(), number, digest, result: None })
     }
 
     pub fn client_numbers(&mut self) -> Parsed<ClientNumbers> {

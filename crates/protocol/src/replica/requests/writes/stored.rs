@@ -19,11 +19,13 @@ impl StoredWrites {
 impl Writes {
     /// Returns the record of `key` in its stored form.
     pub(in crate::replica::requests) fn to_stored(&self, key: &Key) -> StoredWrites {
-        let recent = self.recent.iter().map(|Write { client, number, digest }| RecentWrite {
-            client: client.clone(),
-            number: *number,
-            digest: *digest,
-        });
+        let recent =
+            self.recent.iter().map(|Write { client, number, digest, result }| RecentWrite {
+                client: client.clone(),
+                number: *number,
+                digest: *digest,
+                result: result.clone(),
+            });
         let mut recent: Vec<_> = recent.collect();
         recent.extend(recent.last().filter(|_| self.is_marked).cloned());
         let Some(older) = &self.older else {
@@ -50,8 +52,12 @@ impl Writes {
         let is_marked = matches!(&recent[..], [.., one, other] if one == other);
         recent.truncate(recent.len() - usize::from(is_marked));
         let recent = recent.into_iter();
-        let recent =
-            recent.map(|RecentWrite { client, number, digest }| Write { client, number, digest });
+        let recent = recent.map(|RecentWrite { client, number, digest, result }| Write {
+            client,
+            number,
+            digest,
+            result,
+        });
         let recent: VecDeque<_> = recent.collect();
         if count > COUNT_MAX {
             return None;

@@ -1,21 +1,25 @@
-//! [Sweeps](Command::is_sweep): their dependencies, and what a host needs to know to propose one.
+//! [Scans](Command::is_scan): their dependencies, and what a host needs to know to propose a sweep.
 
 use crate::attributes::Dependencies;
 use crate::command::{Command, Payload, StateMachine};
-use crate::id::InstanceId;
+use crate::id::{InstanceId, ReplicaId};
+use crate::instance::Instance;
 use crate::replica::Replica;
 
 impl<M: StateMachine> Replica<M> {
-    /// Returns the writes on which the new sweep `id` depends. They come from the log, so that a write
-    /// needs no entry for sweeps in the index. Each truncated instance counts as a write.
+    /// Returns the last write or scan of each row, on which the new scan `id` depends. They come from the log, so
+    /// that a write needs no entry for scans in the index. Each truncated instance counts as a write.
     pub(super) fn known_writes(&self, id: InstanceId) -> Dependencies {
         let mut found = self.durable.truncated;
-        // The leader knows its own row best.
-        let counts = |other: InstanceId| other.replica != id.replica || id.replica == self.id();
-        for (other, known) in self.durable.instances.iter().filter(|(other, _)| counts(*other)) {
+        let counts = |(_, known): &(u64, &Instance)| {
             let initial = known.initial.iter().map(|initial| &initial.payload);
-            if known.payload.iter().chain(initial).any(Payload::has_write) {
-                found.add(other);
+            known.payload.iter().chain(initial).any(Payload::affects_scans)
+        };
+        // The leader knows its own row best.
+        let rows = ReplicaId::all(self.options.quorums.replicas());
+        for row in rows.filter(|row| *row != id.replica || *row == self.id()) {
+            if let Some((slot, _)) = self.durable.instances.row(row).rfind(counts) {
+                found.add(InstanceId::new(row, slot));
             }
         }
         found
