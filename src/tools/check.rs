@@ -161,9 +161,8 @@ impl CheckReport {
     pub fn run_of_clients(&self) -> RunTree {
         let calls = &self.history.calls;
         let offender = self.verdicts.iter().find_map(|it| Some(&calls[it.offender?]));
-        let is_shown = |it: &&ClientCall| {
-            offender.is_none_or(|offender| offender.call.operation.key() == it.call.operation.key())
-        };
+        let is_shown =
+            |it: &&ClientCall| offender.is_none_or(|offender| it.is_related_to(offender));
         let mut steps = Vec::new();
         for ClientCall { request, replica, call, .. } in calls.iter().filter(is_shown) {
             let command = Command { request: request.clone(), operation: call.operation.clone() };

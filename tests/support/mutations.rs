@@ -2,6 +2,10 @@
 //!
 //! `docs/testing.md` lists them, and `tests/library/mutations.rs` says how each one is detected.
 
+// Other packages include this file by its path.
+#[path = "mutations/commands.rs"]
+mod commands;
+
 use std::collections::BTreeSet;
 
 use epaxos_protocol::attributes::{Attributes, Dependencies};
@@ -15,6 +19,8 @@ use epaxos_protocol::quorum::{PreAcceptTally, Quorums, ReplicaSet, Verdict};
 use epaxos_protocol::rules::node::NodeRules;
 use epaxos_protocol::rules::recovery::{RecoveredValue, Recovery};
 use epaxos_protocol::rules::{KnownInstances, Rules};
+
+pub use self::commands::*;
 
 const STANDARD: Rules = Rules::STANDARD;
 
@@ -86,6 +92,9 @@ pub const ALL: &[Rules] = &[
     SAME_NAME,
     UNORDERED_SWEEPS,
     SWEEP_FORGETS,
+    FORGET_FAILED_SWAP,
+    OMIT_OTHER_BRANCH,
+    LIST_MISSES_NEW_KEY,
 ];
 
 /// One ballot serves as promise and as vote: a replica reports its vote in a ballot that it joined
@@ -578,9 +587,3 @@ pub const SPLIT_BATCHES: Rules =
 /// The gate gives a duplicate the name of its original.
 pub const SAME_NAME: Rules =
     of_node("same-name", NodeRules { next_copy: |last| last, ..STANDARD.node });
-
-pub const UNORDERED_SWEEPS: Rules =
-    Rules { name: "unordered-sweeps", orders_scans: |_, _| {}, ..STANDARD };
-
-pub const SWEEP_FORGETS: Rules =
-    Rules { name: "sweep-forgets", keeps_swept_numbers: || false, ..STANDARD };

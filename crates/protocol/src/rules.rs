@@ -124,6 +124,9 @@ pub struct Rules {
     /// They do not raise `seq`, or all writes would take the slow path while only some replicas have
     /// forgotten a scan.
     pub orders_scans: fn(deps: &mut Dependencies, found: &Dependencies),
+    /// A scan finds its writes in the log, so it also depends on those of keys that have no value yet.
+    /// Returns whether a known payload counts.
+    pub precedes_scan: fn(known: &Payload) -> bool,
     /// A sweep keeps the request numbers of the records that it drops.
     pub keeps_swept_numbers: fn() -> bool,
 
@@ -192,6 +195,7 @@ impl Rules {
         settles_request: |_| true,
         remembers_result: |_| true,
         orders_scans: Dependencies::merge,
+        precedes_scan: Payload::affects_scans,
         keeps_swept_numbers: || true,
         decision,
         truncates: Dependencies::intersection,

@@ -1,11 +1,11 @@
 //! What clients have observed, with the evidence for the verdict on it: a linear order, or the
 //! longest prefix that has one and the answer that ends it.
 
-use std::collections::BTreeMap;
 use std::fmt;
 
 use crate::check::compare_and_set::{self, Evidence};
 use crate::check::linearization::{self, Call, OrderVerdict, Unexplained, bisect};
+use crate::check::serialization::{self, Groups, Serialization};
 use crate::observe::count::counted;
 use epaxos_protocol::command::{Key, Operation, Outcome, RequestId, Value, text};
 use epaxos_protocol::id::ReplicaId;
@@ -32,10 +32,10 @@ pub struct ClientCall {
     pub condition: Option<Outcome>,
 }
 
-/// The verdict on the calls of one key. Calls are indices into [`ClientHistory::calls`].
+/// The verdict on the calls of one key, or on those of all keys that transactions and lists access. Calls are indices into [`ClientHistory::calls`].
 #[derive(Clone, Debug)]
 pub struct KeyVerdict {
-    /// The key.
+    /// The key, or one of the keys.
     pub key: Key,
     /// Whether its calls are linearizable.
     pub verdict: OrderVerdict,
@@ -59,6 +59,12 @@ impl fmt::Display for ClientCall {
 }
 
 impl ClientCall {
+    /// Returns whether two calls have the same main key, or interfere.
+    pub fn is_related_to(&self, other: &Self) -> bool {
+        let (mine, theirs) = (&self.call.operation, &other.call.operation);
+        mine.key() == theirs.key() || mine.interferes_with(theirs)
+    }
+
     /// Returns the time of the answer; [`u64::MAX`] without one.
     pub fn end(&self) -> u64 {
         self.call.answer.as_ref().map_or(u64::MAX, |(time, _)| *time)
@@ -76,11 +82,20 @@ impl ClientHistory {
     /// Many stores answer "not found" for a key that still has its initial value. So a read may do
     /// that before the first write, unless some call deletes the key or expects it to be missing.
     pub fn verdicts_from(&self, initial: Option<&Value>) -> Vec<KeyVerdict> {
-        let mut keys: BTreeMap<&Key, Vec<usize>> = BTreeMap::new();
-        for (index, call) in self.calls.iter().enumerate() {
-            keys.entry(call.call.operation.key()).or_default().push(index);
-        }
-        keys.into_iter().map(|(key, indices)| self.verdict(key, &indices, initial)).collect()
+        let Groups { by_key, tied } = Groups::of(self.calls.iter().map(|it| &it.call.operation));
+        let verdicts =
+            by_key.into_iter().map(|(key, indices)| self.verdict(key, &indices, initial));
+        verdicts.chain(self.tied_verdict(&tied)).collect()
+    }
+
+    /// Checks the calls on the keys of transactions and lists. Only the runs of replicas have such calls, so
+    /// there is no initial value.
+    fn tied_verdict(&self, indices: &[usize]) -> Option<KeyVerdict> {
+        let calls: Vec<_> = indices.iter().map(|index| self.calls[*index].call.clone()).collect();
+        let Serialization { verdict, order, offender } = serialization::search(&calls);
+        let key = calls.get(offender.unwrap_or(0))?.operation.key().clone();
+        let order = order.into_iter().map(|index| indices[index]).collect();
+        Some(KeyVerdict { key, verdict, order, offender: offender.map(|index| indices[index]) })
     }
 
     fn verdict(&self, key: &Key, indices: &[usize], initial: Option<&Value>) -> KeyVerdict {
@@ -107,7 +122,7 @@ impl ClientHistory {
         lines.push(format!("no order explains the next answer: {offender}"));
         let overlaps = |other: &&ClientCall| {
             !std::ptr::eq(*other, offender)
-                && other.call.operation.key() == key
+                && other.is_related_to(offender)
                 && other.call.asked < offender.end()
                 && other.end() > offender.call.asked
         };

@@ -8,7 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use epaxos_protocol::attributes::Dependencies;
-use epaxos_protocol::command::{Key, Operation};
+use epaxos_protocol::command::Key;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 
 /// The instances that access one key and that one replica has decided but not executed.
@@ -71,11 +71,11 @@ pub(super) struct Prerequisite {
 }
 
 impl Prerequisites {
-    /// Adds the dependencies of one operation of a member.
-    pub(super) fn add(&mut self, of: InstanceId, operation: &Operation, deps: &Dependencies) {
+    /// Adds the dependencies of a member that accesses a key.
+    pub(super) fn add(&mut self, of: InstanceId, (key, writes): (&Key, bool), deps: &Dependencies) {
         for last in deps.iter() {
             let (row, slots) = (last.replica, deps.prefix(last.replica));
-            let place = (operation.key().clone(), operation.is_write(), row);
+            let place = (key.clone(), writes, row);
             let furthest = self.furthest.entry(place).or_insert((slots, of));
             if furthest.0 < slots {
                 *furthest = (slots, of);
@@ -112,8 +112,8 @@ mod tests {
             let mut prerequisites = Prerequisites::default();
             for slot in 0..members {
                 let deps = (0..5).map(|replica| instance(replica, members - 1)).collect();
-                for operation in [Operation::put("x", "1"), Operation::get("x")] {
-                    prerequisites.add(instance(0, slot), &operation, &deps);
+                for writes in [true, false] {
+                    prerequisites.add(instance(0, slot), (&"x".into(), writes), &deps);
                 }
             }
             prerequisites.take().count()
@@ -124,10 +124,10 @@ mod tests {
     #[test]
     fn a_violation_names_the_member_with_the_longest_prefix() {
         let mut prerequisites = Prerequisites::default();
-        let get = Operation::get("x");
-        prerequisites.add(instance(0, 0), &get, &[instance(1, 3)].into_iter().collect());
-        prerequisites.add(instance(0, 1), &get, &[instance(1, 5)].into_iter().collect());
-        prerequisites.add(instance(0, 2), &get, &[instance(1, 4)].into_iter().collect());
+        let get = (&"x".into(), false);
+        prerequisites.add(instance(0, 0), get, &[instance(1, 3)].into_iter().collect());
+        prerequisites.add(instance(0, 1), get, &[instance(1, 5)].into_iter().collect());
+        prerequisites.add(instance(0, 2), get, &[instance(1, 4)].into_iter().collect());
         let mut unexecuted = Unexecuted::default();
         unexecuted.insert(instance(1, 2), false);
         let all: Vec<_> = prerequisites.take().collect();

@@ -8,11 +8,11 @@ use std::collections::{BTreeMap, VecDeque};
 
 use crate::check::consensus::Consensus;
 use crate::check::fact::Fact;
-use crate::check::local::{KeyState, Local};
+use crate::check::local::{Local, ordering_keys};
 use crate::check::property::Property;
 use crate::check::violation::ViolationLog;
 use epaxos_protocol::attributes::Dependencies;
-use epaxos_protocol::command::{Command, Outcome, Payload, StateMachine};
+use epaxos_protocol::command::{Command, Key, Operation, Outcome, Payload, StateMachine};
 use epaxos_protocol::event::CommandResult;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_protocol::instance::Phase;
@@ -32,6 +32,8 @@ pub(super) struct Executions {
     writes: KeyMap<KeyWrites>,
     /// For each command of a client, its most recent effect.
     effects: BTreeMap<Command, CommandEffect>,
+    /// The number of effects so far.
+    ranks: usize,
     /// The number of facts so far, which serves as the clock of this checker.
     clock: u64,
     /// See [`Threshold::RememberedWrites`].
@@ -51,11 +53,11 @@ struct KeyWrites {
 struct Times {
     proposed: Option<u64>,
     answered: Option<u64>,
-    /// For each read operation, by its index in the instance: the number of writes of its key
-    /// executed before it.
-    reads: BTreeMap<usize, usize>,
-    /// For an instance with a write: the number of sweeps executed before it.
-    sweeps: Option<usize>,
+    /// For each operation, by its index in the instance, and each key that it only reads: the number of writes
+    /// of the key executed before it.
+    reads: BTreeMap<(usize, Key), usize>,
+    /// For an instance with a write or a scan: the number of scans executed before it.
+    scans: Option<usize>,
 }
 
 /// The effect of a command.
@@ -67,6 +69,8 @@ struct CommandEffect {
     /// The position among all accesses of the key. Writes have even numbers, and reads have the odd
     /// numbers between them.
     place: usize,
+    /// The position of its first execution among all executions of commands, at any replica.
+    rank: usize,
 }
 
 /// The execution of one instance at one replica.
@@ -86,6 +90,7 @@ impl Executions {
             instances: Rows::new(replicas),
             writes: KeyMap::default(),
             effects: BTreeMap::new(),
+            ranks: 0,
             clock: 0,
             remembered_writes: Threshold::RememberedWrites.default_value(),
         }
@@ -111,6 +116,12 @@ impl Executions {
     /// it.
     pub(super) fn place(&self, command: &Command) -> Option<usize> {
         self.effects.get(command).map(|effect| effect.place)
+    }
+
+    /// Returns the position of a command among all commands. Since replicas execute interfering commands in one
+    /// order, and answer afterwards, these positions are a linear order of all writes.
+    pub(super) fn rank(&self, command: &Command) -> Option<usize> {
+        self.effects.get(command).map(|effect| effect.rank)
     }
 
     pub(super) fn observe(
@@ -191,11 +202,11 @@ impl Executions {
             }
         }
         local.executed += 1;
-        for operation in payload.operations() {
-            local.key_state(operation).unexecuted.remove(id);
+        for (key, _) in ordering_keys(payload) {
+            local.key_state(key).unexecuted.remove(id);
         }
         self.check_closure(execution, consensus, report);
-        self.check_sweeps(execution, report);
+        self.check_scans(execution, report);
         for (index, (command, result)) in payload.commands().iter().zip(results).enumerate() {
             if !result.repeated {
                 self.check_effect(execution, index, command, result, consensus, report);
@@ -205,20 +216,22 @@ impl Executions {
         }
     }
 
-    /// Checks that a write follows the same number of sweeps at all replicas.
-    fn check_sweeps(&mut self, execution: &ExecutionRecord<'_>, report: &mut ViolationLog) {
+    /// Checks that a write or a scan follows the same number of scans at all replicas.
+    fn check_scans(&mut self, execution: &ExecutionRecord<'_>, report: &mut ViolationLog) {
         let ExecutionRecord { replica, id, payload, .. } = *execution;
-        if !payload.has_write() {
+        if !payload.affects_scans() {
             return;
         }
-        let sweeps = &mut self.replicas[replica.index()].sweeps;
+        let Local { scans, sweeps, .. } = &mut self.replicas[replica.index()];
         let times = self.instances.get_or_insert_with(id, Times::default);
-        let first = *times.sweeps.get_or_insert(*sweeps);
-        if first != *sweeps {
-            let sentence =
-                format!("{id} follows {first} sweeps at one replica, but {sweeps} at {replica}");
+        let first = *times.scans.get_or_insert(*scans);
+        if first != *scans {
+            let sentence = format!(
+                "{id} follows {first} lists and sweeps at one replica, but {scans} at {replica}"
+            );
             report.violation(Property::Order, replica, id, sentence);
         }
+        *scans += payload.commands().iter().filter(|it| it.is_scan()).count();
         *sweeps += payload.commands().iter().filter(|it| it.is_sweep()).count();
     }
 
@@ -243,9 +256,9 @@ impl Executions {
                 report.violation(Property::Closure, replica, id, sentence);
             }
         }
-        for operation in payload.operations() {
-            if !local.key_state(operation).unexecuted.is_empty() {
-                local.prerequisites.add(id, operation, &attributes.deps);
+        for (key, writes) in ordering_keys(payload) {
+            if !local.key_state(key).unexecuted.is_empty() {
+                local.prerequisites.add(id, (key, writes), &attributes.deps);
             }
         }
         if !last_in_component {
@@ -274,10 +287,7 @@ impl Executions {
     ) {
         let ExecutionRecord { replica, id, .. } = *execution;
         let operation = &command.operation;
-        let times = self.instances.get_or_insert_with(id, Times::default);
-        let (proposed, answered) = (times.proposed.unwrap_or(0), times.answered);
-        let local = &mut self.replicas[replica.index()];
-        let expected = local.store.apply(operation);
+        let expected = self.replicas[replica.index()].store.apply(operation);
         if expected != result.outcome {
             let sentence = format!(
                 "{operation} of {id} returns {} at {replica}, but the store gives {expected}",
@@ -286,12 +296,38 @@ impl Executions {
             report.violation(Property::Answers, replica, id, sentence);
         }
 
-        let key_state = local.keys.get_or_insert_with(operation.key(), |_| KeyState::default());
+        let mut place = 0;
+        for access in distinct_accesses(operation) {
+            place = self.check_access(execution, index, access, consensus, report);
+        }
+        self.ranks += 1;
+        let rank = self.rank(command).unwrap_or(self.ranks);
+        let outcome = result.outcome.clone();
+        self.check_once(
+            command,
+            CommandEffect { instance: id, replica, outcome, place, rank },
+            report,
+        );
+    }
+
+    /// Checks the position of one operation among the accesses of a key, and returns it.
+    fn check_access(
+        &mut self,
+        execution: &ExecutionRecord<'_>,
+        index: usize,
+        (key, is_write): (&Key, bool),
+        consensus: &Consensus,
+        report: &mut ViolationLog,
+    ) -> usize {
+        let ExecutionRecord { replica, id, payload, .. } = *execution;
+        let operation = &payload.commands()[index].operation;
+        let times = self.instances.get_or_insert_with(id, Times::default);
+        let (proposed, answered) = (times.proposed.unwrap_or(0), times.answered);
+        let key_state = self.replicas[replica.index()].key_state(key);
         let before = key_state.writes;
-        let overtaken =
-            if operation.is_write() { key_state.latest } else { key_state.latest_write };
+        let overtaken = if is_write { key_state.latest } else { key_state.latest_write };
         key_state.latest = key_state.latest.max(proposed);
-        if operation.is_write() {
+        if is_write {
             key_state.writes += 1;
             key_state.latest_write = key_state.latest_write.max(proposed);
         }
@@ -303,8 +339,8 @@ impl Executions {
             report.violation(Property::RealTime, replica, id, sentence);
         }
 
-        let place = if operation.is_write() {
-            let writes = self.writes.get_or_insert_with(operation.key(), |_| KeyWrites::default());
+        if is_write {
+            let writes = self.writes.get_or_insert_with(key, |_| KeyWrites::default());
             while writes.kept.front().is_some_and(|first| consensus.truncated().contains(*first)) {
                 writes.kept.pop_front();
                 writes.dropped += 1;
@@ -324,7 +360,7 @@ impl Executions {
             2 * before
         } else {
             let times = self.instances.get_or_insert_with(id, Times::default);
-            let first = *times.reads.entry(index).or_insert(before);
+            let first = *times.reads.entry((index, key.clone())).or_insert(before);
             if first != before {
                 let sentence = format!(
                     "{operation} of {id} follows {first} writes of its key at one replica, but \
@@ -333,9 +369,7 @@ impl Executions {
                 report.violation(Property::Order, replica, id, sentence);
             }
             (2 * before).saturating_sub(1)
-        };
-        let outcome = result.outcome.clone();
-        self.check_once(command, CommandEffect { instance: id, replica, outcome, place }, report);
+        }
     }
 
     /// Checks that a write takes effect only once.
@@ -446,7 +480,7 @@ impl Executions {
             let sentence = format!("{} is answered before it is executed", command.request);
             return report.violation(Property::Answers, replica, None, sentence);
         };
-        if effect.replica == replica && effect.outcome != *outcome {
+        if effect.replica == replica && !outcome.reports(&effect.outcome) {
             let sentence = format!(
                 "{} receives {outcome}, but the result of {} is {}",
                 command.request, command.operation, effect.outcome
@@ -478,4 +512,13 @@ impl Executions {
             }
         }
     }
+}
+
+/// Returns each key of an operation once, with whether the operation may write it.
+fn distinct_accesses(operation: &Operation) -> impl Iterator<Item = (&Key, bool)> {
+    let all = operation.accesses();
+    let firsts = all.clone().enumerate();
+    let firsts =
+        firsts.filter(|(at, (key, _))| !operation.accesses().take(*at).any(|it| it.0 == *key));
+    firsts.map(move |(_, (key, _))| (key, all.clone().any(|it| it == (key, true))))
 }

@@ -8,6 +8,7 @@ use crate::check::execution::Executions;
 use crate::check::fact::Fact;
 use crate::check::linearization::{self, Call, OrderVerdict, Unexplained};
 use crate::check::property::Property;
+use crate::check::serialization::{self, Groups, Serialization, ties_keys};
 use crate::check::violation::ViolationLog;
 use epaxos_protocol::command::{Command, Key, Outcome, text};
 use epaxos_protocol::id::ReplicaId;
@@ -47,8 +48,10 @@ impl History {
     }
 
     fn calls(&self, executions: &Executions) -> impl Iterator<Item = (&Command, ReplicaId, Call)> {
-        self.calls.iter().map(|(command, (asked, answer, replica))| {
-            let hint = executions.place(command).unwrap_or(usize::MAX);
+        let is_tied = self.calls.keys().any(|command| ties_keys(&command.operation));
+        self.calls.iter().map(move |(command, (asked, answer, replica))| {
+            let hint = if is_tied { executions.rank(command) } else { executions.place(command) };
+            let hint = hint.unwrap_or(usize::MAX);
             let operation = command.operation.clone();
             (command, *replica, Call { operation, asked: *asked, answer: answer.clone(), hint })
         })
@@ -104,12 +107,31 @@ impl History {
         if self.forgotten > 0 {
             return;
         }
-        let mut keys: BTreeMap<&Key, Vec<(&Command, Call)>> = BTreeMap::new();
-        for (command, _, call) in self.calls(executions) {
-            keys.entry(command.operation.key()).or_default().push((command, call));
+        let all: Vec<_> =
+            self.calls(executions).map(|(command, _, call)| (command, call)).collect();
+        let select = |indices: Vec<usize>| -> (Vec<_>, Vec<_>) {
+            indices.into_iter().map(|index| all[index].clone()).unzip()
+        };
+        let Groups { by_key, tied } = Groups::of(all.iter().map(|(_, call)| &call.operation));
+        let (commands, calls) = select(tied);
+        let Serialization { verdict, offender, .. } = serialization::search(&calls);
+        if let Some(offender) = offender {
+            let Call { operation, answer, .. } = &calls[offender];
+            let (_, answer) = answer.as_ref().expect("only an answer can be wrong");
+            let sentence = format!(
+                "no order of the operations on all keys explains {operation} = {answer} together with \
+                 the earlier answers"
+            );
+            let instance = executions.instance(commands[offender]);
+            report.violation(Property::Linearizability, None, instance, sentence);
+        } else if verdict == OrderVerdict::Undecided {
+            let count = calls.len();
+            report
+                .undecided
+                .push(format!("the {count} operations on keys of transactions and lists"));
         }
-        for (key, calls) in keys {
-            let (commands, calls): (Vec<_>, Vec<_>) = calls.into_iter().unzip();
+        for (key, indices) in by_key {
+            let (commands, calls) = select(indices);
             match linearization::verdict(&calls) {
                 OrderVerdict::Holds => {}
                 OrderVerdict::Undecided => {

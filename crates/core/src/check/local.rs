@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use crate::check::closure::{Prerequisites, Unexecuted};
 use crate::check::consensus::Consensus;
 use epaxos_protocol::attributes::Dependencies;
-use epaxos_protocol::command::{Operation, Payload};
+use epaxos_protocol::command::{Key, Payload, SCANS};
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_protocol::keys::KeyMap;
 use epaxos_protocol::kv::Store;
@@ -21,6 +21,8 @@ pub(super) struct Local {
     pub(super) executed: u64,
     /// The number of executed sweeps.
     pub(super) sweeps: usize,
+    /// The number of executed scans.
+    pub(super) scans: usize,
     /// The instances that the replica has truncated.
     pub(super) truncated: Dependencies,
     /// Whether the store survives a crash. This is so if the host stores it, after the replica has
@@ -49,6 +51,12 @@ pub(super) struct KeyState {
     pub(super) latest_write: u64,
 }
 
+/// Returns the accesses that determine with what a payload interferes. Each write reads a hidden key, and each
+/// scan writes it.
+pub(super) fn ordering_keys(payload: &Payload) -> impl Iterator<Item = (&Key, bool)> {
+    payload.accesses().chain(payload.affects_scans().then(|| (&SCANS, payload.has_scan())))
+}
+
 impl Local {
     pub(super) fn new(replicas: usize) -> Self {
         Self {
@@ -56,6 +64,7 @@ impl Local {
             prefix: vec![0; replicas],
             executed: 0,
             sweeps: 0,
+            scans: 0,
             truncated: Dependencies::NONE,
             keeps_store: false,
             has_installed: false,
@@ -66,16 +75,16 @@ impl Local {
         }
     }
 
-    pub(super) fn key_state(&mut self, operation: &Operation) -> &mut KeyState {
-        self.keys.get_or_insert_with(operation.key(), |_| KeyState::default())
+    pub(super) fn key_state(&mut self, key: &Key) -> &mut KeyState {
+        self.keys.get_or_insert_with(key, |_| KeyState::default())
     }
 
     /// Records a decision.
     pub(super) fn decide(&mut self, id: InstanceId, payload: &Payload) {
         self.decided.insert(id, false);
         self.extend_prefix(id.replica);
-        for operation in payload.operations() {
-            self.key_state(operation).unexecuted.insert(id, operation.is_write());
+        for (key, writes) in ordering_keys(payload) {
+            self.key_state(key).unexecuted.insert(id, writes);
         }
     }
 
@@ -90,8 +99,8 @@ impl Local {
     /// Records that the replica still has to execute a decided instance.
     fn expect_execution(&mut self, id: InstanceId, consensus: &Consensus) {
         let Some((payload, _)) = consensus.decision(id) else { return };
-        for operation in payload.operations() {
-            self.key_state(operation).unexecuted.insert(id, operation.is_write());
+        for (key, writes) in ordering_keys(payload) {
+            self.key_state(key).unexecuted.insert(id, writes);
         }
     }
 
@@ -107,8 +116,8 @@ impl Local {
         for id in self.unexecuted() {
             self.decided.remove(id);
             let Some((payload, _)) = consensus.decision(id) else { continue };
-            for operation in payload.operations() {
-                self.key_state(operation).unexecuted.remove(id);
+            for (key, _) in ordering_keys(payload) {
+                self.key_state(key).unexecuted.remove(id);
             }
         }
         for (id, _) in own.decided.iter() {
@@ -139,7 +148,7 @@ impl Local {
         }
         self.keys = KeyMap::default();
         self.store = Store::default();
-        (self.executed, self.sweeps) = (0, 0);
+        (self.executed, self.sweeps, self.scans) = (0, 0, 0);
         let ids: Vec<_> = self.decided.iter().map(|(id, _)| id).collect();
         for id in ids {
             self.decided.insert(id, false);

@@ -19,6 +19,7 @@
 //! | `property.rs` | the properties, and their descriptions |
 //! | `recorded.rs` | reading a recorded trace |
 //! | `run.rs` | the events of a cluster, with or without gaps |
+//! | `serialization.rs` | a linear order of calls that access several keys |
 //! | `violation.rs` | the violations found |
 //! | `visibility.rs` | whether interfering decisions depend on each other |
 
@@ -35,6 +36,7 @@ mod local;
 mod property;
 pub mod recorded;
 mod run;
+mod serialization;
 mod violation;
 mod visibility;
 

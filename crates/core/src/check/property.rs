@@ -50,7 +50,7 @@ pub enum Property {
     #[strum(message = "each request takes effect once")]
     Once,
     /// All replicas execute the writes of a key in the same order, and each read between the same
-    /// two writes.
+    /// two writes. Each write runs between the same two lists.
     #[strum(message = "replicas execute interfering commands in one order")]
     Order,
     /// If a command is answered before a client sends another one that interferes, every replica
@@ -72,7 +72,7 @@ pub enum Property {
     /// it reports as lagging. Those that lack the instances are always a minority.
     #[strum(message = "only executed instances are truncated")]
     Truncation,
-    /// All operations on a key have an order in which a single store would have given the same
+    /// All operations, also transactions and lists, have an order in which a single store would have given the same
     /// answers. In this order, an operation that ended before another one began comes first.
     #[strum(message = "the cluster behaves like a single store")]
     Linearizability,

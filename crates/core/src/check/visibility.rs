@@ -16,8 +16,8 @@ pub(super) struct Visibility {
     replicas: usize,
     /// For each key and row, the decided instances that access the key.
     keys: KeyMap<Vec<DecidedAccesses>>,
-    /// For each row, the decided instances with a sweep.
-    sweeps: Vec<DecidedAccesses>,
+    /// For each row, the decided instances with a scan.
+    scans: Vec<DecidedAccesses>,
     /// For each row, the other decided instances with a write.
     writes: Vec<DecidedAccesses>,
 }
@@ -28,7 +28,7 @@ type DecidedAccesses = BTreeMap<u64, bool>;
 impl Visibility {
     pub(super) fn new(replicas: usize) -> Self {
         let rows = vec![DecidedAccesses::new(); replicas];
-        Self { replicas, keys: KeyMap::default(), sweeps: rows.clone(), writes: rows }
+        Self { replicas, keys: KeyMap::default(), scans: rows.clone(), writes: rows }
     }
 
     /// Compares a decision with all others that it interferes with and does not depend on. It skips
@@ -56,7 +56,7 @@ impl Visibility {
                     let knows = decision.is_some_and(|(_, of)| of.deps.contains(id));
                     if other != id && !knows && !is_finished(other) {
                         let tie = key.map_or_else(
-                            || "are a sweep and a write".to_owned(),
+                            || "interfere through a list or a sweep".to_owned(),
                             |key| format!("both access {key}"),
                         );
                         let sentence =
@@ -77,17 +77,18 @@ impl Visibility {
             *rows[id.replica.index()].entry(id.slot).or_default() |= is_write;
         };
         let replicas = self.replicas;
-        for operation in payload.operations() {
+        for (key, is_write) in payload.accesses() {
             let new = |_| vec![DecidedAccesses::default(); replicas];
-            let rows = self.keys.get_or_insert_with(operation.key(), new);
-            compare(rows, operation.is_write(), Some(operation.key()));
-            add(rows, operation.is_write());
+            let rows = self.keys.get_or_insert_with(key, new);
+            compare(rows, is_write, Some(key));
+            add(rows, is_write);
         }
         if payload.has_scan() {
             compare(&self.writes, true, None);
-            add(&mut self.sweeps, true);
+            compare(&self.scans, true, None);
+            add(&mut self.scans, true);
         } else if payload.has_write() {
-            compare(&self.sweeps, true, None);
+            compare(&self.scans, true, None);
             add(&mut self.writes, true);
         }
     }

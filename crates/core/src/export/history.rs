@@ -38,7 +38,7 @@ pub fn picture(history: &ClientHistory, verdicts: &[KeyVerdict]) -> String {
     let relevant = history.calls.iter().enumerate().filter(|(index, call)| {
         offender.is_none_or(|it| {
             let offender = &history.calls[it];
-            call.call.operation.key() == offender.call.operation.key()
+            call.is_related_to(offender)
                 && (*index <= it || *index < it + CALLS_MAX / 2 && call.call.asked < offender.end())
         })
     });

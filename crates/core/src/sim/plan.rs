@@ -105,6 +105,8 @@ pub struct Plan {
     pub steady_load: bool,
     /// Whether replicas propose sweeps: when they need one, and also at random.
     pub sweeps: bool,
+    /// Whether clients also send transactions and lists.
+    pub transactions: bool,
 }
 
 /// How the disk of a replica stores changes.
@@ -144,6 +146,8 @@ impl Plan {
         }
         lower_later_thresholds(&mut plan.config.options.thresholds, &mut rng);
         plan.sweeps = random_sweeps(seed, &mut plan.config.options.thresholds);
+        // Four seeds in a row, so that one of them has the options of servers.
+        plan.transactions = seed / 4 % 5 == 2;
         if seed % 4 == 1 { plan.for_servers(&mut rng) } else { plan }
     }
 
@@ -256,6 +260,7 @@ impl Plan {
             suspicions: 0,
             steady_load: false,
             sweeps: false,
+            transactions: false,
             partitions,
             crashes,
             last_leader_crashes: rng.bool(),

@@ -396,9 +396,9 @@ impl<'a> Simulation<'a> {
         if let Some(script) = &mut self.script {
             script.propose(at, &proposals);
         }
-        for ProposedOperation { operation, .. } in &proposals {
-            if !self.keys.contains(operation.key()) {
-                self.keys.push(operation.key().clone());
+        for (key, _) in proposals.iter().flat_map(|it| it.operation.accesses()) {
+            if !self.keys.contains(key) {
+                self.keys.push(key.clone());
             }
         }
         let named = proposals.iter().filter(|it| self.plan.sweeps && it.request.is_some());

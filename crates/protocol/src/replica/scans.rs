@@ -1,7 +1,7 @@
 //! [Scans](Command::is_scan): their dependencies, and what a host needs to know to propose a sweep.
 
 use crate::attributes::Dependencies;
-use crate::command::{Command, Payload, StateMachine};
+use crate::command::{Command, StateMachine};
 use crate::id::{InstanceId, ReplicaId};
 use crate::instance::Instance;
 use crate::replica::Replica;
@@ -13,7 +13,7 @@ impl<M: StateMachine> Replica<M> {
         let mut found = self.durable.truncated;
         let counts = |(_, known): &(u64, &Instance)| {
             let initial = known.initial.iter().map(|initial| &initial.payload);
-            known.payload.iter().chain(initial).any(Payload::affects_scans)
+            known.payload.iter().chain(initial).any(self.rules.precedes_scan)
         };
         // The leader knows its own row best.
         let rows = ReplicaId::all(self.options.quorums.replicas());

@@ -1,7 +1,13 @@
 //! Parsers for commands, requests and outcomes in the notation of the trace.
 
+use std::iter::Peekable;
+use std::str::Chars;
+
 use crate::check::recorded::error::NotATrace;
-use epaxos_protocol::command::{Client, Operation, Outcome, RequestId};
+use crate::check::serialization::ties_keys;
+use epaxos_protocol::command::{
+    Client, Key, Operation, Outcome, Page, RequestId, TransactionResult,
+};
 
 /// The operations of a command.
 pub(super) struct OperationNotation {
@@ -24,6 +30,10 @@ pub(super) fn request(text: &str) -> Option<RequestId> {
 
 /// Parses the outcome of an operation.
 pub(super) fn outcome(operation: &Operation, text: &str) -> Result<Outcome, NotATrace> {
+    if ties_keys(operation) && !(operation.is_write() && text == "unknown") {
+        let wrong = || NotATrace::Wrong(format!("\"{text}\" is no outcome of {operation}"));
+        return result(operation, text).ok_or_else(wrong);
+    }
     match (operation.is_write(), text) {
         (true, "ok") => Ok(Outcome::Written),
         (true, "unknown") => Ok(Outcome::Unknown),
@@ -41,20 +51,54 @@ pub(super) fn outcome(operation: &Operation, text: &str) -> Result<Outcome, NotA
     }
 }
 
+/// Parses the result of a transaction, such as `failed {a=1 b=(none)}`, or a page, such as `{a=1 ...}`.
+fn result(operation: &Operation, text: &str) -> Option<Outcome> {
+    if operation.is_list() {
+        let (entries, has_more) = entries(text)?;
+        let entry = |(key, outcome): (Key, Outcome)| Some((key, outcome.value()?.clone()));
+        let entries = entries.into_iter().map(entry).collect::<Option<_>>()?;
+        return Some(Outcome::Listed(Page { entries, has_more }.into()));
+    }
+    let (branch, reads) = text.split_once(' ').unwrap_or((text, "{}"));
+    let succeeded = ["succeeded", "failed"].contains(&branch).then_some(branch == "succeeded")?;
+    Some(Outcome::Transacted(TransactionResult { succeeded, reads: entries(reads)?.0 }.into()))
+}
+
+/// Parses keys and their contents in braces. Also returns whether they end with `...`.
+fn entries(text: &str) -> Option<(Vec<(Key, Outcome)>, bool)> {
+    let mut chars = text.strip_prefix('{')?.strip_suffix('}')?.chars().peekable();
+    let until =
+        |chars: &mut Peekable<Chars<'_>>, end| chars.take_while(|c| *c != end).collect::<String>();
+    let mut entries = Vec::new();
+    while chars.peek().is_some() {
+        let key = match chars.next_if_eq(&'"') {
+            Some(_) => quoted(&mut chars).filter(|_| chars.next() == Some('='))?,
+            None if chars.clone().eq("...".chars()) => return Some((entries, true)),
+            None => until(&mut chars, '='),
+        };
+        let found = |value: String| Outcome::Found(value.as_bytes().into());
+        let content = match chars.next_if(|c| "\"(<".contains(*c)) {
+            Some('"') => found(quoted(&mut chars)?),
+            Some('<') => found(format!("<{}>", until(&mut chars, '>'))),
+            Some(_) if until(&mut chars, ')') == "none" => Outcome::NotFound,
+            Some(_) => Outcome::Unknown,
+            None => found(until(&mut chars, ' ')),
+        };
+        chars.next_if_eq(&' ');
+        entries.push((key.into(), content));
+    }
+    Some((entries, false))
+}
+
 /// Parses operations such as `put x 1; get "a key"`.
 pub(super) fn operations(text: &str) -> Result<OperationNotation, NotATrace> {
     let (mut all, mut hides_values) = (Vec::new(), false);
     for part in words(text)? {
-        all.push(match part.iter().map(String::as_str).collect::<Vec<_>>()[..] {
-            ["put", key, value] => Operation::put(key, value),
-            ["put", key, ref length @ ..] if !length.is_empty() => {
-                hides_values = true;
-                Operation::put(key, &length.join(" "))
-            }
-            ["get", key] => Operation::get(key),
-            ["del", key] => Operation::delete(key),
-            ["sweep"] => Operation::delete(""),
-            _ => return Err(NotATrace::Wrong(format!("\"{text}\" is not a command"))),
+        hides_values |= part.iter().any(|word| word.starts_with('<') && word.ends_with(" bytes>"));
+        all.push(match &part[..] {
+            [word] if word == "sweep" => Operation::delete(""),
+            words => Operation::from_words(words)
+                .map_err(|_| NotATrace::Wrong(format!("\"{text}\" is not a command")))?,
         });
     }
     Ok(OperationNotation { all, hides_values })
@@ -71,17 +115,12 @@ fn words(text: &str) -> Result<Vec<Vec<String>>, NotATrace> {
         match c {
             ' ' => {}
             ';' => parts.push(Vec::new()),
-            '"' => {
-                let mut word = String::new();
-                loop {
-                    match chars.next().ok_or_else(wrong)? {
-                        '"' => break,
-                        '\\' => word.push(escaped(&mut chars).ok_or_else(wrong)?),
-                        c => word.push(c),
-                    }
-                }
-                words.push(word);
-            }
+            '"' => words.push(quoted(&mut chars).ok_or_else(wrong)?),
+            // The length of a value that is not text.
+            '<' => words.push(format!(
+                "<{}>",
+                chars.by_ref().take_while(|c| *c != '>').collect::<String>()
+            )),
             c => {
                 let mut word = String::from(c);
                 while let Some(c) = chars.next_if(|c| *c != ' ' && *c != ';') {
@@ -92,6 +131,18 @@ fn words(text: &str) -> Result<Vec<Vec<String>>, NotATrace> {
         }
     }
     Ok(parts)
+}
+
+/// Reads a quoted word, whose first quotation mark is already read.
+fn quoted(chars: &mut impl Iterator<Item = char>) -> Option<String> {
+    let mut word = String::new();
+    loop {
+        match chars.next()? {
+            '"' => return Some(word),
+            '\\' => word.push(escaped(chars)?),
+            c => word.push(c),
+        }
+    }
 }
 
 /// Returns the character for an escape sequence, whose backslash is already read.
@@ -106,5 +157,32 @@ fn escaped(chars: &mut impl Iterator<Item = char>) -> Option<char> {
             char::from_u32(u32::from_str_radix(&digits, 16).ok()?)
         }
         c => Some(c),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use epaxos_protocol::command::StateMachine;
+    use epaxos_protocol::kv::Store;
+
+    #[test]
+    fn transactions_lists_and_their_results_are_read_as_they_are_written() {
+        let mut store = Store::default();
+        let lines: [&[&str]; 4] = [
+            &[
+                "txn", "put", "a=b", "(none)", "and", "put", "...", "x=y", "and", "put", "c d",
+                "\"; }",
+            ],
+            &["txn", "if", "...", "!=", "x=y", "else", "get", "a=b", "and", "get", "e"],
+            &["list", ""],
+            &["list", "", "limit", "1"],
+        ];
+        for words in lines {
+            let operation = Operation::from_words(words).unwrap();
+            let result = store.apply(&operation);
+            assert_eq!(outcome(&operation, &result.to_string()).unwrap(), result);
+            assert_eq!(operations(&operation.to_string()).unwrap().all, [operation]);
+        }
     }
 }

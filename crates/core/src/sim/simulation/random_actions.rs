@@ -4,7 +4,7 @@ use crate::control::cluster::ProposedOperation;
 use crate::sim::plan::{DeliveryOrder, Plan};
 use crate::sim::schedule::MessageChoice;
 use crate::sim::simulation::{ChosenAction, Simulation, key};
-use epaxos_protocol::command::{Operation, RequestId};
+use epaxos_protocol::command::{Condition, Key, Listing, Operation, RequestId, Transaction, Value};
 use epaxos_protocol::host::Host;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::message::Envelope;
@@ -84,7 +84,8 @@ impl Simulation<'_> {
         if self.plan.sweeps && self.percent(30) {
             return Operation::delete("").into();
         }
-        let repeats = if self.plan.sweeps { 40 } else { self.plan.repeats };
+        let repeats =
+            if self.plan.sweeps || self.plan.transactions { 40 } else { self.plan.repeats };
         if repeats == 0 {
             return self.random_operation().into();
         }
@@ -104,14 +105,61 @@ impl Simulation<'_> {
     }
 
     fn random_operation(&mut self) -> Operation {
-        let key = &key(self.rng.u8(..self.plan.keys).into());
+        if !self.plan.transactions {
+            return self.random_access();
+        }
+        match self.rng.u8(..10) {
+            0 | 1 => {
+                Transaction::swap(self.random_key(), self.random_content(), self.random_content())
+                    .into()
+            }
+            2..5 => self.random_transaction().into(),
+            5 => Listing::of("").into(),
+            6 => {
+                let after = self.rng.bool().then(|| self.random_key());
+                let prefix = if self.rng.bool() { self.random_key() } else { Key::default() };
+                Listing { prefix, after, limit: self.rng.usize(1..3) }.into()
+            }
+            _ => self.random_access(),
+        }
+    }
+
+    fn random_transaction(&mut self) -> Transaction {
+        let [conditions, then, otherwise] = [1, 0, 0].map(|least| 0..self.rng.u8(least..3));
+        let conditions = conditions.map(|_| Condition {
+            key: self.random_key(),
+            value: self.random_content(),
+            is_equal: self.rng.bool(),
+        });
+        let conditions = conditions.collect();
+        let [then, otherwise] =
+            [then, otherwise].map(|it| it.map(|_| self.random_access()).collect());
+        Transaction::new(conditions, then, otherwise).expect("it has a condition")
+    }
+
+    /// Transactions need more than one key.
+    fn random_key(&mut self) -> Key {
+        key(self.rng.u8(..self.plan.keys + 2 * u8::from(self.plan.transactions)).into())
+    }
+
+    /// In a run with transactions there are few values, so that comparisons often hold.
+    fn random_value(&mut self) -> Value {
+        self.rng.u8(..if self.plan.transactions { 3 } else { 100 }).to_string().as_bytes().into()
+    }
+
+    fn random_content(&mut self) -> Option<Value> {
+        self.percent(60).then(|| self.random_value())
+    }
+
+    fn random_access(&mut self) -> Operation {
+        let key = &self.random_key();
         if !self.percent(self.plan.writes) {
             return Operation::get(key);
         }
         match self.rng.u8(..6) {
             0 => Operation::delete(key),
             1..4 if self.plan.sweeps => Operation::delete(key),
-            _ => Operation::put(key, &self.rng.u8(..100).to_string()),
+            _ => Operation::Put(key.clone(), self.random_value()),
         }
     }
 

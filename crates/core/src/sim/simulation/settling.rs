@@ -92,7 +92,10 @@ impl Simulation<'_> {
             let operations =
                 left.flat_map(|(_, state)| &state.payload).flat_map(Payload::operations);
             let reads = operations.filter(|operation| !operation.is_write());
-            let writes: Vec<_> = reads.map(|read| Operation::delete(read.key()).into()).collect();
+            // Every write depends on a list.
+            let key =
+                |read: &Operation| if read.is_list() { "x".into() } else { read.key().clone() };
+            let writes: Vec<_> = reads.map(|read| Operation::Delete(key(read)).into()).collect();
             if !writes.is_empty() && self.leads(id) {
                 self.propose(id, writes)?;
                 self.settle(start.max(self.now))?;
@@ -196,7 +199,7 @@ impl Simulation<'_> {
                 return Err(self.finding(LIVENESS, sentence));
             }
             let writes = |it: &Replica<Store>| it.image().store.map(|store| store.contents.writes);
-            if self.plan.sweeps && writes(replica) != writes(one) {
+            if (self.plan.sweeps || self.plan.transactions) && writes(replica) != writes(one) {
                 let sentence = format!("{first} and {id} remember different writes at the end");
                 return Err(self.finding(LIVENESS, sentence));
             }

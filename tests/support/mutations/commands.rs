@@ -1,0 +1,31 @@
+//! Mutations of sweeps, transactions and lists.
+
+use epaxos_protocol::command::{Operation, Payload};
+use epaxos_protocol::rules::Rules;
+
+use super::STANDARD;
+
+pub const UNORDERED_SWEEPS: Rules =
+    Rules { name: "unordered-sweeps", orders_scans: |_, _| {}, ..STANDARD };
+
+pub const SWEEP_FORGETS: Rules =
+    Rules { name: "sweep-forgets", keeps_swept_numbers: || false, ..STANDARD };
+
+/// A failed transaction leaves no record, so its repetition may succeed.
+pub const FORGET_FAILED_SWAP: Rules =
+    Rules { name: "forget-failed-swap", remembers_result: |result| result.succeeded, ..STANDARD };
+
+/// A transaction declares only the keys of its conditions and of its first branch.
+pub const OMIT_OTHER_BRANCH: Rules =
+    Rules { name: "omit-other-branch", declares_branch: |succeeded| succeeded, ..STANDARD };
+
+/// A list does not depend on a swap that creates its key.
+pub const LIST_MISSES_NEW_KEY: Rules = Rules {
+    name: "list-misses-new-key",
+    precedes_scan: |known: &Payload| known.affects_scans() && !known.operations().all(creates_key),
+    ..STANDARD
+};
+
+fn creates_key(operation: &Operation) -> bool {
+    matches!(operation, Operation::Transaction(it) if matches!(it.as_swap(), Some((_, None, Some(_)))))
+}
