@@ -331,7 +331,7 @@ impl App {
         };
         match result {
             Ok(()) => {
-                self.context.feedback.warning = prompt_command::warning(&self.prompt.accept())
+                self.context.feedback.warning = prompt_command::warning(&self.prompt.accept());
             }
             Err(sentence) => self.prompt.reject(sentence),
         }

@@ -251,8 +251,8 @@ fn cause(line: &str) -> Option<String> {
     let words = shlex::split(line)?;
     let name = words.first()?;
     let is_second = |pair: &&[&str]| pair[0].ends_with(';') && is_command(pair[1]);
-    if let Some(pair) = written.windows(2).find(is_second) {
-        return Some(format!("a line holds one command; begin a new line before '{}'", pair[1]));
+    if let Some([_, second]) = written.windows(2).find(is_second) {
+        return Some(format!("a line holds one command; begin a new line before '{second}'"));
     }
     if !is_command(name) {
         return Some(unknown_command(name));
