@@ -91,12 +91,12 @@ impl Gradebook {
         let mut writer = csv::Writer::from_writer(Vec::new());
         let scenarios = self.class.scenarios.iter().map(|(name, _)| name.as_str());
         let head = ["submission", "points", "maximum"].into_iter().chain(scenarios);
-        writer.write_record(head.chain(["reasons"]))?;
+        writer.write_record(head.chain(["reasons"]).map(text_cell))?;
         for (index, submission) in self.class.submissions.iter().enumerate() {
-            let sums = [submission.name.clone(), self.total(index).to_string()];
+            let sums = [text_cell(&submission.name), self.total(index).to_string()];
             let sums = sums.into_iter().chain([self.maximum().to_string()]);
             let points = (0..self.class.scenarios.len()).map(|own| self.points(index, own));
-            let reasons = self.reasons(index).join("; ");
+            let reasons = text_cell(&self.reasons(index).join("; "));
             let cells = sums.chain(points.map(|own| own.to_string())).chain([reasons]);
             writer.write_record(cells.collect::<Vec<_>>())?;
         }
@@ -206,6 +206,14 @@ impl fmt::Display for Gradebook {
         }
         Ok(())
     }
+}
+
+/// Returns a cell that a spreadsheet shows as text. It would evaluate one that begins like a formula,
+/// even in quotation marks.
+fn text_cell(text: &str) -> String {
+    let is_formula = text.starts_with(['\t', '\r', '\n'])
+        || text.trim_start().starts_with(['=', '+', '-', '@', '＝', '＋', '－', '＠']);
+    if is_formula { format!("'{text}") } else { text.to_owned() }
 }
 
 /// Returns a line of the table.

@@ -2,6 +2,7 @@
 
 #![expect(clippy::disallowed_methods, reason = "waits for processes")]
 
+mod error_output;
 mod filling;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,6 +18,7 @@ use std::time::{Duration, Instant};
 use serde_json::json;
 
 use crate::config::Endpoint;
+use crate::grade::processes::error_output::ErrorOutput;
 use crate::grade::processes::filling::fill_in;
 use crate::grade::proxies::configuration;
 use crate::grade::supervisor::supervised;
@@ -39,11 +41,18 @@ pub struct Processes {
     endpoints: Vec<Endpoint>,
     /// The folder of their configuration files.
     folder: PathBuf,
-    /// The folder for their output. `None` discards the output.
+    /// The folder for their output. `None` discards all but the end of the error output.
     logs: Option<PathBuf>,
     /// The program that runs as the supervisor, which is this one.
     program: PathBuf,
-    running: Vec<Option<Child>>,
+    running: Vec<Option<Process>>,
+}
+
+/// The supervisor of a replica.
+#[derive(Debug)]
+struct Process {
+    child: Child,
+    errors: ErrorOutput,
 }
 
 impl Processes {
@@ -109,39 +118,40 @@ impl Processes {
         ];
         let filled = fill_in(&self.command.line, &values);
         let line = filled.display();
-        let out = || match &self.logs {
-            None => Ok(Stdio::null()),
-            Some(logs) => {
-                let file = logs.join(format!("replica-{}.log", id.index()));
-                let file = File::options().create(true).append(true).open(file)?;
-                Ok(Stdio::from(file))
-            }
+        let log = || {
+            let file = self.logs.as_ref().map(|it| it.join(format!("replica-{}.log", id.index())));
+            file.map(|file| File::options().create(true).append(true).open(file)).transpose()
         };
         let failed = |error: std::io::Error| format!("cannot start {id} as \"{line}\": {error}");
         let mut command = supervised(&self.program, &["sh".as_ref(), "-c".as_ref(), &filled]);
         if let Some(folder) = &self.command.folder {
             command.current_dir(folder);
         }
-        command.stdout(out().map_err(failed)?).stderr(out().map_err(failed)?);
+        let (reader, writer) = std::io::pipe().map_err(failed)?;
+        let errors = ErrorOutput::follow(reader, log().map_err(failed)?).map_err(failed)?;
+        command.stdout(log().map_err(failed)?.map_or_else(Stdio::null, Stdio::from)).stderr(writer);
         let mut child = command.spawn().map_err(failed)?;
+        // The command keeps the pipe of the error output open.
+        drop(command);
         let pipe = child.stdin.take();
         running().supervisors.extend(pipe.map(|pipe| (child.id(), pipe)));
+        let mut process = Process { child, errors };
         let deadline = Instant::now() + START_LIMIT;
         while !is_listening(&endpoint) {
-            if let Ok(Some(status)) = child.try_wait() {
-                kill(&mut child);
-                return Err(format!("{id}, started as \"{line}\", has ended: {status}"));
-            }
-            if Instant::now() > deadline {
-                kill(&mut child);
-                return Err(format!(
-                    "{id}, started as \"{line}\", did not listen at {endpoint} within {} seconds",
-                    START_LIMIT.as_secs()
-                ));
+            let failure = match process.child.try_wait() {
+                Ok(Some(status)) => Some(format!("has ended: {status}")),
+                _ => (Instant::now() > deadline).then(|| {
+                    format!("did not listen at {endpoint} within {} seconds", START_LIMIT.as_secs())
+                }),
+            };
+            if let Some(failure) = failure {
+                kill(&mut process);
+                let errors = process.errors.last_lines();
+                return Err(format!("{id}, started as \"{line}\", {failure}{errors}"));
             }
             std::thread::sleep(START_POLL);
         }
-        self.running[id.index()] = Some(child);
+        self.running[id.index()] = Some(process);
         Ok(())
     }
 
@@ -165,10 +175,16 @@ impl Processes {
 
     /// Returns the first replica that exited without being killed.
     pub fn exited(&mut self) -> Option<ReplicaId> {
-        let ended = |child: &mut Option<Child>| {
-            child.as_mut().is_some_and(|child| matches!(child.try_wait(), Ok(Some(_))))
+        let ended = |process: &mut Option<Process>| {
+            process.as_mut().is_some_and(|it| matches!(it.child.try_wait(), Ok(Some(_))))
         };
         self.running.iter_mut().position(ended).map(ReplicaId::from_index)
+    }
+
+    /// Returns the last lines of the error output of a replica that has exited, as the end of a
+    /// sentence.
+    pub(super) fn last_errors(&self, id: ReplicaId) -> String {
+        self.running[id.index()].as_ref().map(|it| it.errors.last_lines()).unwrap_or_default()
     }
 }
 
@@ -182,10 +198,11 @@ impl Drop for Processes {
 }
 
 /// Kills a process and all its descendants, and waits for its end.
-fn kill(child: &mut Child) {
+fn kill(Process { child, errors }: &mut Process) {
     let pipe = running().supervisors.remove(&child.id());
     drop(pipe);
     child.wait().ok();
+    errors.finish();
 }
 
 /// Kills all replicas of all clusters and removes their configurations, before the program exits.

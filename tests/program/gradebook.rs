@@ -210,3 +210,45 @@ fn invalid_options_are_reported_before_anything_runs() {
         );
     }
 }
+
+#[test]
+fn text_in_the_csv_is_no_formula() {
+    let room = Classroom::new();
+    fs::write(room.0.path().join("+read.lesson"), READ).unwrap();
+    let names = ["+1", "-1", "=1+1", "@A1"];
+    for name in names {
+        room.submit(name, "exit 1");
+    }
+    room.grade(&["+read.lesson", "read.lesson", "--submissions", "class", "--csv", "points.csv"]);
+    let mut reader = csv::Reader::from_path(room.0.path().join("points.csv")).unwrap();
+    assert_eq!(&reader.headers().unwrap()[3], "'+read");
+    let rows: Vec<_> = reader.records().map(Result::unwrap).collect();
+    let found: Vec<_> = rows.iter().map(|row| &row[0]).collect();
+    assert_eq!(found, names.map(|name| format!("'{name}")));
+    assert!(rows.iter().all(|row| &row[1] == "0" && row[5].starts_with("'+read: ")), "{rows:?}");
+}
+
+#[test]
+fn a_replica_that_ends_shows_the_end_of_its_error_output() {
+    let room = Classroom::new();
+    room.submit(
+        "early",
+        "seq 50000 >&2; printf '\\033[31mno module\\033[0m' >&2; echo out; exit 1",
+    );
+    let late = format!("'{PROGRAM}' replica --id $1 --config $2 &\nsleep 3; echo late panic >&2");
+    room.submit("late", &late);
+    fs::write(room.0.path().join("slow.lesson"), READ.replace("> put", "> sleep 4s\n> put"))
+        .unwrap();
+    for logs in [&[][..], &["--logs", "logs"]] {
+        let words = [&["slow.lesson", "--submissions", "class", "--json"], logs].concat();
+        let out = text(&room.grade(&words).stdout);
+        let start = "exit status: 1; its error output ends with: 49994 | ";
+        assert!(out.contains(start) && out.contains("50000 | no module\""), "{out}");
+        assert!(
+            out.contains("exited unexpectedly; its error") && out.contains("late panic"),
+            "{out}"
+        );
+    }
+    let log = room.read("logs/early/slow/replica-0.log");
+    assert!(log.starts_with("1\n2\n") && log.contains("no module") && log.contains("out\n"));
+}

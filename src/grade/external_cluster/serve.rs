@@ -53,8 +53,10 @@ impl ExternalCluster {
         let last_hit = self.view.breakpoint_hit.clone();
         self.submit_load();
         self.poll();
-        if let Some(replica) = self.started.as_mut().and_then(|it| it.processes.exited()) {
-            warn!("the process of {replica} has ended by itself");
+        if let Some(processes) = self.started.as_mut().map(|it| &mut it.processes)
+            && let Some(replica) = processes.exited()
+        {
+            warn!("the process of {replica} has ended by itself{}", processes.last_errors(replica));
             self.crash(replica)?;
         }
         pause_at_breakpoint(self, last_hit.as_ref()).map(|_| ())

@@ -14,7 +14,8 @@ impl ExternalCluster {
         }
         if let Some(StartedReplicas { processes, proxies, .. }) = &mut self.started {
             if let Some(replica) = processes.exited() {
-                found.push(format!("{replica} exited unexpectedly"));
+                let errors = processes.last_errors(replica);
+                found.push(format!("{replica} exited unexpectedly{errors}"));
             }
             if proxies.rejected() > 0 {
                 let messages = counted(proxies.rejected(), "invalid message");
