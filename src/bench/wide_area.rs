@@ -126,15 +126,17 @@ impl WideAreaReport {
 
     /// Returns the report as a table.
     pub fn table(&self) -> String {
-        let mut out = String::from(
-            "ms    commit  commit execute execute    fast   closed published      one\n\
-             site     p50     p99     p50     p99    path     form       p50   leader\n",
+        let width = self.sites.iter().map(|site| site.site.chars().count()).fold(5, usize::max);
+        let mut out = format!(
+            "{:width$} commit  commit execute execute    fast   closed published      one\n\
+             {:width$}    p50     p99     p50     p99    path     form       p50   leader\n",
+            "ms", "site",
         );
         let text = |figure: Option<f64>| figure.map_or("-".to_owned(), |it| format!("{it:.1}"));
         for site in &self.sites {
             let _ = writeln!(
                 out,
-                "{:<5}{:>7}{:>8}{:>8}{:>8}{:>7}%{:>9.1}{:>10}{:>9.1}",
+                "{:<width$}{:>7}{:>8}{:>8}{:>8}{:>7}%{:>9.1}{:>10}{:>9.1}",
                 site.site,
                 text(site.commit_p50_ms),
                 text(site.commit_p99_ms),

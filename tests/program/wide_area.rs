@@ -98,3 +98,16 @@ fn merged_searches_equal_one_search() {
     run(at, "sim --merge a b a").code(1).stderr(contains("seed 0 is in two results"));
     run(at, "sim --merge a c").code(1).stderr(contains("c, line 1: the options"));
 }
+
+#[test]
+fn a_table_of_regions_is_a_topology() {
+    let folder = tempfile::tempdir().unwrap();
+    let table = ",eu-north-1,Ireland,us-west-2\neu-north-1,0,40,160\nIreland,42,0,120\n";
+    fs::write(folder.path().join("t.csv"), table).unwrap();
+    fs::write(folder.path().join("s"), "topology\n").unwrap();
+    run(folder.path(), "run s --topology t.csv --record r").success().stdout(contains(
+        "ms site        fast  best  slow  best     R0    R1    R2\n\
+         R0 eu-north-1     -    41     -    82      -    41   160\n",
+    ));
+    run(folder.path(), "replay r --check").success();
+}

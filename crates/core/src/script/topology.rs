@@ -1,6 +1,11 @@
 //! Topologies as text. A script, a recording and a file use the same words:
 //! `CA-VA=85ms CA-EU=156ms VA-EU=90ms jitter=2ms`, or the name of a built-in topology.
 
+mod matrix;
+mod pairs;
+#[cfg(test)]
+mod tests;
+
 use std::fmt::Write;
 use std::sync::LazyLock;
 use std::time::Duration;
@@ -37,15 +42,21 @@ pub fn name_of(topology: &Topology) -> Option<&'static str> {
     BUILT_IN.iter().position(|own| own == topology).map(|index| NAMES[index])
 }
 
-/// Parses the text of a file. `#` begins a comment. An error names its line.
+/// Parses the text of a file: pairs of sites, or a table. `#` begins a comment. An error names its
+/// line.
 pub fn parse(text: &str) -> Result<Topology, String> {
-    let mut topology = Topology::default();
-    for (line, number) in text.lines().zip(1..) {
-        for word in line.split('#').next().unwrap_or_default().split_whitespace() {
-            add(&mut topology, word).map_err(|reason| format!("line {number}: {reason}"))?;
-        }
+    let lines = text.lines().map(|line| line.split('#').next().unwrap_or_default());
+    let lines: Vec<_> = (1..).zip(lines).collect();
+    let mut builder = Builder::default();
+    if lines.iter().any(|(_, line)| line.contains('=') && !line.starts_with("sep=")) {
+        let words = lines.iter().flat_map(|(number, line)| {
+            pairs::words(line).into_iter().map(move |word| (format!("line {number}: "), word))
+        });
+        pairs::add(&mut builder, &words.collect::<Vec<_>>())?;
+    } else {
+        matrix::add(&mut builder, text)?;
     }
-    complete(topology)
+    complete(builder.topology)
 }
 
 /// Parses the arguments of the command `topology`. Returns `None` for the word `none`.
@@ -56,9 +67,11 @@ pub(super) fn from_words(words: &[String]) -> Result<Option<Topology>, String> {
             format!("unknown topology \"{name}\"; use {} or none", NAMES.join(", "))
         }),
         words => {
-            let mut topology = Topology::default();
-            words.iter().try_for_each(|word| add(&mut topology, word))?;
-            complete(topology).map(Some)
+            let words =
+                pairs::words(&words.join(" ")).into_iter().map(|word| (String::new(), word));
+            let mut builder = Builder::default();
+            pairs::add(&mut builder, &words.collect::<Vec<_>>())?;
+            complete(builder.topology).map(Some)
         }
     }
 }
@@ -71,48 +84,71 @@ pub fn to_words(topology: &Topology) -> String {
     let pairs = LinkId::all(topology.sites.len()).filter(|link| link.from < link.to);
     let pairs = pairs.map(|LinkId { from, to }| {
         let time = time_word(topology.round_trip(from, to));
-        format!("{}-{}={time}", topology.site(from), topology.site(to))
+        format!("{}={time}", pair(topology, from, to))
     });
     let jitter = Some(topology.jitter).filter(|jitter| !jitter.is_zero());
     let jitter = jitter.map(|jitter| format!("jitter={}", time_word(jitter)));
     pairs.chain(jitter).collect::<Vec<_>>().join(" ")
 }
 
-fn add(topology: &mut Topology, word: &str) -> Result<(), String> {
-    let expected = || format!("expected two sites and a time, such as VA-CA=64ms, not \"{word}\"");
-    let (name, time) = word.split_once('=').ok_or_else(expected)?;
-    let time = duration(time).map_err(|reason| format!("{word}: {reason}"))?;
-    if time > ROUND_TRIP_MAX {
-        return Err(format!("{word}: the maximum is {}", time_word(ROUND_TRIP_MAX)));
-    }
-    if name == "jitter" {
-        topology.jitter = time;
-        return Ok(());
-    }
-    let (from, to) = name.split_once('-').filter(|(from, to)| from != to).ok_or_else(expected)?;
-    let link = LinkId { from: site(topology, from)?, to: site(topology, to)? };
-    if time.is_zero() || !topology.round_trips.of(link).is_zero() {
-        return Err(format!("{name} needs exactly one round-trip time, above zero"));
-    }
-    topology.round_trips.set(Some(link), time);
-    topology.round_trips.set(Some(link.reversed()), time);
-    Ok(())
+/// Returns the names of two sites as one word.
+fn pair(topology: &Topology, from: ReplicaId, to: ReplicaId) -> String {
+    let sign = if topology.sites.iter().any(|site| site.contains('-')) { '/' } else { '-' };
+    format!("{}{sign}{}", topology.site(from), topology.site(to))
 }
 
-/// Returns the replica at a site. A new site gets the next replica.
-fn site(topology: &mut Topology, name: &str) -> Result<ReplicaId, String> {
-    if !(1..=NAME_MAX).contains(&name.len()) || !name.chars().all(|c| c.is_ascii_alphanumeric()) {
-        return Err(format!(
-            "\"{name}\" cannot name a site: use 1 to {NAME_MAX} letters or digits"
-        ));
+/// Parses a round-trip time or a jitter.
+fn time(text: &str) -> Result<Duration, String> {
+    let time = duration(text)?;
+    if time > ROUND_TRIP_MAX {
+        return Err(format!("the maximum is {}", time_word(ROUND_TRIP_MAX)));
     }
-    let sites = &mut topology.sites;
-    let index = sites.iter().position(|own| own == name).unwrap_or(sites.len());
-    if index == REPLICAS_MAX {
-        return Err(format!("a topology has at most {REPLICAS_MAX} sites"));
+    Ok(time)
+}
+
+/// An incomplete topology.
+#[derive(Default)]
+struct Builder {
+    topology: Topology,
+    /// The directions that have a time.
+    given: Vec<LinkId>,
+}
+
+impl Builder {
+    /// Sets a round-trip time. Measurements from both ends differ a little, so it takes their mean.
+    fn add(&mut self, from: &str, to: &str, time: Duration) -> Result<(), String> {
+        let link = LinkId { from: self.site(from)?, to: self.site(to)? };
+        if time.is_zero() || self.given.contains(&link) {
+            return Err(format!("{from}-{to} needs exactly one round-trip time, above zero"));
+        }
+        self.given.push(link);
+        let round_trips = &mut self.topology.round_trips;
+        let back = round_trips.of(link);
+        let time = if back.is_zero() { time } else { (time + back) / 2 };
+        round_trips.set(Some(link), time);
+        round_trips.set(Some(link.reversed()), time);
+        Ok(())
     }
-    sites.extend((index == sites.len()).then(|| name.to_owned()));
-    Ok(ReplicaId::from_index(index))
+
+    /// Returns the replica at a site. A new site gets the next replica.
+    fn site(&mut self, name: &str) -> Result<ReplicaId, String> {
+        let is_plain = name.starts_with(char::is_alphanumeric)
+            && !name.ends_with('-')
+            && name.chars().all(|c| c.is_alphanumeric() || "-_.".contains(c));
+        if !is_plain || name.chars().count() > NAME_MAX {
+            return Err(format!(
+                "\"{name}\" cannot name a site: use 1 to {NAME_MAX} letters and digits, with -, _ or . \
+                 between them"
+            ));
+        }
+        let sites = &mut self.topology.sites;
+        let index = sites.iter().position(|own| own == name).unwrap_or(sites.len());
+        if index == REPLICAS_MAX {
+            return Err(format!("a topology has at most {REPLICAS_MAX} sites"));
+        }
+        sites.extend((index == sites.len()).then(|| name.to_owned()));
+        Ok(ReplicaId::from_index(index))
+    }
 }
 
 fn complete(topology: Topology) -> Result<Topology, String> {
@@ -121,11 +157,9 @@ fn complete(topology: Topology) -> Result<Topology, String> {
         return Err(format!("a topology has 3, 5, 7 or 9 sites, not {sites}"));
     }
     match LinkId::all(sites).find(|link| topology.round_trips.of(*link).is_zero()) {
-        Some(LinkId { from, to }) => Err(format!(
-            "the round-trip time {}-{} is missing",
-            topology.site(from),
-            topology.site(to)
-        )),
+        Some(LinkId { from, to }) => {
+            Err(format!("the round-trip time {} is missing", pair(&topology, from, to)))
+        }
         None => Ok(topology),
     }
 }
@@ -137,10 +171,12 @@ pub fn table(view: &View) -> Vec<String> {
         return vec!["no topology is set".to_owned()];
     };
     let replicas = || ReplicaId::all(view.config.replicas());
-    let width = topology.sites.iter().map(String::len).fold(4, usize::max);
+    let width = topology.sites.iter().map(|site| site.chars().count()).fold(4, usize::max);
     let mut heading = format!("ms {:width$}  fast  best  slow  best ", "site");
-    for site in &topology.sites {
-        write!(heading, " {site:>width$}").expect("infallible");
+    let column = width.min(COLUMN_MAX);
+    for id in replicas() {
+        let name = if width > column { &id.to_string() } else { topology.site(id) };
+        write!(heading, " {name:>column$}").expect("infallible");
     }
     let rows = replicas().map(|id| {
         let ClosedForm { fast, slow } = topology.closed_form(id, view.config.options.quorums);
@@ -153,7 +189,7 @@ pub fn table(view: &View) -> Vec<String> {
         }
         row.push(' ');
         for to in replicas() {
-            write!(row, " {:>width$}", millis(topology.round_trip(id, to))).expect("infallible");
+            write!(row, " {:>column$}", millis(topology.round_trip(id, to))).expect("infallible");
         }
         row
     });
@@ -164,5 +200,8 @@ fn millis(time: Duration) -> String {
     if time.is_zero() { "-".to_owned() } else { ((time.as_micros() + 500) / 1000).to_string() }
 }
 
-/// The longest name of a site. It must fit into the columns of the screens.
-const NAME_MAX: usize = 5;
+/// The longest name of a site.
+const NAME_MAX: usize = 32;
+
+/// The widest column of times. With longer names of sites, the columns have those of the replicas.
+const COLUMN_MAX: usize = 5;

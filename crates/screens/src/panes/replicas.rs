@@ -165,7 +165,8 @@ fn row(cx: &Context, id: ReplicaId, selected: bool, focused: bool) -> Line<'stat
     let name = if changed { format!("{id}*") } else { id.to_string() };
     let endpoint = cx.view.config.endpoints.get(id.index());
     let port = endpoint.and_then(|endpoint| endpoint.rsplit(':').next()).unwrap_or("-");
-    let place = cx.view.conditions.topology.as_ref().map_or(port, |topology| topology.site(id));
+    let site = cx.view.conditions.topology.as_ref().map(|it| crate::text::cut(it.site(id), 5));
+    let place = site.as_deref().unwrap_or(port);
     let mut spans = vec![
         cell(mark, 2, theme.accent()),
         cell(&name, 4, here),

@@ -41,7 +41,10 @@ impl Diagram<'_> {
             let up = self.cx.view.replica(*id).up;
             let mut name = if up { id.to_string() } else { format!("{id}!") };
             if let Some(topology) = &self.cx.view.conditions.topology {
-                name = format!("{name} {}", topology.site(*id));
+                let next = lanes.seen.iter().find(|(_, next)| next > column);
+                let room = next.map_or(area.right(), |(_, next)| *next).saturating_sub(*column);
+                let room = usize::from(room).saturating_sub(name.len() + 2).max(5);
+                name = format!("{name} {}", crate::text::cut(topology.site(*id), room));
             }
             let mut style = if up { theme.strong() } else { theme.bad() };
             if pointed == Some(id) && self.focused {
