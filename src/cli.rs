@@ -99,10 +99,10 @@ fn dispatch(arguments: Arguments) -> anyhow::Result<()> {
         Some(CliCommand::Replica(arguments)) => replica::run(&arguments),
         Some(CliCommand::Certs(arguments)) => certs::run(&arguments),
         Some(CliCommand::Data { folder, json }) => data::run(&folder, json),
-        Some(CliCommand::Propose { config, at, round_robin, count, tls, operation }) => {
+        Some(CliCommand::Propose { config, first, at, round_robin, count, tls, operation }) => {
             let recipient =
                 if round_robin { Recipient::RoundRobin } else { Recipient::One(at.unwrap_or(0)) };
-            propose::run(&config, recipient, count, &tls, &operation)
+            propose::run(&config, first.replicas, recipient, count, &tls, &operation)
         }
         Some(CliCommand::Order { file, json }) => order::run(&file, json),
         Some(CliCommand::Replay { recording, check: true, .. }) => replay::check(&recording),

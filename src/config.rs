@@ -4,7 +4,8 @@
 //! {"Replicas": [{"Host": "localhost", "Port": "9001"}, {"Host": "localhost", "Port": 9002}]}
 //! ```
 //!
-//! Field names may have any case, because Go programs accept any case too.
+//! Field names may have any case, because Go programs accept any case too. A file may list
+//! more endpoints than the cluster has; the field `n` or the caller then selects the first ones.
 
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -22,6 +23,8 @@ use epaxos_protocol::quorum::CLUSTER_SIZES;
 pub struct Config {
     /// One endpoint per replica.
     pub endpoints: Vec<Endpoint>,
+    /// What the file says without effect, as sentences.
+    pub warnings: Vec<String>,
 }
 
 /// The address of a replica.
@@ -59,12 +62,20 @@ pub enum ConfigError {
         source: serde_json::Error,
     },
     /// The number of replicas is invalid.
-    #[error("{path} lists {found} replicas; a cluster has 3, 5, 7 or 9")]
+    #[error("{path} lists {found} replicas; a cluster has 3, 5, 7 or 9{}", if *found > 3 { SELECT } else { "" })]
     Size {
         /// The path of the file.
         path: PathBuf,
         /// The number of replicas in the file.
         found: usize,
+    },
+    /// The selected number of replicas is invalid.
+    #[error("{path}: {reason}")]
+    Selection {
+        /// The path of the file.
+        path: PathBuf,
+        /// The problem.
+        reason: String,
     },
     /// A host is empty, or two replicas have the same endpoint.
     #[error("{path}: {reason}")]
@@ -76,17 +87,39 @@ pub enum ConfigError {
     },
 }
 
+const SELECT: &str = "; select the first ones with --replicas N, or with the field \"n\"";
+
 impl Config {
     /// Reads a configuration file.
     pub fn read(path: &Path) -> Result<Self, ConfigError> {
-        Self::parse(path, &files::read_text(path, FileKind::Configuration)?)
+        Self::read_first(path, None)
+    }
+
+    /// Reads the first `replicas` endpoints of a configuration file. The default is its field `n`,
+    /// or else all.
+    pub fn read_first(path: &Path, replicas: Option<usize>) -> Result<Self, ConfigError> {
+        Self::parse(path, &files::read_text(path, FileKind::Configuration)?, replicas)
     }
 
     /// Parses the text of the file at `path`.
-    fn parse(path: &Path, text: &str) -> Result<Self, ConfigError> {
-        let AnyCase(file): AnyCase<ConfigFile> = serde_json::from_str(text)
+    fn parse(path: &Path, text: &str, replicas: Option<usize>) -> Result<Self, ConfigError> {
+        let AnyCase(mut file): AnyCase<ConfigFile> = serde_json::from_str(text)
             .map_err(|error| name_comment(error, text))
             .map_err(|source| ConfigError::Malformed { path: path.to_owned(), source })?;
+        if let Some(count) = replicas.or(file.n) {
+            let name = if replicas.is_some() { "--replicas" } else { "\"n\"" };
+            let wrong = |but: &str| ConfigError::Selection {
+                path: path.to_owned(),
+                reason: format!("{name} is {count}, but {but}"),
+            };
+            if !CLUSTER_SIZES.contains(&count) {
+                return Err(wrong("a cluster has 3, 5, 7 or 9 replicas"));
+            }
+            if count > file.replicas.len() {
+                return Err(wrong(&format!("the configuration lists {}", file.replicas.len())));
+            }
+            file.replicas.truncate(count);
+        }
         if !CLUSTER_SIZES.contains(&file.replicas.len()) {
             return Err(ConfigError::Size { path: path.to_owned(), found: file.replicas.len() });
         }
@@ -103,7 +136,9 @@ impl Config {
             }
             endpoints.push(endpoint);
         }
-        Ok(Self { endpoints })
+        let ignored = "\"batching\" is ignored; --batch and --no-batch set how replicas batch";
+        let warnings = Vec::from_iter(file.batching.map(|_| ignored.to_owned()));
+        Ok(Self { endpoints, warnings })
     }
 
     /// Returns the endpoints as `host:port`.
@@ -116,6 +151,10 @@ impl Config {
 #[serde(rename_all = "PascalCase", expecting = "an object with the field `Replicas`")]
 struct ConfigFile {
     replicas: Vec<AnyCase<ReplicaEntry>>,
+    #[serde(rename = "n")]
+    n: Option<usize>,
+    #[serde(rename = "batching")]
+    batching: Option<serde::de::IgnoredAny>,
 }
 
 #[derive(Deserialize)]
@@ -157,7 +196,7 @@ mod tests {
     use super::*;
 
     fn parse(text: &str) -> Result<Config, String> {
-        Config::parse(Path::new("c.json"), text).map_err(|error| error.to_string())
+        Config::parse(Path::new("c.json"), text, None).map_err(|error| error.to_string())
     }
 
     #[test]
@@ -184,7 +223,32 @@ mod tests {
             "c.json is not a valid configuration: unknown field `prot`, did you mean `Port`? at line 1 column 39"
         );
         let error = parse(r#"{"Servers":[]}"#).unwrap_err();
-        assert!(error.contains("unknown field `Servers`, expected `Replicas`"), "{error}");
+        assert!(
+            error.contains("unknown field `Servers`, expected one of `Replicas`, `n`"),
+            "{error}"
+        );
+    }
+
+    #[test]
+    fn the_field_n_or_the_caller_selects_the_first_endpoints() {
+        let listed: Vec<_> = (1..=8).map(|id| format!(r#"{{"host":"a","port":{id}}}"#)).collect();
+        let read = |fields: &str, replicas| {
+            let text = format!(r#"{{{fields}"replicas":[{}]}}"#, listed.join(","));
+            Config::parse(Path::new("c.json"), &text, replicas).map_err(|error| error.to_string())
+        };
+        let three = read(r#""N":3,"batching":1,"#, None).unwrap();
+        assert_eq!(three.addresses(), ["a:1", "a:2", "a:3"]);
+        assert!(three.warnings[0].starts_with("\"batching\" is ignored"));
+        for fields in ["", r#""n":3,"#] {
+            assert_eq!(read(fields, Some(5)).unwrap().endpoints.len(), 5);
+        }
+        for (fields, replicas, error) in [
+            ("", None, "select the first ones with --replicas N"),
+            ("", Some(9), "--replicas is 9, but the configuration lists 8"),
+            (r#""n":4,"#, None, "\"n\" is 4, but a cluster has 3, 5, 7 or 9"),
+        ] {
+            assert!(read(fields, replicas).unwrap_err().contains(error), "{error}");
+        }
     }
 
     #[test]

@@ -7,6 +7,7 @@ pub mod behaviour;
 pub mod bench;
 pub mod certs;
 pub mod class;
+pub mod first;
 pub mod host;
 pub mod known;
 pub mod outputs;
@@ -29,6 +30,7 @@ use crate::cli::arguments::behaviour::Behaviour;
 use crate::cli::arguments::bench::BenchArguments;
 use crate::cli::arguments::certs::CertsArguments;
 use crate::cli::arguments::class::ClassArguments;
+use crate::cli::arguments::first::FirstReplicas;
 use crate::cli::arguments::known::{KnownValues, SIZES, lessons, parse_cluster_size};
 use crate::cli::arguments::outputs::OutputArguments;
 use crate::cli::arguments::replica::ReplicaArguments;
@@ -73,7 +75,7 @@ pub enum CliCommand {
         #[arg(long)]
         check: bool,
         /// Run the script on the running cluster whose addresses are in CONFIG, not on a new one
-        #[arg(long, value_name = "CONFIG", conflicts_with_all = ["replicas", "paused", "data", "Behaviour", "config", "insecure"])]
+        #[arg(long, value_name = "CONFIG", conflicts_with_all = ["paused", "data", "Behaviour", "config", "insecure"])]
         attach: Option<PathBuf>,
         /// The credentials for `attach`.
         #[command(flatten)]
@@ -101,6 +103,9 @@ pub enum CliCommand {
         /// Read the addresses of the replicas from FILE
         #[arg(long, value_name = "FILE", default_value = "config.json")]
         config: PathBuf,
+        /// The part of the configuration that the cluster uses.
+        #[command(flatten)]
+        first: FirstReplicas,
         /// Send the operation to the replica with this number, from 0 [default: 0]
         #[arg(long, value_name = "ID", conflicts_with = "round_robin")]
         at: Option<u8>,
@@ -282,6 +287,9 @@ pub struct GradeArguments {
     /// Read the addresses of the replicas from FILE
     #[arg(long, value_name = "FILE", required_unless_present_any = ["submission", "submissions"])]
     pub config: Option<PathBuf>,
+    /// The part of the configuration that the cluster uses.
+    #[command(flatten)]
+    pub first: FirstReplicas,
     /// Start each replica with this shell command
     ///
     /// {id} stands for the number of the replica, {config} for the configuration file that it must

@@ -1,12 +1,11 @@
 //! `epaxos-tui attach`: the monitor of a cluster in other processes.
 
-use std::path::Path;
-
 use crate::cli::arguments::attach::AttachArguments;
 use crate::cli::arguments::tls::TlsArguments;
 use crate::cli::cluster_options::read_config;
 use crate::cli::monitor::MonitorSetup;
 use crate::cli::resources;
+use crate::config::Config;
 use crate::grade::StartCommand;
 use crate::grade::external_cluster::{ExternalCluster, ExternalClusterOptions};
 use crate::node::live::{LiveCluster, own_name};
@@ -16,7 +15,8 @@ use epaxos_screens::context::ShownCluster;
 
 /// Attaches to a cluster, and shows it in the monitor until the user quits.
 pub fn run(arguments: &AttachArguments) -> anyhow::Result<()> {
-    let options = options(&arguments.config, &arguments.tls, arguments.read_only)?;
+    let listed = read_config(&arguments.config, arguments.first.replicas)?;
+    let options = options(&listed, &arguments.tls, arguments.read_only)?;
     let replicas = options.endpoints.len();
     let Some(mut monitor) = MonitorSetup::prepare(&arguments.screen, &arguments.outputs, replicas)?
     else {
@@ -26,7 +26,7 @@ pub fn run(arguments: &AttachArguments) -> anyhow::Result<()> {
         resources::require(resources::cluster_files(replicas), replicas)?;
         let config = ClusterConfig { endpoints: options.endpoints, ..ClusterConfig::new(replicas) };
         let options = ExternalClusterOptions {
-            endpoints: read_config(&arguments.config)?.endpoints,
+            endpoints: listed.endpoints,
             start: Some(StartCommand { line, folder: None }),
             credentials: None,
             logs: arguments.logs.clone(),
@@ -43,13 +43,13 @@ pub fn run(arguments: &AttachArguments) -> anyhow::Result<()> {
 
 /// Returns the options for the cluster whose addresses are in a configuration file.
 pub(super) fn options(
-    config: &Path,
+    config: &Config,
     tls: &TlsArguments,
     read_only: bool,
 ) -> anyhow::Result<AttachOptions> {
     Ok(AttachOptions {
         credentials: tls.credentials()?,
-        endpoints: read_config(config)?.addresses(),
+        endpoints: config.addresses(),
         read_only,
         name: own_name().to_string(),
     })

@@ -166,7 +166,11 @@ fn monitor(
     options: &ClusterOptions,
 ) -> anyhow::Result<(BenchmarkMonitor, BenchmarkTarget)> {
     match &arguments.config {
-        Some(path) => Ok(BenchmarkMonitor::attached(attach::options(path, &arguments.tls, true)?)),
+        Some(path) => Ok(BenchmarkMonitor::attached(attach::options(
+            &read_config(path, arguments.replicas)?,
+            &arguments.tls,
+            true,
+        )?)),
         None => BenchmarkMonitor::embedded(options),
     }
 }
@@ -178,7 +182,7 @@ fn target(
     runtime: &Runtime,
 ) -> anyhow::Result<(BenchmarkTarget, String)> {
     if let Some(path) = &arguments.config {
-        let addresses = read_config(path)?.addresses();
+        let addresses = read_config(path, arguments.replicas)?.addresses();
         let description = format!("{} replicas of {}", addresses.len(), path.display());
         return Ok((BenchmarkTarget::Running(addresses), description));
     }

@@ -74,7 +74,8 @@ fn requests(arguments: &CertsArguments) -> anyhow::Result<Vec<CertificateRequest
         return Ok(vec![client(name)]);
     }
     let config = arguments.config.as_deref().expect("clap requires it without a client");
-    let endpoints = read_config(config)?.endpoints.into_iter().enumerate();
+    let endpoints =
+        read_config(config, arguments.first.replicas)?.endpoints.into_iter().enumerate();
     let replicas = endpoints.map(|(index, endpoint)| CertificateRequest {
         stem: format!("replica-{index}"),
         identity: PeerIdentity::Replica(ReplicaId::from_index(index)),

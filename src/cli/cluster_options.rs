@@ -6,6 +6,7 @@ use std::sync::Arc;
 use crate::cli::arguments::ClusterArguments;
 use crate::cli::arguments::behaviour::{Behaviour, RecoverAfter};
 use crate::cli::error::UsageError;
+use crate::cli::output::warn_about;
 use crate::config::Config;
 use crate::files::{FileKind, read_text};
 use crate::node::cluster::ClusterOptions;
@@ -17,9 +18,12 @@ use epaxos_protocol::round_trips::QuorumOrder;
 use epaxos_protocol::rules::Rules;
 use epaxos_protocol::thresholds::Thresholds;
 
-/// Reads a configuration file named on the command line.
-pub fn read_config(path: &Path) -> Result<Config, UsageError> {
-    Config::read(path).map_err(|error| UsageError(error.to_string()))
+/// Reads a configuration file named on the command line. `replicas` is the option `--replicas`.
+pub fn read_config(path: &Path, replicas: Option<usize>) -> Result<Config, UsageError> {
+    let config =
+        Config::read_first(path, replicas).map_err(|error| UsageError(error.to_string()))?;
+    warn_about(path, &config.warnings);
+    Ok(config)
 }
 
 /// Checks that the configuration lists a replica.
@@ -34,18 +38,9 @@ pub fn check_listed(config: &Config, id: u8) -> Result<(), UsageError> {
 
 /// Returns the options of the cluster in this process.
 pub fn embedded_options(arguments: &ClusterArguments) -> anyhow::Result<ClusterOptions> {
-    let config = arguments.config.as_deref().map(read_config).transpose()?;
-    let listed = config.as_ref().map(|config| config.endpoints.len());
-    let replicas = match (arguments.replicas, listed) {
-        (Some(requested), Some(listed)) if requested != listed => {
-            let message = format!(
-                "--replicas is {requested}, but the configuration lists {listed} replicas; \
-                 omit --replicas"
-            );
-            return Err(UsageError(message).into());
-        }
-        (requested, listed) => requested.or(listed),
-    };
+    let config = arguments.config.as_deref().map(|path| read_config(path, arguments.replicas));
+    let config = config.transpose()?;
+    let replicas = config.as_ref().map(|config| config.endpoints.len()).or(arguments.replicas);
     Ok(ClusterOptions {
         endpoints: config.map(|config| config.addresses()),
         paused: arguments.paused,

@@ -35,7 +35,8 @@ fn run_one(arguments: &GradeArguments) -> anyhow::Result<()> {
         // The replicas exchange their messages through proxies, which have no certificates.
         return Err(UsageError("--tls-ca does not work with --start".to_owned()).into());
     }
-    let config = read_config(arguments.config.as_ref().context("--config is missing")?)?;
+    let path = arguments.config.as_ref().context("--config is missing")?;
+    let config = read_config(path, arguments.first.replicas)?;
     // Parses all scenarios before it starts any replica.
     let scenarios = arguments.scenario.iter().map(|word| read(word, &config));
     let scenarios: Vec<_> = scenarios.collect::<anyhow::Result<_>>()?;

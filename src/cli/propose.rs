@@ -23,13 +23,14 @@ pub enum Recipient {
 /// Sends an operation `count` times, and prints each answer.
 pub fn run(
     config: &Path,
+    replicas: Option<usize>,
     recipient: Recipient,
     count: u32,
     tls: &TlsArguments,
     operation: &OperationArguments,
 ) -> anyhow::Result<()> {
     let credentials = tls.credentials()?;
-    let config = read_config(config)?;
+    let config = read_config(config, replicas)?;
     if let Recipient::One(id) = recipient {
         check_listed(&config, id)?;
     }

@@ -41,7 +41,7 @@ use epaxos_protocol::replica::HOLD_AFTER;
 /// neither stop the replica nor delay its end.
 pub fn run(arguments: &ReplicaArguments) -> anyhow::Result<()> {
     let ReplicaArguments { id, config, debug, verbose, host, .. } = arguments;
-    let config = read_config(config)?;
+    let config = read_config(config, arguments.first.replicas)?;
     let replicas = config.endpoints.len();
     let id = id.resolve(replicas)?;
     let options = options(arguments, &config)?;

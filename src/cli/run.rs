@@ -9,7 +9,7 @@ use anyhow::{Context, anyhow};
 use crate::cli::arguments::ClusterArguments;
 use crate::cli::arguments::tls::TlsArguments;
 use crate::cli::attach;
-use crate::cli::cluster_options::script_options;
+use crate::cli::cluster_options::{read_config, script_options};
 use crate::cli::error::{UsageError, error_message};
 use crate::cli::files::OutputFiles;
 use crate::cli::interrupt::Interrupt;
@@ -41,7 +41,11 @@ pub fn run(
         .with_context(|| file.display().to_string())?;
     warn_about(file, &script.warnings);
     let target = match running {
-        Some(config) => ScriptTarget::Running(attach::options(config, tls, false)?),
+        Some(config) => ScriptTarget::Running(attach::options(
+            &read_config(config, arguments.replicas)?,
+            tls,
+            false,
+        )?),
         None if tls.ca.is_some() => {
             let message = "--tls-ca works only with --attach; a new cluster uses no TLS";
             return Err(UsageError(message.to_owned()).into());

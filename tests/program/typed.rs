@@ -87,3 +87,29 @@ fn a_comment_in_json_is_named() {
             .stderr(contains("JSON has no comments; remove the comment at line"));
     }
 }
+
+#[test]
+fn every_command_can_select_the_first_endpoints_of_a_configuration() {
+    let folder = tempfile::tempdir().unwrap();
+    let at = folder.path();
+    let listed = (1..=12).map(|port| serde_json::json!({"host": "localhost", "port": port}));
+    let config = serde_json::json!({"batching": 1, "replicas": listed.collect::<Vec<_>>()});
+    fs::write(at.join("c"), config.to_string()).unwrap();
+    fs::write(at.join("s"), "").unwrap();
+    let commands = ["run s", "replica --id 0", "attach", "bench", "certs d", "grade 1", "propose"];
+    let lines = commands.map(|command| format!("{command} --config c"));
+    for line in lines.iter().map(String::as_str).chain(["run s --attach c"]) {
+        let rest = if line.starts_with("propose") { " get x" } else { "" };
+        run(at, &format!("{line}{rest}")).code(2).stderr(contains("with --replicas N"));
+        run(at, &format!("{line} --replicas 4{rest}")).code(2).stderr(contains("3, 5, 7 or 9"));
+    }
+    run(at, "certs d --config c --replicas 5")
+        .success()
+        .stderr(contains("warning: c: \"batching\" is ignored"));
+    assert!(at.join("d/replica-4.pem").exists() && !at.join("d/replica-5.pem").exists());
+    for line in
+        ["replica --id 5 --config c --replicas 5", "propose --config c --replicas 5 --at 5 get x"]
+    {
+        run(at, line).code(2).stderr(contains("lists replicas 0 to 4"));
+    }
+}

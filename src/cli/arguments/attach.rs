@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use clap::Args;
 
+use crate::cli::arguments::first::FirstReplicas;
 use crate::cli::arguments::outputs::OutputArguments;
 use crate::cli::arguments::screen::ScreenArguments;
 use crate::cli::arguments::tls::TlsArguments;
@@ -16,6 +17,9 @@ pub struct AttachArguments {
     /// Read the addresses of the replicas from FILE
     #[arg(long, value_name = "FILE", default_value = "config.json")]
     pub config: PathBuf,
+    /// The part of the configuration that the cluster uses.
+    #[command(flatten)]
+    pub first: FirstReplicas,
     /// Watch only; the replicas refuse every change by this monitor
     #[arg(long)]
     pub read_only: bool,

@@ -13,8 +13,8 @@ use crate::cli::arguments::tls::TlsArguments;
 #[derive(Clone, Debug, Args)]
 #[expect(clippy::struct_excessive_bools, reason = "each one is a switch")]
 pub struct BenchArguments {
-    /// Start a cluster of N replicas: 3, 5, 7 or 9 [default: 3]
-    #[arg(long, value_name = "N", value_parser = KnownValues::new(parse_cluster_size, SIZES), hide_possible_values = true, conflicts_with = "config", help_heading = "Cluster")]
+    /// Start N replicas, or use the first N of --config: 3, 5, 7 or 9 [default: 3, or all]
+    #[arg(long, value_name = "N", value_parser = KnownValues::new(parse_cluster_size, SIZES), hide_possible_values = true, help_heading = "Cluster")]
     pub replicas: Option<usize>,
     /// Measure the running cluster whose addresses are in FILE, instead of a new cluster
     #[arg(long, value_name = "FILE", conflicts_with = "topology", help_heading = "Cluster")]

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use clap::{Args, ValueHint};
 
+use crate::cli::arguments::first::FirstReplicas;
 use crate::security::identity::is_name;
 
 /// The arguments of `certs`.
@@ -15,8 +16,11 @@ pub struct CertsArguments {
     /// Issue certificates for the replicas in FILE, for a client and for an operator
     #[arg(long, value_name = "FILE", required_unless_present = "client")]
     pub config: Option<PathBuf>,
+    /// The part of the configuration that the cluster uses.
+    #[command(flatten)]
+    pub first: FirstReplicas,
     /// Issue a certificate for one more client, with the existing authority
-    #[arg(long, value_name = "NAME", conflicts_with = "config", value_parser = parse_name)]
+    #[arg(long, value_name = "NAME", conflicts_with_all = ["config", "replicas"], value_parser = parse_name)]
     pub client: Option<String>,
     /// Replace the certificates by new ones for the same keys, with the existing authority
     #[arg(long)]

@@ -7,7 +7,7 @@ use clap::{ArgGroup, Args, ValueHint};
 
 /// The submissions of a class, and the files with their points.
 #[derive(Clone, Debug, Args)]
-#[command(group(ArgGroup::new("class").args(["submission", "submissions"]).multiple(true)))]
+#[command(group(ArgGroup::new("class").args(["submission", "submissions"]).multiple(true).conflicts_with("replicas")))]
 pub struct ClassArguments {
     /// Grade the replicas that COMMAND starts, under this name
     ///

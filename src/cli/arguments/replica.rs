@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use clap::{Args, ValueHint};
 
 use crate::cli::arguments::behaviour::Behaviour;
+use crate::cli::arguments::first::FirstReplicas;
 use crate::cli::arguments::host::{HostArguments, ReplicaArgument, parse_replica};
 use crate::cli::arguments::known::KnownValues;
 use crate::cli::arguments::size::Size;
@@ -18,6 +19,9 @@ pub struct ReplicaArguments {
     /// Read the addresses of all replicas from FILE
     #[arg(long, value_name = "FILE")]
     pub config: PathBuf,
+    /// The part of the configuration that the cluster uses.
+    #[command(flatten)]
+    pub first: FirstReplicas,
     /// Store the state of the replica in FOLDER, and continue from it
     #[arg(long, value_name = "FOLDER", value_hint = ValueHint::DirPath)]
     pub data: Option<PathBuf>,
