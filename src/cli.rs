@@ -42,12 +42,12 @@ use std::process::ExitCode;
 
 use clap::{Arg, Command, CommandFactory, FromArgMatches};
 
+use crate::cli::arguments::propose::with_literal_value;
 use crate::cli::arguments::{Arguments, CliCommand, SimArguments};
 use crate::cli::cluster_options::{cluster_size, read_topology};
 use crate::cli::error::{UsageError, error_message};
 use crate::cli::interrupt::Interrupted;
 use crate::cli::output::{is_closed_pipe, print};
-use crate::cli::propose::Recipient;
 use crate::grade::supervisor;
 use crate::tools::simulate::SimulationSearch;
 use epaxos_core::observe::former_names::Named;
@@ -56,7 +56,8 @@ use epaxos_protocol::rules::Rules;
 
 /// Runs the program with the arguments of the process, and returns its exit status.
 pub fn main() -> ExitCode {
-    let matches = with_former_flags(Arguments::command()).get_matches();
+    let words = with_literal_value(std::env::args_os().collect());
+    let matches = with_former_flags(Arguments::command()).get_matches_from(words);
     let arguments = Arguments::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     ExitCode::from(exit_status(dispatch(arguments)))
 }
@@ -82,7 +83,7 @@ pub fn exit_status(result: anyhow::Result<()>) -> u8 {
             }
             // If standard error is closed, the exit status still reports the failure.
             writeln!(io::stderr(), "epaxos-tui: {}", error_message(&error)).ok();
-            if error.is::<error::Undecided>() {
+            if error.is::<error::Undecided>() || error.is::<error::ComparisonFailed>() {
                 return 3;
             }
             if error.is::<UsageError>() { 2 } else { 1 }
@@ -99,11 +100,7 @@ fn dispatch(arguments: Arguments) -> anyhow::Result<()> {
         Some(CliCommand::Replica(arguments)) => replica::run(&arguments),
         Some(CliCommand::Certs(arguments)) => certs::run(&arguments),
         Some(CliCommand::Data { folder, json }) => data::run(&folder, json),
-        Some(CliCommand::Propose { config, first, at, round_robin, count, tls, operation }) => {
-            let recipient =
-                if round_robin { Recipient::RoundRobin } else { Recipient::One(at.unwrap_or(0)) };
-            propose::run(&config, first.replicas, recipient, count, &tls, &operation)
-        }
+        Some(CliCommand::Propose(arguments)) => propose::run(&arguments),
         Some(CliCommand::Order { file, json }) => order::run(&file, json),
         Some(CliCommand::Replay { recording, check: true, .. }) => replay::check(&recording),
         Some(CliCommand::Replay { recording, live: true, .. }) => replay::rerun(&recording),

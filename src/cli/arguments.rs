@@ -11,6 +11,7 @@ pub mod first;
 pub mod host;
 pub mod known;
 pub mod outputs;
+pub mod propose;
 pub mod replica;
 pub mod screen;
 pub mod size;
@@ -33,11 +34,11 @@ use crate::cli::arguments::class::ClassArguments;
 use crate::cli::arguments::first::FirstReplicas;
 use crate::cli::arguments::known::{KnownValues, SIZES, lessons, parse_cluster_size};
 use crate::cli::arguments::outputs::OutputArguments;
+use crate::cli::arguments::propose::ProposeArguments;
 use crate::cli::arguments::replica::ReplicaArguments;
 use crate::cli::arguments::screen::ScreenArguments;
 use crate::cli::arguments::tls::TlsArguments;
 use epaxos_core::script::topology;
-use epaxos_protocol::command::Operation;
 
 /// Run an Egalitarian Paxos cluster, and watch, pause and step it
 ///
@@ -98,30 +99,8 @@ pub enum CliCommand {
     /// replicas and start them together.
     Replica(ReplicaArguments),
     /// Send an operation to a running cluster
-    #[command(after_help = PROPOSE_EXAMPLES)]
-    Propose {
-        /// Read the addresses of the replicas from FILE
-        #[arg(long, value_name = "FILE", default_value = "config.json")]
-        config: PathBuf,
-        /// The part of the configuration that the cluster uses.
-        #[command(flatten)]
-        first: FirstReplicas,
-        /// Send the operation to the replica with this number, from 0 [default: 0]
-        #[arg(long, value_name = "ID", conflicts_with = "round_robin")]
-        at: Option<u8>,
-        /// Send the operation to each replica in turn
-        #[arg(long)]
-        round_robin: bool,
-        /// Send the operation COUNT times
-        #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..))]
-        count: u32,
-        /// The credentials of the client.
-        #[command(flatten)]
-        tls: TlsArguments,
-        /// The operation.
-        #[command(subcommand)]
-        operation: OperationArguments,
-    },
+    #[command(after_help = propose::EXAMPLES)]
+    Propose(ProposeArguments),
     /// Create the certificates of a cluster for TLS, or issue further ones
     #[command(after_help = certs::EXAMPLES)]
     Certs(CertsArguments),
@@ -373,40 +352,6 @@ fn parse_seeds(text: &str) -> Result<Seeds, String> {
     if start < end { Ok(Seeds(start..end)) } else { Err(expected()) }
 }
 
-/// An operation on the key-value store.
-#[derive(Debug, Subcommand)]
-pub enum OperationArguments {
-    /// Set a key to a value
-    Put {
-        /// Key
-        key: String,
-        /// Value
-        #[arg(allow_hyphen_values = true)]
-        value: String,
-    },
-    /// Read a key
-    Get {
-        /// Key
-        key: String,
-    },
-    /// Delete a key
-    Del {
-        /// Key
-        key: String,
-    },
-}
-
-impl OperationArguments {
-    /// Converts the arguments to an operation of the store.
-    pub fn operation(&self) -> Operation {
-        match self {
-            Self::Put { key, value } => Operation::put(key, value),
-            Self::Get { key } => Operation::get(key),
-            Self::Del { key } => Operation::delete(key),
-        }
-    }
-}
-
 /// The options of a new cluster in this process.
 #[derive(Clone, Debug, Args)]
 pub struct ClusterArguments {
@@ -522,11 +467,6 @@ Examples:
 After a violation, the search shortens the run and prints it as a script for 'epaxos-tui run'.
 The last line gives the verdict. Ctrl-C prints the results so far.
 Exit status: 0 without a violation, 1 after a violation, 130 after Ctrl-C.";
-
-const PROPOSE_EXAMPLES: &str = "\
-Examples:
-  epaxos-tui propose --config config.json --at 2 put x 1
-  epaxos-tui propose --config config.json --round-robin --count 10 get x";
 
 #[cfg(test)]
 mod tests {

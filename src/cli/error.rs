@@ -10,6 +10,11 @@ pub struct UsageError(pub String);
 #[error("undecided: too many operations overlap to find a linear order or to rule one out")]
 pub struct Undecided;
 
+/// A comparison of `cas` or `txn` has failed, for this reason. Exit status 3.
+#[derive(Debug, thiserror::Error)]
+#[error("the comparison failed: {0}")]
+pub struct ComparisonFailed(pub String);
+
 /// Joins an error and its causes to one line. Skips a cause that the text already contains.
 pub fn error_message(error: &anyhow::Error) -> String {
     let mut message = String::new();

@@ -12,8 +12,13 @@ pub struct OutputError(#[source] pub io::Error);
 /// Writes text to standard output. Commands that report pass or fail must do so with their exit
 /// status even if this function fails.
 pub fn print(text: &str) -> Result<(), OutputError> {
+    print_bytes(text.as_bytes())
+}
+
+/// Like [`print()`], for any bytes.
+pub fn print_bytes(bytes: &[u8]) -> Result<(), OutputError> {
     let mut out = io::stdout().lock();
-    out.write_all(text.as_bytes()).and_then(|()| out.flush()).map_err(OutputError)
+    out.write_all(bytes).and_then(|()| out.flush()).map_err(OutputError)
 }
 
 /// Writes the warnings about a file to standard error.

@@ -1,97 +1,145 @@
 //! `epaxos-tui propose`: sends an operation to a running cluster.
 
-use std::path::Path;
-use std::time::SystemTime;
+mod answer;
+mod session;
 
-use crate::cli::arguments::OperationArguments;
-use crate::cli::arguments::tls::TlsArguments;
+use std::ffi::OsString;
+use std::io::{self, IsTerminal, Read, Write};
+use std::os::unix::ffi::OsStrExt;
+
+use anyhow::Context;
+
+use self::answer::Form;
+use self::session::Session;
+use crate::cli::arguments::propose::{OperationArguments, ProposeArguments, SwapArguments};
 use crate::cli::cluster_options::{check_listed, read_config};
+use crate::cli::error::UsageError;
 use crate::cli::output::print;
 use crate::cli::resources;
-use crate::node::client::{ClientError, NamedClient};
-use epaxos_protocol::command::Outcome;
+use crate::net::client::CallError;
+use crate::net::limits::VALUE_MAX;
+use epaxos_protocol::command::{
+    Key, Listing, Operation, Outcome, PAGE_KEYS_MAX, Transaction, Value,
+};
 
-/// The replicas that receive the operation.
-#[derive(Clone, Copy, Debug)]
-pub enum Recipient {
-    /// Always this replica.
-    One(u8),
-    /// Each replica in turn.
-    RoundRobin,
-}
-
-/// Sends an operation `count` times, and prints each answer.
-pub fn run(
-    config: &Path,
-    replicas: Option<usize>,
-    recipient: Recipient,
-    count: u32,
-    tls: &TlsArguments,
-    operation: &OperationArguments,
-) -> anyhow::Result<()> {
-    let credentials = tls.credentials()?;
-    let config = read_config(config, replicas)?;
-    if let Recipient::One(id) = recipient {
+/// Sends an operation as often as the arguments say, and prints each answer.
+pub fn run(arguments: &ProposeArguments) -> anyhow::Result<()> {
+    let form = form(arguments)?;
+    let credentials = arguments.tls.credentials()?;
+    let config = read_config(&arguments.config, arguments.first.replicas)?;
+    if let Some(id) = arguments.at {
+        // The parser sees no conflict between options on both sides of the operation.
+        anyhow::ensure!(!arguments.round_robin, conflict("--at", "--round-robin"));
         check_listed(&config, id)?;
     }
+    let operation = operation(&arguments.operation)?;
     let endpoints = config.addresses();
     let runtime = resources::runtime_here(resources::client_files(endpoints.len()))?;
-    let now = micros_since_1970();
-    let identity = format!("propose-{}-{now}", std::process::id());
     runtime.block_on(async {
-        let clients: Vec<_> = endpoints
-            .iter()
-            .enumerate()
-            // Each client numbers its requests itself, so each needs its own identity.
-            .map(|(id, endpoint)| {
-                let identity = format!("{identity}-{id}");
-                let client = NamedClient::connect_with(endpoint, &identity, credentials.as_ref())?;
-                Ok::<_, ClientError>(client.numbering_from(now).telling_deadline())
-            })
-            .collect::<Result<_, _>>()?;
-        for attempt in 0..count as usize {
-            let id = match recipient {
-                Recipient::One(id) => usize::from(id),
-                Recipient::RoundRobin => attempt % clients.len(),
-            };
-            let outcome = clients[id].propose(operation.operation()).await?;
-            print(&answer_text(operation, &outcome, id)?)?;
+        let mut session = Session::new(arguments, &endpoints, credentials.as_ref())?;
+        for _ in 0..arguments.count {
+            if let (Operation::List(first), OperationArguments::List { limit, .. }) =
+                (&operation, &arguments.operation)
+            {
+                list(&mut session, first, *limit, form).await?;
+            } else {
+                session.propose(operation.clone()).await?.report(form)?;
+            }
         }
         Ok(())
     })
 }
 
-/// Returns the line to print for an answer. Fails if the key has no value or the outcome is
-/// unknown.
-fn answer_text(
-    operation: &OperationArguments,
-    outcome: &Outcome,
-    id: usize,
-) -> anyhow::Result<String> {
-    Ok(match (operation, outcome) {
-        (_, Outcome::Unknown) => anyhow::bail!(
-            "R{id} cannot tell whether the request took effect; read the key, and repeat the write \
-             if necessary"
-        ),
-        (OperationArguments::Put { key, value }, _) => {
-            format!("wrote {key:?}: {value:?} to R{id}\n")
+/// Prints the keys from the page `first` on, each page as it arrives.
+async fn list(
+    session: &mut Session,
+    first: &Listing,
+    limit: Option<u64>,
+    form: Form,
+) -> anyhow::Result<()> {
+    let mut left = limit.and_then(|limit| usize::try_from(limit).ok()).unwrap_or(usize::MAX);
+    let mut after = first.after.clone();
+    loop {
+        let listing = Listing { after, limit: left.min(PAGE_KEYS_MAX), ..first.clone() };
+        let Outcome::Listed(page) = session.propose(listing.into()).await?.outcome else {
+            return Err(CallError::InvalidAnswer.into());
+        };
+        print(&answer::page_text(&page, form))?;
+        left = left.saturating_sub(page.entries.len());
+        after = page.continues_after().cloned();
+        if after.is_none() || left == 0 {
+            return Ok(());
         }
-        (OperationArguments::Del { key }, _) => format!("deleted {key:?} at R{id}\n"),
-        (OperationArguments::Get { key }, Outcome::Found(value)) => {
-            format!("read {key:?}: {:?} from R{id}\n", String::from_utf8_lossy(value))
+    }
+}
+
+fn form(arguments: &ProposeArguments) -> Result<Form, UsageError> {
+    match (&arguments.operation, arguments.json) {
+        (OperationArguments::Get { raw: true, .. }, true) => Err(conflict("--raw", "--json")),
+        (OperationArguments::Get { raw: true, .. }, false) => Ok(Form::Raw),
+        (_, true) => Ok(Form::Json),
+        (OperationArguments::Put { value: None, .. }, false) => Ok(Form::Length),
+        (_, false) => Ok(Form::Text),
+    }
+}
+
+fn conflict(one: &str, other: &str) -> UsageError {
+    UsageError(format!("{one} cannot be used with {other}"))
+}
+
+/// Returns the operation that the arguments describe. For a list, it asks for the first page.
+fn operation(arguments: &OperationArguments) -> anyhow::Result<Operation> {
+    Ok(match arguments {
+        OperationArguments::Put { key, value } => {
+            Operation::Put(key.into(), value.as_ref().map_or_else(read_input, |it| Ok(bytes(it)))?)
         }
-        (OperationArguments::Get { key }, _) => {
-            anyhow::bail!("R{id} has no value for {key:?}")
+        OperationArguments::Get { key, .. } => Operation::get(key),
+        OperationArguments::Del { key } => Operation::delete(key),
+        OperationArguments::Cas(arguments) => swap(arguments)?.into(),
+        OperationArguments::Txn { words } => {
+            let words = words.iter().map(|word| word.as_bytes());
+            let words: Vec<_> = [&b"txn"[..]].into_iter().chain(words).collect();
+            Operation::from_words(&words).map_err(|error| {
+                UsageError(format!("invalid transaction: {error}; see 'propose txn --help'"))
+            })?
+        }
+        OperationArguments::List { prefix, after, .. } => {
+            let all = Listing::of(prefix.as_deref().unwrap_or_default());
+            Listing { after: after.as_ref().map(Key::from), ..all }.into()
         }
     })
 }
 
-/// Returns the time in microseconds. It makes the client identity unique: a second process with the
-/// same identity and the same request numbers would seem to repeat the requests of the first. The
-/// request numbers start at this value too, because a replica that has forgotten many clients
-/// treats low numbers as possibly used.
-#[expect(clippy::disallowed_methods, reason = "for unique identities, not for the protocol")]
-fn micros_since_1970() -> u64 {
-    let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
-    u64::try_from(now.as_micros()).unwrap_or(u64::MAX)
+fn swap(arguments: &SwapArguments) -> Result<Transaction, UsageError> {
+    let SwapArguments { absent, delete, key, values } = arguments;
+    let (expected, new) = match (absent, delete, &values[..]) {
+        (false, false, [expected, new]) => (Some(expected), Some(new)),
+        (true, false, [new]) => (None, Some(new)),
+        (false, true, [expected]) => (Some(expected), None),
+        _ => {
+            let forms = "cas KEY EXPECTED NEW, cas --absent KEY NEW, or cas --delete KEY EXPECTED";
+            return Err(UsageError(format!("wrong number of values; write {forms}")));
+        }
+    };
+    Ok(Transaction::swap(key.into(), expected.map(bytes), new.map(bytes)))
+}
+
+fn bytes(word: &OsString) -> Value {
+    word.as_bytes().into()
+}
+
+/// Reads a value from standard input. Stops at the first byte beyond the limit.
+fn read_input() -> anyhow::Result<Value> {
+    if io::stdin().is_terminal() {
+        writeln!(io::stderr(), "epaxos-tui: type the value, and end it with Ctrl-D").ok();
+    }
+    let mut value = Vec::new();
+    let mut input = io::stdin().take(VALUE_MAX as u64 + 1);
+    input.read_to_end(&mut value).context("cannot read the value from standard input")?;
+    anyhow::ensure!(
+        value.len() <= VALUE_MAX,
+        "standard input has more than {} MiB, the limit of a value",
+        VALUE_MAX >> 20
+    );
+    Ok(value.into())
 }

@@ -47,6 +47,13 @@ pub enum CallError {
     InvalidAnswer,
 }
 
+impl CallError {
+    /// Returns whether the replica may have accepted the request.
+    pub fn may_take_effect(&self) -> bool {
+        !matches!(self, Self::NotConnected(_) | Self::Untrusted(_) | Self::Rejected(_))
+    }
+}
+
 /// A connection. It opens on first use, and again after it breaks. Cheap to clone.
 #[derive(Clone, Debug)]
 pub struct Connection {

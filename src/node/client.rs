@@ -1,6 +1,8 @@
 //! A client of one replica, for tools. It has a name and numbers its requests, so it can repeat
 //! them safely.
 
+mod failover;
+
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering;
@@ -8,6 +10,7 @@ use std::time::Duration;
 
 use tokio::time::{Instant, sleep_until, timeout_at};
 
+pub use self::failover::propose_at_any;
 use crate::net::client::{CallError, Connection};
 use crate::security::credentials::Credentials;
 use epaxos_protocol::command::{Command, Operation, Outcome, RequestId};
@@ -37,6 +40,9 @@ pub enum ClientError {
     /// A write failed for one of these reasons, but the replica may have received it.
     #[error("{0}; the write may still take effect, so read the key before you write it again")]
     Unsure(Box<ClientError>),
+    /// The request has failed at every replica, for these reasons.
+    #[error("no replica has answered: {}", .0.iter().map(ToString::to_string).collect::<Vec<_>>().join("; "))]
+    NoReplica(Vec<ClientError>),
 }
 
 /// A named client of one replica. Clones are cheap and share the numbering.
@@ -127,8 +133,7 @@ impl NamedClient {
                     break;
                 }
             };
-            let is_refused = matches!(source, CallError::Rejected(_) | CallError::Untrusted(_));
-            maybe_received |= !is_refused && !matches!(source, CallError::NotConnected(_));
+            maybe_received |= source.may_take_effect();
             let may_pass = matches!(source, CallError::NotConnected(_) | CallError::Unreachable(_));
             error = ClientError::Call { endpoint: endpoint.clone(), source };
             if !may_pass || Instant::now() >= deadline {

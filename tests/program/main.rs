@@ -5,6 +5,7 @@ mod attach;
 mod bench;
 mod broken;
 mod cli;
+mod client;
 mod completions;
 mod deployment;
 mod durability;

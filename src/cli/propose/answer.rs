@@ -1,0 +1,145 @@
+//! The answers of `propose`, as text, as JSON and as an exit status.
+
+use anyhow::{anyhow, bail};
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use serde_json::{Value as Json, json};
+
+use crate::cli::error::ComparisonFailed;
+use crate::cli::output::{print, print_bytes};
+use crate::net::client::CallError;
+use epaxos_core::observe::count::counted;
+use epaxos_protocol::command::{
+    Command, Operation, Outcome, Page, Transaction, TransactionResult, Value, text,
+};
+use epaxos_protocol::id::ReplicaId;
+
+/// The form of the output.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Form {
+    /// Lines for a reader.
+    Text,
+    /// Like `Text`, but a put shows only the length of its value.
+    Length,
+    /// One JSON object per line.
+    Json,
+    /// The bytes of a value.
+    Raw,
+}
+
+/// The answer of a replica to a command.
+#[derive(Debug)]
+pub struct Answer {
+    pub replica: ReplicaId,
+    pub command: Command,
+    pub outcome: Outcome,
+}
+
+impl Answer {
+    /// Prints the answer. Fails if the key of a get has no value, a comparison fails, or the outcome
+    /// is unknown.
+    pub fn report(&self, form: Form) -> anyhow::Result<()> {
+        let (id, key) = (self.replica, self.command.operation.key().as_str());
+        let (lines, mut object, verdict) = match (&self.command.operation, &self.outcome) {
+            (_, Outcome::Unknown) => bail!(
+                "{id} cannot tell whether the request took effect; read the key, and repeat the \
+                 write if necessary"
+            ),
+            (Operation::Put(_, value), Outcome::Written) => {
+                let shown = if form == Form::Length { length(value) } else { quoted(value) };
+                (format!("wrote {key:?}: {shown} to {id}\n"), json!({"key": key}), Ok(()))
+            }
+            (Operation::Delete(_), Outcome::Written) => {
+                (format!("deleted {key:?} at {id}\n"), json!({"key": key}), Ok(()))
+            }
+            (Operation::Get(_), Outcome::Found(value)) if form == Form::Raw => {
+                return Ok(print_bytes(value)?);
+            }
+            (Operation::Get(_), Outcome::Found(value)) => {
+                let line = format!("read {key:?}: {} from {id}\n", quoted(value));
+                (line, entry(key, Some(value)), Ok(()))
+            }
+            (Operation::Get(_), Outcome::NotFound) => {
+                (String::new(), entry(key, None), Err(anyhow!("{id} has no value for {key:?}")))
+            }
+            (Operation::Transaction(transaction), Outcome::Transacted(result)) => {
+                let (lines, verdict) = transaction_text(id, transaction, result);
+                (lines, transaction_json(result), verdict.map_err(Into::into))
+            }
+            _ => return Err(CallError::InvalidAnswer.into()),
+        };
+        object["replica"] = id.to_string().into();
+        object["request"] = self.command.request.to_string().into();
+        let printed = print(&if form == Form::Json { format!("{object}\n") } else { lines });
+        // A closed pipe must not hide a failed comparison.
+        verdict.and(printed.map_err(Into::into))
+    }
+}
+
+/// Returns the lines for the result of a transaction, and whether it has succeeded.
+fn transaction_text(
+    id: ReplicaId,
+    transaction: &Transaction,
+    result: &TransactionResult,
+) -> (String, Result<(), ComparisonFailed>) {
+    let Some((key, expected, new)) = transaction.as_swap() else {
+        let reads = result.reads.iter().map(|(key, outcome)| match outcome {
+            Outcome::Found(value) => line(key, &text(value)),
+            Outcome::NotFound => line(key, "(none)"),
+            _ => line(key, "(omitted)"),
+        });
+        let reads: String = reads.collect();
+        return if result.succeeded {
+            (format!("succeeded at {id}\n{reads}"), Ok(()))
+        } else {
+            let why = ComparisonFailed(format!("a condition does not hold at {id}"));
+            (format!("failed at {id}\n{reads}"), Err(why))
+        };
+    };
+    let why = match (result.succeeded, expected, new) {
+        (true, _, Some(new)) => {
+            return (format!("wrote {key:?}: {} to {id}\n", quoted(new)), Ok(()));
+        }
+        (true, _, None) => return (format!("deleted {key:?} at {id}\n"), Ok(())),
+        (false, Some(expected), _) => format!("does not have the value {}", quoted(expected)),
+        (false, None, _) => "already has a value".to_owned(),
+    };
+    (String::new(), Err(ComparisonFailed(format!("{key:?} {why} at {id}"))))
+}
+
+fn transaction_json(result: &TransactionResult) -> Json {
+    let reads = result.reads.iter().map(|(key, outcome)| match outcome {
+        Outcome::Unknown => json!({"key": key.as_str(), "omitted": true}),
+        _ => entry(key, outcome.value()),
+    });
+    json!({"succeeded": result.succeeded, "reads": reads.collect::<Vec<_>>()})
+}
+
+/// Returns one line for each key of a page.
+pub fn page_text(page: &Page, form: Form) -> String {
+    let lines = page.entries.iter().map(|(key, value)| match form {
+        Form::Json => format!("{}\n", entry(key, Some(value))),
+        _ => line(key, &text(value)),
+    });
+    lines.collect()
+}
+
+/// Returns a key with its content. As in a recording, a value that is not UTF-8 is `bytes` in Base64.
+pub fn entry(key: &str, value: Option<&Value>) -> Json {
+    match value.map(|value| str::from_utf8(value).map_err(|_| STANDARD.encode(value))).transpose() {
+        Ok(value) => json!({"key": key, "value": value}),
+        Err(bytes) => json!({"key": key, "bytes": bytes}),
+    }
+}
+
+fn line(key: &str, content: &str) -> String {
+    format!("{}\t{content}\n", text(key.as_bytes()))
+}
+
+fn quoted(value: &[u8]) -> String {
+    format!("{:?}", String::from_utf8_lossy(value))
+}
+
+fn length(value: &[u8]) -> String {
+    counted(value.len(), "byte")
+}
