@@ -403,7 +403,7 @@ Examples:
 A script has one command per line; the command 'help' lists them. The run starts only if every line
 is valid.
 Exit status: 0 if every command succeeds; otherwise 1, with the line and the reason. With --check,
-also 1 after a violation.";
+also 1 after a violation, and 3 if linearizability is undecided.";
 
 const CHECK_EXAMPLES: &str = "\
 Examples:

@@ -10,7 +10,7 @@ use crate::cli::arguments::ClusterArguments;
 use crate::cli::arguments::tls::TlsArguments;
 use crate::cli::attach;
 use crate::cli::cluster_options::{read_config, script_options};
-use crate::cli::error::{UsageError, error_message};
+use crate::cli::error::{Undecided, UsageError, error_message};
 use crate::cli::files::OutputFiles;
 use crate::cli::interrupt::Interrupt;
 use crate::cli::output::{OutputError, warn_about};
@@ -114,7 +114,7 @@ fn subscribe(
 }
 
 /// Prints the result of the checks to standard error, so that standard output stays a trace. Fails if
-/// the run has a violation.
+/// the run has a violation, or if that stays undecided.
 fn report(checker: &mut RunChecker) -> anyhow::Result<()> {
     checker.finish();
     let (complete, violations) = (checker.complete(), checker.violations());
@@ -124,13 +124,27 @@ fn report(checker: &mut RunChecker) -> anyhow::Result<()> {
         lines.push(format!("not checked: executions and answers, because {reason}"));
     }
     lines.extend(complete.undecided().iter().map(|history| format!("not checked: {history}")));
-    if violations.is_empty() {
-        lines.push(format!("{}, no violation", counted(complete.steps(), "step")));
-    }
+    let (last, result) =
+        verdict(complete.steps(), violations.len(), !complete.undecided().is_empty());
+    lines.extend(last);
     writeln!(io::stderr(), "{}", lines.join("\n")).ok();
-    let count = violations.len() as u64;
-    anyhow::ensure!(count == 0, "the run has {}", counted(count, "violation"));
-    Ok(())
+    result
+}
+
+/// Returns the last line of a report, if it has one, and the result of the check.
+fn verdict(
+    steps: u64,
+    violations: usize,
+    is_undecided: bool,
+) -> (Option<String>, anyhow::Result<()>) {
+    let steps = counted(steps, "step");
+    match violations {
+        0 if is_undecided => {
+            (Some(format!("{steps}, linearizability undecided")), Err(Undecided.into()))
+        }
+        0 => (Some(format!("{steps}, no violation")), Ok(())),
+        count => (None, Err(anyhow!("the run has {}", counted(count, "violation")))),
+    }
 }
 
 /// The cluster that executes a script.
@@ -168,4 +182,22 @@ fn end<W: Write>(printer: &Mutex<TracePrinter<W>>) -> io::Result<()> {
     let Ok(mut printer) = printer.lock() else { return Ok(()) };
     printer.end();
     printer.finish()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cli::exit_status;
+
+    #[test]
+    fn an_undecided_search_is_no_success() {
+        for (violations, is_undecided, line, status) in [
+            (0, false, Some("5 steps, no violation"), 0),
+            (0, true, Some("5 steps, linearizability undecided"), 3),
+            (1, true, None, 1),
+        ] {
+            let (last, result) = verdict(5, violations, is_undecided);
+            assert_eq!((last.as_deref(), exit_status(result)), (line, status));
+        }
+    }
 }
