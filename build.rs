@@ -69,10 +69,11 @@ fn version() -> String {
     format!("{}{}", env!("CARGO_PKG_VERSION"), commit.unwrap_or_default())
 }
 
-const FILES: [&str; 5] = [
+const FILES: [&str; 6] = [
     "epaxos/v1/kv.proto",
     "epaxos/v1/replica.proto",
     "epaxos/v1/command.proto",
     "epaxos/v1/dispatch.proto",
     "epaxos/v1/monitor.proto",
+    "epaxos/v1/diagnostics.proto",
 ];

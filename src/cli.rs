@@ -35,6 +35,7 @@ mod rerun;
 mod resources;
 mod run;
 pub mod simulate;
+mod status;
 mod terminal;
 
 use std::io::{self, Write};
@@ -83,7 +84,10 @@ pub fn exit_status(result: anyhow::Result<()>) -> u8 {
             }
             // If standard error is closed, the exit status still reports the failure.
             writeln!(io::stderr(), "epaxos-tui: {}", error_message(&error)).ok();
-            if error.is::<error::Undecided>() || error.is::<error::ComparisonFailed>() {
+            if error.is::<error::Undecided>()
+                || error.is::<error::ComparisonFailed>()
+                || error.is::<error::Degraded>()
+            {
                 return 3;
             }
             if error.is::<UsageError>() { 2 } else { 1 }
@@ -101,6 +105,7 @@ fn dispatch(arguments: Arguments) -> anyhow::Result<()> {
         Some(CliCommand::Certs(arguments)) => certs::run(&arguments),
         Some(CliCommand::Data { folder, json }) => data::run(&folder, json),
         Some(CliCommand::Propose(arguments)) => propose::run(&arguments),
+        Some(CliCommand::Status(arguments)) => status::run(&arguments),
         Some(CliCommand::Order { file, json }) => order::run(&file, json),
         Some(CliCommand::Replay { recording, check: true, .. }) => replay::check(&recording),
         Some(CliCommand::Replay { recording, live: true, .. }) => replay::rerun(&recording),

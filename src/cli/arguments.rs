@@ -15,6 +15,7 @@ pub mod propose;
 pub mod replica;
 pub mod screen;
 pub mod size;
+pub mod status;
 pub mod tls;
 
 use std::ffi::OsString;
@@ -37,6 +38,7 @@ use crate::cli::arguments::outputs::OutputArguments;
 use crate::cli::arguments::propose::ProposeArguments;
 use crate::cli::arguments::replica::ReplicaArguments;
 use crate::cli::arguments::screen::ScreenArguments;
+use crate::cli::arguments::status::StatusArguments;
 use crate::cli::arguments::tls::TlsArguments;
 use epaxos_core::script::topology;
 
@@ -101,6 +103,9 @@ pub enum CliCommand {
     /// Send an operation to a running cluster
     #[command(after_help = propose::EXAMPLES)]
     Propose(ProposeArguments),
+    /// Print the health, version, lag and size of each replica of a running cluster
+    #[command(after_help = status::EXAMPLES)]
+    Status(StatusArguments),
     /// Create the certificates of a cluster for TLS, or issue further ones
     #[command(after_help = certs::EXAMPLES)]
     Certs(CertsArguments),

@@ -15,6 +15,14 @@ pub struct Undecided;
 #[error("the comparison failed: {0}")]
 pub struct ComparisonFailed(pub String);
 
+/// A majority of the replicas is ready, but not all. Exit status 3.
+#[derive(Debug, thiserror::Error)]
+#[error("only {ready} of {all} replicas are ready")]
+pub struct Degraded {
+    pub ready: usize,
+    pub all: usize,
+}
+
 /// Joins an error and its causes to one line. Skips a cause that the text already contains.
 pub fn error_message(error: &anyhow::Error) -> String {
     let mut message = String::new();

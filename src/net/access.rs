@@ -2,8 +2,8 @@
 //!
 //! | identity | calls |
 //! |---|---|
-//! | replica | calls between replicas, in its own name; health and reflection |
-//! | client | requests on the store; health and reflection |
+//! | replica | calls between replicas, in its own name; health, status and reflection |
+//! | client | requests on the store; health, status and reflection |
 //! | operator | the calls of a client; sessions of monitors |
 //!
 //! Without TLS, every client may make every call.
@@ -49,7 +49,7 @@ pub fn check(
     metadata: &HeaderMap,
 ) -> Result<(), AccessError> {
     let identity = identity.ok_or(AccessError::NoIdentity)?;
-    if path.starts_with(AUXILIARY) {
+    if path.starts_with(AUXILIARY) || path == "/epaxos.v1.Diagnostics/Status" {
         return Ok(());
     }
     let is_monitor = path.starts_with(MONITOR);

@@ -128,20 +128,12 @@ impl Connection {
         outcomes.filter(|outcomes| outcomes.len() == commands.len()).ok_or(CallError::InvalidAnswer)
     }
 
-    /// Makes a call. Repeats it on a new connection if the last one closed before the request left:
-    /// the replica may then say why.
+    /// Makes a call, and returns its answer.
     async fn call<T, F: Future<Output = Result<Response<T>, Status>>>(
         &self,
         attempt: impl Fn(ReplicaClient<Channel>) -> F,
     ) -> Result<T, CallError> {
-        let mut answer = attempt(self.stub.clone()).await;
-        for _ in 0..REPETITIONS {
-            if !answer.as_ref().is_err_and(was_not_sent) {
-                break;
-            }
-            answer = attempt(self.stub.clone()).await;
-        }
-        Ok(answer?.into_inner())
+        Ok(send(|| attempt(self.stub.clone())).await?.into_inner())
     }
 
     /// Proposes commands as one instance. Returns the outcome of each command, or why it failed.
@@ -197,6 +189,21 @@ impl From<Status> for CallError {
             _ => Self::Unreachable(why),
         }
     }
+}
+
+/// Makes a call. Repeats it on a new connection if the last one closed before the request left: the
+/// replica may then say why.
+pub(super) async fn send<T, F: Future<Output = Result<T, Status>>>(
+    attempt: impl Fn() -> F,
+) -> Result<T, Status> {
+    let mut answer = attempt().await;
+    for _ in 0..REPETITIONS {
+        if !answer.as_ref().is_err_and(was_not_sent) {
+            break;
+        }
+        answer = attempt().await;
+    }
+    answer
 }
 
 /// Returns whether the causes of an error include one of type `T`.

@@ -15,6 +15,7 @@ mod codec;
 mod conformance;
 pub mod convert;
 mod deadline;
+pub mod diagnostics;
 pub mod echo;
 mod framing;
 pub mod handshake;

@@ -14,6 +14,7 @@ use tonic::{Request, Response, Status, Streaming};
 
 use crate::net::bounds::calls::AdmittedCall;
 use crate::net::client::CallError;
+use crate::net::diagnostics::Diagnosis;
 use crate::net::liveness::{Dialer, Distance};
 use crate::net::wire::attach_request::Request as Content;
 use crate::net::wire::monitor_client::MonitorClient;
@@ -57,9 +58,14 @@ pub trait MonitorHost: fmt::Debug + Send + Sync {
 
     /// Serves a monitor until it leaves.
     fn serve(&self, hello: MonitorHello, stream: MonitorStream) -> BoxFuture<'static, ()>;
+
+    /// Returns the state of the replica for the Diagnostics service, or `None` if the host has none.
+    fn diagnose(&self) -> BoxFuture<'_, Option<Diagnosis>> {
+        Box::pin(std::future::ready(None))
+    }
 }
 
-/// The Monitor service of one replica.
+/// The Monitor and Diagnostics services of one replica.
 #[derive(Clone, Debug)]
 pub(super) struct MonitorService {
     pub me: ReplicaId,

@@ -10,6 +10,7 @@ use tokio::sync::oneshot;
 use tokio::sync::watch;
 
 use crate::net::bounds::{Bounds, Limits};
+use crate::net::diagnostics::{Diagnosis, Figures};
 use crate::net::handshake::Handshake;
 use crate::net::handshake::admission::PeerAdmission;
 use crate::net::handshake::history::SWEEP;
@@ -125,14 +126,12 @@ impl ReplicaHandle {
     pub async fn track_health(self) {
         let mut transfers = TransferLog::default();
         loop {
-            let health = match tokio::time::timeout(STATUS_TIMEOUT, self.status()).await {
-                Ok(Some(status)) => {
+            let health = match self.status_in_time().await {
+                Ok(status) => {
                     transfers.update(self.id, &status);
                     status.health
                 }
-                Ok(None) => Health::Failed(format!("{} has stopped", self.id).into()),
-                // The event loop does not read its queue while the disk is too slow.
-                Err(_) => Health::Unready(format!("{} is busy", self.id).into()),
+                Err(health) => health,
             };
             self.health.send_if_modified(|before| {
                 let changes = *before != health;
@@ -140,6 +139,27 @@ impl ReplicaHandle {
                 changes
             });
             tokio::time::sleep(STATUS_INTERVAL).await;
+        }
+    }
+
+    /// Returns what the replica says about itself to `epaxos-tui status`.
+    pub async fn diagnose(&self) -> Diagnosis {
+        let (health, figures) = match self.status_in_time().await {
+            Ok(ReplicaStatus { health, lag, keys, quota, .. }) => {
+                (health, Some(Figures { lag, keys: keys as u64, bytes: quota.bytes }))
+            }
+            Err(health) => (health, None),
+        };
+        Diagnosis { health, version: Some(env!("PROGRAM_VERSION").to_owned()), figures }
+    }
+
+    /// Returns the state of the replica, or only its health if the event loop does not answer.
+    async fn status_in_time(&self) -> Result<ReplicaStatus, Health> {
+        match tokio::time::timeout(STATUS_TIMEOUT, self.status()).await {
+            Ok(Some(status)) => Ok(status),
+            Ok(None) => Err(Health::Failed(format!("{} has stopped", self.id).into())),
+            // The event loop does not read its queue while the disk is too slow.
+            Err(_) => Err(Health::Unready(format!("{} is busy", self.id).into())),
         }
     }
 

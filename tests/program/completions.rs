@@ -37,7 +37,7 @@ const OFFERED: [(&str, &[&str]); 19] = [
     ("learn --check ", &["fast-path", "two-ballots"]),
     ("completions ", &["bash", "elvish", "fish", "powershell", "zsh"]),
     ("propose --at 1 ", &["put", "get", "del", "cas", "txn", "list"]),
-    ("", &["run", "learn", "sim", "bench"]),
+    ("", &["run", "learn", "sim", "bench", "status"]),
 ];
 
 /// Command lines after which the shell must offer files.

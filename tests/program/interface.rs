@@ -95,11 +95,24 @@ fn outputs() -> Vec<String> {
         let words: Vec<_> = command.split(' ').chain(["--json"]).collect();
         outputs.push((words[0], output(folder, &words)));
     }
+    outputs.extend(client_outputs());
     let fields = outputs.into_iter().flat_map(|(name, text)| {
         json_paths(&text).into_iter().map(move |path| format!("json {name} {path}"))
     });
     let metrics = page.lines().filter_map(|line| line.strip_prefix("# TYPE "));
     fields.chain(metrics.map(|metric| format!("metric {metric}"))).collect()
+}
+
+/// Returns the JSON of the commands that need a running cluster.
+fn client_outputs() -> [(&'static str, String); 2] {
+    let cluster = DurableCluster::start(3);
+    cluster.command("propose put b").write_stdin([0xFF]).assert().success();
+    let calls = ["txn put a 1 and get a and get b", "get a", "get b", "list"];
+    let answer =
+        |call: &str| cluster.answer(0, &call.split(' ').chain(["--json"]).collect::<Vec<_>>());
+    let answers = calls.map(answer).concat();
+    let status = cluster.command("status --json").output().unwrap().stdout;
+    [("propose", answers), ("status", String::from_utf8(status).unwrap())]
 }
 
 /// Returns whether the program accepts a name that it does not offer.

@@ -26,6 +26,7 @@ mod released;
 mod screens;
 mod security;
 mod sharing;
+mod status;
 mod terminal;
 mod typed;
 mod upgrade;

@@ -9,6 +9,7 @@ use futures::future::BoxFuture;
 use tokio::sync::mpsc;
 use tracing::info;
 
+use crate::net::diagnostics::Diagnosis;
 use crate::net::monitor::{MonitorHello, MonitorHost, MonitorStream};
 use crate::node::driver::{ControlOperation, MonitorAction, UserOperation};
 use crate::node::event_throttle::{EXCERPT_BYTES, Subscriber, WHOLE_BYTES};
@@ -43,6 +44,10 @@ impl fmt::Debug for MonitorSessions {
 impl MonitorHost for MonitorSessions {
     fn format(&self) -> String {
         messages::format()
+    }
+
+    fn diagnose(&self) -> BoxFuture<'_, Option<Diagnosis>> {
+        Box::pin(async { Some(self.replica.diagnose().await) })
     }
 
     fn serve(&self, hello: MonitorHello, stream: MonitorStream) -> BoxFuture<'static, ()> {

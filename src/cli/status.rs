@@ -1,0 +1,106 @@
+//! `epaxos-tui status`: prints the health of each replica of a running cluster.
+
+use futures::future::join_all;
+use indicatif::BinaryBytes;
+use serde_json::json;
+
+use crate::cli::arguments::status::StatusArguments;
+use crate::cli::cluster_options::read_config;
+use crate::cli::error::Degraded;
+use crate::cli::output::print;
+use crate::cli::resources;
+use crate::net::diagnostics::{Diagnosis, Figures, diagnose};
+use crate::net::health::Health;
+use epaxos_protocol::id::ReplicaId;
+
+/// Asks all replicas at once, and prints a line for each. Fails unless all are ready.
+pub fn run(arguments: &StatusArguments) -> anyhow::Result<()> {
+    let credentials = arguments.tls.credentials()?;
+    let endpoints = read_config(&arguments.config)?.addresses();
+    let runtime = resources::runtime_here(resources::client_files(endpoints.len()))?;
+    let ask = async |(index, address): (usize, String)| {
+        let (id, limit) = (ReplicaId::from_index(index), arguments.timeout);
+        let call = diagnose(&address, id, credentials.as_ref());
+        let answer = match tokio::time::timeout(limit, call).await {
+            Ok(answer) => answer.map_err(|error| error.to_string()),
+            Err(_) => Err(format!("no answer within {}", humantime::format_duration(limit))),
+        };
+        Row::new(id, address, answer)
+    };
+    let rows = runtime.block_on(join_all(endpoints.into_iter().enumerate().map(ask)));
+    // A name lookup may outlast the time limit.
+    runtime.shutdown_background();
+    let text = if arguments.json { rows.iter().map(Row::to_json).collect() } else { table(&rows) };
+    let printed = print(&text);
+    let (ready, all) = (rows.iter().filter(|row| row.reason.is_none()).count(), rows.len());
+    anyhow::ensure!(ready > all / 2, "no majority is ready, only {ready} of {all} replicas");
+    anyhow::ensure!(ready == all, Degraded { ready, all });
+    Ok(printed?)
+}
+
+/// The state of one replica.
+struct Row {
+    id: ReplicaId,
+    address: String,
+    health: &'static str,
+    /// Why the replica is not ready.
+    reason: Option<String>,
+    version: Option<String>,
+    figures: Option<Figures>,
+}
+
+impl Row {
+    fn new(id: ReplicaId, address: String, answer: Result<Diagnosis, String>) -> Self {
+        let (health, reason) = match answer.as_ref().map(|it| &it.health) {
+            Ok(Health::Ready) => ("ready", None),
+            Ok(Health::Unready(reason)) => ("unready", Some(reason.to_string())),
+            Ok(Health::Failed(reason)) => ("failed", Some(reason.to_string())),
+            Err(reason) => ("unreachable", Some(reason.clone())),
+        };
+        let (version, figures) = answer.map(|it| (it.version, it.figures)).unwrap_or_default();
+        Self { id, address, health, reason, version, figures }
+    }
+
+    fn to_json(&self) -> String {
+        let object = json!({
+            "replica": self.id.to_string(),
+            "address": self.address,
+            "health": self.health,
+            "reason": self.reason,
+            "version": self.version,
+            "lag": self.figures.map(|it| it.lag),
+            "keys": self.figures.map(|it| it.keys),
+            "bytes": self.figures.map(|it| it.bytes),
+        });
+        format!("{object}\n")
+    }
+
+    fn cells(&self) -> [String; HEADINGS.len()] {
+        let known = |text: Option<String>| text.unwrap_or_else(|| "-".to_owned());
+        [
+            self.id.to_string(),
+            self.address.clone(),
+            self.health.to_owned(),
+            known(self.version.clone()),
+            known(self.figures.map(|it| it.lag.to_string())),
+            known(self.figures.map(|it| it.keys.to_string())),
+            known(self.figures.map(|it| BinaryBytes(it.bytes).to_string())),
+            self.reason.clone().unwrap_or_default(),
+        ]
+        .map(|cell| cell.replace(char::is_control, " "))
+    }
+}
+
+fn table(rows: &[Row]) -> String {
+    let headings = HEADINGS.map(str::to_owned);
+    let lines: Vec<_> = [headings].into_iter().chain(rows.iter().map(Row::cells)).collect();
+    let width = |column: usize| lines.iter().map(|it| it[column].len()).max().unwrap_or(0);
+    let line = |cells: &[String; HEADINGS.len()]| {
+        let cells = cells.iter().enumerate().map(|(at, cell)| format!("{cell:<0$}", width(at)));
+        cells.collect::<Vec<_>>().join("  ").trim_end().to_owned() + "\n"
+    };
+    lines.iter().map(line).collect()
+}
+
+const HEADINGS: [&str; 8] =
+    ["replica", "address", "health", "version", "lag", "keys", "size", "reason"];

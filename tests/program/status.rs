@@ -1,0 +1,110 @@
+//! `status` on clusters in good and in bad health.
+
+use assert_cmd::assert::Assert;
+use predicates::str::contains;
+use serde_json::{Value, json};
+use tokio::runtime::Runtime;
+use tonic::transport::Server;
+use tonic::transport::server::TcpIncoming;
+use tonic_health::ServingStatus::{NotServing, Serving};
+
+use crate::client::objects;
+use crate::durability::DurableCluster;
+use crate::support::processes::{Process, config, wait_for};
+
+/// Repeats `status --json` until it has this exit status and its objects meet a condition.
+fn wait(
+    cluster: &DurableCluster,
+    options: &str,
+    code: i32,
+    holds: impl Fn(&[Value]) -> bool,
+) -> Vec<Value> {
+    wait_for("the status", || {
+        let assert = cluster.command(format!("status --json {options}").trim_end()).assert();
+        let has_code = assert.get_output().status.code() == Some(code);
+        Some(objects(&assert)).filter(|rows| has_code && holds(rows))
+    })
+}
+
+fn lines(assert: &Assert) -> Vec<String> {
+    let text = str::from_utf8(&assert.get_output().stdout).unwrap();
+    text.lines().map(|line| line.split_whitespace().collect::<Vec<_>>().join(" ")).collect()
+}
+
+#[test]
+fn each_replica_has_a_line_with_its_health() {
+    let mut cluster = DurableCluster::start(3);
+    let (addresses, version) = (cluster.ports.endpoints(), env!("PROGRAM_VERSION"));
+    cluster.answer(0, &["put", "x", "1"]);
+    let rows =
+        wait(&cluster, "", 0, |rows| rows.iter().all(|it| it["keys"] == 1 && it["lag"] == 0));
+    let bytes = rows[1]["bytes"].as_u64().filter(|bytes| *bytes >= 2).unwrap();
+    let expected = json!({
+        "replica": "R1", "address": addresses[1], "health": "ready", "reason": null,
+        "version": version, "lag": 0, "keys": 1, "bytes": bytes,
+    });
+    assert_eq!(rows[1], expected);
+
+    cluster.kill(0);
+    let table = cluster.command("status").assert().code(3).stderr(contains("2 of 3 replicas"));
+    let table = lines(&table);
+    assert_eq!(table[0], "replica address health version lag keys size reason");
+    let dead = format!("R0 {} unreachable - - - - Connection refused", addresses[0]);
+    assert!(table[1].starts_with(&dead), "{table:?}");
+    assert_eq!(table[2], format!("R1 {} ready {version} 0 1 {bytes} B", addresses[1]));
+
+    cluster.signal(1, "STOP");
+    let rows = wait(&cluster, "--timeout 1s", 1, |rows| rows[2]["health"] == "unready");
+    assert_eq!(rows[1]["reason"], "no answer within 1s");
+    assert_eq!(rows[2]["reason"], "R2 reaches 0 other replicas, and needs 1 for a majority");
+}
+
+#[test]
+fn a_replica_at_the_address_of_another_one_is_reported() {
+    let cluster = DurableCluster::start(3);
+    let mut addresses = cluster.ports.endpoints();
+    addresses.swap(0, 1);
+    config(cluster.folder.path(), "swapped.json", &addresses);
+    let status = cluster.command("status --config swapped.json").assert();
+    status.code(1).stdout(contains("R1 answers at this address"));
+}
+
+#[test]
+fn every_identity_may_ask() {
+    let cluster = DurableCluster::stopped(3);
+    cluster.command("certs certs --config config.json").assert().success();
+    let start = |id: usize| {
+        let file = |name: String| cluster.folder.path().join("certs").join(name).into_os_string();
+        let files = ["ca.pem".to_owned(), format!("replica-{id}.pem"), format!("replica-{id}.key")];
+        let [ca, cert, key] = files.map(file);
+        let options =
+            ["--tls-ca".as_ref(), &*ca, "--tls-cert".as_ref(), &cert, "--tls-key".as_ref(), &key];
+        Process::start_with(&[], id, &cluster.config, &options)
+    };
+    let _replicas = [0, 1, 2].map(start);
+    for name in ["client", "operator", "replica-1"] {
+        let own = format!("--tls-cert certs/{name}.pem --tls-key certs/{name}.key");
+        let options = format!("--tls-ca certs/ca.pem {own}");
+        assert_eq!(wait(&cluster, &options, 0, |_| true)[2]["keys"], 0, "{name}");
+        if name == "client" {
+            cluster.command(&format!("propose del x {options}")).assert().success();
+        }
+    }
+    cluster.command("status").assert().code(1).stdout(contains("R0 accepts only TLS connections"));
+}
+
+/// A replica of an earlier release has only the health service.
+#[test]
+fn a_replica_without_diagnostics_reports_its_readiness() {
+    let (cluster, runtime) = (DurableCluster::stopped(3), Runtime::new().unwrap());
+    for (address, status) in cluster.ports.endpoints().iter().zip([Serving, Serving, NotServing]) {
+        let (reporter, service) = tonic_health::server::health_reporter();
+        runtime.block_on(reporter.set_service_status("epaxos.v1.Kv", status));
+        let listener = runtime.block_on(tokio::net::TcpListener::bind(address)).unwrap();
+        runtime.spawn(Server::builder().serve_with_incoming(service, TcpIncoming::from(listener)));
+    }
+    let rows = wait(&cluster, "", 3, |_| true);
+    let health: Vec<_> = rows.iter().map(|row| &row["health"]).collect();
+    assert_eq!(health, ["ready", "ready", "unready"]);
+    assert!(rows[0]["version"].is_null() && rows[0]["keys"].is_null(), "{rows:?}");
+}
