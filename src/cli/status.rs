@@ -16,7 +16,7 @@ use epaxos_protocol::id::ReplicaId;
 /// Asks all replicas at once, and prints a line for each. Fails unless all are ready.
 pub fn run(arguments: &StatusArguments) -> anyhow::Result<()> {
     let credentials = arguments.tls.credentials()?;
-    let endpoints = read_config(&arguments.config)?.addresses();
+    let endpoints = read_config(&arguments.config, arguments.first.replicas)?.addresses();
     let runtime = resources::runtime_here(resources::client_files(endpoints.len()))?;
     let ask = async |(index, address): (usize, String)| {
         let (id, limit) = (ReplicaId::from_index(index), arguments.timeout);

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use clap::Args;
 
+use crate::cli::arguments::first::FirstReplicas;
 use crate::cli::arguments::propose::parse_timeout;
 use crate::cli::arguments::tls::TlsArguments;
 
@@ -14,6 +15,9 @@ pub struct StatusArguments {
     /// Read the addresses of the replicas from FILE
     #[arg(long, value_name = "FILE", default_value = "config.json")]
     pub config: PathBuf,
+    /// The part of the configuration that the cluster uses.
+    #[command(flatten)]
+    pub first: FirstReplicas,
     /// Wait at most TIME for the answers
     #[arg(long, value_name = "TIME", default_value = "3s", value_parser = parse_timeout)]
     pub timeout: Duration,
