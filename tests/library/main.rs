@@ -34,6 +34,7 @@ mod thresholds;
 mod tidy;
 mod timeline;
 mod trace;
+mod transactions;
 mod truncation;
 mod why;
 mod wide_area;

@@ -1,6 +1,7 @@
 //! `epaxos-tui check` on trace files. It accepts every trace that the program writes, even if the
 //! trace is cut off, and rejects an invalid line with an error message that names the field.
 
+use epaxos_core::check::Property;
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::observe::view::View;
@@ -9,6 +10,8 @@ use epaxos_core::script::session::Session;
 use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_core::timeline::reader::Recorded;
 use epaxos_core::timeline::tree::BranchId;
+use epaxos_protocol::command::{Listing, Operation, Transaction};
+use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::message::MessageKind;
 use epaxos_protocol::retention::Retention;
 use epaxos_tui::tools::check::{CheckReport, check};
@@ -43,6 +46,24 @@ fn complete_trace(view: &View) -> String {
     let mut lines = lines(view);
     lines.push(json!({"event": "end", "events": lines.len()}).to_string());
     lines.join("\n") + "\n"
+}
+
+/// The trace shows both values as `<1 bytes>`.
+#[test]
+fn a_failed_swap_of_bytes_is_no_violation() {
+    let mut cluster = play(3, &[]);
+    let swap =
+        |old: u8| Transaction::swap("x".into(), Some(vec![old].into()), Some(vec![0xfd].into()));
+    let put = Operation::Put("x".into(), vec![0xff].into());
+    let operations = vec![put, swap(0xfe).into(), swap(0xff).into(), Listing::of("").into()];
+    cluster.propose(ReplicaId(0), operations).unwrap();
+    let settle = ScriptCommand::parse("settle").unwrap().unwrap();
+    Session::default().perform(&mut cluster, &settle).unwrap();
+    let trace = complete_trace(cluster.view());
+    assert!(trace.contains(r#"["ok","failed","succeeded","{x=<1 bytes>}"]"#), "{trace}");
+    let report = check(trace.as_bytes()).unwrap();
+    assert_eq!(report.violations, []);
+    assert!(!report.properties.contains(&Property::Linearizability));
 }
 
 /// Returns a run with a component of several commands, a crash and a recovery.

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use epaxos_core::script::topology::named;
 use epaxos_core::sim::closed_loop::ClosedLoop;
-use epaxos_core::sim::steady::check_steady_load;
-use epaxos_protocol::command::Operation;
+use epaxos_core::sim::steady::{WAIT_MAX, check_steady_load};
+use epaxos_protocol::command::{Listing, Operation};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::replica::{HOLD_AFTER, Options};
 use epaxos_protocol::round_trips::QuorumOrder;
@@ -51,6 +51,25 @@ fn a_hot_key_executes_only_if_leaders_hold_commands_back() {
         let all = latencies(&mut cluster, end, hot);
         assert!(all[all.len() * 99 / 100] < Duration::from_millis(700), "{:?}", all.last());
         assert!(end.since(cluster.oldest_request().unwrap().1) < Duration::from_secs(1));
+    }
+}
+
+/// No two puts conflict, but each list depends on later puts, and these on later lists.
+#[test]
+fn lists_and_puts_execute_under_a_steady_load() {
+    for every in [2, 10, 100] {
+        let mut cluster = loaded(&five_sites(Some(HOLD_AFTER)), Duration::from_millis(10));
+        let (end, mut count, mut longest) = (Time(8_000_000), 0, Duration::ZERO);
+        let mut next = |_| {
+            count += 1;
+            let key = format!("k{count}");
+            if count % every == 0 { Listing::of(&key).into() } else { Operation::put(&key, "1") }
+        };
+        cluster.run_until(end, &mut next, &mut |_, reply| {
+            longest = longest.max(reply.execute_latency.unwrap());
+        });
+        let waited = longest.max(end.since(cluster.oldest_request().unwrap().1));
+        assert!(waited < WAIT_MAX, "{waited:?} with one list in {every} commands");
     }
 }
 

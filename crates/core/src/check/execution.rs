@@ -38,6 +38,8 @@ pub(super) struct Executions {
     clock: u64,
     /// See [`Threshold::RememberedWrites`].
     pub(super) remembered_writes: u64,
+    /// Whether the conditions of transactions cannot be evaluated.
+    pub(super) trusts_branches: bool,
 }
 
 /// The writes of a key in order, without those of truncated instances.
@@ -91,6 +93,7 @@ impl Executions {
             writes: KeyMap::default(),
             effects: BTreeMap::new(),
             ranks: 0,
+            trusts_branches: false,
             clock: 0,
             remembered_writes: Threshold::RememberedWrites.default_value(),
         }
@@ -287,7 +290,15 @@ impl Executions {
     ) {
         let ExecutionRecord { replica, id, .. } = *execution;
         let operation = &command.operation;
-        let expected = self.replicas[replica.index()].store.apply(operation);
+        let store = &mut self.replicas[replica.index()].store;
+        let expected = match (operation, &result.outcome) {
+            (Operation::Transaction(transaction), Outcome::Transacted(it))
+                if self.trusts_branches =>
+            {
+                Outcome::Transacted(transaction.apply_branch(it.succeeded, store).into())
+            }
+            _ => store.apply(operation),
+        };
         if expected != result.outcome {
             let sentence = format!(
                 "{operation} of {id} returns {} at {replica}, but the store gives {expected}",

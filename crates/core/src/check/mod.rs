@@ -149,7 +149,7 @@ impl Checker {
             return;
         }
         self.executions.finish(&self.consensus, &mut self.report);
-        if self.linearizable {
+        if self.guarantees(Property::Linearizability) {
             self.history.finish(&self.executions, &mut self.report);
         }
     }
@@ -158,6 +158,12 @@ impl Checker {
     /// order that clients see. Traces need this because they do not contain the configuration.
     pub fn expect_early_answers(&mut self) {
         self.linearizable = false;
+    }
+
+    /// Declares that the compared values of transactions are unknown. The checker then follows the branch that a
+    /// replica reports, and does not search for a linear order.
+    pub(crate) fn trust_branches(&mut self) {
+        self.executions.trusts_branches = true;
     }
 
     /// Declares that the replicas keep their stores in a crash, because their hosts store them.
@@ -169,7 +175,11 @@ impl Checker {
     /// Whether the run guarantees a property. If replicas answer clients before execution, the run
     /// does not guarantee the order that clients see.
     pub fn guarantees(&self, property: Property) -> bool {
-        self.linearizable || !matches!(property, Property::RealTime | Property::Linearizability)
+        match property {
+            Property::RealTime => self.linearizable,
+            Property::Linearizability => self.linearizable && !self.executions.trusts_branches,
+            _ => true,
+        }
     }
 
     /// Returns the violations in the order in which they were found, only the first few of each

@@ -16,7 +16,7 @@ use crate::check::recorded::first_form::Operations;
 use crate::check::recorded::line::Line;
 use crate::check::recorded::members::Members;
 use crate::check::recorded::messages::Messages;
-use crate::check::recorded::notation::{operations, outcome, request};
+use crate::check::recorded::notation::{compares_hidden_value, operations, outcome, request};
 use crate::observe::schema::FieldType;
 use epaxos_protocol::attributes::Attributes;
 use epaxos_protocol::command::{Command, Payload, RequestId};
@@ -353,6 +353,9 @@ impl Recording {
             return Err(line.wrong("the numbers of requests and operations differ"));
         }
         self.hides_values |= operations.hides_values;
+        if operations.all.iter().any(compares_hidden_value) {
+            self.checker.iter_mut().for_each(Checker::trust_branches);
+        }
         let commands = requests.iter().zip(operations.all);
         let commands: Result<Vec<_>, NotATrace> = commands
             .map(|(text, operation)| Ok(Command { request: requested(text)?, operation }))

@@ -145,6 +145,15 @@ impl Transaction {
             let content = machine.apply(&Operation::Get(key.clone()));
             (content.value() == value.as_ref()) == *is_equal
         });
+        self.apply_branch(succeeded, machine)
+    }
+
+    /// Executes one branch, whatever the conditions say.
+    pub fn apply_branch(
+        &self,
+        succeeded: bool,
+        machine: &mut impl StateMachine,
+    ) -> TransactionResult {
         let (mut reads, mut room) = (Vec::new(), ANSWER_BYTES_MAX);
         for operation in self.branch(succeeded) {
             let outcome = machine.apply(operation);

@@ -94,7 +94,7 @@ fn entries(text: &str) -> Option<(Vec<(Key, Outcome)>, bool)> {
 pub(super) fn operations(text: &str) -> Result<OperationNotation, NotATrace> {
     let (mut all, mut hides_values) = (Vec::new(), false);
     for part in words(text)? {
-        hides_values |= part.iter().any(|word| word.starts_with('<') && word.ends_with(" bytes>"));
+        hides_values |= part.iter().any(|word| is_hidden(word.as_bytes()));
         all.push(match &part[..] {
             [word] if word == "sweep" => Operation::delete(""),
             words => Operation::from_words(words)
@@ -102,6 +102,17 @@ pub(super) fn operations(text: &str) -> Result<OperationNotation, NotATrace> {
         });
     }
     Ok(OperationNotation { all, hides_values })
+}
+
+/// Returns whether a value is the length that a trace shows for one that is not text.
+fn is_hidden(value: &[u8]) -> bool {
+    value.starts_with(b"<") && value.ends_with(b" bytes>")
+}
+
+/// Returns whether an operation has a condition that the trace does not show completely.
+pub(super) fn compares_hidden_value(operation: &Operation) -> bool {
+    let Operation::Transaction(transaction) = operation else { return false };
+    transaction.conditions().iter().any(|it| it.value.as_deref().is_some_and(is_hidden))
 }
 
 /// Splits a text into the words of each operation. Semicolons separate operations. A word is plain

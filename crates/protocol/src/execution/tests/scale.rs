@@ -2,6 +2,7 @@
 
 use super::{Attributes, Decision, Dependencies, InstanceId, Numbered, Payload, ReplicaId};
 use super::{operation, payload};
+use crate::command::Listing;
 
 const ROWS: usize = 5;
 
@@ -114,6 +115,16 @@ fn edges(log: Vec<Decision>) -> u64 {
 #[test]
 fn a_long_chain_does_not_overflow_the_stack() {
     assert!(edges(chain(COUNT)) <= 6 * COUNT);
+}
+
+#[test]
+fn lists_among_writes_need_few_edges() {
+    let (list, count) = (payload([Listing::of("").into()].into_iter()), COUNT / 10);
+    let log = log(count, |number| {
+        let put = || payload([operation(&format!("put k{number}"))].into_iter());
+        (1, on_first(number), if number % 3 == 0 { list.clone() } else { put() })
+    });
+    assert!(edges(log) <= 30 * count);
 }
 
 #[test]
