@@ -98,7 +98,8 @@ mod tests {
         };
         assert_eq!(permitted("/epaxos.v1.Replica/Dispatch", "R1"), [true, false, false]);
         assert_eq!(permitted("/epaxos.v1.Replica/Dispatch", "R2"), [false, false, false]);
-        for request in ["/epaxos.v1.Kv/Put", "/epaxos.v1.Replica/ProposeBatch"] {
+        for request in ["/epaxos.v1.Kv/Put", "/epaxos.v1.Kv/Txn", "/epaxos.v1.Replica/ProposeBatch"]
+        {
             assert_eq!(permitted(request, "R1"), [false, true, true]);
         }
         assert_eq!(permitted("/epaxos.v1.Monitor/Attach", "R1"), [false, false, true]);

@@ -391,6 +391,12 @@ pub trait Handshake: fmt::Debug + Send + Sync {
 
     /// Returns why the other replicas reject this one. `None` if it takes part in the cluster.
     fn rejection(&self) -> Option<Arc<str>>;
+
+    /// Returns the status for a client if the replica must not propose transactions and lists, because
+    /// another one may be unable to execute them.
+    fn check_transactions(&self) -> Result<(), Status> {
+        Ok(())
+    }
 }
 
 #[cfg(test)]

@@ -4,6 +4,7 @@
 mod answers;
 mod chunk;
 mod connections;
+mod kv;
 mod responder;
 
 use std::fmt;
@@ -56,7 +57,7 @@ use crate::net::limited_list::{LimitedList, Proposals};
 use crate::net::limits::MESSAGE_MAX;
 use crate::net::monitor::{MonitorHost, MonitorService};
 use crate::net::wire::diagnostics_server::DiagnosticsServer;
-use crate::net::wire::kv_server::{Kv, KvServer};
+use crate::net::wire::kv_server::KvServer;
 use crate::net::wire::monitor_server::MonitorServer;
 use crate::net::wire::replica_server::{Replica, ReplicaServer};
 use crate::net::{answer_size, wire};
@@ -199,6 +200,19 @@ impl<C: Send + 'static> Service<C> {
         self.handshake.rejection().map_or(Ok(()), |why| Err(Status::unavailable(&*why)))
     }
 
+    /// Returns an error if the replica must not propose these requests. Every proposal passes here.
+    fn check_requests<'a>(
+        &self,
+        mut requests: impl Iterator<Item = &'a ClientRequest>,
+    ) -> Result<(), Status> {
+        self.check_membership()?;
+        if requests.any(|it| matches!(it.operation, Operation::Transaction(_) | Operation::List(_)))
+        {
+            self.handshake.check_transactions()?;
+        }
+        Ok(())
+    }
+
     fn stopped(&self) -> Status {
         down(self.codec.me)
     }
@@ -219,7 +233,7 @@ impl<C: Send + 'static> Service<C> {
         requests: Vec<ClientRequest>,
         batching: Batching,
     ) -> Result<Vec<Charged<Outcome>>, Status> {
-        self.check_membership()?;
+        self.check_requests(requests.iter())?;
         let charge = Arc::new(call.client().requests().take(weigh_all(&requests)).await);
         call.settle();
         let (proposals, answers): (Vec<_>, Vec<_>) = requests
@@ -308,7 +322,7 @@ impl<C: Send + 'static> Service<C> {
         while let Some(StreamChunk { read, weight, error }) =
             refused.run_until_cancelled(requests.next(read_one)).await.flatten()
         {
-            self.check_membership()?;
+            self.check_requests(read.iter().map(|(request, ..)| request))?;
             let count = u32::try_from(read.len()).expect("a chunk is small");
             match room.acquire_many(count).await {
                 // `Answers` returns one permit for each answer that it writes.
@@ -344,49 +358,6 @@ impl<C: Send + 'static> Service<C> {
             Code::OutOfRange => self.reject_size("request", &status.message()).into_http(),
             _ => response,
         }
-    }
-}
-
-#[tonic::async_trait]
-impl<C: Send + 'static> Kv for Service<C> {
-    async fn put(
-        &self,
-        request: Request<wire::PutRequest>,
-    ) -> Result<Response<wire::PutResponse>, Status> {
-        let call = admitted_call(&request);
-        let wire::PutRequest { key, value, identity, number } = request.into_inner();
-        let put = Operation::Put(key.into(), value.into());
-        let request = ClientRequest::read(identity, number, Ok(put.clone()));
-        let outcome = self.propose_one(&call, request, Batching::Allowed).await?;
-        check_known(&outcome, put.key())?;
-        Ok(Response::new(wire::PutResponse {}))
-    }
-
-    async fn get(
-        &self,
-        request: Request<wire::GetRequest>,
-    ) -> Result<Response<wire::GetResponse>, Status> {
-        let call = admitted_call(&request);
-        let wire::GetRequest { key, identity, number } = request.into_inner();
-        let get = Operation::Get(key.into());
-        let request = ClientRequest::read(identity, number, Ok(get.clone()));
-        match self.propose_one(&call, request, Batching::Allowed).await? {
-            Outcome::Found(value) => Ok(Response::new(wire::GetResponse { value: value.to_vec() })),
-            _ => Err(Status::not_found(format!("the key {} has no value", quoted(get.key())))),
-        }
-    }
-
-    async fn delete(
-        &self,
-        request: Request<wire::DeleteRequest>,
-    ) -> Result<Response<wire::DeleteResponse>, Status> {
-        let call = admitted_call(&request);
-        let wire::DeleteRequest { key, identity, number } = request.into_inner();
-        let delete = Operation::Delete(key.into());
-        let request = ClientRequest::read(identity, number, Ok(delete.clone()));
-        let outcome = self.propose_one(&call, request, Batching::Allowed).await?;
-        check_known(&outcome, delete.key())?;
-        Ok(Response::new(wire::DeleteResponse {}))
     }
 }
 
@@ -542,32 +513,6 @@ fn read_batch(proposals: Vec<wire::ProposeRequest>) -> Result<Vec<ClientRequest>
     Ok(requests)
 }
 
-/// Returns an error if the replica no longer knows whether a write took effect. Repeating the call
-/// does not help.
-fn check_known(outcome: &Outcome, key: &str) -> Result<(), Status> {
-    match outcome {
-        Outcome::Unknown => Err(Status::failed_precondition(format!(
-            "this call had no effect, and the replica no longer knows whether an earlier call with \
-             the same identity and number had one; read {}, and if the write is still needed, \
-             send it under a higher number",
-            quoted(key)
-        ))),
-        _ => Ok(()),
-    }
-}
-
-/// Quotes a key for a status message, and shortens a long one. Otherwise the status could exceed
-/// the client's size limit, and the client would report that limit instead.
-fn quoted(key: &str) -> String {
-    match key.char_indices().nth(QUOTED_MAX) {
-        None => format!("{key:?}"),
-        Some((end, _)) => format!("{:?}...", &key[..end]),
-    }
-}
-
-/// Maximum number of characters of a quoted key.
-const QUOTED_MAX: usize = 64;
-
 /// Maximum number of outstanding answers per stream.
 const STREAM_DEPTH: u32 = 16 << 10;
 
@@ -576,14 +521,3 @@ const WEIGHT: usize = 256;
 
 /// How long clients may keep their connections open when a replica shuts down.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_millis(500);
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn an_unknown_outcome_quotes_the_start_of_its_key() {
-        let status = check_known(&Outcome::Unknown, &"€".repeat(1365)).unwrap_err();
-        assert_eq!(status.message().matches('€').count(), QUOTED_MAX);
-    }
-}

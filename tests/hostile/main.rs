@@ -29,10 +29,13 @@ use crate::support::wire::replica_client::ReplicaClient;
 
 const DISPATCH: &str = "/epaxos.v1.Replica/Dispatch";
 
-const METHODS: [&str; 7] = [
+const METHODS: [&str; 10] = [
     "/epaxos.v1.Kv/Put",
     "/epaxos.v1.Kv/Get",
     "/epaxos.v1.Kv/Delete",
+    "/epaxos.v1.Kv/CompareAndSwap",
+    "/epaxos.v1.Kv/Txn",
+    "/epaxos.v1.Kv/List",
     "/epaxos.v1.Replica/Propose",
     "/epaxos.v1.Replica/ProposeBatch",
     "/epaxos.v1.Replica/ProposeStream",

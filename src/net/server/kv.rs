@@ -1,0 +1,152 @@
+//! The service `Kv`, for clients of the store.
+
+use tonic::{Request, Response, Status};
+
+use super::{Service, admitted_call};
+use crate::net::batching::Batching;
+use crate::net::bounds::calls::AdmittedCall;
+use crate::net::convert::{ClientRequest, InvalidMessage};
+use crate::net::wire;
+use crate::net::wire::kv_server::Kv;
+use epaxos_protocol::command::{Listing, Operation, Outcome, Transaction, Value};
+
+#[tonic::async_trait]
+impl<C: Send + 'static> Kv for Service<C> {
+    async fn put(
+        &self,
+        request: Request<wire::PutRequest>,
+    ) -> Result<Response<wire::PutResponse>, Status> {
+        let call = admitted_call(&request);
+        let wire::PutRequest { key, value, identity, number } = request.into_inner();
+        let put = Operation::Put(key.into(), value.into());
+        let request = ClientRequest::read(identity, number, Ok(put.clone()));
+        let outcome = self.propose_one(&call, request, Batching::Allowed).await?;
+        check_known(&outcome, put.key())?;
+        Ok(Response::new(wire::PutResponse {}))
+    }
+
+    async fn get(
+        &self,
+        request: Request<wire::GetRequest>,
+    ) -> Result<Response<wire::GetResponse>, Status> {
+        let call = admitted_call(&request);
+        let wire::GetRequest { key, identity, number } = request.into_inner();
+        let get = Operation::Get(key.into());
+        let request = ClientRequest::read(identity, number, Ok(get.clone()));
+        match self.propose_one(&call, request, Batching::Allowed).await? {
+            Outcome::Found(value) => Ok(Response::new(wire::GetResponse { value: value.to_vec() })),
+            _ => Err(Status::not_found(format!("the key {} has no value", quoted(get.key())))),
+        }
+    }
+
+    async fn delete(
+        &self,
+        request: Request<wire::DeleteRequest>,
+    ) -> Result<Response<wire::DeleteResponse>, Status> {
+        let call = admitted_call(&request);
+        let wire::DeleteRequest { key, identity, number } = request.into_inner();
+        let delete = Operation::Delete(key.into());
+        let request = ClientRequest::read(identity, number, Ok(delete.clone()));
+        let outcome = self.propose_one(&call, request, Batching::Allowed).await?;
+        check_known(&outcome, delete.key())?;
+        Ok(Response::new(wire::DeleteResponse {}))
+    }
+
+    async fn compare_and_swap(
+        &self,
+        request: Request<wire::CompareAndSwapRequest>,
+    ) -> Result<Response<wire::CompareAndSwapResponse>, Status> {
+        let call = admitted_call(&request);
+        let wire::CompareAndSwapRequest { key, expected, value, identity, number } =
+            request.into_inner();
+        let swap = Transaction::swap(key.into(), expected.map(Value::from), value.map(Value::from));
+        let result = self.transact(&call, identity, number, Ok(swap)).await?;
+        Ok(Response::new(wire::CompareAndSwapResponse { succeeded: result.succeeded }))
+    }
+
+    async fn txn(
+        &self,
+        request: Request<wire::TxnRequest>,
+    ) -> Result<Response<wire::TxnResponse>, Status> {
+        let call = admitted_call(&request);
+        let wire::TxnRequest { transaction, identity, number } = request.into_inner();
+        let transaction = transaction.unwrap_or_default().try_into();
+        let wire::TransactionResult { succeeded, reads } =
+            self.transact(&call, identity, number, transaction).await?;
+        Ok(Response::new(wire::TxnResponse { succeeded, reads }))
+    }
+
+    async fn list(
+        &self,
+        request: Request<wire::ListRequest>,
+    ) -> Result<Response<wire::ListResponse>, Status> {
+        let call = admitted_call(&request);
+        let wire::ListRequest { prefix, after, limit } = request.into_inner();
+        let listing = Listing::from(wire::List { prefix, after, limit });
+        let request = ClientRequest::read(String::new(), None, Ok(listing.into()));
+        let Outcome::Listed(page) = self.propose_one(&call, request, Batching::Allowed).await?
+        else {
+            return Err(Status::unknown("the replica has answered a list without a page"));
+        };
+        let next_after = page.continues_after().map(ToString::to_string).unwrap_or_default();
+        let entries = wire::Page::from(&*page).entries;
+        Ok(Response::new(wire::ListResponse { entries, next_after }))
+    }
+}
+
+impl<C: Send + 'static> Service<C> {
+    /// Proposes a transaction, unless it is invalid, and waits for its result.
+    async fn transact(
+        &self,
+        call: &AdmittedCall,
+        identity: String,
+        number: Option<u64>,
+        transaction: Result<Transaction, InvalidMessage>,
+    ) -> Result<wire::TransactionResult, Status> {
+        let request = ClientRequest::read(identity, number, transaction.map(Operation::from));
+        let key = request.as_ref().map(|it| it.operation.key().clone()).unwrap_or_default();
+        let outcome = self.propose_one(call, request, Batching::Allowed).await?;
+        check_known(&outcome, &key)?;
+        match outcome {
+            Outcome::Transacted(result) => Ok((&*result).into()),
+            _ => Err(Status::unknown("the replica has answered a transaction without a result")),
+        }
+    }
+}
+
+/// Returns an error if the replica no longer knows whether a write took effect. Repeating the call
+/// does not help.
+fn check_known(outcome: &Outcome, key: &str) -> Result<(), Status> {
+    match outcome {
+        Outcome::Unknown => Err(Status::failed_precondition(format!(
+            "this call had no effect, and the replica no longer knows whether an earlier call with \
+             the same identity and number had one; read {}, and if the write is still needed, \
+             send it under a higher number",
+            quoted(key)
+        ))),
+        _ => Ok(()),
+    }
+}
+
+/// Quotes a key for a status message, and shortens a long one. Otherwise the status could exceed
+/// the client's size limit, and the client would report that limit instead.
+fn quoted(key: &str) -> String {
+    match key.char_indices().nth(QUOTED_MAX) {
+        None => format!("{key:?}"),
+        Some((end, _)) => format!("{:?}...", &key[..end]),
+    }
+}
+
+/// Maximum number of characters of a quoted key.
+const QUOTED_MAX: usize = 64;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_unknown_outcome_quotes_the_start_of_its_key() {
+        let status = check_known(&Outcome::Unknown, &"€".repeat(1365)).unwrap_err();
+        assert_eq!(status.message().matches('€').count(), QUOTED_MAX);
+    }
+}
