@@ -179,9 +179,10 @@ impl From<Status> for CallError {
         match status.code() {
             _ if has_cause::<TrustError>(&status) => Self::Untrusted(why),
             Code::PermissionDenied => Self::Untrusted(why),
-            Code::InvalidArgument | Code::OutOfRange | Code::ResourceExhausted => {
-                Self::Rejected(why)
-            }
+            Code::InvalidArgument
+            | Code::OutOfRange
+            | Code::ResourceExhausted
+            | Code::Unimplemented => Self::Rejected(why),
             Code::DeadlineExceeded if status.message().ends_with(MAY_TAKE_EFFECT) => {
                 Self::Expired(status.message().trim_end_matches(MAY_TAKE_EFFECT).to_owned())
             }

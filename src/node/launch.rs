@@ -159,6 +159,9 @@ impl ClusterContext {
         let stored = self.data.as_ref().map(|folder| self.open_storage(id, folder));
         let stored = stored.transpose()?;
         let admission = self.admission(id, stored.as_ref());
+        if self.distance == Distance::SameProcess {
+            admission.set_embedded();
+        }
         let (queue, incoming) = mpsc::channel(QUEUE_CAPACITY);
         let health = self.initial_health(id);
         let handle = ReplicaHandle::new(id, queue, self.limits.clone(), admission, health);

@@ -198,7 +198,7 @@ impl ReplicaStorage {
             entries: entries.iter().map(to_entry).collect(),
             peers: peers.as_deref().map(to_peers),
             checkpoint: checkpoint.as_ref().map(|NewCheckpoint(checkpoint)| *checkpoint),
-            starts: starts.clone().map(|Starts { own, peers }| v1::KnownStarts { own, peers }),
+            starts: starts.clone().map(to_starts),
         })?;
         if checkpoint.is_some() {
             self.measure_checkpoint()?;
@@ -271,13 +271,19 @@ impl ReplicaStorage {
     /// Returns the known starts of this replica and of the others.
     pub fn starts(&self) -> Starts {
         let stored = self.files.journal.settings().starts.clone().unwrap_or_default();
-        Starts { own: stored.own, peers: stored.peers }
+        let is_stored = |id: &ReplicaId| stored.transacting.contains(&id.0.into());
+        let transacting = ReplicaId::all(self.identity().replicas).filter(is_stored).collect();
+        Starts { own: stored.own, peers: stored.peers, transacting }
     }
 
     /// Returns an error that names this folder.
     pub fn error(&self, cause: StorageCause) -> StorageError {
         StorageError { path: self.path.clone(), cause }
     }
+}
+
+fn to_starts(Starts { own, peers, transacting }: Starts) -> v1::KnownStarts {
+    v1::KnownStarts { own, peers, transacting: transacting.iter().map(|id| id.0.into()).collect() }
 }
 
 fn to_peers(peers: &[(ReplicaId, u128)]) -> v1::Peers {

@@ -152,7 +152,7 @@ impl PeerAdmission {
             peers[id.index()].incarnation = Some(*incarnation);
         }
         let (status, _) = watch::channel(MembershipStatus::Member);
-        let peers = Mutex::new(Peers { all: peers, starts: None, has_spoken: false });
+        let peers = Mutex::new(Peers { all: peers, ..Peers::default() });
         let stored = OnceLock::new();
         Self(Arc::new(AdmissionState { identity, report, record, peers, stored, status }))
     }
@@ -160,8 +160,14 @@ impl PeerAdmission {
     /// Lets the handshakes recognize old copies of data folders. `starts` are on the disk, and end with the
     /// present one. Call this once, before the first handshake.
     pub fn compare_past(&self, starts: Starts, past: StoredPast) {
+        self.peers().transacting = starts.transacting;
         self.peers().starts = Some(starts);
         self.0.stored.set(past).expect("a replica has one data folder");
+    }
+
+    /// Records that all peers run in this process, and so have the features of this program.
+    pub(crate) fn set_embedded(&self) {
+        self.peers().is_embedded = true;
     }
 
     /// Returns the features of a peer. `None` before its first handshake.
@@ -178,17 +184,24 @@ impl PeerAdmission {
     fn learn(&self, peers: &mut Peers, them: &Introduction) {
         let (id, history) = (them.hello.replica, &them.history);
         peers.has_spoken = true;
-        if peers.learn_roster(self.identity(), &history.roster) {
-            let known = ReplicaId::all(REPLICAS_MAX).zip(&peers.all);
-            let known = known.filter_map(|(id, peer)| Some((id, peer.incarnation?)));
-            (self.0.record.0)(known.collect());
-        }
         let supports: Vec<_> = history.supports.iter().cloned().collect();
         let lacking: Vec<_> =
             FEATURES.into_iter().filter(|it| !history.supports.contains(*it)).collect();
         let before = peers.all[id.index()].supports.replace(supports.clone());
         if before != Some(supports) && !lacking.is_empty() {
             warn!("{id} runs an earlier release, without these features: {}", lacking.join(", "));
+        }
+        // The features reach the disk first: a stored incarnation without them means an earlier release.
+        if peers.learn_transacting(self.identity(), them)
+            && let (Some(starts), Some(stored)) = (&mut peers.starts, self.0.stored.get())
+        {
+            starts.transacting = peers.transacting;
+            (stored.record)(starts.clone());
+        }
+        if peers.learn_roster(self.identity(), &history.roster) {
+            let known = ReplicaId::all(REPLICAS_MAX).zip(&peers.all);
+            let known = known.filter_map(|(id, peer)| Some((id, peer.incarnation?)));
+            (self.0.record.0)(known.collect());
         }
     }
 
@@ -366,6 +379,10 @@ impl Handshake for PeerAdmission {
         });
         peer.accepted = false;
         self.update_status(&peers);
+    }
+
+    fn check_transactions(&self) -> Result<(), Status> {
+        self.peers().check_transactions(self.identity())
     }
 
     fn rejection(&self) -> Option<Arc<str>> {

@@ -17,6 +17,7 @@ use epaxos_protocol::attributes::Dependencies;
 use epaxos_protocol::durable::Durable;
 use epaxos_protocol::id::{InstanceId, REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::instance::Phase;
+use epaxos_protocol::quorum::ReplicaSet;
 
 /// Metadata key: the features of the sender, separated by one space.
 pub const SUPPORTS: &str = "epaxos-supports";
@@ -30,9 +31,15 @@ pub const STARTS: &str = "epaxos-starts";
 /// Metadata key: the [`Footprint`] of the receiver at the sender.
 pub const FOOTPRINT: &str = "epaxos-footprint";
 
+/// Metadata key: the other replicas of which the sender knows that they have [`TRANSACTIONS`].
+pub const TRANSACTING: &str = "epaxos-transacting";
+
 /// The features of this program. With `fence`, a replica covers the instances that it has forgotten.
 /// With `history`, it sends the keys of this module.
-pub const FEATURES: [&str; 3] = ["fence", "history", SWEEP];
+pub const FEATURES: [&str; 4] = ["fence", "history", SWEEP, TRANSACTIONS];
+
+/// The feature of a replica that can execute transactions and lists.
+pub const TRANSACTIONS: &str = "transactions";
 
 /// The feature of a replica that can execute sweeps.
 pub const SWEEP: &str = "sweep";
@@ -60,6 +67,8 @@ pub struct Starts {
     pub own: Vec<u64>,
     /// For each replica, its last start that this one knows. 0 if it knows none.
     pub peers: Vec<u64>,
+    /// The other replicas that have started with a program that has [`TRANSACTIONS`].
+    pub transacting: ReplicaSet,
 }
 
 impl Starts {
@@ -140,6 +149,8 @@ pub struct PeerHistory {
     pub starts: Vec<u64>,
     /// The footprint that it knows of the receiver.
     pub footprint: Option<Footprint>,
+    /// The other replicas of which it knows that they have [`TRANSACTIONS`].
+    pub transacting: ReplicaSet,
 }
 
 impl PeerHistory {
@@ -154,6 +165,7 @@ impl PeerHistory {
         list(SUPPORTS, self.supports.iter().cloned().collect());
         list(ROSTER, self.roster.0.iter().take(replicas).map(entry).collect());
         list(STARTS, self.starts.iter().map(|start| format!("{start:x}")).collect());
+        list(TRANSACTING, self.transacting.iter().map(|id| id.to_string()).collect());
         if let Some(Footprint { slots, executed }) = self.footprint {
             let numbers = ReplicaId::all(replicas).map(|row| executed.prefix(row));
             list(FOOTPRINT, [slots].into_iter().chain(numbers).map(|it| it.to_string()).collect());
@@ -171,7 +183,12 @@ impl PeerHistory {
             executed: Dependencies::from_prefixes(|row| prefixes[row.index()], prefixes.len()),
         });
         let supports = list(metadata, SUPPORTS, "words", FEATURES_MAX, |it| Some(it.to_owned()))?;
+        let replica =
+            |word: &str| word.parse().ok().filter(|id: &ReplicaId| id.index() < REPLICAS_MAX);
         Ok(Self {
+            transacting: list(metadata, TRANSACTING, "replicas", REPLICAS_MAX, replica)?
+                .into_iter()
+                .collect(),
             supports: supports.into_iter().collect(),
             roster: Roster(std::array::from_fn(|index| entries.get(index).copied().flatten())),
             starts: list(metadata, STARTS, "hexadecimal numbers", STARTS_MAX, start)?,

@@ -5,11 +5,15 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::time::Instant;
+use tonic::Status;
 use tonic::metadata::MetadataMap;
 
-use crate::net::handshake::history::{FEATURES, Footprint, PeerHistory, Roster, Starts};
+use crate::net::handshake::history::{
+    FEATURES, Footprint, PeerHistory, Roster, Starts, TRANSACTIONS,
+};
 use crate::net::handshake::{Hello, HelloError, Incarnation, KnownPeer, Rejection, known_as};
 use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::quorum::ReplicaSet;
 
 /// Whether the other replicas accept this one.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -43,7 +47,7 @@ impl Introduction {
 }
 
 /// The state of all peers.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct Peers {
     /// Each possible peer, by its number.
     pub all: Vec<Peer>,
@@ -51,6 +55,10 @@ pub(super) struct Peers {
     pub starts: Option<Starts>,
     /// Whether a peer was accepted since the start, so that messages may have left.
     pub has_spoken: bool,
+    /// The peers that are known to have the feature [`TRANSACTIONS`].
+    pub transacting: ReplicaSet,
+    /// Whether all peers run in this process.
+    pub is_embedded: bool,
 }
 
 /// The state of one peer.
@@ -103,7 +111,8 @@ impl Peers {
         me.write(&mut metadata);
         let supports = FEATURES.map(str::to_owned).into();
         let starts = self.starts.as_ref().map(|starts| starts.own.clone()).unwrap_or_default();
-        let history = PeerHistory { supports, roster: self.roster(me), starts, footprint };
+        let (roster, transacting) = (self.roster(me), self.transacting);
+        let history = PeerHistory { supports, roster, starts, footprint, transacting };
         history.write(me.endpoints.len(), &mut metadata);
         metadata
     }
@@ -133,6 +142,43 @@ impl Peers {
             *known = known.or(roster[id.index()]);
         }
         is_new
+    }
+
+    /// Updates the peers with transactions. A peer's own handshake counts more than the word of `them`.
+    /// Returns whether they have changed.
+    pub fn learn_transacting(&mut self, me: &Hello, them: &Introduction) -> bool {
+        let transacts = |id: &ReplicaId| match &self.all[id.index()].supports {
+            Some(features) => features.iter().any(|it| it == TRANSACTIONS),
+            None => self.transacting.contains(*id) || them.history.transacting.contains(*id),
+        };
+        let transacting = me.replica.successors(me.endpoints.len()).filter(transacts).collect();
+        std::mem::replace(&mut self.transacting, transacting) != transacting
+    }
+
+    /// Permits transactions if every replica that has ever taken part has them. The rosters of a
+    /// majority name all those replicas.
+    pub fn check_transactions(&self, me: &Hello) -> Result<(), Status> {
+        if self.is_embedded {
+            return Ok(());
+        }
+        let (id, replicas) = (me.replica, me.endpoints.len());
+        let lacking = ReplicaId::all(replicas).filter(|peer| {
+            self.all[peer.index()].incarnation.is_some() && !self.transacting.contains(*peer)
+        });
+        let lacking: Vec<_> = lacking.map(|peer| peer.to_string()).collect();
+        if !lacking.is_empty() {
+            return Err(Status::unimplemented(format!(
+                "{id} refuses compare-and-swap, transactions, lists and watches: it last knew {} with an \
+                 earlier release; upgrade and start all replicas",
+                lacking.join(", ")
+            )));
+        }
+        if self.transacting.len() < replicas / 2 {
+            return Err(Status::unavailable(format!(
+                "{id} has not met a majority yet, and does not know whether the cluster supports transactions"
+            )));
+        }
+        Ok(())
     }
 
     /// Returns the rejection of this replica by a peer, if it is about the data and this replica accepts the

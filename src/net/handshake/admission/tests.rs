@@ -286,7 +286,10 @@ async fn a_replica_of_the_earlier_release_is_accepted_without_its_features() {
     );
     meet(&[&zero, &two]).await;
     let features = [1, 2, 3].map(|id| zero.features_of(ReplicaId(id)).map(|it| it.join(" ")));
-    assert_eq!(features, [Some(String::new()), Some("fence history sweep".to_owned()), None]);
+    assert_eq!(
+        features,
+        [Some(String::new()), Some("fence history sweep transactions".to_owned()), None]
+    );
 
     insert(&mut earlier, "epaxos-roster", "- 12");
     let status = zero.admit(&earlier).await.unwrap_err();
@@ -304,4 +307,33 @@ async fn the_true_folder_is_accepted_after_an_old_copy() {
     let one = stored(1, starts([7, 9]), [0, 30, 0, 0, 0]);
     meet(&[&one, &zero, &two]).await;
     assert!(is_member(&one));
+}
+
+#[tokio::test]
+async fn transactions_need_a_majority_and_every_replica_that_has_taken_part() {
+    let [zero, one, two, three, four] = [0, 1, 2, 3, 4].map(|id| replica(id, 1).0);
+    let refusal = |it: &PeerAdmission| it.check_transactions().err().map(|status| status.code());
+    meet(&[&zero, &one]).await;
+    assert_eq!(refusal(&zero), Some(Code::Unavailable));
+    meet(&[&zero, &two]).await;
+    assert_eq!([&zero, &two].map(refusal), [None, None], "R2 knows R1 through R0");
+
+    let mut earlier = MetadataMap::new();
+    three.identity().write(&mut earlier);
+    zero.admit(&earlier).await.unwrap();
+    meet(&[&zero, &four]).await;
+    for replica in [&zero, &four] {
+        let status = replica.check_transactions().unwrap_err();
+        assert_eq!(status.code(), Code::Unimplemented);
+        assert!(status.message().contains("knew R3 with an earlier release"), "{status}");
+    }
+    four.set_embedded();
+    assert_eq!(refusal(&four), None);
+    meet(&[&zero, &three]).await;
+    assert_eq!(refusal(&zero), None);
+
+    zero.admit(&earlier).await.unwrap();
+    meet(&[&three, &one]).await;
+    meet(&[&zero, &one]).await;
+    assert_eq!(refusal(&zero), Some(Code::Unimplemented), "the word of R1 does not count");
 }
