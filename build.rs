@@ -28,6 +28,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         .bytes(".epaxos.v1.Payload")
         .bytes(".epaxos.v1.Put")
         .extern_path(".epaxos.v1.ProposeBatchRequest", "crate::net::limited_list::Proposals")
+        .extern_path(".epaxos.v1.Transaction", "crate::net::limited_list::LimitedTransaction")
         .compile_fds(with_encoded_batches(files))?;
     let storage = out.join("storage");
     fs::create_dir_all(&storage)?;

@@ -352,6 +352,17 @@ pub fn size(operation: &Operation) -> usize {
     operation.size()
 }
 
+/// Returns the weight of a command: its keys and values, and a constant for itself and for each part
+/// of a transaction.
+#[inline]
+pub(super) fn weigh_command(operation: &Operation) -> usize {
+    let parts = match operation {
+        Operation::Transaction(it) => it.conditions().len() + it.operations().count(),
+        _ => 0,
+    };
+    (1 + parts) * stream_dictionary::COMMAND_WEIGHT + operation.size()
+}
+
 pub(super) fn check_bytes<'a>(
     operations: impl Iterator<Item = &'a Operation>,
 ) -> Result<(), InvalidMessage> {

@@ -6,6 +6,7 @@
 
 use futures::stream::BoxStream;
 use futures::{Stream, StreamExt};
+use prost::Message as _;
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 use tonic::transport::server::TcpIncoming;
@@ -80,7 +81,11 @@ fn to_request(number: Option<u64>, operation: &Operation) -> wire::ProposeReques
         Operation::Put(_, value) => Kind::Put(wire::Put { key, value: value.to_vec() }),
         Operation::Get(_) => Kind::Get(wire::Get { key }),
         Operation::Delete(_) => Kind::Delete(wire::Delete { key }),
-        Operation::Transaction(_) | Operation::List(_) => unreachable!("no benchmark has these"),
+        Operation::Transaction(_) | Operation::List(_) => {
+            let bytes = super::wire::Operation::from(operation).encode_to_vec();
+            let kind = wire::Operation::decode(&bytes[..]).ok().and_then(|it| it.kind);
+            kind.expect("both types have the same definition")
+        }
     };
     let operation = Some(wire::Operation { kind: Some(kind) });
     wire::ProposeRequest { identity: String::new(), number, operation }

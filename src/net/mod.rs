@@ -41,6 +41,8 @@ pub use self::retired::{encode_cache, task_group};
 mod wire {
     #![allow(dead_code, missing_docs, clippy::all, clippy::pedantic)]
 
+    pub use crate::net::limited_list::LimitedTransaction as Transaction;
+
     include!(concat!(env!("OUT_DIR"), "/own/epaxos.v1.rs"));
 
     /// The descriptors of the same files, for the gRPC reflection service.

@@ -484,7 +484,14 @@ fn admitted_call<T>(request: &Request<T>) -> AdmittedCall {
 
 /// Returns the bytes charged for a request.
 fn weigh(request: &ClientRequest) -> usize {
-    WEIGHT + convert::size(&request.operation)
+    match &request.operation {
+        // A page takes memory before its charge is known, and a stream may ask for thousands at once.
+        Operation::List(listing) => {
+            WEIGHT + request.operation.size() + listing.limit * COMMAND_WEIGHT
+        }
+        Operation::Transaction(_) => WEIGHT + convert::weigh_command(&request.operation),
+        operation => WEIGHT + convert::size(operation),
+    }
 }
 
 fn weigh_all(requests: &[ClientRequest]) -> usize {
@@ -493,12 +500,7 @@ fn weigh_all(requests: &[ClientRequest]) -> usize {
 
 /// Returns the bytes charged for the payload of a message.
 fn weigh_payload(payload: &Payload) -> usize {
-    match payload {
-        Payload::Noop => 0,
-        Payload::Commands(commands) => {
-            commands.iter().map(|command| COMMAND_WEIGHT + convert::size(&command.operation)).sum()
-        }
-    }
+    payload.operations().map(convert::weigh_command).sum()
 }
 
 fn read(request: wire::ProposeRequest) -> Result<ClientRequest, InvalidMessage> {

@@ -48,7 +48,7 @@ pub fn decode_writes(bytes: &[u8]) -> Option<StoredWrites> {
 
 #[cfg(test)]
 mod tests {
-    use epaxos_protocol::command::{Operation, RequestId};
+    use epaxos_protocol::command::{Operation, Outcome, RequestId, TransactionResult};
     use epaxos_protocol::stored_writes::{ClientNumbers, RecentWrite};
 
     use super::*;
@@ -63,6 +63,37 @@ mod tests {
         assert!(!passes(Command { request: RequestId::named("ann", 7), ..sweep.clone() }));
         assert!(!passes(Command { operation: Operation::get(""), ..sweep.clone() }));
         assert!(!passes(Command { operation: Operation::put("", "1"), ..sweep }));
+    }
+
+    #[test]
+    fn transactions_and_lists_keep_their_form() {
+        let lines = [
+            "cas x 1 2",
+            "cas --absent x ",
+            "cas --delete x ",
+            "txn if a != 1 and b exists and c absent then put a 2 and get b else del c and get a",
+            "list",
+            "list jobs/ after jobs/7 limit 3",
+            "put x 1",
+        ];
+        let commands = lines.map(|line| Command {
+            request: RequestId::named("ann", 7),
+            operation: Operation::from_words(&line.split(' ').collect::<Vec<_>>()).unwrap(),
+        });
+        assert_eq!(decode_commands(&encode_commands(&commands)), Some(commands.into()));
+    }
+
+    #[test]
+    fn a_record_keeps_the_results_of_transactions() {
+        let outcomes = [Outcome::Found(b"".into()), Outcome::NotFound, Outcome::Unknown];
+        let reads = outcomes.map(|outcome| ("y".into(), outcome)).to_vec();
+        let write = |(number, succeeded, reads)| {
+            let result = Some(Arc::new(TransactionResult { succeeded, reads }));
+            RecentWrite { client: "ann".into(), number, digest: 1, result }
+        };
+        let recent = [(1, false, Vec::new()), (2, true, reads)].map(write).to_vec();
+        let writes = StoredWrites { key: "x".into(), recent, ..StoredWrites::default() };
+        assert_eq!(decode_writes(&encode_writes(writes.clone())), Some(writes));
     }
 
     #[test]

@@ -6,7 +6,7 @@ use tracing::warn;
 use crate::net::convert::ClientRequest;
 use crate::net::server::PendingRequest;
 use crate::net::throttle::Throttle;
-use epaxos_protocol::command::{Command, Operation};
+use epaxos_protocol::command::{Command, Operation, Value};
 use epaxos_protocol::host::Host;
 use epaxos_protocol::kv::Store;
 use epaxos_protocol::node::Grouping;
@@ -105,24 +105,40 @@ fn store_bytes(replica: &Replica<Store>) -> u64 {
     store.bytes() + store.len() as u64 * KEY_BYTES + records * RECORD_BYTES
 }
 
-/// Returns the bytes that a request adds to the store if its key is new.
+/// Returns the bytes that a request adds to the store if its keys are new.
 fn growth_max(request: &ClientRequest) -> u64 {
-    let Operation::Put(..) = request.operation else { return 0 };
-    let record = if request.id.is_some() { RECORD_BYTES } else { 0 };
-    request.operation.size() as u64 + KEY_BYTES + record
+    growth_in(request, |_| None)
 }
 
 /// Returns the bytes that a request adds to the present store. A repetition adds none: its client must
 /// learn the outcome of the first request.
 fn growth(replica: &Replica<Store>, request: &ClientRequest) -> u64 {
     let ClientRequest { id, operation } = request;
-    let Operation::Put(key, value) = operation else { return 0 };
+    let bytes = growth_in(request, |key| replica.machine().get(key).map(Value::len));
     let command = id.clone().map(|request| Command { request, operation: operation.clone() });
-    match replica.machine().get(key) {
-        _ if command.is_some_and(|command| replica.is_repetition(&command)) => 0,
-        Some(present) => value.len().saturating_sub(present.len()) as u64,
-        None => growth_max(request),
+    if bytes > 0 && command.is_some_and(|command| replica.is_repetition(&command)) {
+        0
+    } else {
+        bytes
     }
+}
+
+/// Returns the most bytes that a request adds to a store whose values have these lengths. A transaction
+/// may take either branch.
+fn growth_in(request: &ClientRequest, length_of: impl Fn(&str) -> Option<usize>) -> u64 {
+    let record = if request.id.is_some() { RECORD_BYTES } else { 0 };
+    let of_put = |operation: &Operation| {
+        let Operation::Put(key, value) = operation else { return 0 };
+        match length_of(key) {
+            Some(present) => value.len().saturating_sub(present) as u64,
+            None => operation.size() as u64 + KEY_BYTES + record,
+        }
+    };
+    let Operation::Transaction(transaction) = &request.operation else {
+        return of_put(&request.operation);
+    };
+    let of_branch = |succeeded| transaction.branch(succeeded).iter().map(&of_put).sum::<u64>();
+    of_branch(true).max(of_branch(false))
 }
 
 /// The memory for a key in the store besides its text and its value, in bytes.

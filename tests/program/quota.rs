@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use epaxos_protocol::command::{Command, Operation, Outcome, RequestId};
+use epaxos_protocol::command::{Command, Listing, Operation, Outcome, RequestId, Transaction};
 use epaxos_tui::net::client::{CallError, Connection};
 use futures::{StreamExt, stream};
 use tempfile::TempDir;
@@ -116,6 +116,26 @@ fn a_full_store_refuses_only_writes_that_let_it_grow() {
     assert_eq!(cluster.propose(18, put(10)), Ok(Outcome::Written));
     assert_eq!(cluster.propose(3, put(3)), Ok(Outcome::Written), "a repetition");
     assert_full(&cluster.propose(19, put(3)));
+}
+
+#[test]
+fn a_full_store_refuses_a_transaction_if_either_branch_lets_it_grow() {
+    let cluster = Cluster::new();
+    let _replicas = [0, 1, 2].map(|id| cluster.start(id));
+    for key in 0..10 {
+        assert_eq!(cluster.propose(key, put(key)), Ok(Outcome::Written));
+    }
+    let transact = |number, then, otherwise| {
+        let transaction = Transaction::new(Vec::new(), then, otherwise).unwrap();
+        cluster.propose(number, transaction.into())
+    };
+    assert_full(&transact(10, vec![put(0), put(10)], Vec::new()));
+    assert_full(&transact(11, vec![put(0)], vec![put(10)]));
+    transact(12, vec![put(0), Operation::delete("1")], vec![put(2)]).unwrap();
+    assert_full(&transact(13, vec![put(10), put(11)], Vec::new()));
+    let first = transact(14, vec![put(10)], vec![put(11)]).unwrap();
+    assert_eq!(transact(14, vec![put(10)], vec![put(11)]), Ok(first), "a repetition");
+    cluster.propose(15, Listing::of("").into()).unwrap();
 }
 
 /// Without a majority, all admitted writes are in the backlog.

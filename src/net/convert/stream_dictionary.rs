@@ -13,6 +13,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
+use crate::net::convert::weigh_command;
 use crate::net::invalid_message::InvalidMessage;
 use crate::net::wire;
 use crate::net::wire::payload::Kind;
@@ -24,7 +25,8 @@ use epaxos_protocol::space::Row;
 pub const BATCHES: usize = 4096;
 
 /// Maximum total weight of a dictionary. The weight of a batch is the size of its keys and values
-/// in bytes, plus [`COMMAND_WEIGHT`] for each command. The newest batch stays whatever its weight.
+/// in bytes, plus [`COMMAND_WEIGHT`] for each command and each part of a transaction. The newest
+/// batch stays whatever its weight.
 pub const WEIGHT: usize = 1 << 20;
 
 /// Weight of a command besides its key and its value.
@@ -53,8 +55,7 @@ impl<T> Dictionary<T> {
         kept: T,
         mut removed: impl FnMut(InstanceId, T),
     ) {
-        let weigh = |command: &Command| COMMAND_WEIGHT + command.operation.size();
-        let weight = commands.iter().map(weigh).sum();
+        let weight = commands.iter().map(|command| weigh_command(&command.operation)).sum();
         self.weight += weight;
         while (self.batches.len() == BATCHES || self.weight > WEIGHT)
             && let Some((instance, kept, weight)) = self.batches.pop_front()
