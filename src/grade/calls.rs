@@ -3,11 +3,13 @@
 use std::collections::BTreeMap;
 
 use epaxos_core::check::Property;
+use epaxos_core::check::client_history::{ClientCall, ClientHistory};
 use epaxos_core::check::history::describe_violation;
 use epaxos_core::check::linearization::{Call, OrderVerdict, first_unexplained, verdict};
-use epaxos_protocol::command::{Command, Key, Outcome, RequestId};
+use epaxos_protocol::command::{Command, Key, Operation, Outcome, RequestId};
+use epaxos_protocol::id::ReplicaId;
 
-/// All calls, by key.
+/// All calls, by their main key.
 #[derive(Debug, Default)]
 pub struct Calls {
     /// The number of requests and answers so far, which orders them.
@@ -41,6 +43,11 @@ impl Calls {
     /// Returns the violations of linearizability: histories that no single store could produce.
     pub fn violations(&self) -> Vec<String> {
         let property = Property::Linearizability.name();
+        let mut operations =
+            self.of.values().flat_map(BTreeMap::values).map(|call| &call.operation);
+        if operations.any(|it| matches!(it, Operation::Transaction(_) | Operation::List(_))) {
+            return self.violations_across_keys();
+        }
         let wrong = |(key, calls): (&Key, &BTreeMap<RequestId, Call>)| {
             let calls: Vec<_> = calls.values().cloned().collect();
             let wrong = verdict(&calls) == OrderVerdict::Violated;
@@ -49,12 +56,53 @@ impl Calls {
         };
         self.of.iter().filter_map(wrong).collect()
     }
+
+    /// Returns the violations in a history whose transactions or lists tie keys together.
+    fn violations_across_keys(&self) -> Vec<String> {
+        let calls = self.of.values().flatten().map(|(request, call)| ClientCall {
+            request: request.clone(),
+            // No verdict depends on it.
+            replica: ReplicaId(0),
+            call: call.clone(),
+            condition: None,
+        });
+        let mut history = ClientHistory { calls: calls.collect(), faults: Vec::new() };
+        history.calls.sort_by_key(|it| it.call.asked);
+        let wrong =
+            history.verdicts().into_iter().filter(|it| it.verdict == OrderVerdict::Violated);
+        let property = Property::Linearizability.name();
+        let offenders = wrong.map(|it| match it.offender {
+            Some(index) => history.calls[index].to_string(),
+            None => "the answers that clients received".to_owned(),
+        });
+        offenders
+            .map(|it| format!("{property}: no order of the operations explains {it}"))
+            .collect()
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use epaxos_protocol::command::Operation;
+    use epaxos_protocol::command::TransactionResult;
+
+    #[test]
+    fn a_transaction_counts_for_all_its_keys() {
+        let operation = Operation::from_words(&["txn", "put", "x", "1", "and", "put", "y", "2"]);
+        let result = TransactionResult { succeeded: true, reads: Vec::new() };
+        let history = [
+            (operation.unwrap(), Outcome::Transacted(result.into()), 0),
+            (Operation::get("y"), Outcome::Found(b"2".into()), 0),
+            (Operation::get("y"), Outcome::NotFound, 1),
+        ];
+        let mut calls = Calls::default();
+        for ((operation, outcome, violations), number) in history.into_iter().zip(1..) {
+            let command = Command { request: RequestId::named("ann", number), operation };
+            calls.record_request(&command);
+            calls.record_answer(&command, &outcome);
+            assert_eq!(calls.violations().len(), violations, "{:?}", calls.violations());
+        }
+    }
 
     #[test]
     fn a_stale_read_is_a_violation() {
