@@ -32,7 +32,7 @@ async fn main() -> anyhow::Result<()> {
 async fn measure(keys: u32) -> anyhow::Result<()> {
     let cluster = EmbeddedCluster::start(&ClusterOptions::new(3), None, &Handle::current())?;
     let connect = |id| Connection::new(cluster.endpoint(ReplicaId(id))).context("an endpoint");
-    let (lister, writer) = (connect(0)?, connect(1)?);
+    let (reader, writer) = (connect(0)?, connect(1)?);
     for first in (0..keys).step_by(BATCH_MAX) {
         let put = |key| anonymous(Operation::put(&format!("key/{key:09}"), VALUE));
         let batch: Vec<_> = (first..keys).take(BATCH_MAX).map(put).collect();
@@ -41,7 +41,7 @@ async fn measure(keys: u32) -> anyhow::Result<()> {
     let is_listed = CancellationToken::new();
     let puts = tokio::spawn(put_until(writer, is_listed.clone()));
     let start = Instant::now();
-    let listed = list(&lister).await?;
+    let listed = list(&reader).await?;
     let time = start.elapsed();
     is_listed.cancel();
     let (puts, longest) = puts.await??;
