@@ -157,6 +157,14 @@ impl<M: StateMachine + Default + Clone> Host<M> {
         }
     }
 
+    /// Returns the state machine of a replica that is up. The caller must not change its contents.
+    pub(crate) fn machine_mut(&mut self) -> Option<&mut M> {
+        match &mut self.state {
+            State::Up(replica) => Some(replica.machine_mut()),
+            State::Down(_) => None,
+        }
+    }
+
     /// Sets whether the replica emits events from now on.
     pub fn observe(&mut self, observed: bool) {
         self.options.observed = observed;

@@ -1,5 +1,7 @@
 //! The replicated state: a key-value store. It does not depend on replication.
 
+mod changes;
+
 use std::collections::BTreeSet;
 use std::hash::{Hash, Hasher};
 use std::ops::Bound;
@@ -10,6 +12,10 @@ use serde::{Deserialize, Serialize};
 use crate::command::{Key, Listing, Operation, Outcome, Page, StateMachine, Value};
 use crate::fnv::{OFFSET, fnv};
 use crate::keys::KeyMap;
+
+pub use self::changes::Change;
+pub(crate) use self::changes::ChangeLog;
+use self::changes::Recorder;
 
 /// A key-value store.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -22,6 +28,8 @@ pub struct Store {
     /// The bytes of all keys and values.
     #[serde(skip)]
     bytes: usize,
+    #[serde(skip)]
+    recorder: Recorder,
 }
 
 /// The serialized fields of a [`Store`].
@@ -34,7 +42,7 @@ struct UncountedStore {
 impl From<UncountedStore> for Store {
     fn from(UncountedStore { values, order }: UncountedStore) -> Self {
         let bytes = values.sorted().iter().map(|(key, value)| key.len() + value.len()).sum();
-        Self { values, order, bytes }
+        Self { values, order, bytes, recorder: Recorder::default() }
     }
 }
 
@@ -53,6 +61,7 @@ impl Store {
 
     /// Sets the value of a key.
     pub fn insert(&mut self, key: &Key, value: Value) {
+        self.recorder.record(key, Some(&value));
         self.bytes += value.len();
         if let Some(known) = self.values.get_mut(key) {
             self.bytes -= known.len();
@@ -62,6 +71,11 @@ impl Store {
             self.values.insert(key.clone(), value);
             self.order.insert(key.clone());
         }
+    }
+
+    /// Sets whether the store records its changes. Returns those since the last call, if it has recorded them.
+    pub(crate) fn record_changes(&mut self, is_on: bool) -> Option<ChangeLog> {
+        std::mem::replace(&mut self.recorder.0, is_on.then(ChangeLog::default))
     }
 
     /// Returns all keys and their values, in key order.
@@ -131,10 +145,16 @@ impl StateMachine for Store {
                 if let Some(value) = self.values.remove(key) {
                     self.bytes -= key.len() + value.len();
                     self.order.remove(key);
+                    self.recorder.record(key, None);
                 }
                 Outcome::Written
             }
-            Operation::Transaction(it) => Outcome::Transacted(Arc::new(it.apply_to(self))),
+            Operation::Transaction(transaction) => {
+                let first = self.recorder.position();
+                let result = transaction.apply_to(self);
+                self.recorder.join_from(first);
+                Outcome::Transacted(Arc::new(result))
+            }
             Operation::List(listing) => Outcome::Listed(Arc::new(self.page(listing))),
         }
     }

@@ -23,6 +23,7 @@ mod clients;
 mod gate;
 mod outbox;
 mod sweeps;
+mod watches;
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -42,10 +43,12 @@ pub use self::action::{Action, NodeReport};
 pub use self::batcher::{BatchLimits, Grouping};
 pub use self::clients::{Request, Requester};
 pub use self::gate::{MessageGate, OpenGate, Passage};
+pub use self::watches::{ResetReason, WATCHES_MAX, WatchId, WatchRefusal, WatchUpdate};
 
 use self::batcher::Batcher;
 use self::clients::Clients;
 use self::outbox::Outbox;
+use self::watches::Watches;
 
 /// The options of a node, apart from those of its replica.
 #[derive(Clone, Debug)]
@@ -75,6 +78,7 @@ pub struct Node<C, G = OpenGate> {
     gate: G,
     batcher: Batcher<C>,
     clients: Clients<C>,
+    watches: Watches,
     /// Whether all replicas can execute sweeps.
     permits_sweeps: bool,
     /// The last sweep that this node has proposed.
@@ -114,6 +118,7 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
             gate,
             batcher: Batcher::new(options.batch),
             clients: Clients::new(options.first_request),
+            watches: Watches::default(),
             permits_sweeps: false,
             last_sweep: None,
             outbox,
@@ -198,6 +203,7 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
     /// Returns whether they are, and no other replica would have to recover an instance of this one.
     pub fn leave(&mut self) -> bool {
         self.is_leaving = true;
+        self.end_watches(&self.leaving_reason());
         self.clients.is_empty()
             && !self.host().replica().is_some_and(Replica::is_deciding)
             && self.outbox.as_ref().is_none_or(Outbox::is_empty)
@@ -260,6 +266,7 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
         if let Some(outbox) = &mut self.outbox {
             outbox.hold(now, &mut self.effects, self.stepper.host.durable());
         }
+        self.update_watches(now);
         self.emit();
         if let Err(lagging @ HostError::Lagging(_)) = self.host().check_serves()
             && !self.clients.is_empty()
@@ -278,6 +285,7 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
     fn store(&mut self) {
         let Some(outbox) = &mut self.outbox else { return };
         let entry = outbox.add_entry(self.stepper.host.take_journal_entry());
+        self.watches.note_entry(outbox.entries());
         self.actions.extend(entry.map(|entry| Action::Store(Box::new(entry))));
         self.release();
     }
@@ -303,6 +311,11 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
                 Effect::Event(_) => {}
             }
         }
+    }
+
+    fn dismiss_clients(&mut self, why: &Arc<str>) {
+        self.refuse_waiting(why);
+        self.end_watches(why);
     }
 
     fn refuse_waiting(&mut self, why: &Arc<str>) {
@@ -345,7 +358,7 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
 
     fn stop(&mut self, now: Time, cause: StepInput) {
         self.store();
-        self.refuse_waiting(&HostError::Down(self.id()).to_string().into());
+        self.dismiss_clients(&HostError::Down(self.id()).to_string().into());
         self.stepper.step_without_effects(now, cause.clone());
         self.report(now, cause);
     }
@@ -382,7 +395,7 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
     /// disk never leave.
     pub fn disk_failed(&mut self, now: Time, why: Arc<str>) {
         self.outbox = None;
-        self.refuse_waiting(&why);
+        self.dismiss_clients(&why);
         self.disk_failure = Some(why);
         if self.host().is_up() {
             self.crash(now);
@@ -392,7 +405,7 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
     /// Sets why the other replicas reject this one. It then sends, receives and answers nothing.
     pub fn set_rejection(&mut self, why: Option<Arc<str>>) {
         if let Some(why) = &why {
-            self.refuse_waiting(why);
+            self.dismiss_clients(why);
         }
         self.rejection = why;
     }
@@ -445,11 +458,13 @@ impl<C, G> Node<C, G> {
     pub fn check_leads(&self) -> Result<(), Arc<str>> {
         match self.exclusion() {
             Some(why) => Err(why.clone()),
-            None if self.is_leaving => {
-                Err(format!("{} is shutting down; ask another replica", self.id()).into())
-            }
+            None if self.is_leaving => Err(self.leaving_reason()),
             None => self.host().check_leads().map_err(|error| error.to_string().into()),
         }
+    }
+
+    fn leaving_reason(&self) -> Arc<str> {
+        format!("{} is shutting down; ask another replica", self.id()).into()
     }
 
     fn takes_part(&self) -> bool {

@@ -293,6 +293,10 @@ impl<M: StateMachine> Replica<M> {
         &self.store.machine
     }
 
+    pub(crate) fn machine_mut(&mut self) -> &mut M {
+        &mut self.store.machine
+    }
+
     /// Returns the number of instances executed since the store was empty.
     pub fn executed(&self) -> u64 {
         self.store.executed

@@ -64,7 +64,11 @@ impl Outbox {
             Effect::Event(_) => false,
         };
         self.current.extend(outputs.extract_if(.., waits));
-        let due = if self.current.is_empty() { now + POSTPONED_MAX } else { now };
+        self.store_by(if self.current.is_empty() { now + POSTPONED_MAX } else { now });
+    }
+
+    /// Lets the next entry be due no later than this.
+    pub fn store_by(&mut self, due: Time) {
         self.due = Some(self.due.map_or(due, |earlier| earlier.min(due)));
     }
 
@@ -87,6 +91,16 @@ impl Outbox {
     /// Records that the first `count` entries are on the disk.
     pub fn set_stored(&mut self, count: u64) {
         self.stored = self.stored.max(count);
+    }
+
+    /// Returns the number of the last entry.
+    pub fn entries(&self) -> u64 {
+        self.entries
+    }
+
+    /// Returns whether the entry with this number is on the disk.
+    pub fn has_stored(&self, entry: u64) -> bool {
+        self.rules.is_stored(entry, self.stored)
     }
 
     /// Appends the outputs that may leave to `outputs`.
