@@ -9,6 +9,7 @@ pub(super) mod stream_dictionary;
 #[cfg(test)]
 mod tests;
 mod truncation;
+mod watch;
 
 use std::sync::Arc;
 

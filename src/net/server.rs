@@ -6,6 +6,7 @@ mod chunk;
 mod connections;
 mod kv;
 mod responder;
+mod watch;
 
 use std::fmt;
 use std::pin::Pin;
@@ -20,7 +21,7 @@ use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
 use tokio::sync::mpsc;
 use tokio::sync::oneshot;
-use tokio::sync::watch;
+use tokio::sync::watch::Receiver;
 use tokio_util::sync::CancellationToken;
 use tonic::Code;
 use tonic::Request;
@@ -40,6 +41,7 @@ pub use self::answers::Answers;
 use self::chunk::{ChunkError, ChunkReader, StreamChunk};
 use self::responder::{AnswerChannel, Charged, StreamAnswer, down, response};
 pub use self::responder::{PendingRequest, Responder};
+pub use self::watch::{PendingWatch, WatchSender};
 use crate::net::batching::Batching;
 use crate::net::bounds::budget::Charge;
 use crate::net::bounds::calls::{AdmissionLayer, AdmittedCall};
@@ -80,6 +82,8 @@ pub enum Incoming<C> {
     OwnInstance(Vec<PendingRequest>),
     /// Independent requests that arrived together.
     Requests(Vec<PendingRequest>),
+    /// A client that wants to watch a prefix.
+    Watch(PendingWatch),
     /// A control request from this process.
     Control(C),
 }
@@ -100,7 +104,7 @@ pub struct Service<C> {
     /// Serves the monitors that attach to the replica. `None` if it has no Monitor service.
     pub monitors: Option<Arc<dyn MonitorHost>>,
     /// The health that the health service reports.
-    pub health: watch::Receiver<Health>,
+    pub health: Receiver<Health>,
     /// Has no effect: each connection and each call is a task of the runtime.
     #[expect(deprecated, reason = "the field is released")]
     pub group: Option<crate::net::task_group::TaskGroup>,

@@ -6,6 +6,7 @@ mod monitors;
 mod operation;
 mod reports;
 mod status;
+mod watchers;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::pin;
@@ -26,6 +27,7 @@ use crate::net::server::{Incoming, PendingRequest, Responder};
 use crate::node::breakpoints::{Breakpoints, StopSignal};
 use crate::node::clock::Clock;
 use crate::node::driver::monitors::Monitors;
+use crate::node::driver::watchers::Watchers;
 use crate::node::event_throttle::Subscriber;
 use crate::node::quota::StoreQuota;
 use crate::node::stats::ReplicaStats;
@@ -103,6 +105,7 @@ pub struct Driver {
     /// Whether a user has told the replica otherwise. That lasts until they leave, or the links have news.
     is_overruled: bool,
     monitors: Monitors,
+    watchers: Watchers,
     quota: StoreQuota,
     stats: ReplicaStats,
 }
@@ -143,6 +146,7 @@ impl Driver {
             unreachable: ReplicaSet::default(),
             is_overruled: false,
             monitors,
+            watchers: Watchers::default(),
             quota: StoreQuota::default(),
             stats: ReplicaStats::default(),
         }
@@ -172,6 +176,11 @@ impl Driver {
         loop {
             self.advance().ok();
             charges.clear();
+            if !self.watchers.is_empty() {
+                self.serve_watchers();
+                // A page may need a write.
+                self.advance().ok();
+            }
             self.links.iter_mut().flatten().for_each(PeerLink::flush);
             if let Some(storage) = self.storage.as_ref().filter(|_| self.node.store_due().is_none())
             {
@@ -201,6 +210,10 @@ impl Driver {
                         self.gather(&mut read).await;
                     }
                     charges.extend(read.drain(..).filter_map(|incoming| self.on_incoming(incoming)));
+                }
+                // Other tasks run between two pages.
+                () = self.watchers.woken(), if !self.watchers.is_empty() => {
+                    tokio::task::yield_now().await;
                 }
             }
         }
@@ -236,6 +249,7 @@ impl Driver {
             Incoming::Requests(requests) => self.request(requests, Grouping::Independent),
             Incoming::RequestBatch(requests) => self.request(requests, Grouping::Together),
             Incoming::OwnInstance(requests) => self.request(requests, Grouping::Alone),
+            Incoming::Watch(pending) => self.add_watcher(pending),
             Incoming::Control(ControlRequest { operation, done }) => {
                 let result = self.act(|it, now| it.control(now, operation)).flatten();
                 // The requester may have stopped waiting.

@@ -17,6 +17,7 @@ mod run_tree;
 mod stored;
 mod sweeps;
 mod vanishing;
+mod watches;
 
 #[path = "../support/mod.rs"]
 mod support;

@@ -163,6 +163,11 @@ impl AdmittedCall {
         }
     }
 
+    /// Releases the charge for the answer, so that a stream can charge its next one.
+    pub fn release_answer(&self) {
+        drop(replace_charge(&self.0.answer, None));
+    }
+
     fn arriving(&self) -> &Account {
         let ConnectionState { clients, peers, .. } = &*self.client().0;
         if self.0.kind == CallKind::Dispatch { &peers.arriving } else { &clients.arriving }

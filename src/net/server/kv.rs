@@ -2,6 +2,7 @@
 
 use tonic::{Request, Response, Status};
 
+use super::watch::WatchResponses;
 use super::{Service, admitted_call};
 use crate::net::batching::Batching;
 use crate::net::bounds::calls::AdmittedCall;
@@ -91,6 +92,15 @@ impl<C: Send + 'static> Kv for Service<C> {
         let next_after = page.continues_after().map(ToString::to_string).unwrap_or_default();
         let entries = wire::Page::from(&*page).entries;
         Ok(Response::new(wire::ListResponse { entries, next_after }))
+    }
+
+    type WatchStream = WatchResponses;
+
+    async fn watch(
+        &self,
+        request: Request<wire::WatchRequest>,
+    ) -> Result<Response<WatchResponses>, Status> {
+        self.open_watch(admitted_call(&request), &request.get_ref().prefix).await.map(Response::new)
     }
 }
 

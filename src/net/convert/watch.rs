@@ -1,0 +1,36 @@
+//! The updates of a watch.
+
+use crate::net::wire::WatchResponse;
+use crate::net::wire::watch_response::{self as wire, Kind, Reason};
+use epaxos_protocol::kv::Change;
+use epaxos_protocol::node::{ResetReason, WatchUpdate};
+
+impl From<WatchUpdate> for WatchResponse {
+    fn from(update: WatchUpdate) -> Self {
+        let kind = match update {
+            WatchUpdate::Reset(reason) => {
+                let reason = match reason {
+                    ResetReason::Start => Reason::Start,
+                    ResetReason::Snapshot => Reason::Snapshot,
+                    ResetReason::SlowClient => Reason::SlowClient,
+                };
+                Kind::Reset(wire::Reset { reason: reason.into() })
+            }
+            WatchUpdate::State(entries) => {
+                let put = |(key, value)| Change { key, value: Some(value) };
+                Kind::State(write(entries.into_iter().map(put)))
+            }
+            WatchUpdate::Current => Kind::Current(wire::Current {}),
+            WatchUpdate::Changes(changes) => Kind::Changes(write(changes.into_iter())),
+        };
+        Self { kind: Some(kind) }
+    }
+}
+
+fn write(changes: impl Iterator<Item = Change>) -> wire::Entries {
+    let entry = |Change { key, value }| wire::Entry {
+        key: key.into(),
+        value: value.map(|value| value.to_vec()),
+    };
+    wire::Entries { entries: changes.map(entry).collect() }
+}
