@@ -2,6 +2,7 @@
 
 mod answer;
 mod session;
+mod watch;
 
 use std::ffi::OsString;
 use std::io::{self, IsTerminal, Read, Write};
@@ -36,6 +37,10 @@ pub fn run(arguments: &ProposeArguments) -> anyhow::Result<()> {
     let endpoints = config.addresses();
     let runtime = resources::runtime_here(resources::client_files(endpoints.len()))?;
     runtime.block_on(async {
+        if let OperationArguments::Watch { .. } = arguments.operation {
+            return watch::run(arguments, operation.key(), &endpoints, credentials.as_ref(), form)
+                .await;
+        }
         let mut session = Session::new(arguments, &endpoints, credentials.as_ref())?;
         for _ in 0..arguments.count {
             if let (Operation::List(first), OperationArguments::List { limit, .. }) =
@@ -87,7 +92,7 @@ fn conflict(one: &str, other: &str) -> UsageError {
     UsageError(format!("{one} cannot be used with {other}"))
 }
 
-/// Returns the operation that the arguments describe. For a list, it asks for the first page.
+/// Returns the operation that the arguments describe. For a list or a watch, it asks for the first page.
 fn operation(arguments: &OperationArguments) -> anyhow::Result<Operation> {
     Ok(match arguments {
         OperationArguments::Put { key, value } => {
@@ -106,6 +111,9 @@ fn operation(arguments: &OperationArguments) -> anyhow::Result<Operation> {
         OperationArguments::List { prefix, after, .. } => {
             let all = Listing::of(prefix.as_deref().unwrap_or_default());
             Listing { after: after.as_ref().map(Key::from), ..all }.into()
+        }
+        OperationArguments::Watch { prefix } => {
+            Listing::of(prefix.as_deref().unwrap_or_default()).into()
         }
     })
 }

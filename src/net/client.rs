@@ -4,7 +4,7 @@ use std::error::Error;
 use std::time::Duration;
 
 use futures::stream::BoxStream;
-use futures::{Stream, StreamExt};
+use futures::{Stream, StreamExt, TryStreamExt};
 use tonic::metadata::MetadataValue;
 use tonic::transport::Channel;
 use tonic::{Code, ConnectError, Response, Status};
@@ -18,9 +18,11 @@ use crate::net::link::reason;
 use crate::net::liveness::{Dialer, Distance};
 use crate::net::tls::TrustError;
 use crate::net::wire;
+use crate::net::wire::kv_client::KvClient;
 use crate::net::wire::replica_client::ReplicaClient;
 use crate::security::credentials::Credentials;
 use epaxos_protocol::command::{Client, Command, Operation, Outcome, RequestId};
+use epaxos_protocol::node::WatchUpdate;
 
 /// Why a call failed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -170,6 +172,29 @@ impl Connection {
             Ok((number, outcome.ok_or(CallError::InvalidAnswer)?.into()))
         });
         Ok(answers.boxed())
+    }
+}
+
+/// The updates of a watch.
+pub(crate) type Updates = BoxStream<'static, Result<WatchUpdate, CallError>>;
+
+/// A connection for watches. It opens on first use, and again after it breaks.
+#[derive(Debug)]
+pub(crate) struct WatchConnection(KvClient<Channel>);
+
+impl WatchConnection {
+    /// Like [`Connection::with_tls`].
+    pub fn new(address: &str, credentials: Option<&Credentials>) -> Option<Self> {
+        let dialer = Dialer::new(address, Distance::Network)?.with_tls(credentials, None);
+        Some(Self(KvClient::new(dialer.connect_lazy())))
+    }
+
+    /// Begins to watch the keys with a prefix.
+    pub async fn watch(&self, prefix: &str) -> Result<Updates, CallError> {
+        let request = || wire::WatchRequest { prefix: prefix.to_owned() };
+        let responses =
+            send(|| async { self.0.clone().watch(request()).await }).await?.into_inner();
+        Ok(responses.err_into().try_filter_map(|it| std::future::ready(Ok(it.read()))).boxed())
     }
 }
 

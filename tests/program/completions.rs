@@ -36,7 +36,7 @@ const OFFERED: [(&str, &[&str]); 19] = [
     ("grade conflict ", &["fast-path", "two-ballots"]),
     ("learn --check ", &["fast-path", "two-ballots"]),
     ("completions ", &["bash", "elvish", "fish", "powershell", "zsh"]),
-    ("propose --at 1 ", &["put", "get", "del", "cas", "txn", "list"]),
+    ("propose --at 1 ", &["put", "get", "del", "cas", "txn", "list", "watch"]),
     ("", &["run", "learn", "sim", "bench", "status"]),
 ];
 

@@ -33,6 +33,7 @@ mod transactions;
 mod typed;
 mod upgrade;
 mod violations;
+mod watch;
 mod wide_area;
 
 #[path = "../support/mod.rs"]

@@ -93,6 +93,11 @@ pub enum OperationArguments {
         #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
         limit: Option<u64>,
     },
+    /// Print the keys with a prefix, and then each change, until Ctrl-C
+    Watch {
+        /// Beginning of the keys [default: all keys]
+        prefix: Option<String>,
+    },
 }
 
 /// The arguments of `propose cas`.
@@ -179,6 +184,7 @@ Examples:
   epaxos-tui propose get logo --raw > copy.png
   epaxos-tui propose cas --absent lock ann
   epaxos-tui propose list jobs/ --json
+  epaxos-tui propose watch jobs/
 
 Exit status: 0 for success, 1 for a failure or if get finds no value, 2 for a wrong command line,
 3 if a comparison of cas or txn fails.";

@@ -27,6 +27,31 @@ impl From<WatchUpdate> for WatchResponse {
     }
 }
 
+impl WatchResponse {
+    /// Returns the update, or `None` if only a later release knows its kind. An unknown reason counts as a start.
+    pub(crate) fn read(self) -> Option<WatchUpdate> {
+        Some(match self.kind? {
+            Kind::Reset(reset) => WatchUpdate::Reset(match reset.reason() {
+                Reason::Start | Reason::Unspecified => ResetReason::Start,
+                Reason::Snapshot => ResetReason::Snapshot,
+                Reason::SlowClient => ResetReason::SlowClient,
+            }),
+            Kind::State(entries) => WatchUpdate::State(
+                read(entries).filter_map(|it| Some((it.key, it.value?))).collect(),
+            ),
+            Kind::Current(_) => WatchUpdate::Current,
+            Kind::Changes(entries) => WatchUpdate::Changes(read(entries).collect()),
+        })
+    }
+}
+
+fn read(entries: wire::Entries) -> impl Iterator<Item = Change> {
+    entries
+        .entries
+        .into_iter()
+        .map(|it| Change { key: it.key.into(), value: it.value.map(Into::into) })
+}
+
 fn write(changes: impl Iterator<Item = Change>) -> wire::Entries {
     let entry = |Change { key, value }| wire::Entry {
         key: key.into(),
