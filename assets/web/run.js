@@ -27,14 +27,14 @@ const DIAGRAM_ROWS = 12;
 
 // Adds up the changes of the steps, from the previous call on if it can. The instances and keys that changed last come last.
 function stateAfter(run, count) {
-  if (!run.state || run.state.count > count) run.state = { count: 0, i: new Map(), s: new Map(), w: new Map(), g: [], down: new Set() };
+  if (!run.state || run.state.count > count) run.state = { count: 0, i: new Map(), s: new Map(), w: new Map(), g: [], c: [], down: new Set() };
   const state = run.state;
   for (const step of run.steps.slice(state.count, count)) {
     if (step.kind === "crash" || step.kind === "panic") state.down.add(step.at);
     if (step.kind === "restart") state.down.delete(step.at);
     for (const [key, value] of Object.entries(step.set)) {
       const [kind, second, ...rest] = key.split(" ");
-      if (kind === "g") state.g = value;
+      if (kind === "g" || kind === "c") state[kind] = value;
       else if (kind === "w") state.w.set(second, { answers: value, since: step.id });
       else {
         const name = rest.join(" ");
@@ -132,8 +132,10 @@ function graph(run, state, selected) {
   const marks = (name) => ({ class: name === selected ? "current" : "", onclick: () => choose(run, name) });
   const dots = nodes.map(([name]) => svg("g", marks(name),
     svg("line", { class: "guide", x1: 80, y1: y(name), x2: 130, y2: y(name) }), svg("circle", { cx: 80, cy: y(name), r: 5 })));
-  const labels = nodes.map(([name]) => html("li", marks(name), html("span", {}, `${name} ${run.texts[state.i.get(name)?.find(Boolean)[2]] ?? "unknown"}`)));
-  const label = nodes.map(([name, ...on]) => `${name} depends on ${on.join(", ") || "none of these"}`).join("; ");
+  const reasons = nodes.map(([, ...on], row) => on.map((to, edge) => [to, run.texts[state.c[row][edge]]].filter(Boolean).join(": ")));
+  const labels = nodes.map(([name], row) => html("li", marks(name), html("span", {}, `${name} ${run.texts[state.i.get(name)?.find(Boolean)[2]] ?? "unknown"}`,
+    html("small", {}, reasons[row].map((reason) => ` → ${reason}`).join("")))));
+  const label = nodes.map(([name], row) => `${name} depends on ${reasons[row].join(", ") || "none of these"}`).join("; ");
   return [svg("svg", { height: ROW * nodes.length, role: "img", "aria-label": label || "No instances" }, frames, dots, edges), html("ol", {}, labels)];
 }
 

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use strum::{Display, EnumCount, IntoStaticStr, VariantArray};
 
 use crate::attributes::{Attributes, Dependencies};
-use crate::command::{Command, Key, Outcome, Payload, RequestId, text};
+use crate::command::{Command, Key, Outcome, Payload, RequestId, SCANS, text};
 use crate::component::Component;
 use crate::id::{Ballot, InstanceId, ReplicaId};
 use crate::instance::{Path, Phase};
@@ -219,6 +219,7 @@ pub enum HeldFor {
 impl fmt::Display for HeldFor {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
+            Self::Key(key) if *key == SCANS => f.write_str("lists"),
             Self::Key(key) => write!(f, "key {}", text(key.as_bytes())),
             Self::Batches => f.write_str("batches"),
         }

@@ -8,8 +8,21 @@ use unicode_segmentation::UnicodeSegmentation;
 use unicode_width::UnicodeWidthStr;
 
 use crate::glyphs;
+use epaxos_protocol::command::Operation;
 use epaxos_protocol::message::Message;
 use epaxos_protocol::quorum::ReplicaSet;
+
+/// Returns the first word of an operation.
+pub(crate) fn verb(operation: &Operation) -> &'static str {
+    match operation {
+        Operation::Put(..) => "put",
+        Operation::Get(_) => "get",
+        Operation::Delete(_) => "del",
+        Operation::Transaction(it) if it.as_swap().is_some() => "cas",
+        Operation::Transaction(_) => "txn",
+        Operation::List(_) => "list",
+    }
+}
 
 /// Returns the number of terminal columns that a text takes.
 pub fn width(text: &str) -> usize {

@@ -70,6 +70,9 @@ pub enum Mistake {
     /// A batch is empty.
     #[error(r#"the batch is empty; write "noop" for a no-op"#)]
     EmptyBatch,
+    /// The words of a command are no operation.
+    #[error("in \"words\", {0}")]
+    Words(String),
 }
 
 /// Parses a log.
@@ -123,6 +126,9 @@ enum RawOperation {
     Get(OneKey),
     #[serde(alias = "Del", alias = "DEL")]
     Del(OneKey),
+    /// Any operation, as the words of a script.
+    #[serde(alias = "Words", alias = "WORDS")]
+    Words(Vec<Key>),
 }
 
 /// A key, plain or as an array with one element.
@@ -141,13 +147,19 @@ impl From<OneKey> for Key {
     }
 }
 
-impl From<RawOperation> for Operation {
-    fn from(operation: RawOperation) -> Self {
-        match operation {
+impl TryFrom<RawOperation> for Operation {
+    type Error = Mistake;
+
+    fn try_from(operation: RawOperation) -> Result<Self, Mistake> {
+        Ok(match operation {
             RawOperation::Put(key, value) => Self::Put(key, value.as_bytes().into()),
             RawOperation::Get(key) => Self::Get(key.into()),
             RawOperation::Del(key) => Self::Delete(key.into()),
-        }
+            RawOperation::Words(words) => {
+                let words: Vec<_> = words.iter().map(Key::as_str).collect();
+                Self::from_words(&words).map_err(|error| Mistake::Words(error.to_string()))?
+            }
+        })
     }
 }
 
@@ -188,9 +200,10 @@ fn payload(command: RawCommand, leader: ReplicaId) -> Result<Payload, Mistake> {
     };
     // The log does not name the clients, and the order does not depend on them.
     let request = RequestId::anonymous(leader, 0);
-    let command =
-        |operation: RawOperation| Command { request: request.clone(), operation: operation.into() };
-    Ok(Payload::Commands(operations.into_iter().map(command).collect()))
+    let command = |operation: RawOperation| {
+        Ok(Command { request: request.clone(), operation: operation.try_into()? })
+    };
+    operations.into_iter().map(command).collect::<Result<_, _>>().map(Payload::Commands)
 }
 
 /// Rejects a log that contains an instance twice.

@@ -18,6 +18,17 @@ fn error(text: &str) -> String {
 }
 
 #[test]
+fn a_transaction_is_ordered_by_all_its_keys() {
+    let log = r#"[
+        {"instance": "R0.0", "seq": 2, "deps": [-1, 0], "command": {"get": "y"}},
+        {"instance": "R1.0", "seq": 1, "deps": [0, -1], "command": {"words": ["txn", "del", "x", "and", "del", "y"]}}
+    ]"#;
+    assert_eq!(to_json(&order(&parse(log).unwrap())), r#"[["R1.0","R0.0"]]"#);
+    let sentence = r#"entry 1 (R1.0): in "words", a key is missing at the end"#;
+    assert_eq!(error(&log.replace(r#""del", "y""#, r#""del""#)), sentence);
+}
+
+#[test]
 fn a_log_is_ordered_and_printed() {
     let log = parse(
         r#"[

@@ -1,6 +1,7 @@
 //! Phrases about the content of messages and the results of commands.
 
 use crate::explain::phrase::names;
+use crate::observe::results::brief;
 use epaxos_protocol::attributes::Attributes;
 use epaxos_protocol::command::{Outcome, Payload};
 use epaxos_protocol::event::CommandResult;
@@ -78,8 +79,8 @@ pub(super) fn results_of(results: &[CommandResult]) -> String {
         CommandResult { outcome: Outcome::Unknown, .. } => {
             "no result, because an earlier copy of the request may have taken effect".to_owned()
         }
-        CommandResult { outcome, repeated: true, .. } => format!("{outcome} as before"),
-        CommandResult { outcome, .. } => outcome.to_string(),
+        CommandResult { outcome, repeated: true, .. } => format!("{} as before", brief(outcome)),
+        CommandResult { outcome, .. } => brief(outcome),
     });
     let plain = |result: &CommandResult| result.outcome == Outcome::Written && !result.repeated;
     match results {

@@ -7,8 +7,8 @@ use crate::explain::knowledge::{proposal_or_reply, why_listed};
 use crate::explain::order::route;
 use crate::explain::phrase::{named, names, no_tie, tie};
 use crate::observe::view::InstanceView;
-use epaxos_protocol::command::Payload;
-use epaxos_protocol::event::{Cause, StatusChange};
+use epaxos_protocol::command::{Operation, Outcome, Payload};
+use epaxos_protocol::event::{Cause, Event, StatusChange};
 use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};
 use epaxos_protocol::instance::Phase;
 
@@ -28,6 +28,8 @@ pub(super) fn explain(builder: &mut AnswerBuilder<'_>, id: InstanceId, on: Insta
     }
     explain_prefix(builder, id, on, known);
     explain_origin(builder, at, id, on);
+    explain_other_branch(builder, id, on);
+    explain_other_branch(builder, on, id);
     explain_source(builder, at, id);
     format!("Why does {} depend on {}?", names.0, names.1)
 }
@@ -96,6 +98,50 @@ fn explain_origin(builder: &mut AnswerBuilder<'_>, at: ReplicaId, id: InstanceId
         let text = format!("{leader} then asked for votes on the union of the replies.");
         builder.add(text, evidence.slow_path(id).map(|slow| ClauseLink::Entry(slow.id())));
     }
+}
+
+/// Explains an interference that only the branch causes which a transaction of `id` did not take.
+fn explain_other_branch(builder: &mut AnswerBuilder<'_>, id: InstanceId, other: InstanceId) {
+    let evidence = builder.evidence;
+    let mut entries = evidence.replicas().flat_map(|at| evidence.entries(at, id));
+    let execution = entries.find_map(|entry| {
+        entry.events().find_map(|event| match event {
+            Event::Executed { instance, payload, results, .. } if *instance == id => {
+                Some((entry.id, payload, results))
+            }
+            _ => None,
+        })
+    });
+    let theirs = evidence.decision(other).map(|(_, known)| known);
+    let theirs = theirs.or_else(|| evidence.replicas().find_map(|at| evidence.instance(at, other)));
+    let Some(((entry, payload, results), theirs)) = execution.zip(theirs) else { return };
+    let interferes = |mine: &Operation| {
+        let mut commands = theirs.payload.commands().iter();
+        commands.any(|it| mine.interferes_with(&it.operation) || it.is_sweep() && mine.is_write())
+    };
+    let mut succeeded = None;
+    for (operation, result) in payload.operations().zip(results.iter()) {
+        match (operation, &result.outcome) {
+            _ if !interferes(operation) => {}
+            (Operation::Transaction(it), Outcome::Transacted(done)) => {
+                let mut compared = it.conditions().iter().map(|it| Operation::Get(it.key.clone()));
+                if compared.any(|get| interferes(&get))
+                    || it.branch(done.succeeded).iter().any(interferes)
+                {
+                    return;
+                }
+                succeeded = Some(done.succeeded);
+            }
+            _ => return,
+        }
+    }
+    let Some(succeeded) = succeeded else { return };
+    let (did, unused) = if succeeded { ("succeeded", "else") } else { ("failed", "then") };
+    let text = format!(
+        "{id} {did} at #{entry}, and only its {unused} branch interferes with {other}. Both \
+         branches count, because the replicas order a transaction before they know its result."
+    );
+    builder.add(text, ClauseLink::Entry(entry));
 }
 
 /// A reply that introduced a dependency.

@@ -5,7 +5,7 @@ use crate::explain::evidence::Evidence;
 use crate::explain::execution;
 use crate::explain::phrase::{names, short};
 use crate::observe::count::counted;
-use epaxos_protocol::command::Payload;
+use epaxos_protocol::command::{Payload, SCANS};
 use epaxos_protocol::event::{Event, HeldFor};
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 
@@ -16,6 +16,9 @@ pub(super) fn action(event: &Event) -> Option<String> {
     let (instances, waits) =
         (names(behind.iter().take(3)), if behind.len() == 1 { "waits" } else { "wait" });
     Some(match cause {
+        HeldFor::Key(key) if *key == SCANS => {
+            format!("holds {payload} back, because {instances} with lists {waits} in a conflict")
+        }
         HeldFor::Key(_) => format!(
             "holds {payload} back, because {instances} of the same {cause} {waits} in a conflict"
         ),

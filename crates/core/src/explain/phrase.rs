@@ -4,8 +4,9 @@ use std::fmt::Display;
 use std::time::Duration;
 
 use crate::explain::evidence::Evidence;
+use crate::observe::interference::{AccessedKeys, Interference};
 use crate::observe::network::HeldBy;
-use epaxos_protocol::command::{Payload, text};
+use epaxos_protocol::command::{Key, Operation, Payload, text};
 use epaxos_protocol::id::InstanceId;
 use epaxos_protocol::instance::Path;
 use epaxos_protocol::message::Envelope;
@@ -50,26 +51,89 @@ pub(super) fn named(evidence: Evidence<'_>, id: InstanceId) -> String {
 /// Returns why two payloads interfere, as the end of a sentence about both: `both write x`. Returns
 /// `None` if they do not interfere.
 pub(super) fn tie(one: &Payload, other: &Payload) -> Option<String> {
-    if one.interferes_by_scan(other) {
-        return Some("a sweep interferes with every write".to_owned());
-    }
-    let mut pairs = one.operations().flat_map(|mine| {
-        other.operations().filter(|theirs| mine.interferes_with(theirs)).map(move |it| (mine, it))
-    });
-    let (mine, theirs) = pairs.next()?;
-    let key = shorten(&text(mine.key().as_bytes()));
-    Some(match (mine.is_write(), theirs.is_write()) {
-        (true, true) => format!("both write {key}"),
-        _ => format!("one writes {key} and the other reads it"),
+    let key = match AccessedKeys::of(one).interference(other)? {
+        Interference::Keys(keys) => keys[0],
+        Interference::Sweep => return Some("a sweep interferes with every write".to_owned()),
+        Interference::List if has_list(one) && has_list(other) => {
+            return Some("a list interferes with every other list".to_owned());
+        }
+        Interference::List => {
+            return Some(
+                "a list cannot name its keys, so it interferes with every write".to_owned(),
+            );
+        }
+    };
+    let (mine, theirs) = (KeyUse::of(one, key), KeyUse::of(other, key));
+    let (first, second) = (mine.max(theirs), mine.min(theirs));
+    let key = shorten(&text(key.as_bytes()));
+    Some(match (first, second) {
+        (KeyUse::Writes, KeyUse::Writes) => format!("both write {key}"),
+        (_, KeyUse::WritesInThen | KeyUse::WritesInElse) if first != KeyUse::Writes => {
+            format!("both may write {key}")
+        }
+        _ => format!("one {} and the other {}", first.phrase(&key), second.phrase("it")),
     })
+}
+
+/// What a payload does with a key, from the weakest use to the strongest.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum KeyUse {
+    ReadsInElse,
+    ReadsInThen,
+    Compares,
+    Reads,
+    WritesInElse,
+    WritesInThen,
+    Writes,
+}
+
+impl KeyUse {
+    /// Returns the strongest use of a key that the payload names.
+    fn of(payload: &Payload, key: &Key) -> Self {
+        let among = |operations: &[Operation], [read, write]: [Self; 2]| {
+            let on_key = operations.iter().filter(|it| !it.is_list() && it.key() == key);
+            on_key.map(|it| if it.is_write() { write } else { read }).max()
+        };
+        let always = [Self::Reads, Self::Writes];
+        let uses = payload.operations().map(|operation| match operation {
+            Operation::Transaction(it) if it.conditions().is_empty() => {
+                among(it.branch(true), always)
+                    .max(among(it.branch(false), [Self::ReadsInElse, Self::WritesInElse]))
+            }
+            Operation::Transaction(it) => {
+                let compares = it.conditions().iter().any(|condition| condition.key == *key);
+                among(it.branch(true), [Self::ReadsInThen, Self::WritesInThen])
+                    .max(among(it.branch(false), [Self::ReadsInElse, Self::WritesInElse]))
+                    .max(compares.then_some(Self::Compares))
+            }
+            _ => among(std::slice::from_ref(operation), always),
+        });
+        uses.max().flatten().unwrap_or(Self::Reads)
+    }
+
+    fn phrase(self, key: &str) -> String {
+        match self {
+            Self::ReadsInElse => format!("reads {key} if its condition fails"),
+            Self::ReadsInThen => format!("reads {key} if its condition holds"),
+            Self::Compares => format!("compares {key} in a condition"),
+            Self::Reads => format!("reads {key}"),
+            Self::WritesInElse => format!("writes {key} if its condition fails"),
+            Self::WritesInThen => format!("writes {key} if its condition holds"),
+            Self::Writes => format!("writes {key}"),
+        }
+    }
+}
+
+fn has_list(payload: &Payload) -> bool {
+    payload.operations().any(Operation::is_list)
 }
 
 /// Returns why the order of two payloads does not matter, as the end of a sentence about both.
 pub(super) fn no_tie(one: &Payload, other: &Payload) -> &'static str {
-    let mut operations = one.operations();
-    let shares = operations.any(|mine| other.operations().any(|theirs| mine.key() == theirs.key()));
+    let shares = one.accesses().any(|(mine, _)| other.accesses().any(|(theirs, _)| mine == theirs));
     match (one, other) {
         (Payload::Noop, _) | (_, Payload::Noop) => "a no-op interferes with nothing",
+        _ if has_list(one) || has_list(other) => "a list interferes only with writes and lists",
         _ if one.has_scan() || other.has_scan() => "a sweep interferes only with writes",
         _ if shares => "both only read the keys that they share",
         _ => "they have no key in common",

@@ -34,8 +34,9 @@ fn write(text: &mut String, graph: &DependencyGraph) -> std::fmt::Result {
         writeln!(text, "  }}")?;
     }
     for (from, all) in &graph.edges {
+        let cause = graph.causes(*from);
         for to in all {
-            writeln!(text, "  \"{from}\" -> \"{to}\";")?;
+            writeln!(text, "  \"{from}\" -> \"{to}\" [label={}];", quoted(&[cause(*to)]))?;
         }
     }
     writeln!(text, "}}")

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use crate::export::text;
 use crate::observe::count::counted;
+use crate::observe::interference::AccessedKeys;
 use crate::observe::view::{InstanceView, ReplicaView, View};
 use epaxos_protocol::attributes::{Attributes, Dependencies};
 use epaxos_protocol::command::Key;
@@ -130,6 +131,19 @@ impl<'a> DependencyGraph<'a> {
         ]
     }
 
+    /// Returns a function that names the [cause](crate::observe::interference::Interference) of each edge
+    /// from an instance. The text is empty if no replica knows the other end.
+    pub fn causes(&self, from: InstanceId) -> impl Fn(InstanceId) -> String {
+        let payload = |id: InstanceId| self.nodes.get(&id).copied().flatten().map(|it| &it.payload);
+        let keys = payload(from).map(AccessedKeys::of);
+        move |to| {
+            let cause = keys.as_ref().zip(payload(to)).and_then(|(keys, to)| keys.interference(to));
+            cause
+                .map(|it| text::one_line(&it.to_string(), CAUSE_CHARACTERS_MAX))
+                .unwrap_or_default()
+        }
+    }
+
     /// Returns the description of a component with several members.
     pub fn caption(&self, members: &[InstanceId]) -> String {
         let places: Vec<u64> =
@@ -230,7 +244,7 @@ fn edges(view: &View, kept: &BTreeMap<InstanceId, &InstanceView>) -> Edges {
     let mut truncated = Dependencies::NONE;
     view.replicas.iter().for_each(|replica| truncated.merge(&replica.truncated));
     let accessed: BTreeMap<_, _> = kept.iter().map(|(id, own)| (*id, accessed_keys(own))).collect();
-    let has_sweeps = kept.values().any(|own| own.payload.has_scan());
+    let has_scans = kept.values().any(|own| own.payload.has_scan());
     let known_to_any =
         |id: InstanceId| view.replicas.iter().any(|replica| replica.instances.get(id).is_some());
     let mut edges: Edges = kept.keys().map(|id| (*id, BTreeSet::new())).collect();
@@ -241,7 +255,7 @@ fn edges(view: &View, kept: &BTreeMap<InstanceId, &InstanceView>) -> Edges {
             let members = accessed.range(first..=last).filter(|(other, _)| *other != id);
             let met = members.filter(|(other, theirs)| {
                 interfere(&accessed[id], theirs)
-                    || has_sweeps && own.payload.interferes_by_scan(&kept[*other].payload)
+                    || has_scans && own.payload.interferes_by_scan(&kept[*other].payload)
             });
             found.extend(met.map(|(other, _)| *other));
             let is_there = last.replica.index() < view.config.replicas();
@@ -258,13 +272,13 @@ fn edges(view: &View, kept: &BTreeMap<InstanceId, &InstanceView>) -> Edges {
 /// Returns the keys that an instance accesses, and whether it may write each of them.
 fn accessed_keys(own: &InstanceView) -> BTreeMap<&Key, bool> {
     let mut keys = BTreeMap::new();
-    for operation in own.payload.operations() {
-        *keys.entry(operation.key()).or_insert(false) |= operation.is_write();
+    for (key, is_write) in own.payload.accesses() {
+        *keys.entry(key).or_insert(false) |= is_write;
     }
     keys
 }
 
-/// Returns whether two instances without sweeps interfere. Equals [`Payload::interferes_with`], but is
+/// Returns whether two instances without scans interfere. Equals [`Payload::interferes_with`], but is
 /// fast if both carry many commands.
 ///
 /// [`Payload::interferes_with`]: epaxos_protocol::command::Payload::interferes_with
@@ -299,3 +313,6 @@ fn missing(view: &View, left_out: usize) -> Vec<String> {
 
 /// The largest component that keeps all its edges, in instances.
 const SMALL_COMPONENT: usize = 4;
+
+/// The longest label of an edge, in characters.
+const CAUSE_CHARACTERS_MAX: usize = 24;

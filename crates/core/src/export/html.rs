@@ -9,6 +9,7 @@
 //! | `s REPLICA KEY` | the value in the store |
 //! | `w INSTANCE` | questions with their answers |
 //! | `g` | the dependency graph of the latest instances, component by component |
+//! | `c` | for each of these instances, the causes of its edges |
 //!
 //! Most texts occur many times, so a value has their indices in one list.
 //!
@@ -209,7 +210,8 @@ impl PageData {
                     up_to.iter().for_each(|last| self.update_row(view, at, last));
                 }
                 Event::Executed { payload, .. } => {
-                    payload.operations().for_each(|it| self.update_key(view, at, it.key()));
+                    let written = payload.accesses().filter(|(_, is_write)| *is_write);
+                    written.for_each(|(key, _)| self.update_key(view, at, key));
                 }
                 _ => {}
             }
@@ -304,6 +306,12 @@ impl PageData {
             graph.components.iter().map(|it| it.iter().map(&mut node).collect::<Value>());
         let components = components.collect();
         self.set("g".to_owned(), components);
+        let causes = graph.components.iter().flatten().map(|id| -> Value {
+            let cause = graph.causes(*id);
+            edges.get(id).into_iter().flatten().map(|to| self.text(&cause(*to))).collect()
+        });
+        let causes = causes.collect();
+        self.set("c".to_owned(), causes);
     }
 }
 

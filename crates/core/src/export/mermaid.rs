@@ -11,6 +11,7 @@ use crate::observe::cluster_event::{Effect, StepInput};
 use crate::observe::count::counted;
 use crate::observe::in_flight::Flight;
 use crate::observe::log::Entry;
+use crate::observe::results::brief;
 use crate::observe::trace::TraceLine;
 use crate::observe::view::View;
 use epaxos_protocol::event::{Cause, Event, Reply, StatusChange};
@@ -132,7 +133,7 @@ fn replies(block: &mut String, entry: &Entry) {
     let replies: Vec<&Reply> = replies.collect();
     let at = entry.step.replica.to_string();
     for reply in replies.iter().take(REPLIES_MAX) {
-        let label = format!("{}: {}", reply.command, reply.outcome);
+        let label = format!("{}: {}", reply.command, brief(&reply.outcome));
         arrow(block, &at, "-->>", CLIENTS, &label);
     }
     if let Some(more) = replies.len().checked_sub(REPLIES_MAX).filter(|more| *more > 0) {

@@ -59,14 +59,21 @@ impl Picture<'_> {
         let across = (left(layout.width()) + MARGIN).max(least + 2 * MARGIN);
         head(out, across, sheet.height + MARGIN, &about)?;
         self.draw_components(out, &layout, &sheet, &ids)?;
+        let mut causes = String::new();
         for edge in layout.edges() {
             let (from, to) = (ids[edge.from_id], ids[edge.to_id]);
-            let path = sheet.path(edge, &layout);
+            let points = sheet.points(edge, &layout);
+            let path = curve(&points);
+            // The first bend lies in the gap between two rows of boxes.
+            let (x, y) = (points[0].0.midpoint(points[1].0), points[0].1.midpoint(points[1].1));
+            let cause = escape(&self.graph.causes(from)(to));
+            writeln!(causes, r#"<text class="cause" x="{x}" y="{y}">{cause}</text>"#)?;
             writeln!(
                 out,
                 r#"<path class="edge" d="{path}"><title>{from} depends on {to}</title></path>"#
             )?;
         }
+        out.push_str(&causes);
         for node in layout.nodes() {
             let Some(id) = ids.get(node.id) else { continue };
             self.draw_node(out, *id, (left(node.x), sheet.top(node.y), node.width * CELL))?;
@@ -180,8 +187,8 @@ impl Sheet {
         self.tops.get(row).copied().unwrap_or(self.height)
     }
 
-    /// Returns the path of an edge from box to box, through the waypoints of the layout.
-    fn path(&self, edge: &ascii_dag::LayoutEdge, layout: &LayoutIR) -> String {
+    /// Returns the points of an edge from box to box, through the waypoints of the layout.
+    fn points(&self, edge: &ascii_dag::LayoutEdge, layout: &LayoutIR) -> Vec<(usize, usize)> {
         let end = |id: usize| {
             let node = layout.node_by_id(id).expect("an edge has two ends");
             (left(node.x) + node.width * CELL / 2, self.top(node.y), node.y)
@@ -198,7 +205,7 @@ impl Sheet {
             points.extend(via);
         }
         points.push((to.0, stop));
-        curve(&points)
+        points
     }
 }
 
@@ -251,6 +258,7 @@ const STYLE: &str = r##"<defs><marker id="arrow" viewBox="0 0 10 10" refX="9" re
 text { font-family: monospace; font-size: 12px; fill: #222222; }
 .title { font-size: 16px; font-weight: bold; }
 .word { text-anchor: middle; white-space: pre; }
+.cause { text-anchor: middle; dominant-baseline: middle; paint-order: stroke; stroke: white; stroke-width: 4px; }
 .node { stroke: #555555; }
 .edge { fill: none; stroke: #555555; marker-end: url(#arrow); }
 </style>

@@ -4,7 +4,7 @@ mod step;
 mod view;
 
 use crate::observe::causality::EntryId;
-use epaxos_protocol::command::{Command, Payload};
+use epaxos_protocol::command::{Command, Operation, Payload};
 use epaxos_protocol::event::{Event, Timer};
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_protocol::instance::{Path, Phase};
@@ -111,13 +111,17 @@ impl<'a> EventFields<'a> {
         }
     }
 
-    /// Whether it is an entry of this key, or one of its commands reads or writes the key.
+    /// Whether it is an entry of this key, or one of its commands may read or write the key. A list may
+    /// read every key with its prefix.
     pub fn accesses_key(&self, key: &str) -> bool {
         if self.key == Some(key) {
             return true;
         }
         let commands = self.commands.iter().map(|command| &command.operation);
         let mut all = self.payloads.iter().flat_map(|payload| payload.operations()).chain(commands);
-        all.any(|operation| &**operation.key() == key)
+        all.any(|operation| match operation {
+            Operation::List(listing) => key.starts_with(&*listing.prefix),
+            _ => operation.accesses().any(|(named, _)| named == key),
+        })
     }
 }

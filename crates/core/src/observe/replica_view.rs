@@ -8,6 +8,7 @@ use crate::observe::cluster_event::{Effect, Snapshot, StepInput};
 use crate::observe::counters::{Counters, measured};
 use crate::observe::held_back::HeldBack;
 use crate::observe::log::{Entry, EntryId};
+use crate::observe::results::writes;
 use crate::observe::silence::SignsOfLife;
 use epaxos_protocol::attributes::{Attributes, Dependencies};
 use epaxos_protocol::command::{Payload, StateMachine};
@@ -249,7 +250,8 @@ impl ReplicaView {
 
     /// Applies the commands that the replica has executed to the store.
     fn write(&mut self, payload: &Payload, results: &[CommandResult]) {
-        for (operation, _) in payload.operations().zip(results).filter(|(_, it)| !it.repeated) {
+        let executed = payload.commands().iter().zip(results);
+        for operation in executed.flat_map(|(command, result)| writes(command, result)) {
             self.store.apply(operation);
         }
     }

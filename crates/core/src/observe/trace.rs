@@ -10,6 +10,7 @@ use serde_json::{Map, Value, json};
 use crate::observe::cluster_event::{Effect, Step, StepInput};
 use crate::observe::count::{counted, left_out};
 use crate::observe::log::Entry;
+use crate::observe::results::brief;
 use epaxos_protocol::attributes::Attributes;
 use epaxos_protocol::command::{Outcome, Payload};
 use epaxos_protocol::component::Component;
@@ -157,7 +158,7 @@ impl fmt::Display for TraceLine {
                 write!(f, "{replica} → {to} {message} [{id}]")
             }
             TracePart::Effect(Effect::Reply(reply)) => {
-                write!(f, "{replica} reply {}: {}", reply.command.request, reply.outcome)
+                write!(f, "{replica} reply {}: {}", reply.command.request, brief(&reply.outcome))
             }
             TracePart::Effect(Effect::Event(event)) => {
                 fmt_event(f, replica, event)?;
@@ -228,7 +229,7 @@ fn fmt_results(f: &mut fmt::Formatter<'_>, results: &[CommandResult]) -> fmt::Re
             CommandResult { repeated: true, .. } => " (repeated, no effect)",
             CommandResult { .. } => "",
         };
-        write!(f, "{separator}{}{repeated}", result.outcome)?;
+        write!(f, "{separator}{}{repeated}", brief(&result.outcome))?;
     }
     Ok(())
 }

@@ -51,6 +51,9 @@ fn brief(operation: &Operation) -> String {
         Operation::Put(_, value) if value.len().max(operation.key().len()) > BYTES_MAX => {
             format!("put {key} {}", glyphs::CUT)
         }
+        Operation::Transaction(_) | Operation::List(_) if operation.size() > BYTES_MAX => {
+            format!("{} {key} {}", text::verb(operation), glyphs::CUT)
+        }
         Operation::Put(..) | Operation::Transaction(_) | Operation::List(_) => {
             operation.to_string()
         }
@@ -59,9 +62,17 @@ fn brief(operation: &Operation) -> String {
     }
 }
 
-/// Returns the key of an operation. A read has a mark, since two reads do not conflict.
+/// Returns the key of an operation. A read has a mark, since two reads do not conflict. So have a
+/// prefix, and the first of several keys.
 fn access(operation: &Operation) -> String {
-    let mark = if operation.is_write() { "" } else { "?" };
+    let has_more = operation.accesses().any(|(key, _)| key != operation.key());
+    let mark = match (operation.is_write(), has_more) {
+        _ if operation.is_list() => "*",
+        (true, false) => "",
+        (true, true) => "+",
+        (false, false) => "?",
+        (false, true) => "?+",
+    };
     text::cut(start(operation.key()), KEY_COLUMNS - mark.len()) + mark
 }
 

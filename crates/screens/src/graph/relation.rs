@@ -39,16 +39,14 @@ impl<'a> KnownInstance<'a> {
     /// Returns a test for instances that conflict with this one, or whose commands are unknown.
     pub fn conflict_test(self) -> impl Fn(Self) -> bool {
         let mut writes: BTreeMap<&[u8], bool> = BTreeMap::new();
-        for operation in self.known.iter().flat_map(|(_, own)| own.payload.operations()) {
-            *writes.entry(operation.key().as_bytes()).or_default() |= operation.is_write();
+        for (key, is_write) in self.known.iter().flat_map(|(_, own)| own.payload.accesses()) {
+            *writes.entry(key.as_bytes()).or_default() |= is_write;
         }
         move |other| {
             let Some(((_, own), (_, other))) = self.known.zip(other.known) else { return true };
             own.payload.interferes_by_scan(&other.payload)
-                || other.payload.operations().any(|operation| {
-                    writes
-                        .get(operation.key().as_bytes())
-                        .is_some_and(|own| *own || operation.is_write())
+                || other.payload.accesses().any(|(key, is_write)| {
+                    writes.get(key.as_bytes()).is_some_and(|own| *own || is_write)
                 })
         }
     }
@@ -127,13 +125,13 @@ fn conflicts(instances: &[KnownInstance]) -> Vec<u64> {
             unknown |= 1 << index;
             continue;
         };
-        accesses.extend(known.payload.operations().map(|operation| {
-            let key = operation.key().as_bytes();
-            ((crc32fast::hash(key), key), index, operation.is_write())
+        accesses.extend(known.payload.accesses().map(|(key, is_write)| {
+            let key = key.as_bytes();
+            ((crc32fast::hash(key), key), index, is_write)
         }));
-        // No key has this hash and text. Each write reads it, and each sweep writes it.
-        let of_sweeps = ((u32::MAX, &[][..]), index, known.payload.has_scan());
-        accesses.extend(known.payload.has_write().then_some(of_sweeps));
+        // No key has this hash and text. Each write reads it, and each scan writes it.
+        let of_scans = ((u32::MAX, &[][..]), index, known.payload.has_scan());
+        accesses.extend(known.payload.affects_scans().then_some(of_scans));
     }
     accesses.sort_unstable_by_key(|(key, ..)| *key);
     let mut conflicts = vec![unknown; instances.len()];

@@ -20,6 +20,7 @@ use epaxos_core::observe::cluster_event::{Effect, StepInput};
 use epaxos_core::observe::count::counted;
 use epaxos_core::observe::fields::EventFields;
 use epaxos_core::observe::log::{Entry, EntryId};
+use epaxos_core::observe::results::brief;
 use epaxos_protocol::command::{Client, Command};
 use epaxos_protocol::event;
 use epaxos_protocol::id::ReplicaId;
@@ -63,7 +64,7 @@ impl ClientActivity {
     fn answer(&mut self, reply: &event::Reply, now: Option<Time>) {
         let Some((_, since)) = self.waiting.remove(&reply.command.request.number) else { return };
         self.answered += 1;
-        let answer = format!("{} = {}", reply.command, reply.outcome);
+        let answer = format!("{} = {}", reply.command, brief(&reply.outcome));
         self.answers.push_front((now.map(|now| now.since(since)), answer));
         self.answers.truncate(ANSWERS);
     }

@@ -13,7 +13,7 @@ use epaxos_core::observe::cluster_event::StepInput;
 use epaxos_core::observe::count::counted;
 use epaxos_core::observe::log::Entry;
 use epaxos_core::observe::replay_step::ReplayInput;
-use epaxos_protocol::command::{Command, Operation};
+use epaxos_protocol::command::Command;
 use epaxos_protocol::event::{Cause, Event, StatusChange};
 use epaxos_protocol::id::ReplicaId;
 
@@ -170,14 +170,7 @@ fn proposal(commands: &[Command]) -> String {
     match commands {
         [sweep] if sweep.is_sweep() => sweep.to_string(),
         [Command { operation, .. }] => {
-            let verb = match operation {
-                Operation::Put(..) => "put",
-                Operation::Get(_) => "get",
-                Operation::Delete(_) => "del",
-                Operation::Transaction(_) => "txn",
-                Operation::List(_) => "list",
-            };
-            format!("{verb} {}", text::cut(operation.key(), KEY_MAX))
+            format!("{} {}", text::verb(operation), text::cut(operation.key(), KEY_MAX))
         }
         several => counted(several.len(), "command"),
     }

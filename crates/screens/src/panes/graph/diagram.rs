@@ -20,7 +20,9 @@ use crate::pane::Placement;
 use crate::text;
 use epaxos_core::observe::count::counted;
 use epaxos_core::observe::edges::{EdgeLimits, dependencies};
+use epaxos_core::observe::interference::AccessedKeys;
 use epaxos_protocol::attributes::Dependencies;
+use epaxos_protocol::command::Payload;
 use epaxos_protocol::id::InstanceId;
 
 /// The picture of the graph. The pane lays it out when it draws it, and keeps it until its input
@@ -257,11 +259,58 @@ fn legends(picture: &GraphPicture, cx: &Context) -> Vec<Line<'static>> {
             Span::styled(format!(" {dependents} "), theme.accent()),
         ])
     };
-    vec![
+    let mut legends = causes(picture, id, cx);
+    legends.extend([
         both(format!("{id} → what it waits for"), format!("what waits for it → {id}")),
         both("→ dependency".to_owned(), "dependent →".to_owned()),
-    ]
+    ]);
+    legends
 }
+
+/// Returns the forms of a legend with the cause of each drawn edge of the selected node, the longest first.
+/// Returns none if each of these nodes has one command on one key, since their labels then say it.
+fn causes(picture: &GraphPicture, id: InstanceId, cx: &Context) -> Vec<Line<'static>> {
+    let payload = |id| {
+        KnownInstance::of(&cx.view, cx.selection.observer, id).known.map(|(_, it)| &it.payload)
+    };
+    let Some(own) = payload(id) else { return Vec::new() };
+    let ends = picture.edges.iter().map(|it| (picture.nodes[it.from].id, picture.nodes[it.to].id));
+    let mut edges: Vec<_> = ends
+        .filter(|(from, to)| *from == id || *to == id)
+        .filter_map(|(from, to)| {
+            let other = if from == id { to } else { from };
+            Some((to == id, other, payload(other)?))
+        })
+        .collect();
+    if has_one_key(own) && edges.iter().all(|(.., theirs)| has_one_key(theirs)) {
+        return Vec::new();
+    }
+    edges.sort_unstable_by_key(|(is_dependent, other, _)| (*is_dependent, *other));
+    let (keys, theme) = (AccessedKeys::of(own), cx.theme());
+    let spans = edges.iter().filter_map(|(is_dependent, other, theirs)| {
+        let cause = text::cut(&keys.interference(theirs)?.to_string(), CAUSE_COLUMNS);
+        Some(if *is_dependent {
+            Span::styled(format!(" ← {other}: {cause} "), theme.accent())
+        } else {
+            Span::styled(format!(" → {other}: {cause} "), theme.notable())
+        })
+    });
+    let spans: Vec<_> = spans.collect();
+    let form = |shown: usize| {
+        let more = (shown < spans.len()).then(|| format!(" +{} ", spans.len() - shown));
+        let name = Span::styled(format!(" {id}"), theme.dim());
+        let more = more.map(|more| Span::styled(more, theme.dim()));
+        std::iter::once(name).chain(spans[..shown].iter().cloned()).chain(more).collect()
+    };
+    (1..=spans.len()).rev().map(form).collect()
+}
+
+fn has_one_key(payload: &Payload) -> bool {
+    payload.commands().len() <= 1 && !payload.has_scan() && payload.accesses().nth(1).is_none()
+}
+
+/// The most columns for the cause of an edge.
+const CAUSE_COLUMNS: usize = 24;
 
 /// The text of a picture without nodes.
 const EMPTY: &str = "Each instance appears here, with an arrow to each conflict that it waits for.";

@@ -88,6 +88,9 @@ fn command(payload: &Payload, is_short: bool) -> [String; 2] {
             let (key, value) = (written(key.as_bytes()), written(value));
             if is_short { format!("{key}={value}") } else { format!("put {key} {value}") }
         }
+        Some(operation @ Operation::Transaction(_)) if operation.size() > TEXT_MAX => {
+            format!("{} <{} bytes>", text::verb(operation), operation.size())
+        }
         Some(operation) => operation.to_string(),
     };
     match operations.len() {

@@ -17,6 +17,7 @@ use epaxos_core::observe::causality::CausalOrder;
 use epaxos_core::observe::cluster_event::{Effect, StepInput};
 use epaxos_core::observe::count::counted;
 use epaxos_core::observe::log::{Entry, EntryId};
+use epaxos_core::observe::results::brief;
 use epaxos_core::observe::trace::reach;
 use epaxos_protocol::command::Payload;
 use epaxos_protocol::event::Event;
@@ -65,8 +66,8 @@ impl EventDrawing<'_> {
         match self.row.reply.and_then(|index| self.entry.step.effects.get(index)) {
             Some(Effect::Reply(reply)) => {
                 let from = lanes.end(self.entry.step.replica);
-                let text = format!("{} = {}", reply.command, reply.outcome);
-                let labels = [text, reply.outcome.to_string()];
+                let outcome = brief(&reply.outcome);
+                let labels = [format!("{} = {outcome}", reply.command), outcome];
                 self.arrow(buffer, (from, End::At(lanes.client)), &labels, Fate::Arrived);
                 let mark = self.style(self.diagram.cx.theme().strong());
                 arrow::put(buffer, lanes, lanes.client, self.y, "○", mark);
