@@ -175,6 +175,17 @@ fn compare_with_file(format: BranchFormat, run_tree: &RunTree, branch: BranchId,
 }
 
 #[test]
+fn a_script_restores_transactions_and_lists() {
+    let cluster = play(
+        "cas --absent x 'a b' as=alice#7\ncas x '' @R2 @R1\nlist @R2\nlist '' after and limit 1\n\
+         batch 'txn if x != 1 then get x else del if' 'cas --delete x 1' list\nsettle",
+    );
+    let mut run_tree = RunTree::new(ClusterConfig::new(3));
+    run_tree.record_steps(BranchId::MAIN, &cluster.view().log);
+    check_script(&run_tree, BranchId::MAIN, &cluster);
+}
+
+#[test]
 fn a_branch_that_no_script_can_contain_causes_an_error() {
     let mut cluster = SimulatedCluster::new(ClusterConfig::new(3));
     let mut run_tree = RunTree::new(ClusterConfig::new(3));

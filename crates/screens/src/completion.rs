@@ -39,8 +39,8 @@ impl KnownNames {
         let latest: Vec<_> = rows.flat_map(latest).collect();
         let mut keys: Vec<String> = latest
             .iter()
-            .flat_map(|(_, instance)| instance.payload.operations())
-            .map(|operation| operation.key().to_string())
+            .flat_map(|(_, instance)| instance.payload.accesses())
+            .map(|(key, _)| key.to_string())
             .filter(|key| !key.is_empty())
             .collect();
         let stores = view.replicas.iter().flat_map(|replica| replica.store.iter().take(NAMES_MAX));
@@ -98,9 +98,12 @@ fn arguments(command: &str, given: &[&str], word: &str, known: &KnownNames) -> V
         (0..known.replicas).map(|index| format!("{prefix}R{index}")).collect::<Vec<_>>()
     };
     match (command, index) {
-        ("put" | "get" | "del", _) if word.starts_with('@') => replicas("@"),
+        ("put" | "get" | "del" | "cas" | "txn" | "list" | "watch", _) if word.starts_with('@') => {
+            replicas("@")
+        }
         ("put" | "get" | "del", 0) => known.keys.clone(),
         ("put", 2) | ("get" | "del", 1) => replicas("@"),
+        ("cas" | "txn" | "list" | "watch", _) => operation_words(command, given, known),
         ("burst", 1..) => vec!["keys=".to_owned(), "conflict=".to_owned()],
         ("load", 0) => ["5/s", "1/s", "0.5/s", "off"].map(str::to_owned).to_vec(),
         ("load", 1) if given[0] != "off" => vec!["conflict=".to_owned()],
@@ -152,6 +155,34 @@ fn arguments(command: &str, given: &[&str], word: &str, known: &KnownNames) -> V
         ("deliver" | "drop" | "dup" | "hold" | "release" | "delay", _) => conditions(word, known),
         _ => Vec::new(),
     }
+}
+
+/// Returns the keys and the keywords that can follow in a `cas`, `txn`, `list` or `watch`.
+fn operation_words(command: &str, given: &[&str], known: &KnownNames) -> Vec<String> {
+    let (keywords, takes_key): (&[&str], bool) = match (command, given) {
+        ("cas", []) => (&["--absent", "--delete"], true),
+        ("watch", []) => (&["off"], true),
+        ("cas", ["--absent" | "--delete"])
+        | ("list", [] | [_, .., "after"])
+        | ("txn", [.., "if" | "put" | "get" | "del"]) => (&[], true),
+        ("list", [_] | [_, _, _]) => (&["after", "limit"], false),
+        ("txn", []) => (&["if", "put", "get", "del"], false),
+        ("txn", ["if", .., "and"]) if !given.contains(&"then") && !given.contains(&"else") => {
+            (&[], true)
+        }
+        ("txn", [.., "then" | "else" | "and"]) => (&["put", "get", "del"], false),
+        (
+            "txn",
+            [.., "get" | "del" | "=" | "!=", _] | [.., "put", _, _] | [.., "absent" | "exists"],
+        ) => (
+            if given.contains(&"then") { &["and", "else"] } else { &["and", "then", "else"] },
+            false,
+        ),
+        ("txn", [.., "if" | "and", _]) => (&["=", "!=", "absent", "exists"], false),
+        _ => (&[], false),
+    };
+    let keys = known.keys.iter().filter(|_| takes_key).cloned();
+    keys.chain(keywords.iter().map(ToString::to_string)).collect()
 }
 
 /// Returns the terms of a question about an instance.
@@ -237,6 +268,13 @@ mod tests {
         assert_eq!(offered("get кл"), ["ключ"]);
         assert_eq!(offered("put x 1 "), ["@R0", "@R1", "@R2"]);
         assert_eq!(offered("put x 1 @R2"), Vec::<String>::new());
+        assert_eq!(offered("cas --a"), ["--absent"]);
+        assert_eq!(offered("cas x 1 2 @"), ["@R0", "@R1", "@R2"]);
+        assert_eq!(offered("txn if x "), ["=", "!=", "absent", "exists"]);
+        assert_eq!(offered("txn if x = 1 and xy"), ["xylophone"]);
+        assert_eq!(offered("txn if x = 1 then put x 2 and "), ["put", "get", "del"]);
+        assert_eq!(offered("list x "), ["after", "limit"]);
+        assert_eq!(offered("watch o"), ["off"]);
         assert_eq!(offered("deliver R"), ["R0-5"]);
         assert_eq!(offered("drop kind=C"), ["kind=Commit"]);
         assert_eq!(offered("hold to=R1 ins"), ["instance="]);

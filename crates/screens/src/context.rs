@@ -28,6 +28,7 @@ mod demo;
 mod feedback;
 mod outage;
 mod settings;
+mod watching;
 
 use std::time::Duration;
 
@@ -45,6 +46,7 @@ use crate::context::questions::QuestionSelection;
 use crate::context::requests::PendingCommands;
 use crate::context::selection::Selection;
 use crate::context::timeline::Timeline;
+use crate::context::watching::Watching;
 use crate::keys::KeyContext;
 use crate::text;
 use crate::theme::Theme;
@@ -91,6 +93,8 @@ pub struct Context {
     pub clock: Option<Duration>,
     /// The demo, while it runs.
     pub(crate) demo: Option<Demo>,
+    /// The watch of a prefix.
+    pub(crate) watching: Watching,
 }
 
 impl Context {
@@ -113,6 +117,7 @@ impl Context {
             area: Rect::ZERO,
             clock: None,
             demo: None,
+            watching: Watching::default(),
         }
     }
 
@@ -209,6 +214,7 @@ impl Context {
     /// Updates what several panes derive from the view.
     pub fn sync(&mut self) {
         self.held.sync(&self.view);
+        self.watching.sync(&self.view, self.timeline.switches);
         self.selection.sync(&self.view);
         self.neighbourhood.follow(&self.view, self.selection.instance, self.selection.observer);
     }

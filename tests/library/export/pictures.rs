@@ -3,8 +3,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use epaxos_core::control::cluster::Cluster;
 use epaxos_core::export::{Format, export};
+use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::observe::view::{InstanceView, View};
+use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_protocol::id::InstanceId;
 use layout::gv::DotParser;
 use layout::gv::parser::ast;
@@ -18,6 +21,7 @@ type Edges = BTreeSet<(InstanceId, InstanceId)>;
 struct Dot {
     labels: BTreeMap<InstanceId, String>,
     edges: Edges,
+    causes: BTreeMap<(InstanceId, InstanceId), String>,
     clusters: Vec<(String, BTreeSet<InstanceId>)>,
     label: String,
 }
@@ -50,10 +54,12 @@ fn statements(graph: &ast::Graph, cluster: Option<usize>, dot: &mut Dot) {
                 }
             }
             ast::Stmt::Edge(edge) => {
+                let cause = find(&edge.list, "label").expect("every edge has a label");
                 for (to, arrow) in &edge.to {
                     assert!(matches!(arrow, ast::ArrowKind::Arrow));
                     let edge = (id(&edge.from.name), id(&to.name));
                     assert!(dot.edges.insert(edge), "{edge:?} twice");
+                    dot.causes.insert(edge, cause.clone());
                 }
             }
             ast::Stmt::Attribute(attribute) => {
@@ -176,12 +182,29 @@ pub fn check(name: &str, view: &View) {
             assert!(path, "{name}: {label}");
         }
     }
+    for ((from, to), cause) in &dot.causes {
+        assert_eq!(cause.is_empty(), !known.contains_key(to), "{name}: {from} -> {to}");
+    }
     let clusters = dot.clusters.iter().map(|(_, members)| members.clone()).collect();
     assert_eq!(components(&dot.edges), clusters, "{name}");
     for (label, members) in &dot.clusters {
         assert!(label.contains(&format!("component of {}", members.len())), "{name}: {label}");
     }
     check_picture(name, view, &dot);
+}
+
+#[test]
+fn an_edge_names_its_cause() {
+    let mut cluster = SimulatedCluster::new(ClusterConfig::new(3));
+    let lines = ["put y 1", "txn if x absent then put x 1 else put y 2", "list a", "settle"];
+    super::runs::run(&mut cluster, &lines);
+    let dot = read("causes", &export(Format::Dot, cluster.view()));
+    assert_eq!(dot.causes.values().collect::<Vec<_>>(), ["y", "(list)", "(list)"]);
+    let text = export(Format::Svg, cluster.view());
+    let picture = roxmltree::Document::parse(&text).expect("a picture");
+    let causes = picture.descendants().filter(|node| node.attribute("class") == Some("cause"));
+    assert_eq!(causes.filter_map(|node| node.text()).collect::<Vec<_>>(), ["y", "(list)"]);
+    assert!(export(Format::Html, cluster.view()).contains(r#""(list)""#));
 }
 
 fn check_picture(name: &str, view: &View, dot: &Dot) {

@@ -38,7 +38,7 @@ fn collect(folder: &Path, files: &mut Vec<PathBuf>) {
 }
 
 /// Runs commands of the script language.
-fn run(cluster: &mut impl Cluster, lines: &[&str]) {
+pub fn run(cluster: &mut impl Cluster, lines: &[&str]) {
     let mut session = Session::default();
     for line in lines {
         let command =

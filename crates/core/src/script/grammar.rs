@@ -1,9 +1,9 @@
 //! The commands and their parser. The prompt, `run`, scenarios and lessons all use it.
 
+mod print;
 #[cfg(test)]
 mod tests;
 
-use std::borrow::Cow;
 use std::fmt;
 use std::str::FromStr;
 use std::time::Duration;
@@ -14,13 +14,14 @@ use crate::control::cluster::ProposedOperation;
 use crate::control::pending_input::PendingInput;
 use crate::observe::links::Delay;
 use crate::script::load::{ConflictWord, LoadWord};
+use crate::script::operations;
 use crate::script::topology;
 use crate::script::typed::{TypedLine, command_name};
+use crate::script::watch::WatchRequest;
 use crate::script::why::TypedQuestion;
 use crate::script::words::{
     At, BreakpointTerm, BurstOption, DupTarget, Duplication, MessageSelector, MessageTerm,
-    PartitionWord, ProposalWord, Scope, ScopeWord, StepCount, delay, delay_word, duration, link,
-    percent, time_word,
+    PartitionWord, ProposalWord, Scope, ScopeWord, StepCount, delay, duration, link, percent,
 };
 use epaxos_protocol::command::Operation;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
@@ -58,6 +59,32 @@ pub enum ScriptCommand {
         /// Replica, such as @R3 [default: the current one]; name of the request, such as as=alice#7
         #[arg(value_name = "@R|as=CLIENT#N")]
         to: Vec<ProposalWord>,
+    },
+    /// Change a key only if it has the expected value
+    #[command(override_usage = "cas <KEY> <EXPECTED> <NEW> [@R|as=CLIENT#N]...")]
+    Cas {
+        /// KEY EXPECTED NEW; --absent KEY NEW creates a key; --delete KEY EXPECTED deletes one
+        words: Vec<String>,
+    },
+    /// Compare keys, and execute one of two branches at once
+    #[command(
+        override_usage = "txn [if CONDITIONS then] OPERATIONS [else OPERATIONS] [@R|as=CLIENT#N]..."
+    )]
+    Txn {
+        /// Conditions: KEY = VALUE, KEY != VALUE, KEY absent, KEY exists; operations: put, get, del; join several with and
+        words: Vec<String>,
+    },
+    /// Read the keys with a prefix
+    #[command(override_usage = "list [PREFIX [after KEY] [limit N]] [@R|as=CLIENT#N]...")]
+    List {
+        /// Prefix [default: all keys]; last key of the previous page; most keys, 1 to 1000 [default: 1000]
+        words: Vec<String>,
+    },
+    /// Print the keys with a prefix, and from now on their changes
+    #[command(override_usage = "watch [PREFIX|off] [@R]")]
+    Watch {
+        /// Prefix, or off to end the watch; replica, such as @R3 [default: the current one]
+        words: Vec<String>,
     },
     /// Propose several operations as one instance
     Batch {
@@ -293,6 +320,14 @@ impl ScriptCommand {
     ) -> Result<ScriptCommand, ParseError> {
         let mut words = words.into_iter();
         let name = words.next().map(|name| command_name(&name));
+        // These have grammars of their own, in which `--` and `-x` are texts.
+        match name.as_deref() {
+            Some("cas") => return Self::Cas { words: words.collect() }.checked(),
+            Some("txn") => return Self::Txn { words: words.collect() }.checked(),
+            Some("list") => return Self::List { words: words.collect() }.checked(),
+            Some("watch") => return Self::Watch { words: words.collect() }.checked(),
+            _ => {}
+        }
         let words = name.into_iter().chain(words);
         let words = Words::try_parse_from(words).map_err(|error| ParseError(sentence(&error)))?;
         words.command.checked()
@@ -342,16 +377,13 @@ impl ScriptCommand {
                 return Ok(self);
             }
             Self::Put { to, .. } | Self::Get { to, .. } | Self::Del { to, .. } => {
-                let at = |it: &&ProposalWord| matches!(it, ProposalWord::At(_));
-                return match to.iter().partition::<Vec<_>, _>(at) {
-                    (ats, _) if ats.len() > 1 => {
-                        Err(ParseError("a proposal goes to one replica only".to_owned()))
-                    }
-                    (_, names) if names.len() > 1 => {
-                        Err(ParseError("a request has one name only".to_owned()))
-                    }
-                    _ => Ok(self),
-                };
+                return operations::check_options(to).map(|()| self).map_err(ParseError);
+            }
+            Self::Cas { .. } | Self::Txn { .. } | Self::List { .. } => {
+                return self.own_operation().transpose().map(|_| self).map_err(ParseError);
+            }
+            Self::Watch { words } => {
+                return WatchRequest::parse(words).map(|_| self).map_err(ParseError);
             }
             Self::Batch { parts } => {
                 let ats = parts.iter().filter(|part| matches!(part, BatchWord::At(_))).count();
@@ -373,6 +405,7 @@ impl ScriptCommand {
             self,
             Self::Status { .. }
                 | Self::Order
+                | Self::Watch { .. }
                 | Self::Load { rate: None, .. }
                 | Self::Help { .. }
                 | Self::Why(_)
@@ -383,20 +416,34 @@ impl ScriptCommand {
     /// Returns the proposed operation and its replica, for a command that proposes one operation.
     pub fn proposal(&self) -> Option<(ProposedOperation, Option<ReplicaId>)> {
         let (operation, to) = match self {
-            Self::Put { key, value, to } => (Operation::put(key, value), to),
-            Self::Get { key, to } => (Operation::get(key), to),
-            Self::Del { key, to } => (Operation::delete(key), to),
-            _ => return None,
+            Self::Put { key, value, to } => (Operation::put(key, value), to.clone()),
+            Self::Get { key, to } => (Operation::get(key), to.clone()),
+            Self::Del { key, to } => (Operation::delete(key), to.clone()),
+            _ => self.own_operation()?.ok()?,
         };
         let request = to.iter().find_map(ProposalWord::request).cloned();
         Some((ProposedOperation { operation, request }, to.iter().find_map(ProposalWord::replica)))
+    }
+
+    /// Parses the words of a `cas`, `txn` or `list`.
+    fn own_operation(&self) -> Option<Result<(Operation, Vec<ProposalWord>), String>> {
+        let (name, words) = match self {
+            Self::Cas { words } => ("cas", words),
+            Self::Txn { words } => ("txn", words),
+            Self::List { words } => ("list", words),
+            _ => return None,
+        };
+        Some(operations::parse(name, words).map_err(|error| {
+            let usage = Words::command().find_subcommand_mut(name).map(usage).unwrap_or_default();
+            format!("{error}; usage: {usage}")
+        }))
     }
 
     /// Returns the command that proposes an operation to the current replica.
     pub(super) fn proposing(proposal: &ProposedOperation) -> ScriptCommand {
         let ProposedOperation { operation, request } = proposal;
         let key = operation.key().to_string();
-        let to = request.iter().cloned().map(ProposalWord::As).collect();
+        let to: Vec<_> = request.iter().cloned().map(ProposalWord::As).collect();
         match operation {
             Operation::Put(_, value) => {
                 let value = String::from_utf8_lossy(value).into_owned();
@@ -404,7 +451,16 @@ impl ScriptCommand {
             }
             Operation::Get(_) => Self::Get { key, to },
             Operation::Delete(_) => Self::Del { key, to },
-            Operation::Transaction(_) | Operation::List(_) => unreachable!("no script has these"),
+            Operation::Transaction(_) | Operation::List(_) => {
+                let words = operation.words();
+                let rest = words[1..].iter().map(|word| String::from_utf8_lossy(word).into_owned());
+                let words_after = rest.chain(to.iter().map(ToString::to_string)).collect();
+                match &*words[0] {
+                    b"cas" => Self::Cas { words: words_after },
+                    b"txn" => Self::Txn { words: words_after },
+                    _ => Self::List { words: words_after },
+                }
+            }
         }
     }
 
@@ -457,98 +513,6 @@ fn sentence(error: &clap::Error) -> String {
     }
 }
 
-impl fmt::Display for ScriptCommand {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let words: Vec<String> = self.words().iter().map(|word| quoted(word)).collect();
-        f.write_str(&words.join(" "))
-    }
-}
-
-/// Quotes a word if necessary, so that it parses as one word.
-fn quoted(word: &str) -> String {
-    let plain = |c: char| c.is_ascii_alphanumeric() || "_-./@=%:+,<>!#".contains(c);
-    // An unquoted word that starts with # is a comment.
-    if !word.is_empty() && !word.starts_with('#') && word.chars().all(plain) {
-        return word.to_owned();
-    }
-    // shlex cannot quote a NUL. A parsed line contains none.
-    shlex::try_quote(word).map_or_else(|_| word.replace('\0', ""), Cow::into_owned)
-}
-
-impl ScriptCommand {
-    /// Returns the words of the command. They parse to the same command.
-    fn words(&self) -> Vec<String> {
-        let ends = |from: &Option<ReplicaId>, to: &Option<ReplicaId>| {
-            from.iter().chain(to).map(ToString::to_string).collect::<Vec<_>>()
-        };
-        let (name, rest) = match self {
-            Self::Put { key, value, to } => {
-                ("put", [key.clone(), value.clone()].into_iter().chain(strings(to)).collect())
-            }
-            Self::Get { key, to } => {
-                ("get", std::iter::once(key.clone()).chain(strings(to)).collect())
-            }
-            Self::Del { key, to } => {
-                ("del", std::iter::once(key.clone()).chain(strings(to)).collect())
-            }
-            Self::Batch { parts } => ("batch", parts.iter().map(ToString::to_string).collect()),
-            Self::Burst { count, options } => {
-                let options = options.iter().map(ToString::to_string);
-                ("burst", std::iter::once(count.to_string()).chain(options).collect())
-            }
-            Self::Load { rate, conflict } => {
-                ("load", [strings(rate.as_slice()), strings(conflict.as_slice())].concat())
-            }
-            Self::Pause => ("pause", vec![]),
-            Self::Run => ("run", vec![]),
-            Self::Step { count: StepCount::All } => ("step", vec!["all".to_owned()]),
-            Self::Step { count: StepCount::Some(count) } => ("step", vec![count.to_string()]),
-            Self::Round => ("round", vec![]),
-            Self::Break { terms } => ("break", strings(terms)),
-            Self::Unbreak { terms } => ("unbreak", strings(terms)),
-            Self::Preview { next } => ("preview", vec![next.to_string()]),
-            Self::Deliver { which } => ("deliver", strings(which)),
-            Self::Drop { which } => ("drop", strings(which)),
-            Self::Dup { first, rest } => {
-                ("dup", std::iter::once(first.to_string()).chain(strings(rest)).collect())
-            }
-            Self::Hold { which } => ("hold", strings(which)),
-            Self::Release { which } => ("release", strings(which)),
-            Self::Wake { replica } => ("wake", vec![replica.to_string()]),
-            Self::Clock { replica, time } => ("clock", vec![replica.to_string(), time_word(*time)]),
-            Self::Partition { groups } => ("partition", strings(groups)),
-            Self::Cut { from, to } => ("cut", vec![from.to_string(), to.to_string()]),
-            Self::Uncut { from, to } => ("uncut", vec![from.to_string(), to.to_string()]),
-            Self::Heal { from, to } => ("heal", ends(from, to)),
-            Self::Loss { percent, from, to } => {
-                ("loss", std::iter::once(percent.to_string()).chain(ends(from, to)).collect())
-            }
-            Self::Delay { delay, on } => {
-                ("delay", std::iter::once(delay_word(*delay)).chain(strings(on)).collect())
-            }
-            Self::Topology { sites } => ("topology", sites.clone()),
-            Self::Seed { seed } => ("seed", vec![seed.to_string()]),
-            Self::Crash { replica } => ("crash", vec![replica.to_string()]),
-            Self::Restart { replica } => ("restart", vec![replica.to_string()]),
-            Self::Reconnect { replica, from } => ("reconnect", replicas(*replica, from)),
-            Self::Unreachable { replica, peers } => ("unreachable", replicas(*replica, peers)),
-            Self::Settle => ("settle", vec![]),
-            Self::Answered => ("answered", vec![]),
-            Self::Sleep { duration } => ("sleep", vec![time_word(*duration)]),
-            Self::Status { instance } => ("status", strings(instance.as_slice())),
-            Self::Order => ("order", vec![]),
-            Self::Why(question) => ("why", question.written()),
-            Self::Help { command } => ("help", command.iter().cloned().collect()),
-        };
-        std::iter::once(name.to_owned()).chain(rest).collect()
-    }
-}
-
-/// Formats each item.
-fn strings<T: ToString>(items: &[T]) -> Vec<String> {
-    items.iter().map(ToString::to_string).collect()
-}
-
 /// An argument of `batch`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum BatchWord {
@@ -580,8 +544,4 @@ impl fmt::Display for BatchWord {
             Self::At(At(replica)) => write!(f, "@{replica}"),
         }
     }
-}
-
-fn replicas(first: ReplicaId, others: &[ReplicaId]) -> Vec<String> {
-    std::iter::once(&first).chain(others).map(ToString::to_string).collect()
 }

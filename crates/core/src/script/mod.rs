@@ -3,7 +3,7 @@
 //! * [`grammar`] parses a line to a command, [`words`] its arguments, and [`why`] its questions.
 //!   [`typed`] repairs a line or warns about it, and [`mod@file`] parses a whole script.
 //! * [`session`] executes commands on any cluster with a control interface (`control`).
-//! * [`load`] has the arguments and the output of the command `load`.
+//! * [`load`] has the arguments and the output of the command `load`, and [`watch`] those of `watch`.
 //! * [`conditions`] converts network conditions to commands and back.
 //!
 //! This module has no clock and no I/O; the cluster provides both.
@@ -15,7 +15,9 @@ pub mod load;
 pub mod session;
 pub mod topology;
 pub mod typed;
+pub mod watch;
 pub mod why;
 pub mod words;
 
 mod faults;
+mod operations;

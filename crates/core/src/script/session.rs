@@ -20,8 +20,9 @@ use crate::script::grammar::{BatchWord, ScriptCommand};
 use crate::script::load;
 use crate::script::topology;
 use crate::script::typed::unknown_command;
+use crate::script::watch::{Watch, WatchRequest};
 use crate::script::words::{
-    BreakpointTerm, BurstOption, Duplication, MessageSelector, MessageTerm, ProposalWord, StepCount,
+    BreakpointTerm, BurstOption, Duplication, MessageSelector, MessageTerm, StepCount,
 };
 use epaxos_protocol::command::{self as epaxos, Operation, RequestId, text};
 use epaxos_protocol::id::{InstanceId, MessageId, ReplicaId};
@@ -41,6 +42,7 @@ pub struct Session {
     open: BTreeMap<RequestId, Operation>,
     /// The number of writes in all bursts so far. It is the next value, so all values differ.
     bursts: u64,
+    watch: Option<Watch>,
 }
 
 impl Session {
@@ -53,16 +55,20 @@ impl Session {
         }
         let broke = cluster.view().breakpoint_hit.clone();
         let mut output = self.execute(cluster, command)?;
+        output.splice(0..0, self.watch.iter_mut().flat_map(|watch| watch.changes(cluster.view())));
         output.extend(pause_at_breakpoint(cluster, broke.as_ref())?);
         Ok(output)
     }
 
     fn execute(&mut self, cluster: &mut impl Cluster, command: &ScriptCommand) -> ScriptResult {
         match command {
-            ScriptCommand::Put { .. } | ScriptCommand::Get { .. } | ScriptCommand::Del { .. } => {
-                let (proposal, at) = command.proposal().expect("these three propose");
-                self.propose(cluster, at.unwrap_or(self.at), vec![proposal])
-            }
+            ScriptCommand::Put { .. }
+            | ScriptCommand::Get { .. }
+            | ScriptCommand::Del { .. }
+            | ScriptCommand::Cas { .. }
+            | ScriptCommand::Txn { .. }
+            | ScriptCommand::List { .. } => self.propose_one(cluster, command),
+            ScriptCommand::Watch { words } => self.watch(cluster.view(), words),
             ScriptCommand::Batch { parts } => self.batch(cluster, parts),
             ScriptCommand::Burst { count, options } => self.burst(cluster, *count, options),
             ScriptCommand::Load { rate, conflict } => load::perform(cluster, *rate, *conflict),
@@ -98,14 +104,7 @@ impl Session {
             | ScriptCommand::Seed { .. } => Self::change_links(cluster, command),
             ScriptCommand::Crash { replica } => no_output(cluster.crash(*replica)),
             ScriptCommand::Restart { replica } => no_output(cluster.restart(*replica)),
-            ScriptCommand::Reconnect { replica, from } => {
-                let others = replica.successors(cluster.view().config.replicas());
-                let from: ReplicaSet = match from.as_slice() {
-                    [] => others.collect(),
-                    named => named.iter().copied().collect(),
-                };
-                no_output(cluster.reconnect(*replica, from))
-            }
+            ScriptCommand::Reconnect { replica, from } => reconnect(cluster, *replica, from),
             ScriptCommand::Unreachable { replica, peers } => {
                 no_output(cluster.set_unreachable(*replica, peers.iter().copied().collect()))
             }
@@ -127,12 +126,10 @@ impl Session {
 
     /// Checks that the cluster has all replicas named in a command.
     fn check(&self, view: &View, command: &ScriptCommand) -> Result<(), String> {
+        if let Some((_, at)) = command.proposal() {
+            return check_exists(view, at.unwrap_or(self.at));
+        }
         let named = match command {
-            ScriptCommand::Put { to, .. }
-            | ScriptCommand::Get { to, .. }
-            | ScriptCommand::Del { to, .. } => {
-                vec![to.iter().find_map(ProposalWord::replica).unwrap_or(self.at)]
-            }
             ScriptCommand::Batch { parts } => {
                 let at = parts.iter().find_map(|part| match part {
                     BatchWord::At(at) => Some(at.0),
@@ -175,6 +172,17 @@ impl Session {
         cluster.propose_commands(at, commands.clone())?;
         self.open.extend(commands.into_iter().map(|it| (it.request, it.operation)));
         Ok(vec![])
+    }
+
+    fn propose_one(&mut self, cluster: &mut impl Cluster, command: &ScriptCommand) -> ScriptResult {
+        let (proposal, at) = command.proposal().ok_or("the words are no operation")?;
+        self.propose(cluster, at.unwrap_or(self.at), vec![proposal])
+    }
+
+    fn watch(&mut self, view: &View, words: &[String]) -> ScriptResult {
+        let earlier = self.watch.as_mut().map(|watch| watch.changes(view)).unwrap_or_default();
+        let own = WatchRequest::parse(words)?.perform(&mut self.watch, view, self.at)?;
+        Ok([earlier, own].concat())
     }
 
     fn batch(&mut self, cluster: &mut impl Cluster, parts: &[BatchWord]) -> ScriptResult {
@@ -380,6 +388,15 @@ pub fn pause_at_breakpoint(
     }
 }
 
+/// Makes a replica ask some others, or else all, for missed decisions.
+fn reconnect(cluster: &mut impl Cluster, replica: ReplicaId, from: &[ReplicaId]) -> ScriptResult {
+    let from: ReplicaSet = match from {
+        [] => replica.successors(cluster.view().config.replicas()).collect(),
+        named => named.iter().copied().collect(),
+    };
+    no_output(cluster.reconnect(replica, from))
+}
+
 /// Returns the output of a command that prints nothing.
 fn no_output(done: Result<(), ControlError>) -> ScriptResult {
     done?;
@@ -462,7 +479,7 @@ fn filter(which: &[MessageTerm]) -> Result<Filter, String> {
 }
 
 /// Checks that the cluster has a replica.
-fn check_exists(view: &View, replica: ReplicaId) -> Result<(), String> {
+pub(super) fn check_exists(view: &View, replica: ReplicaId) -> Result<(), String> {
     let replicas = view.config.replicas();
     if replica.index() < replicas {
         return Ok(());

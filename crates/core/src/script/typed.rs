@@ -67,6 +67,9 @@ pub(super) fn unknown_command(word: &str) -> String {
         "write" | "insert" | "update" => Some("put"),
         "read" => Some("get"),
         "remove" | "rm" | "unset" => Some("del"),
+        "ls" | "keys" | "scan" => Some("list"),
+        "swap" => Some("cas"),
+        "transaction" | "begin" => Some("txn"),
         "kill" => Some("crash"),
         "resume" | "continue" => Some("run"),
         "wait" => Some("settle"),
@@ -267,6 +270,8 @@ fn cause(line: &str) -> Option<String> {
         ("batch", [first, ..]) if is_command(first) => Some(
             "put each operation in quotation marks, such as batch 'put x 1' 'get y'".to_owned(),
         ),
+        // These may end after many numbers of words, and their grammar names what can follow.
+        ("txn" | "list", _) => lost_in_comment(line, &words),
         _ => lost_in_comment(line, &words).or_else(|| surplus_word(&words)),
     }
 }

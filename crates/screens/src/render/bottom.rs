@@ -32,6 +32,7 @@ pub fn render_message(frame: &mut Frame, area: Rect, app: &App) {
         let sentence = format!("! {}warning: {warning}", said.unwrap_or_default());
         return render_sentence(frame, area, &sentence, theme.notable());
     }
+    let news = app.context.watching.news();
     let (mark, said, style) = match (app.prompt.error(), &app.context.feedback.message) {
         (Some(error), _) if app.mode == Mode::Prompt => ("! ", &*error.message, theme.bad()),
         // In a presentation, the last event matters more than the confirmation of a command.
@@ -45,9 +46,15 @@ pub fn render_message(frame: &mut Frame, area: Rect, app: &App) {
             Severity::Good => ("", &**said, theme.good()),
             Severity::Bad => ("! ", &**said, theme.bad()),
         },
-        (_, None) => return render_default(frame, area, app),
+        (_, None) => {
+            return match news {
+                Some(news) => render_sentence(frame, area, &news, theme.text()),
+                None => render_default(frame, area, app),
+            };
+        }
     };
-    render_sentence(frame, area, &format!("{mark}{said}"), style);
+    let news = news.filter(|_| mark.is_empty()).map(|news| format!("; {news}"));
+    render_sentence(frame, area, &format!("{mark}{said}{}", news.unwrap_or_default()), style);
 }
 
 /// Draws a sentence. A long one temporarily covers the rows above.

@@ -33,6 +33,7 @@ mod sizes;
 mod space_time;
 mod stepping;
 mod times;
+mod transactions;
 mod traps;
 mod typing;
 mod user;

@@ -82,6 +82,23 @@ fn a_command_prints_as_it_was_typed() {
 }
 
 #[test]
+fn a_command_with_a_grammar_of_its_own_prints_as_it_was_typed() {
+    for line in [
+        "cas x 1 2 @R1 as=alice#7",
+        "cas --absent x -- @R1",
+        "txn if x = 1 and y != 2 then put x 'a b' else get x",
+        "list",
+        "list @R1",
+        "list '' after x limit 2",
+        "batch 'cas --delete x 1 as=alice#7' 'txn get x and get y' 'list jobs/' @R1",
+        "watch jobs/ @R1",
+        "watch off",
+    ] {
+        assert_eq!(parse(line).to_string(), line);
+    }
+}
+
+#[test]
 fn an_invalid_line_is_rejected_with_a_reason() {
     assert_eq!(
         error("put x"),

@@ -135,7 +135,7 @@ impl Context {
         let is_held = || self.view.in_flight.held().next().is_some();
         let replicas = &self.view.replicas;
         match name {
-            _ if self.is_read_only() => ["status", "order", "help", "why"].contains(&name),
+            _ if self.is_read_only() => ["status", "order", "help", "why", "watch"].contains(&name),
             "pause" => !conditions.paused,
             "run" => conditions.paused,
             "step" | "round" => self.can_handle(UiCommand::Step) == Some(true),

@@ -107,6 +107,9 @@ impl Context {
             ScriptCommand::Put { .. }
             | ScriptCommand::Get { .. }
             | ScriptCommand::Del { .. }
+            | ScriptCommand::Cas { .. }
+            | ScriptCommand::Txn { .. }
+            | ScriptCommand::List { .. }
             | ScriptCommand::Batch { .. }
             | ScriptCommand::Burst { .. }
             | ScriptCommand::Step { .. }

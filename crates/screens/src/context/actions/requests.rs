@@ -10,10 +10,11 @@ use epaxos_core::control::request::ScriptResult;
 use epaxos_core::observe::cluster_event::ClusterEvent;
 use epaxos_core::observe::cluster_event::StepInput;
 use epaxos_core::observe::log::instance_of;
+use epaxos_core::observe::results::{ENTRIES_SHOWN, brief};
 use epaxos_core::script::grammar::{BatchWord, ScriptCommand};
 use epaxos_core::script::load::LoadWord;
 use epaxos_core::script::session;
-use epaxos_protocol::command::{Command, Outcome};
+use epaxos_protocol::command::{Command, Outcome, text};
 use epaxos_protocol::event::Event;
 use epaxos_protocol::id::ReplicaId;
 
@@ -25,6 +26,12 @@ impl Context {
         if let ScriptCommand::Help { command } = &command {
             self.help(command.as_deref());
             return;
+        }
+        self.watching.mark_seen();
+        // The changes arrive between commands too, so the monitor derives them from its own view.
+        if let ScriptCommand::Watch { words } = &command {
+            let output = self.watching.perform(words, &self.view, self.selection.target);
+            return self.show_result(command.to_string(), output);
         }
         self.mark_step_start(&command);
         let live = self.timeline.replay.as_ref().and_then(|replay| replay.live());
@@ -216,6 +223,16 @@ impl Context {
             Ok(outcome @ Outcome::Unknown) => {
                 let reason = "an earlier attempt may have taken effect";
                 self.notify(format!("{name} = {outcome}: {reason}{source}"), Severity::Bad);
+            }
+            Ok(outcome @ Outcome::Listed(page)) if page.entries.len() > ENTRIES_SHOWN => {
+                let entries = page
+                    .entries
+                    .iter()
+                    .map(|(key, value)| format!("{} = {}", text(key.as_bytes()), text(value)));
+                let next = page.continues_after().map(|key| text(key.as_bytes()));
+                let next = next.map(|key| format!("the list continues after {key}"));
+                self.notify(format!("{name} = {}{source}", brief(outcome)), Severity::Good);
+                self.show_result(name, Ok(entries.chain(next).collect()));
             }
             Ok(outcome) => self.notify(format!("{name} = {outcome}{source}"), Severity::Good),
             Err(error) => {
