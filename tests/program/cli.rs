@@ -472,10 +472,10 @@ fn unknown_names_cause_an_error_message() {
             .stderr(contains(format!("export {format} FILE")));
     }
     program()
-        .args(["learn", "13"])
+        .args(["learn", "14"])
         .assert()
         .code(2)
-        .stderr(contains("unknown lesson 13; choose 1 to 12"));
+        .stderr(contains("unknown lesson 14; choose 1 to 13"));
 }
 
 #[test]

@@ -118,7 +118,7 @@ pub struct BundledLesson {
 }
 
 /// The built-in lessons, in the recommended order.
-pub const LESSONS: [BundledLesson; 12] = [
+pub const LESSONS: [BundledLesson; 13] = [
     BundledLesson {
         name: "fast-path",
         text: include_str!("../../assets/lessons/1-fast-path.lesson"),
@@ -149,6 +149,10 @@ pub const LESSONS: [BundledLesson; 12] = [
         text: include_str!("../../assets/lessons/11-space-time.lesson"),
     },
     BundledLesson { name: "hot-key", text: include_str!("../../assets/lessons/12-hot-key.lesson") },
+    BundledLesson {
+        name: "transfers",
+        text: include_str!("../../assets/lessons/13-transfers.lesson"),
+    },
 ];
 
 /// Returns the index of the built-in lesson with a name or a number from 1.
