@@ -66,6 +66,16 @@ fn explain_choice(
     let evidence = builder.evidence;
     let entry = proposal_or_reply(evidence, at, id).map(|change| change.id());
     let seq = attributes.seq;
+    let payload = |id| evidence.instance(at, id).map(|known| &known.payload);
+    let mut dependencies = attributes.deps.iter().filter_map(payload);
+    let by_scan = payload(id).is_some_and(|own| dependencies.any(|it| own.interferes_by_scan(it)));
+    if seq <= Attributes::FIRST.seq && by_scan {
+        let text = format!(
+            "{at} {verb} seq={seq}, the lowest value. A dependency between a write and a list or \
+             a sweep does not raise the seq."
+        );
+        return builder.add(text, entry.map(ClauseLink::Entry));
+    }
     if seq <= Attributes::FIRST.seq {
         let text = format!(
             "{at} {verb} seq={seq}, the lowest value, because it knew no interfering instance."
