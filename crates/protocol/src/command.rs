@@ -136,6 +136,7 @@ impl From<Listing> for Operation {
 
 impl Operation {
     /// Returns the bytes of the keys and the values.
+    #[inline]
     pub fn size(&self) -> usize {
         match self {
             Self::Put(key, value) => key.len() + value.len(),
@@ -164,6 +165,7 @@ impl Operation {
 
     /// Returns the main key; see [`Operation::accesses`] for all. For a transaction, it is the smallest key that
     /// a branch writes, whose record of named writes has the request. For a list, it is the prefix.
+    #[inline]
     pub fn key(&self) -> &Key {
         match self {
             Self::Put(key, _) | Self::Get(key) | Self::Delete(key) => key,
@@ -184,11 +186,12 @@ impl Operation {
     }
 
     /// Returns whether the operation is a write: a put, a delete, or a transaction with one in any branch.
+    #[inline]
     pub fn is_write(&self) -> bool {
         match self {
             Self::Put(..) | Self::Delete(_) => true,
             Self::Get(_) | Self::List(_) => false,
-            Self::Transaction(transaction) => transaction.operations().any(Self::is_write),
+            Self::Transaction(transaction) => transaction.has_write(),
         }
     }
 

@@ -7,9 +7,8 @@ mod retired;
 use std::num::NonZeroU32;
 
 use serde::{Deserialize, Serialize};
-use smallvec::SmallVec;
 
-use crate::command::{Key, Operation, Payload, SCANS};
+use crate::command::{Command, Key, Operation, Payload, SCANS};
 use crate::thresholds::Threshold;
 
 pub use self::by_key::ByKey;
@@ -143,31 +142,32 @@ impl Keys {
         declares: fn(succeeded: bool) -> bool,
     ) -> KeyAccesses {
         self.ids.prefetch(&payload.batch_keys(), |_| {});
-        let (mut accesses, mut has_scan) = (SmallVec::<[_; 1]>::new(), false);
-        accesses.reserve_exact(payload.commands().len());
-        let mut add = |key: &Key, write| accesses.push(KeyAccess { key: self.id(key), write });
-        for command in payload.commands() {
-            has_scan |= command.is_scan();
-            match &command.operation {
-                Operation::Put(key, _) | Operation::Delete(key) => add(key, true),
-                Operation::Get(key) => add(key, false),
-                Operation::Transaction(transaction) => {
-                    transaction.conditions().iter().for_each(|it| add(&it.key, false));
-                    let branches = [true, false].into_iter().filter(|it| declares(*it));
-                    let operations = branches.flat_map(|it| transaction.branch(it));
-                    operations.for_each(|it| add(it.key(), it.is_write()));
-                }
-                Operation::List(_) => {}
+        let mut access = |key: &Key, write| KeyAccess { key: self.id(key), write };
+        let has_one_key =
+            |it: &Command| !it.is_scan() && !matches!(it.operation, Operation::Transaction(_));
+        if payload.commands().iter().all(has_one_key) {
+            let mut access = |operation: &Operation| access(operation.key(), operation.is_write());
+            return match payload.commands() {
+                [command] => KeyAccesses::One(access(&command.operation)),
+                _ => KeyAccesses::of(payload.operations().map(access).collect()),
+            };
+        }
+        let mut accesses = Vec::new();
+        for operation in payload.operations() {
+            if let Operation::Transaction(transaction) = operation {
+                accesses.extend(transaction.conditions().iter().map(|it| access(&it.key, false)));
+                let branches = [true, false].into_iter().filter(|it| declares(*it));
+                let operations = branches.flat_map(|it| transaction.branch(it));
+                accesses.extend(operations.map(|it| access(it.key(), it.is_write())));
+            } else {
+                accesses.extend(operation.accesses().map(|(key, write)| access(key, write)));
             }
         }
-        if has_scan {
-            add(&SCANS, true);
-            return KeyAccesses::Scan(KeyAccesses::distinct(accesses.into_vec()));
+        if payload.has_scan() {
+            accesses.push(access(&SCANS, true));
+            return KeyAccesses::Scan(KeyAccesses::distinct(accesses));
         }
-        match accesses[..] {
-            [access] => KeyAccesses::One(access),
-            _ => KeyAccesses::of(accesses.into_vec()),
-        }
+        KeyAccesses::of(accesses)
     }
 
     /// Returns the id of a key. Assigns one if the key is new.
@@ -240,7 +240,7 @@ impl Keys {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::command::{Command, RequestId};
+    use crate::command::RequestId;
 
     #[test]
     fn each_key_is_listed_once_and_as_a_write_if_any_operation_writes_it() {

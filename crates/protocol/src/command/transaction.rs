@@ -126,6 +126,11 @@ impl Transaction {
         self.operations().nth(later).map(|operation| (operation.key(), operation.is_write()))
     }
 
+    /// Returns whether a branch has a put or a delete.
+    pub(super) fn has_write(&self) -> bool {
+        self.operations().any(|operation| operation.change().is_some())
+    }
+
     /// Returns the smallest key that a branch writes, or else the smallest key.
     pub(super) fn key(&self) -> &Key {
         let accesses = (0..).map_while(|index| self.access(index));
