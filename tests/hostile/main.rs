@@ -33,13 +33,13 @@ const METHODS: [&str; 10] = [
     "/epaxos.v1.Kv/Put",
     "/epaxos.v1.Kv/Get",
     "/epaxos.v1.Kv/Delete",
-    "/epaxos.v1.Kv/CompareAndSwap",
-    "/epaxos.v1.Kv/Txn",
-    "/epaxos.v1.Kv/List",
     "/epaxos.v1.Replica/Propose",
     "/epaxos.v1.Replica/ProposeBatch",
     "/epaxos.v1.Replica/ProposeStream",
     DISPATCH,
+    "/epaxos.v1.Kv/CompareAndSwap",
+    "/epaxos.v1.Kv/Txn",
+    "/epaxos.v1.Kv/List",
 ];
 
 /// A slot that no real instance uses. Changing one of its bytes never results in a small number.
