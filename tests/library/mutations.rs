@@ -69,9 +69,9 @@ const DETECTED: &[(Rules, usize, u64, &str)] = &[
     (Rules::UNSAFE_FORGETTING, 5, 4_554, "agreement"),
     (mutations::UNORDERED_SWEEPS, 5, 45, "visibility"),
     (mutations::SWEEP_FORGETS, 5, 114, "once"),
-    (mutations::FORGET_FAILED_SWAP, 5, 108, "once"),
-    (mutations::OMIT_OTHER_BRANCH, 5, 8, "invariant"),
-    (mutations::LIST_MISSES_NEW_KEY, 5, 210, "visibility"),
+    (mutations::FORGET_FAILED_SWAP, 5, 79, "once"),
+    (mutations::OMIT_OTHER_BRANCH, 5, 34, "invariant"),
+    (mutations::LIST_MISSES_NEW_KEY, 5, 606, "visibility"),
 ];
 
 /// Mutations that only runs with disks reveal, with the same columns.

@@ -20,13 +20,24 @@ const FIXED: &[(&str, &[&str])] = &[
     ),
     ("it only lets inputs wait, and runs delay them at random", &["WAITING_MAX", "ENTRIES_MAX"]),
     ("it changes only what an observer sees", &["CONFLICTS_SHOWN", "NEIGHBOURS"]),
-    ("it is the unit of a threshold in bytes", &["INSTANCE_BYTES", "ITEM_BYTES"]),
+    (
+        "it is the unit of a threshold in bytes",
+        &["INSTANCE_BYTES", "ITEM_BYTES", "RECENT_WRITE_BYTES"],
+    ),
     (
         "it is a time, and runs let clocks jump and timers fire at any moment",
         &["UNMEASURED", "ROUND_TRIP_MAX", "FRESH", "PROBE_INTERVAL", "POSTPONED_MAX"],
     ),
     ("it changes the layout in memory, and no result", &["EXTENSION_MAX", "SPARE_MAX"]),
     ("it belongs to an option, which runs vary", &["HOLD_AFTER_MAX"]),
+    (
+        "it limits a request or an answer, and changes nothing in the store",
+        &["TRANSACTION_PARTS_MAX", "PAGE_KEYS_MAX", "ANSWER_BYTES_MAX", "KEPT_READ_BYTES_MAX"],
+    ),
+    (
+        "it limits watches, which change no step",
+        &["WATCHES_MAX", "BACKLOG_MAX", "BACKLOGS_MAX", "CHANGE_WEIGHT"],
+    ),
     ("it is retired", &["PREFETCHED"]),
     (
         "it chooses between searches for the same order, which an oracle compares",

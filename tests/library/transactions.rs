@@ -46,5 +46,5 @@ fn random_runs_with_transactions_are_decided_and_right() {
         repeated += run.coverage.repeated;
         installed += run.coverage.installed;
     }
-    assert!(runs == 400 && repeated > 400 && installed > 0, "{runs}, {repeated}, {installed}");
+    assert!(runs == 360 && repeated > 400 && installed > 0, "{runs}, {repeated}, {installed}");
 }

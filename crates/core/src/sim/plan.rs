@@ -146,8 +146,8 @@ impl Plan {
         }
         lower_later_thresholds(&mut plan.config.options.thresholds, &mut rng);
         plan.sweeps = random_sweeps(seed, &mut plan.config.options.thresholds);
-        // Four seeds in a row, so that one of them has the options of servers.
-        plan.transactions = seed / 4 % 5 == 2;
+        // Eight seeds in a row, so that two of them have the options of servers.
+        plan.transactions = (32..40).contains(&(seed % 44));
         if seed % 4 == 1 { plan.for_servers(&mut rng) } else { plan }
     }
 
