@@ -370,6 +370,10 @@ impl Recording {
         match self.proposed.get(&instance) {
             _ if text == Payload::Noop.to_string() => Ok(Payload::Noop),
             Some(proposed) if proposed.to_string() == text => Ok(proposed.clone()),
+            // A value that is not text is written differently after parsing.
+            Some(proposed) if proposed.operations().eq(&operations(text)?.all) => {
+                Ok(proposed.clone())
+            }
             _ => {
                 let request = RequestId::anonymous(instance.replica, u64::MAX);
                 let command = |operation| Command { request: request.clone(), operation };
