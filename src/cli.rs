@@ -20,6 +20,7 @@ mod grade;
 mod install;
 mod interrupt;
 mod learn;
+mod literal_value;
 mod logging;
 mod monitor;
 mod monitored_cluster;
@@ -43,11 +44,11 @@ use std::process::ExitCode;
 
 use clap::{Arg, Command, CommandFactory, FromArgMatches};
 
-use crate::cli::arguments::propose::with_literal_value;
 use crate::cli::arguments::{Arguments, CliCommand, SimArguments};
 use crate::cli::cluster_options::{cluster_size, read_topology};
 use crate::cli::error::{UsageError, error_message};
 use crate::cli::interrupt::Interrupted;
+use crate::cli::literal_value::with_literal_value;
 use crate::cli::output::{is_closed_pipe, print};
 use crate::grade::supervisor;
 use crate::tools::simulate::SimulationSearch;

@@ -35,3 +35,8 @@ pub fn error_message(error: &anyhow::Error) -> String {
     }
     message
 }
+
+/// Returns the error for two options that exclude each other.
+pub fn conflict(one: &str, other: &str) -> UsageError {
+    UsageError(format!("{one} cannot be used with {other}"))
+}

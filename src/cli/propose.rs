@@ -14,7 +14,7 @@ use self::answer::Form;
 use self::session::Session;
 use crate::cli::arguments::propose::{OperationArguments, ProposeArguments, SwapArguments};
 use crate::cli::cluster_options::{check_listed, read_config};
-use crate::cli::error::UsageError;
+use crate::cli::error::{UsageError, conflict};
 use crate::cli::output::print;
 use crate::cli::resources;
 use crate::net::client::CallError;
@@ -86,10 +86,6 @@ fn form(arguments: &ProposeArguments) -> Result<Form, UsageError> {
         (OperationArguments::Put { value: None, .. }, false) => Ok(Form::Length),
         (_, false) => Ok(Form::Text),
     }
-}
-
-fn conflict(one: &str, other: &str) -> UsageError {
-    UsageError(format!("{one} cannot be used with {other}"))
 }
 
 /// Returns the operation that the arguments describe. For a list or a watch, it asks for the first page.

@@ -14,12 +14,10 @@ mod watch;
 use std::sync::Arc;
 
 use crate::net::convert::commands::{check_count, decode_batch, encode_batch};
-use crate::net::convert::operations::check_operation;
+use crate::net::convert::operations::{check_key, check_operation, check_value};
 use crate::net::convert::stream_dictionary::{DictionaryDecoder, DictionaryEncoder};
 use crate::net::invalid_message::{present, within};
-use crate::net::limits::{
-    BATCH_BYTES_MAX, IDENTITY_MAX, KEY_MAX, ROUND_LIMIT, SLOT_LIMIT, VALUE_MAX,
-};
+use crate::net::limits::{IDENTITY_MAX, ROUND_LIMIT, SLOT_LIMIT};
 use crate::net::wire;
 use epaxos_protocol::attributes::{Attributes, Dependencies};
 use epaxos_protocol::command::{Client, Command, Operation, Payload, RequestId};
@@ -29,7 +27,8 @@ use epaxos_protocol::message::{
     Accept, AcceptReply, Commit, Envelope, Message, PreAccept, PreAcceptReply,
 };
 
-pub(super) use crate::net::convert::operations::{Unchecked, read_operation};
+pub(super) use crate::net::convert::operations::{Unchecked, check_bytes, read_operation};
+pub(super) use crate::net::convert::stream_dictionary::weigh_command;
 pub use crate::net::invalid_message::InvalidMessage;
 
 /// Encodes and decodes the messages between the replicas of one cluster.
@@ -353,24 +352,6 @@ pub fn size(operation: &Operation) -> usize {
     operation.size()
 }
 
-/// Returns the weight of a command: its keys and values, and a constant for itself and for each part
-/// of a transaction.
-#[inline]
-pub(super) fn weigh_command(operation: &Operation) -> usize {
-    let parts = match operation {
-        Operation::Transaction(it) => it.conditions().len() + it.operations().count(),
-        _ => 0,
-    };
-    (1 + parts) * stream_dictionary::COMMAND_WEIGHT + operation.size()
-}
-
-pub(super) fn check_bytes<'a>(
-    operations: impl Iterator<Item = &'a Operation>,
-) -> Result<(), InvalidMessage> {
-    let bytes = operations.map(size).sum();
-    if bytes > BATCH_BYTES_MAX { Err(InvalidMessage::BatchBytes(bytes)) } else { Ok(()) }
-}
-
 /// Returns the name of a client. `None` if it is anonymous.
 fn identity(name: String) -> Result<Option<Arc<str>>, InvalidMessage> {
     if name.len() > IDENTITY_MAX {
@@ -384,18 +365,6 @@ fn operation(operation: Unchecked) -> Result<Operation, InvalidMessage> {
     let operation = operation?;
     check_operation(&operation)?;
     Ok(operation)
-}
-
-fn check_key(key: &str) -> Result<(), InvalidMessage> {
-    match key.len() {
-        0 => Err(InvalidMessage::EmptyKey),
-        1..=KEY_MAX => Ok(()),
-        length => Err(InvalidMessage::KeyLength(length)),
-    }
-}
-
-fn check_value(value: &[u8]) -> Result<(), InvalidMessage> {
-    if value.len() > VALUE_MAX { Err(InvalidMessage::ValueLength(value.len())) } else { Ok(()) }
 }
 
 fn path(path: i32) -> Result<Path, InvalidMessage> {

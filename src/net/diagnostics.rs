@@ -1,10 +1,10 @@
-//! The Diagnostics service, which reports the state of a replica, and its client.
+//! The state that a replica reports in the Diagnostics service, and the client of that service.
 
 use std::sync::Arc;
 
 use tonic::server::NamedService;
 use tonic::transport::Channel;
-use tonic::{Code, Request, Response, Status};
+use tonic::{Code, Status};
 use tonic_health::pb::HealthCheckRequest;
 use tonic_health::pb::health_check_response::ServingStatus;
 use tonic_health::pb::health_client::HealthClient;
@@ -12,10 +12,8 @@ use tonic_health::pb::health_client::HealthClient;
 use crate::net::client::{CallError, send};
 use crate::net::health::Health;
 use crate::net::liveness::{Dialer, Distance};
-use crate::net::monitor::MonitorService;
 use crate::net::wire;
 use crate::net::wire::diagnostics_client::DiagnosticsClient;
-use crate::net::wire::diagnostics_server::Diagnostics;
 use crate::net::wire::kv_server::KvServer;
 use crate::net::wire::status_response::Trouble;
 use crate::security::credentials::Credentials;
@@ -41,28 +39,6 @@ pub struct Figures {
     pub keys: u64,
     /// The size of the store, as its quota counts it.
     pub bytes: u64,
-}
-
-#[tonic::async_trait]
-impl Diagnostics for MonitorService {
-    async fn status(
-        &self,
-        _: Request<wire::StatusRequest>,
-    ) -> Result<Response<wire::StatusResponse>, Status> {
-        let diagnosis = self.host.diagnose().await;
-        let Diagnosis { health, version, figures } =
-            diagnosis.ok_or_else(|| Status::unimplemented("this replica reports no status"))?;
-        Ok(Response::new(wire::StatusResponse {
-            replica: self.me.0.into(),
-            version: version.unwrap_or_default(),
-            trouble: match health {
-                Health::Ready => None,
-                Health::Unready(reason) => Some(Trouble::Unready(reason.to_string())),
-                Health::Failed(reason) => Some(Trouble::Failed(reason.to_string())),
-            },
-            figures: figures.map(|Figures { lag, keys, bytes }| wire::Figures { lag, keys, bytes }),
-        }))
-    }
 }
 
 /// Asks the replica `id` at `address`, as `host:port`, for its state. The call has no time limit.

@@ -14,11 +14,14 @@ use tonic::{Request, Response, Status, Streaming};
 
 use crate::net::bounds::calls::AdmittedCall;
 use crate::net::client::CallError;
-use crate::net::diagnostics::Diagnosis;
+use crate::net::diagnostics::{Diagnosis, Figures};
+use crate::net::health::Health;
 use crate::net::liveness::{Dialer, Distance};
 use crate::net::wire::attach_request::Request as Content;
+use crate::net::wire::diagnostics_server::Diagnostics;
 use crate::net::wire::monitor_client::MonitorClient;
 use crate::net::wire::monitor_server::Monitor;
+use crate::net::wire::status_response::Trouble;
 use crate::net::wire::{self, AttachRequest, AttachResponse};
 use crate::security::credentials::Credentials;
 use epaxos_protocol::id::ReplicaId;
@@ -71,6 +74,28 @@ pub(super) struct MonitorService {
     pub me: ReplicaId,
     pub host: Arc<dyn MonitorHost>,
     pub cancel: CancellationToken,
+}
+
+#[tonic::async_trait]
+impl Diagnostics for MonitorService {
+    async fn status(
+        &self,
+        _: Request<wire::StatusRequest>,
+    ) -> Result<Response<wire::StatusResponse>, Status> {
+        let diagnosis = self.host.diagnose().await;
+        let Diagnosis { health, version, figures } =
+            diagnosis.ok_or_else(|| Status::unimplemented("this replica reports no status"))?;
+        Ok(Response::new(wire::StatusResponse {
+            replica: self.me.0.into(),
+            version: version.unwrap_or_default(),
+            trouble: match health {
+                Health::Ready => None,
+                Health::Unready(reason) => Some(Trouble::Unready(reason.to_string())),
+                Health::Failed(reason) => Some(Trouble::Failed(reason.to_string())),
+            },
+            figures: figures.map(|Figures { lag, keys, bytes }| wire::Figures { lag, keys, bytes }),
+        }))
+    }
 }
 
 #[tonic::async_trait]

@@ -1,39 +1,25 @@
 //! Client commands: operations on the key-value store, and the batches that instances carry.
 
+mod key;
 mod listing;
 mod notation;
-mod transaction;
+mod operation;
 
 use std::cmp::Ordering;
 use std::fmt;
 use std::sync::Arc;
 
-use hipstr::HipByt;
 use serde::{Deserialize, Serialize};
-use smol_str::SmolStr;
 
 use crate::id::ReplicaId;
 
+pub use self::key::{ANSWER_BYTES_MAX, Key, SCANS, Value};
 pub use self::listing::{Listing, PAGE_KEYS_MAX, Page};
 pub use self::notation::{NotAnOperation, text};
-pub use self::transaction::{
-    Condition, InvalidTransaction, TRANSACTION_PARTS_MAX, Transaction, TransactionResult,
+pub use self::operation::{
+    Condition, InvalidTransaction, Operation, Outcome, StateMachine, TRANSACTION_PARTS_MAX,
+    Transaction, TransactionResult,
 };
-
-/// The most bytes of a page, and of the values that one transaction returns. With all its keys, an answer
-/// then fits into the 4 MiB that a gRPC client accepts by default.
-pub const ANSWER_BYTES_MAX: usize = 2 << 20;
-
-/// The hidden key of all [scans](Command::is_scan). A client that writes it only causes needless dependencies.
-pub static SCANS: Key = Key::new_static("\0sweeps");
-
-/// A key of the store. Cheap to clone, since many messages carry the same key. A key of up to 23
-/// bytes is stored inline, without an allocation. The type is part of the released interface.
-pub type Key = SmolStr;
-
-/// A value of the store: any bytes. Cheap to clone. A value of up to 23 bytes is stored inline.
-/// This saves each replica a cache miss for a write, and an allocation when it decodes a message.
-pub type Value = HipByt<'static>;
 
 /// The client that sent a request.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -104,126 +90,6 @@ impl RequestId {
 impl fmt::Display for RequestId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}#{}", self.client, self.number)
-    }
-}
-
-/// An operation on the key-value store.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub enum Operation {
-    /// Sets the value of a key.
-    Put(Key, Value),
-    /// Reads the value of a key.
-    Get(Key),
-    /// Removes a key.
-    Delete(Key),
-    /// Compares keys, and executes one of two lists of operations. A compare-and-swap is the simplest case.
-    Transaction(Arc<Transaction>),
-    /// Reads a page of the keys with a prefix.
-    List(Arc<Listing>),
-}
-
-impl From<Transaction> for Operation {
-    fn from(transaction: Transaction) -> Self {
-        Self::Transaction(Arc::new(transaction))
-    }
-}
-
-impl From<Listing> for Operation {
-    fn from(listing: Listing) -> Self {
-        Self::List(Arc::new(listing))
-    }
-}
-
-impl Operation {
-    /// Returns the bytes of the keys and the values.
-    #[inline]
-    pub fn size(&self) -> usize {
-        match self {
-            Self::Put(key, value) => key.len() + value.len(),
-            Self::Get(key) | Self::Delete(key) => key.len(),
-            Self::Transaction(transaction) => transaction.size(),
-            Self::List(listing) => {
-                listing.prefix.len() + listing.after.as_deref().map_or(0, str::len)
-            }
-        }
-    }
-
-    /// Creates a put of a text value.
-    pub fn put(key: &str, value: &str) -> Self {
-        Self::Put(key.into(), value.as_bytes().into())
-    }
-
-    /// Creates a get.
-    pub fn get(key: &str) -> Self {
-        Self::Get(key.into())
-    }
-
-    /// Creates a delete.
-    pub fn delete(key: &str) -> Self {
-        Self::Delete(key.into())
-    }
-
-    /// Returns the main key; see [`Operation::accesses`] for all. For a transaction, it is the smallest key that
-    /// a branch writes, whose record of named writes has the request. For a list, it is the prefix.
-    #[inline]
-    pub fn key(&self) -> &Key {
-        match self {
-            Self::Put(key, _) | Self::Get(key) | Self::Delete(key) => key,
-            Self::Transaction(transaction) => transaction.key(),
-            Self::List(listing) => &listing.prefix,
-        }
-    }
-
-    /// Returns the keys that the operation names, each with whether it may be written there. A transaction may
-    /// name a key several times. A list names none.
-    pub fn accesses(&self) -> impl Iterator<Item = (&Key, bool)> + Clone {
-        (0..).map_while(move |index| match self {
-            Self::Put(key, _) | Self::Delete(key) => (index == 0).then_some((key, true)),
-            Self::Get(key) => (index == 0).then_some((key, false)),
-            Self::Transaction(transaction) => transaction.access(index),
-            Self::List(_) => None,
-        })
-    }
-
-    /// Returns whether the operation is a write: a put, a delete, or a transaction with one in any branch.
-    #[inline]
-    pub fn is_write(&self) -> bool {
-        match self {
-            Self::Put(..) | Self::Delete(_) => true,
-            Self::Get(_) | Self::List(_) => false,
-            Self::Transaction(transaction) => transaction.has_write(),
-        }
-    }
-
-    /// Returns whether the operation is a list.
-    pub fn is_list(&self) -> bool {
-        matches!(self, Self::List(_))
-    }
-
-    /// For a put or a delete, returns the key and its new content.
-    pub fn change(&self) -> Option<(&Key, Option<&Value>)> {
-        match self {
-            Self::Put(key, value) => Some((key, Some(value))),
-            Self::Delete(key) => Some((key, None)),
-            Self::Get(_) | Self::Transaction(_) | Self::List(_) => None,
-        }
-    }
-
-    /// Returns a key that both operations name and at least one of them may write.
-    pub fn contested_key(&self, other: &Operation) -> Option<&Key> {
-        let is_contested = |(key, is_write): &(&Key, bool)| {
-            other.accesses().any(|theirs| (*is_write || theirs.1) && *key == theirs.0)
-        };
-        self.accesses().find(is_contested).map(|(key, _)| key)
-    }
-
-    /// Returns whether replicas must agree on the order of the two operations: they have a
-    /// [contested key](Operation::contested_key), or one is a list and the other a write or a list.
-    pub fn interferes_with(&self, other: &Operation) -> bool {
-        match (self, other) {
-            (Self::List(_), rest) | (rest, Self::List(_)) => rest.is_write() || rest.is_list(),
-            _ => self.contested_key(other).is_some(),
-        }
     }
 }
 
@@ -378,87 +244,6 @@ impl fmt::Display for Payload {
         }
         Ok(())
     }
-}
-
-/// The outcome of an operation.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub enum Outcome {
-    /// The write took effect. With [`ReplyOn::Commit`](crate::replica::ReplyOn::Commit),
-    /// the client may receive this before the write is executed.
-    Written,
-    /// The value of the key.
-    Found(Value),
-    /// The key has no value.
-    NotFound,
-    /// A write that may have taken effect earlier: the replicas no longer remember. It has no
-    /// effect now.
-    Unknown,
-    /// The result of a transaction.
-    Transacted(Arc<TransactionResult>),
-    /// The result of a list.
-    Listed(Arc<Page>),
-}
-
-impl Outcome {
-    /// Returns the value that a get has found.
-    pub fn value(&self) -> Option<&Value> {
-        if let Self::Found(value) = self { Some(value) } else { None }
-    }
-
-    /// Returns the bytes of all keys and values.
-    pub fn size(&self) -> usize {
-        match self {
-            Self::Written | Self::NotFound | Self::Unknown => 0,
-            Self::Found(value) => value.len(),
-            Self::Transacted(result) => result.size(),
-            Self::Listed(page) => page.size(),
-        }
-    }
-
-    /// Returns whether a client may receive this answer for the result `full`: both are equal, except for
-    /// [omitted values](TransactionResult::reads).
-    pub fn reports(&self, full: &Outcome) -> bool {
-        let (Self::Transacted(mine), Self::Transacted(full)) = (self, full) else {
-            return self == full;
-        };
-        let mut reads = mine.reads.iter().zip(&full.reads);
-        mine.succeeded == full.succeeded
-            && mine.reads.len() == full.reads.len()
-            && reads.all(|(mine, full)| mine == full || mine.0 == full.0 && mine.1 == Self::Unknown)
-    }
-}
-
-/// The state that a replica applies committed commands to, in execution order. The replica owns it,
-/// and accesses it only through this trait.
-pub trait StateMachine {
-    /// Applies one operation and returns its outcome. The result must depend only on the operations
-    /// applied so far, since every replica applies the same ones. A put or a delete returns
-    /// [`Outcome::Written`]. [`Transaction::apply_to`] and [`Listing::page`] help with the other operations.
-    fn apply(&mut self, operation: &Operation) -> Outcome;
-
-    /// Applies several operations in order, and appends their outcomes to `outcomes`.
-    #[deprecated(note = "a replica calls `apply` for each operation")]
-    fn apply_all<'a>(
-        &mut self,
-        operations: impl ExactSizeIterator<Item = &'a Operation> + Clone,
-        outcomes: &mut Vec<Outcome>,
-    ) {
-        outcomes.extend(operations.map(|operation| self.apply(operation)));
-    }
-
-    /// Announces a batch of operations on these keys. This must change no result; see
-    /// [`KeyMap::prefetch`](crate::keys::KeyMap::prefetch).
-    fn prefetch(&self, _keys: &[&Key]) {}
-
-    /// May replace values in a part of a snapshot by clones of equal own ones, so that both share
-    /// their memory. This must change no value.
-    fn share_values(&self, _contents: &mut [(Key, Value)]) {}
-
-    /// Returns the complete state for a snapshot: all keys and their values, in key order.
-    fn contents(&self) -> Vec<(Key, Value)>;
-
-    /// Returns the state with the contents of a snapshot.
-    fn from_contents(contents: Vec<(Key, Value)>) -> Self;
 }
 
 #[cfg(test)]

@@ -23,6 +23,7 @@ mod clients;
 mod gate;
 mod outbox;
 mod sweeps;
+mod watch_queue;
 mod watches;
 
 use std::collections::VecDeque;
@@ -43,12 +44,12 @@ pub use self::action::{Action, NodeReport};
 pub use self::batcher::{BatchLimits, Grouping};
 pub use self::clients::{Request, Requester};
 pub use self::gate::{MessageGate, OpenGate, Passage};
-pub use self::watches::{ResetReason, WATCHES_MAX, WatchId, WatchRefusal, WatchUpdate};
+pub use self::watch_queue::{ResetReason, WATCHES_MAX, WatchId, WatchRefusal, WatchUpdate};
 
 use self::batcher::Batcher;
 use self::clients::Clients;
 use self::outbox::Outbox;
-use self::watches::Watches;
+use self::watch_queue::Watches;
 
 /// The options of a node, apart from those of its replica.
 #[derive(Clone, Debug)]

@@ -1,15 +1,13 @@
 //! The arguments of `propose`.
 
 use std::ffi::OsString;
-use std::io::{self, Write};
 use std::path::PathBuf;
 use std::time::Duration;
 
-use clap::{Args, CommandFactory, Parser, Subcommand};
+use clap::{Args, Subcommand};
 
 use crate::cli::arguments::first::FirstReplicas;
 use crate::cli::arguments::tls::TlsArguments;
-use crate::cli::arguments::{Arguments, CliCommand};
 use epaxos_protocol::command::RequestId;
 
 /// The arguments of `propose`. Each option may stand before or after the operation.
@@ -114,32 +112,6 @@ pub struct SwapArguments {
     /// Expected value and new value; only one of them with --absent or --delete
     #[arg(value_name = "VALUE", required = true, allow_negative_numbers = true)]
     pub values: Vec<OsString>,
-}
-
-/// Keeps the released meaning of `propose put KEY --WORD`: the last word is the value, even if it is
-/// also the name of an option.
-pub fn with_literal_value(mut words: Vec<OsString>) -> Vec<OsString> {
-    let [.., put, key, last] = &words[..] else { return words };
-    let name = last.to_str().and_then(|last| last.strip_prefix("--")?.split('=').next());
-    let Some(name) = name.filter(|_| put == "put") else { return words };
-    let lacks_value = match Arguments::try_parse_from(&words[..words.len() - 1])
-        .map(|it| it.command)
-    {
-        Ok(Some(CliCommand::Propose(ProposeArguments { operation, .. }))) => {
-            matches!(operation, OperationArguments::Put { key: parsed, value: None } if *key == *parsed)
-        }
-        _ => false,
-    };
-    let program = Arguments::command();
-    let mut options =
-        program.find_subcommand("propose").into_iter().flat_map(clap::Command::get_arguments);
-    if lacks_value && options.any(|option| option.get_long() == Some(name)) {
-        let advice = "to use it as an option, write it before put";
-        writeln!(io::stderr(), "epaxos-tui: warning: the value is {}; {advice}", last.display())
-            .ok();
-        words.insert(words.len() - 1, "--".into());
-    }
-    words
 }
 
 fn parse_replica(text: &str) -> Result<u8, &'static str> {

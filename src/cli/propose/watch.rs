@@ -9,9 +9,9 @@ use serde_json::json;
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::cli::arguments::propose::ProposeArguments;
+use crate::cli::error::conflict;
 use crate::cli::output::print;
 use crate::cli::propose::answer::{Form, entry};
-use crate::cli::propose::conflict;
 use crate::net::client::{CallError, Updates, WatchConnection};
 use crate::node::client::ClientError;
 use crate::security::credentials::Credentials;

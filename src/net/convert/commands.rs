@@ -8,7 +8,7 @@
 use prost::bytes::Bytes;
 use prost::{DecodeError, Message as _, decode_length_delimiter};
 
-use crate::net::convert::{self, Unchecked};
+use crate::net::convert::operations::{self, Unchecked};
 use crate::net::invalid_message::InvalidMessage;
 use crate::net::limited_list::LimitedList;
 use crate::net::limits::BATCH_MAX;
@@ -65,14 +65,14 @@ fn decode_any_batch(validate: impl Validate, bytes: &[u8]) -> Result<Vec<Command
         LimitedList::decode(bytes).map_err(InvalidMessage::MalformedBatch)?;
     check_count(commands.len())?;
     let convert = |wire::Command { client, number, operation }| {
-        validate(client, number, convert::read_operation(operation))
+        validate(client, number, operations::read_operation(operation))
     };
     commands.into_iter().map(convert).collect()
 }
 
 fn decode_any_request(bytes: &[u8]) -> Result<RequestParts, DecodeError> {
     let wire::ProposeRequest { identity, number, operation } = wire::ProposeRequest::decode(bytes)?;
-    Ok((identity, number, convert::read_operation(operation)))
+    Ok((identity, number, operations::read_operation(operation)))
 }
 
 fn read_batch(validate: impl Validate, bytes: &[u8]) -> Option<Vec<Command>> {

@@ -4,9 +4,8 @@ use std::sync::Arc;
 
 use prost::bytes::Bytes;
 
-use crate::net::convert::{InvalidMessage, check_bytes, check_key, check_value};
-use crate::net::invalid_message::present;
-use crate::net::limits::KEY_MAX;
+use crate::net::invalid_message::{InvalidMessage, present};
+use crate::net::limits::{BATCH_BYTES_MAX, KEY_MAX, VALUE_MAX};
 use crate::net::wire;
 use crate::net::wire::operation::Kind;
 use crate::net::wire::propose_response::Outcome as WireOutcome;
@@ -43,6 +42,25 @@ pub(super) fn check_operation(operation: &Operation) -> Result<(), InvalidMessag
             length => Err(InvalidMessage::KeyLength(length)),
         },
     }
+}
+
+pub fn check_bytes<'a>(
+    operations: impl Iterator<Item = &'a Operation>,
+) -> Result<(), InvalidMessage> {
+    let bytes = operations.map(Operation::size).sum();
+    if bytes > BATCH_BYTES_MAX { Err(InvalidMessage::BatchBytes(bytes)) } else { Ok(()) }
+}
+
+pub(super) fn check_key(key: &str) -> Result<(), InvalidMessage> {
+    match key.len() {
+        0 => Err(InvalidMessage::EmptyKey),
+        1..=KEY_MAX => Ok(()),
+        length => Err(InvalidMessage::KeyLength(length)),
+    }
+}
+
+pub(super) fn check_value(value: &[u8]) -> Result<(), InvalidMessage> {
+    if value.len() > VALUE_MAX { Err(InvalidMessage::ValueLength(value.len())) } else { Ok(()) }
 }
 
 fn check_transaction(transaction: &Transaction) -> Result<(), InvalidMessage> {

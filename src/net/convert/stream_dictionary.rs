@@ -13,11 +13,10 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use crate::net::convert::weigh_command;
 use crate::net::invalid_message::InvalidMessage;
 use crate::net::wire;
 use crate::net::wire::payload::Kind;
-use epaxos_protocol::command::{Command, Payload};
+use epaxos_protocol::command::{Command, Operation, Payload};
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_protocol::space::Row;
 
@@ -205,6 +204,17 @@ impl DictionaryDecoder {
         };
         self.dictionary.push(instance, commands, kept, |_, _| {});
     }
+}
+
+/// Returns the weight of a command: its keys and values, and a constant for itself and for each part
+/// of a transaction.
+#[inline]
+pub fn weigh_command(operation: &Operation) -> usize {
+    let parts = match operation {
+        Operation::Transaction(it) => it.conditions().len() + it.operations().count(),
+        _ => 0,
+    };
+    (1 + parts) * COMMAND_WEIGHT + operation.size()
 }
 
 #[cfg(test)]

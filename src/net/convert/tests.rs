@@ -5,6 +5,7 @@ use proptest::prelude::*;
 use prost::Message as _;
 
 use super::*;
+use crate::net::limits::{KEY_MAX, VALUE_MAX};
 use epaxos_protocol::command::Outcome;
 use epaxos_protocol::instance::{Phase, Proposal};
 use epaxos_protocol::message::{

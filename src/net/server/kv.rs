@@ -2,7 +2,8 @@
 
 use tonic::{Request, Response, Status};
 
-use super::watch::WatchResponses;
+use super::Incoming;
+use super::watch::{PendingWatch, WatchResponses};
 use super::{Service, admitted_call};
 use crate::net::batching::Batching;
 use crate::net::bounds::calls::AdmittedCall;
@@ -10,6 +11,21 @@ use crate::net::convert::{ClientRequest, InvalidMessage};
 use crate::net::wire;
 use crate::net::wire::kv_server::Kv;
 use epaxos_protocol::command::{Listing, Operation, Outcome, Transaction, Value};
+use tokio::sync::oneshot;
+
+impl<C: Send + 'static> Service<C> {
+    /// Reads through the log, so that the store has all completed writes, and then begins a watch.
+    async fn open_watch(&self, call: AdmittedCall, prefix: &str) -> Result<WatchResponses, Status> {
+        let barrier = Listing { limit: 1, ..Listing::of(prefix) };
+        let barrier = ClientRequest::read(String::new(), None, Ok(barrier.into()));
+        self.propose_one(&call, barrier, Batching::Allowed).await?;
+        let (answer, answered) = oneshot::channel();
+        let pending = PendingWatch { prefix: prefix.into(), answer };
+        self.queue.send(Incoming::Watch(pending)).await.map_err(|_| self.stopped())?;
+        let receiver = answered.await.map_err(|_| self.stopped())??;
+        Ok(receiver.into_responses(call, self.stopped()))
+    }
+}
 
 #[tonic::async_trait]
 impl<C: Send + 'static> Kv for Service<C> {

@@ -8,12 +8,9 @@ use tokio::sync::mpsc::error::TrySendError;
 use tokio::sync::{Notify, mpsc, oneshot};
 use tonic::Status;
 
-use super::{Incoming, Service};
-use crate::net::batching::Batching;
 use crate::net::bounds::calls::AdmittedCall;
-use crate::net::convert::ClientRequest;
 use crate::net::wire;
-use epaxos_protocol::command::{Key, Listing};
+use epaxos_protocol::command::Key;
 use epaxos_protocol::node::WatchUpdate;
 
 /// The responses of a watch.
@@ -25,8 +22,8 @@ type Offered = Result<WatchUpdate, Arc<str>>;
 /// A client that wants to watch a prefix.
 #[derive(Debug)]
 pub struct PendingWatch {
-    prefix: Key,
-    answer: oneshot::Sender<Result<WatchReceiver, Status>>,
+    pub(super) prefix: Key,
+    pub(super) answer: oneshot::Sender<Result<WatchReceiver, Status>>,
 }
 
 impl PendingWatch {
@@ -69,7 +66,7 @@ impl WatchSender {
 }
 
 #[derive(Debug)]
-struct WatchReceiver {
+pub(super) struct WatchReceiver {
     updates: mpsc::Receiver<Offered>,
     wake: Arc<Notify>,
 }
@@ -81,21 +78,10 @@ impl Drop for WatchReceiver {
     }
 }
 
-impl<C: Send + 'static> Service<C> {
-    /// Reads through the log, so that the store has all completed writes, and then begins a watch.
-    pub(super) async fn open_watch(
-        &self,
-        call: AdmittedCall,
-        prefix: &str,
-    ) -> Result<WatchResponses, Status> {
-        let barrier = Listing { limit: 1, ..Listing::of(prefix) };
-        let barrier = ClientRequest::read(String::new(), None, Ok(barrier.into()));
-        self.propose_one(&call, barrier, Batching::Allowed).await?;
-        let (answer, answered) = oneshot::channel();
-        let pending = PendingWatch { prefix: prefix.into(), answer };
-        self.queue.send(Incoming::Watch(pending)).await.map_err(|_| self.stopped())?;
-        let receiver = answered.await.map_err(|_| self.stopped())??;
-        let state = (receiver, call, self.stopped());
+impl WatchReceiver {
+    /// Returns the responses. They end with `stopped` if the event loop does.
+    pub(super) fn into_responses(self, call: AdmittedCall, stopped: Status) -> WatchResponses {
+        let state = (self, call, stopped);
         let responses = futures::stream::try_unfold(state, |(mut receiver, call, stopped)| async {
             // The transport asks for the next response after it has passed on the previous one.
             call.release_answer();
@@ -105,6 +91,6 @@ impl<C: Send + 'static> Service<C> {
             call.answer(update.size()).await;
             Ok(Some((update.into(), (receiver, call, stopped))))
         });
-        Ok(responses.boxed())
+        responses.boxed()
     }
 }

@@ -16,9 +16,9 @@ use crate::observe::links::Delay;
 use crate::script::load::{ConflictWord, LoadWord};
 use crate::script::operations;
 use crate::script::topology;
-use crate::script::typed::{TypedLine, command_name};
 use crate::script::watch::WatchRequest;
 use crate::script::why::TypedQuestion;
+use crate::script::words::command_name;
 use crate::script::words::{
     At, BreakpointTerm, BurstOption, DupTarget, Duplication, MessageSelector, MessageTerm,
     PartitionWord, ProposalWord, Scope, ScopeWord, StepCount, delay, duration, link, percent,
@@ -309,11 +309,6 @@ struct Words {
 }
 
 impl ScriptCommand {
-    /// Parses one line. Returns `None` for an empty line or a comment, which starts with `#`.
-    pub fn parse(line: &str) -> Result<Option<ScriptCommand>, ParseError> {
-        Ok(TypedLine::parse(line)?.map(|typed| typed.command))
-    }
-
     /// Parses a command from its words.
     pub fn from_words(
         words: impl IntoIterator<Item = String>,

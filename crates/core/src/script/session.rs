@@ -18,6 +18,7 @@ use crate::observe::view::{BreakpointHit, View};
 use crate::script::faults::{self, check_rule_count};
 use crate::script::grammar::{BatchWord, ScriptCommand};
 use crate::script::load;
+use crate::script::replicas::check_exists;
 use crate::script::topology;
 use crate::script::typed::unknown_command;
 use crate::script::watch::{Watch, WatchRequest};
@@ -476,16 +477,6 @@ fn filter(which: &[MessageTerm]) -> Result<Filter, String> {
         MessageSelector::Filter(filter) => Ok(filter),
         MessageSelector::Id(id) => Err(format!("{id} is a message, not a rule")),
     }
-}
-
-/// Checks that the cluster has a replica.
-pub(super) fn check_exists(view: &View, replica: ReplicaId) -> Result<(), String> {
-    let replicas = view.config.replicas();
-    if replica.index() < replicas {
-        return Ok(());
-    }
-    let last = ReplicaId::from_index(replicas - 1);
-    Err(format!("unknown replica {replica}; the cluster has R0 to {last}"))
 }
 
 /// Formats the state of each replica, or of one instance at each replica.

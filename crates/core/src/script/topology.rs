@@ -1,6 +1,7 @@
 //! Topologies as text. A script, a recording and a file use the same words:
 //! `CA-VA=85ms CA-EU=156ms VA-EU=90ms jitter=2ms`, or the name of a built-in topology.
 
+mod builder;
 mod matrix;
 mod pairs;
 #[cfg(test)]
@@ -10,14 +11,14 @@ use std::fmt::Write;
 use std::sync::LazyLock;
 use std::time::Duration;
 
+use self::builder::Builder;
 use crate::observe::links::LinkId;
 use crate::observe::topology::{ClosedForm, Topology};
 use crate::observe::view::View;
-use crate::script::words::{duration, time_word};
-use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
+use crate::script::words::time_word;
+use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::instance::Path;
 use epaxos_protocol::quorum::CLUSTER_SIZES;
-use epaxos_protocol::round_trips::ROUND_TRIP_MAX;
 
 /// The names of the built-in topologies.
 pub const NAMES: [&str; 4] = ["revisited-5", "sosp-5", "sosp-3", "fantoch-aws-5"];
@@ -97,60 +98,6 @@ fn pair(topology: &Topology, from: ReplicaId, to: ReplicaId) -> String {
     format!("{}{sign}{}", topology.site(from), topology.site(to))
 }
 
-/// Parses a round-trip time or a jitter.
-fn time(text: &str) -> Result<Duration, String> {
-    let time = duration(text)?;
-    if time > ROUND_TRIP_MAX {
-        return Err(format!("the maximum is {}", time_word(ROUND_TRIP_MAX)));
-    }
-    Ok(time)
-}
-
-/// An incomplete topology.
-#[derive(Default)]
-struct Builder {
-    topology: Topology,
-    /// The directions that have a time.
-    given: Vec<LinkId>,
-}
-
-impl Builder {
-    /// Sets a round-trip time. Measurements from both ends differ a little, so it takes their mean.
-    fn add(&mut self, from: &str, to: &str, time: Duration) -> Result<(), String> {
-        let link = LinkId { from: self.site(from)?, to: self.site(to)? };
-        if time.is_zero() || self.given.contains(&link) {
-            return Err(format!("{from}-{to} needs exactly one round-trip time, above zero"));
-        }
-        self.given.push(link);
-        let round_trips = &mut self.topology.round_trips;
-        let back = round_trips.of(link);
-        let time = if back.is_zero() { time } else { (time + back) / 2 };
-        round_trips.set(Some(link), time);
-        round_trips.set(Some(link.reversed()), time);
-        Ok(())
-    }
-
-    /// Returns the replica at a site. A new site gets the next replica.
-    fn site(&mut self, name: &str) -> Result<ReplicaId, String> {
-        let is_plain = name.starts_with(char::is_alphanumeric)
-            && !name.ends_with('-')
-            && name.chars().all(|c| c.is_alphanumeric() || "-_.".contains(c));
-        if !is_plain || name.chars().count() > NAME_MAX {
-            return Err(format!(
-                "\"{name}\" cannot name a site: use 1 to {NAME_MAX} letters and digits, with -, _ or . \
-                 between them"
-            ));
-        }
-        let sites = &mut self.topology.sites;
-        let index = sites.iter().position(|own| own == name).unwrap_or(sites.len());
-        if index == REPLICAS_MAX {
-            return Err(format!("a topology has at most {REPLICAS_MAX} sites"));
-        }
-        sites.extend((index == sites.len()).then(|| name.to_owned()));
-        Ok(ReplicaId::from_index(index))
-    }
-}
-
 fn complete(topology: Topology) -> Result<Topology, String> {
     let sites = topology.sites.len();
     if !CLUSTER_SIZES.contains(&sites) {
@@ -199,9 +146,6 @@ pub fn table(view: &View) -> Vec<String> {
 fn millis(time: Duration) -> String {
     if time.is_zero() { "-".to_owned() } else { ((time.as_micros() + 500) / 1000).to_string() }
 }
-
-/// The longest name of a site.
-const NAME_MAX: usize = 32;
 
 /// The widest column of times. With longer names of sites, the columns have those of the replicas.
 const COLUMN_MAX: usize = 5;

@@ -6,9 +6,8 @@
 #[cfg(test)]
 mod tests;
 
-use crate::observe::former_names::Named;
 use crate::script::grammar::{ParseError, ScriptCommand};
-use crate::script::words::ProposalWord;
+use crate::script::words::{ProposalWord, command_name};
 use epaxos_protocol::id::ReplicaId;
 
 /// A command with a doubt about its line.
@@ -18,6 +17,13 @@ pub struct TypedLine {
     pub command: ScriptCommand,
     /// Why the command may do something else than its author meant.
     pub warning: Option<String>,
+}
+
+impl ScriptCommand {
+    /// Parses one line. Returns `None` for an empty line or a comment, which starts with `#`.
+    pub fn parse(line: &str) -> Result<Option<ScriptCommand>, ParseError> {
+        Ok(TypedLine::parse(line)?.map(|typed| typed.command))
+    }
 }
 
 impl TypedLine {
@@ -47,15 +53,6 @@ impl TypedLine {
         let command = ScriptCommand::from_words(words)?;
         let warning = spellings(line).skip(1).find_map(|word| doubt(word, &command));
         Ok(Some(Self { command, warning }))
-    }
-}
-
-/// Returns the name of the command that a word means.
-pub(super) fn command_name(word: &str) -> String {
-    match word.to_ascii_lowercase().as_str() {
-        "set" => "put".to_owned(),
-        "delete" => "del".to_owned(),
-        name => Named::ScriptCommand.present(name).to_owned(),
     }
 }
 

@@ -5,7 +5,7 @@ use crate::observe::count::counted;
 use crate::observe::log::{Entry, EntryId};
 use crate::observe::results::{brief, writes};
 use crate::observe::view::View;
-use crate::script::session::check_exists;
+use crate::script::replicas::check_exists;
 use crate::script::words::At;
 use epaxos_protocol::command::{Listing, Outcome, text};
 use epaxos_protocol::event::Event;

@@ -472,3 +472,12 @@ impl fmt::Display for MessageTerm {
         }
     }
 }
+
+/// Returns the name of the command that a word means.
+pub(super) fn command_name(word: &str) -> String {
+    match word.to_ascii_lowercase().as_str() {
+        "set" => "put".to_owned(),
+        "delete" => "del".to_owned(),
+        name => Named::ScriptCommand.present(name).to_owned(),
+    }
+}

@@ -1,8 +1,130 @@
-//! Transactions: conditions on some keys, and one list of operations for each answer.
+//! Operations, transactions of them, and their outcomes.
+
+use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use crate::command::{ANSWER_BYTES_MAX, Key, Operation, Outcome, StateMachine, Value};
+use crate::command::{ANSWER_BYTES_MAX, Key, Listing, Page, Value};
+
+/// An operation on the key-value store.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub enum Operation {
+    /// Sets the value of a key.
+    Put(Key, Value),
+    /// Reads the value of a key.
+    Get(Key),
+    /// Removes a key.
+    Delete(Key),
+    /// Compares keys, and executes one of two lists of operations. A compare-and-swap is the simplest case.
+    Transaction(Arc<Transaction>),
+    /// Reads a page of the keys with a prefix.
+    List(Arc<Listing>),
+}
+
+impl From<Transaction> for Operation {
+    fn from(transaction: Transaction) -> Self {
+        Self::Transaction(Arc::new(transaction))
+    }
+}
+
+impl From<Listing> for Operation {
+    fn from(listing: Listing) -> Self {
+        Self::List(Arc::new(listing))
+    }
+}
+
+impl Operation {
+    /// Returns the bytes of the keys and the values.
+    #[inline]
+    pub fn size(&self) -> usize {
+        match self {
+            Self::Put(key, value) => key.len() + value.len(),
+            Self::Get(key) | Self::Delete(key) => key.len(),
+            Self::Transaction(transaction) => transaction.size(),
+            Self::List(listing) => {
+                listing.prefix.len() + listing.after.as_deref().map_or(0, str::len)
+            }
+        }
+    }
+
+    /// Creates a put of a text value.
+    pub fn put(key: &str, value: &str) -> Self {
+        Self::Put(key.into(), value.as_bytes().into())
+    }
+
+    /// Creates a get.
+    pub fn get(key: &str) -> Self {
+        Self::Get(key.into())
+    }
+
+    /// Creates a delete.
+    pub fn delete(key: &str) -> Self {
+        Self::Delete(key.into())
+    }
+
+    /// Returns the main key; see [`Operation::accesses`] for all. For a transaction, it is the smallest key that
+    /// a branch writes, whose record of named writes has the request. For a list, it is the prefix.
+    #[inline]
+    pub fn key(&self) -> &Key {
+        match self {
+            Self::Put(key, _) | Self::Get(key) | Self::Delete(key) => key,
+            Self::Transaction(transaction) => transaction.key(),
+            Self::List(listing) => &listing.prefix,
+        }
+    }
+
+    /// Returns the keys that the operation names, each with whether it may be written there. A transaction may
+    /// name a key several times. A list names none.
+    pub fn accesses(&self) -> impl Iterator<Item = (&Key, bool)> + Clone {
+        (0..).map_while(move |index| match self {
+            Self::Put(key, _) | Self::Delete(key) => (index == 0).then_some((key, true)),
+            Self::Get(key) => (index == 0).then_some((key, false)),
+            Self::Transaction(transaction) => transaction.access(index),
+            Self::List(_) => None,
+        })
+    }
+
+    /// Returns whether the operation is a write: a put, a delete, or a transaction with one in any branch.
+    #[inline]
+    pub fn is_write(&self) -> bool {
+        match self {
+            Self::Put(..) | Self::Delete(_) => true,
+            Self::Get(_) | Self::List(_) => false,
+            Self::Transaction(transaction) => transaction.has_write(),
+        }
+    }
+
+    /// Returns whether the operation is a list.
+    pub fn is_list(&self) -> bool {
+        matches!(self, Self::List(_))
+    }
+
+    /// For a put or a delete, returns the key and its new content.
+    pub fn change(&self) -> Option<(&Key, Option<&Value>)> {
+        match self {
+            Self::Put(key, value) => Some((key, Some(value))),
+            Self::Delete(key) => Some((key, None)),
+            Self::Get(_) | Self::Transaction(_) | Self::List(_) => None,
+        }
+    }
+
+    /// Returns a key that both operations name and at least one of them may write.
+    pub fn contested_key(&self, other: &Operation) -> Option<&Key> {
+        let is_contested = |(key, is_write): &(&Key, bool)| {
+            other.accesses().any(|theirs| (*is_write || theirs.1) && *key == theirs.0)
+        };
+        self.accesses().find(is_contested).map(|(key, _)| key)
+    }
+
+    /// Returns whether replicas must agree on the order of the two operations: they have a
+    /// [contested key](Operation::contested_key), or one is a list and the other a write or a list.
+    pub fn interferes_with(&self, other: &Operation) -> bool {
+        match (self, other) {
+            (Self::List(_), rest) | (rest, Self::List(_)) => rest.is_write() || rest.is_list(),
+            _ => self.contested_key(other).is_some(),
+        }
+    }
+}
 
 /// The most conditions and operations of one transaction, and so the most keys. Each key may tie more
 /// instances into a component.
@@ -119,7 +241,7 @@ impl Transaction {
     }
 
     /// Returns the key of the condition or operation with this index, and whether that writes it.
-    pub(super) fn access(&self, index: usize) -> Option<(&Key, bool)> {
+    fn access(&self, index: usize) -> Option<(&Key, bool)> {
         let Some(later) = index.checked_sub(self.conditions.len()) else {
             return Some((&self.conditions[index].key, false));
         };
@@ -127,19 +249,19 @@ impl Transaction {
     }
 
     /// Returns whether a branch has a put or a delete.
-    pub(super) fn has_write(&self) -> bool {
+    fn has_write(&self) -> bool {
         self.operations().any(|operation| operation.change().is_some())
     }
 
     /// Returns the smallest key that a branch writes, or else the smallest key.
-    pub(super) fn key(&self) -> &Key {
+    fn key(&self) -> &Key {
         let accesses = (0..).map_while(|index| self.access(index));
         let first = accesses.min_by_key(|(key, is_write)| (!is_write, *key));
         first.expect("a transaction is not empty").0
     }
 
     /// Returns the bytes of all keys and values.
-    pub(super) fn size(&self) -> usize {
+    fn size(&self) -> usize {
         let compared = |it: &Condition| it.key.len() + it.value.as_ref().map_or(0, Value::len);
         self.conditions.iter().map(compared).chain(self.operations().map(Operation::size)).sum()
     }
@@ -194,4 +316,85 @@ impl TransactionResult {
     pub fn size(&self) -> usize {
         self.reads.iter().map(|(key, outcome)| key.len() + outcome.size()).sum()
     }
+}
+
+/// The outcome of an operation.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub enum Outcome {
+    /// The write took effect. With [`ReplyOn::Commit`](crate::replica::ReplyOn::Commit),
+    /// the client may receive this before the write is executed.
+    Written,
+    /// The value of the key.
+    Found(Value),
+    /// The key has no value.
+    NotFound,
+    /// A write that may have taken effect earlier: the replicas no longer remember. It has no
+    /// effect now.
+    Unknown,
+    /// The result of a transaction.
+    Transacted(Arc<TransactionResult>),
+    /// The result of a list.
+    Listed(Arc<Page>),
+}
+
+impl Outcome {
+    /// Returns the value that a get has found.
+    pub fn value(&self) -> Option<&Value> {
+        if let Self::Found(value) = self { Some(value) } else { None }
+    }
+
+    /// Returns the bytes of all keys and values.
+    pub fn size(&self) -> usize {
+        match self {
+            Self::Written | Self::NotFound | Self::Unknown => 0,
+            Self::Found(value) => value.len(),
+            Self::Transacted(result) => result.size(),
+            Self::Listed(page) => page.size(),
+        }
+    }
+
+    /// Returns whether a client may receive this answer for the result `full`: both are equal, except for
+    /// [omitted values](TransactionResult::reads).
+    pub fn reports(&self, full: &Outcome) -> bool {
+        let (Self::Transacted(mine), Self::Transacted(full)) = (self, full) else {
+            return self == full;
+        };
+        let mut reads = mine.reads.iter().zip(&full.reads);
+        mine.succeeded == full.succeeded
+            && mine.reads.len() == full.reads.len()
+            && reads.all(|(mine, full)| mine == full || mine.0 == full.0 && mine.1 == Self::Unknown)
+    }
+}
+
+/// The state that a replica applies committed commands to, in execution order. The replica owns it,
+/// and accesses it only through this trait.
+pub trait StateMachine {
+    /// Applies one operation and returns its outcome. The result must depend only on the operations
+    /// applied so far, since every replica applies the same ones. A put or a delete returns
+    /// [`Outcome::Written`]. [`Transaction::apply_to`] and [`Listing::page`] help with the other operations.
+    fn apply(&mut self, operation: &Operation) -> Outcome;
+
+    /// Applies several operations in order, and appends their outcomes to `outcomes`.
+    #[deprecated(note = "a replica calls `apply` for each operation")]
+    fn apply_all<'a>(
+        &mut self,
+        operations: impl ExactSizeIterator<Item = &'a Operation> + Clone,
+        outcomes: &mut Vec<Outcome>,
+    ) {
+        outcomes.extend(operations.map(|operation| self.apply(operation)));
+    }
+
+    /// Announces a batch of operations on these keys. This must change no result; see
+    /// [`KeyMap::prefetch`](crate::keys::KeyMap::prefetch).
+    fn prefetch(&self, _keys: &[&Key]) {}
+
+    /// May replace values in a part of a snapshot by clones of equal own ones, so that both share
+    /// their memory. This must change no value.
+    fn share_values(&self, _contents: &mut [(Key, Value)]) {}
+
+    /// Returns the complete state for a snapshot: all keys and their values, in key order.
+    fn contents(&self) -> Vec<(Key, Value)>;
+
+    /// Returns the state with the contents of a snapshot.
+    fn from_contents(contents: Vec<(Key, Value)>) -> Self;
 }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::{Builder, time};
+use super::builder::{Builder, time};
 
 /// Adds the times of a table. The sites have the order of the columns.
 pub(super) fn add(builder: &mut Builder, text: &str) -> Result<(), String> {

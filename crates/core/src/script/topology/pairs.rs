@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{Builder, time};
+use super::builder::{Builder, time};
 
 /// Adds the words, each with the place that its errors begin with.
 pub(super) fn add(builder: &mut Builder, words: &[(String, String)]) -> Result<(), String> {
@@ -54,7 +54,7 @@ fn splits(pair: &str) -> Vec<(&str, &str)> {
     if let Some(sites) = pair.split_once(['/', '–']) {
         return vec![sites];
     }
-    let hyphens = pair.match_indices('-').take(2 * super::NAME_MAX);
+    let hyphens = pair.match_indices('-').take(2 * super::builder::NAME_MAX);
     hyphens.map(|(at, _)| (&pair[..at], &pair[at + 1..])).collect()
 }
 

@@ -1,7 +1,11 @@
+use std::collections::{BTreeMap, VecDeque};
+
 use super::*;
+use crate::command::{ANSWER_BYTES_MAX, Key, Value};
 use crate::command::{Operation, PAGE_KEYS_MAX, RequestId, Transaction};
 use crate::host::Host;
 use crate::id::ReplicaId;
+use crate::kv::Change;
 use crate::message::Envelope;
 use crate::node::{Action, BatchLimits, Grouping, NodeOptions, OpenGate, Request};
 use crate::replica::Options;
