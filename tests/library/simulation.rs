@@ -88,8 +88,8 @@ fn random_runs_cover_the_protocol() {
         assert!(found.rules[rule as usize] > 0, "{rule} no longer applies with seed {seed}");
         coverage.add(&found);
     }
-    // The same holds for a late message after rule Q3 and a snapshot, and after V2 and a restart.
-    for seed in [6_311, 3_656] {
+    // The same holds for a late message after rule Q3 and a snapshot, and after V2 or W4 and a restart.
+    for seed in [6_311, 3_656, 3_765] {
         coverage.add(&random_run(&Plan::from_seed(seed, Some(5))).coverage);
     }
     let missing: Vec<_> = coverage.missing().collect();
