@@ -35,7 +35,6 @@ impl From<Listing> for Operation {
 
 impl Operation {
     /// Returns the bytes of the keys and the values.
-    #[inline]
     pub fn size(&self) -> usize {
         match self {
             Self::Put(key, value) => key.len() + value.len(),
