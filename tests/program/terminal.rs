@@ -89,9 +89,9 @@ impl Terminal {
     fn in_folder(folder: &std::path::Path, variables: &str) -> Self {
         let mut terminal = Self::open(120, 40);
         let program = env!("CARGO_BIN_EXE_epaxos-tui");
-        terminal.keys(&format!("cd {}\r", folder.display()));
         terminal.keys(&format!(
-            "env -u WAYLAND_DISPLAY -u DISPLAY {variables} {program} --theme dark --replicas 3\r"
+            "cd {}; env -u WAYLAND_DISPLAY -u DISPLAY {variables} {program} --theme dark --replicas 3\r",
+            folder.display()
         ));
         terminal.wait("Overview");
         terminal
@@ -127,7 +127,7 @@ impl Terminal {
 
     /// Waits until the screen meets a condition. Fails with the contents of the screen after a
     /// timeout.
-    fn wait_until(&mut self, what: &str, met: impl Fn(&vt100::Screen) -> bool) {
+    fn wait_until(&self, what: &str, met: impl Fn(&vt100::Screen) -> bool) {
         let start = Instant::now();
         while !met(self.screen.lock().expect("a screen").screen()) {
             assert!(
@@ -147,11 +147,14 @@ impl Terminal {
         self.wait_until(&format!("no {text}"), |screen| !screen.contents().contains(text));
     }
 
-    /// Waits for the shell's prompt. Keys typed earlier could reach the program that is about to
-    /// exit.
+    /// Waits until the shell is in the foreground and shows its prompt. Keys typed earlier could
+    /// reach the program that is about to exit, which may already have uncovered an old prompt.
     fn wait_for_shell(&mut self) {
-        let has_prompt = |screen: &vt100::Screen| screen.contents().trim_end().ends_with("ready>");
-        self.wait_until("the shell's prompt", has_prompt);
+        let shell = self.shell.process_id().map(u32::cast_signed);
+        self.wait_until("the shell's prompt", |screen| {
+            self.master.process_group_leader() == shell
+                && screen.contents().trim_end().ends_with("ready>")
+        });
     }
 
     /// Checks that the terminal is restored: the shell can edit and echo lines, and the main screen
