@@ -27,6 +27,12 @@ fn start(paused: bool) -> EmbeddedCluster {
     EmbeddedCluster::start(&options, Some(reports.into()), &Handle::current()).unwrap()
 }
 
+async fn attach(cluster: &EmbeddedCluster, name: &str) -> RemoteCluster {
+    let (endpoints, name) = (cluster.config().endpoints.clone(), name.to_owned());
+    let options = AttachOptions { endpoints, credentials: None, read_only: false, name };
+    RemoteCluster::attach(&options, mpsc::unbounded_channel().0.into()).await.unwrap()
+}
+
 async fn read<T>(
     cluster: &EmbeddedCluster,
     request: fn(mpsc::UnboundedSender<T>) -> ControlOperation,
@@ -99,10 +105,7 @@ async fn conditions_end_with_the_last_session_of_their_monitor() {
 async fn a_pause_and_a_crash_outlast_only_a_monitor_that_leaves_on_purpose() {
     let cluster = start(false);
     let disturb = async |name: &str| {
-        let (endpoints, name) = (cluster.config().endpoints.clone(), name.to_owned());
-        let options = AttachOptions { endpoints, credentials: None, read_only: false, name };
-        let monitor = RemoteCluster::attach(&options, mpsc::unbounded_channel().0.into()).await;
-        let monitor = monitor.unwrap();
+        let monitor = attach(&cluster, name).await;
         let pause = UserOperation::SetConditions(conditions(true, &[]).into());
         monitor.control(R0, pause).await.unwrap();
         monitor.control(R0, UserOperation::Crash).await.unwrap();
@@ -133,5 +136,21 @@ async fn a_replica_names_the_breakpoint_that_has_paused_it() {
     wait_for(&cluster, |status| status.health == paused).await;
     act(&cluster, "ann", vec![MonitorAction::Forget]).await;
     call.await.unwrap().expect("the request has waited");
+    cluster.shutdown().await;
+}
+
+/// Otherwise the next monitor could meet them, or lose its own.
+#[tokio::test(flavor = "multi_thread")]
+async fn the_breakpoints_of_a_monitor_are_gone_when_it_has_left() {
+    let cluster = start(false);
+    let breakpoints = vec![Query::term("key=x").unwrap()];
+    let breaks = NetworkConditions { breakpoints, ..NetworkConditions::default() };
+    for round in 0..20 {
+        let monitor = attach(&cluster, "ann").await;
+        monitor.control(R0, UserOperation::SetConditions(breaks.clone().into())).await.unwrap();
+        monitor.leave().await;
+        let left = read(&cluster, ControlOperation::Conditions).await;
+        assert_eq!(left, NetworkConditions::default(), "round {round}");
+    }
     cluster.shutdown().await;
 }

@@ -61,14 +61,7 @@ impl MonitorHost for MonitorSessions {
             }
             let mut end = SessionEnd::default();
             host.run(&hello, stream, &mut end).await;
-            if end.has_breakpoints {
-                // No other monitor would resume the replica.
-                replica.control(ControlOperation::RemoveBreakpoints).await.ok();
-                replica
-                    .control(ControlOperation::ReportChange(hello.name.as_str().into()))
-                    .await
-                    .ok();
-            }
+            host.remove_breakpoints(&hello, &mut end).await;
             info!("monitor {name} has left {}", replica.id);
             if !hello.read_only {
                 if !end.is_on_purpose {
@@ -138,6 +131,10 @@ impl MonitorSessions {
                             end.has_breakpoints = !new.breakpoints.is_empty();
                         }
                         end.is_on_purpose = matches!(request, MonitorRequest::Leave(_));
+                        if end.is_on_purpose {
+                            // Before the answer, so that the user's next monitor cannot meet them.
+                            self.remove_breakpoints(hello, end).await;
+                        }
                         let result = self.execute(request, hello).await;
                         // All events of the operation are in the channel now.
                         let waiting = std::iter::from_fn(|| events.try_recv().ok());
@@ -147,6 +144,16 @@ impl MonitorSessions {
                     }
                 },
             }
+        }
+    }
+
+    /// Removes the breakpoints of a monitor that leaves. No other monitor would resume the replica.
+    async fn remove_breakpoints(&self, hello: &MonitorHello, end: &mut SessionEnd) {
+        if std::mem::take(&mut end.has_breakpoints) {
+            let report = ControlOperation::ReportChange(hello.name.as_str().into());
+            // The replica may stop at any time.
+            self.replica.control(ControlOperation::RemoveBreakpoints).await.ok();
+            self.replica.control(report).await.ok();
         }
     }
 
