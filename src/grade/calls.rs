@@ -45,7 +45,7 @@ impl Calls {
         let property = Property::Linearizability.name();
         let mut operations =
             self.of.values().flat_map(BTreeMap::values).map(|call| &call.operation);
-        if operations.any(|it| matches!(it, Operation::Transaction(_) | Operation::List(_))) {
+        if operations.any(Operation::ties_keys) {
             return self.violations_across_keys();
         }
         let wrong = |(key, calls): (&Key, &BTreeMap<RequestId, Call>)| {

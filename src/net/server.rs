@@ -210,8 +210,7 @@ impl<C: Send + 'static> Service<C> {
         mut requests: impl Iterator<Item = &'a ClientRequest>,
     ) -> Result<(), Status> {
         self.check_membership()?;
-        if requests.any(|it| matches!(it.operation, Operation::Transaction(_) | Operation::List(_)))
-        {
+        if requests.any(|it| it.operation.ties_keys()) {
             self.handshake.check_transactions()?;
         }
         Ok(())

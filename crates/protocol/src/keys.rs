@@ -143,8 +143,7 @@ impl Keys {
     ) -> KeyAccesses {
         self.ids.prefetch(&payload.batch_keys(), |_| {});
         let mut access = |key: &Key, write| KeyAccess { key: self.id(key), write };
-        let has_one_key =
-            |it: &Command| !it.is_scan() && !matches!(it.operation, Operation::Transaction(_));
+        let has_one_key = |it: &Command| !it.operation.ties_keys() && !it.is_sweep();
         if payload.commands().iter().all(has_one_key) {
             let mut access = |operation: &Operation| access(operation.key(), operation.is_write());
             return match payload.commands() {

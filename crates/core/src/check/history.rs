@@ -8,7 +8,7 @@ use crate::check::execution::Executions;
 use crate::check::fact::Fact;
 use crate::check::linearization::{self, Call, OrderVerdict, Unexplained};
 use crate::check::property::Property;
-use crate::check::serialization::{self, Groups, Serialization, ties_keys};
+use crate::check::serialization::{self, Groups, Serialization};
 use crate::check::violation::ViolationLog;
 use epaxos_protocol::command::{Command, Key, Outcome, text};
 use epaxos_protocol::id::ReplicaId;
@@ -48,7 +48,7 @@ impl History {
     }
 
     fn calls(&self, executions: &Executions) -> impl Iterator<Item = (&Command, ReplicaId, Call)> {
-        let is_tied = self.calls.keys().any(|command| ties_keys(&command.operation));
+        let is_tied = self.calls.keys().any(|command| command.operation.ties_keys());
         self.calls.iter().map(move |(command, (asked, answer, replica))| {
             let hint = if is_tied { executions.rank(command) } else { executions.place(command) };
             let hint = hint.unwrap_or(usize::MAX);

@@ -26,7 +26,7 @@ pub(super) struct Groups<'a> {
 
 impl<'a> Groups<'a> {
     pub fn of(operations: impl Iterator<Item = &'a Operation> + Clone) -> Self {
-        let tying = operations.clone().filter(|operation| ties_keys(operation));
+        let tying = operations.clone().filter(|operation| operation.ties_keys());
         let named: BTreeSet<_> =
             tying.clone().flat_map(Operation::accesses).map(|it| it.0).collect();
         let prefixes: BTreeSet<_> = tying.filter(|it| it.is_list()).map(Operation::key).collect();
@@ -41,11 +41,6 @@ impl<'a> Groups<'a> {
         }
         groups
     }
-}
-
-/// Returns whether an operation is a transaction or a list.
-pub(super) fn ties_keys(operation: &Operation) -> bool {
-    matches!(operation, Operation::Transaction(_) | Operation::List(_))
 }
 
 /// The result of a search. Calls are indices.

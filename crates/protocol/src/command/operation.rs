@@ -98,6 +98,12 @@ impl Operation {
         matches!(self, Self::List(_))
     }
 
+    /// Returns whether the operation may concern several keys at once: it is a transaction or a list.
+    #[inline]
+    pub fn ties_keys(&self) -> bool {
+        matches!(self, Self::Transaction(_) | Self::List(_))
+    }
+
     /// For a put or a delete, returns the key and its new content.
     pub fn change(&self) -> Option<(&Key, Option<&Value>)> {
         match self {
@@ -191,12 +197,12 @@ impl Transaction {
         then: Vec<Operation>,
         otherwise: Vec<Operation>,
     ) -> Result<Self, InvalidTransaction> {
-        let is_nested =
-            |it: &Operation| matches!(it, Operation::Transaction(_) | Operation::List(_));
         match conditions.len() + then.len() + otherwise.len() {
             0 => Err(InvalidTransaction::Empty),
             parts if parts > TRANSACTION_PARTS_MAX => Err(InvalidTransaction::TooLong(parts)),
-            _ if then.iter().chain(&otherwise).any(is_nested) => Err(InvalidTransaction::Nested),
+            _ if then.iter().chain(&otherwise).any(Operation::ties_keys) => {
+                Err(InvalidTransaction::Nested)
+            }
             _ => Ok(Self { conditions, then, otherwise }),
         }
     }

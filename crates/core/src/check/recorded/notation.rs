@@ -4,7 +4,6 @@ use std::iter::Peekable;
 use std::str::Chars;
 
 use crate::check::recorded::error::NotATrace;
-use crate::check::serialization::ties_keys;
 use epaxos_protocol::command::{
     Client, Key, Operation, Outcome, Page, RequestId, TransactionResult,
 };
@@ -30,7 +29,7 @@ pub(super) fn request(text: &str) -> Option<RequestId> {
 
 /// Parses the outcome of an operation.
 pub(super) fn outcome(operation: &Operation, text: &str) -> Result<Outcome, NotATrace> {
-    if ties_keys(operation) && !(operation.is_write() && text == "unknown") {
+    if operation.ties_keys() && !(operation.is_write() && text == "unknown") {
         let wrong = || NotATrace::Wrong(format!("\"{text}\" is no outcome of {operation}"));
         return result(operation, text).ok_or_else(wrong);
     }
