@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::attributes::{Attributes, Dependencies};
-use crate::command::Payload;
+use crate::command::{Payload, SCANS};
 use crate::id::InstanceId;
 use crate::image::{KeyImage, KeysImage};
 use crate::index::ConflictIndex;
@@ -146,7 +146,9 @@ impl Conflicts {
         let initial = instance.initial.as_ref().filter(|_| !is_decided);
         let payload = instance.payload.as_ref();
         let initial = initial.map(|initial| &initial.payload).filter(|it| Some(*it) != payload);
-        let accesses = [payload, initial].into_iter().flatten().flat_map(Payload::accesses);
+        let payloads = [payload, initial].into_iter().flatten();
+        let scan = payloads.clone().any(Payload::has_scan).then_some((&SCANS, true));
+        let accesses = payloads.flat_map(Payload::accesses).chain(scan);
         for (key, _) in accesses.filter(|(_, is_write)| *is_write) {
             let key = self.keys.get(key);
             let is_indexed = key.is_some_and(|key| self.index.has_write(id, key));
