@@ -42,8 +42,8 @@ impl Answer {
         let (id, key) = (self.replica, self.command.operation.key().as_str());
         let (lines, mut object, verdict) = match (&self.command.operation, &self.outcome) {
             (_, Outcome::Unknown) => bail!(
-                "{id} cannot tell whether the request took effect; read the key, and repeat the \
-                 write if necessary"
+                "{id} cannot tell whether the request took effect; read the keys that it writes, \
+                 and repeat it if necessary"
             ),
             (Operation::Put(_, value), Outcome::Written) => {
                 let shown = if form == Form::Length { length(value) } else { quoted(value) };

@@ -10,7 +10,7 @@ use crate::net::bounds::calls::AdmittedCall;
 use crate::net::convert::{ClientRequest, InvalidMessage};
 use crate::net::wire;
 use crate::net::wire::kv_server::Kv;
-use epaxos_protocol::command::{Listing, Operation, Outcome, Transaction, Value};
+use epaxos_protocol::command::{Key, Listing, Operation, Outcome, Transaction, Value};
 use tokio::sync::oneshot;
 
 impl<C: Send + 'static> Service<C> {
@@ -38,7 +38,7 @@ impl<C: Send + 'static> Kv for Service<C> {
         let put = Operation::Put(key.into(), value.into());
         let request = ClientRequest::read(identity, number, Ok(put.clone()));
         let outcome = self.propose_one(&call, request, Batching::Allowed).await?;
-        check_known(&outcome, put.key())?;
+        check_known(&outcome, Some(put.key()))?;
         Ok(Response::new(wire::PutResponse {}))
     }
 
@@ -65,7 +65,7 @@ impl<C: Send + 'static> Kv for Service<C> {
         let delete = Operation::Delete(key.into());
         let request = ClientRequest::read(identity, number, Ok(delete.clone()));
         let outcome = self.propose_one(&call, request, Batching::Allowed).await?;
-        check_known(&outcome, delete.key())?;
+        check_known(&outcome, Some(delete.key()))?;
         Ok(Response::new(wire::DeleteResponse {}))
     }
 
@@ -130,9 +130,9 @@ impl<C: Send + 'static> Service<C> {
         transaction: Result<Transaction, InvalidMessage>,
     ) -> Result<wire::TransactionResult, Status> {
         let request = ClientRequest::read(identity, number, transaction.map(Operation::from));
-        let key = request.as_ref().map(|it| it.operation.key().clone()).unwrap_or_default();
+        let key = request.as_ref().ok().and_then(|it| only_written_key(&it.operation)).cloned();
         let outcome = self.propose_one(call, request, Batching::Allowed).await?;
-        check_known(&outcome, &key)?;
+        check_known(&outcome, key.as_ref())?;
         match outcome {
             Outcome::Transacted(result) => Ok((&*result).into()),
             _ => Err(Status::unknown("the replica has answered a transaction without a result")),
@@ -140,15 +140,21 @@ impl<C: Send + 'static> Service<C> {
     }
 }
 
+/// Returns the key that an operation may write, unless it may write several.
+fn only_written_key(operation: &Operation) -> Option<&Key> {
+    let key = operation.key();
+    operation.accesses().all(|(other, is_write)| !is_write || other == key).then_some(key)
+}
+
 /// Returns an error if the replica no longer knows whether a write took effect. Repeating the call
-/// does not help.
-fn check_known(outcome: &Outcome, key: &str) -> Result<(), Status> {
+/// does not help. `key` is the only key that would show the effect, if there is one.
+fn check_known(outcome: &Outcome, key: Option<&Key>) -> Result<(), Status> {
     match outcome {
         Outcome::Unknown => Err(Status::failed_precondition(format!(
             "this call had no effect, and the replica no longer knows whether an earlier call with \
              the same identity and number had one; read {}, and if the write is still needed, \
              send it under a higher number",
-            quoted(key)
+            key.map_or_else(|| "the keys that it writes".to_owned(), |key| quoted(key))
         ))),
         _ => Ok(()),
     }
@@ -172,7 +178,19 @@ mod tests {
 
     #[test]
     fn an_unknown_outcome_quotes_the_start_of_its_key() {
-        let status = check_known(&Outcome::Unknown, &"€".repeat(1365)).unwrap_err();
+        let status = check_known(&Outcome::Unknown, Some(&"€".repeat(1365).into())).unwrap_err();
         assert_eq!(status.message().matches('€').count(), QUOTED_MAX);
+    }
+
+    /// A client that read only `a` would miss the effect, and execute the transaction again.
+    #[test]
+    fn an_unknown_transaction_names_a_key_only_if_it_writes_no_other() {
+        for (otherwise, advice) in [("z", "read \"z\","), ("a", "read the keys that it writes,")] {
+            let then = vec![Operation::get("b"), Operation::put("z", "1")];
+            let transaction = Transaction::new(vec![], then, vec![Operation::put(otherwise, "1")]);
+            let operation = Operation::from(transaction.unwrap());
+            let status = check_known(&Outcome::Unknown, only_written_key(&operation)).unwrap_err();
+            assert!(status.message().contains(advice), "{status}");
+        }
     }
 }
