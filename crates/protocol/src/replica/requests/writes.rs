@@ -30,8 +30,8 @@ pub(super) enum WriteStatus {
 /// A bounded record of the writes of one key by named clients.
 ///
 /// All replicas execute the writes of one key in the same order, but agree on no order across keys.
-/// The record of a key is therefore a function of its own writes only: replicas that have executed
-/// the same writes have the same record, and answer the next write in the same way.
+/// The record of a key is therefore a function of its own writes and their results only: replicas that
+/// have executed the same writes have the same record, and answer the next write in the same way.
 ///
 /// The record contains the latest [`REMEMBERED_WRITES`] writes individually. Of older ones it keeps
 /// only the request numbers, as a set for each client. If these sets have too many ranges, the
