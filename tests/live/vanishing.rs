@@ -154,3 +154,21 @@ async fn the_breakpoints_of_a_monitor_are_gone_when_it_has_left() {
     }
     cluster.shutdown().await;
 }
+
+/// No other process would resume it.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_replica_that_has_stopped_by_itself_continues_when_the_monitor_leaves() {
+    let cluster = start(false);
+    let breakpoints = vec![Query::term("key=x").unwrap()];
+    let breaks = NetworkConditions { breakpoints, ..NetworkConditions::default() };
+    let monitor = attach(&cluster, "ann").await;
+    monitor.control(R0, UserOperation::SetConditions(breaks.into())).await.unwrap();
+    let client = Connection::new(cluster.endpoint(R0)).unwrap();
+    let put = Command { request: RequestId::named("bob", 1), operation: Operation::put("x", "1") };
+    let call = tokio::spawn(async move { client.propose(&put).await });
+    wait_for(&cluster, |status| status.paused_by.is_some()).await;
+    monitor.leave().await;
+    assert_eq!(read(&cluster, ControlOperation::Status).await.paused_by, None);
+    call.await.unwrap().expect("the request has waited");
+    cluster.shutdown().await;
+}

@@ -53,14 +53,20 @@ fn a_script_sees_the_state_that_others_have_left() {
     }
 }
 
-/// No other process would resume the replicas that a breakpoint has stopped.
+/// The pause at a breakpoint that the script has reported stays, like any other.
 #[test]
 fn breakpoints_end_with_their_monitor() {
     let cluster = Cluster::start();
-    let (success, text) = cluster.run("break kind=Commit\nput x 1", &cluster.config, &[]);
-    assert!(success, "{text}");
-    let (success, text) = cluster.run("put x 2\nput x 3 @R1\nsettle\nget x", &cluster.config, &[]);
-    assert!(success && text.contains("put x 3 = ok"), "{text}");
+    for (script, expected) in [
+        ("break kind=Commit", ""),
+        ("put x 1\nput x 2 @R1\nsettle", "put x 2 = ok"),
+        ("break kind=Commit\nput x 3\nsettle", "break kind=commit at #"),
+        ("put x 4\nsettle", "1 message about it is held"),
+        ("run\nput x 5\nput x 6 @R1\nsettle", "put x 6 = ok"),
+    ] {
+        let (success, text) = cluster.run(script, &cluster.config, &[]);
+        assert!(success && text.contains(expected), "{script}:\n{text}");
+    }
 }
 
 /// A new process of a replica begins with another clock.
