@@ -105,6 +105,11 @@ impl Dependencies {
             .filter_map(|row| self.last(row).map(|slot| InstanceId::new(row, slot)))
     }
 
+    /// Returns the smallest odd number of rows that has room for these dependencies.
+    pub fn size(&self) -> usize {
+        self.prefix.iter().rposition(|prefix| *prefix > 0).map_or(0, |last| last + 1) | 1
+    }
+
     /// Returns the vector form for a cluster of `count` replicas: the last slot of each row, -1 for
     /// none, such as `[0, -1, -1, -1, -1]`.
     pub fn vector(&self, count: usize) -> Vec<i64> {

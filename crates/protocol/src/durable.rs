@@ -1,8 +1,11 @@
 //! The part of a replica's state that must survive a crash.
 
+use std::sync::Arc;
+
 use serde::{Deserialize, Serialize};
 
 use crate::attributes::Dependencies;
+use crate::epoch::Membership;
 use crate::instance::Instance;
 use crate::space::Rows;
 
@@ -41,6 +44,9 @@ pub struct Durable {
     /// whether they conflict with an older instance, and takes no part in the recovery of an older
     /// one. `NONE` when all replicas have executed them.
     pub installed: Dependencies,
+    /// The epoch, and the promises in its change. `None` stands for [`Membership::FOUNDER`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub membership: Option<Arc<Membership>>,
 }
 
 impl Durable {
@@ -55,11 +61,19 @@ impl Durable {
             executed_by: vec![none; replicas],
             has_reported: false,
             installed: none,
+            membership: None,
         }
+    }
+
+    /// Returns what the replica has stored about the members.
+    #[inline]
+    pub fn membership(&self) -> &Membership {
+        static FOUNDER: Membership = Membership::FOUNDER;
+        self.membership.as_deref().unwrap_or(&FOUNDER)
     }
 
     /// Whether the store must survive a crash, since the log can no longer rebuild it.
     pub fn keeps_store(&self) -> bool {
-        self.has_reported || self.truncated != Dependencies::NONE
+        self.has_reported || self.truncated != Dependencies::NONE || self.membership.is_some()
     }
 }

@@ -1,6 +1,9 @@
 //! Events: what an observer learns about a step, besides the messages sent. They explain the step
 //! without access to the replica. The protocol does not depend on them.
 
+mod change;
+mod reason;
+
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,11 +14,15 @@ use strum::{Display, EnumCount, IntoStaticStr, VariantArray};
 use crate::attributes::{Attributes, Dependencies};
 use crate::command::{Command, Key, Outcome, Payload, RequestId, SCANS, text};
 use crate::component::Component;
+use crate::epoch::Membership;
 use crate::id::{Ballot, InstanceId, ReplicaId};
 use crate::instance::{Path, Phase};
 use crate::message::MessageKind;
 use crate::quorum::ReplicaSet;
 use crate::snapshot::InstalledState;
+
+pub use self::change::ChangeEvent;
+pub use self::reason::Reason;
 
 /// An event inside a step.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -155,6 +162,16 @@ pub enum Event {
         /// The reason.
         reason: Reason,
     },
+    /// This replica took a step in a change of the members.
+    Change(ChangeEvent),
+    /// The state of this replica after a step that has changed it, once the members have begun to change.
+    /// The trace omits it.
+    Members {
+        /// What the replica has stored about the members.
+        membership: Arc<Membership>,
+        /// Its silent peers. They include members that are replaced or have not started.
+        silent: ReplicaSet,
+    },
 }
 
 impl Event {
@@ -179,6 +196,8 @@ impl Event {
             Self::AnswersAgain { .. } => "answers",
             Self::TimerFired(_) => "timer",
             Self::Ignored { .. } => "ignored",
+            Self::Change(event) => event.name(),
+            Self::Members { .. } => "members",
         }
     }
 
@@ -186,7 +205,7 @@ impl Event {
     pub fn instance(&self) -> Option<InstanceId> {
         match self {
             Self::Status(change) => Some(change.instance),
-            Self::TimerFired(timer) => Some(timer.instance),
+            Self::TimerFired(timer) => timer.instance.real(),
             Self::Proposed { instance, .. }
             | Self::Executed { instance, .. }
             | Self::Blocked { instance, .. }
@@ -195,12 +214,14 @@ impl Event {
             | Self::RuleApplied { instance, .. }
             | Self::Lagging { instance, .. }
             | Self::Silent { instance, .. }
-            | Self::Ignored { instance, .. } => Some(*instance),
+            | Self::Ignored { instance, .. } => instance.real(),
             Self::Repeated { .. }
             | Self::HeldBack { .. }
             | Self::Searched { .. }
             | Self::Truncated { .. }
             | Self::CaughtUp
+            | Self::Change(_)
+            | Self::Members { .. }
             | Self::SnapshotInstalled { .. }
             | Self::AnswersAgain { .. } => None,
         }
@@ -214,6 +235,8 @@ pub enum HeldFor {
     Key(Key),
     /// The commands have several keys, and such a batch of the leader has waited too long in a conflict.
     Batches,
+    /// The replica is sealed, and waits for the next epoch.
+    Change,
 }
 
 impl fmt::Display for HeldFor {
@@ -222,6 +245,7 @@ impl fmt::Display for HeldFor {
             Self::Key(key) if *key == SCANS => f.write_str("lists"),
             Self::Key(key) => write!(f, "key {}", text(key.as_bytes())),
             Self::Batches => f.write_str("batches"),
+            Self::Change => f.write_str("change of members"),
         }
     }
 }
@@ -266,7 +290,7 @@ impl StatusChange {
             Cause::FastQuorum { .. } | Cause::SingleAcceptor { .. } => Some(Path::Fast),
             Cause::SlowQuorum { .. } => Some(Path::Slow),
             Cause::Committed { path, .. } => Some(path),
-            Cause::RecoveryQuorum { .. } => Some(Path::Recovery),
+            Cause::RecoveryQuorum { .. } | Cause::BeyondCut => Some(Path::Recovery),
             Cause::Proposed
             | Cause::PreAccept { .. }
             | Cause::SlowPath { .. }
@@ -331,12 +355,15 @@ pub enum Cause {
         /// How the instance was committed.
         path: Path,
     },
+    /// The instance lies beyond the cut of its epoch, where only a no-op is possible.
+    BeyondCut,
 }
 
 impl fmt::Display for Cause {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Proposed => f.write_str("proposed"),
+            Self::BeyondCut => f.write_str("beyond the cut"),
             Self::PreAccept { from, .. } => write!(f, "PreAccept from {from}"),
             Self::SingleAcceptor { acceptor } => {
                 write!(f, "fast path: {acceptor} is the only acceptor")
@@ -491,9 +518,15 @@ pub struct Timer {
     pub kind: TimerKind,
 }
 
+impl Timer {
+    /// The timer of a change of the members.
+    pub const CHANGE: Self = Self { instance: InstanceId::NONE, kind: TimerKind::Change };
+}
+
 impl fmt::Display for Timer {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} {}", self.kind, self.instance)
+        write!(f, "{}", self.kind)?;
+        self.instance.real().map_or(Ok(()), |instance| write!(f, " {instance}"))
     }
 }
 
@@ -508,66 +541,12 @@ pub enum TimerKind {
     Resend,
     /// An instance is still undecided: recover it.
     Recover,
+    /// A change of the members has not ended: take it over, or ask again.
+    Change,
 }
 
 impl TimerKind {
     /// All purposes.
-    pub const ALL: [Self; Self::COUNT] = *Self::VARIANTS.first_chunk().unwrap();
-
-    /// Returns the name used in output and scripts.
-    pub fn name(self) -> &'static str {
-        self.into()
-    }
-}
-
-/// Why a replica ignored a message. Most reasons are normal, since networks duplicate, reorder and
-/// delay messages.
-#[derive(EnumCount, VariantArray, IntoStaticStr, Display)]
-#[strum(serialize_all = "kebab-case")]
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub enum Reason {
-    /// Its ballot is lower than the one joined. For a reply: it belongs to another ballot than
-    /// the one this replica owns now.
-    StaleBallot,
-    /// This replica has already handled it, and repeats its reply, if any.
-    Repeated,
-    /// The instance is committed here. This replica sends the decision to the sender, unless the
-    /// message is a Commit.
-    AlreadyCommitted,
-    /// This replica has already voted, so a PreAccept or Validate comes too late.
-    AlreadyAccepted,
-    /// This replica does not wait for the message, or no longer does.
-    NotWaiting,
-    /// The sender does not own the ballot or, for a PreAccept, does not lead the instance.
-    NotTheLeader,
-    /// It is for a member of a recovery quorum, and this replica has not joined that ballot.
-    NotJoined,
-    /// It names an instance of this replica that this replica has never led. The sender is wrong,
-    /// or this replica has lost its log.
-    NeverLed,
-    /// This replica has executed and truncated the instance.
-    Truncated,
-    /// The sender lags: it lacks instances that this replica has truncated. This replica reports
-    /// that to the sender.
-    SenderLagging,
-    /// It is a part of a snapshot that this replica does not expect, or a request for a newer
-    /// snapshot than this replica can send.
-    OtherSnapshot,
-    /// It is part of a recovery, and this replica has installed a snapshot instead of instances that
-    /// may conflict with the recovered one. Another replica has not executed all of them.
-    MayHideConflict,
-    /// It names slots further beyond this replica's log than a correct sender can, or slots of this
-    /// replica that it has never led.
-    TooFarAhead,
-    /// The instances that are not executed here have reached the memory limit.
-    NoRoom,
-    /// This replica lags: it sends no snapshot, and has reached the lower memory limit for instances
-    /// that it cannot execute.
-    Lagging,
-}
-
-impl Reason {
-    /// All reasons, in the order in which counters list them.
     pub const ALL: [Self; Self::COUNT] = *Self::VARIANTS.first_chunk().unwrap();
 
     /// Returns the name used in output and scripts.

@@ -17,7 +17,7 @@ impl Host<Store> {
         let budget = &mut Budget(bytes);
         self.durable().instances.iter().all(|(_, instance)| budget.take_instance(instance))
             && self.store().is_none_or(|store| store.fits_in(budget))
-            && self.replica().is_none_or(|replica| replica.volatile_fits_in(budget))
+            && self.participant().is_none_or(|up| up.volatile_fits_in(budget))
     }
 
     /// Returns a part of the replica, with about `bytes` each of its store and of its log.
@@ -38,6 +38,7 @@ impl Host<Store> {
             keeps_store: durable.keeps_store(),
             silent: replica.map(Replica::silent).unwrap_or_default(),
             missing: replica.and_then(Replica::missing).copied(),
+            membership: durable.membership.clone(),
         }
     }
 

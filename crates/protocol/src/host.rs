@@ -29,7 +29,8 @@
 //!    panic during a step is a crash, too. If it may have left the state incomplete, check the
 //!    invariants ([`Replica::check_invariants`]) before the replica takes part again.
 //! 8. **Restart.** Pass the stored state to [`Replica::restart`], and carry out its outputs like
-//!    those of a step. A replica that has lost its stored state must not return to its cluster.
+//!    those of a step. A replica that has lost its stored state may return only as a new
+//!    member: see [`Host::wipe`] and [`Host::change`].
 //!
 //! [`Host`] keeps the stored state in memory, [`Durable`] and, if [`Durable::keeps_store`] holds, the
 //! [`DurableStore`]. The state therefore survives the crashes that users and tests cause. To survive
@@ -39,17 +40,23 @@
 use std::any::Any;
 use std::hash::{BuildHasher, BuildHasherDefault, Hash};
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::Arc;
 
 use rustc_hash::FxHasher;
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
+use crate::admission::{MemberReport, Refusal};
 use crate::command::StateMachine;
 use crate::durable::Durable;
+use crate::epoch::{ChangeRequest, Epoch, Incarnation, Membership, Standing};
 use crate::event::Timer;
 use crate::id::ReplicaId;
 use crate::image::ReplicaImage;
 use crate::journal::{JournalEntry, LogProgress};
+use crate::membership::Participant;
+use crate::message::Envelope;
+use crate::quorum::Quorums;
 use crate::replica::{DurableStore, Input, Options, Output, Replica, StoredState};
 use crate::time::Time;
 use crate::validity::InvalidState;
@@ -63,7 +70,7 @@ pub struct Host<M> {
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 enum State<M> {
-    Up(Box<Replica<M>>),
+    Up(Box<Participant<M>>),
     Down(Box<(Durable, Option<DurableStore<M>>)>),
 }
 
@@ -92,6 +99,15 @@ pub enum HostError {
     /// The replica has no timer.
     #[error("{0} has no timer set")]
     NoTimer(ReplicaId),
+    /// The replica has an empty disk, and no epoch names it yet.
+    #[error("{0} is empty, and waits to become a member; ask another replica")]
+    Joining(ReplicaId),
+    /// A later epoch does not name the replica.
+    #[error("{0} is removed from the cluster; ask another replica")]
+    Removed(ReplicaId),
+    /// The replica does not begin a change of the members.
+    #[error(transparent)]
+    Refused(#[from] Refusal),
 }
 
 /// For callers that report errors as text.
@@ -105,7 +121,7 @@ impl<M: StateMachine + Default + Clone> Host<M> {
     /// Creates a replica that is up.
     pub fn new(options: Options) -> Self {
         let replica = Replica::new(options.clone(), M::default());
-        Self { options, state: State::Up(Box::new(replica)) }
+        Self { options, state: State::Up(Box::new(Participant::new(replica))) }
     }
 
     /// Returns a hash of the complete state. Equal states have equal fingerprints within one
@@ -136,7 +152,7 @@ impl<M: StateMachine + Default + Clone> Host<M> {
     pub fn from_image(mut options: Options, image: ReplicaImage) -> Result<Self, InvalidState> {
         options.journaled = false;
         let state = if image.running.is_some() {
-            State::Up(Box::new(Replica::from_image(options.clone(), image)?))
+            State::Up(Box::new(Participant::from_image(options.clone(), image)?))
         } else {
             options.check(&image)?;
             State::Down(Box::new(image.into_survivors(options.id)?))
@@ -151,6 +167,10 @@ impl<M: StateMachine + Default + Clone> Host<M> {
 
     /// Returns the replica, or `None` while it is down.
     pub fn replica(&self) -> Option<&Replica<M>> {
+        self.participant().map(|it| &it.replica)
+    }
+
+    pub(crate) fn participant(&self) -> Option<&Participant<M>> {
         match &self.state {
             State::Up(replica) => Some(replica),
             State::Down(_) => None,
@@ -160,7 +180,7 @@ impl<M: StateMachine + Default + Clone> Host<M> {
     /// Returns the state machine of a replica that is up. The caller must not change its contents.
     pub(crate) fn machine_mut(&mut self) -> Option<&mut M> {
         match &mut self.state {
-            State::Up(replica) => Some(replica.machine_mut()),
+            State::Up(up) => Some(up.replica.machine_mut()),
             State::Down(_) => None,
         }
     }
@@ -168,7 +188,7 @@ impl<M: StateMachine + Default + Clone> Host<M> {
     /// Sets whether the replica emits events from now on.
     pub fn observe(&mut self, observed: bool) {
         self.options.observed = observed;
-        if let State::Up(replica) = &mut self.state {
+        for replica in self.replicas_mut() {
             replica.observe(observed);
         }
     }
@@ -177,7 +197,7 @@ impl<M: StateMachine + Default + Clone> Host<M> {
     #[must_use]
     pub fn simulated(mut self) -> Self {
         self.options.journaled = false;
-        if let State::Up(replica) = &mut self.state {
+        for replica in self.replicas_mut() {
             replica.stop_journal();
         }
         self.observe(true);
@@ -190,10 +210,15 @@ impl<M: StateMachine + Default + Clone> Host<M> {
     pub fn with_rules_of(mut self, other: &Self) -> Self {
         let Options { rules, thresholds, .. } = other.options;
         (self.options.rules, self.options.thresholds) = (rules, thresholds);
-        if let State::Up(replica) = &mut self.state {
+        for replica in self.replicas_mut() {
             replica.follow(rules, thresholds);
         }
         self
+    }
+
+    fn replicas_mut(&mut self) -> impl Iterator<Item = &mut Replica<M>> {
+        let up = if let State::Up(up) = &mut self.state { Some(up) } else { None };
+        up.into_iter().flat_map(|up| up.replicas_mut())
     }
 
     /// Returns whether the replica is up.
@@ -206,17 +231,25 @@ impl<M: StateMachine + Default + Clone> Host<M> {
         if self.is_up() { Ok(()) } else { Err(HostError::Down(self.id())) }
     }
 
-    /// Returns an error if the replica does not answer clients: it is down or lags.
+    /// Returns an error if the replica does not answer clients: it is down, lags, or is no member.
     pub fn check_serves(&self) -> Result<(), HostError> {
         self.check_up()?;
-        let missing = self.replica().and_then(Replica::missing);
-        if missing.is_some() { Err(HostError::Lagging(self.id())) } else { Ok(()) }
+        match self.membership().standing {
+            Standing::Removed(_) => Err(HostError::Removed(self.id())),
+            _ if self.lagging().is_some() => Err(HostError::Lagging(self.id())),
+            Standing::Joining => Err(HostError::Joining(self.id())),
+            Standing::Member => Ok(()),
+        }
     }
 
     /// Returns an error if the replica cannot lead a new command: it is down, lags, or has reached
     /// its memory limit.
     pub fn check_leads(&self) -> Result<(), HostError> {
         self.check_serves()?;
+        let own = self.membership();
+        if own.decision().is_some_and(|next| !next.names(self.id(), own.incarnation)) {
+            return Err(HostError::Removed(self.id()));
+        }
         let full = self.replica().is_some_and(|replica| !replica.has_room());
         if full { Err(HostError::Full(self.id())) } else { Ok(()) }
     }
@@ -236,7 +269,7 @@ impl<M: StateMachine + Default + Clone> Host<M> {
     /// Returns the durable state, which survives a crash.
     pub fn durable(&self) -> &Durable {
         match &self.state {
-            State::Up(replica) => replica.durable(),
+            State::Up(up) => up.replica.durable(),
             State::Down(left) => &left.0,
         }
     }
@@ -245,7 +278,7 @@ impl<M: StateMachine + Default + Clone> Host<M> {
     /// has left, if it has left one.
     pub fn durable_store(&self) -> Option<DurableStore<M>> {
         match &self.state {
-            State::Up(replica) => Some((**replica).clone().into_store()),
+            State::Up(up) => Some(up.replica.clone().into_store()),
             State::Down(left) => left.1.clone(),
         }
     }
@@ -253,14 +286,15 @@ impl<M: StateMachine + Default + Clone> Host<M> {
     /// Returns the store, unless a crash has lost it.
     pub(crate) fn store(&self) -> Option<&DurableStore<M>> {
         match &self.state {
-            State::Up(replica) => Some(replica.store()),
+            State::Up(up) => Some(up.replica.store()),
             State::Down(left) => left.1.as_ref(),
         }
     }
 
     /// Creates a replica that is down. `stored` is the state in which an earlier process has left
     /// it.
-    pub fn stored(options: Options, mut stored: StoredState<M>) -> Self {
+    pub fn stored(mut options: Options, mut stored: StoredState<M>) -> Self {
+        options.quorums = Quorums::new(stored.durable.instances.rows());
         stored.use_reserved_slots(options.id);
         let StoredState { durable, store, .. } = stored;
         Self { options, state: State::Down(Box::new((durable, Some(store)))) }
@@ -275,7 +309,7 @@ impl<M: StateMachine + Default + Clone> Host<M> {
     /// [`journal`](crate::journal). Call this before a crash, which loses the list.
     pub fn take_journal_entry(&mut self) -> JournalEntry {
         match &mut self.state {
-            State::Up(replica) => replica.take_journal_entry(),
+            State::Up(up) => up.replica.take_journal_entry(),
             State::Down(_) => JournalEntry::default(),
         }
     }
@@ -287,17 +321,29 @@ impl<M: StateMachine + Default + Clone> Host<M> {
         JournalEntry { progress: Some(LogProgress::at_end(self.durable())), ..entry }
     }
 
-    /// Passes an input to the replica. Panics if the replica is down.
+    /// Passes an input to the replica. A message belongs to epoch 0. Panics if the replica is down.
     pub fn step(&mut self, now: Time, input: Input, out: &mut Vec<Output>) {
-        match &mut self.state {
-            State::Up(replica) => replica.step(now, input, out),
-            State::Down(_) => panic!("{} is down and takes no input", self.options.id),
-        }
+        self.drive(|up| up.step(now, 0, input, out));
+    }
+
+    /// Passes a message of any epoch to the replica. Panics if the replica is down.
+    pub fn receive(&mut self, now: Time, envelope: Envelope, out: &mut Vec<Output>) {
+        let Envelope { id, message, epoch, .. } = envelope;
+        self.drive(|up| up.step(now, epoch, Input::Receive { from: id.sender, message }, out));
+    }
+
+    /// Takes a step, which may start an epoch of another size.
+    fn drive(&mut self, step: impl FnOnce(&mut Participant<M>)) {
+        let State::Up(up) = &mut self.state else {
+            panic!("{} is down and takes no input", self.options.id)
+        };
+        step(up);
+        self.options.quorums = up.replica.options().quorums;
     }
 
     /// Returns the next timer; `None` if there is none, or while the replica is down.
     pub fn next_timer(&self) -> Option<(Time, Timer)> {
-        self.replica().and_then(Replica::next_timer)
+        self.participant().and_then(Participant::next_timer)
     }
 
     /// Crashes the replica. Only its durable state remains and, if [`Durable::keeps_store`] returns
@@ -305,8 +351,9 @@ impl<M: StateMachine + Default + Clone> Host<M> {
     pub fn crash(&mut self) -> bool {
         let placeholder = State::Down(Box::new((Durable::new(0), None)));
         match std::mem::replace(&mut self.state, placeholder) {
-            State::Up(replica) => {
-                self.state = State::Down(Box::new(replica.crash()));
+            State::Up(up) => {
+                self.options.quorums = up.replica.options().quorums;
+                self.state = State::Down(Box::new(up.replica.crash()));
                 true
             }
             down @ State::Down(_) => {
@@ -337,11 +384,66 @@ impl<M: StateMachine + Default + Clone> Host<M> {
             State::Up(_) => false,
             State::Down(left) => {
                 let options = self.options.clone();
-                let replica = Replica::restart(options, (**left).clone(), M::default(), now, out);
-                self.state = State::Up(Box::new(replica));
+                let up = Participant::restart(now, out, |out| {
+                    Replica::restart(options, (**left).clone(), M::default(), now, out)
+                });
+                self.options.quorums = up.replica.options().quorums;
+                self.state = State::Up(Box::new(up));
                 true
             }
         }
+    }
+}
+
+/// [Changes of the members](crate::membership).
+impl<M: StateMachine + Default + Clone> Host<M> {
+    /// Returns what the replica has stored about the members.
+    pub fn membership(&self) -> &Membership {
+        self.durable().membership()
+    }
+
+    /// Returns the latest decided epoch that the replica knows, started or not. `None` is epoch 0.
+    pub fn latest_epoch(&self) -> Option<&Arc<Epoch>> {
+        let own = self.membership();
+        if let Standing::Removed(by) = &own.standing {
+            return Some(by);
+        }
+        self.participant().and_then(Participant::later).or(own.decision()).or(own.epoch.as_ref())
+    }
+
+    /// Returns the replica that waits for a snapshot, of the present epoch or of a later one.
+    pub fn lagging(&self) -> Option<&Replica<M>> {
+        let up = self.participant()?;
+        up.learner().or(up.replica.missing().map(|_| &up.replica))
+    }
+
+    /// Returns what [`ChangeRequest::admit`] needs to know. `None` while the replica is down.
+    pub fn report(&self) -> Option<MemberReport> {
+        Some(MemberReport {
+            withholds: self.replica()?.withholds(),
+            is_lagging: self.lagging().is_some(),
+            membership: Arc::new(self.membership().clone()),
+        })
+    }
+
+    /// Returns an error if the replica would not begin this change.
+    pub fn check_change(&self, request: &ChangeRequest) -> Result<(), HostError> {
+        self.check_up()?;
+        request.check(&self.options, self.membership())?;
+        Ok(())
+    }
+
+    /// Begins a change that [`ChangeRequest::admit`] has accepted. Panics if the replica is down.
+    pub fn change(&mut self, now: Time, request: &ChangeRequest, out: &mut Vec<Output>) {
+        self.drive(|up| up.request(now, request, out));
+    }
+
+    /// Replaces the replica, up or down, by an empty one that is up. It takes no part until an epoch
+    /// names its incarnation, which no replica with this ID may have had before.
+    pub fn wipe(&mut self, incarnation: Incarnation) {
+        assert_ne!(incarnation, Incarnation::FOUNDER, "a founder would vote again");
+        let replica = Replica::joining(self.options.clone(), M::default(), incarnation);
+        self.state = State::Up(Box::new(Participant::new(replica)));
     }
 }
 

@@ -59,6 +59,14 @@ pub struct InstanceId {
 }
 
 impl InstanceId {
+    /// Stands in for the instance of a message or a timer that concerns a whole epoch. No log has it.
+    pub const NONE: Self = Self { replica: ReplicaId(0), slot: u64::MAX };
+
+    /// Returns the instance, unless it is [`InstanceId::NONE`].
+    pub fn real(self) -> Option<Self> {
+        (self != Self::NONE).then_some(self)
+    }
+
     /// Creates the id of the instance at `slot` in the row of `replica`.
     pub fn new(replica: ReplicaId, slot: u64) -> Self {
         Self { replica, slot }

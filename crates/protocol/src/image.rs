@@ -8,18 +8,20 @@
 //! rename one, and give each new field a default.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
 use crate::attributes::{Attributes, Dependencies};
 use crate::command::{Command, Key, Outcome};
+use crate::epoch::Epoch;
 use crate::event::{HeldFor, TimerKind};
-use crate::id::{InstanceId, ReplicaId};
+use crate::id::{Ballot, InstanceId, ReplicaId};
 use crate::instance::{Instance, Path};
 use crate::journal::{LogProgress, StoredContents};
 use crate::log_size::LogSize;
-use crate::message::{RecoverReply, SnapshotContent};
+use crate::message::{Commit, RecoverReply, SnapshotContent};
 use crate::quorum::ReplicaSet;
 use crate::rules::recovery::Validation;
 use crate::time::Time;
@@ -35,6 +37,12 @@ pub struct ReplicaImage {
     pub store: Option<StoreImage>,
     /// What a crash loses. `None` if the replica is down.
     pub running: Option<Box<RunningImage>>,
+    /// What a crash loses of a change of the members.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub change: Option<Box<ChangeImage>>,
+    /// The state of the transfer, if the replica fetches a snapshot of a later epoch.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub learner: Option<Box<RunningImage>>,
 }
 
 /// The key-value store of a replica, with the outcomes of requests.
@@ -299,4 +307,61 @@ pub struct OutgoingImage {
     /// Their approximate size.
     #[serde(default)]
     pub sent_bytes: u64,
+}
+
+/// What a crash loses of a [change of the members](crate::membership).
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct ChangeImage {
+    /// The ballot of the change that the replica owns.
+    pub attempt: Option<ChangeAttempt>,
+    /// When the timer of the change is due.
+    pub due: Option<Time>,
+    /// How often it has fired.
+    pub tries: u32,
+    /// A later epoch that names the replica.
+    pub later: Option<LaterEpoch>,
+    /// The last reported epoch that does not name it, or 0.
+    pub foreign: u64,
+    /// The decisions of the previous epoch, in order, for the replicas that still drain it.
+    pub previous: Arc<[Commit]>,
+}
+
+/// An attempt to decide the next epoch.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct ChangeAttempt {
+    /// The ballot.
+    pub ballot: Ballot,
+    /// The replicas that have replied in this stage, and the owner.
+    pub replied: ReplicaSet,
+    /// The stage.
+    pub stage: ChangeStage,
+}
+
+/// The stage of a [`ChangeAttempt`].
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum ChangeStage {
+    /// The replica waits for promises.
+    Sealing {
+        /// The union of the limits so far.
+        cut: Dependencies,
+        /// The vote in the highest ballot so far.
+        vote: Option<(Ballot, Arc<Epoch>)>,
+    },
+    /// The replica waits for votes for this epoch.
+    Closing(Arc<Epoch>),
+}
+
+/// An epoch that other replicas have started before this one.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct LaterEpoch {
+    /// The epoch.
+    pub epoch: Arc<Epoch>,
+    /// The last replica that has reported it.
+    pub from: ReplicaId,
+    /// The replicas that have started it.
+    pub started: ReplicaSet,
+    /// The number of instances that this replica had executed when the timer was set.
+    pub executed: u64,
+    /// Whether a message of the epoch has arrived since then.
+    pub is_heard: bool,
 }

@@ -20,21 +20,29 @@
 //! ([`EarlyProposals`]). A replica that restarts from its journal treats all reserved slots as used:
 //! it recovers their instances, and its next commands depend on them.
 
+use std::sync::Arc;
+
 use serde::{Deserialize, Serialize};
 
 use crate::attributes::Dependencies;
 use crate::command::{Key, Value};
 use crate::durable::Durable;
+use crate::epoch::Membership;
 use crate::id::InstanceId;
 use crate::instance::Instance;
 use crate::message::Message;
+use crate::quorum::CLUSTER_SIZES;
 use crate::space::Rows;
 use crate::stored_writes::StoredWrites;
 use crate::thresholds::Threshold;
 
 /// The changes of the durable state between two points in time.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct JournalEntry {
+    /// The last changes of the epochs that the replica has completed since the previous entry, oldest
+    /// first. They precede the rest, and the host stores all in one atomic write. They have only
+    /// `instances`, `executed` and `progress`.
+    pub earlier: Vec<JournalEntry>,
     /// Whether the replica has emptied its store, to execute its log again. This precedes all other
     /// changes.
     pub empties_store: bool,
@@ -47,7 +55,8 @@ pub struct JournalEntry {
     pub instances: Vec<ChangedInstance>,
     /// The instances that the replica has executed, in order.
     pub executed: Vec<InstanceId>,
-    /// The new state apart from the instances. `None` if it has not changed.
+    /// The new state apart from the instances. `None` if it has not changed. If it names a new epoch, that begins
+    /// with an empty log before `instances` apply.
     pub progress: Option<LogProgress>,
 }
 
@@ -63,7 +72,7 @@ pub struct StoredContents {
 }
 
 /// The new state of an instance that changed.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct ChangedInstance {
     /// The name of the instance.
     pub id: InstanceId,
@@ -99,6 +108,9 @@ pub struct LogProgress {
     pub has_reported: bool,
     /// See [`Durable::installed`].
     pub installed: Dependencies,
+    /// See [`Durable::membership`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub membership: Option<Arc<Membership>>,
 }
 
 impl LogProgress {
@@ -117,15 +129,18 @@ impl LogProgress {
             executed_by,
             has_reported,
             installed,
+            membership,
         } = durable;
+        let leads = membership.as_ref().is_none_or(|it| it.is_member() && it.seal.is_none());
         Self {
             next_slot: *next_slot,
-            reserved: *next_slot + slots,
+            reserved: *next_slot + if leads { slots } else { 0 },
             truncated: *truncated,
             fence: *fence,
             executed_by: executed_by.clone(),
             has_reported: *has_reported,
             installed: *installed,
+            membership: membership.clone(),
         }
     }
 
@@ -136,8 +151,21 @@ impl LogProgress {
 
     /// Sets the progress of a durable state.
     pub fn store_in(self, durable: &mut Durable) {
-        let Self { next_slot, reserved: _, truncated, fence, executed_by, has_reported, installed } =
-            self;
+        let Self {
+            next_slot,
+            reserved: _,
+            truncated,
+            fence,
+            executed_by,
+            has_reported,
+            installed,
+            membership,
+        } = self;
+        // After a change, the stored state determines the size of the cluster.
+        let size = executed_by.len();
+        if membership.is_some() && durable.instances.is_empty() && CLUSTER_SIZES.contains(&size) {
+            durable.instances = Rows::new(size);
+        }
         let instances = std::mem::replace(&mut durable.instances, Rows::new(0));
         *durable = Durable {
             instances,
@@ -147,6 +175,7 @@ impl LogProgress {
             executed_by,
             has_reported,
             installed,
+            membership,
         };
     }
 
@@ -158,6 +187,7 @@ impl LogProgress {
             && self.executed_by == durable.executed_by
             && self.has_reported == durable.has_reported
             && self.installed == durable.installed
+            && self.membership == durable.membership
     }
 }
 

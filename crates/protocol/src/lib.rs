@@ -28,16 +28,19 @@
 //! 3. The protocol: [`message`], [`rules`], [`index`], [`durable`], and [`replica`], which has its own
 //!    reading order.
 //! 4. The order of execution: [`execution`], [`component`]. The store: [`kv`].
-//! 5. Around a replica: [`host`], [`node`], [`journal`], [`step`], [`event`], [`time`].
+//! 5. Around a replica: [`host`], [`node`], [`journal`], [`step`], [`event`], [`time`]. Changes of the members:
+//!    [`epoch`], [`admission`], [`membership`].
 //! 6. Limits and copies of the state: [`retention`], [`thresholds`], [`round_trips`], [`snapshot`],
 //!    [`stored_writes`], [`image`], [`excerpt`], [`validity`].
 //! 7. Data structures and functions: [`keys`], [`space`], [`log_size`], [`fnv`], [`rng`]. `retired` has the
 //!    deprecated items.
 
+pub mod admission;
 pub mod attributes;
 pub mod command;
 pub mod component;
 pub mod durable;
+pub mod epoch;
 pub mod event;
 pub mod excerpt;
 pub mod execution;
@@ -52,6 +55,7 @@ pub mod journal;
 pub mod keys;
 pub mod kv;
 pub mod log_size;
+pub mod membership;
 pub mod message;
 pub mod node;
 pub mod quorum;

@@ -29,16 +29,21 @@
 //! Every message that lets its receiver vote carries the whole payload, so that an acceptor that
 //! missed the PreAccept can still execute the instance.
 
+mod change;
+mod kind;
+
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
-use strum::{Display, EnumCount, EnumString, IntoStaticStr, VariantArray};
 
 use crate::attributes::{Attributes, Dependencies};
 use crate::command::{Key, Payload, Value};
 use crate::id::{Ballot, InstanceId, MessageId, ReplicaId};
 use crate::instance::{Path, Phase, Proposal};
 use crate::stored_writes::StoredWrites;
+
+pub use self::change::ChangeMessage;
+pub use self::kind::MessageKind;
 
 /// The proposal of a command leader. The receiver adds the interfering instances that it knows. The
 /// leader has recorded the same attributes as its own vote.
@@ -320,6 +325,8 @@ pub enum Message {
     FetchSnapshot(FetchSnapshot),
     /// See [`SnapshotPart`].
     SnapshotPart(Box<SnapshotPart>),
+    /// See [`ChangeMessage`].
+    Change(Box<ChangeMessage>),
 }
 
 impl Message {
@@ -342,10 +349,16 @@ impl Message {
             Self::Truncated(_) => MessageKind::Truncated,
             Self::FetchSnapshot(_) => MessageKind::FetchSnapshot,
             Self::SnapshotPart(_) => MessageKind::SnapshotPart,
+            Self::Change(message) => message.kind(),
         }
     }
 
-    /// Returns the instance of the message.
+    /// Returns the message if it changes the members.
+    pub fn change(&self) -> Option<&ChangeMessage> {
+        if let Self::Change(message) = self { Some(message) } else { None }
+    }
+
+    /// Returns the instance of the message, or [`InstanceId::NONE`] if it changes the members.
     pub fn instance(&self) -> InstanceId {
         match self {
             Self::PreAccept(message) => message.instance,
@@ -364,6 +377,7 @@ impl Message {
             Self::Truncated(message) => message.instance,
             Self::FetchSnapshot(message) => message.instance,
             Self::SnapshotPart(message) => message.instance,
+            Self::Change(_) => InstanceId::NONE,
         }
     }
 
@@ -386,6 +400,7 @@ impl Message {
             | Self::Truncated(_)
             | Self::FetchSnapshot(_)
             | Self::SnapshotPart(_) => None,
+            Self::Change(message) => message.ballot(),
         }
     }
 
@@ -407,7 +422,8 @@ impl Message {
             | Self::Fetch(_)
             | Self::Truncated(_)
             | Self::FetchSnapshot(_)
-            | Self::SnapshotPart(_) => None,
+            | Self::SnapshotPart(_)
+            | Self::Change(_) => None,
         }
     }
 
@@ -438,13 +454,17 @@ impl Message {
             | Self::Fetch(_)
             | Self::Truncated(_)
             | Self::FetchSnapshot(_)
-            | Self::SnapshotPart(_) => None,
+            | Self::SnapshotPart(_)
+            | Self::Change(_) => None,
         }
     }
 }
 
 impl fmt::Display for Message {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if let Self::Change(message) = self {
+            return message.fmt(f);
+        }
         write!(f, "{} {}", self.kind(), self.instance())?;
         if let Some(ballot) = self.ballot().filter(|ballot| !ballot.is_initial()) {
             write!(f, " {ballot}")?;
@@ -498,60 +518,6 @@ impl fmt::Display for Message {
 /// many conflicts as there are commands, and so can every other recovery.
 const CONFLICTS_SHOWN: usize = 8;
 
-/// The kind of a message, for rules and counters.
-#[derive(EnumCount, VariantArray, IntoStaticStr, Display, EnumString)]
-#[strum(ascii_case_insensitive)]
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub enum MessageKind {
-    /// See [`PreAccept`].
-    PreAccept,
-    /// See [`PreAcceptReply`].
-    PreAcceptReply,
-    /// See [`Accept`].
-    Accept,
-    /// See [`AcceptReply`].
-    AcceptReply,
-    /// See [`Commit`].
-    Commit,
-    /// See [`Recover`].
-    Recover,
-    /// See [`RecoverReply`].
-    RecoverReply,
-    /// See [`Validate`].
-    Validate,
-    /// See [`ValidateReply`].
-    ValidateReply,
-    /// See [`Waiting`].
-    Waiting,
-    /// See [`Nack`].
-    Nack,
-    /// See [`Executed`].
-    Executed,
-    /// See [`Fetch`].
-    Fetch,
-    /// See [`Truncated`].
-    Truncated,
-    /// See [`FetchSnapshot`].
-    FetchSnapshot,
-    /// See [`SnapshotPart`].
-    SnapshotPart,
-}
-
-impl MessageKind {
-    /// All kinds, in the order in which an instance needs them.
-    pub const ALL: [Self; Self::COUNT] = *Self::VARIANTS.first_chunk().unwrap();
-
-    /// Returns the name used in output and scripts.
-    pub fn name(self) -> &'static str {
-        self.into()
-    }
-
-    /// Returns the index of the kind in an array with one entry per kind.
-    pub fn index(self) -> usize {
-        self as usize
-    }
-}
-
 /// A message between two replicas, with its addresses.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Envelope {
@@ -561,6 +527,13 @@ pub struct Envelope {
     pub to: ReplicaId,
     /// The content.
     pub message: Message,
+    /// The [epoch](crate::epoch) to which the message belongs.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub epoch: u64,
+}
+
+fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
 }
 
 impl fmt::Display for Envelope {

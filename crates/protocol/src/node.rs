@@ -30,6 +30,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use crate::command::{Command, Key, Payload};
+use crate::epoch::{ChangeRequest, Incarnation};
 use crate::host::{Host, HostError};
 use crate::id::ReplicaId;
 use crate::journal::JournalEntry;
@@ -161,7 +162,9 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
 
     /// Records that another replica has opened a connection. If it had one before, messages may be lost.
     pub fn connected(&mut self, now: Time, peer: ReplicaId) {
-        if !self.connected.insert(peer) && self.takes_part() {
+        // A first connection may also follow the start of an epoch.
+        let has_changed = self.host().durable().membership.is_some();
+        if (!self.connected.insert(peer) || has_changed) && self.takes_part() {
             self.reconnect(now, ReplicaSet::from_iter([peer]));
         }
     }
@@ -269,10 +272,14 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
         }
         self.update_watches(now);
         self.emit();
-        if let Err(lagging @ HostError::Lagging(_)) = self.host().check_serves()
-            && !self.clients.is_empty()
-        {
-            self.refuse_waiting(&lagging.to_string().into());
+        match self.host().check_serves() {
+            Err(why @ HostError::Lagging(_)) if !self.clients.is_empty() => {
+                self.refuse_waiting(&why.to_string().into())
+            }
+            Err(why @ (HostError::Joining(_) | HostError::Removed(_))) => {
+                self.dismiss_clients(&why.to_string().into())
+            }
+            _ => {}
         }
     }
 
@@ -340,6 +347,21 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
     /// Tells the replica, which must be up, that exactly these peers are unreachable.
     pub fn set_unreachable(&mut self, now: Time, peers: ReplicaSet) {
         self.step(now, StepInput::Unreachable(peers));
+    }
+
+    /// Begins a change of the members that [`ChangeRequest::admit`] has accepted.
+    pub fn change(&mut self, now: Time, request: Arc<ChangeRequest>) -> Result<(), HostError> {
+        self.host().check_change(&request)?;
+        self.step(now, StepInput::Change(request));
+        Ok(())
+    }
+
+    /// Discards the whole state, also on the disk; see [`Host::wipe`].
+    pub fn wipe(&mut self, now: Time, incarnation: Incarnation) {
+        self.store();
+        self.is_unchecked = false;
+        self.step(now, StepInput::Wipe(incarnation));
+        self.store();
     }
 
     /// Crashes the replica, which must be up. The process and the disk continue.

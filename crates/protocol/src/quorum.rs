@@ -2,6 +2,7 @@
 
 use std::fmt;
 use std::num::NonZeroU16;
+use std::ops::{BitAnd, BitOr};
 
 use serde::{Deserialize, Serialize};
 
@@ -84,6 +85,9 @@ impl Quorums {
 pub struct ReplicaSet(u16);
 
 impl ReplicaSet {
+    /// The empty set.
+    pub const NONE: Self = Self(0);
+
     /// Returns all replicas of a cluster of `count`.
     pub fn all(count: usize) -> Self {
         ReplicaId::all(count).collect()
@@ -132,6 +136,28 @@ impl ReplicaSet {
             rest &= rest - 1;
             Some(ReplicaId::from_index(first as usize))
         })
+    }
+}
+
+impl From<ReplicaId> for ReplicaSet {
+    fn from(id: ReplicaId) -> Self {
+        Self::from_iter([id])
+    }
+}
+
+impl BitOr for ReplicaSet {
+    type Output = Self;
+
+    fn bitor(self, other: Self) -> Self {
+        Self(self.0 | other.0)
+    }
+}
+
+impl BitAnd for ReplicaSet {
+    type Output = Self;
+
+    fn bitand(self, other: Self) -> Self {
+        Self(self.0 & other.0)
     }
 }
 

@@ -24,6 +24,7 @@
 //! | the log grows | `truncation`, `lagging`, `limits` | `Truncation` |
 //! | a list, or the records of deleted keys grow | `scans` | |
 //! | a replica lacks truncated instances | `snapshot` | `Snapshots` |
+//! | the members change | `draining`, `succession` | |
 //! | this replica has crashed | `restart`, `unstored`, `stored_state`, `durable_store` | |
 //!
 //! `image`, `extent`, `invariants` and `first_release` serve monitors, recordings and tests.
@@ -32,6 +33,7 @@ mod accept;
 mod ballots;
 mod catch_up;
 mod commit;
+mod draining;
 mod durable_store;
 mod extent;
 mod first_release;
@@ -51,6 +53,7 @@ mod silent;
 mod snapshot;
 mod state;
 mod stored_state;
+mod succession;
 mod timers;
 mod truncation;
 mod unreachable;
@@ -79,6 +82,7 @@ use crate::replica::unstored::Unstored;
 use crate::rules::Rules;
 use crate::thresholds::Thresholds;
 use crate::time::Time;
+use crate::validity::ClusterRange;
 
 /// An input of a replica.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -106,6 +110,16 @@ pub enum Input {
 pub enum Output {
     /// Send a message to another replica. The network may lose, delay, duplicate or reorder it.
     Send {
+        /// The receiver.
+        to: ReplicaId,
+        /// The message.
+        message: Message,
+    },
+    /// Like [`Output::Send`], for a message that names its epoch. Only a [`Host`](crate::host::Host) returns this,
+    /// once its cluster changes the members.
+    SendIn {
+        /// The epoch.
+        epoch: u64,
         /// The receiver.
         to: ReplicaId,
         /// The message.
@@ -212,6 +226,7 @@ impl<M: StateMachine> Replica<M> {
             Message::Truncated(it) => self.on_truncated(now, from, &it, out)?,
             Message::FetchSnapshot(it) => self.on_fetch_snapshot(from, &it, out)?,
             Message::SnapshotPart(it) => self.on_snapshot_part(now, from, *it, out)?,
+            Message::Change(_) => return Err(Reason::NotWaiting),
         }
         Ok(())
     }
@@ -258,7 +273,7 @@ impl<M: StateMachine> Replica<M> {
     }
 
     /// Returns all other replicas.
-    fn others(&self) -> ReplicaSet {
+    pub(crate) fn others(&self) -> ReplicaSet {
         self.options.others().collect()
     }
 
@@ -269,7 +284,7 @@ impl<M: StateMachine> Replica<M> {
     }
 
     /// Emits an event if events are on. Nothing else depends on that.
-    fn emit(&self, out: &mut Vec<Output>, event: impl FnOnce() -> Event) {
+    pub(crate) fn emit(&self, out: &mut Vec<Output>, event: impl FnOnce() -> Event) {
         if self.options.observed {
             out.push(Output::Observe(Box::new(event())));
         }
@@ -281,6 +296,15 @@ impl<M: StateMachine> Replica<M> {
     /// Returns the ID of this replica.
     pub fn id(&self) -> ReplicaId {
         self.options.id
+    }
+
+    pub(crate) fn options(&self) -> &Options {
+        &self.options
+    }
+
+    /// Returns the values that are possible in the cluster of this replica.
+    pub(crate) fn range(&self) -> ClusterRange {
+        ClusterRange(self.options.quorums.replicas())
     }
 
     /// Returns the state that must survive a crash.
@@ -339,6 +363,6 @@ impl<M: StateMachine> Replica<M> {
 }
 
 /// Ignores the message for `reason` unless `condition` holds.
-fn require(condition: bool, reason: Reason) -> Result<(), Reason> {
+pub(crate) fn require(condition: bool, reason: Reason) -> Result<(), Reason> {
     if condition { Ok(()) } else { Err(reason) }
 }

@@ -11,6 +11,7 @@
 //! *figure 3* in "Making Democracy Work: Fixing and Simplifying Egalitarian Paxos" (OPODIS 2025),
 //! which defines EPaxos*. `docs/protocol.md` gives the reasons for all rules.
 
+pub mod membership;
 mod methods;
 pub mod node;
 pub mod recovery;
@@ -29,6 +30,7 @@ use crate::instance::{Instance, Phase, Proposal};
 use crate::keys::KeyAccess;
 use crate::message::{Commit, Conflict, MessageKind, RecoverReply, SnapshotContent};
 use crate::quorum::{PreAcceptTally, Quorums, ReplicaSet, Verdict};
+use crate::rules::membership::MembershipRules;
 use crate::rules::node::NodeRules;
 use crate::rules::recovery::{RecoveredValue, Recovery, Validation, WaitingRecoveries};
 
@@ -153,6 +155,8 @@ pub struct Rules {
 
     /// The rules of the node around the replica.
     pub node: NodeRules,
+    /// The rules of a change of the members.
+    pub membership: MembershipRules,
 
     // Crashes.
     /// The durable state survives a crash unchanged.
@@ -205,6 +209,7 @@ impl Rules {
         takes_over: |content| content,
         may_hide_conflict,
         node: NodeRules::STANDARD,
+        membership: MembershipRules::STANDARD,
         survives: |_, durable| durable,
         keeps_store: Durable::keeps_store,
         keeps_outcomes: Durable::keeps_store,

@@ -282,6 +282,11 @@ impl<T> Rows<T> {
         self.rows.len()
     }
 
+    /// Adds empty rows until there are at least `rows`.
+    pub fn widen(&mut self, rows: usize) {
+        self.rows.resize_with(rows.max(self.rows.len()), Row::default);
+    }
+
     /// Returns the value of `instance`.
     #[inline]
     pub fn get(&self, instance: InstanceId) -> Option<&T> {

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::attributes::Dependencies;
 use crate::command::Command;
+use crate::epoch::{ChangeRequest, Incarnation, Membership};
 use crate::event::{Event, Reply, Timer};
 use crate::host::Host;
 use crate::id::{InstanceId, MessageId, ReplicaId};
@@ -65,6 +66,10 @@ pub enum StepInput {
     /// The replica loaded the state that an earlier process has stored. It is down until its restart.
     /// This is its first step.
     Load(Arc<StoredState<Store>>),
+    /// The replica lost its disk, or is new. It is up and empty, and waits to join with this incarnation.
+    Wipe(Incarnation),
+    /// An operator asked the replica to change the members.
+    Change(Arc<ChangeRequest>),
 }
 
 /// An effect of a step.
@@ -107,6 +112,9 @@ pub struct Excerpt {
     pub silent: ReplicaSet,
     /// The prefixes that the replica lacks, if it lags.
     pub missing: Option<Dependencies>,
+    /// See [`Durable::membership`](crate::durable::Durable::membership).
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub membership: Option<Arc<Membership>>,
 }
 
 /// Why a gate holds a message.
@@ -138,6 +146,8 @@ impl StepInput {
             Self::Panic(_) => "panic",
             Self::Show(_) => "show",
             Self::Load(_) => "load",
+            Self::Wipe(_) => "wipe",
+            Self::Change(_) => "change",
         }
     }
 
@@ -156,13 +166,15 @@ impl StepInput {
             | Self::Unreachable(_)
             | Self::Panic(_)
             | Self::Show(_)
-            | Self::Load(_) => None,
+            | Self::Load(_)
+            | Self::Wipe(_)
+            | Self::Change(_) => None,
         }
     }
 
     /// Returns the instance that the message is about.
     pub fn instance(&self) -> Option<InstanceId> {
-        self.message().map(|envelope| envelope.message.instance())
+        self.message()?.message.instance().real()
     }
 
     /// Returns the input of the replica's state machine. None if the input is about a message in
@@ -190,11 +202,14 @@ impl Effect {
     /// the number of messages that it has sent, which this function increments.
     #[inline]
     pub fn of(output: Output, sender: ReplicaId, sent: &mut u64) -> Self {
+        let mut next_id =
+            || MessageId { sender, number: std::mem::replace(sent, *sent + 1), copy: 0 };
         match output {
             Output::Send { to, message } => {
-                let id = MessageId { sender, number: *sent, copy: 0 };
-                *sent += 1;
-                Self::Send(Envelope { id, to, message })
+                Self::Send(Envelope { id: next_id(), to, message, epoch: 0 })
+            }
+            Output::SendIn { epoch, to, message } => {
+                Self::Send(Envelope { id: next_id(), to, message, epoch })
             }
             Output::Reply(reply) => Self::Reply(reply),
             Output::Observe(event) => Self::Event(event),
@@ -281,6 +296,9 @@ impl Stepper {
                 self.sent = snapshot.sent;
             }
             StepInput::Load(stored) => host.load(Arc::unwrap_or_clone(stored)),
+            StepInput::Deliver(envelope) => host.receive(now, envelope, out),
+            StepInput::Wipe(incarnation) => host.wipe(incarnation),
+            StepInput::Change(request) => host.change(now, &request, out),
             StepInput::Crash => assert!(host.crash(), "{} is already down", host.id()),
             StepInput::Panic(_) => _ = host.crash(),
             StepInput::Restart => assert!(host.restart(now, out), "{} is up", host.id()),

@@ -1,6 +1,8 @@
 //! Checks values that come from a file or from another process, before a replica uses them. The
 //! replica trusts its own state and its messages, and would panic at an impossible value.
 
+mod membership;
+
 use crate::attributes::{Attributes, Dependencies};
 use crate::command::{Client, Command, Payload};
 use crate::durable::Durable;
@@ -9,6 +11,8 @@ use crate::instance::{Instance, Phase, Proposal};
 use crate::message::{Commit, Envelope, Message, RecoverReply, SnapshotContent};
 use crate::quorum::ReplicaSet;
 use crate::stored_writes::StoredWrites;
+
+pub use self::membership::{ENDPOINT_MAX, are_members};
 
 /// Why a state is impossible.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -114,7 +118,7 @@ impl ClusterRange {
             && initial.as_ref().is_none_or(|it| self.proposal(*instance, it))
     }
 
-    fn decision(self, commit: &Commit) -> bool {
+    pub(crate) fn decision(self, commit: &Commit) -> bool {
         self.payload(&commit.payload) && self.attributes(commit.instance, &commit.attributes)
     }
 
@@ -130,20 +134,33 @@ impl ClusterRange {
             && content.writes.iter().all(StoredWrites::is_valid)
     }
 
+    /// Returns the range for the content of a message. A snapshot of a later epoch states its own size.
+    fn sized_for(self, message: &Message, epoch: u64) -> Self {
+        let Message::SnapshotPart(part) = message else { return self };
+        let progress = part.content.progress.as_ref().filter(|_| epoch > 0);
+        progress.map_or(self, |it| Self(it.executed_by.len().min(self.0)))
+    }
+
     /// Whether one replica can send this envelope to another.
     pub fn envelope(self, envelope: &Envelope) -> bool {
-        let Envelope { id, to, message } = envelope;
-        self.replica(id.sender)
-            && self.replica(*to)
+        let Envelope { id, to, message, epoch } = envelope;
+        // Only the receiver knows the size of a later epoch, and changes cross epochs.
+        let valid =
+            if *epoch > 0 || message.change().is_some() { Self(REPLICAS_MAX) } else { self };
+        valid.replica(id.sender)
+            && valid.replica(*to)
+            && *epoch < COUNT_MAX
             && id.sender != *to
             && id.number < COUNT_MAX
             && id.copy < u32::MAX / 2
-            && self.message(message)
+            && valid.sized_for(message, *epoch).message(message)
     }
 
-    fn message(self, message: &Message) -> bool {
+    /// Whether a replica can send this message.
+    pub fn message(self, message: &Message) -> bool {
         let id = message.instance();
         let is_valid = match message {
+            Message::Change(it) => return self.change(it),
             Message::PreAccept(it) => it.payload != Payload::Noop,
             Message::RecoverReply(it) => self.recover_reply(it),
             Message::Validate(it) => self.proposal(id, &it.proposal),
@@ -185,6 +202,7 @@ impl Durable {
         let Self { instances, next_slot, truncated, fence, executed_by, installed, .. } = self;
         let valid = ClusterRange(instances.rows().min(REPLICAS_MAX));
         ensure!(valid.replica(own), "the cluster has no {own}");
+        ensure!(valid.membership(own, self.membership()), "the members are impossible");
         let mut prefixes = [truncated, fence, installed].into_iter().chain(executed_by);
         ensure!(
             executed_by.len() == valid.0 && prefixes.all(|it| valid.prefixes(it)),
@@ -205,7 +223,8 @@ impl Durable {
             "the store does not match the {count} executed instances of the log"
         );
         let last = instances.row(own).next_back();
-        let used = last.map_or(truncated.prefix(own), |(slot, _)| slot + 1);
+        let first = truncated.prefix(own).max(self.membership().base().prefix(own));
+        let used = last.map_or(first, |(slot, _)| slot + 1);
         let next_slot = reserved.max(*next_slot);
         ensure!(used <= next_slot, "the next slot is below {used}, which is in use");
         ensure!(

@@ -73,8 +73,13 @@ impl Consensus {
     /// Ignores the instances before `first` in its row, which must be empty.
     pub(super) fn begin_row_at(&mut self, first: InstanceId) {
         if let Some(before) = first.slot.checked_sub(1) {
-            self.truncated.add(InstanceId::new(first.replica, before));
+            self.begin_row_after(InstanceId::new(first.replica, before));
         }
+    }
+
+    /// Ignores an instance and all before it in its row, which must be empty.
+    pub(super) fn begin_row_after(&mut self, last: InstanceId) {
+        self.truncated.add(last);
     }
 
     /// Returns the number of decided instances.

@@ -9,6 +9,9 @@ use crate::check::property::Property;
 use crate::check::violation::{Violation, ViolationLog};
 use crate::check::visibility::Visibility;
 use crate::observe::cluster_event::{Step, StepInput};
+use crate::observe::members::replaced_membership;
+use epaxos_protocol::event::ChangeEvent;
+use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::quorum::{Quorums, ReplicaSet};
 
 /// Checks the properties in [`DecisionChecker::PROPERTIES`]: for replicas of another implementation,
@@ -20,6 +23,8 @@ pub struct DecisionChecker {
     visibility: Visibility,
     /// The rows under check. After a gap, a row begins with the next proposal of its leader.
     rows: ReplicaSet,
+    /// The latest epoch, which alone is checked, and the replicas that are in it.
+    epoch: (u64, ReplicaSet),
     last_gap: Option<u64>,
     report: ViolationLog,
 }
@@ -44,6 +49,7 @@ impl DecisionChecker {
             consensus: Consensus::new(quorums),
             visibility: Visibility::new(quorums.replicas()),
             rows: ReplicaSet::all(quorums.replicas()),
+            epoch: (0, ReplicaSet::all(quorums.replicas())),
             last_gap: None,
             report: ViolationLog::default(),
         }
@@ -59,15 +65,34 @@ impl DecisionChecker {
 
     /// Records that steps are missing. The checker then examines only later proposals.
     pub fn record_gap(&mut self) {
+        self.begin_again();
+        self.last_gap = Some(self.report.at);
+    }
+
+    fn begin_again(&mut self) {
         self.consensus = Consensus::with_gaps(self.quorums);
         self.visibility = Visibility::new(self.quorums.replicas());
         self.rows = ReplicaSet::default();
-        self.last_gap = Some(self.report.at);
     }
 
     /// Returns the number of the first step after the last gap, from 0. `None` without a gap.
     pub fn last_gap(&self) -> Option<u64> {
         self.last_gap
+    }
+
+    /// Records the epoch of a replica, with its quorums. `None` while the replica joins.
+    pub(super) fn place(&mut self, replica: ReplicaId, place: Option<(u64, Quorums)>) {
+        self.epoch.1.remove(replica);
+        let Some((number, quorums)) =
+            place.filter(|it| it.0 >= self.epoch.0 && replica.index() < it.1.replicas())
+        else {
+            return;
+        };
+        if number > self.epoch.0 {
+            (self.epoch, self.quorums) = ((number, ReplicaSet::NONE), quorums);
+            self.begin_again();
+        }
+        self.epoch.1.insert(replica);
     }
 
     /// Checks a step.
@@ -76,9 +101,17 @@ impl DecisionChecker {
         if let StepInput::Show(_) | StepInput::Load(_) = step.input {
             self.record_gap();
         }
-        let Self { consensus, visibility, rows, report, .. } = self;
+        if let Some(own) = replaced_membership(&step.input) {
+            let quorums = own.epoch.as_ref().map_or(self.quorums, |epoch| epoch.quorums());
+            self.place(step.replica, own.is_member().then_some((own.number(), quorums)));
+        }
         for fact in Fact::of(step) {
+            if let Fact::Changed(ChangeEvent::Started(epoch) | ChangeEvent::Entered(epoch)) = fact {
+                self.place(step.replica, Some((epoch.number, epoch.quorums())));
+            }
+            let Self { consensus, visibility, rows, report, epoch, .. } = self;
             match fact {
+                _ if !epoch.1.contains(step.replica) => continue,
                 Fact::Proposed { instance, .. } if rows.insert(instance.replica) => {
                     consensus.begin_row_at(instance);
                 }

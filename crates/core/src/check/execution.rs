@@ -13,8 +13,9 @@ use crate::check::property::Property;
 use crate::check::violation::ViolationLog;
 use epaxos_protocol::attributes::Dependencies;
 use epaxos_protocol::command::{Command, Key, Operation, Outcome, Payload, StateMachine};
+use epaxos_protocol::epoch::Epoch;
 use epaxos_protocol::event::CommandResult;
-use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::id::{InstanceId, REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::instance::Phase;
 use epaxos_protocol::keys::KeyMap;
 use epaxos_protocol::quorum::ReplicaSet;
@@ -97,6 +98,43 @@ impl Executions {
             clock: 0,
             remembered_writes: Threshold::RememberedWrites.default_value(),
         }
+    }
+
+    /// Returns the executions at the start of an epoch. `first` has just completed the previous one.
+    pub(super) fn continued(&self, first: ReplicaId, epoch: &Epoch) -> Self {
+        let local = self.replicas[first.index()].continued(epoch);
+        let mut writes = KeyMap::default();
+        for (key, state) in local.keys.sorted() {
+            writes.insert(key.clone(), KeyWrites { dropped: state.writes, kept: VecDeque::new() });
+        }
+        Self {
+            replicas: vec![local; epoch.members.len()],
+            snapshots: BTreeMap::new(),
+            // A repeated request may have taken effect in a row that is gone.
+            instances: Rows::new(REPLICAS_MAX),
+            writes,
+            effects: self.effects.clone(),
+            ..*self
+        }
+    }
+
+    /// Returns the first instance in these prefixes that a replica has not executed.
+    pub(super) fn first_unexecuted(
+        &self,
+        replica: ReplicaId,
+        prefixes: &Dependencies,
+    ) -> Option<InstanceId> {
+        let local = &self.replicas[replica.index()];
+        let slots = |row| {
+            (local.truncated.prefix(row)..prefixes.prefix(row))
+                .map(move |slot| InstanceId::new(row, slot))
+        };
+        ReplicaId::all(self.replicas.len()).flat_map(slots).find(|id| !local.has_executed(*id))
+    }
+
+    /// Records that the store of a replica survives crashes from now on.
+    pub(super) fn keep_store(&mut self, replica: ReplicaId) {
+        self.replicas[replica.index()].keeps_store = true;
     }
 
     /// Declares that the store of every replica survives crashes from the beginning.

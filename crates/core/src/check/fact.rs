@@ -5,7 +5,8 @@ use std::sync::Arc;
 use crate::observe::cluster_event::{Effect, Step, StepInput};
 use epaxos_protocol::attributes::{Attributes, Dependencies};
 use epaxos_protocol::command::{Command, Outcome, Payload};
-use epaxos_protocol::event::{CommandResult, Event, Reply};
+use epaxos_protocol::epoch::Incarnation;
+use epaxos_protocol::event::{ChangeEvent, CommandResult, Event, Reply};
 use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};
 use epaxos_protocol::instance::{Path, Phase, Proposal};
 use epaxos_protocol::message::Message;
@@ -19,6 +20,10 @@ pub enum Fact<'a> {
     Crashed,
     /// The replica restarted.
     Restarted,
+    /// The replica lost its disk, or is new, and has this incarnation.
+    Wiped(Incarnation),
+    /// The replica took a step in a change of the members.
+    Changed(&'a ChangeEvent),
     /// The replica, as command leader, created an instance for commands of clients.
     Proposed {
         /// The instance.
@@ -139,6 +144,8 @@ impl<'a> Fact<'a> {
             Fact::Recorded(record) => Some(record.instance),
             Fact::Crashed
             | Fact::Restarted
+            | Fact::Wiped(_)
+            | Fact::Changed(_)
             | Fact::Executed { .. }
             | Fact::TraceCutOff
             | Fact::ReportedExecuted
@@ -154,6 +161,7 @@ impl<'a> Fact<'a> {
         let input = match step.input {
             StepInput::Crash | StepInput::Panic(_) => Some(Fact::Crashed),
             StepInput::Restart => Some(Fact::Restarted),
+            StepInput::Wipe(incarnation) => Some(Fact::Wiped(incarnation)),
             _ => None,
         };
         input.into_iter().chain(step.effects.iter().filter_map(Fact::of_effect))
@@ -224,6 +232,7 @@ impl<'a> Fact<'a> {
                 let reproposed = instead_of.is_some();
                 Some(Fact::Proposed { instance: *instance, commands, reproposed })
             }
+            Event::Change(event) => Some(Fact::Changed(event)),
             Event::Truncated { up_to, lagging } => {
                 Some(Fact::Truncated { up_to, lagging: *lagging })
             }

@@ -96,6 +96,7 @@ impl History {
                     *answer = Some((self.clock, (*outcome).clone()));
                 }
             }
+            Fact::Wiped(_) => self.record_fault(format!("{replica} starts with an empty disk")),
             Fact::Crashed => self.record_fault(format!("{replica} crashes")),
             Fact::Restarted => self.record_fault(format!("{replica} restarts")),
             _ => {}

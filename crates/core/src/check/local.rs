@@ -6,6 +6,7 @@ use crate::check::closure::{Prerequisites, Unexecuted};
 use crate::check::consensus::Consensus;
 use epaxos_protocol::attributes::Dependencies;
 use epaxos_protocol::command::{Key, Payload, SCANS};
+use epaxos_protocol::epoch::Epoch;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_protocol::keys::KeyMap;
 use epaxos_protocol::kv::Store;
@@ -72,6 +73,22 @@ impl Local {
             store: Store::default(),
             prerequisites: Prerequisites::default(),
             trace_cut_off: false,
+        }
+    }
+
+    /// Returns the state with which the next epoch begins.
+    pub(super) fn continued(&self, epoch: &Epoch) -> Self {
+        let (size, base) = (epoch.members.len(), epoch.base());
+        Self {
+            prefix: ReplicaId::all(size).map(|row| base.prefix(row)).collect(),
+            executed: base.slots_beyond(&Dependencies::NONE),
+            sweeps: self.sweeps,
+            scans: self.scans,
+            truncated: base,
+            keeps_store: true,
+            keys: self.keys.clone(),
+            store: self.store.clone(),
+            ..Self::new(size)
         }
     }
 

@@ -12,6 +12,7 @@
 //! | `closure.rs` | whether an instance is executed after all its dependencies |
 //! | `consensus.rs` | decisions, and the ballots that lead to them |
 //! | `decisions.rs` | the checks that remain possible if only a part of a run is visible |
+//! | `epochs.rs` | changes of the members |
 //! | `execution.rs` | the order of execution, and its results |
 //! | `history.rs` | the requests of clients, and the replies to them |
 //! | `linearization.rs` | whether a single store could have given these replies |
@@ -28,6 +29,7 @@ mod closure;
 mod compare_and_set;
 mod consensus;
 mod decisions;
+mod epochs;
 mod execution;
 pub mod fact;
 pub mod history;
@@ -41,12 +43,10 @@ mod violation;
 mod visibility;
 
 use crate::check::client_history::ClientHistory;
-use crate::check::consensus::Consensus;
-use crate::check::execution::Executions;
+use crate::check::epochs::{EpochChecks, Epochs};
 use crate::check::fact::Fact;
 use crate::check::history::History;
 use crate::check::violation::ViolationLog;
-use crate::check::visibility::Visibility;
 use crate::observe::cluster_event::{Step, StepInput};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::quorum::Quorums;
@@ -61,9 +61,7 @@ pub use crate::check::violation::Violation;
 /// Checks a run against all properties.
 #[derive(Clone, Debug)]
 pub struct Checker {
-    consensus: Consensus,
-    visibility: Visibility,
-    executions: Executions,
+    epochs: Epochs,
     history: History,
     /// Whether replicas answer clients only after execution. Otherwise the run does not guarantee
     /// the order that clients see.
@@ -79,9 +77,7 @@ impl Checker {
     /// Creates a checker for a run that is about to begin.
     pub fn new(quorums: Quorums, reply_on: ReplyOn) -> Self {
         Self {
-            consensus: Consensus::new(quorums),
-            visibility: Visibility::new(quorums.replicas()),
-            executions: Executions::new(quorums.replicas()),
+            epochs: Epochs::new(quorums),
             history: History::default(),
             linearizable: reply_on == ReplyOn::Execute,
             skipped_from: None,
@@ -93,7 +89,8 @@ impl Checker {
     /// Creates a checker for a run of replicas with these options.
     pub fn for_options(options: &Options) -> Self {
         let mut checker = Self::new(options.quorums, options.reply_on);
-        checker.executions.remembered_writes = options.thresholds[Threshold::RememberedWrites];
+        checker.epochs.all[0].executions.remembered_writes =
+            options.thresholds[Threshold::RememberedWrites];
         checker.reports_keep_store = !options.rules.is_first_release;
         checker
     }
@@ -126,12 +123,18 @@ impl Checker {
         if self.skipped_from.is_some() || is_void {
             return;
         }
-        let Self { consensus, visibility, executions, history, linearizable, report, .. } = self;
+        let Self { epochs, history, linearizable, report, .. } = self;
+        history.observe(replica, fact);
+        let Some(EpochChecks { consensus, visibility, executions, .. }) =
+            epochs.observe(replica, fact, report)
+        else {
+            return;
+        };
         if let Some(decision) = consensus.observe(replica, fact, report) {
             visibility.check(replica, decision, consensus, |id| executions.is_finished(id), report);
         }
         executions.observe(replica, fact, consensus, *linearizable, report);
-        history.observe(replica, fact);
+
         if let Fact::Truncated { up_to, lagging } = fact {
             // A lagging replica may still reveal a violation for a while.
             let lag = if lagging.is_empty() { 0 } else { LAGGING_SLOTS_KEPT };
@@ -148,9 +151,11 @@ impl Checker {
         if self.skipped_from.is_some() {
             return;
         }
-        self.executions.finish(&self.consensus, &mut self.report);
+        for epoch in &self.epochs.all {
+            epoch.executions.finish(&epoch.consensus, &mut self.report);
+        }
         if self.guarantees(Property::Linearizability) {
-            self.history.finish(&self.executions, &mut self.report);
+            self.history.finish(self.epochs.executions(), &mut self.report);
         }
     }
 
@@ -163,13 +168,13 @@ impl Checker {
     /// Declares that the compared values of transactions are unknown. The checker then follows the branch that a
     /// replica reports, and does not search for a linear order.
     pub(crate) fn trust_branches(&mut self) {
-        self.executions.trusts_branches = true;
+        self.epochs.all.iter_mut().for_each(|it| it.executions.trusts_branches = true);
     }
 
     /// Declares that the replicas keep their stores in a crash, because their hosts store them.
     /// Otherwise a restarted replica executes its log again until it has reported its progress.
     pub fn expect_stored_state(&mut self) {
-        self.executions.keep_stores();
+        self.epochs.all[0].executions.keep_stores();
     }
 
     /// Whether the run guarantees a property. If replicas answer clients before execution, the run
@@ -177,7 +182,9 @@ impl Checker {
     pub fn guarantees(&self, property: Property) -> bool {
         match property {
             Property::RealTime => self.linearizable,
-            Property::Linearizability => self.linearizable && !self.executions.trusts_branches,
+            Property::Linearizability => {
+                self.linearizable && !self.epochs.executions().trusts_branches
+            }
             _ => true,
         }
     }
@@ -207,7 +214,7 @@ impl Checker {
 
     /// Returns the calls of the clients up to the first gap. `None` if there were too many.
     pub fn client_history(&self) -> Option<ClientHistory> {
-        self.history.of_clients(&self.executions)
+        self.history.of_clients(self.epochs.executions())
     }
 
     /// Returns the number of steps recorded.
@@ -227,7 +234,7 @@ impl Checker {
 
     /// Returns the number of instances that at least one replica has decided.
     pub fn decided(&self) -> u64 {
-        self.consensus.decided()
+        self.epochs.all.iter().map(|epoch| epoch.consensus.decided()).sum()
     }
 }
 

@@ -76,6 +76,10 @@ pub enum Property {
     /// answers. In this order, an operation that ended before another one began comes first.
     #[strum(message = "the cluster behaves like a single store")]
     Linearizability,
+    /// No command is committed beyond the cut of its epoch. A replica starts an epoch once, if that names its
+    /// incarnation, and after the cut or with a snapshot. A removed replica stops only after a majority has.
+    #[strum(message = "a change of the members loses no command or vote")]
+    Epochs,
 }
 
 impl Property {

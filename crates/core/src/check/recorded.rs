@@ -1,5 +1,6 @@
 //! Reading a trace of JSON lines (`docs/trace.md`), and checking it.
 
+mod changes;
 mod error;
 mod first_form;
 pub mod line;
@@ -20,6 +21,7 @@ use crate::check::recorded::notation::{compares_hidden_value, operations, outcom
 use crate::observe::schema::FieldType;
 use epaxos_protocol::attributes::Attributes;
 use epaxos_protocol::command::{Command, Payload, RequestId};
+use epaxos_protocol::epoch::Incarnation;
 use epaxos_protocol::event::CommandResult;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_protocol::instance::Path;
@@ -35,8 +37,12 @@ pub struct Recording {
     /// The checker; `None` until a line shows the number of replicas.
     checker: Option<Checker>,
     replicas: usize,
-    /// The initial commands of each instance.
-    proposed: BTreeMap<InstanceId, Payload>,
+    /// Whether the members have begun to change. The checker then knows the size of each epoch.
+    has_changes: bool,
+    /// The lost disks before a line has shown the number of replicas.
+    early_wipes: Vec<(ReplicaId, Incarnation)>,
+    /// The initial commands of each instance, by epoch.
+    proposed: BTreeMap<(u64, InstanceId), Payload>,
     /// The last payload that each replica recorded for each instance. A message about an instance
     /// carries this payload.
     recorded: BTreeMap<(ReplicaId, InstanceId), Payload>,
@@ -96,11 +102,13 @@ impl Recording {
             return Err(NotATrace::Wrong(sentence));
         }
         self.events += 1;
+        self.has_changes |=
+            matches!(line.event(), "wipe" | "change" | "seal") || self.skipped.is_some();
         for (_, slots) in line.of_type(FieldType::Slots) {
             self.size(slots.as_array().map_or(0, Vec::len), &line)?;
         }
         let replica: ReplicaId = line.named("replica")?;
-        if self.replicas > 0 && replica.index() >= self.replicas {
+        if self.has_fixed_size() && replica.index() >= self.replicas {
             let why = format!("a cluster of {} replicas has no {replica}", self.replicas);
             return Err(line.wrong(&why));
         }
@@ -192,13 +200,29 @@ impl Recording {
 
     /// Records the number of replicas, which is the length of every array of slots.
     fn size(&mut self, replicas: usize, line: &Line) -> Result<(), NotATrace> {
-        if !CLUSTER_SIZES.contains(&replicas) || (self.replicas > 0 && self.replicas != replicas) {
+        if !CLUSTER_SIZES.contains(&replicas)
+            || (self.has_fixed_size() && self.replicas != replicas)
+        {
             let why = format!("{replicas} slots do not match the number of replicas");
             return Err(line.wrong(&why));
         }
         self.replicas = replicas;
         self.checker.get_or_insert_with(|| Checker::new(Quorums::new(replicas), ReplyOn::Execute));
+        for (replica, incarnation) in std::mem::take(&mut self.early_wipes) {
+            self.fact(0, replica, &Fact::Wiped(incarnation));
+        }
         Ok(())
+    }
+
+    fn has_fixed_size(&self) -> bool {
+        self.replicas > 0 && !self.has_changes
+    }
+
+    /// Returns the epoch of the replica of the last line.
+    fn epoch(&self) -> u64 {
+        let place =
+            self.checker.as_ref().zip(self.last).and_then(|(it, replica)| it.epochs.place(replica));
+        place.map_or(0, |(epoch, _)| epoch)
     }
 
     fn read_event(&mut self, n: u64, replica: ReplicaId, line: &Line) -> Result<(), NotATrace> {
@@ -208,7 +232,7 @@ impl Recording {
             "propose" => {
                 let instance = self.instance(line)?;
                 let commands = self.commands(line)?;
-                self.proposed.insert(instance, Payload::Commands(commands.clone()));
+                self.proposed.insert((self.epoch(), instance), Payload::Commands(commands.clone()));
                 if !self.is_present_form {
                     let texts = |it: &Command| (it.request.to_string(), it.operation.to_string());
                     self.operations.extend(commands.iter().map(texts));
@@ -224,7 +248,9 @@ impl Recording {
             "status" => self.read_status(n, replica, line)?,
             "send" => {
                 self.messages.follow(replica, line)?;
-                self.read_send(n, replica, line)?;
+                if line.get("instance").is_some() {
+                    self.read_send(n, replica, line)?;
+                }
             }
             "deliver" | "drop" | "lose" | "duplicate" => self.messages.follow(replica, line)?,
             "truncate" => {
@@ -240,7 +266,14 @@ impl Recording {
             }
             "execute" => self.read_execution(n, replica, line)?,
             "reply" => self.read_reply(n, replica, line)?,
-            _ => {}
+            "wipe" => {
+                let incarnation = changes::incarnation(line, line.text("incarnation")?)?;
+                self.early_wipes.extend(self.checker.is_none().then_some((replica, incarnation)));
+                self.fact(n, replica, &Fact::Wiped(incarnation));
+            }
+            _ => changes::event(line)?
+                .iter()
+                .for_each(|it| self.fact(n, replica, &Fact::Changed(it))),
         }
         Ok(())
     }
@@ -338,7 +371,7 @@ impl Recording {
 
     fn instance(&self, line: &Line) -> Result<InstanceId, NotATrace> {
         let instance: InstanceId = line.named("instance")?;
-        if self.replicas > 0 && instance.replica.index() >= self.replicas {
+        if self.has_fixed_size() && instance.replica.index() >= self.replicas {
             let why = format!("a cluster of {} replicas has no {instance}", self.replicas);
             return Err(line.wrong(&why));
         }
@@ -367,7 +400,7 @@ impl Recording {
     /// keep its requests.
     fn payload(&self, instance: InstanceId, line: &Line) -> Result<Payload, NotATrace> {
         let text = line.text("command")?;
-        match self.proposed.get(&instance) {
+        match self.proposed.get(&(self.epoch(), instance)) {
             _ if text == Payload::Noop.to_string() => Ok(Payload::Noop),
             Some(proposed) if proposed.to_string() == text => Ok(proposed.clone()),
             // A value that is not text is written differently after parsing.

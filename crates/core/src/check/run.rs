@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use crate::check::{Checker, DecisionChecker, Violation};
 use crate::observe::cluster_event::{ClusterConfig, ClusterEvent, Effect, Step, StepInput};
-use epaxos_protocol::id::MessageId;
+use epaxos_protocol::id::{MessageId, REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::quorum::Quorums;
 
 /// Checks all properties up to the first gap in the steps of a run, and the decisions after it.
@@ -38,7 +38,9 @@ impl RunChecker {
         }
         self.checker.step(step);
         if was_complete && self.checker.skipped_from().is_some() {
-            let checker = DecisionChecker::after_gap(self.quorums, before, self.violations());
+            let mut checker = DecisionChecker::after_gap(self.quorums, before, self.violations());
+            ReplicaId::all(REPLICAS_MAX)
+                .for_each(|id| checker.place(id, self.checker.epochs.place(id)));
             self.decisions = Some(checker);
         }
         if let Some(decisions) = &mut self.decisions {

@@ -11,7 +11,9 @@ use crate::observe::in_flight::{Flight, InFlight};
 use crate::observe::load::LoadSettings;
 use crate::observe::network::NetworkConditions;
 use crate::observe::view::View;
+use epaxos_protocol::admission::MemberReport;
 use epaxos_protocol::command::{Client, Command, Operation, Outcome, RequestId};
+use epaxos_protocol::epoch::{ChangeRequest, Incarnation};
 use epaxos_protocol::id::{MessageId, ReplicaId};
 use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_protocol::time::Time;
@@ -124,6 +126,27 @@ pub trait Cluster {
         _peers: ReplicaSet,
     ) -> Result<(), ControlError> {
         Err(ControlError::NoProbes(replica))
+    }
+
+    /// Replaces a replica, up or down, by an empty one that waits to join. A new ID adds a replica.
+    fn wipe(&mut self, _replica: ReplicaId, _incarnation: Incarnation) -> Result<(), ControlError> {
+        Err(ControlError::FixedMembers)
+    }
+
+    /// Returns what the admission of a change needs to know about a replica. `None` if it does not answer.
+    fn member_report(&self, replica: ReplicaId) -> Option<MemberReport> {
+        let known = self.view().replicas.get(replica.index()).filter(|it| it.is_available())?;
+        let is_lagging = known.lagging.is_some() || known.fetching.is_some();
+        Some(MemberReport { membership: known.membership.clone(), is_lagging, withholds: false })
+    }
+
+    /// Asks a replica to begin an admitted change of the members.
+    fn change_members(
+        &mut self,
+        _at: ReplicaId,
+        _request: ChangeRequest,
+    ) -> Result<(), ControlError> {
+        Err(ControlError::FixedMembers)
     }
 
     /// Sets the network conditions.

@@ -98,6 +98,9 @@ pub enum ControlError {
     /// The cluster does not implement [`set_load`](crate::control::cluster::Cluster::set_load).
     #[error("this cluster cannot run a load; use burst")]
     NoLoad,
+    /// The cluster does not implement [`change_members`](crate::control::cluster::Cluster::change_members).
+    #[error("these replicas are another implementation, whose members cannot change")]
+    FixedMembers,
     /// The cluster does not implement [`set_unreachable`](crate::control::cluster::Cluster::set_unreachable).
     #[error("{0} is another implementation, and finds out itself which replicas it reaches")]
     NoProbes(ReplicaId),

@@ -126,12 +126,8 @@ impl LoadGenerator {
         let mut open = [0; REPLICAS_MAX];
         self.open.values().for_each(|at| open[at.index()] += 1);
         let limit = OPEN_MIN.max(load.rate.thousandths / 1000 / OPEN_PART);
-        let is_ready = |id: &ReplicaId| {
-            let replica = view.replica(*id);
-            let serves = replica.up && replica.unreachable.is_none() && replica.lagging.is_none();
-            serves && open[id.index()] < limit
-        };
-        let ready: Vec<_> = ReplicaId::all(view.config.replicas()).filter(is_ready).collect();
+        let is_ready = |id: &ReplicaId| view.replica(*id).serves(*id) && open[id.index()] < limit;
+        let ready: Vec<_> = view.ids().filter(is_ready).collect();
         let index = random.checked_rem(ready.len() as u64)?;
         ready.get(usize::try_from(index).ok()?).copied()
     }

@@ -99,7 +99,7 @@ pub trait Stepwise: Cluster + Sized {
 
     /// Returns the next delayed message, timer or command of the load, with its time.
     fn next_due(&self) -> Option<(Time, TimedEvent)> {
-        let replicas = ReplicaId::all(self.view().config.replicas());
+        let replicas = self.view().ids();
         let timers = replicas
             .filter_map(|id| Some((self.view().replica(id).timer?.0, TimedEvent::Timer(id))));
         let delayed = self.next_delayed().map(|(time, id)| (time, TimedEvent::Message(id)));

@@ -120,7 +120,7 @@ impl BallotAttempt {
     /// Returns the replica with which the proposer exchanges a message of this stage, or `None` if
     /// the message belongs elsewhere.
     fn peer(self, envelope: &Envelope) -> Option<ReplicaId> {
-        let Envelope { id, to, message } = envelope;
+        let Envelope { id, to, message, .. } = envelope;
         let (proposer, kind) = (self.proposer(), message.kind());
         if message.instance() != self.id || message.ballot() != Some(self.ballot) {
             return None;

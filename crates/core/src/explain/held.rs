@@ -16,6 +16,7 @@ pub(super) fn action(event: &Event) -> Option<String> {
     let (instances, waits) =
         (names(behind.iter().take(3)), if behind.len() == 1 { "waits" } else { "wait" });
     Some(match cause {
+        HeldFor::Change => format!("holds {payload} back until the next epoch"),
         HeldFor::Key(key) if *key == SCANS => {
             format!("holds {payload} back, because {instances} with lists {waits} in a conflict")
         }

@@ -77,6 +77,9 @@ fn why_rejected(at: ReplicaId, envelope: &Envelope, reason: Reason) -> String {
         Reason::NotTheLeader => {
             format!("only the owner of its ballot may send it, and {from} is not")
         }
+        Reason::Sealed => format!("{at} is sealed, and {id} lies beyond its limit"),
+        Reason::OtherEpoch => format!("it belongs to epoch {}", envelope.epoch),
+        Reason::NotAMember => format!("{at} and {from} are not members of the same epoch"),
         Reason::NotJoined => format!("{at} has not joined that ballot"),
         Reason::NeverLed => format!("{at} never proposed {id}"),
         Reason::Truncated => format!("{at} has executed and truncated {id}"),

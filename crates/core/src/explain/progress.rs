@@ -368,6 +368,7 @@ fn next(evidence: Evidence<'_>, attempt: BallotAttempt, replies: Option<&Replies
     let proposer = attempt.ballot.replica;
     let kind = timer(evidence, attempt, replies);
     match kind {
+        Some(TimerKind::Change) => String::new(),
         Some(TimerKind::FastPath) => {
             format!(
                 "; {proposer} will take the slow path when its {} timer fires",

@@ -23,6 +23,8 @@ use epaxos_protocol::message::{Envelope, Message, MessageKind};
 /// Describes an entry of the event log in one sentence. A second one may give the background.
 pub fn sentence(view: &View, entry: &Entry) -> String {
     line(match &entry.step.input {
+        StepInput::Wipe(_) => format!("{} starts with an empty disk.", entry.step.replica),
+        StepInput::Change(_) => format!("{} begins a change of the members.", entry.step.replica),
         StepInput::Drop(envelope) if !was_up(view, entry) => {
             format!("{} is lost because {} is down.", described(envelope), envelope.to)
         }
@@ -102,7 +104,7 @@ fn was_up(view: &View, entry: &Entry) -> bool {
 
 /// Describes a message, as the subject of a sentence.
 fn described(envelope: &Envelope) -> String {
-    let Envelope { id, to, message } = envelope;
+    let Envelope { id, to, message, .. } = envelope;
     let (kind, about) = (message.kind(), message.instance());
     format!("{id}, the {kind} for {about} from {} to {to},", id.sender)
 }
@@ -207,7 +209,10 @@ impl<'a> Sentence<'a> {
         let from = envelope.id.sender;
         let id = envelope.message.instance();
         let action = match &envelope.message {
-            Message::PreAccept(_) | Message::Accept(_) | Message::Commit(_) => return,
+            Message::PreAccept(_)
+            | Message::Accept(_)
+            | Message::Commit(_)
+            | Message::Change(_) => return,
             Message::Recover(recover) => {
                 let joins = self.entry.events().any(|event| matches!(event, Event::Joined { .. }));
                 if !joins {
@@ -276,6 +281,8 @@ impl<'a> Sentence<'a> {
 
     fn add_event(&mut self, event: &Event) {
         match event {
+            Event::Change(event) => self.add(event.to_string()),
+            Event::Members { .. } => {}
             Event::Proposed { instance, commands, attributes, instead_of } => {
                 let payload = short(&Payload::Commands(commands.clone()));
                 let proposal = match instead_of {
@@ -377,6 +384,7 @@ impl<'a> Sentence<'a> {
         let what = format!("{id} ({})", short(&change.payload));
         match &change.cause {
             Cause::Proposed => {}
+            Cause::BeyondCut => self.add(format!("commits {what} beyond the cut")),
             Cause::PreAccept { from, proposal } => {
                 self.add(format!("pre-accepts {what}"));
                 let reply = if *proposal == change.after {
@@ -458,6 +466,7 @@ impl<'a> Sentence<'a> {
             return self.add(format!("still lacks {id}, and asks {to} for a snapshot"));
         }
         match timer.kind {
+            TimerKind::Change => self.add("continues the change of the members".to_owned()),
             TimerKind::FastPath => {
                 self.add(format!("stops waiting for a fast quorum for {id}"));
                 self.add_silent(id);

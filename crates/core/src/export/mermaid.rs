@@ -95,6 +95,8 @@ fn input(block: &mut String, entry: &Arc<Entry>) {
         StepInput::Crash
         | StepInput::Restart
         | StepInput::Reconnect(_)
+        | StepInput::Wipe(_)
+        | StepInput::Change(_)
         | StepInput::Unreachable(_)
         | StepInput::Panic(_)
         | StepInput::Show(_)

@@ -135,6 +135,8 @@ impl Counters {
             | StepInput::Crash
             | StepInput::Restart
             | StepInput::Reconnect(_)
+            | StepInput::Wipe(_)
+            | StepInput::Change(_)
             | StepInput::Unreachable(_)
             | StepInput::Panic(_)
             | StepInput::Load(_) => {}
@@ -211,6 +213,8 @@ impl Counters {
             Event::SnapshotInstalled { .. } => self.snapshots_installed += 1,
             Event::Joined { .. }
             | Event::Lagging { .. }
+            | Event::Change(_)
+            | Event::Members { .. }
             | Event::CaughtUp
             | Event::Silent { .. }
             | Event::HeldBack { .. }

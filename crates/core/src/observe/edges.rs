@@ -38,7 +38,7 @@ pub fn dependencies(
     let Some(known) = view.known_at(observer, id) else { return Vec::new() };
     let mut found = Vec::new();
     for last in known.attributes.deps.iter() {
-        if last.replica.index() >= view.config.replicas() {
+        if last.replica.index() >= view.replicas.len() {
             continue;
         }
         let first = (last.slot + 1).saturating_sub(limits.slots);
@@ -65,7 +65,7 @@ pub fn depends(view: &View, observer: ReplicaId, id: InstanceId, on: InstanceId)
 /// only slots near that of `id`.
 pub fn dependents(view: &View, observer: ReplicaId, id: InstanceId) -> Vec<InstanceId> {
     let Some(known) = view.known_at(observer, id) else { return Vec::new() };
-    let rows = ReplicaId::all(view.config.replicas());
+    let rows = view.ids();
     let first = rows.filter_map(|row| {
         // The PreAccept of a leader reveals each instance of its row.
         let instances = &view.replica(if view.config.external { row } else { observer }).instances;

@@ -46,7 +46,7 @@ impl<'a> EventFields<'a> {
     /// Returns the fields of a replica's timer.
     pub fn of_timer(replica: ReplicaId, timer: Timer) -> Self {
         Self {
-            instances: vec![timer.instance],
+            instances: timer.instance.real().into_iter().collect(),
             replicas: vec![replica],
             events: vec!["timer"],
             ..Self::default()
@@ -55,7 +55,7 @@ impl<'a> EventFields<'a> {
 
     fn add_message(&mut self, envelope: &'a Envelope, other: ReplicaId) {
         let message = &envelope.message;
-        self.instances.push(message.instance());
+        self.instances.extend(message.instance().real());
         self.kinds.push(message.kind());
         self.replicas.push(other);
         self.payloads.extend(message.payload());
@@ -106,6 +106,8 @@ impl<'a> EventFields<'a> {
             | Event::Joined { .. }
             | Event::RuleApplied { .. }
             | Event::Truncated { .. }
+            | Event::Change(_)
+            | Event::Members { .. }
             | Event::CaughtUp
             | Event::TimerFired(_) => {}
         }

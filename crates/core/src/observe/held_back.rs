@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use crate::observe::cluster_event::{Effect, Step, StepInput};
 use epaxos_protocol::command::RequestId;
-use epaxos_protocol::event::Event;
+use epaxos_protocol::event::{ChangeEvent, Event};
 use epaxos_protocol::replica::Replica;
 
 /// For each held request, the [`Event::HeldBack`] of its group.
@@ -16,7 +16,9 @@ impl HeldBack {
     /// Processes a step of the replica.
     pub(super) fn step(&mut self, step: &Step) {
         match &step.input {
-            StepInput::Crash | StepInput::Panic(_) | StepInput::Load(_) => self.0.clear(),
+            StepInput::Wipe(_) | StepInput::Crash | StepInput::Panic(_) | StepInput::Load(_) => {
+                self.0.clear()
+            }
             StepInput::Show(snapshot) => {
                 self.0.clear();
                 let replica = snapshot.host.replica().into_iter();
@@ -42,7 +44,10 @@ impl HeldBack {
             Event::Proposed { commands, .. } if !self.0.is_empty() => {
                 commands.iter().for_each(|command| drop(self.0.remove(&command.request)));
             }
-            Event::Lagging { .. } => self.0.clear(),
+            Event::Lagging { .. }
+            | Event::Change(
+                ChangeEvent::Started(_) | ChangeEvent::Entered(_) | ChangeEvent::Removed(_),
+            ) => self.0.clear(),
             _ => {}
         }
     }

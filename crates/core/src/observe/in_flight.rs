@@ -52,6 +52,8 @@ impl InFlight {
                     | StepInput::Crash
                     | StepInput::Restart
                     | StepInput::Reconnect(_)
+                    | StepInput::Wipe(_)
+                    | StepInput::Change(_)
                     | StepInput::Unreachable(_)
                     | StepInput::Panic(_)
                     | StepInput::Load(_) => {}

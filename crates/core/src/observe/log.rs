@@ -119,6 +119,8 @@ impl Log {
             | StepInput::Crash
             | StepInput::Restart
             | StepInput::Reconnect(_)
+            | StepInput::Wipe(_)
+            | StepInput::Change(_)
             | StepInput::Unreachable(_)
             | StepInput::Panic(_)
             | StepInput::Show(_)
@@ -266,6 +268,8 @@ pub fn instance_of(entry: &Entry) -> Option<InstanceId> {
         StepInput::Crash
         | StepInput::Restart
         | StepInput::Reconnect(_)
+        | StepInput::Wipe(_)
+        | StepInput::Change(_)
         | StepInput::Unreachable(_)
         | StepInput::Panic(_)
         | StepInput::Show(_)

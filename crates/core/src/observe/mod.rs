@@ -24,6 +24,7 @@ pub mod json_error;
 pub mod links;
 pub mod load;
 pub mod log;
+pub mod members;
 pub(crate) mod message_index;
 pub mod network;
 pub mod past_conditions;

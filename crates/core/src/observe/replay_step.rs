@@ -5,6 +5,7 @@ use std::sync::Arc;
 use crate::observe::cluster_event::{Snapshot, Step, StepInput};
 use crate::observe::log::Entry;
 use epaxos_protocol::command::Command;
+use epaxos_protocol::epoch::{ChangeRequest, Incarnation};
 use epaxos_protocol::id::{MessageId, ReplicaId};
 use epaxos_protocol::kv::Store;
 use epaxos_protocol::message::Envelope;
@@ -58,6 +59,10 @@ pub enum ReplayInput {
     Show(Arc<Snapshot>),
     /// The replica panicked while it processed this input, whose effects are lost.
     Failed(Box<ReplayInput>),
+    /// The replica starts empty, with this incarnation.
+    Wipe(Incarnation),
+    /// An operator asked the replica to change the members.
+    Change(Arc<ChangeRequest>),
 }
 
 /// A step with the effects that a replay must have.
@@ -80,6 +85,8 @@ impl ReplayInput {
             StepInput::Duplicate(envelope, copy) => Self::Duplicate(envelope.id, *copy),
             StepInput::Lose(envelope) => Self::Lose(envelope.id),
             StepInput::Wake => Self::Wake,
+            StepInput::Wipe(incarnation) => Self::Wipe(*incarnation),
+            StepInput::Change(request) => Self::Change(request.clone()),
             StepInput::Crash => Self::Crash,
             StepInput::Restart => Self::Restart,
             StepInput::Reconnect(peers) => Self::Reconnect(*peers),
@@ -99,6 +106,8 @@ impl ReplayInput {
             Self::Failed(input) => input.message(),
             Self::Propose(_)
             | Self::Wake
+            | Self::Wipe(_)
+            | Self::Change(_)
             | Self::Crash
             | Self::Restart
             | Self::Reconnect(_)

@@ -8,11 +8,13 @@ use crate::observe::cluster_event::{Effect, Snapshot, StepInput};
 use crate::observe::counters::{Counters, measured};
 use crate::observe::held_back::HeldBack;
 use crate::observe::log::{Entry, EntryId};
+use crate::observe::members::{ABSENT, replaced_membership};
 use crate::observe::results::writes;
 use crate::observe::silence::SignsOfLife;
 use epaxos_protocol::attributes::{Attributes, Dependencies};
 use epaxos_protocol::command::{Payload, StateMachine};
-use epaxos_protocol::event::{Cause, CommandResult, Event, StatusChange, Timer};
+use epaxos_protocol::epoch::{Epoch, Membership};
+use epaxos_protocol::event::{Cause, ChangeEvent, CommandResult, Event, StatusChange, Timer};
 use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};
 use epaxos_protocol::instance::{Instance, Path, Phase};
 use epaxos_protocol::kv::Store;
@@ -87,6 +89,10 @@ pub struct ReplicaView {
     pub unreachable: Option<Arc<str>>,
     /// The message of the panic, if the replica is down because it panicked.
     pub panic: Option<String>,
+    /// Its epoch, its incarnation, and its part in a change.
+    pub membership: Arc<Membership>,
+    /// The later epoch of which it fetches a snapshot.
+    pub fetching: Option<Arc<Epoch>>,
 }
 
 /// One instance at one replica.
@@ -152,7 +158,24 @@ impl ReplicaView {
             throttled: None,
             unreachable: None,
             panic: None,
+            membership: Arc::new(Membership::FOUNDER),
+            fetching: None,
         }
+    }
+
+    /// Returns a replica with an ID beyond the first ones, before its first step.
+    pub(super) fn absent(options: &Options) -> Self {
+        Self { up: false, membership: Arc::new(Membership::joining(ABSENT)), ..Self::new(options) }
+    }
+
+    /// Returns whether the replica accepts commands, as far as its events show.
+    pub fn serves(&self, id: ReplicaId) -> bool {
+        let own = &self.membership;
+        self.is_available()
+            && self.lagging.is_none()
+            && self.fetching.is_none()
+            && own.is_member()
+            && own.decision().is_none_or(|next| next.names(id, own.incarnation))
     }
 
     /// Returns an instance. `None` if the replica does not know it, or has truncated it.
@@ -190,18 +213,7 @@ impl ReplicaView {
             }
             Effect::Reply(_) | Effect::Event(_) => false,
         };
-        match &step.input {
-            StepInput::Crash => self.stop(),
-            StepInput::Panic(sentence) => {
-                self.stop();
-                self.panic = Some(sentence.clone());
-            }
-            StepInput::Restart => self.restart(),
-            StepInput::Unreachable(peers) => peers.iter().for_each(|peer| self.find_silent(peer)),
-            StepInput::Show(snapshot) => self.show(entry, snapshot),
-            StepInput::Load(stored) => self.load(entry.id, stored),
-            _ => {}
-        }
+        self.apply_input(entry);
         // The report of a restart comes after it, and so does not keep the store of before.
         self.keeps_store |= self.reports_keep_store && step.effects.iter().any(is_report);
         for event in entry.events() {
@@ -224,6 +236,11 @@ impl ReplicaView {
                 }
                 Event::Lagging { by, instance } => self.lagging = Some((*by, *instance)),
                 Event::CaughtUp => self.lagging = None,
+                Event::Change(event) => self.change_members(entry.id, event),
+                Event::Members { membership, silent } => {
+                    (self.membership, self.silent, self.keeps_store) =
+                        (membership.clone(), *silent, true)
+                }
                 Event::SnapshotInstalled { state, .. } => self.install(entry.id, state),
                 // At its restart, a replica recovers only the slots for which it has no proposal.
                 Event::Recovering { instance, .. }
@@ -246,6 +263,53 @@ impl ReplicaView {
         }
         self.signs_of_life.step(step, self.silent);
         self.held_back.step(step);
+    }
+
+    fn apply_input(&mut self, entry: &Entry) {
+        if let Some(membership) = replaced_membership(&entry.step.input) {
+            if membership.epoch != self.membership.epoch || !membership.is_member() {
+                self.empty_log(entry.id, Dependencies::NONE);
+            }
+            (self.membership, self.fetching) = (membership, None);
+        }
+        match &entry.step.input {
+            StepInput::Crash => self.stop(),
+            StepInput::Panic(sentence) => {
+                self.stop();
+                self.panic = Some(sentence.clone());
+            }
+            StepInput::Restart => self.restart(),
+            StepInput::Unreachable(peers) => peers.iter().for_each(|peer| self.find_silent(peer)),
+            StepInput::Show(snapshot) => self.show(entry, snapshot),
+            StepInput::Load(stored) => self.load(entry.id, stored),
+            StepInput::Wipe(_) => {
+                self.stop();
+                (self.keeps_store, self.is_loaded) = (false, false);
+                self.restart();
+                self.keeps_store = true;
+            }
+            _ => {}
+        }
+    }
+
+    fn change_members(&mut self, entry: EntryId, event: &ChangeEvent) {
+        match event {
+            ChangeEvent::Fetching(epoch, _) => self.fetching = Some(epoch.clone()),
+            ChangeEvent::Started(epoch) | ChangeEvent::Entered(epoch) => {
+                self.empty_log(entry, epoch.base())
+            }
+            ChangeEvent::Removed(_) => self.fetching = None,
+            _ => {}
+        }
+    }
+
+    /// Replaces the log by that of a new epoch with this base.
+    fn empty_log(&mut self, entry: EntryId, base: Dependencies) {
+        self.replace_log(entry, &Dependencies::NONE, std::iter::empty());
+        self.history.clear();
+        self.reserved.clear();
+        (self.truncated, self.lagging, self.fetching) = (base, None, None);
+        self.executed_truncated = self.instances_truncated();
     }
 
     /// Applies the commands that the replica has executed to the store.
@@ -420,6 +484,7 @@ impl ReplicaView {
     }
 
     fn stop(&mut self) {
+        self.fetching = None;
         self.up = false;
         self.silent = ReplicaSet::default();
     }

@@ -100,6 +100,8 @@ pub enum Presence {
     If(&'static str, &'static [&'static str]),
     /// Unless another field is one of these words.
     Unless(&'static str, &'static [&'static str]),
+    /// If its number is not 0.
+    NonZero,
 }
 
 impl EventSchema {
@@ -135,6 +137,7 @@ impl Presence {
         let is = |field, words: &[&str]| word(field).is_some_and(|word| words.contains(&word));
         match self {
             Self::Always => true,
+            Self::NonZero => false,
             Self::If(field, words) => is(field, words),
             Self::Unless(field, words) => !is(field, words),
         }
@@ -145,6 +148,7 @@ impl fmt::Display for Presence {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Always => f.write_str("always"),
+            Self::NonZero => f.write_str("unless it is 0"),
             Self::If(field, words) => write!(f, "if {field} is {}", words.join(" or ")),
             Self::Unless(field, words) => write!(f, "unless {field} is {}", words.join(" or ")),
         }
@@ -185,6 +189,7 @@ const COMMON: &[Field] = &[
 ];
 
 const INSTANCE: Field = always("instance", FieldType::Name(NameKind::Instance));
+const ABOUT: Field = Field { present: Presence::Unless("message", CHANGES), ..INSTANCE };
 const BALLOT: Field = always("ballot", FieldType::Name(NameKind::Ballot));
 const COMMAND: Field = always("command", FieldType::Text);
 const SEQ: Field = always("seq", FieldType::Number);
@@ -207,7 +212,7 @@ const SENT: &[Field] = &[
 
 /// The fields for the content of a message. They are the same in every line about the message.
 pub const CONTENTS: &[Field] = &[
-    INSTANCE,
+    ABOUT,
     conditional(
         "ballot",
         FieldType::Name(NameKind::Ballot),
@@ -226,10 +231,32 @@ pub const CONTENTS: &[Field] = &[
     conditional("instances", FieldType::Number, Presence::If("message", &["SnapshotPart"])),
     conditional("keys", FieldType::Number, Presence::If("message", &["SnapshotPart"])),
     conditional("writes", FieldType::Number, Presence::If("message", &["SnapshotPart"])),
+    conditional("content", FieldType::Text, Presence::If("message", CHANGES)),
+    conditional("epoch", FieldType::Number, Presence::NonZero),
 ];
 
-const WITHOUT_BALLOT: &[&str] =
-    &["Commit", "Waiting", "Executed", "Fetch", "Truncated", "FetchSnapshot", "SnapshotPart"];
+/// The fields for an epoch after the first one.
+const EPOCH: &[Field] = &[
+    always("epoch", FieldType::Number),
+    always("members", FieldType::Texts),
+    always("previous_size", FieldType::Number),
+    always("earlier", FieldType::Slots),
+];
+
+const CHANGES: &[&str] =
+    &["Seal", "SealReply", "Close", "CloseReply", "Closed", "Started", "FetchEpoch"];
+const WITHOUT_BALLOT: &[&str] = &[
+    "Commit",
+    "Waiting",
+    "Executed",
+    "Fetch",
+    "Truncated",
+    "FetchSnapshot",
+    "SnapshotPart",
+    "Closed",
+    "Started",
+    "FetchEpoch",
+];
 
 const SNAPSHOT: &[&str] = &["FetchSnapshot", "SnapshotPart"];
 
@@ -308,14 +335,20 @@ pub static EVENTS: &[EventSchema] = &[
             &[
                 MESSAGE,
                 always("from", FieldType::Name(NameKind::Replica)),
-                INSTANCE,
+                ABOUT,
                 always("reason", FieldType::Word(Vocabulary::Reason)),
             ],
         ],
     },
     EventSchema {
         event: "timer",
-        groups: &[COMMON, &[always("timer", FieldType::Word(Vocabulary::Timer)), INSTANCE]],
+        groups: &[
+            COMMON,
+            &[
+                always("timer", FieldType::Word(Vocabulary::Timer)),
+                Field { present: Presence::Unless("timer", &["change"]), ..INSTANCE },
+            ],
+        ],
     },
     EventSchema { event: "recovering", groups: &[COMMON, &[INSTANCE, BALLOT]] },
     EventSchema { event: "join", groups: &[COMMON, &[INSTANCE, BALLOT]] },
@@ -399,6 +432,25 @@ pub static EVENTS: &[EventSchema] = &[
         event: "answers",
         groups: &[COMMON, &[always("peer", FieldType::Name(NameKind::Replica))]],
     },
+    EventSchema { event: "wipe", groups: &[COMMON, &[always("incarnation", FieldType::Text)]] },
+    EventSchema {
+        event: "change",
+        groups: &[
+            COMMON,
+            &[always("epoch", FieldType::Number), always("members", FieldType::Texts)],
+        ],
+    },
+    EventSchema { event: "seal", groups: &[COMMON, &[always("limit", FieldType::Slots)]] },
+    EventSchema { event: "vote-epoch", groups: &[COMMON, EPOCH, &[BALLOT]] },
+    EventSchema { event: "close", groups: &[COMMON, EPOCH] },
+    EventSchema {
+        event: "fetch-epoch",
+        groups: &[COMMON, EPOCH, &[always("from", FieldType::Name(NameKind::Replica))]],
+    },
+    EventSchema { event: "start-epoch", groups: &[COMMON, EPOCH] },
+    EventSchema { event: "enter-epoch", groups: &[COMMON, EPOCH] },
+    EventSchema { event: "established", groups: &[COMMON, EPOCH] },
+    EventSchema { event: "removed", groups: &[COMMON, EPOCH] },
     EventSchema {
         event: "reply",
         groups: &[

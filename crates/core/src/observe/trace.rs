@@ -11,10 +11,11 @@ use crate::observe::cluster_event::{Effect, Step, StepInput};
 use crate::observe::count::{counted, left_out};
 use crate::observe::log::Entry;
 use crate::observe::results::brief;
-use epaxos_protocol::attributes::Attributes;
+use epaxos_protocol::attributes::{Attributes, Dependencies};
 use epaxos_protocol::command::{Outcome, Payload};
 use epaxos_protocol::component::Component;
-use epaxos_protocol::event::{CommandResult, Event, StatusChange};
+use epaxos_protocol::epoch::{Member, member_list, member_name};
+use epaxos_protocol::event::{ChangeEvent, CommandResult, Event, StatusChange};
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_protocol::message::{Envelope, FetchSnapshot, Message, SnapshotPart};
 use epaxos_protocol::quorum::ReplicaSet;
@@ -74,12 +75,15 @@ impl<'a> TracePart<'a> {
         }
     }
 
-    /// Whether the trace omits this part: a search of the execution graph, or an input that the
+    /// Whether the trace omits this part: a search of the execution graph, a copy of the membership, or an
+    /// input that the
     /// first effects show.
     pub fn is_omitted(self) -> bool {
         match self {
             Self::Input(input) => matches!(input, StepInput::Propose(_) | StepInput::Wake),
-            Self::Effect(effect) => matches!(effect.event(), Some(Event::Searched { .. })),
+            Self::Effect(effect) => {
+                matches!(effect.event(), Some(Event::Searched { .. } | Event::Members { .. }))
+            }
         }
     }
 }
@@ -118,7 +122,7 @@ impl TraceLine {
     pub fn instance(&self) -> Option<InstanceId> {
         match self.part() {
             TracePart::Input(input) => input.instance(),
-            TracePart::Effect(Effect::Send(envelope)) => Some(envelope.message.instance()),
+            TracePart::Effect(Effect::Send(envelope)) => envelope.message.instance().real(),
             TracePart::Effect(Effect::Event(event)) => event.instance(),
             TracePart::Effect(Effect::Reply(_)) => None,
         }
@@ -154,7 +158,7 @@ impl fmt::Display for TraceLine {
                 f.write_str(" [assumed]")
             }
             TracePart::Input(input) => fmt_input(f, replica, input),
-            TracePart::Effect(Effect::Send(Envelope { id, to, message })) => {
+            TracePart::Effect(Effect::Send(Envelope { id, to, message, .. })) => {
                 write!(f, "{replica} → {to} {message} [{id}]")
             }
             TracePart::Effect(Effect::Reply(reply)) => {
@@ -182,6 +186,17 @@ fn fmt_input(f: &mut fmt::Formatter<'_>, replica: ReplicaId, input: &StepInput) 
         StepInput::Deliver(Envelope { id, message, .. }) => {
             write!(f, "{replica} ← {} {message} [{id}]", id.sender)
         }
+        StepInput::Wipe(incarnation) => write!(
+            f,
+            "{replica} starts with an empty disk, as {}",
+            member_name(replica, *incarnation)
+        ),
+        StepInput::Change(request) => write!(
+            f,
+            "{replica} is asked to end epoch {}: members={}",
+            request.epoch,
+            member_list(&request.members)
+        ),
         StepInput::Wake => write!(f, "{replica} wake"),
         StepInput::Crash => write!(f, "{replica} crashes and keeps its durable state"),
         StepInput::Restart => write!(f, "{replica} restarts with its durable state"),
@@ -200,7 +215,7 @@ fn fmt_input(f: &mut fmt::Formatter<'_>, replica: ReplicaId, input: &StepInput) 
         StepInput::Drop(Envelope { id, message, .. }) => {
             write!(f, "{replica} ⇥ {} {message} [{id}] dropped", id.sender)
         }
-        StepInput::Lose(Envelope { id, to, message }) => {
+        StepInput::Lose(Envelope { id, to, message, .. }) => {
             write!(f, "{replica} ⇥ {to} {message} [{id}] lost")
         }
         StepInput::Duplicate(Envelope { id, message, .. }, copy) => {
@@ -278,6 +293,10 @@ fn fmt_event(f: &mut fmt::Formatter<'_>, replica: ReplicaId, event: &Event) -> f
         Event::Lagging { by, instance } => {
             write!(f, "{replica} lags too far: {by} has truncated {instance}")
         }
+        Event::Change(event) => write!(f, "{replica} {event}"),
+        Event::Members { membership, .. } => {
+            write!(f, "{replica} is in epoch {}", membership.number())
+        }
         Event::CaughtUp => write!(f, "{replica} has caught up"),
         Event::SnapshotInstalled { from, number, state } => {
             let (keys, truncated) = (counted(state.keys(), "key"), state.truncated);
@@ -292,7 +311,8 @@ fn fmt_event(f: &mut fmt::Formatter<'_>, replica: ReplicaId, event: &Event) -> f
         Event::AnswersAgain { peer } => write!(f, "{replica} finds {peer} answering again"),
         Event::TimerFired(timer) => write!(f, "{replica} timer {timer}"),
         Event::Ignored { from, kind, instance, reason } => {
-            write!(f, "{replica} ignored {kind} {instance} from {from} ({reason})")
+            let instance = instance.real().map(|id| format!(" {id}")).unwrap_or_default();
+            write!(f, "{replica} ignored {kind}{instance} from {from} ({reason})")
         }
     }
 }
@@ -314,6 +334,10 @@ fn input_fields(input: &StepInput, replicas: usize) -> Fields {
         StepInput::Reconnect(peers) | StepInput::Unreachable(peers) => {
             vec![("peers", names(*peers))]
         }
+        StepInput::Wipe(incarnation) => vec![("incarnation", text(incarnation))],
+        StepInput::Change(request) => {
+            vec![("epoch", json!(request.epoch)), ("members", incarnations(&request.members))]
+        }
         StepInput::Panic(sentence) => vec![("reason", text(sentence))],
         StepInput::Show(snapshot) => vec![("unseen", json!(snapshot.skipped))],
         StepInput::Wake | StepInput::Crash | StepInput::Restart | StepInput::Load(_) => Vec::new(),
@@ -323,12 +347,9 @@ fn input_fields(input: &StepInput, replicas: usize) -> Fields {
 fn envelope_fields(other: &'static str, envelope: &Envelope, replicas: usize) -> Fields {
     let message = &envelope.message;
     let peer = if other == "to" { envelope.to } else { envelope.id.sender };
-    let mut fields = vec![
-        ("id", text(envelope.id)),
-        ("message", text(message.kind())),
-        (other, text(peer)),
-        ("instance", text(message.instance())),
-    ];
+    let mut fields =
+        vec![("id", text(envelope.id)), ("message", text(message.kind())), (other, text(peer))];
+    fields.extend(instance_field(message.instance()));
     fields.extend(message.ballot().map(|ballot| ("ballot", text(ballot))));
     let attributes = match message {
         // These fields are always present, even if the replica has no record of the instance.
@@ -338,21 +359,23 @@ fn envelope_fields(other: &'static str, envelope: &Envelope, replicas: usize) ->
     fields.extend(attributes.into_iter().flat_map(|a| attribute_fields(a, replicas)));
     match message {
         Message::Executed(message) => {
-            fields.push(("executed", json!(message.executed.vector(replicas))));
-            fields.push(("decided", json!(message.decided.vector(replicas))));
-            fields.push(("truncated", json!(message.truncated.vector(replicas))));
+            fields.push(("executed", slots(&message.executed, replicas)));
+            fields.push(("decided", slots(&message.decided, replicas)));
+            fields.push(("truncated", slots(&message.truncated, replicas)));
             fields.push(("catching_up", json!(message.catching_up)));
         }
         Message::Fetch(message) => fields.push(("until", json!(message.until))),
         Message::Truncated(message) => {
-            fields.push(("truncated", json!(message.truncated.vector(replicas))));
+            fields.push(("truncated", slots(&message.truncated, replicas)));
         }
         Message::FetchSnapshot(FetchSnapshot { number, part, .. }) => {
             fields.extend([("number", json!(number)), ("part", json!(part))]);
         }
         Message::SnapshotPart(message) => fields.extend(part_fields(message)),
+        Message::Change(message) => fields.push(("content", text(message))),
         _ => {}
     }
+    fields.extend((envelope.epoch > 0).then(|| ("epoch", json!(envelope.epoch))));
     fields
 }
 
@@ -411,30 +434,61 @@ fn event_fields(event: &Event, replicas: usize) -> Fields {
             vec![("instance", text(instance)), ("rule", text(rule.name()))]
         }
         Event::Truncated { up_to, lagging } => {
-            vec![("truncated", json!(up_to.vector(replicas))), ("without", names(*lagging))]
+            vec![("truncated", slots(up_to, replicas)), ("without", names(*lagging))]
         }
         Event::Lagging { by, instance } => vec![("by", text(by)), ("instance", text(instance))],
-        Event::CaughtUp => Vec::new(),
+        Event::CaughtUp | Event::Members { .. } => Vec::new(),
+        Event::Change(event) => change_fields(event, replicas),
         Event::SnapshotInstalled { from, number, state } => vec![
             ("from", text(from)),
             ("number", json!(number)),
-            ("truncated", json!(state.truncated.vector(replicas))),
+            ("truncated", slots(&state.truncated, replicas)),
             ("keys", json!(state.keys())),
         ],
         Event::Silent { peer, instance } => {
             vec![("peer", text(peer)), ("instance", text(instance))]
         }
         Event::AnswersAgain { peer } => vec![("peer", text(peer))],
-        Event::TimerFired(timer) => {
-            vec![("timer", text(timer.kind)), ("instance", text(timer.instance))]
+        Event::TimerFired(timer) => [("timer", text(timer.kind))]
+            .into_iter()
+            .chain(instance_field(timer.instance))
+            .collect(),
+        Event::Ignored { from, kind, instance, reason } => {
+            let message = [("message", text(kind)), ("from", text(from))].into_iter();
+            message.chain(instance_field(*instance)).chain([("reason", text(reason))]).collect()
         }
-        Event::Ignored { from, kind, instance, reason } => vec![
-            ("message", text(kind)),
-            ("from", text(from)),
-            ("instance", text(instance)),
-            ("reason", text(reason)),
-        ],
     }
+}
+
+fn change_fields(event: &ChangeEvent, replicas: usize) -> Fields {
+    let mut fields = event.epoch().map_or_else(Vec::new, |epoch| {
+        vec![
+            ("epoch", json!(epoch.number)),
+            ("members", incarnations(&epoch.members)),
+            ("previous_size", json!(epoch.previous_size)),
+            ("earlier", slots(&epoch.earlier, replicas)),
+        ]
+    });
+    match event {
+        ChangeEvent::Sealed(limit) => fields.push(("limit", slots(limit, replicas))),
+        ChangeEvent::Voted(ballot, _) => fields.push(("ballot", text(ballot))),
+        ChangeEvent::Fetching(_, from) => fields.push(("from", text(from))),
+        _ => {}
+    }
+    fields
+}
+
+fn incarnations(members: &[Member]) -> Value {
+    members.iter().map(|member| text(member.incarnation)).collect()
+}
+
+fn instance_field(id: InstanceId) -> Option<(&'static str, Value)> {
+    id.real().map(|id| ("instance", text(id)))
+}
+
+/// Returns the last slot of each row. A cluster that has grown may need more than `replicas`.
+fn slots(prefixes: &Dependencies, replicas: usize) -> Value {
+    json!(prefixes.vector(replicas.max(prefixes.size())))
 }
 
 fn status_fields(change: &StatusChange, replicas: usize) -> Fields {
@@ -469,7 +523,7 @@ fn component_fields(component: &Component) -> Fields {
 }
 
 fn attribute_fields(attributes: &Attributes, replicas: usize) -> Fields {
-    vec![("seq", json!(attributes.seq)), ("deps", json!(attributes.deps.vector(replicas)))]
+    vec![("seq", json!(attributes.seq)), ("deps", slots(&attributes.deps, replicas))]
 }
 
 #[expect(clippy::needless_pass_by_value, reason = "names are small, and the calls are shorter")]

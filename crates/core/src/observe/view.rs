@@ -10,6 +10,7 @@ use crate::observe::fields::EventFields;
 use crate::observe::in_flight::InFlight;
 use crate::observe::load::LoadSettings;
 use crate::observe::log::{Entry, EntryId, Log};
+use crate::observe::members::width;
 use crate::observe::message_index::MessageIndex;
 use crate::observe::network::NetworkConditions;
 use crate::observe::past_conditions::PastConditions;
@@ -18,6 +19,7 @@ use epaxos_protocol::command::Payload;
 use epaxos_protocol::event::{Cause, Event, StatusChange};
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_protocol::message::Envelope;
+use epaxos_protocol::quorum::Quorums;
 
 pub use crate::observe::breakpoint::BreakpointHit;
 pub use crate::observe::replica_view::{InstanceView, ReplicaView};
@@ -25,9 +27,9 @@ pub use crate::observe::replica_view::{InstanceView, ReplicaView};
 /// Everything that a screen, a trace or a report shows.
 #[derive(Clone, Debug)]
 pub struct View {
-    /// The cluster configuration.
+    /// The configuration with which the run began. See [`View::ids`] and [`View::quorums_at`].
     pub config: ClusterConfig,
-    /// The replicas, by index.
+    /// The replicas, by index. Removed ones stay.
     pub replicas: Vec<ReplicaView>,
     /// The messages in flight.
     pub in_flight: InFlight,
@@ -106,6 +108,7 @@ impl View {
                 Vec::new()
             }
             ClusterEvent::Reachability { replica, failure } => {
+                self.widen((replica.index() + 1) | 1);
                 let before =
                     std::mem::replace(&mut self.replicas[replica.index()].unreachable, failure);
                 if before.is_some() && self.replica(replica).is_available() {
@@ -119,6 +122,7 @@ impl View {
                 Vec::new()
             }
             ClusterEvent::Throttled { replica, skipped } => {
+                self.widen((replica.index() + 1) | 1);
                 self.replicas[replica.index()].throttled = Some(skipped);
                 Vec::new()
             }
@@ -128,6 +132,31 @@ impl View {
             }
             ClusterEvent::Held(..) => Vec::new(),
         }
+    }
+
+    /// Adds replicas and rows until there are `count`.
+    pub fn widen(&mut self, count: usize) {
+        if count > self.replicas.len() {
+            self.replicas.resize_with(count, || ReplicaView::absent(&self.config.options));
+            for replica in &mut self.replicas {
+                replica.instances.widen(count);
+                replica.history.widen(count);
+            }
+        }
+    }
+
+    /// Returns all replicas that the run has had so far.
+    pub fn ids(&self) -> impl DoubleEndedIterator<Item = ReplicaId> + Clone + use<> {
+        ReplicaId::all(self.replicas.len())
+    }
+
+    /// Returns the quorums in the present epoch of a replica.
+    pub fn quorums_at(&self, id: ReplicaId) -> Quorums {
+        self.replica(id)
+            .membership
+            .epoch
+            .as_ref()
+            .map_or(self.config.options.quorums, |it| it.quorums())
     }
 
     /// Records that a replica is back. The others have not asked it since.
@@ -158,6 +187,7 @@ impl View {
     }
 
     fn apply_step(&mut self, step: Arc<Step>) -> Vec<TraceLine> {
+        self.widen(width(&step));
         let entry = self.log.append(step);
         self.recovered += entry.events().filter(|event| self.is_recovery(event)).count() as u64;
         if matches!(entry.step.input, StepInput::Restart) {

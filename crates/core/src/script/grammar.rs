@@ -14,6 +14,7 @@ use crate::control::cluster::ProposedOperation;
 use crate::control::pending_input::PendingInput;
 use crate::observe::links::Delay;
 use crate::script::load::{ConflictWord, LoadWord};
+use crate::script::members::ReplaceWord;
 use crate::script::operations;
 use crate::script::topology;
 use crate::script::watch::WatchRequest;
@@ -254,6 +255,25 @@ pub enum ScriptCommand {
     Restart {
         /// Replica
         replica: ReplicaId,
+    },
+    /// Destroy the disk of a replica; it starts empty, and takes no part
+    Wipe {
+        /// Replica
+        replica: ReplicaId,
+    },
+    /// Change the members: let empty replicas take over IDs
+    Replace {
+        /// Replicas, which lose their disks unless they are empty; receiver of the request, such as @R1
+        #[arg(required = true, value_name = "REPLICA|@R")]
+        words: Vec<ReplaceWord>,
+    },
+    /// Change the members: add replicas, or remove the last ones
+    Resize {
+        /// Number of replicas: 3, 5, 7 or 9
+        size: usize,
+        /// Receiver of the request, such as @R1 [default: the first member that is up]
+        #[arg(value_name = "@R")]
+        at: Option<At>,
     },
     /// Make a replica ask others for missed decisions
     Reconnect {

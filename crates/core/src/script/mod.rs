@@ -12,6 +12,7 @@ pub mod conditions;
 pub mod file;
 pub mod grammar;
 pub mod load;
+pub mod members;
 mod replicas;
 pub mod session;
 pub mod topology;

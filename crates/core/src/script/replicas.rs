@@ -5,7 +5,7 @@ use epaxos_protocol::id::ReplicaId;
 
 /// Checks that the cluster has a replica.
 pub(super) fn check_exists(view: &View, replica: ReplicaId) -> Result<(), String> {
-    let replicas = view.config.replicas();
+    let replicas = view.replicas.len();
     if replica.index() < replicas {
         return Ok(());
     }

@@ -18,6 +18,7 @@ use crate::observe::view::{BreakpointHit, View};
 use crate::script::faults::{self, check_rule_count};
 use crate::script::grammar::{BatchWord, ScriptCommand};
 use crate::script::load;
+use crate::script::members;
 use crate::script::replicas::check_exists;
 use crate::script::topology;
 use crate::script::typed::unknown_command;
@@ -109,6 +110,9 @@ impl Session {
             ScriptCommand::Unreachable { replica, peers } => {
                 no_output(cluster.set_unreachable(*replica, peers.iter().copied().collect()))
             }
+            ScriptCommand::Wipe { replica } => members::wipe(cluster, *replica),
+            ScriptCommand::Replace { words } => members::replace(cluster, words),
+            ScriptCommand::Resize { size, at } => members::resize(cluster, *size, *at),
             ScriptCommand::Settle => {
                 cluster.settle()?;
                 Ok(self.answers(cluster))
@@ -213,7 +217,9 @@ impl Session {
                 BurstOption::Conflict(given) => percent = *given,
             }
         }
-        let replicas = cluster.view().config.replicas();
+        let view = cluster.view();
+        let members: Vec<_> =
+            view.ids().filter(|id| view.replica(*id).membership.is_member()).collect();
         let mut proposals = Vec::new();
         let mut positions = [0u32; 2];
         for index in 0..count {
@@ -222,7 +228,9 @@ impl Session {
             // With a common position, writes to the shared key might always go to the same replica.
             let position = &mut positions[usize::from(shared)];
             let key = if shared { "hot".to_owned() } else { format!("k{}", *position % keys) };
-            let at = ReplicaId::from_index(*position as usize % replicas);
+            let at = *members
+                .get(*position as usize % members.len().max(1))
+                .ok_or("no replica is a member")?;
             *position += 1;
             proposals.push((at, Operation::put(&key, &self.bursts.to_string())));
             self.bursts += 1;
@@ -235,8 +243,7 @@ impl Session {
 
     /// Applies a command for faults. Replicas with healed links fetch missed decisions.
     fn change_links(cluster: &mut impl Cluster, command: &ScriptCommand) -> ScriptResult {
-        let View { conditions: before, config, .. } = cluster.view();
-        let replicas = config.replicas();
+        let (before, replicas) = (&cluster.view().conditions, cluster.view().replicas.len());
         let changed = faults::changed(command, before, replicas)?;
         let healed = faults::healed(before, &changed, replicas);
         cluster.set_conditions(changed)?;
@@ -392,7 +399,7 @@ pub fn pause_at_breakpoint(
 /// Makes a replica ask some others, or else all, for missed decisions.
 fn reconnect(cluster: &mut impl Cluster, replica: ReplicaId, from: &[ReplicaId]) -> ScriptResult {
     let from: ReplicaSet = match from {
-        [] => replica.successors(cluster.view().config.replicas()).collect(),
+        [] => replica.successors(cluster.view().replicas.len()).collect(),
         named => named.iter().copied().collect(),
     };
     no_output(cluster.reconnect(replica, from))
@@ -481,7 +488,7 @@ fn filter(which: &[MessageTerm]) -> Result<Filter, String> {
 
 /// Formats the state of each replica, or of one instance at each replica.
 fn status(view: &View, instance: Option<InstanceId>) -> Vec<String> {
-    let replicas = ReplicaId::all(view.config.replicas());
+    let replicas = view.ids();
     let Some(id) = instance else {
         return replicas.map(|id| replica_status(view, id)).collect();
     };
@@ -531,6 +538,7 @@ fn replica_status(view: &View, id: ReplicaId) -> String {
         0 => String::new(),
         keys => format!(" keys-not-shown={keys}"),
     };
+    let id = format!("{id}{}", members::status(view, id));
     format!("{id} {phases}{truncated}{silent} store={{{}}}{omitted}{lagging}", store.join(" "))
 }
 
@@ -552,7 +560,7 @@ fn order(view: &View) -> Vec<String> {
         });
         format!("{id}:{}", names.collect::<String>())
     };
-    ReplicaId::all(view.config.replicas()).map(line).collect()
+    view.ids().map(line).collect()
 }
 
 /// Formats a question and its answer.

@@ -17,9 +17,10 @@ use crate::observe::load::LoadSettings;
 use crate::observe::network::{HeldBy, NetworkConditions};
 use crate::observe::view::View;
 use crate::sim::replicas::Replicas;
+use epaxos_protocol::admission::MemberReport;
 use epaxos_protocol::command::{Command, Operation, RequestId};
-use epaxos_protocol::event::Event;
-use epaxos_protocol::host::{Host, HostError};
+use epaxos_protocol::epoch::{ChangeRequest, Incarnation};
+use epaxos_protocol::host::Host;
 use epaxos_protocol::id::{MessageId, ReplicaId};
 use epaxos_protocol::kv::Store;
 use epaxos_protocol::message::Envelope;
@@ -94,6 +95,12 @@ impl SimulatedCluster {
             _ => {}
         }
         self.view.apply(event);
+        self.replicas.widen(self.view.replicas.len(), &self.view.config.options);
+    }
+
+    /// Adds a replica, unless the cluster has its ID.
+    fn include(&mut self, id: ReplicaId) {
+        self.replicas.widen((id.index() + 1) | 1, &self.view.config.options);
     }
 
     /// Loses a message on its link, as if the link were down or overloaded.
@@ -140,12 +147,11 @@ impl SimulatedCluster {
                         result: Ok(reply.outcome.clone()),
                     });
                 }
-                // Waiting clients receive an error.
-                Effect::Event(event) if matches!(**event, Event::Lagging { .. }) => {
-                    self.fail_requests(id, &HostError::Lagging(id).to_string());
-                }
                 Effect::Event(_) => {}
             }
+        }
+        if let Err(error) = self.host(id).check_serves() {
+            self.fail_requests(id, &error.to_string());
         }
     }
 
@@ -158,10 +164,6 @@ impl SimulatedCluster {
     }
 
     /// Sends an error to all clients that wait for an answer of a replica.
-    fn fail_open_requests(&mut self, replica: ReplicaId) {
-        self.fail_requests(replica, &format!("{replica} is down"));
-    }
-
     fn fail_requests(&mut self, replica: ReplicaId, error: &str) {
         let lost: Vec<_> = self.open.extract_if(.., |(at, _)| *at == replica).collect();
         for (_, request) in lost {
@@ -292,7 +294,6 @@ impl Cluster for SimulatedCluster {
     fn crash(&mut self, replica: ReplicaId) -> Result<(), ControlError> {
         self.host(replica).check_up()?;
         self.apply(replica, StepInput::Crash);
-        self.fail_open_requests(replica);
         Ok(())
     }
 
@@ -315,6 +316,26 @@ impl Cluster for SimulatedCluster {
     ) -> Result<(), ControlError> {
         self.host(replica).check_up()?;
         self.apply(replica, StepInput::Unreachable(peers));
+        Ok(())
+    }
+
+    fn wipe(&mut self, replica: ReplicaId, incarnation: Incarnation) -> Result<(), ControlError> {
+        self.include(replica);
+        self.apply(replica, StepInput::Wipe(incarnation));
+        Ok(())
+    }
+
+    fn member_report(&self, replica: ReplicaId) -> Option<MemberReport> {
+        self.replicas.hosts().nth(replica.index())?.report()
+    }
+
+    fn change_members(
+        &mut self,
+        at: ReplicaId,
+        request: ChangeRequest,
+    ) -> Result<(), ControlError> {
+        self.host(at).check_change(&request)?;
+        self.apply(at, StepInput::Change(request.into()));
         Ok(())
     }
 

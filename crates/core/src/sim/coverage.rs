@@ -2,7 +2,7 @@
 
 use crate::sim::pairs::PairCounts;
 use epaxos_protocol::command::Payload;
-use epaxos_protocol::event::{Cause, Event, Rule};
+use epaxos_protocol::event::{Cause, ChangeEvent, Event, Rule};
 
 /// The coverage of any number of runs.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -63,6 +63,18 @@ pub struct Coverage {
     pub suspicions: u64,
     /// Runs with a steady load.
     pub steady_loads: u64,
+    /// Runs that have established a new epoch.
+    pub changed: u64,
+    /// Established epochs after the first one of a run.
+    pub epochs: u64,
+    /// Lost disks.
+    pub wipes: u64,
+    /// No-ops beyond a cut, at any replica.
+    pub voided: u64,
+    /// Starts of an epoch with a snapshot.
+    pub entered: u64,
+    /// Runs with changes that could not finish, because members of every remaining majority withheld from a recovery.
+    pub withheld: u64,
     /// Histories of a key for which the linearizability check reached no verdict.
     pub undecided: u64,
     /// The longest time from the end of the faults until a cluster was idle, in microseconds.
@@ -75,6 +87,7 @@ impl Coverage {
         match event {
             Event::Status(change) => match change.cause {
                 Cause::FastQuorum { .. } | Cause::SingleAcceptor { .. } => self.fasts += 1,
+                Cause::BeyondCut => self.voided += 1,
                 Cause::SlowQuorum { .. } => self.slows += 1,
                 Cause::RecoveryQuorum { .. } => self.recovered += 1,
                 _ => {}
@@ -94,6 +107,7 @@ impl Coverage {
             }
             Event::HeldBack { .. } => self.held_back += 1,
             Event::Lagging { .. } => self.lagging += 1,
+            Event::Change(ChangeEvent::Entered(_)) => self.entered += 1,
             Event::CaughtUp => self.caught_up += 1,
             Event::SnapshotInstalled { .. } => self.installed += 1,
             Event::Recovering { .. } => self.recoveries += 1,
@@ -135,6 +149,12 @@ impl Coverage {
         self.held_back += other.held_back;
         self.suspicions += other.suspicions;
         self.steady_loads += other.steady_loads;
+        self.changed += other.changed;
+        self.epochs += other.epochs;
+        self.wipes += other.wipes;
+        self.voided += other.voided;
+        self.entered += other.entered;
+        self.withheld += other.withheld;
         self.undecided += other.undecided;
         self.longest_settling_us = self.longest_settling_us.max(other.longest_settling_us);
     }

@@ -22,7 +22,7 @@ use crate::sim::plan::limits::{
     lower_later_thresholds, random_retention, random_retention_in_bytes, random_sweeps,
     random_thresholds,
 };
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::quorum::{CLUSTER_SIZES, ReplicaSet};
 use epaxos_protocol::replica::ReplyOn;
 
@@ -107,6 +107,8 @@ pub struct Plan {
     pub sweeps: bool,
     /// Whether clients also send transactions and lists.
     pub transactions: bool,
+    /// Lost disks and changes of the members, in 1/1000 of the actions.
+    pub changes: u8,
 }
 
 /// How the disk of a replica stores changes.
@@ -158,6 +160,26 @@ impl Plan {
         options.resumes_snapshots = rng.u8(..4) != 0;
         let steady_load = options.hold_after.is_some() && rng.u8(..100) == 0;
         Self { suspicions: one_of(rng, [0, 2, 5, 15]), steady_load, ..self }
+    }
+
+    /// Returns a variant in which disks are lost and the members change, amid all other faults.
+    #[must_use]
+    pub fn with_changes(self) -> Self {
+        if self.changes > 0 {
+            return self;
+        }
+        let mut rng = Rng::with_seed(self.seed.rotate_left(16) ^ VARIATION);
+        let factor = if self.rounds.is_empty() { one_of(&mut rng, [1, 2, 4]) } else { 1 };
+        Self {
+            changes: one_of(&mut rng, [5, 15, 50, 150]),
+            actions: self.actions * u16::from(factor),
+            proposals: self.proposals * factor,
+            // Timers that keep firing early would let no ballot of a change finish.
+            timers: self.timers.min(one_of(&mut rng, [2, 5, 40])),
+            leaders: if rng.bool() { ReplicaSet::all(REPLICAS_MAX) } else { self.leaders },
+            steady_load: false,
+            ..self
+        }
     }
 
     /// Returns the plan without the conditions that a script cannot cause: lost writes, anonymous
@@ -261,6 +283,7 @@ impl Plan {
             steady_load: false,
             sweeps: false,
             transactions: false,
+            changes: 0,
             partitions,
             crashes,
             last_leader_crashes: rng.bool(),

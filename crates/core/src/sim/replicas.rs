@@ -5,6 +5,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
 use crate::observe::cluster_event::{ClusterConfig, Step, StepInput};
+use crate::observe::members::ABSENT;
 use epaxos_protocol::host::Host;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::journal::JournalEntry;
@@ -35,6 +36,17 @@ impl Replicas {
             now: Time::default(),
         };
         Self { nodes: ReplicaId::all(config.replicas()).map(node).map(Arc::new).collect() }
+    }
+
+    /// Adds replicas that are empty and down, until there are `count`.
+    pub(super) fn widen(&mut self, count: usize, options: &Options) {
+        for id in ReplicaId::all(count).skip(self.nodes.len()) {
+            let mut host = Host::new(options.of_replica(id));
+            host.wipe(ABSENT);
+            host.crash();
+            self.nodes
+                .push(Arc::new(Clocked { stepper: Stepper::new(host), now: Time::default() }));
+        }
     }
 
     /// Returns the host of a replica.

@@ -3,6 +3,7 @@
 use std::fmt::{self, Write};
 
 use crate::control::cluster::ProposedOperation;
+use crate::control::members::MemberChange;
 use crate::observe::cluster_event::ClusterConfig;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_protocol::message::{Envelope, MessageKind};
@@ -33,6 +34,10 @@ pub enum ScheduledAction<M = MessageChoice> {
     Restart(ReplicaId),
     /// Tell a replica which others it cannot reach.
     Unreachable(ReplicaId, ReplicaSet),
+    /// Destroy the disk of a replica.
+    Wipe(ReplicaId),
+    /// Ask a replica to change the members.
+    Change(ReplicaId, MemberChange),
 }
 
 impl<M> ScheduledAction<M> {
@@ -46,6 +51,8 @@ impl<M> ScheduledAction<M> {
             Self::Deliver(message) => ScheduledAction::Deliver(select(message)?),
             Self::Duplicate(message) => ScheduledAction::Duplicate(select(message)?),
             Self::Drop(message) => ScheduledAction::Drop(select(message)?),
+            Self::Wipe(id) => ScheduledAction::Wipe(id),
+            Self::Change(id, change) => ScheduledAction::Change(id, change),
             Self::Wake(id) => ScheduledAction::Wake(id),
             Self::Crash(id) => ScheduledAction::Crash(id),
             Self::Restart(id) => ScheduledAction::Restart(id),

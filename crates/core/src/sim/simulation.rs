@@ -8,6 +8,7 @@
 //! the fault phase, a timer may fire at any time: the simulator sets the clock of its replica
 //! forward, as if that clock were fast. In the settling phase, timers fire in order of time.
 
+mod changes;
 mod disks;
 mod flights;
 mod freezer;
@@ -31,6 +32,7 @@ use crate::sim::coverage::Coverage;
 use crate::sim::pairs::{Forgetting, PairTracker};
 use crate::sim::plan::{DiskModel, Plan};
 use crate::sim::schedule::{MessageChoice, ScheduledAction, ScriptWriter};
+use crate::sim::simulation::changes::Changes;
 use crate::sim::simulation::flights::Flights;
 use crate::sim::simulation::freezer::Freezer;
 use crate::sim::simulation::machine::{Habits, Machine, OpenRequest, Ticket};
@@ -104,6 +106,7 @@ struct Simulation<'a> {
     clocks: [Time; REPLICAS_MAX],
     flights: Flights,
     freezer: Freezer,
+    changes: Changes,
     pairs: PairTracker,
     copies: BTreeMap<(ReplicaId, u64), u32>,
     /// With a topology, the earliest arrival of each message that a replica has sent.
@@ -206,21 +209,19 @@ impl<'a> Simulation<'a> {
         let mut surroundings = Rng::with_seed(plan.seed.rotate_left(32));
         let habits =
             if options.journaled { Habits::random(&mut surroundings) } else { Habits::SCRIPTED };
-        let machine = |id| {
-            let host = Host::new(Options { id, ..options.clone() });
-            let options = NodeOptions { batch: habits.batch, ..NodeOptions::default() };
-            Machine::new(host, options, plan.unwatched.contains(id), plan.sweeps)
-        };
         Self {
             plan,
             // A different sequence from the one that created the plan.
             rng: Rng::with_seed(!plan.seed),
-            machines: ReplicaId::all(config.replicas()).map(machine).collect(),
+            machines: ReplicaId::all(config.replicas())
+                .map(|id| Self::machine(plan, habits, id))
+                .collect(),
             habits,
             surroundings,
             clocks: [Time::default(); REPLICAS_MAX],
             flights: Flights::default(),
             freezer: Freezer::default(),
+            changes: Changes::new(config.replicas()),
             pairs: PairTracker::default(),
             copies: BTreeMap::new(),
             arrivals: BTreeMap::new(),
@@ -243,6 +244,13 @@ impl<'a> Simulation<'a> {
             action_count: 0,
             after_faults: false,
         }
+    }
+
+    fn machine(plan: &Plan, habits: Habits, id: ReplicaId) -> Machine {
+        let journaled = plan.disks != DiskModel::Immediate;
+        let host = Host::new(Options { journaled, ..plan.config.options.of_replica(id) });
+        let options = NodeOptions { batch: habits.batch, ..NodeOptions::default() };
+        Machine::new(host, options, plan.unwatched.contains(id), plan.sweeps)
     }
 
     fn run_at_random(mut self) -> SimulationRun {
@@ -273,7 +281,7 @@ impl<'a> Simulation<'a> {
     }
 
     fn replica_count(&self) -> usize {
-        self.plan.config.replicas()
+        self.machines.len()
     }
 
     fn finding(&self, property: &'static str, sentence: String) -> Finding {
@@ -323,7 +331,7 @@ impl<'a> Simulation<'a> {
     }
 
     fn leads(&self, id: ReplicaId) -> bool {
-        self.host(id).check_leads().is_ok()
+        id.index() < self.replica_count() && self.host(id).check_leads().is_ok()
     }
 
     /// Returns the replicas that are up, do not lag, and are not considered lagging by any other
@@ -343,6 +351,10 @@ impl<'a> Simulation<'a> {
     /// A replica that has installed a snapshot does not count while another one has not executed the
     /// same instances: it takes no part in some recoveries.
     fn has_quorum(&self) -> bool {
+        if self.plan.changes > 0 {
+            return !self.is_withheld();
+        }
+
         let helps =
             |host: &&Host<Store>| host.is_up() && host.durable().installed == Dependencies::NONE;
         let helping = self.hosts().filter(helps);
@@ -361,6 +373,18 @@ impl<'a> Simulation<'a> {
     /// Executes an action if it is possible.
     fn execute(&mut self, action: ChosenAction) -> Checked {
         let is_possible = match &action {
+            // A shortened run may lack the change that adds a replica.
+            ChosenAction::Crash(id)
+            | ChosenAction::Unreachable(id, _)
+            | ChosenAction::Wake(id)
+            | ChosenAction::Restart(id)
+            | ChosenAction::Wipe(id)
+                if id.index() >= self.replica_count() =>
+            {
+                false
+            }
+            ChosenAction::Wipe(id) => self.may_lose((*id).into()),
+            ChosenAction::Change(at, change) => self.plan_change(*at, *change).is_some(),
             ChosenAction::Propose(id, _) => self.leads(*id),
             ChosenAction::Crash(id) | ChosenAction::Unreachable(id, _) => self.is_up(*id),
             ChosenAction::Deliver(_) | ChosenAction::Duplicate(_) | ChosenAction::Drop(_) => true,
@@ -380,6 +404,8 @@ impl<'a> Simulation<'a> {
             ChosenAction::Duplicate(index) => self.duplicate(index),
             ChosenAction::Drop(index) => self.drop(index),
             ChosenAction::Wake(id) => self.wake(id),
+            ChosenAction::Wipe(id) => self.wipe(id),
+            ChosenAction::Change(at, change) => self.change(at, change),
             ChosenAction::Crash(id) => self.crash(id),
             ChosenAction::Restart(id) => self.restart(id),
             ChosenAction::Unreachable(id, peers) => self.set_unreachable(id, peers),
@@ -431,7 +457,10 @@ impl<'a> Simulation<'a> {
         self.write_command(format_args!("deliver {id}"));
         let envelope = self.flights.remove(index);
         let instance = envelope.message.instance();
-        if self.is_up(to) && !self.is_decided(to, instance) {
+        let is_own = instance.real().is_some()
+            && self.host(to).membership().is_member()
+            && envelope.epoch == self.host(to).membership().number();
+        if is_own && self.is_up(to) && !self.is_decided(to, instance) {
             self.pairs.record_message(id, to, instance, &mut self.coverage.pairs);
         }
         self.machines[to.index()].at_gate.insert(id);
@@ -453,13 +482,13 @@ impl<'a> Simulation<'a> {
     }
 
     fn duplicate(&mut self, index: usize) -> Checked {
-        let Envelope { id, to, message } = self.flights[index].clone();
+        let Envelope { id, to, message, epoch } = self.flights[index].clone();
         self.write_command(format_args!("dup {id}"));
         // The first copy number belongs to the duplicate that a gate may make.
         let reserved = u32::from(self.habits.gate_changes > 0);
         let copies = self.copies.entry((id.sender, id.number)).or_insert(reserved);
         *copies += 1;
-        self.flights.push(Envelope { id: MessageId { copy: *copies, ..id }, to, message });
+        self.flights.push(Envelope { id: MessageId { copy: *copies, ..id }, to, message, epoch });
         self.coverage.duplicated += 1;
         self.end_network_step(to)
     }

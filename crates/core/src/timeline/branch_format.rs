@@ -179,6 +179,10 @@ fn commands(step: &ReplayStep, played: &SimulatedCluster) -> Result<Vec<String>,
         ReplayInput::Reconnect(peers) => {
             grammar::ScriptCommand::Reconnect { replica, from: peers.iter().collect() }.to_string()
         }
+        ReplayInput::Wipe(_) => grammar::ScriptCommand::Wipe { replica }.to_string(),
+        ReplayInput::Change(request) => {
+            grammar::ScriptCommand::Resize { size: request.members.len(), at: None }.to_string()
+        }
         ReplayInput::Unreachable(peers) => {
             grammar::ScriptCommand::Unreachable { replica, peers: peers.iter().collect() }
                 .to_string()

@@ -30,6 +30,8 @@ fn normalized(step: &Step) -> Step {
         | StepInput::Crash
         | StepInput::Restart
         | StepInput::Reconnect(_)
+        | StepInput::Wipe(_)
+        | StepInput::Change(_)
         | StepInput::Unreachable(_)
         | StepInput::Panic(_)
         | StepInput::Show(_)
@@ -73,6 +75,7 @@ fn normalize_message(message: &mut Message) {
         | Message::Nack(_)
         | Message::Executed(_)
         | Message::Fetch(_)
+        | Message::Change(_)
         | Message::Truncated(_)
         | Message::FetchSnapshot(_) => {}
     }

@@ -10,6 +10,7 @@ use serde::de::DeserializeOwned;
 
 use crate::observe::cluster_event::Snapshot;
 use crate::observe::encoding::{FORMAT, encode, try_decode};
+use epaxos_protocol::durable::Durable;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::kv::Store;
 use epaxos_protocol::message::Envelope;
@@ -35,7 +36,7 @@ pub(super) fn unpack_stored(
     replicas: usize,
 ) -> Result<StoredState<Store>, String> {
     unpack(text, "state", version_1::stored_state, |state: &StoredState<Store>| {
-        state.store.replica() == id && state.durable.instances.rows() == replicas
+        state.store.replica() == id && has_size(&state.durable, replicas)
     })
 }
 
@@ -45,10 +46,15 @@ pub(super) fn unpack_shown(text: &str, id: ReplicaId, replicas: usize) -> Result
         let Snapshot { skipped, host, sent, held, excerpt } = snapshot;
         excerpt.is_none()
             && host.id() == id
-            && host.options().quorums.replicas() == replicas
+            && has_size(host.durable(), replicas)
             && *skipped.max(sent) < COUNT_MAX
             && held.iter().all(|(it, _)| it.to == id && ClusterRange(replicas).envelope(it))
     })
+}
+
+/// Whether a state belongs to a cluster that began with `replicas`.
+fn has_size(durable: &Durable, replicas: usize) -> bool {
+    durable.membership.is_some() || durable.instances.rows() == replicas
 }
 
 fn unpack<T: DeserializeOwned>(

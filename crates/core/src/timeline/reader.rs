@@ -17,8 +17,10 @@ use crate::timeline::packed::{unpack_message, unpack_shown, unpack_stored};
 use crate::timeline::recording::{EndRecord, Header, StepRecord, VERSION, replica};
 use crate::timeline::tree::{BranchId, RunTree};
 use epaxos_protocol::command::Command;
-use epaxos_protocol::id::{MessageId, ParseIdError};
+use epaxos_protocol::epoch::Incarnation;
+use epaxos_protocol::id::{MessageId, ParseIdError, REPLICAS_MAX};
 use epaxos_protocol::time::Time;
+use epaxos_protocol::validity::are_members;
 
 /// A run that was read from a recording.
 #[derive(Clone, Debug)]
@@ -33,6 +35,8 @@ pub struct Recorded {
     pub damage: Option<Damage>,
     /// Why the recording ends, if the run continued.
     pub why: Option<String>,
+    /// Whether the members may differ from the first ones. Only the replay can then check the IDs.
+    has_changes: bool,
 }
 
 /// The first invalid line of a file.
@@ -96,8 +100,14 @@ impl Recorded {
         let (header, has_comparable_digests) = header(first)?;
         let run_tree = RunTree::new(header.config().map_err(NotARecording::Header)?);
         let digests = Vec::new();
-        let mut recorded =
-            Self { run_tree, digests, has_comparable_digests, damage: None, why: None };
+        let mut recorded = Self {
+            run_tree,
+            digests,
+            has_comparable_digests,
+            damage: None,
+            why: None,
+            has_changes: false,
+        };
         let (mut ended, mut last) = (false, 1);
         for (line, bytes) in lines {
             last = line;
@@ -144,10 +154,13 @@ impl Recorded {
         if record.n != expected {
             return Err(format!("the line is step {}, but step {expected} is next", record.n));
         }
-        let replicas = self.run_tree.config().replicas();
+        let founders = self.run_tree.config().replicas();
+        self.has_changes |=
+            record.event == "wipe" || record.unseen.is_some() || record.state.is_some();
+        let replicas = if self.has_changes { REPLICAS_MAX } else { founders };
         let digest = u64::from_str_radix(&record.digest, 16);
         let digest = digest.map_err(|_| format!("\"{}\" is not a digest", record.digest))?;
-        let step = replay_step(&record, replicas)?;
+        let step = replay_step(&record, founders, replicas)?;
         if let Some(lines) = &record.gates {
             let new: NetworkConditions = conditions::from_commands(lines, replicas)?;
             self.run_tree.record_event(BranchId::MAIN, &ClusterEvent::Conditions(new));
@@ -210,7 +223,11 @@ fn header(line: &str) -> Result<(Header, bool), NotARecording> {
     }
 }
 
-fn replay_step(record: &StepRecord, replicas: usize) -> Result<ReplayStep, String> {
+fn replay_step(
+    record: &StepRecord,
+    founders: usize,
+    replicas: usize,
+) -> Result<ReplayStep, String> {
     let message = |name: &Option<String>| -> Result<MessageId, String> {
         let name = name.as_deref().ok_or("the step names no message")?;
         let id: MessageId = name.parse().map_err(|error: ParseIdError| error.to_string())?;
@@ -236,6 +253,14 @@ fn replay_step(record: &StepRecord, replicas: usize) -> Result<ReplayStep, Strin
         "duplicate" => ReplayInput::Duplicate(message(&record.message)?, message(&record.copy)?),
         "lose" => ReplayInput::Lose(message(&record.message)?),
         "timer" => ReplayInput::Wake,
+        "wipe" => {
+            let incarnation = record.incarnation.filter(|it| *it != Incarnation::FOUNDER);
+            ReplayInput::Wipe(incarnation.ok_or("the step names no new incarnation")?)
+        }
+        "change" => {
+            let request = record.request.clone().filter(|it| are_members(&it.members));
+            ReplayInput::Change(request.ok_or("the step has no valid request")?.into())
+        }
         "crash" => ReplayInput::Crash,
         "restart" => ReplayInput::Restart,
         event @ ("reconnect" | "unreachable") => {
@@ -247,12 +272,12 @@ fn replay_step(record: &StepRecord, replicas: usize) -> Result<ReplayStep, Strin
             };
             input(peers.collect::<Result<_, _>>()?)
         }
-        "load" => ReplayInput::Load(Arc::new(unpack_stored(state()?, id, replicas)?)),
-        "show" => ReplayInput::Show(Arc::new(unpack_shown(state()?, id, replicas)?)),
+        "load" => ReplayInput::Load(Arc::new(unpack_stored(state()?, id, founders)?)),
+        "show" => ReplayInput::Show(Arc::new(unpack_shown(state()?, id, founders)?)),
         "panic" => ReplayInput::Panic(record.sentence.clone().unwrap_or_default()),
         other => return Err(format!("the event \"{other}\" is unknown")),
     };
-    let unseen = record.unseen.as_deref().map(|text| unpack_message(text, replicas));
+    let unseen = record.unseen.as_deref().map(|text| unpack_message(text, founders));
     let unseen = unseen.transpose()?.map(Box::new);
     Ok(ReplayStep { replica: id, now: Time(record.t_us), input, unseen })
 }

@@ -93,6 +93,8 @@ impl Recorder {
             StepInput::Duplicate(envelope, copy) => {
                 (record.message, record.copy) = (name(envelope.id), name(*copy));
             }
+            StepInput::Wipe(incarnation) => record.incarnation = Some(*incarnation),
+            StepInput::Change(request) => record.request = Some((**request).clone()),
             StepInput::Panic(sentence) => record.sentence = Some(sentence.clone()),
             StepInput::Reconnect(peers) | StepInput::Unreachable(peers) => {
                 record.peers = Some(peers.iter().map(|peer| peer.to_string()).collect());

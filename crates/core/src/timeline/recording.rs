@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::observe::cluster_event::ClusterConfig;
 use epaxos_protocol::command::{Client, Command, Key, Operation, RequestId};
+use epaxos_protocol::epoch::{ChangeRequest, Incarnation};
 use epaxos_protocol::id::{ParseIdError, ReplicaId};
 use epaxos_protocol::replica::{HOLD_AFTER_MAX, Options, ReplyOn, Timeouts};
 use epaxos_protocol::retention::{FETCH_AFTER, Retention};
@@ -96,6 +97,10 @@ pub(super) struct StepRecord {
     /// The replicas whose links work again, or that are unreachable.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub peers: Option<Vec<String>>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub incarnation: Option<Incarnation>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub request: Option<ChangeRequest>,
     /// Whether the step reached a replica and had no effects.
     #[serde(default, skip_serializing_if = "is_default")]
     pub silent: bool,

@@ -453,6 +453,7 @@ impl SearchState {
                 host(*id).check_serves().ok()?;
                 (*id, StepInput::Propose(self.proposer.name(proposals.clone())))
             }
+            ScheduledAction::Wipe(_) | ScheduledAction::Change(..) => return None,
             ScheduledAction::Unreachable(id, peers) => {
                 host(*id).check_up().ok()?;
                 (*id, StepInput::Unreachable(*peers))

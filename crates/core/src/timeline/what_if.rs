@@ -287,6 +287,8 @@ impl WhatIf {
             | ReplayInput::Restart
             | ReplayInput::Reconnect(_)
             | ReplayInput::Unreachable(_)
+            | ReplayInput::Wipe(_)
+            | ReplayInput::Change(_)
             | ReplayInput::Show(_)
             | ReplayInput::Load(_)) => input.clone(),
         };

@@ -10,7 +10,7 @@ use crate::attributes::Dependencies;
 use crate::command::StateMachine;
 use crate::id::{InstanceId, ReplicaId};
 use crate::instance::Instance;
-use crate::message::{Fetch, Message};
+use crate::message::{Commit, Fetch, Message};
 use crate::quorum::ReplicaSet;
 use crate::replica::{Output, Replica};
 use crate::thresholds::Threshold;
@@ -124,16 +124,28 @@ impl<M: StateMachine> Replica<M> {
         instances: impl Iterator<Item = (InstanceId, &'a Instance)>,
         out: &mut Vec<Output>,
     ) {
+        let instances = (0..self.options.thresholds[Threshold::FetchSize]).zip(instances);
+        self.send_commits(
+            to,
+            instances.filter_map(|(_, (id, it))| self.rules.decision(id, it)),
+            out,
+        );
+    }
+
+    /// Sends as many of these decisions as one reply may contain.
+    pub(crate) fn send_commits(
+        &self,
+        to: ReplicaId,
+        decisions: impl Iterator<Item = Commit>,
+        out: &mut Vec<Output>,
+    ) {
         let mut bytes = 0;
-        for (_, (id, instance)) in (0..self.options.thresholds[Threshold::FetchSize]).zip(instances)
-        {
+        for (_, decision) in (0..self.options.thresholds[Threshold::FetchSize]).zip(decisions) {
             if bytes > self.options.thresholds[Threshold::FetchBytes] {
                 break;
             }
-            if let Some(decision) = self.rules.decision(id, instance) {
-                bytes += instance.bytes();
-                out.push(Output::Send { to, message: Message::Commit(decision) });
-            }
+            bytes += decision.payload.bytes();
+            out.push(Output::Send { to, message: Message::Commit(decision) });
         }
     }
 }

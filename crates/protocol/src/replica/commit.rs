@@ -58,7 +58,12 @@ impl<M: StateMachine> Replica<M> {
 
     /// Records a decision in the log and ends this replica's attempt to decide the instance. Returns
     /// the instances that the caller must execute.
-    fn record_decision(&mut self, decision: Commit, cause: Cause, out: &mut Vec<Output>) -> Pass {
+    pub(super) fn record_decision(
+        &mut self,
+        decision: Commit,
+        cause: Cause,
+        out: &mut Vec<Output>,
+    ) -> Pass {
         let Commit { instance: id, payload, attributes, path } = decision;
         // Keeps the known payload if it is the decided one, and drops the copy from the message.
         let known = self.durable.instances.get(id).and_then(|known| known.payload.as_ref());
@@ -72,7 +77,7 @@ impl<M: StateMachine> Replica<M> {
 
     /// Answers clients that wait only for the commit, executes all instances that are ready, and
     /// resumes recoveries that waited for the decision.
-    fn act_on_decision(
+    pub(super) fn act_on_decision(
         &mut self,
         now: Time,
         id: InstanceId,

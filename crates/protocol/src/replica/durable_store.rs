@@ -1,5 +1,6 @@
 //! The key-value store with the outcomes of client requests, as it survives a crash.
 
+use crate::attributes::Dependencies;
 use crate::command::{Command, Key, Operation, Outcome, Payload, StateMachine};
 use crate::id::ReplicaId;
 use crate::journal::StoredContents;
@@ -53,6 +54,13 @@ impl<M: StateMachine> DurableStore<M> {
     /// Returns the writes of named clients, in key order.
     pub fn writes(&self) -> Vec<StoredWrites> {
         self.requests.stored_writes()
+    }
+
+    /// Continues in an epoch with this [base](crate::epoch::Epoch::base). Like a snapshot, the store then
+    /// remembers no reads.
+    pub(super) fn begin_epoch(&mut self, base: &Dependencies, rules: &Rules) {
+        self.executed = base.slots_beyond(&Dependencies::NONE);
+        self.requests.begin_epoch(rules);
     }
 
     /// Applies the commands of an instance, with the default thresholds.

@@ -39,7 +39,7 @@ impl<M: StateMachine> Replica<M> {
         self.held.groups().map(|(cause, commands)| self.held_event(cause, commands))
     }
 
-    fn held_event(&self, cause: &HeldFor, commands: &[Command]) -> Event {
+    pub(super) fn held_event(&self, cause: &HeldFor, commands: &[Command]) -> Event {
         let behind = self.held.behind(cause).map(|slot| InstanceId::new(self.id(), slot)).collect();
         Event::HeldBack { commands: commands.into(), cause: cause.clone(), behind }
     }
@@ -59,6 +59,21 @@ impl<M: StateMachine> Replica<M> {
         }
     }
 
+    /// Returns the batches in which to propose commands that were held.
+    pub(super) fn end_hold(
+        &mut self,
+        now: Time,
+        mut groups: Vec<Vec<Command>>,
+    ) -> Vec<Vec<Command>> {
+        // A repetition at another replica may have been executed meanwhile.
+        for group in &mut groups {
+            group.retain(|command| {
+                self.rules.proposes_held(self.store.requests.end_hold(command, now))
+            });
+        }
+        batches(groups, &self.options.thresholds)
+    }
+
     /// Proposes the commands that were held behind the instances which a pass has executed.
     pub(super) fn release_held(&mut self, now: Time, pass: &Pass, out: &mut Vec<Output>) {
         let Some(limit) = self.options.hold_after else { return };
@@ -67,19 +82,16 @@ impl<M: StateMachine> Replica<M> {
             self.held.uncount(id.slot, limit.get(), &mut freed);
         }
         for (cause, had_conflict) in freed {
-            let mut groups = self.held.release(now, &cause, limit.get());
-            // A repetition at another replica may have been executed meanwhile.
-            for group in &mut groups {
-                group.retain(|command| {
-                    self.rules.proposes_held(self.store.requests.end_hold(command, now))
-                });
-            }
-            for batch in batches(groups, &self.options.thresholds) {
+            let groups = self.held.release(now, &cause, limit.get());
+            for batch in self.end_hold(now, groups) {
                 let id = InstanceId::new(own, self.durable.next_slot);
                 self.lead(now, batch.into(), None, out);
                 // The other leaders release their commands now too. Waiting for news of these conflicts
                 // would let the chain grow for another round trip.
-                if had_conflict && let Some(payload) = &self.durable.instances[id].payload {
+                if had_conflict
+                    && !self.is_sealed()
+                    && let Some(payload) = &self.durable.instances[id].payload
+                {
                     self.held.fill(id.slot, payload, &cause, limit.get(), now);
                 }
             }

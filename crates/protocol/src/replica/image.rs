@@ -24,7 +24,14 @@ impl ReplicaImage {
     /// Returns the image of a replica that is down.
     pub(crate) fn of(durable: &Durable, store: Option<StoreImage>) -> Self {
         let instances = durable.instances.iter().map(|(id, it)| (id, it.clone())).collect();
-        Self { progress: LogProgress::at_end(durable), instances, store, running: None }
+        Self {
+            progress: LogProgress::at_end(durable),
+            instances,
+            store,
+            running: None,
+            change: None,
+            learner: None,
+        }
     }
 
     /// Returns what a crash leaves of the replica `own`.
@@ -32,7 +39,7 @@ impl ReplicaImage {
         self,
         own: ReplicaId,
     ) -> Result<Survivors<M>, InvalidState> {
-        let Self { progress, instances, store, running: _ } = self;
+        let Self { progress, instances, store, .. } = self;
         let (replicas, reserved) = (progress.executed_by.len(), progress.reserved);
         ensure!(CLUSTER_SIZES.contains(&replicas), "no cluster has {replicas} replicas");
         ensure!(store.iter().all(|it| it.replica == own), "the store is not that of {own}");

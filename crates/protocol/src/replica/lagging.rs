@@ -98,13 +98,18 @@ impl<M: StateMachine> Replica<M> {
             self.snapshots.extend_lag(&truncated);
             return Ok(());
         }
+        self.abandon_work();
+        self.await_decisions(now, from, truncated);
+        self.emit(out, || Event::Lagging { by: from, instance });
+        Ok(())
+    }
+
+    /// Ends all attempts, and forgets the waiting clients.
+    pub(crate) fn abandon_work(&mut self) {
         self.attempts = Attempts::new(self.options.quorums.replicas());
         self.recoveries.cancel_all();
         self.store.requests.close_all();
         self.held = Held::default();
-        self.await_decisions(now, from, truncated);
-        self.emit(out, || Event::Lagging { by: from, instance });
-        Ok(())
     }
 
     /// Resumes normal operation after this replica has executed all missing instances.

@@ -176,7 +176,8 @@ impl<M: StateMachine> Replica<M> {
             Message::AcceptReply(_)
             | Message::Nack(_)
             | Message::Fetch(_)
-            | Message::FetchSnapshot(_) => false,
+            | Message::FetchSnapshot(_)
+            | Message::Change(_) => false,
         }
     }
 

@@ -146,6 +146,18 @@ impl Options {
         Self { retention, rules: &Rules::FIRST_RELEASE, ..self }
     }
 
+    /// Returns the options of the replica `id`. If the cluster lacks this ID, they have the next size with it.
+    #[must_use]
+    pub fn of_replica(&self, id: ReplicaId) -> Self {
+        let size = self.quorums.replicas().max((id.index() + 1) | 1);
+        Self {
+            id,
+            quorums: Quorums::new(size),
+            single_acceptor: self.single_acceptor && size == 3,
+            ..self.clone()
+        }
+    }
+
     /// Returns whether the replica measures round-trip times, and adapts its timeouts to them.
     pub fn measures_round_trips(&self) -> bool {
         self.adaptive_timeouts || self.quorum_order == QuorumOrder::Nearest

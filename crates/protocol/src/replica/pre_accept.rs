@@ -50,6 +50,9 @@ impl<M: StateMachine> Replica<M> {
         instead_of: Option<InstanceId>,
         out: &mut Vec<Output>,
     ) {
+        if self.is_sealed() {
+            return self.defer(&commands, instead_of, out);
+        }
         let id = InstanceId::new(self.options.id, self.durable.next_slot);
         self.durable.next_slot += 1;
         let payload = Payload::Commands(commands.clone());

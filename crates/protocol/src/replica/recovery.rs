@@ -55,12 +55,12 @@ impl<M: StateMachine> Replica<M> {
     }
 
     /// Starts a recovery in a ballot above all known ones. Does nothing if the highest ballot is in
-    /// use, and leaves the instance to the owner of that ballot.
+    /// use, and leaves the instance to the owner of that ballot. Beyond the limit of a seal, the drain decides.
     pub(super) fn recover_instance(&mut self, now: Time, id: InstanceId, out: &mut Vec<Output>) {
         self.attempts.end(id);
         self.recoveries.stop(id);
         let joined = self.joined_ballot(id);
-        if joined.round == Ballot::ROUND_MAX {
+        if joined.round == Ballot::ROUND_MAX || !self.votes_in(MessageKind::Recover, id) {
             return;
         }
         let ballot = self.rules.next_ballot(self.options.id, joined);

@@ -188,6 +188,14 @@ impl Requests {
         self.remembered.written_bytes()
     }
 
+    /// Keeps only the outcomes that all replicas share.
+    pub(super) fn begin_epoch(&mut self, rules: &Rules) {
+        let before = std::mem::take(&mut self.remembered);
+        if rules.membership.keeps_records() {
+            self.remembered = before.into_writes();
+        }
+    }
+
     /// Closes all requests without an answer.
     pub(super) fn close_all(&mut self) {
         self.named.clear();

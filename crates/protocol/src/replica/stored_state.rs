@@ -6,6 +6,7 @@ use crate::id::{InstanceId, ReplicaId};
 use crate::instance::Phase;
 use crate::journal::{ChangedInstance, JournalEntry, LogProgress, StoredContents};
 use crate::replica::{DurableStore, Options};
+use crate::validity::ClusterRange;
 
 /// The state of a replica, rebuilt from its journal.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -33,6 +34,9 @@ pub enum JournalError {
     /// A truncated instance is missing, or is not executed.
     #[error("the journal truncates {0}, which is not executed")]
     Truncated(InstanceId),
+    /// An epoch does not follow the one before it.
+    #[error("the journal starts epoch {0}, which is not the next one")]
+    Epoch(u64),
 }
 
 impl<M: StateMachine + Default> StoredState<M> {
@@ -55,10 +59,13 @@ impl<M: StateMachine + Default> StoredState<M> {
 
     /// Applies the next entry of the journal. `options` are those of the replica.
     pub fn apply(&mut self, entry: JournalEntry, options: &Options) -> Result<(), JournalError> {
+        entry.earlier.into_iter().try_for_each(|earlier| self.apply(earlier, options))?;
         let is_installation = entry.installed.is_some();
         if let Some(installed) = entry.installed {
             let progress = entry.progress.as_ref().ok_or(JournalError::Snapshot)?;
             self.install(*installed, progress, options.id)?;
+        } else if let Some(progress) = &entry.progress {
+            self.follow_epoch(progress, options)?;
         }
         let Self { durable, store, reserved } = self;
         if entry.empties_store {
@@ -102,6 +109,23 @@ impl<M: StateMachine + Default> StoredState<M> {
         Ok(())
     }
 
+    /// Empties the log if an entry with this progress begins an epoch.
+    fn follow_epoch(
+        &mut self,
+        progress: &LogProgress,
+        options: &Options,
+    ) -> Result<(), JournalError> {
+        let (own, valid) = (self.durable.membership(), ClusterRange(self.durable.instances.rows()));
+        let epoch = progress.membership.as_ref().and_then(|it| it.epoch.as_ref());
+        let Some(epoch) = epoch.filter(|epoch| epoch.number != own.number()) else { return Ok(()) };
+        if !valid.successor(own, epoch) {
+            return Err(JournalError::Epoch(epoch.number));
+        }
+        self.durable = Durable { truncated: epoch.base(), ..Durable::new(epoch.members.len()) };
+        self.store.begin_epoch(&epoch.base(), options.rules);
+        Ok(())
+    }
+
     /// Replaces the state by the store of a snapshot and an empty log.
     fn install(
         &mut self,
@@ -111,6 +135,7 @@ impl<M: StateMachine + Default> StoredState<M> {
     ) -> Result<(), JournalError> {
         self.store = DurableStore::from_contents(id, contents).ok_or(JournalError::Snapshot)?;
         self.durable = Durable::new(self.durable.instances.rows());
+        progress.clone().store_in(&mut self.durable);
         for row in ReplicaId::all(self.durable.instances.rows()) {
             self.durable.instances.remove_before(row, progress.truncated.prefix(row));
         }

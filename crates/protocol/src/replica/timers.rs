@@ -30,7 +30,7 @@ impl<M: StateMachine> Replica<M> {
     }
 
     /// Returns the time for the next repetition of a request that was repeated `resends` times.
-    pub(super) fn resend_time(&self, now: Time, resends: u32) -> Time {
+    pub(crate) fn resend_time(&self, now: Time, resends: u32) -> Time {
         let timeouts = self.timeouts();
         now + timeouts.resend.saturating_mul(1 << resends.min(16)).min(timeouts.resend_max)
     }
@@ -52,6 +52,7 @@ impl<M: StateMachine> Replica<M> {
                 }
                 TimerKind::Resend => self.on_resend_timer(now, timer.instance, out),
                 TimerKind::Recover => self.on_recover_timer(now, timer.instance, out),
+                TimerKind::Change => unreachable!("the layer around the replica has this timer"),
             }
         }
     }

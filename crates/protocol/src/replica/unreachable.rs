@@ -45,6 +45,11 @@ impl<M: StateMachine> Replica<M> {
                 _ => {}
             }
         }
+        self.hurry_takeovers(now);
+    }
+
+    /// Moves the recovery timers forward to their [takeover](Self::takeover_delay).
+    pub(super) fn hurry_takeovers(&mut self, now: Time) {
         for id in self.recoveries.instances() {
             if let Some(delay) = self.takeover_delay(id) {
                 self.recoveries.begin_by(now + delay, id);
@@ -58,7 +63,9 @@ impl<M: StateMachine> Replica<M> {
     /// first one gives the instance a reachable owner, and the others then wait as usual. A replica
     /// without a majority is probably the one that is cut off. Its ballots could only disturb the others.
     pub(super) fn takeover_delay(&self, id: InstanceId) -> Option<Duration> {
-        let unreachable = self.unreachable();
+        // During a drain all clients wait, so a silent owner gets no more time either.
+        let is_draining = self.durable.membership().decision().is_some();
+        let unreachable = if is_draining { self.silent() } else { self.unreachable() };
         if unreachable.is_empty() || !self.reaches_majority() {
             return None;
         }

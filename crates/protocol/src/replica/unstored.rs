@@ -14,6 +14,8 @@ use crate::thresholds::{Threshold, Thresholds};
 /// The changes since the last entry of the journal.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Unstored {
+    /// See [`JournalEntry::earlier`].
+    earlier: Vec<JournalEntry>,
     empties_store: bool,
     /// The store after the installation of a snapshot, if the replica has installed one.
     installed: Option<Box<StoredContents>>,
@@ -31,6 +33,7 @@ impl Unstored {
     /// Returns the changes of a replica whose host has stored `durable`: none.
     pub(super) fn since(durable: &Durable, thresholds: &Thresholds) -> Self {
         Self {
+            earlier: Vec::new(),
             empties_store: false,
             installed: None,
             changed: BTreeSet::new(),
@@ -61,7 +64,9 @@ impl<M: StateMachine> Replica<M> {
     pub fn take_journal_entry(&mut self) -> JournalEntry {
         let Some(unstored) = &mut self.unstored else { return JournalEntry::default() };
         let installed = unstored.installed.take();
-        let has_progress = installed.is_some() || !unstored.progress.is_of(&self.durable);
+        let has_progress = installed.is_some()
+            || !unstored.earlier.is_empty()
+            || !unstored.progress.is_of(&self.durable);
         let progress = has_progress.then(|| {
             let slots = self.options.thresholds[Threshold::ReservedSlots];
             unstored.progress = LogProgress::reserving(&self.durable, slots);
@@ -79,7 +84,8 @@ impl<M: StateMachine> Replica<M> {
         let instances = instances.collect();
         let executed = std::mem::take(&mut unstored.executed);
         let empties_store = std::mem::take(&mut unstored.empties_store);
-        JournalEntry { empties_store, installed, instances, executed, progress }
+        let earlier = std::mem::take(&mut unstored.earlier);
+        JournalEntry { earlier, empties_store, installed, instances, executed, progress }
     }
 
     /// Records that an instance changes. Every change of an instance follows such a call, except
@@ -96,6 +102,19 @@ impl<M: StateMachine> Replica<M> {
         if let Some(unstored) = &mut self.unstored {
             unstored.installed = installed;
             unstored.changed.extend(self.durable.instances.iter().map(|(id, _)| id));
+        }
+    }
+
+    /// Takes over the unstored changes of this replica in the previous epoch.
+    pub(super) fn continue_journal(&mut self, old: &mut Self) {
+        let Some(unstored) = &mut self.unstored else { return };
+        let mut last = old.take_journal_entry();
+        if last.installed.is_some() || last.empties_store {
+            // An entry replaces the store at most once, at its beginning.
+            unstored.installed = Some(Box::new(self.store.image().contents));
+        } else {
+            unstored.earlier = std::mem::take(&mut last.earlier);
+            unstored.earlier.push(last);
         }
     }
 

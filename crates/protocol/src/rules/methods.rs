@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use crate::attributes::{Attributes, Dependencies};
 use crate::command::{Outcome, Payload, TransactionResult};
 use crate::durable::Durable;
+use crate::epoch::{Epoch, Incarnation};
 use crate::event::Reason;
 use crate::id::{Ballot, InstanceId, ReplicaId};
 use crate::instance::{Instance, Proposal};
@@ -13,6 +14,7 @@ use crate::journal::EarlyProposals;
 use crate::keys::KeyAccess;
 use crate::message::{Commit, Conflict, Message, MessageKind, RecoverReply, SnapshotContent};
 use crate::quorum::{PreAcceptTally, Quorums, ReplicaSet, Verdict};
+use crate::rules::membership::MembershipRules;
 use crate::rules::node::NodeRules;
 use crate::rules::recovery::{RecoveredValue, Recovery, Validation, WaitingRecoveries};
 use crate::rules::{KnownInstances, Rules};
@@ -84,4 +86,24 @@ methods! {
     leaves_early(stored: &EarlyProposals, message: &Message, durable: &Durable) -> bool;
     is_stored(entry: u64, stored: u64) -> bool;
     permits_early(entry: u64, stored: u64) -> bool;
+}
+
+methods! { MembershipRules:
+    continuing(next: Quorums) -> usize;
+    permits_ballot(request: MessageKind, ballot: Ballot, promised: Ballot) -> bool;
+    limit(own: ReplicaId, durable: &Durable) -> Dependencies;
+    is_limited(kind: MessageKind) -> bool;
+    stops_leading() -> bool;
+    defers(instead_of: Option<InstanceId>) -> bool;
+    extends_cut(cut: &mut Dependencies, limit: &Dependencies);
+    proposes(voted: Option<&Epoch>, new: Epoch) -> Epoch;
+    retries() -> bool;
+    final_limit(limit: Dependencies, cut: Dependencies) -> Dependencies;
+    is_void(id: InstanceId, cut: &Dependencies) -> bool;
+    is_complete(own: ReplicaId, executed: &Dependencies, cut: &Dependencies) -> bool;
+    keeps_records() -> bool;
+    epoch_of(kind: MessageKind, sent_in: u64, own: u64) -> u64;
+    is_new(epoch: u64, own: u64, has_started: bool) -> bool;
+    is_named(epoch: &Epoch, id: ReplicaId, incarnation: Incarnation) -> bool;
+    stops(epoch: &Epoch, started: ReplicaSet) -> bool;
 }

@@ -37,6 +37,13 @@ pub fn kind_style(theme: Theme, kind: MessageKind) -> Style {
     let phase = match kind {
         MessageKind::Recover
         | MessageKind::RecoverReply
+        | MessageKind::Seal
+        | MessageKind::SealReply
+        | MessageKind::Close
+        | MessageKind::CloseReply
+        | MessageKind::Closed
+        | MessageKind::Started
+        | MessageKind::FetchEpoch
         | MessageKind::Validate
         | MessageKind::ValidateReply
         | MessageKind::Waiting

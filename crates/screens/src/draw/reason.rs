@@ -38,6 +38,7 @@ pub fn since(instance: &InstanceView) -> String {
 /// Returns a cause as a clause that ends a sentence.
 fn sentence(cause: &Cause) -> String {
     match cause {
+        Cause::BeyondCut => "it lies beyond the cut of its epoch.".to_owned(),
         Cause::Proposed => "it leads the instance and has recorded its own proposal.".to_owned(),
         Cause::PreAccept { from, .. } => format!("the leader {from} sent a PreAccept."),
         Cause::SingleAcceptor { acceptor } => {

@@ -208,6 +208,9 @@ fn headline(entry: &Entry) -> Vec<String> {
         StepInput::Load(_) => vec![format!("{replica} loads its stored state")],
         StepInput::Restart => vec![format!("{replica} restarts with its durable state")],
         StepInput::Reconnect(peers) => vec![format!("{replica} reconnects to {peers}")],
+        StepInput::Wipe(_) | StepInput::Change(_) => {
+            vec![format!("{replica} {}", entry.step.input.name())]
+        }
         StepInput::Unreachable(peers) => vec![format!("{replica} {}", reach(*peers))],
         StepInput::Panic(sentence) => vec![format!("{replica} fails: {sentence}")],
         StepInput::Show(sight) => vec![
@@ -262,6 +265,7 @@ fn changed(cx: &Context, change: &StatusChange, columns: usize) -> Vec<Line<'sta
 /// Describes an event in a few words.
 fn describe(event: &Event) -> String {
     match event {
+        Event::Change(_) | Event::Members { .. } => event.name().to_owned(),
         Event::Proposed { instance, attributes, .. } => {
             format!("proposed as {instance} {attributes}")
         }

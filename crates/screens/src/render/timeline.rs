@@ -160,6 +160,8 @@ fn words(cx: &Context, input: &ReplayInput, replica: ReplicaId) -> Option<String
         ReplayInput::Restart => "restart",
         ReplayInput::Reconnect(_) => "reconnect",
         ReplayInput::Unreachable(_) => "unreachable",
+        ReplayInput::Wipe(_) => "wipe",
+        ReplayInput::Change(_) => "change",
         ReplayInput::Load(_) => "load",
         ReplayInput::Show(_) => "gap",
     };
@@ -198,7 +200,9 @@ fn describe(cx: &Context, entry: &Entry) -> (Option<String>, Style) {
         StepInput::Duplicate(..)
         | StepInput::Wake
         | StepInput::Show(_)
-        | StepInput::Unreachable(_) => theme.notable(),
+        | StepInput::Unreachable(_)
+        | StepInput::Wipe(_)
+        | StepInput::Change(_) => theme.notable(),
         StepInput::Restart | StepInput::Reconnect(_) | StepInput::Load(_) => theme.good(),
     };
     (words(cx, &ReplayInput::of(&entry.step.input), entry.step.replica), style)

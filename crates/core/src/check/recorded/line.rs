@@ -12,7 +12,9 @@ use crate::check::recorded::error::NotATrace;
 use crate::check::recorded::first_form::{self, Operations};
 use crate::check::recorded::notation::request;
 use crate::observe::json_error::name_comment;
-use crate::observe::schema::{EVENTS, EventSchema, Field, FieldType, NameKind, Vocabulary};
+use crate::observe::schema::{
+    EVENTS, EventSchema, Field, FieldType, NameKind, Presence, Vocabulary,
+};
 use epaxos_protocol::attributes::Dependencies;
 use epaxos_protocol::command::RequestId;
 use epaxos_protocol::id::{Ballot, InstanceId, MessageId, ReplicaId};
@@ -183,7 +185,9 @@ fn check(schema: &EventSchema, fields: &Fields) -> Result<(), String> {
     for Field { name, holds, present } in schema.fields() {
         let is_due = present.holds(|other| fields.get(other)?.as_str());
         match fields.get(name) {
-            Some(value) if is_due => check_type(name, *holds, value)?,
+            Some(value) if is_due || *present == Presence::NonZero => {
+                check_type(name, *holds, value)?
+            }
             None if !is_due => {}
             None => return Err(format!("the field \"{name}\" is missing")),
             Some(_) => {

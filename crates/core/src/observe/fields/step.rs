@@ -50,6 +50,8 @@ impl<'a> EventFields<'a> {
             | StepInput::Crash
             | StepInput::Restart
             | StepInput::Reconnect(_)
+            | StepInput::Wipe(_)
+            | StepInput::Change(_)
             | StepInput::Unreachable(_)
             | StepInput::Panic(_)
             | StepInput::Show(_)

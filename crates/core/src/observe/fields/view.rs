@@ -7,7 +7,7 @@ use crate::observe::in_flight::Flight;
 use crate::observe::log::Entry;
 use crate::observe::trace::{TraceLine, TracePart};
 use crate::observe::view::View;
-use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::id::InstanceId;
 
 impl<'a> EventFields<'a> {
     /// Returns the fields of a trace line. If the line contains no payload, the view provides it.
@@ -42,7 +42,7 @@ impl<'a> EventFields<'a> {
     /// Returns the fields of an instance at all replicas that know it.
     pub fn of_instance(id: InstanceId, view: &'a View) -> Self {
         let mut fields = Self { instances: vec![id], ..Self::default() };
-        for (replica, known) in ReplicaId::all(view.config.replicas()).zip(view.instance(id)) {
+        for (replica, known) in view.ids().zip(view.instance(id)) {
             let Some(known) = known else { continue };
             fields.replicas.push(replica);
             fields.phases.push(known.phase);

@@ -86,6 +86,12 @@ impl ScriptCommand {
             Self::Restart { replica } => ("restart", vec![replica.to_string()]),
             Self::Reconnect { replica, from } => ("reconnect", replicas(*replica, from)),
             Self::Unreachable { replica, peers } => ("unreachable", replicas(*replica, peers)),
+            Self::Wipe { replica } => ("wipe", vec![replica.to_string()]),
+            Self::Replace { words } => ("replace", strings(words)),
+            Self::Resize { size, at } => (
+                "resize",
+                [size.to_string()].into_iter().chain(at.map(|at| format!("@{}", at.0))).collect(),
+            ),
             Self::Settle => ("settle", vec![]),
             Self::Answered => ("answered", vec![]),
             Self::Sleep { duration } => ("sleep", vec![time_word(*duration)]),

@@ -50,6 +50,7 @@ impl SimulatedCluster {
     /// Replays a step at its recorded time. Returns an error if the input is impossible here. The
     /// cluster is then unchanged, but may have a message whose sending was not recorded.
     pub fn replay(&mut self, step: &ReplayStep) -> Result<(), ReplayError> {
+        self.include(step.replica);
         let set_aside = step.input.message().and_then(|id| self.set_aside.remove(&id));
         if let Some(unseen) = step.unseen.as_deref().or(set_aside.as_ref())
             && self.in_flight().get(unseen.id).is_none()
@@ -84,9 +85,6 @@ impl SimulatedCluster {
                     self.expect_answers(*replica, commands);
                 }
                 self.apply_at(*replica, input, *now);
-                if let ReplayInput::Crash | ReplayInput::Panic(_) = recorded {
-                    self.fail_open_requests(*replica);
-                }
             }
         }
         Ok(())
@@ -168,6 +166,11 @@ impl SimulatedCluster {
             ReplayInput::Reconnect(peers) => {
                 host.check_up()?;
                 StepInput::Reconnect(*peers)
+            }
+            ReplayInput::Wipe(incarnation) => StepInput::Wipe(*incarnation),
+            ReplayInput::Change(request) => {
+                host.check_change(request)?;
+                StepInput::Change(request.clone())
             }
             ReplayInput::Load(stored) => StepInput::Load(stored.clone()),
             ReplayInput::Show(snapshot) => StepInput::Show(snapshot.clone()),

@@ -9,7 +9,7 @@ use crate::sim::simulation::disks::Disk;
 use crate::sim::simulation::machine::{SimulatedNode, Ticket};
 use crate::sim::simulation::{Checked, DURABILITY, Finding, NODE, Simulation, UNWATCHED};
 use epaxos_protocol::command::Command;
-use epaxos_protocol::event::{Event, Reply};
+use epaxos_protocol::event::{ChangeEvent, Event, Reply};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::instance::Phase;
 use epaxos_protocol::message::{Envelope, Message};
@@ -87,6 +87,9 @@ impl Simulation<'_> {
     pub(super) fn confirm(&mut self, step: &Step) -> Checked {
         for fact in Fact::of(step) {
             self.checker.record_fact(self.coverage.steps, step.replica, &fact);
+            if let Fact::Changed(event) = fact {
+                self.follow_change(event);
+            }
             if let Fact::Replied { command, .. } = fact {
                 self.machines[step.replica.index()].answerable.push(command.clone());
             }
@@ -179,7 +182,12 @@ impl Simulation<'_> {
                     return Err(self.finding(DURABILITY, sentence));
                 }
             }
-            Effect::Event(event) => self.count_event(id, event),
+            Effect::Event(event) => {
+                self.count_event(id, event);
+                if let Event::Change(ChangeEvent::Started(epoch)) = &**event {
+                    self.compare_start(id, epoch.number)?;
+                }
+            }
             Effect::Reply(_) => {}
         }
         Ok(())
@@ -217,7 +225,7 @@ impl Simulation<'_> {
 
     /// Puts a message on its way. Only an early proposal may leave before its step is on the disk.
     fn send(&mut self, envelope: Envelope) -> Checked {
-        let Envelope { id: name, to, message } = &envelope;
+        let Envelope { id: name, to, message, .. } = &envelope;
         let id = name.sender;
         let disk = self.machines[id.index()].disk.as_mut();
         if let Some(effects) = disk.and_then(|disk| disk.take_message(*name)) {

@@ -19,11 +19,18 @@ impl Simulation<'_> {
         if let Some(selector) = self.next_losses.pop() {
             return selector.find(self.flights.iter()).map(ChosenAction::Drop);
         }
+        if let Some(change) = self.random_change() {
+            return Some(change);
+        }
         let per_mille = self.rng.u32(..1000);
         let crash = u32::from(self.plan.crashes);
         if per_mille < crash {
-            let failed = self.replica_count() - self.working_replicas().len();
-            let is_allowed = failed < self.plan.config.options.quorums.failures();
+            let failed = if self.plan.changes > 0 {
+                self.hosts().filter(|host| !host.is_up()).count()
+            } else {
+                self.replica_count() - self.working_replicas().len()
+            };
+            let is_allowed = failed < self.replica_count() / 2;
             return is_allowed.then(|| self.random_crash()).flatten();
         }
         if per_mille < crash + u32::from(self.plan.restarts) {
@@ -40,7 +47,11 @@ impl Simulation<'_> {
             let replica = self.random_replica(|host| host.next_timer().is_some());
             return replica.map(ChosenAction::Wake);
         }
-        if self.proposals > 0 && self.rng.u32(..10) < 2 {
+        // With changes, some commands must be left for the later epochs.
+        if self.proposals > 0
+            && self.rng.u32(..10) < 2
+            && (self.plan.changes == 0 || self.percent(40))
+        {
             return self.random_proposal();
         }
         self.random_delivery()

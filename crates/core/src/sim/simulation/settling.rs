@@ -7,6 +7,7 @@ use epaxos_protocol::attributes::Dependencies;
 use epaxos_protocol::command::{Operation, Payload};
 use epaxos_protocol::durable::Durable;
 use epaxos_protocol::event::{Timer, TimerKind};
+use epaxos_protocol::host::Host;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::instance::Phase;
 use epaxos_protocol::kv::Store;
@@ -26,6 +27,9 @@ impl Simulation<'_> {
                 self.restart(id)?;
             }
         }
+        if self.plan.changes > 0 {
+            self.restore_majorities()?;
+        }
         if self.plan.suspicions > 0 {
             // The probes find the truth.
             let all = ReplicaSet::all(self.replica_count());
@@ -34,9 +38,10 @@ impl Simulation<'_> {
         }
         let start = self.clocks.into_iter().max().unwrap_or_default();
         self.write_command("run");
-        if let Err(finding) = self.settle(start) {
+        if let Err(finding) = self.settle(start).and_then(|()| self.settle_changes(start)) {
             // If too many replicas are down, the cluster need not finish its work.
             return if finding.property == LIVENESS && !self.has_quorum() {
+                self.coverage.withheld += u64::from(self.plan.changes > 0);
                 Ok(())
             } else {
                 Err(finding)
@@ -78,6 +83,14 @@ impl Simulation<'_> {
         self.coverage.steady_loads += 1;
         check_steady_load(&self.plan.config.options, self.plan.seed)
             .map_err(|sentence| self.finding(STEADY_LOAD, sentence))
+    }
+
+    fn settle_changes(&mut self, start: Time) -> Checked {
+        if self.plan.changes == 0 {
+            return Ok(());
+        }
+        self.end_changes()?;
+        self.settle(start.max(self.now))
     }
 
     /// Writes the keys of reads that a replica [leaves to others](Self::is_left_to_others). The
@@ -187,11 +200,11 @@ impl Simulation<'_> {
         if let Some((at, open)) = machines.find_map(|it| Some((it.node.id(), it.open.first()?))) {
             return Err(self.finding(LIVENESS, format!("{at} does not answer {}", open.operation)));
         }
-        let mut up = ReplicaId::all(self.replica_count()).filter(|id| self.is_up(*id));
+        let mut up = self.final_members().map(Host::id);
         if let Some(lagging) = up.find(|id| !self.serves(*id)) {
             return Err(self.finding(LIVENESS, format!("{lagging} still lags at the end")));
         }
-        let mut stores = self.hosts().filter_map(|host| Some((host.id(), host.replica()?)));
+        let mut stores = self.final_members().filter_map(|host| Some((host.id(), host.replica()?)));
         let Some((first, one)) = stores.next() else { return Ok(()) };
         for (id, replica) in stores {
             if replica.machine() != one.machine() {
@@ -204,7 +217,7 @@ impl Simulation<'_> {
                 return Err(self.finding(LIVENESS, sentence));
             }
         }
-        for host in self.hosts().filter(|host| host.is_up()) {
+        for host in self.final_members() {
             for (instance, state) in host.durable().instances.iter() {
                 if state.phase != Phase::Executed {
                     let sentence =

@@ -153,7 +153,7 @@ fn attempt(image: &AttemptImage, durable: &Durable, options: &Options) -> bool {
     let has_valid_timer = match image.timer {
         TimerKind::FastPath => matches!(image.stage, StageImage::PreAccepting { .. }),
         TimerKind::Resend => true,
-        TimerKind::Recover => false,
+        TimerKind::Recover | TimerKind::Change => false,
     };
     has_valid_stage
         && has_valid_timer

@@ -119,6 +119,11 @@ impl RequestOutcomes {
         records.map(|(key, writes)| (key.len() + writes.bytes()) as u64).sum()
     }
 
+    /// Forgets the reads.
+    pub(super) fn into_writes(self) -> Self {
+        Self { reads: Reads::default(), ..self }
+    }
+
     /// Returns a copy without the reads.
     pub(super) fn without_reads(&self) -> Self {
         let (writes, swept) = (self.writes.clone(), self.swept.clone());

@@ -9,8 +9,8 @@ use crate::keys::KeyMap;
 use crate::time::Time;
 use crate::validity::{InvalidState, ensure};
 
-/// The state of `replica/holding.rs`. Every held command waits behind a counted instance. A crash loses
-/// both, together with the connections of the clients.
+/// The state of `replica/holding.rs`. Every held command waits behind a counted instance, or for the next
+/// epoch. A crash loses them, together with the connections of the clients.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Held {
     /// The own instances that count against the limit until their execution, by slot.
@@ -43,6 +43,7 @@ impl Held {
         let counted = self.counted.iter().filter(move |(_, it)| match cause {
             HeldFor::Key(key) => it.keys.binary_search(key).is_ok(),
             HeldFor::Batches => it.overdue.is_some(),
+            HeldFor::Change => false,
         });
         counted.map(|(slot, _)| *slot)
     }
@@ -94,6 +95,7 @@ impl Held {
                 counted.fills = counted.keys.binary_search(key).is_ok().then(|| key.clone());
             }
             HeldFor::Batches => counted.overdue = Some(now),
+            HeldFor::Change => {}
         }
         self.insert(slot, counted, limit);
     }
@@ -113,7 +115,8 @@ impl Held {
     /// Checks that no command waits for ever. `is_open` says whether an own slot is not executed.
     pub fn check(&self, is_open: impl Fn(u64) -> bool) -> Result<(), InvalidState> {
         ensure!(self.counted.keys().all(|slot| is_open(*slot)), "an executed instance counts");
-        let has_cause = |cause| self.behind(cause).next().is_some();
+        let has_cause =
+            |cause: &HeldFor| *cause == HeldFor::Change || self.behind(cause).next().is_some();
         ensure!(self.queues.keys().all(has_cause), "a command is held behind no instance");
         Ok(())
     }
@@ -139,6 +142,7 @@ impl Held {
         match cause {
             HeldFor::Key(key) => self.count(key) >= limit,
             HeldFor::Batches => self.batches.first().is_some_and(|(overdue, _)| *overdue <= now),
+            HeldFor::Change => false,
         }
     }
 

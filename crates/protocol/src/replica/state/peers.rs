@@ -118,6 +118,13 @@ impl Peers {
         true
     }
 
+    /// Ends the silence of a replica, unless it is unreachable.
+    pub fn mark_responsive(&mut self, peer: ReplicaId) {
+        if !self.unreachable.contains(peer) {
+            self.silent.remove(&peer);
+        }
+    }
+
     pub fn unreachable(&self) -> ReplicaSet {
         self.unreachable
     }

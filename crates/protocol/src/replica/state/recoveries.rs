@@ -111,6 +111,11 @@ impl Recoveries {
         self.hurries_until = now + options.timeouts.recover.unwrap_or_default();
     }
 
+    /// Whether the timer of an instance is set.
+    pub fn is_scheduled(&self, id: InstanceId) -> bool {
+        self.scheduled.get(id).is_some_and(|schedule| schedule.due.is_some())
+    }
+
     /// Whether the timer of an instance was ever set.
     pub fn contains(&self, id: InstanceId) -> bool {
         self.scheduled.get(id).is_some()

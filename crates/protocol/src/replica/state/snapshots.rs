@@ -211,6 +211,11 @@ impl Snapshots {
         Self { installed: self.installed + 1, was_large, ..Self::default() }
     }
 
+    /// Returns the state in the next epoch: no snapshot is in transit.
+    pub fn after_epoch(&self) -> Self {
+        Self { installed: self.installed, ..Self::default() }
+    }
+
     pub fn installed(&self) -> u64 {
         self.installed
     }

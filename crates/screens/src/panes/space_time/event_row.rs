@@ -164,6 +164,9 @@ impl EventDrawing<'_> {
             StepInput::Reconnect(peers) => {
                 self.local(buffer, "▲", &format!("reconnects to {peers}"), true);
             }
+            input @ (StepInput::Wipe(_) | StepInput::Change(_)) => {
+                self.local(buffer, "▲", input.name(), true)
+            }
             StepInput::Unreachable(peers) => self.local(buffer, "▲", &reach(*peers), true),
             StepInput::Show(sight) => {
                 let note = format!("{} skipped", counted(sight.skipped, "step"));

@@ -55,6 +55,7 @@ fn short_kind(view: &View, message: &Message) -> &'static str {
     match message {
         Message::PreAccept(_) => "PreAcc",
         Message::Accept(_) => "Acc",
+        Message::Change(it) => it.kind().name(),
         // The fast path needs replies that equal the proposal.
         Message::PreAcceptReply(reply) => match proposal(view, reply.instance) {
             Some(proposal) if *proposal == reply.attributes => "OK",
@@ -132,6 +133,8 @@ pub fn outcome(entry: &Entry, with_attributes: bool) -> (String, Option<Phase>) 
             | Event::AnswersAgain { .. }
             | Event::Proposed { .. }
             | Event::Searched { .. }
+            | Event::Change(_)
+            | Event::Members { .. }
             | Event::TimerFired(_) => {}
         }
     }

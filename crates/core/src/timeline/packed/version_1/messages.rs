@@ -19,7 +19,7 @@ impl PostcardCursor<'_> {
             kind @ (0..=8 | 10) => self.message_with_ballot(kind)?,
             kind => self.message_without_ballot(kind)?,
         };
-        Ok(Envelope { id, to, message })
+        Ok(Envelope { id, to, message, epoch: 0 })
     }
 
     fn message_with_ballot(&mut self, kind: usize) -> Parsed<Message> {

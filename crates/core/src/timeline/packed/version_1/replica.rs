@@ -116,6 +116,7 @@ impl PostcardCursor<'_> {
     pub fn durable(&mut self) -> Parsed<ReplicaImage> {
         let (instances, next_slot) = (self.rows(Self::instance)?, self.plain()?);
         let progress = LogProgress {
+            membership: None,
             next_slot,
             reserved: next_slot,
             truncated: self.prefixes()?,
@@ -124,7 +125,14 @@ impl PostcardCursor<'_> {
             has_reported: self.plain()?,
             installed: self.prefixes()?,
         };
-        Ok(ReplicaImage { progress, instances, store: None, running: None })
+        Ok(ReplicaImage {
+            change: None,
+            learner: None,
+            progress,
+            instances,
+            store: None,
+            running: None,
+        })
     }
 
     pub fn store(&mut self) -> Parsed<StoreImage> {

@@ -1,0 +1,133 @@
+//! The commands `wipe`, `replace` and `resize`.
+
+use std::fmt;
+use std::str::FromStr;
+
+use crate::control::cluster::Cluster;
+use crate::control::members::{MemberChange, PlannedChange, fresh_incarnation};
+use crate::control::request::ScriptResult;
+use crate::observe::view::View;
+use crate::script::replicas::check_exists;
+use crate::script::words::At;
+use epaxos_protocol::epoch::{Incarnation, Standing};
+use epaxos_protocol::host::HostError;
+use epaxos_protocol::id::{ParseIdError, ReplicaId};
+use epaxos_protocol::quorum::ReplicaSet;
+
+/// An argument of `replace`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ReplaceWord {
+    /// A replica to replace.
+    Replica(ReplicaId),
+    /// The replica that receives the request.
+    At(ReplicaId),
+}
+
+impl FromStr for ReplaceWord {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        if text.starts_with('@') || text.starts_with("at=") {
+            return text.parse().map(|At(id)| Self::At(id));
+        }
+        text.parse().map(Self::Replica).map_err(|error: ParseIdError| error.to_string())
+    }
+}
+
+impl fmt::Display for ReplaceWord {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Replica(id) => write!(f, "{id}"),
+            Self::At(id) => write!(f, "@{id}"),
+        }
+    }
+}
+
+pub(super) fn wipe(cluster: &mut impl Cluster, replica: ReplicaId) -> ScriptResult {
+    cluster.wipe(replica, fresh(cluster.view()))?;
+    Ok(vec![])
+}
+
+pub(super) fn replace(cluster: &mut impl Cluster, words: &[ReplaceWord]) -> ScriptResult {
+    let (mut ids, mut at) = (ReplicaSet::NONE, None);
+    for word in words {
+        match *word {
+            ReplaceWord::Replica(id) => _ = ids.insert(id),
+            ReplaceWord::At(_) if at.is_some() => {
+                return Err("a request goes to one replica only".to_owned());
+            }
+            ReplaceWord::At(id) => at = Some(id),
+        }
+    }
+    if ids.is_empty() {
+        return Err("name the replica to replace, such as: replace R2".to_owned());
+    }
+    let view = cluster.view();
+    let at = receiver(view, at, ids)?;
+    let size = view.quorums_at(at).replicas();
+    if let Some(other) = ids.iter().find(|id| id.index() >= size) {
+        return Err(format!("{other} is not among the {size} members; use resize to add replicas"));
+    }
+    change(cluster, at, MemberChange::Replace(ids))
+}
+
+pub(super) fn resize(cluster: &mut impl Cluster, size: usize, at: Option<At>) -> ScriptResult {
+    let view = cluster.view();
+    let at = receiver(view, at.map(|at| at.0), ReplicaSet::NONE)?;
+    if view.quorums_at(at).replicas() == size && view.replica(at).membership.seal.is_none() {
+        return Ok(vec![format!("the cluster already has {size} members")]);
+    }
+    change(cluster, at, MemberChange::Resize(size))
+}
+
+/// Returns the replica that receives a request: the named one, or the first member of the latest epoch.
+fn receiver(
+    view: &View,
+    named: Option<ReplicaId>,
+    replaced: ReplicaSet,
+) -> Result<ReplicaId, String> {
+    if let Some(at) = named {
+        check_exists(view, at)?;
+        return match at {
+            _ if replaced.contains(at) => {
+                Err(format!("{at} cannot replace itself; ask another replica"))
+            }
+            _ if !view.replica(at).is_available() => Err(HostError::Down(at).into()),
+            _ => Ok(at),
+        };
+    }
+    let works = |id: &ReplicaId| {
+        view.replica(*id).is_available() && view.replica(*id).membership.is_member()
+    };
+    let candidates = view.ids().filter(|id| !replaced.contains(*id)).filter(works);
+    let first = candidates.rev().max_by_key(|id| view.replica(*id).membership.number());
+    first.ok_or_else(|| "no member that could receive the request is up".to_owned())
+}
+
+fn change(cluster: &mut impl Cluster, at: ReplicaId, change: MemberChange) -> ScriptResult {
+    let view = cluster.view();
+    let (options, own) = (view.config.options.of_replica(at), &view.replica(at).membership);
+    let planned = change.plan(&options, own, fresh(view), |id| cluster.member_report(id));
+    let PlannedChange { wipes, request } = planned.map_err(|refusal| refusal.to_string())?;
+    wipes.into_iter().try_for_each(|(id, incarnation)| cluster.wipe(id, incarnation))?;
+    cluster.change_members(at, request)?;
+    Ok(vec![])
+}
+
+fn fresh(view: &View) -> Incarnation {
+    fresh_incarnation(view.replicas.iter().map(|replica| &*replica.membership))
+}
+
+/// Returns what `status` says about the epoch of a replica. Empty before the first change.
+pub(super) fn status(view: &View, id: ReplicaId) -> String {
+    let own = &view.replica(id).membership;
+    let epoch = own.number();
+    match (&own.standing, &own.seal) {
+        (Standing::Joining, _) => " joining".to_owned(),
+        (Standing::Removed(_), _) => " removed".to_owned(),
+        (_, Some(seal)) if seal.decision.is_some() => format!(" epoch={epoch} cut={}", seal.limit),
+        (_, Some(seal)) => format!(" epoch={epoch} limit={}", seal.limit),
+        (_, None) if epoch > 0 => format!(" epoch={epoch}"),
+        (_, None) => String::new(),
+    }
+}

@@ -1,0 +1,220 @@
+//! Lost disks and changes of the members in a random run.
+//!
+//! The run may crash any minority, but destroys no more than f members of any list that is still needed.
+//! At its end it restarts only as many replicas as these lists need. Every change must then finish.
+
+use std::collections::BTreeMap;
+
+use crate::check::Property;
+use crate::control::members::{MemberChange, PlannedChange, fresh_incarnation};
+use crate::sim::simulation::{Checked, ChosenAction, LIVENESS, Simulation};
+use epaxos_protocol::epoch::{Incarnation, Member};
+use epaxos_protocol::event::ChangeEvent;
+use epaxos_protocol::host::Host;
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::journal::StoredContents;
+use epaxos_protocol::kv::Store;
+use epaxos_protocol::quorum::{CLUSTER_SIZES, ReplicaSet};
+
+/// The changes of a run.
+#[derive(Debug)]
+pub(super) struct Changes {
+    /// The members of the last established epoch, and all that were requested for later ones.
+    lists: Vec<(u64, Vec<Member>)>,
+    /// The state with which each epoch begins.
+    states: BTreeMap<u64, StoredContents>,
+    requests: u8,
+}
+
+impl Changes {
+    pub fn new(founders: usize) -> Self {
+        Self {
+            lists: vec![(0, vec![Member::default(); founders])],
+            states: BTreeMap::new(),
+            requests: 0,
+        }
+    }
+}
+
+/// The fault phase.
+impl Simulation<'_> {
+    /// Returns a change or the loss of a disk, if one is due.
+    pub(super) fn random_change(&mut self) -> Option<ChosenAction> {
+        let is_overdue = self.changes.requests == 0 && self.action_count > self.plan.actions / 2;
+        if self.plan.changes == 0 || self.rng.u32(..1000) >= self.plan.changes.into() && !is_overdue
+        {
+            return None;
+        }
+        let at = self.random_replica(|host| host.is_up() && host.membership().is_member())?;
+        let members = self.members_at(at);
+        let any = ReplicaId::from_index(self.rng.usize(..members.len()));
+        let lost = self.failed(&members, |_| false);
+        // A topology has no sites for further replicas.
+        let size = CLUSTER_SIZES[self.rng.usize(..4).min(self.rng.usize(..4))];
+        let change = match self.rng.u8(..6) {
+            0 => return Some(ChosenAction::Wipe(any)),
+            1..4 if size != members.len() && self.plan.topology.is_none() => {
+                MemberChange::Resize(size)
+            }
+            _ if !lost.is_empty() && self.percent(80) => MemberChange::Replace(lost),
+            _ => MemberChange::Replace(any.into()),
+        };
+        (self.changes.requests < REQUESTS_MAX && self.plan_change(at, change).is_some())
+            .then_some(ChosenAction::Change(at, change))
+    }
+
+    /// Returns the steps of a change, if it is admitted.
+    pub(super) fn plan_change(&self, at: ReplicaId, change: MemberChange) -> Option<PlannedChange> {
+        let host = self.machines.get(at.index())?.host();
+        let report = |id: ReplicaId| self.machines.get(id.index())?.host().report();
+        let planned = change.plan(host.options(), host.membership(), self.fresh(), report).ok()?;
+        let is_change = planned.request.members != self.members_at(at);
+        (host.is_up() && is_change && self.may_lose(planned.wipes.iter().map(|it| it.0).collect()))
+            .then_some(planned)
+    }
+
+    /// Whether each needed list keeps a majority without these disks.
+    pub(super) fn may_lose(&self, disks: ReplicaSet) -> bool {
+        let mut lists = self.changes.lists.iter();
+        lists.all(|(_, list)| self.failed(list, |id| disks.contains(id)).len() <= list.len() / 2)
+    }
+
+    /// Returns the members that have lost their disks, or that satisfy `also`.
+    fn failed(&self, members: &[Member], also: impl Fn(ReplicaId) -> bool) -> ReplicaSet {
+        let is_lost = |id: ReplicaId| {
+            self.host(id).membership().incarnation != members[id.index()].incarnation
+        };
+        ReplicaId::all(members.len()).filter(|id| is_lost(*id) || also(*id)).collect()
+    }
+
+    fn members_at(&self, id: ReplicaId) -> Vec<Member> {
+        self.host(id).membership().members(self.plan.config.replicas())
+    }
+
+    fn fresh(&self) -> Incarnation {
+        fresh_incarnation(self.hosts().map(Host::membership))
+    }
+
+    pub(super) fn change(&mut self, at: ReplicaId, change: MemberChange) -> Checked {
+        let PlannedChange { wipes, request } =
+            self.plan_change(at, change).expect("it is admitted");
+        wipes.into_iter().try_for_each(|(id, _)| self.wipe(id))?;
+        match change {
+            MemberChange::Resize(size) => self.write_command(format_args!("resize {size} @{at}")),
+            MemberChange::Replace(ids) => {
+                let ids: Vec<_> = ids.iter().map(|id| id.to_string()).collect();
+                self.write_command(format_args!("replace {} @{at}", ids.join(" ")));
+            }
+        }
+        self.changes.requests += 1;
+        self.changes.lists.push((request.epoch + 1, request.members.clone()));
+        let now = self.set_clock(at, self.now);
+        self.call(at, |node| node.change(now, request.into()))?.expect("it is admitted");
+        self.end_action(at)
+    }
+
+    /// Replaces the process and the disk of a replica, or adds the next replica.
+    pub(super) fn wipe(&mut self, id: ReplicaId) -> Checked {
+        self.write_command(format_args!("wipe {id}"));
+        let (now, incarnation) = (self.set_clock(id, self.now), self.fresh());
+        if id.index() == self.machines.len() {
+            self.machines.push(Self::machine(self.plan, self.habits, id));
+        } else {
+            self.coverage.wipes += 1;
+        }
+        let has_disk = self.machines[id.index()].disk.is_some();
+        if has_disk {
+            self.kill(id)?;
+        }
+        self.call(id, |node| node.wipe(now, incarnation))?;
+        if has_disk {
+            let waiting = self.disk(id).unstored();
+            self.store(id, waiting)?;
+        }
+        Ok(())
+    }
+
+    /// Checks that all replicas start an epoch with the same store and the same records of writes.
+    pub(super) fn compare_start(&mut self, id: ReplicaId, number: u64) -> Checked {
+        let own = self.host(id).image().store.expect("the replica is up").contents;
+        if *self.changes.states.entry(number).or_insert_with(|| own.clone()) == own {
+            return Ok(());
+        }
+        Err(self.finding(
+            Property::Convergence.name(),
+            format!("{id} starts epoch {number} with another state"),
+        ))
+    }
+
+    /// Follows an event that is on the disk of its replica.
+    pub(super) fn follow_change(&mut self, event: &ChangeEvent) {
+        if let ChangeEvent::Established(epoch) = event {
+            let is_needed =
+                |(number, list): &(u64, _)| *number > epoch.number || *list == epoch.members;
+            if epoch.number > self.coverage.epochs {
+                self.changes.lists.retain(is_needed);
+                (self.coverage.epochs, self.coverage.changed) = (epoch.number, 1);
+            }
+        }
+    }
+}
+
+/// The settling phase.
+impl Simulation<'_> {
+    /// Restarts replicas until each needed list has a majority.
+    pub(super) fn restore_majorities(&mut self) -> Checked {
+        for (_, list) in self.changes.lists.clone() {
+            let (lost, failed) =
+                (self.failed(&list, |_| false), self.failed(&list, |id| !self.is_up(id)));
+            let excess = failed.len().saturating_sub(list.len() / 2);
+            failed.without(lost).iter().take(excess).try_for_each(|id| self.restart(id))?;
+        }
+        Ok(())
+    }
+
+    /// Checks that every change has ended. Then opens new streams, as hosts do, so that replicas which
+    /// have missed all of it learn of the last epoch.
+    pub(super) fn end_changes(&mut self) -> Checked {
+        let is_open = |host: &&Host<Store>| {
+            let own = host.membership();
+            host.is_up() && own.is_member() && (own.seal.is_some() || !own.is_established())
+        };
+        if let Some(host) = self.hosts().find(is_open) {
+            return Err(self.finding(LIVENESS, format!("the change never ends at {}", host.id())));
+        }
+        let all = ReplicaSet::all(self.replica_count());
+        for id in all.iter() {
+            if self.is_up(id) {
+                self.write_command(format_args!("reconnect {id}"));
+                let now = self.set_clock(id, self.now);
+                self.call(id, |node| node.reconnect(now, all.without(id.into())))?;
+                self.end_action(id)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the members of the latest epoch that are up.
+    pub(super) fn final_members(&self) -> impl Iterator<Item = &Host<Store>> {
+        let up = self.hosts().filter(|host| host.is_up());
+        let members = up
+            .max_by_key(|host| host.membership().number())
+            .map(|it| self.members_at(it.id()))
+            .unwrap_or_default();
+        let failed = self.failed(&members, |id| !self.is_up(id));
+        ReplicaSet::all(members.len()).without(failed).iter().map(|id| self.host(id))
+    }
+
+    /// Whether a list lacks a majority only because members withhold from a recovery.
+    pub(super) fn is_withheld(&self) -> bool {
+        let is_absent = |id| self.host(id).report().is_none_or(|it| it.withholds);
+        self.changes.lists.iter().any(|(_, list)| {
+            let most = list.len() / 2;
+            self.failed(list, |id| !self.is_up(id)).len() <= most
+                && self.failed(list, is_absent).len() > most
+        })
+    }
+}
+
+/// The most changes that one run requests.
+const REQUESTS_MAX: u8 = 6;
