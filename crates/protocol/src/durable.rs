@@ -37,7 +37,7 @@ pub struct Durable {
     pub executed_by: Vec<Dependencies>,
     /// Whether this replica has reported its executed prefixes to other replicas. They may truncate
     /// these prefixes from then on, and an instance that they recover need not depend on them. This
-    /// replica must therefore never execute those instances again.
+    /// replica must therefore never execute those instances again. Also set if the store began with a backup.
     pub has_reported: bool,
     /// The prefixes that this replica has taken over with a snapshot, although it may never have known
     /// all their instances. While another replica has not executed them, this replica cannot tell

@@ -57,7 +57,7 @@ use crate::journal::{JournalEntry, LogProgress};
 use crate::membership::Participant;
 use crate::message::Envelope;
 use crate::quorum::Quorums;
-use crate::replica::{DurableStore, Input, Options, Output, Replica, StoredState};
+use crate::replica::{CopyOrder, DurableStore, Input, Options, Output, Replica, StoredState};
 use crate::time::Time;
 use crate::validity::InvalidState;
 
@@ -182,6 +182,13 @@ impl<M: StateMachine + Default + Clone> Host<M> {
         match &mut self.state {
             State::Up(up) => Some(up.replica.machine_mut()),
             State::Down(_) => None,
+        }
+    }
+
+    /// See [`Replica::order_copy`]. Has no effect while the replica is down.
+    pub fn order_copy(&mut self, order: CopyOrder) {
+        if let State::Up(up) = &mut self.state {
+            up.replica.order_copy(order);
         }
     }
 

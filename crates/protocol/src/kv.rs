@@ -175,6 +175,10 @@ impl StateMachine for Store {
         self.iter().map(|(key, value)| (key.clone(), value.clone())).collect()
     }
 
+    fn copy_values(&self) -> KeyMap<Value> {
+        self.values.clone()
+    }
+
     fn from_contents(contents: Vec<(Key, Value)>) -> Self {
         let mut store = Self::default();
         for (key, value) in contents {

@@ -64,7 +64,7 @@ pub use self::durable_store::DurableStore;
 pub(crate) use self::extent::Budget;
 pub use self::limits::{AHEAD_MAX, BACKLOG_BYTES_MAX, LAGGING_BYTES_MAX};
 pub use self::options::{HOLD_AFTER, HOLD_AFTER_MAX, Options, ReplyOn, Timeouts};
-pub use self::requests::REMEMBERED_WRITES;
+pub use self::requests::{CopyOrder, REMEMBERED_WRITES, StoreCopy};
 pub use self::stored_state::{JournalError, StoredState};
 
 use crate::command::{Command, StateMachine};
@@ -315,6 +315,11 @@ impl<M: StateMachine> Replica<M> {
     /// Returns the state machine to which the replica applies commands.
     pub fn machine(&self) -> &M {
         &self.store.machine
+    }
+
+    /// Orders a copy of the store, in place of an earlier order. A restart or a snapshot drops the order.
+    pub fn order_copy(&mut self, order: CopyOrder) {
+        self.store.requests.order_copy(order);
     }
 
     pub(crate) fn machine_mut(&mut self) -> &mut M {

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use crate::command::{ANSWER_BYTES_MAX, Key, Listing, Page, Value};
+use crate::keys::KeyMap;
 
 /// An operation on the key-value store.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -399,6 +400,15 @@ pub trait StateMachine {
 
     /// Returns the complete state for a snapshot: all keys and their values, in key order.
     fn contents(&self) -> Vec<(Key, Value)>;
+
+    /// Returns all keys and their values without an order, which may take less time.
+    fn copy_values(&self) -> KeyMap<Value> {
+        let mut values = KeyMap::default();
+        for (key, value) in self.contents() {
+            values.insert(key, value);
+        }
+        values
+    }
 
     /// Returns the state with the contents of a snapshot.
     fn from_contents(contents: Vec<(Key, Value)>) -> Self;

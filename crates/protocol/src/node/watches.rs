@@ -1,4 +1,4 @@
-//! The methods of a node for watches.
+//! The methods of a node for watches and copies of the store.
 
 use std::sync::Arc;
 
@@ -8,6 +8,7 @@ use crate::node::watch_queue::{
     Watches,
 };
 use crate::node::{MessageGate, Node, Requester};
+use crate::replica::CopyOrder;
 use crate::time::Time;
 
 /// Watches. They change no step of the replica.
@@ -25,6 +26,11 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
         open.insert(id, Watch::new(prefix, ResetReason::Start));
         self.restart_recording();
         Ok(id)
+    }
+
+    /// Orders a copy of the store. Request its list afterwards.
+    pub fn order_copy(&mut self, order: CopyOrder) {
+        self.stepper.host.order_copy(order);
     }
 
     /// Forgets a watch, also one that the node has ended.
