@@ -70,8 +70,9 @@ fn version() -> String {
     format!("{}{}", env!("CARGO_PKG_VERSION"), commit.unwrap_or_default())
 }
 
-const FILES: [&str; 6] = [
+const FILES: [&str; 7] = [
     "epaxos/v1/kv.proto",
+    "epaxos/v1/backup.proto",
     "epaxos/v1/replica.proto",
     "epaxos/v1/command.proto",
     "epaxos/v1/dispatch.proto",

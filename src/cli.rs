@@ -4,6 +4,7 @@ mod arguments;
 // Opens the monitor of a cluster in other processes.
 mod attach;
 mod background_writer;
+mod backup;
 mod bench;
 // Creates a certificate authority, and issues certificates.
 mod certs;
@@ -107,6 +108,8 @@ fn dispatch(arguments: Arguments) -> anyhow::Result<()> {
         Some(CliCommand::Data { folder, json }) => data::run(&folder, json),
         Some(CliCommand::Propose(arguments)) => propose::run(&arguments),
         Some(CliCommand::Status(arguments)) => status::run(&arguments),
+        Some(CliCommand::Backup(arguments)) => backup::backup(&arguments),
+        Some(CliCommand::Restore(arguments)) => backup::restore(&arguments),
         Some(CliCommand::Order { file, json }) => order::run(&file, json),
         Some(CliCommand::Replay { recording, check: true, .. }) => replay::check(&recording),
         Some(CliCommand::Replay { recording, live: true, .. }) => replay::rerun(&recording),

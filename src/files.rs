@@ -2,7 +2,8 @@
 //! apply to all of them:
 //!
 //! * Input is UTF-8 text, with or without a byte order mark, and with the line endings of any
-//!   system. It has a size limit, because a device or a pipe may be endless.
+//!   system. It has a size limit, because a device or a pipe may be endless. Only backups (`large`) are binary
+//!   and unlimited.
 //! * Output never destroys another file of the program ([`output`]).
 
 mod claims;
@@ -10,6 +11,7 @@ mod error;
 pub mod fields;
 mod input;
 mod kind;
+pub(crate) mod large;
 pub mod output;
 
 pub use crate::files::error::ReadError;

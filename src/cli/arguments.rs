@@ -3,6 +3,7 @@
 //! The doc comments of commands, options and values are their help texts.
 
 pub mod attach;
+pub mod backup;
 pub mod behaviour;
 pub mod bench;
 pub mod certs;
@@ -28,6 +29,7 @@ use clap::{ArgGroup, Args, Parser, Subcommand, ValueHint};
 use clap_complete::Shell;
 
 use crate::cli::arguments::attach::AttachArguments;
+use crate::cli::arguments::backup::{BackupArguments, RestoreArguments};
 use crate::cli::arguments::behaviour::Behaviour;
 use crate::cli::arguments::bench::BenchArguments;
 use crate::cli::arguments::certs::CertsArguments;
@@ -119,6 +121,18 @@ pub enum CliCommand {
         #[arg(long)]
         json: bool,
     },
+    /// Copy the store of a running cluster, or of one stopped replica, to a new file
+    ///
+    /// The copy of a running cluster shows one moment, and contains every write that was answered
+    /// before the command began. With TLS, it needs the certificate of an operator.
+    #[command(after_help = backup::BACKUP_EXAMPLES)]
+    Backup(BackupArguments),
+    /// Prepare a replica of a new cluster from a backup
+    ///
+    /// Restore every replica of the new cluster from the same file, and then start them. The
+    /// command overwrites nothing.
+    #[command(after_help = backup::RESTORE_EXAMPLES)]
+    Restore(RestoreArguments),
     /// Print the execution order of a committed log
     Order {
         /// Committed log, a JSON array; - for standard input

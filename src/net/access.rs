@@ -4,7 +4,7 @@
 //! |---|---|
 //! | replica | calls between replicas, in its own name; health, status and reflection |
 //! | client | requests on the store; health, status and reflection |
-//! | operator | the calls of a client; sessions of monitors |
+//! | operator | the calls of a client; sessions of monitors; backups |
 //!
 //! Without TLS, every client may make every call.
 
@@ -52,12 +52,12 @@ pub fn check(
     if path.starts_with(AUXILIARY) || path == "/epaxos.v1.Diagnostics/Status" {
         return Ok(());
     }
-    let is_monitor = path.starts_with(MONITOR);
+    let is_operation = OPERATIONS.iter().any(|prefix| path.starts_with(prefix));
     let is_request = REQUESTS.iter().any(|prefix| path.starts_with(prefix));
     match identity {
         PeerIdentity::Client(_) | PeerIdentity::Operator if is_request => Ok(()),
-        PeerIdentity::Operator if is_monitor => Ok(()),
-        PeerIdentity::Replica(id) if !is_request && !is_monitor => {
+        PeerIdentity::Operator if is_operation => Ok(()),
+        PeerIdentity::Replica(id) if !is_request && !is_operation => {
             let own = id.to_string();
             let names = metadata.get_all(REPLICA).iter();
             let mut others = names.filter(|name| name.as_bytes() != own.as_bytes());
@@ -75,6 +75,9 @@ pub const AUXILIARY: &str = "/grpc.";
 
 /// The beginning of the paths of the Monitor service.
 pub const MONITOR: &str = "/epaxos.v1.Monitor/";
+
+/// The beginnings of the paths that only an operator may call.
+const OPERATIONS: [&str; 2] = [MONITOR, "/epaxos.v1.Backup/"];
 
 /// The beginnings of the paths of requests on the store.
 const REQUESTS: [&str; 2] = ["/epaxos.v1.Kv/", "/epaxos.v1.Replica/Propose"];

@@ -197,12 +197,26 @@ pub enum Rejection {
          that the other replicas reject"
     )]
     Stranger(ReplicaId, ReplicaId),
+    /// The stores of the two replicas began differently: each with the backup of this ID, or empty.
+    #[error(
+        "{}, and {}; restore all replicas of a cluster from the same file, and stop those of the old cluster",
+        beginning(.0[0]),
+        beginning(.0[1])
+    )]
+    Origin([(ReplicaId, Option<u64>); 2]),
     /// The data of the replica is older than what another replica knows about it.
     #[error(
         "{0} has an old copy of its data: {1}. It could contradict its own votes, and takes no part. \
          Start it with its latest data folder, or leave it stopped."
     )]
     Outdated(ReplicaId, String),
+}
+
+fn beginning((replica, origin): (ReplicaId, Option<u64>)) -> String {
+    match origin {
+        Some(backup) => format!("{replica} began with backup {backup:016x}"),
+        None => format!("{replica} began without a backup"),
+    }
 }
 
 impl Rejection {
@@ -212,7 +226,7 @@ impl Rejection {
             Self::Restarted(_) => RESTARTED,
             Self::Second(_) => SECOND,
             Self::Outdated(..) => OUTDATED,
-            Self::Stranger(..) => "stranger",
+            Self::Stranger(..) | Self::Origin(_) => "stranger",
             _ => "configuration",
         }
     }

@@ -7,6 +7,7 @@
 
 mod access;
 pub mod answer_size;
+pub mod backup;
 pub(crate) mod batching;
 pub mod bounds;
 pub mod bytes;

@@ -25,6 +25,7 @@ use crate::net::wire::status_response::Trouble;
 use crate::net::wire::{self, AttachRequest, AttachResponse};
 use crate::security::credentials::Credentials;
 use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::replica::CopyOrder;
 
 /// The introduction of a monitor.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -58,6 +59,11 @@ impl fmt::Debug for MonitorStream {
 pub trait MonitorHost: fmt::Debug + Send + Sync {
     /// Returns the format of the encoded messages that the host understands.
     fn format(&self) -> String;
+
+    /// Passes an order to the replica, for the Backup service.
+    fn order_copy(&self, _order: CopyOrder) -> BoxFuture<'_, ()> {
+        Box::pin(std::future::ready(()))
+    }
 
     /// Serves a monitor until it leaves.
     fn serve(&self, hello: MonitorHello, stream: MonitorStream) -> BoxFuture<'static, ()>;

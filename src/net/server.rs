@@ -2,6 +2,7 @@
 //! wait for the answers of its event loop. They contain no protocol logic.
 
 mod answers;
+mod backup;
 mod chunk;
 mod connections;
 mod kv;
@@ -153,6 +154,7 @@ pub async fn serve<C: Send + 'static>(
     let mut routes = Routes::new(health_service)
         .add_service(reflection().build_v1().expect(compiled))
         .add_service(reflection().build_v1alpha().expect(compiled))
+        .add_service(service.backups())
         .add_service(KvServer::new(service.clone()))
         .add_service(ReplicaServer::new(service).max_decoding_message_size(MESSAGE_MAX));
     if let Some(monitors) = monitors {

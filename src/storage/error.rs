@@ -61,6 +61,14 @@ pub enum StorageCause {
         "it contains the data of {0} in a folder of its own; to continue from it, pass this path to --data"
     )]
     Nested(String),
+    /// A restore has found files of a replica.
+    #[error(
+        "it already has files of a replica, and a restore overwrites nothing; name another --data"
+    )]
+    Occupied,
+    /// A restore has not completed the files.
+    #[error("a restore into this folder has not finished; wait for it, or run it again")]
+    Restoring,
     /// The journal contradicts itself.
     #[error("{0}; the data is damaged")]
     Journal(#[from] JournalError),

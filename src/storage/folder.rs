@@ -13,6 +13,9 @@ use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
 /// The names of the files: first those of the journal, then those of the checkpoints.
 pub(super) const FILES: [&str; 4] = ["journal-0", "journal-1", "checkpoint-0", "checkpoint-1"];
 
+/// The folder within that of a replica in which a restore writes its files.
+pub(super) const RESTORING: &str = ".epaxos-restoring";
+
 /// The files of a replica, in the order of [`FILES`].
 pub(super) type Media = [Arc<dyn Medium>; 4];
 
@@ -57,12 +60,10 @@ pub(super) fn create(folder: &Path, path: &Path) -> Result<(), StorageCause> {
     if has_data(path)? {
         return Ok(());
     }
-    if has_data(folder)? {
-        return Err(StorageCause::NotDataFolder);
+    if path.join(RESTORING).try_exists()? {
+        return Err(StorageCause::Restoring);
     }
-    if let Some(inner) = replica_folders(path)?.first().and_then(|inner| inner.file_name()) {
-        return Err(StorageCause::Nested(inner.to_string_lossy().into_owned()));
-    }
+    check_level(folder, path)?;
     fs::create_dir_all(path)?;
     for name in FILES {
         OpenOptions::new().append(true).create(true).open(path.join(name))?;
@@ -76,6 +77,34 @@ pub(super) fn create(folder: &Path, path: &Path) -> Result<(), StorageCause> {
         }
     }
     Ok(())
+}
+
+/// Checks that the data folder is neither one level too deep nor too high for a new folder `path`.
+pub(super) fn check_level(folder: &Path, path: &Path) -> Result<(), StorageCause> {
+    if has_data(folder)? {
+        return Err(StorageCause::NotDataFolder);
+    }
+    if let Some(inner) = replica_folders(path)?.first().and_then(|inner| inner.file_name()) {
+        return Err(StorageCause::Nested(inner.to_string_lossy().into_owned()));
+    }
+    Ok(())
+}
+
+/// Creates the folder of a replica, and locks it against another restore.
+pub(super) fn lock_unused(path: &Path) -> Result<File, StorageCause> {
+    fs::create_dir_all(path)?;
+    let folder = File::open(path)?;
+    folder.try_lock().map_err(|error| match error {
+        TryLockError::WouldBlock => StorageCause::InUse,
+        TryLockError::Error(error) => error.into(),
+    })?;
+    check_unused(path).map(|()| folder)
+}
+
+/// Checks that a folder has none of the files of a replica.
+pub(super) fn check_unused(path: &Path) -> Result<(), StorageCause> {
+    let is_used = FILES.iter().any(|name| path.join(name).symlink_metadata().is_ok());
+    if is_used { Err(StorageCause::Occupied) } else { Ok(()) }
 }
 
 fn is_not_writable(error: &io::Error) -> bool {

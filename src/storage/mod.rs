@@ -31,6 +31,7 @@ pub mod medium;
 mod opening;
 pub mod record_file;
 pub mod replica_storage;
+pub mod restore;
 mod state_files;
 pub mod summary;
 mod v1;

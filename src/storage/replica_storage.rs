@@ -273,7 +273,7 @@ impl ReplicaStorage {
         let stored = self.files.journal.settings().starts.clone().unwrap_or_default();
         let is_stored = |id: &ReplicaId| stored.transacting.contains(&id.0.into());
         let transacting = ReplicaId::all(self.identity().replicas).filter(is_stored).collect();
-        Starts { own: stored.own, peers: stored.peers, transacting }
+        Starts { own: stored.own, peers: stored.peers, transacting, origin: stored.origin }
     }
 
     /// Returns an error that names this folder.
@@ -282,8 +282,9 @@ impl ReplicaStorage {
     }
 }
 
-fn to_starts(Starts { own, peers, transacting }: Starts) -> v1::KnownStarts {
-    v1::KnownStarts { own, peers, transacting: transacting.iter().map(|id| id.0.into()).collect() }
+fn to_starts(Starts { own, peers, transacting, origin }: Starts) -> v1::KnownStarts {
+    let transacting = transacting.iter().map(|id| id.0.into()).collect();
+    v1::KnownStarts { own, peers, transacting, origin }
 }
 
 fn to_peers(peers: &[(ReplicaId, u128)]) -> v1::Peers {

@@ -2,6 +2,7 @@
 
 mod accidents;
 mod attach;
+mod backup;
 mod bench;
 mod broken;
 mod cli;

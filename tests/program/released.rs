@@ -8,6 +8,7 @@ use assert_cmd::cargo::cargo_bin;
 use serde_json::Value;
 use tempfile::TempDir;
 
+use crate::backup::{check_backup, check_backup_of_folder};
 use crate::durability::DurableCluster;
 use crate::interface::json_paths;
 
@@ -69,6 +70,7 @@ fn every_released_file_opens_whole() {
                 assert_eq!(run(&["--keys", path, "--print-keys"]), run(&["--print-keys"]));
             }
             ("config.toml", _) => drop(run(&["--config-file", path, "--print-keys"])),
+            (_, "backup") => check_backup(&file, 3),
             (_, "gz" | "xz") => check_data(&file),
             // The cases above and `tests/library/released.rs` read these.
             ("state", _) | (_, "metrics" | "txt" | "lines" | "rs" | "msgpack") => {}
@@ -92,6 +94,7 @@ fn check_data(archive: &Path) {
     );
     let expected = fs::read_to_string(archive.with_extension("").with_extension("txt")).unwrap();
     assert_eq!(output(&folder, &["data", "data"]), expected);
+    check_backup_of_folder(&cluster);
 
     // Alone, a replica can execute nothing more.
     for id in 0..3 {

@@ -417,7 +417,7 @@ fn a_replica_without_tls_listens_only_on_the_loopback_interface() {
 
 /// Runs a block of the documentation in an empty folder, and then ends the replicas that it has
 /// started. The block uses fixed ports, so it runs in a network of its own if that is permitted.
-fn run_documented(block: &str, folder: &Path) -> Output {
+pub fn run_documented(block: &str, folder: &Path) -> Output {
     fs::write(folder.join("block.sh"), block).expect("a file");
     let program = Path::new(PROGRAM).parent().expect("a folder").display();
     let path = std::env::var("PATH").unwrap_or_default();

@@ -161,8 +161,20 @@ impl PeerAdmission {
     /// present one. Call this once, before the first handshake.
     pub fn compare_past(&self, starts: Starts, past: StoredPast) {
         self.peers().transacting = starts.transacting;
+        self.peers().origin = starts.origin;
         self.peers().starts = Some(starts);
         self.0.stored.set(past).expect("a replica has one data folder");
+    }
+
+    /// Takes over and stores the origin of a cluster. Call this only for a replica that executes nothing
+    /// before it has installed a snapshot of that cluster.
+    pub fn adopt_origin(&self, origin: Option<u64>) {
+        let mut peers = self.peers();
+        peers.origin = origin;
+        if let (Some(starts), Some(stored)) = (&mut peers.starts, self.0.stored.get()) {
+            starts.origin = origin;
+            (stored.record)(starts.clone());
+        }
     }
 
     /// Records that all peers run in this process, and so have the features of this program.

@@ -25,6 +25,9 @@ pub const SUPPORTS: &str = "epaxos-supports";
 /// Metadata key: the sender's roster, R0 first, with `-` for an unknown incarnation.
 pub const ROSTER: &str = "epaxos-roster";
 
+/// Metadata key: the ID of the backup with which the sender's cluster began. Absent if it began empty.
+pub const ORIGIN: &str = "epaxos-origin";
+
 /// Metadata key: the last starts of the sender, oldest first. Absent without a data folder.
 pub const STARTS: &str = "epaxos-starts";
 
@@ -69,6 +72,8 @@ pub struct Starts {
     pub peers: Vec<u64>,
     /// The other replicas that have started with a program that has [`TRANSACTIONS`].
     pub transacting: ReplicaSet,
+    /// The ID of the backup with which the cluster began, if any.
+    pub origin: Option<u64>,
 }
 
 impl Starts {
@@ -145,6 +150,8 @@ pub struct PeerHistory {
     pub supports: BTreeSet<String>,
     /// Its roster.
     pub roster: Roster,
+    /// See [`ORIGIN`].
+    pub origin: Option<u64>,
     /// Its last starts.
     pub starts: Vec<u64>,
     /// The footprint that it knows of the receiver.
@@ -164,6 +171,7 @@ impl PeerHistory {
         let entry = |it: &Option<Incarnation>| it.map_or("-".to_owned(), |it| it.to_string());
         list(SUPPORTS, self.supports.iter().cloned().collect());
         list(ROSTER, self.roster.0.iter().take(replicas).map(entry).collect());
+        list(ORIGIN, self.origin.iter().map(|origin| format!("{origin:x}")).collect());
         list(STARTS, self.starts.iter().map(|start| format!("{start:x}")).collect());
         list(TRANSACTING, self.transacting.iter().map(|id| id.to_string()).collect());
         if let Some(Footprint { slots, executed }) = self.footprint {
@@ -191,6 +199,7 @@ impl PeerHistory {
                 .collect(),
             supports: supports.into_iter().collect(),
             roster: Roster(std::array::from_fn(|index| entries.get(index).copied().flatten())),
+            origin: list(metadata, ORIGIN, "a hexadecimal number", 1, start)?.pop(),
             starts: list(metadata, STARTS, "hexadecimal numbers", STARTS_MAX, start)?,
             footprint,
         })

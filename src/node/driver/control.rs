@@ -23,6 +23,7 @@ impl Driver {
                 (self.unreachable, self.is_overruled) = (peers, false);
             }
             ControlOperation::PermitSweeps(is_permitted) => self.node.permit_sweeps(is_permitted),
+            ControlOperation::OrderCopy(order) => self.node.order_copy(order),
             ControlOperation::Subscribe(subscriber, resumes) => {
                 if let Some(behind) = self.subscribers.add(subscriber, resumes) {
                     self.show(behind);

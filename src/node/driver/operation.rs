@@ -15,6 +15,7 @@ use epaxos_core::observe::cluster_event::Step;
 use epaxos_core::observe::network::NetworkConditions;
 use epaxos_protocol::id::MessageId;
 use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::replica::CopyOrder;
 use epaxos_protocol::time::Time;
 
 /// A control operation on a replica, from a user or a script.
@@ -42,6 +43,8 @@ pub enum ControlOperation {
     Leave(mpsc::UnboundedSender<bool>),
     /// Set whether all replicas can execute sweeps.
     PermitSweeps(bool),
+    /// Copy the store during a later list.
+    OrderCopy(CopyOrder),
     /// Send the statistics.
     Stats(mpsc::UnboundedSender<ReplicaStats>),
     /// Send the state for health checks and metrics.

@@ -23,6 +23,7 @@ use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent, Effect};
 use epaxos_core::observe::encoding::decode;
 use epaxos_protocol::event::Event;
 use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::replica::CopyOrder;
 
 /// Serves the monitors of one replica.
 #[derive(Clone)]
@@ -44,6 +45,11 @@ impl fmt::Debug for MonitorSessions {
 impl MonitorHost for MonitorSessions {
     fn format(&self) -> String {
         messages::format()
+    }
+
+    fn order_copy(&self, order: CopyOrder) -> BoxFuture<'_, ()> {
+        // A replica that has stopped also refuses the list.
+        Box::pin(async { drop(self.replica.control(ControlOperation::OrderCopy(order)).await) })
     }
 
     fn diagnose(&self) -> BoxFuture<'_, Option<Diagnosis>> {

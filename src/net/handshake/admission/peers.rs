@@ -53,6 +53,8 @@ pub(super) struct Peers {
     pub all: Vec<Peer>,
     /// The known starts. `None` without a data folder.
     pub starts: Option<Starts>,
+    /// The ID of the backup with which the cluster began, if any.
+    pub origin: Option<u64>,
     /// Whether a peer was accepted since the start, so that messages may have left.
     pub has_spoken: bool,
     /// The peers that are known to have the feature [`TRANSACTIONS`].
@@ -111,8 +113,8 @@ impl Peers {
         me.write(&mut metadata);
         let supports = FEATURES.map(str::to_owned).into();
         let starts = self.starts.as_ref().map(|starts| starts.own.clone()).unwrap_or_default();
-        let (roster, transacting) = (self.roster(me), self.transacting);
-        let history = PeerHistory { supports, roster, starts, footprint, transacting };
+        let (roster, origin, transacting) = (self.roster(me), self.origin, self.transacting);
+        let history = PeerHistory { supports, roster, origin, starts, footprint, transacting };
         history.write(me.endpoints.len(), &mut metadata);
         metadata
     }
@@ -121,6 +123,11 @@ impl Peers {
     pub fn check(&self, me: &Hello, them: &Introduction) -> Result<(), Rejection> {
         let (id, peer) = (them.hello.replica, &self.all[them.hello.replica.index()]);
         me.check(&them.hello, None)?;
+        if self.origin != them.history.origin {
+            let mut both = [(me.replica, self.origin), (id, them.history.origin)];
+            both.sort_unstable();
+            return Err(Rejection::Origin(both));
+        }
         if self.roster(me).is_foreign_to(&them.history.roster, me.endpoints.len()) {
             return Err(Rejection::Stranger(id.min(me.replica), id.max(me.replica)));
         }

@@ -1,0 +1,204 @@
+//! The backup file. `docs/stability.md` describes its format.
+
+use std::io::{self, Read};
+use std::time::{Duration, SystemTime};
+
+use crc32fast::Hasher;
+use prost::bytes::Buf;
+
+use crate::net::limits::MESSAGE_MAX;
+use crate::net::stored::{decode_value, decode_writes, encode_value, encode_writes};
+use epaxos_protocol::command::{Key, Value};
+use epaxos_protocol::journal::StoredContents;
+use epaxos_protocol::stored_writes::StoredWrites;
+
+/// The version of the format that this program writes.
+pub const VERSION: u32 = 1;
+
+const MAGIC: &[u8] = b"epaxos-backup\n";
+
+/// The least size of a chunk, except for the last one.
+const CHUNK_BYTES: usize = 256 << 10;
+
+/// The last second of the year 9999.
+const SECONDS_MAX: u64 = 253_402_300_799;
+
+/// What a backup says about itself.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct BackupHeader {
+    /// A random number. It becomes the origin of the restored replicas.
+    pub id: u64,
+    /// When the backup was taken, in Unix time.
+    pub seconds: u64,
+    /// The number of keys with a value.
+    pub keys: u64,
+    /// The number of records of named writes.
+    pub records: u64,
+}
+
+impl BackupHeader {
+    /// Returns the header of a new backup.
+    #[expect(clippy::disallowed_methods, reason = "a backup says when it was taken")]
+    pub fn new(contents: &StoredContents) -> io::Result<Self> {
+        let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
+        let (keys, records) = (contents.values.len() as u64, contents.writes.len() as u64);
+        Ok(Self { id: getrandom::u64()?, seconds: now.as_secs(), keys, records })
+    }
+
+    /// Returns when the backup was taken.
+    pub fn time(&self) -> SystemTime {
+        SystemTime::UNIX_EPOCH + Duration::from_secs(self.seconds.min(SECONDS_MAX))
+    }
+
+    /// Returns the number of items after the header.
+    pub fn items(&self) -> u64 {
+        self.keys.saturating_add(self.records)
+    }
+}
+
+/// Why bytes are not a backup.
+#[derive(Debug, thiserror::Error)]
+pub enum BackupError {
+    /// They are another kind of file.
+    #[error("this is not a backup; name a file that 'epaxos-tui backup' has written")]
+    Foreign,
+    /// A later program has written them.
+    #[error(
+        "the backup has format version {0}, and this program reads version {VERSION}; upgrade it"
+    )]
+    Version(u32),
+    /// They end early.
+    #[error("the backup is cut short after {0} bytes; copy it again, or use another one")]
+    Truncated(u64),
+    /// A checksum or an item is wrong.
+    #[error("the backup is damaged before byte {0}; copy it again, or use another one")]
+    Damaged(u64),
+    /// Their source has failed.
+    #[error("{0}")]
+    Io(#[from] io::Error),
+}
+
+/// Returns the bytes of a backup in chunks, each with the number of its items.
+pub fn encode(
+    header: BackupHeader,
+    contents: StoredContents,
+) -> impl Iterator<Item = (Vec<u8>, u64)> {
+    let mut checksum = Hasher::new();
+    let mut add_block = move |chunk: &mut Vec<u8>, block: &[u8]| {
+        checksum.update(block);
+        chunk.extend_from_slice(block);
+        chunk.extend_from_slice(&checksum.clone().finalize().to_le_bytes());
+    };
+    let (BackupHeader { id, seconds, keys, records }, mut chunk) = (header, Vec::new());
+    add_block(&mut chunk, &[MAGIC, &VERSION.to_le_bytes()].concat());
+    add_block(&mut chunk, [id, seconds, keys, records].map(u64::to_le_bytes).as_flattened());
+    let values = contents.values.into_iter().map(|(key, value)| encode_value(&key, &value));
+    let mut items = values.chain(contents.writes.into_iter().map(encode_writes));
+    std::iter::from_fn(move || {
+        let mut count = 0;
+        while chunk.len() < CHUNK_BYTES
+            && let Some(item) = items.next()
+        {
+            let length = u32::try_from(item.len()).expect("an item fits into a message");
+            add_block(&mut chunk, &length.to_le_bytes());
+            add_block(&mut chunk, &item);
+            count += 1;
+        }
+        (!chunk.is_empty()).then(|| (std::mem::take(&mut chunk), count))
+    })
+}
+
+/// A part of the store.
+#[derive(Debug)]
+pub enum BackupItem {
+    /// A key and its value.
+    Value(Key, Value),
+    /// A record of named writes.
+    Writes(StoredWrites),
+}
+
+/// Reads and verifies a backup item by item.
+#[derive(Debug)]
+pub struct BackupReader<R> {
+    blocks: Blocks<R>,
+    header: BackupHeader,
+    /// The number of items so far.
+    read: u64,
+}
+
+impl<R: Read> BackupReader<R> {
+    /// Reads the header.
+    pub fn open(source: R) -> Result<Self, BackupError> {
+        let mut blocks = Blocks { source, position: 0, checksum: Hasher::new(), last: Vec::new() };
+        blocks.fill(MAGIC.len())?;
+        if !MAGIC.starts_with(&blocks.last) {
+            return Err(BackupError::Foreign);
+        }
+        blocks.checksum.update(MAGIC);
+        let version = blocks.read(size_of::<u32>())?.get_u32_le();
+        if version != VERSION {
+            return Err(BackupError::Version(version));
+        }
+        let mut fields = blocks.read(size_of::<[u64; 4]>())?;
+        let [id, seconds, keys, records] = std::array::from_fn(|_| fields.get_u64_le());
+        Ok(Self { blocks, header: BackupHeader { id, seconds, keys, records }, read: 0 })
+    }
+
+    /// Returns the header.
+    pub fn header(&self) -> BackupHeader {
+        self.header
+    }
+
+    /// Returns the next item. `None` means that the backup is complete.
+    pub fn next_item(&mut self) -> Result<Option<BackupItem>, BackupError> {
+        let Self { blocks, header, read } = self;
+        if *read == header.items() {
+            blocks.fill(1)?;
+            return if blocks.last.is_empty() { Ok(None) } else { Err(blocks.damaged()) };
+        }
+        let length = blocks.read(size_of::<u32>())?.get_u32_le() as usize;
+        if length > MESSAGE_MAX {
+            return Err(blocks.damaged());
+        }
+        let bytes = blocks.read(length)?;
+        let item = if *read < header.keys {
+            decode_value(bytes).map(|(key, value)| BackupItem::Value(key, value))
+        } else {
+            decode_writes(bytes).map(BackupItem::Writes)
+        };
+        *read += 1;
+        item.map(Some).ok_or_else(|| blocks.damaged())
+    }
+}
+
+/// Reads blocks and their checksums.
+#[derive(Debug)]
+struct Blocks<R> {
+    source: R,
+    position: u64,
+    /// Covers all blocks so far, so a block is valid only at its place in its own file.
+    checksum: Hasher,
+    last: Vec<u8>,
+}
+
+impl<R: Read> Blocks<R> {
+    /// Reads up to `length` bytes into `last`.
+    fn fill(&mut self, length: usize) -> io::Result<()> {
+        self.last.clear();
+        self.position += (&mut self.source).take(length as u64).read_to_end(&mut self.last)? as u64;
+        Ok(())
+    }
+
+    fn read(&mut self, length: usize) -> Result<&[u8], BackupError> {
+        self.fill(length + size_of::<u32>())?;
+        let whole = self.last.split_last_chunk().filter(|(block, _)| block.len() == length);
+        let (block, stored) = whole.ok_or(BackupError::Truncated(self.position))?;
+        self.checksum.update(block);
+        let is_valid = self.checksum.clone().finalize() == u32::from_le_bytes(*stored);
+        if is_valid { Ok(block) } else { Err(self.damaged()) }
+    }
+
+    fn damaged(&self) -> BackupError {
+        BackupError::Damaged(self.position)
+    }
+}

@@ -1,0 +1,64 @@
+//! The arguments of `backup` and `restore`.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use clap::{Args, ValueHint};
+
+use crate::cli::arguments::first::FirstReplicas;
+use crate::cli::arguments::host::{ReplicaArgument, parse_replica};
+use crate::cli::arguments::known::KnownValues;
+use crate::cli::arguments::propose::parse_timeout;
+use crate::cli::arguments::tls::TlsArguments;
+
+/// The arguments of `backup`.
+#[derive(Debug, Args)]
+pub struct BackupArguments {
+    /// New file for the backup
+    pub file: PathBuf,
+    /// Copy the running cluster whose addresses are in FILE
+    #[arg(long, value_name = "FILE", default_value = "config.json")]
+    pub config: PathBuf,
+    /// The part of the configuration that the cluster uses.
+    #[command(flatten)]
+    pub first: FirstReplicas,
+    /// Copy the stopped replica in FOLDER instead; answered writes may be missing
+    #[arg(long, value_name = "FOLDER", value_hint = ValueHint::DirPath, conflicts_with_all = ["config", "replicas", "timeout", "tls-ca"])]
+    pub data: Option<PathBuf>,
+    /// Ask the next replica when one is silent for TIME
+    #[arg(long, value_name = "TIME", default_value = "10s", value_parser = parse_timeout)]
+    pub timeout: Duration,
+    /// The credentials of an operator.
+    #[command(flatten)]
+    pub tls: TlsArguments,
+}
+
+/// The arguments of `restore`.
+#[derive(Debug, Args)]
+pub struct RestoreArguments {
+    /// File of the backup
+    pub file: PathBuf,
+    /// Read the addresses of the new cluster from FILE
+    #[arg(long, value_name = "FILE")]
+    pub config: PathBuf,
+    /// The part of the configuration that the cluster uses.
+    #[command(flatten)]
+    pub first: FirstReplicas,
+    /// Prepare the replica with this number, from 0; auto takes it from the end of the host name
+    #[arg(long, value_name = "ID|auto", value_parser = KnownValues::new(parse_replica, ["auto"]), hide_possible_values = true)]
+    pub id: ReplicaArgument,
+    /// Create the state of the replica in FOLDER
+    #[arg(long, value_name = "FOLDER", value_hint = ValueHint::DirPath)]
+    pub data: PathBuf,
+}
+
+/// The end of the help text of `backup`.
+pub const BACKUP_EXAMPLES: &str = "\
+Examples:
+  epaxos-tui backup monday.backup --config config.json
+  epaxos-tui backup last.backup --data data/replica-0";
+
+/// The end of the help text of `restore`.
+pub const RESTORE_EXAMPLES: &str = "\
+Examples:
+  epaxos-tui restore monday.backup --config config.json --id 0 --data new";

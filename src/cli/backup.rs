@@ -1,0 +1,140 @@
+//! `epaxos-tui backup` and `epaxos-tui restore`.
+
+mod download;
+mod progress;
+
+use std::fs::File;
+use std::io::Write;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, anyhow, bail};
+
+use self::progress::Progress;
+use crate::backup::file::{BackupHeader, BackupItem, BackupReader, encode};
+use crate::backup::survivor::Survivor;
+use crate::cli::arguments::backup::{BackupArguments, RestoreArguments};
+use crate::cli::cluster_options::{check_listed, read_config};
+use crate::cli::error::UsageError;
+use crate::cli::files::write_error;
+use crate::cli::output::print;
+use crate::files::large::{self, NewFile};
+use crate::storage::error::StorageCause;
+use crate::storage::identity::StorageIdentity;
+use crate::storage::replica_storage::{has_data, replica_folder, replica_folders};
+use crate::storage::restore;
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::journal::StoredContents;
+
+/// Writes a backup. The file gets its name only when it is complete and on the disk.
+pub fn backup(arguments: &BackupArguments) -> anyhow::Result<()> {
+    let path = &arguments.file;
+    if path.as_os_str() == "-" {
+        bail!(UsageError("a backup cannot go to standard output; name a file".to_owned()));
+    }
+    let progress = Progress::new()?;
+    let new = NewFile::begin(path).map_err(write_error)?;
+    let written = match &arguments.data {
+        Some(data) => from_folder(data, new.file(), &progress),
+        None => download::from_cluster(arguments, new.file(), &progress),
+    };
+    let (header, replica) = written.with_context(|| format!("{} not written", path.display()))?;
+    new.finish().map_err(write_error)?;
+    drop(progress);
+    Ok(print(&format!("wrote {} from {replica}: {}\n", path.display(), describe(header)))?)
+}
+
+fn from_folder(
+    data: &Path,
+    mut file: &File,
+    progress: &Progress,
+) -> anyhow::Result<(BackupHeader, ReplicaId)> {
+    let path = only_replica(data)?;
+    progress.begin(format!("reading {}", path.display()), 1);
+    let Survivor { replica, contents, blocked, undecided } =
+        Survivor::read(&path).map_err(|error| match error.cause {
+            StorageCause::InUse => anyhow!(
+                "another process uses {}; stop the replica, or copy the running cluster with --config",
+                path.display()
+            ),
+            _ => error.into(),
+        })?;
+    let header = BackupHeader::new(&contents)?;
+    progress.begin("writing".to_owned(), header.items());
+    for (chunk, items) in encode(header, contents) {
+        progress.advance(items)?;
+        file.write_all(&chunk)?;
+    }
+    progress
+        .warn(&format!("answered writes are missing if their commit has not reached {replica}"));
+    if blocked + undecided > 0 {
+        progress.warn(&format!(
+            "the backup leaves out writes in the log of {replica}: {undecided} undecided, and {blocked} \
+             committed whose order depends on an undecided instance"
+        ));
+    }
+    Ok((header, replica))
+}
+
+/// Returns the folder of the replica that `data` names, or of the only one in it.
+fn only_replica(data: &Path) -> anyhow::Result<PathBuf> {
+    let name = data.display();
+    let unreadable = || format!("cannot read {name}");
+    if has_data(data).with_context(unreadable)? {
+        return Ok(data.to_owned());
+    }
+    match &replica_folders(data).with_context(unreadable)?[..] {
+        [] => bail!("{name} contains no data of a replica"),
+        [only] => Ok(only.clone()),
+        [first, ..] => bail!(UsageError(format!(
+            "{name} contains several replicas; name one, such as {}. 'epaxos-tui data' shows which \
+             has executed the most instances",
+            first.display()
+        ))),
+    }
+}
+
+/// Prepares a replica of a new cluster. Verifies the whole backup before it creates anything.
+pub fn restore(arguments: &RestoreArguments) -> anyhow::Result<()> {
+    let RestoreArguments { file, config, first, id, data } = arguments;
+    let config = read_config(config, first.replicas)?;
+    let replicas = config.endpoints.len();
+    let replica = id.resolve(replicas)?;
+    check_listed(&config, replica.0)?;
+    let progress = Progress::new()?;
+    let (header, contents) =
+        read(file, &progress).with_context(|| format!("cannot read {}", file.display()))?;
+    let mut random = [0; size_of::<u128>()];
+    getrandom::fill(&mut random).context("cannot choose an incarnation")?;
+    let identity = StorageIdentity { replica, replicas, incarnation: u128::from_le_bytes(random) };
+    let path = replica_folder(data, replica);
+    let mebibytes = file.metadata().map_or(0, |it| it.len() >> 20);
+    progress.begin(format!("writing {}", path.display()), mebibytes + 1);
+    let is_cancelled = || progress.advance(1).is_err();
+    if let Err(error) = restore::restore(data, identity, header.id, contents, is_cancelled) {
+        progress.interrupt.check()?;
+        return Err(error.into());
+    }
+    drop(progress);
+    let (path, backup) = (path.display(), describe(header));
+    Ok(print(&format!("restored {replica} of {replicas} replicas in {path}: {backup}\n"))?)
+}
+
+fn read(file: &Path, progress: &Progress) -> anyhow::Result<(BackupHeader, StoredContents)> {
+    let mut reader = BackupReader::open(large::open(file)?)?;
+    progress.begin(format!("reading {}", file.display()), reader.header().items());
+    let mut contents = StoredContents::default();
+    while let Some(item) = reader.next_item()? {
+        match item {
+            BackupItem::Value(key, value) => contents.values.push((key, value)),
+            BackupItem::Writes(writes) => contents.writes.push(writes),
+        }
+        progress.advance(1)?;
+    }
+    Ok((reader.header(), contents))
+}
+
+fn describe(header: BackupHeader) -> String {
+    let BackupHeader { id, keys, .. } = header;
+    let time = humantime::format_rfc3339_seconds(header.time());
+    format!("backup {id:016x} of {time}, {keys} {}", if keys == 1 { "key" } else { "keys" })
+}

@@ -1,0 +1,119 @@
+//! Fetches a backup from the first replica that delivers a whole one.
+
+use std::fs::File;
+use std::io::{BufReader, Seek, Write};
+use std::time::Duration;
+
+use anyhow::bail;
+use futures::TryStreamExt;
+use tokio::time::{Instant, sleep, timeout};
+
+use crate::backup::file::{BackupHeader, BackupReader};
+use crate::cli::arguments::backup::BackupArguments;
+use crate::cli::backup::progress::Progress;
+use crate::cli::cluster_options::read_config;
+use crate::cli::resources;
+use crate::net::backup::take_backup;
+use crate::net::client::CallError;
+use crate::security::credentials::Credentials;
+use epaxos_protocol::id::ReplicaId;
+
+/// Writes a backup to `file`, and verifies it there. Returns its header and its sender.
+pub fn from_cluster(
+    arguments: &BackupArguments,
+    mut file: &File,
+    progress: &Progress,
+) -> anyhow::Result<(BackupHeader, ReplicaId)> {
+    let credentials = arguments.tls.credentials()?;
+    let addresses = read_config(&arguments.config, arguments.first.replicas)?.addresses();
+    let runtime = resources::runtime_here(resources::client_files(addresses.len()))?;
+    let download = Download { credentials, limit: arguments.timeout, file, progress };
+    let sender = runtime.block_on(async {
+        tokio::select! {
+            sender = download.ask_all(&addresses) => sender,
+            signal = progress.interrupt.wait() => Err(signal.into()),
+        }
+    });
+    // A name lookup may outlast the time limit.
+    runtime.shutdown_background();
+    let sender = sender?;
+    file.rewind()?;
+    let mut reader = BackupReader::open(BufReader::new(file))?;
+    progress.begin("verifying".to_owned(), reader.header().items());
+    while reader.next_item()?.is_some() {
+        progress.advance(1)?;
+    }
+    Ok((reader.header(), sender))
+}
+
+struct Download<'a> {
+    credentials: Option<Credentials>,
+    /// The longest silence of a replica.
+    limit: Duration,
+    file: &'a File,
+    progress: &'a Progress,
+}
+
+impl Download<'_> {
+    /// Asks each replica in turn. Begins again within the time limit, since a cluster may just be starting.
+    async fn ask_all(&self, addresses: &[String]) -> anyhow::Result<ReplicaId> {
+        let start = Instant::now();
+        loop {
+            let (mut reasons, mut may_help) = (Vec::new(), false);
+            for (id, address) in ReplicaId::all(addresses.len()).zip(addresses) {
+                let Err(error) = self.ask(id, address).await else {
+                    for reason in &reasons {
+                        self.progress.warn(&format!("skipped {reason}"));
+                    }
+                    return Ok(id);
+                };
+                // Another replica does not help against a full disk.
+                let error: CallError = error.downcast()?;
+                may_help |= !matches!(error, CallError::Untrusted(_) | CallError::Rejected(_));
+                reasons.push(format!("{id} at {address}: {error}"));
+            }
+            let reasons = reasons.join("\n  ");
+            if !may_help {
+                bail!("all replicas refuse a backup\n  {reasons}");
+            }
+            if start.elapsed() >= self.limit {
+                bail!(
+                    "no replica has sent a backup; if the majority is lost, stop a replica and pass its \
+                     folder to --data\n  {reasons}"
+                );
+            }
+            sleep(RETRY_PAUSE).await;
+        }
+    }
+
+    async fn ask(&self, id: ReplicaId, address: &str) -> anyhow::Result<()> {
+        let Self { mut file, progress, .. } = *self;
+        file.set_len(0).and_then(|()| file.rewind())?;
+        progress.begin(format!("asking {id}"), 1);
+        let mut chunks = self.in_time(take_backup(address, id, self.credentials.as_ref())).await?;
+        let mut left = None;
+        while let Some((chunk, remaining)) = self.in_time(chunks.try_next()).await? {
+            file.write_all(&chunk)?;
+            match left.replace(remaining) {
+                None => progress.begin(format!("copying from {id}"), remaining),
+                Some(before) => progress.advance(before.saturating_sub(remaining))?,
+            }
+        }
+        if left != Some(0) {
+            bail!(CallError::Unreachable("the backup has ended early".to_owned()));
+        }
+        Ok(())
+    }
+
+    async fn in_time<T>(
+        &self,
+        call: impl Future<Output = Result<T, CallError>>,
+    ) -> Result<T, CallError> {
+        timeout(self.limit, call).await.unwrap_or_else(|_| {
+            let limit = humantime::format_duration(self.limit);
+            Err(CallError::Unreachable(format!("no answer within {limit}")))
+        })
+    }
+}
+
+const RETRY_PAUSE: Duration = Duration::from_millis(200);

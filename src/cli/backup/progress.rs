@@ -1,0 +1,40 @@
+//! The progress bar of a backup or a restore.
+
+use std::io::{self, Write};
+
+use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
+
+use crate::cli::interrupt::{Interrupt, Interrupted};
+use crate::cli::terminal;
+
+/// Shows the progress of work that a signal may end. Dropping it removes the bar.
+pub struct Progress {
+    bar: ProgressBar,
+    pub interrupt: Interrupt,
+}
+
+impl Progress {
+    pub fn new() -> anyhow::Result<Self> {
+        let bar =
+            if terminal::shows_progress() { ProgressBar::new(1) } else { ProgressBar::hidden() };
+        let bar = bar.with_style(ProgressStyle::with_template("{bar:30} {percent:>3}% {msg}")?);
+        Ok(Self { bar: bar.with_finish(ProgressFinish::AndClear), interrupt: Interrupt::listen()? })
+    }
+
+    /// Begins a stage with this number of steps.
+    pub fn begin(&self, stage: String, steps: u64) {
+        self.bar.reset();
+        self.bar.set_length(steps);
+        self.bar.set_message(stage);
+    }
+
+    /// Counts steps. Fails if the work must end.
+    pub fn advance(&self, steps: u64) -> Result<(), Interrupted> {
+        self.bar.inc(steps);
+        self.interrupt.check()
+    }
+
+    pub fn warn(&self, text: &str) {
+        self.bar.suspend(|| writeln!(io::stderr(), "epaxos-tui: warning: {text}").ok());
+    }
+}

@@ -1,0 +1,131 @@
+//! What a backup contains, and what its reader notices.
+
+use std::fs;
+
+use epaxos_protocol::attributes::Attributes;
+use epaxos_protocol::command::{Command, Listing, Operation, Payload, RequestId};
+use epaxos_protocol::host::Host;
+use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};
+use epaxos_protocol::instance::Path;
+use epaxos_protocol::journal::{JournalEntry, StoredContents};
+use epaxos_protocol::kv::Store;
+use epaxos_protocol::message::{Commit, Message, PreAccept};
+use epaxos_protocol::replica::{CopyOrder, Input, Options};
+use epaxos_protocol::time::Time;
+use epaxos_tui::backup::file::{BackupError, BackupReader};
+use epaxos_tui::net::handshake::admission::{PeerAdmission, RejectionReporter};
+use epaxos_tui::net::handshake::{Handshake, Hello, Incarnation};
+use epaxos_tui::storage::identity::StorageIdentity;
+use epaxos_tui::storage::replica_storage::{ReplicaStorage, StorageChanges};
+use epaxos_tui::storage::restore::restore;
+use predicates::str::contains;
+
+use crate::backup::{files, sample};
+use crate::durability::DurableCluster;
+
+const LEADER: ReplicaId = ReplicaId(1);
+const OWNER: StorageIdentity =
+    StorageIdentity { replica: ReplicaId(0), replicas: 3, incarnation: 7 };
+
+fn host() -> Host<Store> {
+    Host::new(Options { journaled: true, ..Options::new(OWNER.replica, OWNER.replicas) })
+}
+
+/// Delivers the commit or the proposal of an instance that depends on the previous slot.
+fn deliver(host: &mut Host<Store>, slot: u64, operation: Operation, is_committed: bool) {
+    let instance = InstanceId::new(LEADER, slot);
+    let payload = Payload::one(Command { request: RequestId::named("ann", slot), operation });
+    let mut attributes = Attributes { seq: slot + 1, ..Attributes::FIRST };
+    if let Some(previous) = slot.checked_sub(1) {
+        attributes.deps.add(InstanceId::new(LEADER, previous));
+    }
+    let message = if is_committed {
+        Message::Commit(Commit { instance, payload, attributes, path: Path::Fast })
+    } else {
+        let ballot = Ballot::initial(LEADER);
+        Message::PreAccept(PreAccept { instance, ballot, payload, attributes })
+    };
+    host.step(Time(0), Input::Receive { from: LEADER, message }, &mut Vec::new());
+}
+
+#[test]
+fn the_copy_is_taken_at_its_list_and_not_after_the_step() {
+    let (mut host, (order, copy)) = (host(), CopyOrder::at(RequestId::named("ann", 3)));
+    host.order_copy(order);
+    let list = || Operation::List(Listing::of("").into());
+    let put = |key| Operation::put(key, "1");
+    for (slot, operation) in [(4, put("c")), (3, list()), (2, put("b")), (1, list()), (0, put("a"))]
+    {
+        assert!(copy.get().is_none());
+        deliver(&mut host, slot, operation, true);
+    }
+    assert_eq!(host.replica().unwrap().machine().len(), 3);
+    let StoredContents { values, writes, .. } = copy.get().unwrap().contents();
+    assert_eq!(values.iter().map(|(key, _)| key.as_str()).collect::<Vec<_>>(), ["a", "b"]);
+    assert_eq!(writes.iter().map(|it| it.key.as_str()).collect::<Vec<_>>(), ["a", "b"]);
+}
+
+#[test]
+fn a_folder_gives_the_commits_whose_order_is_known_and_counts_the_rest() {
+    let (mut host, cluster) = (host(), DurableCluster::stopped(3));
+    for (slot, key) in (0..).zip(["a", "b", "b", "b"]) {
+        deliver(&mut host, slot, Operation::put(key, "1"), slot != 1);
+    }
+    // The second entry leaves the first instance committed, but not executed.
+    let emptied = JournalEntry { empties_store: true, ..JournalEntry::default() };
+    let entries = vec![host.take_journal_entry(), emptied];
+    let changes = StorageChanges { entries, ..StorageChanges::default() };
+    ReplicaStorage::open(&cluster.data(), OWNER).unwrap().write(&changes).unwrap();
+    cluster.asserted("data data").stdout(contains(" 0 keys"));
+    let backup = cluster.asserted("backup copy --data data").success();
+    backup.stdout(contains(", 1 key\n")).stderr(contains("1 undecided, and 2 committed"));
+}
+
+#[test]
+fn a_cancelled_restore_leaves_no_file() {
+    let cluster = DurableCluster::stopped(3);
+    assert!(restore(&cluster.data(), OWNER, 1, StoredContents::default(), || true).is_err());
+    assert!(files(&cluster.data()).is_empty());
+}
+
+fn verify(bytes: &[u8]) -> Result<(), BackupError> {
+    let mut reader = BackupReader::open(bytes)?;
+    while reader.next_item()?.is_some() {}
+    Ok(())
+}
+
+#[test]
+fn every_cut_and_every_changed_bit_is_named() {
+    let whole = fs::read(sample()).unwrap();
+    verify(&whole).unwrap();
+    for at in 0..whole.len() {
+        assert!(matches!(verify(&whole[..at]), Err(BackupError::Truncated(_))), "{at}");
+        for bit in 0..8 {
+            let mut changed = whole.clone();
+            changed[at] ^= 1 << bit;
+            let found = (at, verify(&changed).unwrap_err());
+            let is_named =
+                matches!(found, (..14, BackupError::Foreign) | (14.., BackupError::Damaged(_)));
+            assert!(is_named, "{found:?}");
+        }
+    }
+    assert!(matches!(verify(&whole.repeat(2)), Err(BackupError::Damaged(_))));
+    let later = b"epaxos-backup\n\x02\0\0\0";
+    let later = [&later[..], &crc32fast::hash(later).to_le_bytes()].concat();
+    assert!(matches!(verify(&later), Err(BackupError::Version(2))));
+}
+
+#[tokio::test]
+async fn a_replica_is_admitted_once_it_adopts_the_origin() {
+    let [member, empty] = [0, 1].map(|id| {
+        let endpoints = ["a:1", "b:2", "c:3"].map(str::to_owned).into();
+        let hello = Hello { replica: ReplicaId(id), endpoints, incarnation: Incarnation(1) };
+        PeerAdmission::new(hello, RejectionReporter::default())
+    });
+    member.adopt_origin(Some(7));
+    for origin in [None, Some(8), Some(7)] {
+        empty.adopt_origin(origin);
+        let admitted = member.admit(&empty.introduce(ReplicaId(0)).await).await;
+        assert_eq!(admitted.is_ok(), origin == Some(7));
+    }
+}
