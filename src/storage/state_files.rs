@@ -1,7 +1,9 @@
 //! Rebuilds the state of a replica from its files: in memory, or as a new checkpoint.
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 
+use crate::net::stored::decode_commands;
 use crate::storage::checkpoint::{self, ValueFilter};
 use crate::storage::contents::from_values;
 use crate::storage::error::StorageCause;
@@ -10,6 +12,7 @@ use crate::storage::installation;
 use crate::storage::invalid_part::InvalidPart;
 use crate::storage::journal::JournalPart;
 use crate::storage::record_file::RecordFile;
+use crate::storage::v1;
 use epaxos_protocol::command::{Key, Value};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::kv::Store;
@@ -42,15 +45,17 @@ impl StateFiles {
     }
 
     /// Writes the state as a checkpoint, and returns the number of its parts. Of the values, only those
-    /// written since the base are in memory. Stops with an error if `is_cancelled` returns true.
+    /// written since the base or named by a transaction are in memory.
+    /// Stops with an error if `is_cancelled` returns true.
     pub fn write_checkpoint(
         &self,
         target: &RecordFile,
         options: &Options,
         is_cancelled: &dyn Fn() -> bool,
     ) -> Result<u64, StorageCause> {
+        let needed = self.keys_of_transactions(is_cancelled)?;
         let state = self.rebuild(options, &|values| {
-            for (_, value) in values {
+            for (_, value) in values.iter_mut().filter(|(key, _)| !needed.contains(key)) {
                 *value = Value::borrowed(&IN_BASE);
             }
             if is_cancelled() { Err(StorageCause::Cancelled) } else { Ok(()) }
@@ -74,6 +79,32 @@ impl StateFiles {
             })?;
             rest.try_for_each(|(key, value)| add(key, value))
         })
+    }
+
+    /// Returns the keys of all transactions that the journal may execute. Their effects and their remembered
+    /// results depend on the true values.
+    fn keys_of_transactions(
+        &self,
+        is_cancelled: &dyn Fn() -> bool,
+    ) -> Result<BTreeSet<Key>, StorageCause> {
+        let mut keys = BTreeSet::new();
+        let mut add = |instances: &[v1::Instance]| {
+            // The rebuild reports invalid commands.
+            let payloads = instances.iter().filter_map(|instance| instance.payload.as_ref());
+            for commands in payloads.filter_map(|payload| decode_commands(&payload.commands)) {
+                let transactions = commands.iter().filter(|it| it.operation.ties_keys());
+                let accesses = transactions.flat_map(|it| it.operation.accesses());
+                keys.extend(accesses.map(|(key, _)| key.clone()));
+            }
+            if is_cancelled() { Err(StorageCause::Cancelled) } else { Ok(()) }
+        };
+        if let StateBase::Checkpoint(file, parts) = &self.base {
+            checkpoint::for_each_part(file, *parts, |part| add(&part.instances))?;
+        }
+        self.journal.for_each(|record| {
+            record.entries.iter().chain(&record.part).try_for_each(|entry| add(&entry.instances))
+        })?;
+        Ok(keys)
     }
 
     /// Applies the journal to the base. `filter` receives the values of each part of the base, and no

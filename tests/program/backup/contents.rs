@@ -82,6 +82,30 @@ fn a_folder_gives_the_commits_whose_order_is_known_and_counts_the_rest() {
 }
 
 #[test]
+fn a_merged_checkpoint_keeps_the_swaps_of_restored_values() {
+    let (cluster, options) = (DurableCluster::stopped(3), Options::new(OWNER.replica, 3));
+    let values = ["a", "b", "c"].map(|key| (key.into(), b"old"[..].into())).to_vec();
+    let contents = StoredContents { values, ..StoredContents::default() };
+    restore(&cluster.data(), OWNER, 1, contents, || false).unwrap();
+    let (mut host, mut storage) = (host(), ReplicaStorage::open(&cluster.data(), OWNER).unwrap());
+    host.load(storage.load(&options).unwrap());
+    host.restart(Time(0), &mut Vec::new());
+    // The swap of b waits in one checkpoint, and is executed before the next.
+    for (slot, key) in [(1, "b"), (0, "a")] {
+        deliver(&mut host, slot, Operation::from_words(&["cas", key, "old", "new"]).unwrap(), true);
+        let entries = vec![host.take_journal_entry()];
+        storage.write(&StorageChanges { entries, ..StorageChanges::default() }).unwrap();
+        let checkpoint =
+            Some(storage.begin_checkpoint().unwrap().write(&options, || false).unwrap());
+        storage.write(&StorageChanges { checkpoint, ..StorageChanges::default() }).unwrap();
+    }
+    let store = storage.load(&options).unwrap().store;
+    let values: Vec<_> = store.machine().iter().map(|(_, value)| value.to_vec()).collect();
+    assert_eq!(values, [b"new", b"new", b"old"]);
+    assert_eq!(store.writes(), host.durable_store().unwrap().writes());
+}
+
+#[test]
 fn a_cancelled_restore_leaves_no_file() {
     let cluster = DurableCluster::stopped(3);
     assert!(restore(&cluster.data(), OWNER, 1, StoredContents::default(), || true).is_err());
