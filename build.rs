@@ -27,6 +27,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         .codec_path("crate::net::codec::SmallBufferCodec")
         .bytes(".epaxos.v1.Payload")
         .bytes(".epaxos.v1.Put")
+        .boxed(".epaxos.v1.Envelope.message.change")
         .extern_path(".epaxos.v1.ProposeBatchRequest", "crate::net::limited_list::Proposals")
         .extern_path(".epaxos.v1.Transaction", "crate::net::limited_list::LimitedTransaction")
         .compile_fds(with_encoded_batches(files))?;

@@ -120,6 +120,7 @@ impl InMemoryCluster {
                     show(from, to, &message);
                     self.queue.push_back((to, Input::Receive { from, message }));
                 }
+                Output::SendIn { .. } => unreachable!("a replica alone has no epochs"),
                 Output::Reply(_) => self.replies += 1,
                 Output::Observe(_) => {}
             }

@@ -29,7 +29,7 @@ pub fn all() -> Vec<(String, Envelope)> {
 
 fn envelope(message: Message) -> Envelope {
     let id = MessageId { sender: SENDER.me, number: 1_000_000, copy: 0 };
-    Envelope { id, to: RECEIVER.me, message }
+    Envelope { id, to: RECEIVER.me, message, epoch: 0 }
 }
 
 fn pre_accept(batch: usize) -> Message {

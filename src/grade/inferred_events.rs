@@ -106,7 +106,8 @@ impl InferredEvents {
             | Message::Fetch(_)
             | Message::Truncated(_)
             | Message::FetchSnapshot(_)
-            | Message::SnapshotPart(_) => Vec::new(),
+            | Message::SnapshotPart(_)
+            | Message::Change(_) => Vec::new(),
         }
     }
 
@@ -302,7 +303,7 @@ mod tests {
         message: Message,
     ) -> Vec<Event> {
         let id = MessageId { sender: from, number: 0, copy: 0 };
-        inferred.events(&Envelope { id, to, message })
+        inferred.events(&Envelope { id, to, message, epoch: 0 })
     }
 
     fn payload(value: &str) -> Payload {
@@ -352,7 +353,7 @@ mod tests {
     fn deliver(inferred: &mut InferredEvents, from: ReplicaId, to: ReplicaId, message: Message) {
         send(inferred, from, to, message.clone());
         let id = MessageId { sender: from, number: 0, copy: 0 };
-        inferred.delivered(&Envelope { id, to, message });
+        inferred.delivered(&Envelope { id, to, message, epoch: 0 });
     }
 
     fn cause(events: &[Event]) -> String {

@@ -84,7 +84,8 @@ mod tests {
         let instance = InstanceId::new(READER.me, 7);
         let reply = AcceptReply { instance, ballot: Ballot::initial(READER.me) };
         let id = MessageId { sender: WRITER.me, number: 300, copy: 0 };
-        let envelope = Envelope { id, to: READER.me, message: Message::AcceptReply(reply) };
+        let envelope =
+            Envelope { id, to: READER.me, message: Message::AcceptReply(reply), epoch: 0 };
         let bytes = StreamEncoder::new(WRITER).encode(&envelope);
         let mut decoder = StreamDecoder::new(READER);
         assert_eq!(decoder.decode(&bytes), Ok(envelope));

@@ -1,6 +1,7 @@
 //! Converts wire messages to protocol messages and back. Decoding also validates: it returns a
 //! message that a replica of this cluster could have sent, or an error that explains the problem.
 
+pub(super) mod change;
 pub(super) mod commands;
 mod operations;
 mod recovery;
@@ -21,11 +22,13 @@ use crate::net::limits::{IDENTITY_MAX, ROUND_LIMIT, SLOT_LIMIT};
 use crate::net::wire;
 use epaxos_protocol::attributes::{Attributes, Dependencies};
 use epaxos_protocol::command::{Client, Command, Operation, Payload, RequestId};
-use epaxos_protocol::id::{Ballot, InstanceId, MessageId, ReplicaId};
+use epaxos_protocol::durable::Durable;
+use epaxos_protocol::id::{Ballot, InstanceId, MessageId, REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::instance::Path;
 use epaxos_protocol::message::{
     Accept, AcceptReply, Commit, Envelope, Message, PreAccept, PreAcceptReply,
 };
+use epaxos_protocol::validity::COUNT_MAX;
 
 pub(super) use crate::net::convert::operations::{Unchecked, check_bytes, read_operation};
 pub(super) use crate::net::convert::stream_dictionary::weigh_command;
@@ -36,17 +39,47 @@ pub use crate::net::invalid_message::InvalidMessage;
 pub struct MessageCodec {
     /// The replica that encodes or decodes.
     pub me: ReplicaId,
-    /// Number of replicas.
+    /// The number of replicas in epoch 0, or 0 for [any size](Self::any_size).
     pub replicas: usize,
 }
 
 impl MessageCodec {
+    /// Returns a codec that leaves it to the replica to check the size of the cluster. Every replica
+    /// does so for later epochs, but for epoch 0 only after a change has reached it.
+    pub const fn any_size(me: ReplicaId) -> Self {
+        Self { me, replicas: 0 }
+    }
+
+    /// Returns the codec of a replica that starts with this state. Only a member of epoch 0 knows the
+    /// size of that epoch.
+    pub fn for_state(me: ReplicaId, durable: &Durable) -> Self {
+        let own = durable.membership();
+        if own.is_member() && own.epoch.is_none() {
+            Self { me, replicas: durable.instances.rows() }
+        } else {
+            Self::any_size(me)
+        }
+    }
+
+    fn is_sized(self) -> bool {
+        self.replicas > 0
+    }
+
+    /// Returns how many replicas a message may name.
+    fn size_max(self) -> usize {
+        if self.is_sized() { self.replicas } else { REPLICAS_MAX }
+    }
+
     /// Decodes a message to this replica. `dictionary` contains the earlier commands of its stream.
     pub(super) fn read(
-        self,
+        mut self,
         envelope: wire::Envelope,
         dictionary: &mut DictionaryDecoder,
     ) -> Result<Envelope, InvalidMessage> {
+        let epoch = within("epoch", envelope.epoch, COUNT_MAX)?;
+        if epoch > 0 || matches!(envelope.message, Some(wire::envelope::Message::Change(_))) {
+            self = Self::any_size(self.me);
+        }
         let id = present(envelope.id, "message id")?;
         let sender = self.sender(id.sender, envelope.to)?;
         let message = self.message(present(envelope.message, "message")?, dictionary)?;
@@ -56,12 +89,12 @@ impl MessageCodec {
             return Err(InvalidMessage::NotLeader { instance, sender });
         }
         let id = MessageId { sender, number: id.number, copy: id.copy };
-        Ok(Envelope { id, to: self.me, message })
+        Ok(Envelope { id, to: self.me, message, epoch })
     }
 
     /// Returns the sender of a message, which must go from another replica to this one.
     fn sender(self, sender: u32, to: u32) -> Result<ReplicaId, InvalidMessage> {
-        let unknown = |_| InvalidMessage::UnknownSender { sender, replicas: self.replicas };
+        let unknown = |_| InvalidMessage::UnknownSender { sender, replicas: self.size_max() };
         let sender = self.replica("", sender).map_err(unknown)?;
         if sender == self.me {
             return Err(InvalidMessage::OwnSender(sender));
@@ -134,6 +167,7 @@ impl MessageCodec {
             Wire::Fetch(message) => Message::Fetch(self.fetch(message)?),
             Wire::Truncated(message) => Message::Truncated(self.truncated(&message)?),
             Wire::FetchSnapshot(message) => Message::FetchSnapshot(self.fetch_snapshot(message)?),
+            Wire::Change(message) => Message::Change(Box::new((*message).try_into()?)),
             Wire::SnapshotPart(message) => {
                 Message::SnapshotPart(Box::new(self.snapshot_part(message)?))
             }
@@ -141,8 +175,8 @@ impl MessageCodec {
     }
 
     fn replica(self, what: &'static str, replica: u32) -> Result<ReplicaId, InvalidMessage> {
-        let known = u8::try_from(replica).ok().filter(|id| usize::from(*id) < self.replicas);
-        let replicas = self.replicas;
+        let replicas = self.size_max();
+        let known = u8::try_from(replica).ok().filter(|id| usize::from(*id) < replicas);
         known.map(ReplicaId).ok_or(InvalidMessage::UnknownReplica { what, replica, replicas })
     }
 
@@ -152,10 +186,14 @@ impl MessageCodec {
         Ok(InstanceId::new(replica, within("slot", instance.slot, SLOT_LIMIT)?))
     }
 
-    fn ballot(self, named: Option<wire::Ballot>, of: InstanceId) -> Result<Ballot, InvalidMessage> {
+    fn any_ballot(self, named: Option<wire::Ballot>) -> Result<Ballot, InvalidMessage> {
         let wire::Ballot { round, replica } = present(named, "ballot")?;
         within("round", u64::from(round), u64::from(ROUND_LIMIT))?;
-        let ballot = Ballot { round, replica: self.replica("ballot", replica)? };
+        Ok(Ballot { round, replica: self.replica("ballot", replica)? })
+    }
+
+    fn ballot(self, named: Option<wire::Ballot>, of: InstanceId) -> Result<Ballot, InvalidMessage> {
+        let ballot = self.any_ballot(named)?;
         if ballot.is_initial() && ballot.replica != of.replica {
             // It would look like a recovery: it would end the leader's attempt and recover nothing.
             return Err(InvalidMessage::InitialBallot { instance: of, replica: ballot.replica });
@@ -179,8 +217,8 @@ impl MessageCodec {
     /// Decodes the last slot of each row. -1 stands for none.
     #[inline]
     fn prefixes(self, deps: &[i64]) -> Result<Dependencies, InvalidMessage> {
-        if deps.len() != self.replicas {
-            let (found, replicas) = (deps.len(), self.replicas);
+        if deps.len() != self.replicas && (self.is_sized() || deps.len() > REPLICAS_MAX) {
+            let (found, replicas) = (deps.len(), self.size_max());
             return Err(InvalidMessage::DependencyCount { found, replicas });
         }
         for last in deps {
@@ -255,8 +293,25 @@ impl MessageCodec {
         envelope: Envelope,
         dictionary: &mut DictionaryEncoder,
     ) -> wire::Envelope {
+        let Envelope { id: MessageId { sender, number, copy }, to, message, epoch } = envelope;
+        let codec = if epoch == 0 { self } else { Self::any_size(self.me) };
+        let id = Some(wire::MessageId { sender: sender.0.into(), number, copy });
+        wire::Envelope {
+            id,
+            to: to.0.into(),
+            message: Some(codec.write_message(message, dictionary)),
+            epoch,
+        }
+    }
+
+    #[inline]
+    fn write_message(
+        self,
+        message: Message,
+        dictionary: &mut DictionaryEncoder,
+    ) -> wire::envelope::Message {
         use wire::envelope::Message as Wire;
-        let message = match envelope.message {
+        match message {
             Message::PreAccept(message) => Wire::PreAccept(wire::PreAccept {
                 instance: Some(message.instance.into()),
                 ballot: Some(message.ballot.into()),
@@ -309,14 +364,19 @@ impl MessageCodec {
             Message::SnapshotPart(message) => {
                 Wire::SnapshotPart(self.write_snapshot_part(*message))
             }
-        };
-        let MessageId { sender, number, copy } = envelope.id;
-        let id = wire::MessageId { sender: sender.0.into(), number, copy };
-        wire::Envelope { id: Some(id), to: envelope.to.0.into(), message: Some(message) }
+            Message::Change(message) => Wire::Change(Box::new((&*message).into())),
+        }
+    }
+
+    /// Encodes the last slot of each row.
+    #[inline]
+    fn vector(self, prefixes: &Dependencies) -> Vec<i64> {
+        let used = || prefixes.iter().last().map_or(0, |last| last.replica.index() + 1);
+        prefixes.vector(if self.is_sized() { self.replicas } else { used() })
     }
 
     fn write_attributes(self, attributes: &Attributes) -> wire::Attributes {
-        wire::Attributes { seq: attributes.seq, deps: attributes.deps.vector(self.replicas) }
+        wire::Attributes { seq: attributes.seq, deps: self.vector(&attributes.deps) }
     }
 }
 

@@ -6,6 +6,7 @@ use crate::net::limits::{
 use epaxos_protocol::command::InvalidTransaction;
 use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};
 use epaxos_protocol::instance::Phase;
+use epaxos_protocol::validity::ENDPOINT_MAX;
 
 /// Why a message or a request is invalid.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -152,6 +153,18 @@ pub enum InvalidMessage {
     /// The client name is too long.
     #[error("the client name has {0} bytes, more than {IDENTITY_MAX}")]
     IdentityLength(usize),
+    /// No cluster has this size.
+    #[error("a cluster has 3, 5, 7 or 9 replicas, not {0}")]
+    ClusterSize(usize),
+    /// The endpoint of a member is too long.
+    #[error("the endpoint has {0} bytes, more than {ENDPOINT_MAX}")]
+    EndpointLength(usize),
+    /// The incarnation of a member is malformed.
+    #[error("the incarnation is not a hexadecimal number of at most 32 digits")]
+    Incarnation,
+    /// No change leads to an epoch with this number, previous size and cut.
+    #[error("the description of epoch {0} is impossible")]
+    Epoch(u64),
 }
 
 /// Returns a part of a message. Fails if the part is missing.

@@ -1,5 +1,5 @@
-//! Commands and the contents of a store as bytes, for the [storage](crate::storage). The formats are
-//! those of the messages `Batch`, `KeyValue` and `KeyWrites`, in which replicas send them, so that each
+//! Commands, members and the contents of a store as bytes, for the [storage](crate::storage). The formats are
+//! those of the messages `Batch`, `Membership`, `KeyValue` and `KeyWrites`, in which replicas send them, so that each
 //! has one encoding.
 
 use std::sync::Arc;
@@ -12,6 +12,7 @@ use crate::net::convert::commands::encode_batch;
 use crate::net::convert::snapshot::{key_value, key_writes};
 use crate::net::wire;
 use epaxos_protocol::command::{Command, Key, Value};
+use epaxos_protocol::epoch::Membership;
 use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::stored_writes::StoredWrites;
 
@@ -44,6 +45,16 @@ pub fn encode_writes(writes: StoredWrites) -> Vec<u8> {
 /// Decodes the writes of a key. Returns `None` if they are invalid.
 pub fn decode_writes(bytes: &[u8]) -> Option<StoredWrites> {
     key_writes(wire::KeyWrites::decode(bytes).ok()?).ok()
+}
+
+/// Encodes what a replica stores about the members.
+pub fn encode_membership(membership: &Membership) -> Vec<u8> {
+    wire::Membership::from(membership).encode_to_vec()
+}
+
+/// Decodes what a replica stores about the members. Returns `None` if a part is invalid.
+pub fn decode_membership(bytes: &[u8]) -> Option<Membership> {
+    wire::Membership::decode(bytes).ok()?.try_into().ok()
 }
 
 #[cfg(test)]

@@ -171,7 +171,10 @@ impl ClusterContext {
         if let Some(subscriber) = &self.subscriber {
             handle.loss_subscribers.add(subscriber.clone());
         }
-        let codec = MessageCodec { me: id, replicas: config.replicas() };
+        let codec = match stored.as_ref().and_then(|stored| stored.state.as_ref()) {
+            Some(state) => MessageCodec::for_state(id, &state.durable),
+            None => MessageCodec { me: id, replicas: config.replicas() },
+        };
         let panic_at = self.panic_at.as_ref().filter(|(at, _)| *at == id);
         let driver = Driver::new(DriverConfig {
             options: Options { id, ..config.options.clone() },

@@ -291,7 +291,7 @@ mod tests {
             attributes,
         });
         let id = MessageId { sender: leader, number: 0, copy: 0 };
-        Incoming::Peer(vec![Envelope { id, to: ReplicaId(0), message }], None)
+        Incoming::Peer(vec![Envelope { id, to: ReplicaId(0), message, epoch: 0 }], None)
     }
 
     #[tokio::test]

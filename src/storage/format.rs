@@ -1,6 +1,8 @@
 //! Converts the state of a replica to the messages of the storage format, and back.
 
-use crate::net::stored::{decode_commands, encode_commands};
+use std::sync::Arc;
+
+use crate::net::stored::{decode_commands, decode_membership, encode_commands, encode_membership};
 use crate::storage::contents::{from_contents, from_count, to_contents};
 use crate::storage::invalid_part::InvalidPart;
 use crate::storage::v1;
@@ -11,7 +13,12 @@ use epaxos_protocol::id::{Ballot, InstanceId, REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::instance::{Instance, Path, Phase, Proposal};
 use epaxos_protocol::journal::{ChangedInstance, JournalEntry, LogProgress};
 
-/// Converts an entry of the journal.
+/// Converts an entry to one for each of its epochs. They belong in one record.
+pub(super) fn to_entries(entry: &JournalEntry) -> impl Iterator<Item = v1::JournalEntry> {
+    entry.earlier.iter().chain([entry]).map(to_entry)
+}
+
+/// Converts an entry of the journal, apart from [`JournalEntry::earlier`].
 pub fn to_entry(entry: &JournalEntry) -> v1::JournalEntry {
     v1::JournalEntry {
         empties_store: entry.empties_store,
@@ -37,6 +44,7 @@ pub fn from_entry(entry: v1::JournalEntry, before: &Durable) -> Result<JournalEn
         Ok(ChangedInstance { id, instance, is_payload_stored })
     };
     Ok(JournalEntry {
+        earlier: Vec::new(),
         empties_store: entry.empties_store,
         installed: entry.installed.as_ref().map(from_contents).transpose()?.map(Box::new),
         instances: entry.instances.into_iter().map(changed).collect::<Result<_, _>>()?,
@@ -143,12 +151,14 @@ pub fn to_progress(progress: &LogProgress) -> v1::LogProgress {
         executed_by: executed_by.map(|it| v1::Prefixes { slots: to_prefixes(it) }).collect(),
         has_reported: progress.has_reported,
         installed: to_prefixes(&progress.installed),
+        membership: progress.membership.as_deref().map(encode_membership),
     }
 }
 
 /// Converts the progress of a log back.
 pub fn from_progress(stored: &v1::LogProgress) -> Result<LogProgress, InvalidPart> {
     let executed_by = stored.executed_by.iter();
+    let membership = |bytes| decode_membership(bytes).ok_or(InvalidPart("the list of members"));
     Ok(LogProgress {
         next_slot: stored.next_slot,
         reserved: stored.reserved,
@@ -157,6 +167,7 @@ pub fn from_progress(stored: &v1::LogProgress) -> Result<LogProgress, InvalidPar
         executed_by: executed_by.map(|it| from_prefixes(&it.slots)).collect::<Result<_, _>>()?,
         has_reported: stored.has_reported,
         installed: from_prefixes(&stored.installed)?,
+        membership: stored.membership.as_deref().map(membership).transpose()?.map(Arc::new),
     })
 }
 

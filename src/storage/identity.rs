@@ -7,7 +7,7 @@ use epaxos_protocol::id::ReplicaId;
 pub struct StorageIdentity {
     /// The replica.
     pub replica: ReplicaId,
-    /// The number of replicas in its cluster.
+    /// The number of replicas in its cluster when the files were created.
     pub replicas: usize,
     /// The incarnation of the replica.
     pub incarnation: u128,

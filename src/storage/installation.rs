@@ -20,7 +20,9 @@ pub fn write(
     journal: &mut Journal,
     entry: &JournalEntry,
 ) -> Result<v1::Installation, StorageCause> {
-    let JournalEntry { empties_store, installed, instances, executed, progress } = entry;
+    // The snapshot also replaces the effects of earlier epochs.
+    let JournalEntry { earlier: _, empties_store, installed, instances, executed, progress } =
+        entry;
     let StoredContents { executed: count, values, writes } =
         installed.as_deref().expect("the entry installs a snapshot");
     let first = journal.end();
@@ -29,6 +31,7 @@ pub fn write(
     let of_store = |contents| v1::JournalEntry { installed: Some(contents), ..Default::default() };
 
     append(to_entry(&JournalEntry {
+        earlier: Vec::new(),
         empties_store: *empties_store,
         installed: Some(Box::new(StoredContents { executed: *count, ..Default::default() })),
         instances: Vec::new(),

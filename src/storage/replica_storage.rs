@@ -9,7 +9,7 @@ use tracing::info;
 use crate::net::handshake::history::Starts;
 use crate::storage::error::{FORMAT_VERSION, StorageCause, StorageError};
 use crate::storage::folder::{self, FILES, Media};
-use crate::storage::format::{from_replica, to_entry};
+use crate::storage::format::{from_replica, to_entries};
 use crate::storage::identity::StorageIdentity;
 use crate::storage::invalid_part::InvalidPart;
 use crate::storage::medium::Medium;
@@ -17,7 +17,8 @@ use crate::storage::opening::OpenFiles;
 use crate::storage::record_file::RecordFile;
 use crate::storage::state_files::{StateBase, StateFiles};
 use crate::storage::{checkpoint, installation, v1};
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::epoch::Membership;
+use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::journal::JournalEntry;
 use epaxos_protocol::kv::Store;
 use epaxos_protocol::replica::{Options, StoredState};
@@ -132,7 +133,10 @@ impl ReplicaStorage {
         OpenFiles::create(&media, identity)?;
         let storage = Self::read(path, media)?;
         let found = storage.identity();
-        if (found.replica, found.replicas) != (identity.replica, identity.replicas) {
+        // After a change of the members, the state determines the size of the cluster.
+        let has_size =
+            found.replicas == identity.replicas || storage.state_files()?.membership()?.is_some();
+        if found.replica != identity.replica || !has_size {
             let name = |it: StorageIdentity| format!("{} of {} replicas", it.replica, it.replicas);
             return Err(StorageCause::Identity { found: name(found), expected: name(identity) });
         }
@@ -195,7 +199,7 @@ impl ReplicaStorage {
         self.files.journal.append(v1::JournalRecord {
             installation: installation.transpose()?,
             part: None,
-            entries: entries.iter().map(to_entry).collect(),
+            entries: entries.iter().flat_map(to_entries).collect(),
             peers: peers.as_deref().map(to_peers),
             checkpoint: checkpoint.as_ref().map(|NewCheckpoint(checkpoint)| *checkpoint),
             starts: starts.clone().map(to_starts),
@@ -230,13 +234,13 @@ impl ReplicaStorage {
     }
 
     fn state_files(&self) -> Result<StateFiles, StorageCause> {
-        let (replica, journal) = (self.identity().replica, self.files.journal.records());
+        let StorageIdentity { replica, replicas, .. } = self.identity();
         let base = match (self.files.journal.installation(), self.checkpoint()?) {
             (Some(records), _) => StateBase::Installation(records),
             (None, Some((file, parts))) => StateBase::Checkpoint(file, parts),
             (None, None) => StateBase::Empty,
         };
-        Ok(StateFiles { replica, base, journal })
+        Ok(StateFiles { replica, replicas, base, journal: self.files.journal.records() })
     }
 
     /// Begins a checkpoint of the stored state. The caller writes it in another thread, and passes
@@ -257,6 +261,11 @@ impl ReplicaStorage {
         loaded.map_err(|cause| self.error(cause))
     }
 
+    /// Returns what the replica has stored about the members. `None` if no change has reached it.
+    pub fn membership(&self) -> Result<Option<Arc<Membership>>, StorageError> {
+        self.state_files().and_then(|files| files.membership()).map_err(|cause| self.error(cause))
+    }
+
     /// Returns the known incarnations of other replicas.
     pub fn peers(&self) -> Result<Vec<(ReplicaId, u128)>, StorageError> {
         let peers = self.files.journal.settings().peers.iter().flat_map(|stored| &stored.peers);
@@ -272,7 +281,7 @@ impl ReplicaStorage {
     pub fn starts(&self) -> Starts {
         let stored = self.files.journal.settings().starts.clone().unwrap_or_default();
         let is_stored = |id: &ReplicaId| stored.transacting.contains(&id.0.into());
-        let transacting = ReplicaId::all(self.identity().replicas).filter(is_stored).collect();
+        let transacting = ReplicaId::all(REPLICAS_MAX).filter(is_stored).collect();
         Starts { own: stored.own, peers: stored.peers, transacting, origin: stored.origin }
     }
 

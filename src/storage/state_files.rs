@@ -2,26 +2,31 @@
 
 use std::collections::BTreeSet;
 use std::ops::Range;
+use std::sync::Arc;
 
 use crate::net::stored::decode_commands;
 use crate::storage::checkpoint::{self, ValueFilter};
 use crate::storage::contents::from_values;
 use crate::storage::error::StorageCause;
-use crate::storage::format::from_entry;
+use crate::storage::format::{from_entry, from_progress};
 use crate::storage::installation;
 use crate::storage::invalid_part::InvalidPart;
 use crate::storage::journal::JournalPart;
 use crate::storage::record_file::RecordFile;
 use crate::storage::v1;
 use epaxos_protocol::command::{Key, Value};
+use epaxos_protocol::epoch::Membership;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::kv::Store;
+use epaxos_protocol::quorum::Quorums;
 use epaxos_protocol::replica::{Options, StoredState};
 
 /// The files that contain a state.
 #[derive(Debug)]
 pub struct StateFiles {
     pub replica: ReplicaId,
+    /// The size of the cluster until the state names its members.
+    pub replicas: usize,
     pub base: StateBase,
     /// The journal since the checkpoint.
     pub journal: JournalPart,
@@ -42,6 +47,42 @@ impl StateFiles {
     /// Loads the state.
     pub fn load(&self, options: &Options) -> Result<StoredState<Store>, StorageCause> {
         self.rebuild(options, &|_| Ok(()))
+    }
+
+    /// Returns what the state says about the members, without the time and the memory to load it.
+    pub fn membership(&self) -> Result<Option<Arc<Membership>>, StorageCause> {
+        let mut last = None;
+        let mut note = |progress: Option<v1::LogProgress>| {
+            last = progress.or(last.take());
+            Ok(())
+        };
+        match &self.base {
+            StateBase::Empty => {}
+            StateBase::Checkpoint(file, _) => {
+                checkpoint::for_each_part(file, 1, |part| note(part.progress))?
+            }
+            StateBase::Installation(records) => {
+                let first = self.journal.within(records.start..records.start.saturating_add(1));
+                installation::for_each_part(&first, |part| note(part.progress))?;
+            }
+        }
+        self.for_each_later(|record| {
+            record.entries.into_iter().try_for_each(|it| note(it.progress))
+        })?;
+        Ok(last.as_ref().map(from_progress).transpose()?.and_then(|it| it.membership))
+    }
+
+    /// Passes each record after the base to `visit`, in order.
+    fn for_each_later(
+        &self,
+        visit: impl FnMut(v1::JournalRecord) -> Result<(), StorageCause>,
+    ) -> Result<(), StorageCause> {
+        match &self.base {
+            StateBase::Installation(records) => {
+                self.journal.within(records.end..self.journal.end()).for_each(visit)
+            }
+            StateBase::Empty | StateBase::Checkpoint(..) => self.journal.for_each(visit),
+        }
     }
 
     /// Writes the state as a checkpoint, and returns the number of its parts. Of the values, only those
@@ -114,9 +155,9 @@ impl StateFiles {
         options: &Options,
         filter: &ValueFilter,
     ) -> Result<StoredState<Store>, StorageCause> {
-        let options = &Options { id: self.replica, ..options.clone() };
+        let options =
+            &Options { id: self.replica, quorums: Quorums::new(self.replicas), ..options.clone() };
         let mut state = StoredState::new(options.id, options.quorums.replicas());
-        let mut later = None;
         match &self.base {
             StateBase::Empty => {}
             StateBase::Checkpoint(file, parts) => {
@@ -125,10 +166,9 @@ impl StateFiles {
             StateBase::Installation(records) => {
                 let entry = installation::read(&self.journal.within(records.clone()), filter)?;
                 state.apply(entry, options)?;
-                later = Some(self.journal.within(records.end..self.journal.end()));
             }
         }
-        later.as_ref().unwrap_or(&self.journal).for_each(|record| {
+        self.for_each_later(|record| {
             filter(&mut [])?;
             for entry in record.entries {
                 let entry = from_entry(entry, &state.durable)?;

@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 use crate::storage::error::{StorageCause, StorageError};
 use crate::storage::identity::StorageIdentity;
 use crate::storage::replica_storage::ReplicaStorage;
+use epaxos_protocol::epoch::{Membership, Standing, member_name};
 use epaxos_protocol::host::Host;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::replica::Options;
@@ -32,6 +33,8 @@ pub struct StorageSummary {
     pub executed: u64,
     /// The log of each replica, R0 first.
     pub rows: Vec<RowSummary>,
+    /// The epoch of the replica, and its part in it.
+    pub membership: Membership,
 }
 
 /// The part of the log that one replica leads.
@@ -63,19 +66,20 @@ impl StorageSummary {
         })?;
         let replica = host.replica().expect("it has just restarted");
         let (durable, prefixes) = (host.durable(), replica.executed_prefixes());
-        let rows = ReplicaId::all(identity.replicas).map(|row| RowSummary {
+        let rows = ReplicaId::all(durable.instances.rows()).map(|row| RowSummary {
             executed: prefixes.prefix(row),
             truncated: durable.truncated.prefix(row),
             retained: durable.instances.row(row).count(),
         });
         let rows = rows.collect();
-        let version = storage.version();
-        Ok(Self { path: path.to_owned(), identity, version, bytes, keys, digest, executed, rows })
+        let (path, version, membership) =
+            (path.to_owned(), storage.version(), host.membership().clone());
+        Ok(Self { path, identity, version, bytes, keys, digest, executed, rows, membership })
     }
 
     /// Returns the summary as several lines of text.
     pub fn to_text(&self) -> String {
-        let StorageIdentity { replica, replicas, .. } = self.identity;
+        let (replica, replicas) = (self.identity.replica, self.rows.len());
         let mut text = format!(
             "{}: {replica} of {replicas} replicas, valid, {} bytes\n  store  {} keys, digest \
              {:016x}, after {} instances\n",
@@ -85,6 +89,11 @@ impl StorageSummary {
             self.digest,
             self.executed,
         );
+        if self.membership != Membership::FOUNDER {
+            let (number, name) =
+                (self.membership.number(), member_name(replica, self.membership.incarnation));
+            writeln!(text, "  epoch  {number}, {name}: {}", self.standing()).expect("infallible");
+        }
         for (id, row) in ReplicaId::all(replicas).zip(&self.rows) {
             let RowSummary { executed, truncated, retained } = row;
             writeln!(
@@ -96,6 +105,15 @@ impl StorageSummary {
         text
     }
 
+    fn standing(&self) -> &'static str {
+        match self.membership.standing {
+            Standing::Member if self.membership.seal.is_some() => "sealed",
+            Standing::Member => "member",
+            Standing::Joining => "joining",
+            Standing::Removed(_) => "removed",
+        }
+    }
+
     /// Returns the summary as a JSON object.
     pub fn to_json(&self) -> Value {
         let rows = self.rows.iter().map(|RowSummary { executed, truncated, retained }| {
@@ -104,13 +122,15 @@ impl StorageSummary {
         json!({
             "folder": self.path.to_string_lossy(),
             "replica": self.identity.replica.0,
-            "replicas": self.identity.replicas,
+            "replicas": self.rows.len(),
             "version": self.version,
             "bytes": self.bytes,
             "keys": self.keys,
             "digest": format!("{:016x}", self.digest),
             "executed": self.executed,
             "log": rows.collect::<Vec<_>>(),
+            "epoch": self.membership.number(),
+            "standing": self.standing(),
         })
     }
 }

@@ -76,7 +76,7 @@ fn proposal() -> Option<wire::Proposal> {
 /// Returns a message from R1 to R0.
 fn envelope(message: Message) -> wire::Envelope {
     let id = Some(wire::MessageId { sender: 1, number: 0, copy: 0 });
-    wire::Envelope { id, to: 0, message: Some(message) }
+    wire::Envelope { id, to: 0, message: Some(message), epoch: 0 }
 }
 
 fn pre_accept() -> wire::PreAccept {

@@ -172,7 +172,7 @@ fn messages(replicas: usize, asked: Asked, conflict: Conflict) -> (f64, f64) {
         }
         cluster.settle(|sender, to, message| {
             let id = MessageId { sender, number: sent, copy: 0 };
-            let envelope = Envelope { id, to, message: message.clone() };
+            let envelope = Envelope { id, to, message: message.clone(), epoch: 0 };
             let stream = streams.entry((sender, to));
             let stream =
                 stream.or_insert_with(|| StreamEncoder::new(MessageCodec { me: sender, replicas }));

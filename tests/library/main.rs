@@ -27,6 +27,7 @@ mod small_cluster;
 mod steady_load;
 mod storage;
 mod storage_accidents;
+mod storage_epochs;
 mod storage_faults;
 mod storage_snapshots;
 mod sweeps;

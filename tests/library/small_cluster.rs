@@ -44,7 +44,9 @@ impl SmallCluster {
         Self { replicas, messages, options, rng, requests: 0, now, cut_off: None }
     }
 
-    fn step(&mut self, id: ReplicaId, input: StepInput) {
+    /// Passes an input to a replica.
+    pub fn step(&mut self, id: ReplicaId, input: StepInput) {
+        self.replicas.widen((id.index() + 1) | 1, &self.options);
         let step = self.replicas.apply(id, input, self.now);
         for effect in &step.effects {
             if let Effect::Send(envelope) = effect {
@@ -69,7 +71,13 @@ impl SmallCluster {
         let commands = commands.collect();
         let leader = ReplicaId(self.rng.u8(0..3));
         self.step(leader, StepInput::Propose(commands));
-        for _ in 0..self.rng.usize(0..30) {
+        let count = self.rng.usize(0..30);
+        self.deliver(count);
+    }
+
+    /// Delivers at most this many messages.
+    pub fn deliver(&mut self, count: usize) {
+        for _ in 0..count {
             let Some((to, input)) = self.messages.pop_front() else { break };
             if self.cut_off != Some(to) {
                 self.step(to, input);

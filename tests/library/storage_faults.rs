@@ -88,7 +88,7 @@ pub fn kill(disk: &FaultyDisk, storage: ReplicaStorage) {
 }
 
 /// Lets one kind of fault happen within about `operations` operations.
-fn plan_fault(disk: &FaultyDisk, operations: u32, rng: &mut Rng) {
+pub fn plan_fault(disk: &FaultyDisk, operations: u32, rng: &mut Rng) {
     let state = &mut *disk.state();
     let used: usize = state.current.iter().map(Vec::len).sum();
     match rng.u8(0..8) {

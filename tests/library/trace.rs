@@ -96,7 +96,7 @@ fn view_of_repeated_request() -> View {
         let effects = out.into_iter().filter_map(|output| match output {
             Output::Observe(event) => Some(Effect::Event(event)),
             Output::Reply(reply) => Some(Effect::Reply(reply)),
-            Output::Send { .. } => None,
+            Output::Send { .. } | Output::SendIn { .. } => None,
         });
         // Only the effects matter here. The step input `Wake` adds no trace lines.
         let (input, effects) = (StepInput::Wake, effects.collect());
@@ -129,7 +129,8 @@ fn view_of_lost_message() -> View {
         attributes: Attributes::FIRST,
         path: Path::Slow,
     };
-    let sent = Effect::Send(Envelope { id, to: ReplicaId(2), message: Message::Commit(commit) });
+    let sent =
+        Effect::Send(Envelope { id, to: ReplicaId(2), message: Message::Commit(commit), epoch: 0 });
     let (replica, now, input) = (ReplicaId(0), Time(1_000), StepInput::Wake);
     view.apply(ClusterEvent::Step(
         Step { replica, now, input, effects: vec![sent], timer: None }.into(),

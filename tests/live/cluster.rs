@@ -494,10 +494,10 @@ async fn a_malformed_message_ends_only_its_stream() {
             "the sender is replica 7, but the last replica is R2",
         ),
         (
-            wire::Envelope { id: id(1), to: 2, message: None },
+            wire::Envelope { id: id(1), to: 2, message: None, epoch: 0 },
             "the message is addressed to replica 2, but this is R0",
         ),
-        (wire::Envelope { id: id(1), to: 0, message: None }, "the message is missing"),
+        (wire::Envelope { id: id(1), to: 0, message: None, epoch: 0 }, "the message is missing"),
     ];
     for (count, (envelope, reason)) in (1..).zip(malformed) {
         let mut request = tonic::Request::new(futures::stream::iter([envelope]));

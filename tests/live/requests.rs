@@ -93,6 +93,7 @@ impl Trio {
                 Output::Send { to, message } => {
                     self.queue.push((to, Input::Receive { from: at, message }));
                 }
+                Output::SendIn { .. } => unreachable!("a replica alone has no epochs"),
                 Output::Reply(reply) => self.replies.push((at, reply)),
                 Output::Observe(event) => self.events.push(*event),
             }

@@ -38,12 +38,16 @@ impl MessagePrinter {
     }
 
     fn write(&self, text: &mut String, envelope: &Envelope) {
-        let Envelope { id, to, message } = envelope;
+        let Envelope { id, to, message, .. } = envelope;
         let written = if self.debug == 1 {
             writeln!(text, "{} → {to} {}", id.sender, message.kind())
+        } else if message.change().is_some() {
+            writeln!(text, "{} → {to} {message}", id.sender)
         } else {
             let attributes = message.attributes().map_or(String::new(), |attributes| {
-                let deps = attributes.deps.vector(self.replicas);
+                // The cluster may have grown.
+                let rows = attributes.deps.iter().map(|last| last.replica.index() + 1);
+                let deps = attributes.deps.vector(rows.fold(self.replicas, usize::max));
                 let deps: Vec<_> = deps.iter().map(ToString::to_string).collect();
                 format!(" seq={} deps=[{}]", attributes.seq, deps.join(" "))
             });

@@ -84,7 +84,7 @@ impl ExternalCluster {
         if !self.view.conditions.paused || self.sleeping {
             return false;
         }
-        let Envelope { id, to, message } = envelope;
+        let Envelope { id, to, message, .. } = envelope;
         let asks = matches!(
             message.kind(),
             MessageKind::PreAccept

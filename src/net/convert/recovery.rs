@@ -81,7 +81,8 @@ impl MessageCodec {
     }
 
     pub(super) fn waiting(self, message: wire::Waiting) -> Result<Waiting, InvalidMessage> {
-        let holders = usize::try_from(message.holders).ok().filter(|count| *count <= self.replicas);
+        let holders =
+            usize::try_from(message.holders).ok().filter(|count| *count <= self.size_max());
         Ok(Waiting {
             instance: self.instance(message.instance)?,
             holders: holders.ok_or(InvalidMessage::Holders(message.holders))?,

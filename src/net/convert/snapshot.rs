@@ -10,6 +10,7 @@ use epaxos_protocol::command::{Key, Value};
 use epaxos_protocol::message::{
     Commit, FetchSnapshot, SnapshotContent, SnapshotPart, SnapshotProgress,
 };
+use epaxos_protocol::quorum::CLUSTER_SIZES;
 use epaxos_protocol::stored_writes::{
     ClientNumbers, RecentWrite, StoredWrites, ranges_from_bounds,
 };
@@ -67,8 +68,11 @@ impl MessageCodec {
         progress: &wire::SnapshotProgress,
     ) -> Result<SnapshotProgress, InvalidMessage> {
         let (found, replicas) = (progress.executed_by.len(), self.replicas);
-        if found != replicas {
+        if self.is_sized() && found != replicas {
             return Err(InvalidMessage::DependencyCount { found, replicas });
+        }
+        if !CLUSTER_SIZES.contains(&found) {
+            return Err(InvalidMessage::ClusterSize(found));
         }
         let executed_by = progress.executed_by.iter().map(|it| self.prefixes(&it.executed));
         Ok(SnapshotProgress {
@@ -101,10 +105,10 @@ impl MessageCodec {
 
     fn write_progress(self, progress: &SnapshotProgress) -> wire::SnapshotProgress {
         let executed_by = progress.executed_by.iter();
-        let executed_by = executed_by
-            .map(|executed| wire::ExecutedPrefixes { executed: executed.vector(self.replicas) });
+        let executed_by =
+            executed_by.map(|executed| wire::ExecutedPrefixes { executed: self.vector(executed) });
         wire::SnapshotProgress {
-            truncated: progress.truncated.vector(self.replicas),
+            truncated: self.vector(&progress.truncated),
             executed_by: executed_by.collect(),
         }
     }

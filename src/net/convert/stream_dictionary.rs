@@ -9,6 +9,8 @@
 //! Both ends keep the same dictionary without negotiation. It contains the last [`BATCHES`] batches
 //! that the stream has sent in full in PreAccepts, Accepts and Commits, as far as their total
 //! weight does not exceed [`WEIGHT`]. The dictionary of a new stream is empty.
+//!
+//! The name of an instance can return in the next epoch. The sender therefore compares the commands too.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -240,7 +242,7 @@ mod tests {
 
     fn envelope(message: Message) -> Envelope {
         let id = MessageId { sender: WRITER.me, number: 0, copy: 0 };
-        Envelope { id, to: READER.me, message }
+        Envelope { id, to: READER.me, message, epoch: 0 }
     }
 
     fn pre_accept(slot: u64, commands: &Arc<[Command]>) -> Envelope {

@@ -1,3 +1,5 @@
+mod epochs;
+
 use std::collections::BTreeSet;
 
 use proptest::collection::vec;
@@ -13,6 +15,7 @@ use epaxos_protocol::message::{
     SnapshotProgress, Validate, ValidateReply, Waiting,
 };
 use epaxos_protocol::stored_writes::{ClientNumbers, RecentWrite, StoredWrites};
+use epaxos_protocol::validity::ClusterRange;
 
 const REPLICAS: usize = 5;
 
@@ -166,6 +169,7 @@ fn envelope() -> impl Strategy<Value = Envelope> {
         id: MessageId { sender: WRITER.me, number, copy },
         to: READER.me,
         message,
+        epoch: 0,
     })
 }
 
@@ -228,7 +232,12 @@ fn attributes_are_valid_up_to_their_limits() {
         let attributes = Attributes { seq, deps: [dependency].into_iter().collect() };
         let reply = PreAcceptReply { instance, ballot: Ballot::initial(READER.me), attributes };
         let id = MessageId { sender: WRITER.me, number: 0, copy: 0 };
-        let wire = encode(Envelope { id, to: READER.me, message: Message::PreAcceptReply(reply) });
+        let wire = encode(Envelope {
+            id,
+            to: READER.me,
+            message: Message::PreAcceptReply(reply),
+            epoch: 0,
+        });
         assert_eq!(decode(wire).is_ok(), is_valid, "{attributes}");
     }
 }
@@ -238,7 +247,12 @@ fn check(bytes: &[u8]) -> Result<(), TestCaseError> {
     match decode(wire) {
         Ok(envelope) => {
             prop_assert!(envelope.to == READER.me && envelope.id.sender != READER.me);
-            prop_assert!(envelope.message.instance().replica.index() < REPLICAS);
+            let size = if envelope.epoch == 0 { REPLICAS } else { REPLICAS_MAX };
+            let is_valid = match envelope.message.change() {
+                Some(change) => ClusterRange(REPLICAS_MAX).change(change),
+                None => envelope.message.instance().replica.index() < size,
+            };
+            prop_assert!(is_valid);
             let again = decode(encode(envelope.clone()));
             prop_assert_eq!(again, Ok(envelope));
         }
@@ -259,7 +273,7 @@ fn valid_message() -> wire::Envelope {
     let attributes = Attributes::FIRST;
     let message = Message::PreAccept(PreAccept { instance, ballot, payload, attributes });
     let id = MessageId { sender: WRITER.me, number: 0, copy: 0 };
-    encode(Envelope { id, to: READER.me, message })
+    encode(Envelope { id, to: READER.me, message, epoch: 0 })
 }
 
 /// Returns the error message for the valid message after a change.
@@ -371,7 +385,7 @@ fn errors_in_recovery_replies_are_explained() {
         change(&mut reply);
         let id = MessageId { sender: WRITER.me, number: 0, copy: 0 };
         let message = Message::RecoverReply(Box::new(reply));
-        let read = decode(encode(Envelope { id, to: READER.me, message }));
+        let read = decode(encode(Envelope { id, to: READER.me, message, epoch: 0 }));
         read.map_err(|error| error.to_string()).err()
     };
     assert_eq!(error(|_| {}), None);

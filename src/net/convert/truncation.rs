@@ -35,16 +35,16 @@ impl MessageCodec {
         let instance = Some(message.instance.into());
         wire::Executed {
             instance,
-            executed: message.executed.vector(self.replicas),
-            decided: message.decided.vector(self.replicas),
-            truncated: message.truncated.vector(self.replicas),
+            executed: self.vector(&message.executed),
+            decided: self.vector(&message.decided),
+            truncated: self.vector(&message.truncated),
             catching_up: message.catching_up,
         }
     }
 
     pub(super) fn write_truncated(self, message: &Truncated) -> wire::Truncated {
         let instance = Some(message.instance.into());
-        wire::Truncated { instance, truncated: message.truncated.vector(self.replicas) }
+        wire::Truncated { instance, truncated: self.vector(&message.truncated) }
     }
 }
 

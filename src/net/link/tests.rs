@@ -26,7 +26,7 @@ fn envelope(number: u64) -> Envelope {
     let instance = InstanceId::new(TO.me, number);
     let reply = AcceptReply { instance, ballot: Ballot::initial(TO.me) };
     let id = MessageId { sender: FROM.me, number, copy: 0 };
-    Envelope { id, to: TO.me, message: Message::AcceptReply(reply) }
+    Envelope { id, to: TO.me, message: Message::AcceptReply(reply), epoch: 0 }
 }
 
 fn handshake(me: MessageCodec) -> Arc<dyn Handshake> {

@@ -102,6 +102,8 @@ impl Driver {
                 self.breakpoints.arm(is_paused);
             }
             UserOperation::ClearBreakpoint => self.breakpoints.clear(),
+            UserOperation::Wipe(incarnation) => node.wipe(now, incarnation),
+            UserOperation::ChangeMembers(request) => node.change(now, request.into())?,
         }
         Ok(())
     }

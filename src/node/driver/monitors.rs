@@ -57,7 +57,9 @@ impl Monitors {
                 self.paused_by = new.paused.then(|| before.unwrap_or_else(|| title(by).into()));
             }
             UserOperation::Crash => (self.crash_of, self.crashed_by) = (by.cloned(), by.cloned()),
-            UserOperation::Restart => (self.crash_of, self.crashed_by) = (None, None),
+            UserOperation::Restart | UserOperation::Wipe(_) => {
+                (self.crash_of, self.crashed_by) = (None, None);
+            }
             _ => {}
         }
     }

@@ -13,6 +13,7 @@ use epaxos_core::control::error::ControlError;
 use epaxos_core::control::pending_input::PendingInput;
 use epaxos_core::observe::cluster_event::Step;
 use epaxos_core::observe::network::NetworkConditions;
+use epaxos_protocol::epoch::{ChangeRequest, Incarnation};
 use epaxos_protocol::id::MessageId;
 use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_protocol::replica::CopyOrder;
@@ -109,6 +110,10 @@ pub enum UserOperation {
     ArmBreakpoints,
     /// Continue after a breakpoint has stopped the replica.
     ClearBreakpoint,
+    /// Discard the whole state of the replica. It then waits to join with this incarnation.
+    Wipe(Incarnation),
+    /// Begin a change of the members.
+    ChangeMembers(ChangeRequest),
 }
 
 impl From<UserOperation> for ControlOperation {

@@ -58,7 +58,9 @@ impl Quiescence {
                     self.unreported.remove(&command.request);
                 }
             }
-            StepInput::Crash | StepInput::Panic(_) => self.record_errors(step.replica),
+            StepInput::Crash | StepInput::Panic(_) | StepInput::Wipe(_) => {
+                self.record_errors(step.replica);
+            }
             // The replica was throttled, and has skipped the steps that processed proposals.
             StepInput::Show(_) => {
                 self.unobserved.remove(step.replica);
@@ -73,6 +75,7 @@ impl Quiescence {
             | StepInput::Wake
             | StepInput::Restart
             | StepInput::Load(_)
+            | StepInput::Change(_)
             | StepInput::Reconnect(_)
             | StepInput::Unreachable(_) => {}
         }

@@ -141,6 +141,12 @@ impl LiveCluster {
             StepInput::Unreachable(peers) => {
                 self.control(replica, UserOperation::SetUnreachable(*peers))
             }
+            StepInput::Wipe(incarnation) => {
+                self.control(replica, UserOperation::Wipe(*incarnation))
+            }
+            StepInput::Change(request) => {
+                self.control(replica, UserOperation::ChangeMembers((**request).clone()))
+            }
             StepInput::Load(_) | StepInput::Show(_) => return Err(RerunError::Stored { at }),
             StepInput::Panic(_) => return Err(RerunError::Panic { at }),
         };

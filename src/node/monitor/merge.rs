@@ -164,7 +164,7 @@ mod tests {
     fn message(number: u64) -> Envelope {
         let id = MessageId { sender: ReplicaId(0), number, copy: 0 };
         let waiting = Waiting { instance: InstanceId::new(ReplicaId(0), 0), holders: 1 };
-        Envelope { id, to: ReplicaId(1), message: Message::Waiting(waiting) }
+        Envelope { id, to: ReplicaId(1), message: Message::Waiting(waiting), epoch: 0 }
     }
 
     fn step(replica: u8, input: StepInput, sent: &[Envelope]) -> MergeItem<&'static str> {

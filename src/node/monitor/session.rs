@@ -188,6 +188,8 @@ impl MonitorSessions {
         };
         let result = if hello.read_only {
             Err(format!("{id} refuses the operation: this monitor is attached with --read-only"))
+        } else if matches!(operation, UserOperation::Wipe(_) | UserOperation::ChangeMembers(_)) {
+            Err(format!("{id} lets no monitor change the members"))
         } else if let Some(unknown) = unknown_replica(&operation, self.config.replicas()) {
             Err(format!("unknown replica {unknown}"))
         } else {

@@ -39,7 +39,7 @@ impl Replicas {
     }
 
     /// Adds replicas that are empty and down, until there are `count`.
-    pub(super) fn widen(&mut self, count: usize, options: &Options) {
+    pub fn widen(&mut self, count: usize, options: &Options) {
         for id in ReplicaId::all(count).skip(self.nodes.len()) {
             let mut host = Host::new(options.of_replica(id));
             host.wipe(ABSENT);
