@@ -71,7 +71,7 @@ fn version() -> String {
     format!("{}{}", env!("CARGO_PKG_VERSION"), commit.unwrap_or_default())
 }
 
-const FILES: [&str; 7] = [
+const FILES: [&str; 8] = [
     "epaxos/v1/kv.proto",
     "epaxos/v1/backup.proto",
     "epaxos/v1/replica.proto",
@@ -79,4 +79,5 @@ const FILES: [&str; 7] = [
     "epaxos/v1/dispatch.proto",
     "epaxos/v1/monitor.proto",
     "epaxos/v1/diagnostics.proto",
+    "epaxos/v1/members.proto",
 ];

@@ -4,6 +4,7 @@ mod memory;
 mod printer;
 
 use std::io::{self, Write};
+use std::net::TcpListener;
 use std::sync::Arc;
 
 use anyhow::{Context, anyhow};
@@ -21,30 +22,30 @@ use crate::cli::cluster_options::{cluster_options, read_config};
 use crate::cli::error::UsageError;
 use crate::cli::interrupt::Interrupt;
 use crate::cli::{logging, resources};
-use crate::config::Config;
 use crate::net::handshake::admission::{MembershipStatus, RejectionReporter};
 use crate::net::listen::wait_for_name;
 use crate::node::cluster::ClusterOptions;
 use crate::node::event_throttle::Subscriber;
 #[cfg(feature = "otlp")]
 use crate::node::otlp::OtlpExporter;
-use crate::node::standalone::Standalone;
+use crate::node::standalone::{Standalone, stored_members};
 use crate::security::credentials::AccessPolicy;
+use crate::storage::replica_storage::replica_folder;
 use crate::tools::metrics;
 use epaxos_core::control::request::Report;
 use epaxos_core::observe::cluster_event::ClusterEvent;
 use epaxos_core::observe::counters::Counters;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::replica::HOLD_AFTER;
 
 /// Runs one replica until a signal ends the process, then prints the counters. Output errors
 /// neither stop the replica nor delay its end.
 pub fn run(arguments: &ReplicaArguments) -> anyhow::Result<()> {
-    let ReplicaArguments { id, config, debug, verbose, host, .. } = arguments;
+    let ReplicaArguments { config, debug, verbose, host, .. } = arguments;
     let config = read_config(config, arguments.first.replicas)?;
-    let replicas = config.endpoints.len();
-    let id = id.resolve(replicas)?;
-    let options = options(arguments, &config)?;
+    let (id, endpoints) = place(arguments, config.addresses())?;
+    let replicas = endpoints.len();
+    let options = options(arguments, &endpoints)?;
 
     let runtime = resources::runtime(resources::replica_files(replicas))?;
     let interrupt = Interrupt::listen()?;
@@ -63,7 +64,8 @@ pub fn run(arguments: &ReplicaArguments) -> anyhow::Result<()> {
     let output = log.clone();
     let tell = RejectionReporter::new(move |sentence| output.print(format!("{sentence}\n"), 1));
     let handle = runtime.handle();
-    if host.listen.is_none() && !runtime.block_on(wait_for_own_name(id, &config, &log, &interrupt))
+    if host.listen.is_none()
+        && !runtime.block_on(wait_for_own_name(id, &endpoints, &log, &interrupt))
     {
         log.finish();
         // A normal shutdown would wait for the name server.
@@ -115,8 +117,33 @@ pub fn run(arguments: &ReplicaArguments) -> anyhow::Result<()> {
     result
 }
 
+/// Returns the ID of the replica, and the endpoints with which it starts. These are the stored ones if the
+/// configured ones lack the replica, or name an address at which it can no longer run.
+fn place(
+    arguments: &ReplicaArguments,
+    configured: Vec<String>,
+) -> anyhow::Result<(ReplicaId, Vec<String>)> {
+    let ReplicaArguments { id, data, host, .. } = arguments;
+    if let (Some(data), Ok(id)) = (data, id.resolve(REPLICAS_MAX))
+        && replica_folder(data, id).exists()
+    {
+        let credentials = host.tls.credentials()?;
+        let is_usable = |endpoint: &String| {
+            let (name, _) = endpoint.rsplit_once(':').unwrap_or_default();
+            credentials.iter().all(|it| it.is_valid_for(name))
+                && (host.listen.is_some() || TcpListener::bind(endpoint).is_ok())
+        };
+        if !configured.get(id.index()).is_some_and(is_usable)
+            && let Some(stored) = stored_members(data, id).filter(|it| is_usable(&it[id.index()]))
+        {
+            return Ok((id, stored));
+        }
+    }
+    Ok((id.resolve(configured.len())?, configured))
+}
+
 /// Returns the options of the replica.
-fn options(arguments: &ReplicaArguments, config: &Config) -> anyhow::Result<ClusterOptions> {
+fn options(arguments: &ReplicaArguments, endpoints: &[String]) -> anyhow::Result<ClusterOptions> {
     let ReplicaArguments { data, paused, host, behaviour, .. } = arguments;
     if behaviour.single_acceptor {
         let reason = "--single-acceptor needs a cluster in one process: a replica without the option \
@@ -134,7 +161,8 @@ fn options(arguments: &ReplicaArguments, config: &Config) -> anyhow::Result<Clus
         return Err(UsageError(reason.to_owned()).into());
     }
     Ok(ClusterOptions {
-        endpoints: Some(config.addresses()),
+        endpoints: Some(endpoints.to_vec()),
+        join: arguments.join,
         data: data.clone(),
         max_store_bytes: arguments
             .max_store_bytes
@@ -145,7 +173,7 @@ fn options(arguments: &ReplicaArguments, config: &Config) -> anyhow::Result<Clus
         resumes_snapshots: true,
         listen: host.listen.clone(),
         access: host.access()?,
-        ..cluster_options(Some(config.endpoints.len()), config.endpoints.len(), behaviour)?
+        ..cluster_options(Some(endpoints.len()), endpoints.len(), behaviour)?
     })
 }
 
@@ -179,12 +207,12 @@ fn announce(
 /// address. Returns `false` if a signal has asked the process to end.
 async fn wait_for_own_name(
     id: ReplicaId,
-    config: &Config,
+    endpoints: &[String],
     log: &BackgroundWriter,
     interrupt: &Interrupt,
 ) -> bool {
-    let endpoint = config.endpoints[id.index()].to_string();
-    let resolved = wait_for_name(&endpoint, |error| {
+    let endpoint = &endpoints[id.index()];
+    let resolved = wait_for_name(endpoint, |error| {
         let line = format!(
             "{id} cannot listen at {endpoint} yet: {error}; it tries again every second (--listen \
              sets another address)\n"

@@ -4,13 +4,14 @@
 //! |---|---|
 //! | replica | calls between replicas, in its own name; health, status and reflection |
 //! | client | requests on the store; health, status and reflection |
-//! | operator | the calls of a client; sessions of monitors; backups |
+//! | operator | the calls of a client; sessions of monitors; backups; changes of the members |
 //!
 //! Without TLS, every client may make every call.
 
 use tonic::codegen::http::HeaderMap;
 
 use crate::net::handshake::REPLICA;
+use crate::net::members::DESCRIBE;
 use crate::security::identity::PeerIdentity;
 
 /// Why a call is not permitted.
@@ -49,7 +50,7 @@ pub fn check(
     metadata: &HeaderMap,
 ) -> Result<(), AccessError> {
     let identity = identity.ok_or(AccessError::NoIdentity)?;
-    if path.starts_with(AUXILIARY) || path == "/epaxos.v1.Diagnostics/Status" {
+    if path.starts_with(AUXILIARY) || ["/epaxos.v1.Diagnostics/Status", DESCRIBE].contains(&path) {
         return Ok(());
     }
     let is_operation = OPERATIONS.iter().any(|prefix| path.starts_with(prefix));
@@ -77,7 +78,7 @@ pub const AUXILIARY: &str = "/grpc.";
 pub const MONITOR: &str = "/epaxos.v1.Monitor/";
 
 /// The beginnings of the paths that only an operator may call.
-const OPERATIONS: [&str; 2] = [MONITOR, "/epaxos.v1.Backup/"];
+const OPERATIONS: [&str; 3] = [MONITOR, "/epaxos.v1.Backup/", "/epaxos.v1.Members/"];
 
 /// The beginnings of the paths of requests on the store.
 const REQUESTS: [&str; 2] = ["/epaxos.v1.Kv/", "/epaxos.v1.Replica/Propose"];
@@ -107,6 +108,8 @@ mod tests {
         }
         assert_eq!(permitted("/epaxos.v1.Monitor/Attach", "R1"), [false, false, true]);
         assert_eq!(permitted("/grpc.health.v1.Health/Check", "R2"), [true, true, true]);
+        assert_eq!(permitted("/epaxos.v1.Members/Change", "R1"), [false, false, true]);
+        assert_eq!(permitted(DESCRIBE, "R1"), [true, true, true]);
         assert!(check(None, "/grpc.health.v1.Health/Check", &HeaderMap::new()).is_err());
     }
 }

@@ -7,6 +7,7 @@
 
 pub mod admission;
 pub mod history;
+pub mod place;
 
 use std::any::Any;
 use std::fmt;
@@ -37,7 +38,7 @@ pub const INCARNATION: &str = "epaxos-incarnation";
 pub const KNOWN_AS: &str = "epaxos-known-as";
 
 /// Metadata key of a status that rejects a replica: `restarted`, `second`, `outdated`,
-/// `stranger` or `configuration`.
+/// `removed`, `moved`, `stranger` or `configuration`.
 pub const REJECTION: &str = "epaxos-rejection";
 
 /// Maximum length of the list of endpoints, in bytes: enough for nine host names of the maximum
@@ -185,7 +186,8 @@ pub enum Rejection {
     /// The replica has lost its log: an earlier incarnation is known.
     #[error(
         "{0} came back without its data; it could contradict its own votes. \
-         Start it with its own data folder (--data); without one, it cannot return."
+         Start it with its own data folder (--data), or replace it: start it with --join and an empty \
+         folder, and run 'epaxos-tui members replace {0}'."
     )]
     Restarted(ReplicaId),
     /// Another incarnation of the replica is connected.
@@ -207,9 +209,34 @@ pub enum Rejection {
     /// The data of the replica is older than what another replica knows about it.
     #[error(
         "{0} has an old copy of its data: {1}. It could contradict its own votes, and takes no part. \
-         Start it with its latest data folder, or leave it stopped."
+         Start it with its latest data folder, or replace it: start it with --join and an empty \
+         folder, and run 'epaxos-tui members replace {0}'."
     )]
     Outdated(ReplicaId, String),
+    /// This epoch is established without the replica.
+    #[error(
+        "{0} is no longer a member: epoch {1} has replaced or removed it. Stop this process. To add it \
+         again, start it with --join and an empty folder."
+    )]
+    Removed(ReplicaId, u64),
+    /// A member runs at an endpoint that the cluster does not know yet.
+    #[error(
+        "the configuration of {replica} has it at {to}, and the cluster has it at {from}; to move it, run \
+         'epaxos-tui members apply' with that configuration"
+    )]
+    Moved {
+        /// The member.
+        replica: ReplicaId,
+        /// Its endpoint in the cluster.
+        from: String,
+        /// Its endpoint in its own configuration.
+        to: String,
+    },
+    /// The replica lacks the feature [`MEMBERS`](history::MEMBERS).
+    #[error(
+        "{0} runs a release that cannot take part in a change of the members; upgrade and start it"
+    )]
+    Earlier(ReplicaId),
 }
 
 fn beginning((replica, origin): (ReplicaId, Option<u64>)) -> String {
@@ -226,6 +253,8 @@ impl Rejection {
             Self::Restarted(_) => RESTARTED,
             Self::Second(_) => SECOND,
             Self::Outdated(..) => OUTDATED,
+            Self::Removed(..) => REMOVED,
+            Self::Moved { .. } => MOVED,
             Self::Stranger(..) | Self::Origin(_) => "stranger",
             _ => "configuration",
         }
@@ -248,6 +277,12 @@ pub enum AnswerError {
 
 /// The kind of [`Rejection::Outdated`].
 const OUTDATED: &str = "outdated";
+
+/// The kind of [`Rejection::Removed`].
+const REMOVED: &str = "removed";
+
+/// The kind of [`Rejection::Moved`].
+const MOVED: &str = "moved";
 
 /// The kind of [`Rejection::Second`].
 const SECOND: &str = "second";

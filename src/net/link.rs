@@ -66,6 +66,11 @@ impl LossReporter {
         Self(Arc::new(report))
     }
 
+    /// Reports one lost message.
+    pub(crate) fn report(&self, id: MessageId) {
+        (self.0)(id);
+    }
+
     fn report_all(&self, messages: &QueuedMessages) {
         for envelope in messages {
             (self.0)(envelope.id);

@@ -28,6 +28,7 @@ pub mod limits;
 pub mod link;
 pub mod listen;
 pub mod liveness;
+pub mod members;
 pub mod monitor;
 pub mod reachability;
 mod retired;

@@ -17,6 +17,7 @@ use crate::net::client::CallError;
 use crate::net::diagnostics::{Diagnosis, Figures};
 use crate::net::health::Health;
 use crate::net::liveness::{Dialer, Distance};
+use crate::net::members::{MemberState, MembersError};
 use crate::net::wire::attach_request::Request as Content;
 use crate::net::wire::diagnostics_server::Diagnostics;
 use crate::net::wire::monitor_client::MonitorClient;
@@ -24,6 +25,7 @@ use crate::net::wire::monitor_server::Monitor;
 use crate::net::wire::status_response::Trouble;
 use crate::net::wire::{self, AttachRequest, AttachResponse};
 use crate::security::credentials::Credentials;
+use epaxos_protocol::epoch::ChangeRequest;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::replica::CopyOrder;
 
@@ -72,9 +74,19 @@ pub trait MonitorHost: fmt::Debug + Send + Sync {
     fn diagnose(&self) -> BoxFuture<'_, Option<Diagnosis>> {
         Box::pin(std::future::ready(None))
     }
+
+    /// Returns the state of the replica for the Members service.
+    fn describe_members(&self) -> BoxFuture<'_, Result<MemberState, MembersError>> {
+        Box::pin(std::future::ready(Err(MembersError::Earlier)))
+    }
+
+    /// Begins a change for the Members service.
+    fn change_members(&self, _request: ChangeRequest) -> BoxFuture<'_, Result<(), MembersError>> {
+        Box::pin(std::future::ready(Err(MembersError::Earlier)))
+    }
 }
 
-/// The Monitor and Diagnostics services of one replica.
+/// The Monitor, Diagnostics and Members services of one replica.
 #[derive(Clone, Debug)]
 pub(super) struct MonitorService {
     pub me: ReplicaId,

@@ -61,6 +61,7 @@ use crate::net::limits::MESSAGE_MAX;
 use crate::net::monitor::{MonitorHost, MonitorService};
 use crate::net::wire::diagnostics_server::DiagnosticsServer;
 use crate::net::wire::kv_server::KvServer;
+use crate::net::wire::members_server::MembersServer;
 use crate::net::wire::monitor_server::MonitorServer;
 use crate::net::wire::replica_server::{Replica, ReplicaServer};
 use crate::net::{answer_size, wire};
@@ -159,6 +160,7 @@ pub async fn serve<C: Send + 'static>(
         .add_service(ReplicaServer::new(service).max_decoding_message_size(MESSAGE_MAX));
     if let Some(monitors) = monitors {
         routes = routes.add_service(DiagnosticsServer::new(monitors.clone()));
+        routes = routes.add_service(MembersServer::new(monitors.clone()));
         routes = routes.add_service(MonitorServer::new(monitors));
     }
     let layered = ServiceBuilder::new()

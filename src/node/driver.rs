@@ -2,6 +2,7 @@
 //! [node](epaxos_protocol::node), and carries out the node's actions.
 
 mod control;
+mod members;
 mod monitors;
 mod operation;
 mod reports;
@@ -26,9 +27,11 @@ use crate::net::reachability::Contact;
 use crate::net::server::{Incoming, PendingRequest, Responder};
 use crate::node::breakpoints::{Breakpoints, StopSignal};
 use crate::node::clock::Clock;
+use crate::node::driver::members::{Followed, for_all_ids};
 use crate::node::driver::monitors::Monitors;
 use crate::node::driver::watchers::Watchers;
 use crate::node::event_throttle::Subscriber;
+use crate::node::linker::Linker;
 use crate::node::quota::StoreQuota;
 use crate::node::stats::ReplicaStats;
 use crate::node::storage_thread::StorageThread;
@@ -92,6 +95,9 @@ pub struct Driver {
     node: Node<Responder, NodeGate>,
     queue: mpsc::Receiver<Incoming<ControlRequest>>,
     links: Vec<Option<PeerLink>>,
+    /// `None` if the links are fixed.
+    linker: Option<Linker>,
+    followed: Followed,
     storage: Option<DriverStorage>,
     /// Whether the storage has failed, and has no further results.
     has_failed: bool,
@@ -136,7 +142,9 @@ impl Driver {
         Self {
             node: Node::new(host, gate, options),
             queue: config.queue,
-            links: config.links,
+            links: for_all_ids(config.links),
+            linker: None,
+            followed: Followed::default(),
             storage: config.storage,
             has_failed: false,
             clock: config.clock,
@@ -237,14 +245,14 @@ impl Driver {
                 if let Some(contact) = envelopes.first().and_then(|it| self.contact(it.id.sender)) {
                     contact.record_message();
                 }
+                self.enroll(&envelopes);
                 for envelope in envelopes {
                     self.node.receive(envelope);
                 }
                 return charge;
             }
             Incoming::Connected(peer) => {
-                self.contact(peer).into_iter().for_each(Contact::record_connection);
-                self.act(|it, now| it.node.connected(now, peer)).ok();
+                self.act(|it, now| it.on_connected(now, peer)).ok();
             }
             Incoming::Requests(requests) => self.request(requests, Grouping::Independent),
             Incoming::RequestBatch(requests) => self.request(requests, Grouping::Together),
@@ -302,10 +310,11 @@ impl Driver {
 
     /// Carries out the actions of the node.
     fn carry_out(&mut self) {
+        self.follow_members();
         let mut last_answered = None;
         while let Some(action) = self.node.next_action() {
             match action {
-                Action::Send(envelope) => self.link(envelope.to).buffer(envelope),
+                Action::Send(envelope) => self.send(envelope),
                 Action::Answer(responder, reply) => {
                     // Several clients may wait for one command.
                     if last_answered.as_ref() != Some(&reply.command) {
@@ -347,10 +356,6 @@ impl Driver {
 
     fn contact(&self, peer: ReplicaId) -> Option<&Contact> {
         self.links.get(peer.index())?.as_ref()?.contact()
-    }
-
-    fn link(&mut self, to: ReplicaId) -> &mut PeerLink {
-        self.links[to.index()].as_mut().expect("a replica sends no messages to itself")
     }
 }
 

@@ -1,5 +1,6 @@
 //! Starts replicas: their storage, event loop, gRPC services and links.
 
+use std::io;
 use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -17,16 +18,16 @@ use crate::net::handshake::admission::{
 use crate::net::handshake::history::{Footprint, Starts};
 use crate::net::handshake::{Hello, Incarnation};
 use crate::net::health::Health;
-use crate::net::link::PeerLink;
 use crate::net::liveness::{Distance, enable_keep_alive};
+use crate::net::members::is_dialable;
 use crate::net::monitor::MonitorHost;
-use crate::net::reachability::Contact;
 use crate::net::server::{Incoming, Service, serve};
 use crate::node::breakpoints::StopSignal;
 use crate::node::clock;
 use crate::node::clock::Clock;
 use crate::node::driver::{ControlOperation, ControlRequest, Driver, DriverConfig, DriverStorage};
 use crate::node::event_throttle::Subscriber;
+use crate::node::linker::{Configured, Linker, UNKNOWN};
 use crate::node::monitor::session::MonitorSessions;
 use crate::node::options::{ClusterOptions, StartError};
 use crate::node::replica_handle::ReplicaHandle;
@@ -38,9 +39,11 @@ use crate::storage::replica_storage::{ReplicaStorage, StorageChanges};
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::observe::network::NetworkConditions;
 use epaxos_protocol::command::Key;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::epoch::{self, Membership};
+use epaxos_protocol::host::Host;
+use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::kv::Store;
-use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::quorum::{Quorums, ReplicaSet};
 use epaxos_protocol::replica::{Options, StoredState};
 
 /// The parts that all replicas of a cluster share.
@@ -68,6 +71,12 @@ pub(super) struct ClusterContext {
     pub distance: Distance,
     /// Receives a sentence for each rejection by another replica.
     pub on_rejection: RejectionReporter,
+    /// The endpoints that count unless an epoch has others.
+    pub configured: Configured,
+    /// See [`ClusterOptions::join`].
+    pub joins: bool,
+    /// The options of a replica that chooses itself where it listens.
+    pub listening: Option<ClusterOptions>,
     pub tasks: Tasks,
 }
 
@@ -80,6 +89,9 @@ impl ClusterContext {
         subscriber: Option<Subscriber>,
     ) -> Result<Self, StartError> {
         Ok(Self {
+            configured: Configured::new(&endpoints),
+            joins: false,
+            listening: None,
             config: options.config(endpoints)?,
             conditions: options.network_conditions(),
             limits: options.limits.clone(),
@@ -108,12 +120,40 @@ impl ClusterContext {
         }
     }
 
-    /// Opens the storage of replica `id`, and reads its state.
-    fn open_storage(&self, id: ReplicaId, folder: &Path) -> Result<OpenStorage, StartError> {
+    /// Sets the configured endpoint of an ID, for all replicas of this process.
+    pub fn configure(&self, id: ReplicaId, endpoint: String) {
+        self.configured.set(id, endpoint);
+    }
+
+    /// Returns the options of replica `id`, before it knows an epoch.
+    fn options(&self, id: ReplicaId) -> Options {
+        let quorums = Quorums::new(self.config.replicas().max((id.index() + 1) | 1));
+        Options { id, quorums, ..self.config.options.clone() }
+    }
+
+    /// Opens the storage of replica `id`, and reads its state. With an incarnation, an unused one begins to
+    /// join.
+    fn open_storage(
+        &self,
+        id: ReplicaId,
+        folder: &Path,
+        joins_as: Option<epoch::Incarnation>,
+    ) -> Result<OpenStorage, StartError> {
         let Incarnation(incarnation) = self.incarnation;
-        let replicas = self.config.replicas();
+        let replicas = self.options(id).quorums.replicas();
         let identity = StorageIdentity { replica: id, replicas, incarnation };
         let mut storage = ReplicaStorage::open(folder, identity)?;
+        // A replica that has never accepted a peer has never voted.
+        if let Some(incarnation) = joins_as
+            && storage.peers()?.is_empty()
+            && storage.starts().origin.is_none()
+            && storage.membership()?.is_none()
+        {
+            let mut host = Host::<Store>::new(Options { journaled: true, ..self.options(id) });
+            host.wipe(incarnation);
+            let entries = vec![host.take_journal_entry()];
+            storage.write(&StorageChanges { entries, ..Default::default() })?;
+        }
         let state = storage.has_state().then(|| storage.load(&self.config.options)).transpose()?;
         let peers = storage.peers()?.into_iter();
         let peers = peers.map(|(id, incarnation)| (id, Incarnation(incarnation))).collect();
@@ -122,15 +162,16 @@ impl ClusterContext {
         starts.add_own(getrandom::u32().map_err(|error| StartError::Random(error.to_string()))?);
         // No peer may know a start that is not on the disk.
         storage.write(&StorageChanges { starts: Some(starts.clone()), ..Default::default() })?;
-        let thread = StorageThread::start(storage, Options { id, ..self.config.options.clone() })
-            .map_err(StartError::Runtime)?;
+        let thread =
+            StorageThread::start(storage, self.options(id)).map_err(StartError::Runtime)?;
         Ok(OpenStorage { incarnation, peers, starts, state, thread })
     }
 
     /// Returns the handshakes of replica `id`.
     fn admission(&self, id: ReplicaId, stored: Option<&OpenStorage>) -> PeerAdmission {
         let incarnation = stored.map_or(self.incarnation, |stored| stored.incarnation);
-        let endpoints = self.config.endpoints.clone().into();
+        let endpoint = |id| self.configured.get(id).unwrap_or_else(|| UNKNOWN.to_owned());
+        let endpoints = ReplicaId::all(self.options(id).quorums.replicas()).map(endpoint).collect();
         let hello = Hello { replica: id, endpoints, incarnation };
         let report = self.on_rejection.clone();
         let Some(stored) = stored else { return PeerAdmission::new(hello, report) };
@@ -141,46 +182,71 @@ impl ClusterContext {
         PeerAdmission::with_known_peers(hello, report, &stored.peers, record)
     }
 
-    /// Starts replica `id`, which the others reach through `listener`. Call this on a runtime.
+    /// Starts replica `id`, which the others reach through `listener`. Without a stored state, one beyond the
+    /// configuration waits to join. Call this on a runtime.
     pub fn start_replica(
         &self,
         id: ReplicaId,
         listener: TcpListener,
     ) -> Result<ReplicaHandle, StartError> {
+        let joins = self.joins || id.index() >= self.config.replicas();
+        let joins_as = joins.then_some(epoch::Incarnation(self.process));
+        let stored = self.data.as_ref().map(|folder| self.open_storage(id, folder, joins_as));
+        let joins_as = joins_as.filter(|_| stored.is_none());
+        self.start(id, listener, stored.transpose()?, joins_as)
+    }
+
+    /// Like [`start_replica`](Self::start_replica). The first step of the replica discards its state, and it
+    /// waits to join with this incarnation.
+    pub fn start_joiner(
+        &self,
+        id: ReplicaId,
+        listener: TcpListener,
+        incarnation: epoch::Incarnation,
+    ) -> Result<ReplicaHandle, StartError> {
+        let stored =
+            self.data.as_ref().map(|folder| self.open_storage(id, folder, Some(incarnation)));
+        let stored = stored.transpose()?.map(|stored| OpenStorage { state: None, ..stored });
+        self.start(id, listener, stored, Some(incarnation))
+    }
+
+    fn start(
+        &self,
+        id: ReplicaId,
+        listener: TcpListener,
+        stored: Option<OpenStorage>,
+        joins_as: Option<epoch::Incarnation>,
+    ) -> Result<ReplicaHandle, StartError> {
         let Self { config, tasks: Tasks { tracker, cancel }, .. } = self;
-        let endpoint = &config.endpoints[id.index()];
-        let listening =
-            |source| StartError::Listen { replica: id, endpoint: endpoint.clone(), source };
-        listener.set_nonblocking(true).map_err(listening)?;
-        let listener = tokio::net::TcpListener::from_std(listener).map_err(listening)?;
-
-        enable_keep_alive(&listener, self.distance).map_err(listening)?;
-
-        let stored = self.data.as_ref().map(|folder| self.open_storage(id, folder));
-        let stored = stored.transpose()?;
+        if let Some(endpoint) = config.endpoints.iter().find(|it| !is_dialable(it)) {
+            return Err(StartError::Endpoint { endpoint: endpoint.clone() });
+        }
         let admission = self.admission(id, stored.as_ref());
         if self.distance == Distance::SameProcess {
             admission.set_embedded();
         }
         let (queue, incoming) = mpsc::channel(QUEUE_CAPACITY);
         let health = self.initial_health(id);
-        let handle = ReplicaHandle::new(id, queue, self.limits.clone(), admission, health);
+        let mut handle = ReplicaHandle::new(id, queue, self.limits.clone(), admission, health);
+        handle.credentials.clone_from(&self.credentials);
         if let Some(stored) = &stored {
-            stored.show_past(&handle, config.replicas());
+            stored.show_past(&handle);
         }
         if let Some(subscriber) = &self.subscriber {
             handle.loss_subscribers.add(subscriber.clone());
         }
         let codec = match stored.as_ref().and_then(|stored| stored.state.as_ref()) {
             Some(state) => MessageCodec::for_state(id, &state.durable),
+            None if joins_as.is_some() => MessageCodec::any_size(id),
             None => MessageCodec { me: id, replicas: config.replicas() },
         };
+        let second = stored.as_ref().and_then(|stored| self.listen_as_stored(id, stored));
         let panic_at = self.panic_at.as_ref().filter(|(at, _)| *at == id);
-        let driver = Driver::new(DriverConfig {
-            options: Options { id, ..config.options.clone() },
+        let mut driver = Driver::new(DriverConfig {
+            options: self.options(id),
             batch: config.batch,
             queue: incoming,
-            links: self.links(&handle, codec)?,
+            links: Vec::new(),
             conditions: self.conditions.clone(),
             clock: Clock::new(self.start, self.conditions.paused),
             // Anonymous requests need new numbers after a process restart. If the state does not
@@ -198,54 +264,85 @@ impl ClusterContext {
                 admission: handle.admission.clone(),
             }),
         });
+        driver.connect(self.linker(&handle, codec), joins_as);
         tracker.spawn(supervise(driver.with_quota(self.max_store_bytes), cancel.clone()));
         tracker.spawn(cancel.clone().run_until_cancelled_owned(handle.clone().track_rejections()));
         tracker.spawn(cancel.clone().run_until_cancelled_owned(handle.clone().track_features()));
-        let ReplicaHandle { queue, rejected, bounds, health, .. } = handle.clone();
-        let health = health.subscribe();
-        let handshake = Arc::new(handle.admission.clone());
-        let (group, cancel) = (None, cancel.clone());
+        let endpoint = self.configured.get(id).unwrap_or_default();
+        for (listener, endpoint) in [(listener, endpoint)].into_iter().chain(second) {
+            info!("{id} listens at {endpoint}");
+            let failed = |source| StartError::Listen { replica: id, endpoint, source };
+            self.serve(&handle, codec, listener).map_err(failed)?;
+        }
+        Ok(handle)
+    }
+
+    /// Also listens at the endpoint in the stored epoch, if this host has it. The replica cannot tell which is
+    /// outdated: its configuration, or, if it was moved while it was down, its epoch.
+    fn listen_as_stored(
+        &self,
+        id: ReplicaId,
+        stored: &OpenStorage,
+    ) -> Option<(TcpListener, String)> {
+        let options = self.listening.as_ref()?;
+        let endpoints = stored_endpoints(stored.state.as_ref()?.durable.membership(), id)?;
+        let endpoint = endpoints.into_iter().nth(id.index());
+        let endpoint = endpoint.filter(|it| Some(it) != self.configured.get(id).as_ref())?;
+        let listener = TcpListener::bind(&endpoint).ok()?;
+        options.check_access(id, &endpoint, &listener).ok()?;
+        Some((listener, endpoint))
+    }
+
+    /// Starts the gRPC services of a replica.
+    fn serve(
+        &self,
+        replica: &ReplicaHandle,
+        codec: MessageCodec,
+        listener: TcpListener,
+    ) -> io::Result<()> {
+        listener.set_nonblocking(true)?;
+        let listener = tokio::net::TcpListener::from_std(listener)?;
+        enable_keep_alive(&listener, self.distance)?;
+        let ReplicaHandle { queue, rejected, bounds, health, admission, .. } = replica.clone();
+        let (health, handshake) = (health.subscribe(), Arc::new(admission));
+        let (group, cancel) = (None, self.tasks.cancel.clone());
         let sessions = MonitorSessions {
-            replica: handle.clone(),
-            config: config.clone().into(),
+            replica: replica.clone(),
+            config: self.config.clone().into(),
             process: self.process,
             timeout: self.monitor_timeout,
         };
         let monitors: Option<Arc<dyn MonitorHost>> = Some(Arc::new(sessions));
         let service =
             Service { codec, queue, handshake, rejected, bounds, monitors, health, group, cancel };
-        tracker.spawn(serve(listener, service, self.credentials.clone()));
-        info!("{id} listens at {endpoint}");
-        Ok(handle)
+        self.tasks.tracker.spawn(serve(listener, service, self.credentials.clone()));
+        Ok(())
     }
 
-    /// Returns a link to each other replica, and starts the writer tasks.
-    fn links(
-        &self,
-        replica: &ReplicaHandle,
-        codec: MessageCodec,
-    ) -> Result<Vec<Option<PeerLink>>, StartError> {
+    /// Returns what a replica needs to open its links.
+    fn linker(&self, replica: &ReplicaHandle, codec: MessageCodec) -> Linker {
         let (unreachable, changes) = watch::channel(ReplicaSet::default());
         self.tasks.spawn(replica.clone().track_unreachable(changes));
-        let link = |(index, endpoint): (usize, &String)| {
-            let to = ReplicaId::from_index(index);
-            if to == replica.id {
-                return Ok(None);
-            }
-            let (at, losses) = ((endpoint.as_str(), self.distance), replica.losses());
-            let handshake = Arc::new(replica.admission.clone());
-            let (mut link, mut writer) = PeerLink::new(codec, to, at, handshake, losses)
-                .ok_or_else(|| StartError::Endpoint { endpoint: endpoint.clone() })?;
-            if self.distance == Distance::Network {
-                link.probe(&mut writer, Contact::new(to, unreachable.clone()));
-            }
-            let Tasks { tracker, cancel } = &self.tasks;
-            let writer = writer.with_tls(self.credentials.as_ref());
-            tracker.spawn(writer.run(cancel.clone()));
-            Ok(Some(link))
-        };
-        self.config.endpoints.iter().enumerate().map(link).collect()
+        Linker {
+            codec,
+            distance: self.distance,
+            credentials: self.credentials.clone(),
+            configured: self.configured.clone(),
+            admission: replica.admission.clone(),
+            losses: replica.losses(),
+            unreachable,
+            tracker: self.tasks.tracker.clone(),
+            cancel: self.tasks.cancel.clone(),
+            open: Default::default(),
+        }
     }
+}
+
+/// Returns the endpoints in the last stored epoch that names the replica `id`, if that has them all.
+pub(crate) fn stored_endpoints(own: &Membership, id: ReplicaId) -> Option<Vec<String>> {
+    let epoch =
+        own.decision().filter(|next| next.names(id, own.incarnation)).or(own.epoch.as_ref())?;
+    epoch.members.iter().map(|it| Some(it.endpoint.clone()).filter(|it| !it.is_empty())).collect()
 }
 
 /// The open storage of a replica, with its contents.
@@ -262,8 +359,8 @@ struct OpenStorage {
 
 impl OpenStorage {
     /// Lets the handshakes of the replica compare its data with what its peers know.
-    fn show_past(&self, replica: &ReplicaHandle, replicas: usize) {
-        let mut at_start = vec![Footprint::default(); replicas];
+    fn show_past(&self, replica: &ReplicaHandle) {
+        let mut at_start = vec![Footprint::default(); REPLICAS_MAX];
         if let Some(StoredState { durable, reserved, .. }) = &self.state {
             at_start = Footprint::all_in(durable, replica.id);
             at_start[replica.id.index()].slots = durable.next_slot.max(*reserved);

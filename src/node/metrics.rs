@@ -114,10 +114,11 @@ impl ReplicaMetrics {
             "Requests rejected because the store was full",
             refused,
         );
+        metrics.gauge("cluster_replicas", "Members of the cluster", self.status.replicas as u64);
         metrics.gauge(
-            "cluster_replicas",
-            "Replicas in the configuration",
-            self.status.replicas as u64,
+            "epoch",
+            "Changes of the members that this replica has followed",
+            self.status.epoch,
         );
     }
 

@@ -12,12 +12,14 @@
 //! [`cluster`] and [`live`].
 
 pub mod breakpoints;
+mod change;
 pub mod client;
 pub mod clock;
 pub mod cluster;
 pub mod driver;
 pub mod event_throttle;
 mod launch;
+mod linker;
 pub mod live;
 pub mod metrics;
 pub mod monitor;

@@ -79,6 +79,8 @@ pub struct ClusterOptions {
     pub incarnation: Option<Incarnation>,
     /// The folder in which each replica stores its state. `None` keeps the state in memory.
     pub data: Option<PathBuf>,
+    /// Whether a replica in its own process waits to join a running cluster, unless it has taken part in one.
+    pub join: bool,
     /// The address at which a replica in its own process listens. `None` stands for its endpoint.
     pub listen: Option<ListenAddress>,
     /// Who may connect to the replicas.
@@ -119,6 +121,7 @@ impl ClusterOptions {
             paused: false,
             incarnation: None,
             data: None,
+            join: false,
             listen: None,
             access: AccessPolicy::default(),
             limits: Limits::default(),

@@ -23,6 +23,7 @@ use crate::node::metrics::ReplicaMetrics;
 use crate::node::status::ReplicaStatus;
 use crate::node::subscribers::LossSubscribers;
 use crate::node::transfer_log::TransferLog;
+use crate::security::credentials::Credentials;
 use crate::security::expiry::Expiry;
 use epaxos_core::control::error::ControlError;
 use epaxos_protocol::id::{MessageId, ReplicaId};
@@ -39,6 +40,8 @@ pub(super) struct ReplicaHandle {
     /// The receivers of the losses that the links report.
     pub loss_subscribers: LossSubscribers,
     pub admission: PeerAdmission,
+    /// The credentials with which it asks other replicas.
+    pub credentials: Option<Credentials>,
     /// When the credentials expire, for the metrics.
     pub expiry: Option<Expiry>,
     /// The health that the replica reports. It stays the same unless [`ReplicaHandle::track_health`]
@@ -63,6 +66,7 @@ impl ReplicaHandle {
             lost: Arc::default(),
             loss_subscribers: LossSubscribers::default(),
             admission,
+            credentials: None,
             expiry: None,
             health: watch::Sender::new(health),
         }
@@ -83,7 +87,8 @@ impl ReplicaHandle {
         loop {
             let mut peers = self.id.successors(self.admission.identity().endpoints.len());
             let features = |peer| self.admission.features_of(peer).unwrap_or_default();
-            if peers.all(|peer| features(peer).iter().any(|it| it == SWEEP)) != is_permitted {
+            let all_sweep = peers.all(|peer| features(peer).iter().any(|it| it == SWEEP));
+            if (all_sweep || self.admission.has_changed()) != is_permitted {
                 is_permitted = !is_permitted;
                 self.control(ControlOperation::PermitSweeps(is_permitted)).await.ok();
             }
@@ -102,8 +107,12 @@ impl ReplicaHandle {
 
     /// Tells the event loop which peers the links cannot reach, whenever that changes.
     pub async fn track_unreachable(self, mut unreachable: watch::Receiver<ReplicaSet>) {
-        while unreachable.changed().await.is_ok() {
-            let peers = *unreachable.borrow_and_update();
+        let mut waiting = self.admission.waiting();
+        // A link may be faster than the start of this task.
+        waiting.mark_changed();
+        while tokio::select! { it = unreachable.changed() => it.is_ok(), it = waiting.changed() => it.is_ok() }
+        {
+            let peers = *unreachable.borrow_and_update() | *waiting.borrow_and_update();
             self.control(ControlOperation::SetUnreachable(peers)).await.ok();
         }
     }

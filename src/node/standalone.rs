@@ -1,13 +1,13 @@
 //! One replica in its own process. The other replicas run elsewhere.
 //!
 //! With a data folder, the replica continues from its stored state after a restart. Otherwise it keeps
-//! its state in memory. After a restart it has then lost its votes, so it must not join the cluster
-//! again under the same id, unless it has never taken part. Replicas that have met it before then
-//! reject it ([`handshake`](crate::net::handshake)); it takes no part in the protocol and serves no
-//! clients.
+//! its state in memory. After a restart it has then lost its votes, and replicas that have met it before
+//! reject it ([`handshake`](crate::net::handshake)). It returns as a new member, with
+//! [`ClusterOptions::join`] and a [change](crate::net::members::change).
 
 use std::io;
 use std::net::SocketAddr;
+use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
@@ -23,12 +23,13 @@ use crate::net::listen::ListenAddress;
 use crate::net::liveness::Distance;
 use crate::node::cluster::{ClusterOptions, StartError, listen, listen_error};
 use crate::node::event_throttle::Subscriber;
-use crate::node::launch::ClusterContext;
+use crate::node::launch::{ClusterContext, stored_endpoints};
 use crate::node::metrics::CONTENT_TYPE;
 #[cfg(feature = "otlp")]
 use crate::node::otlp::OtlpExporter;
 use crate::node::replica_handle::ReplicaHandle;
 use crate::node::tasks::Tasks;
+use crate::storage::replica_storage::{ReplicaStorage, replica_folder};
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_protocol::id::ReplicaId;
 
@@ -64,7 +65,13 @@ impl Standalone {
         let _runtime = runtime.enter();
         let endpoints = options.endpoints.clone().unwrap_or_default();
         let context = ClusterContext::new(options, endpoints, subscriber)?;
-        let context = ClusterContext { distance: Distance::Network, on_rejection, ..context };
+        let context = ClusterContext {
+            distance: Distance::Network,
+            on_rejection,
+            joins: options.join,
+            listening: options.listen.is_none().then(|| options.clone()),
+            ..context
+        };
         let Some(endpoint) = context.config.endpoints.get(id.index()) else {
             return Err(StartError::Replica(id, options.replicas));
         };
@@ -156,6 +163,13 @@ impl Standalone {
     pub async fn shutdown(&self) {
         self.tasks.shutdown().await;
     }
+}
+
+/// Returns the endpoints of the members that the replica `id` has stored in a data folder. `None` if they have
+/// never changed, or the folder cannot be read.
+pub fn stored_members(data: &Path, id: ReplicaId) -> Option<Vec<String>> {
+    let storage = ReplicaStorage::inspect(&replica_folder(data, id)).ok()?;
+    stored_endpoints(&*storage.membership().ok()??, id)
 }
 
 /// Returns the page at `path`, for tools that observe a replica.

@@ -36,6 +36,8 @@ pub struct ReplicaStatus {
     pub quota: QuotaStatus,
     /// The number of replicas in the cluster.
     pub replicas: usize,
+    /// The last epoch that the replica has started.
+    pub epoch: u64,
     /// `None` if the replica keeps its state in memory.
     pub storage: Option<StorageStats>,
 }

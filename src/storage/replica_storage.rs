@@ -17,7 +17,7 @@ use crate::storage::opening::OpenFiles;
 use crate::storage::record_file::RecordFile;
 use crate::storage::state_files::{StateBase, StateFiles};
 use crate::storage::{checkpoint, installation, v1};
-use epaxos_protocol::epoch::Membership;
+use epaxos_protocol::epoch::{Incarnation, Membership};
 use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::journal::JournalEntry;
 use epaxos_protocol::kv::Store;
@@ -282,7 +282,9 @@ impl ReplicaStorage {
         let stored = self.files.journal.settings().starts.clone().unwrap_or_default();
         let is_stored = |id: &ReplicaId| stored.transacting.contains(&id.0.into());
         let transacting = ReplicaId::all(REPLICAS_MAX).filter(is_stored).collect();
-        Starts { own: stored.own, peers: stored.peers, transacting, origin: stored.origin }
+        let holder = |bytes: Vec<u8>| Incarnation(bytes.try_into().map_or(0, u128::from_le_bytes));
+        let holders = stored.holders.into_iter().map(holder).collect();
+        Starts { holders, own: stored.own, peers: stored.peers, transacting, origin: stored.origin }
     }
 
     /// Returns an error that names this folder.
@@ -291,9 +293,10 @@ impl ReplicaStorage {
     }
 }
 
-fn to_starts(Starts { own, peers, transacting, origin }: Starts) -> v1::KnownStarts {
+fn to_starts(Starts { own, peers, holders, transacting, origin }: Starts) -> v1::KnownStarts {
     let transacting = transacting.iter().map(|id| id.0.into()).collect();
-    v1::KnownStarts { own, peers, transacting, origin }
+    let holders = holders.iter().map(|it| it.0.to_le_bytes().to_vec()).collect();
+    v1::KnownStarts { own, peers, holders, transacting, origin }
 }
 
 fn to_peers(peers: &[(ReplicaId, u128)]) -> v1::Peers {

@@ -25,6 +25,9 @@ pub struct ReplicaArguments {
     /// Store the state of the replica in FOLDER, and continue from it
     #[arg(long, value_name = "FOLDER", value_hint = ValueHint::DirPath)]
     pub data: Option<PathBuf>,
+    /// Start empty, and wait until 'members' admits the replica; no effect on the folder of a member
+    #[arg(long)]
+    pub join: bool,
     /// Refuse writes that let the store grow beyond SIZE, such as 2GiB [default: from the memory limit]
     #[arg(long, value_name = "SIZE")]
     pub max_store_bytes: Option<Size>,

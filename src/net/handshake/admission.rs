@@ -19,25 +19,31 @@
 //! without it. The replica is then [excluded](MembershipStatus::Excluded), and its process should
 //! end.
 
+mod changes;
+mod checks;
 mod peers;
 
 use std::fmt;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
+use futures::FutureExt;
 use futures::future::BoxFuture;
 use tokio::sync::watch;
 use tokio::time::Instant;
+use tokio_util::sync::CancellationToken;
 use tonic::metadata::MetadataMap;
 use tonic::{Code, Status};
 use tracing::warn;
 
-use crate::net::handshake::admission::peers::{Introduction, Peer, PeerRejection, Peers};
+use crate::net::handshake::admission::peers::{Introduction, Peer, PeerRejection, Peers, Stream};
 use crate::net::handshake::history::{FEATURES, Footprint, Starts};
 use crate::net::handshake::{
-    Admitted, AnswerError, Handshake, Hello, HelloError, Incarnation, KNOWN_AS, OUTDATED,
-    REJECTION, REPLICAS, RESTARTED, Rejection, SECOND, insert,
+    Admitted, AnswerError, Handshake, Hello, HelloError, Incarnation, KNOWN_AS, MOVED, OUTDATED,
+    REJECTION, REMOVED, REPLICAS, RESTARTED, Rejection, SECOND, insert,
 };
+use epaxos_protocol::epoch::Standing;
 use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::quorum::ReplicaSet;
 
 pub use self::peers::MembershipStatus;
 
@@ -120,14 +126,16 @@ struct AdmissionState {
     /// `None` without a data folder.
     stored: OnceLock<StoredPast>,
     status: watch::Sender<MembershipStatus>,
+    /// See [`PeerAdmission::waiting`].
+    waiting: watch::Sender<ReplicaSet>,
 }
 
 /// An open stream from a peer. Dropping it records the end of the stream.
-struct OpenStream(PeerAdmission, ReplicaId);
+struct OpenStream(PeerAdmission, Arc<Introduction>);
 
 impl Drop for OpenStream {
     fn drop(&mut self) {
-        self.0.peers().all[self.1.index()].open -= 1;
+        self.0.peers().streams.retain(|stream| !Arc::ptr_eq(&stream.caller, &self.1));
     }
 }
 
@@ -153,8 +161,8 @@ impl PeerAdmission {
         }
         let (status, _) = watch::channel(MembershipStatus::Member);
         let peers = Mutex::new(Peers { all: peers, ..Peers::default() });
-        let stored = OnceLock::new();
-        Self(Arc::new(AdmissionState { identity, report, record, peers, stored, status }))
+        let (stored, waiting) = Default::default();
+        Self(Arc::new(AdmissionState { identity, report, record, peers, stored, status, waiting }))
     }
 
     /// Lets the handshakes recognize old copies of data folders. `starts` are on the disk, and end with the
@@ -169,7 +177,10 @@ impl PeerAdmission {
     /// Takes over and stores the origin of a cluster. Call this only for a replica that executes nothing
     /// before it has installed a snapshot of that cluster.
     pub fn adopt_origin(&self, origin: Option<u64>) {
-        let mut peers = self.peers();
+        self.set_origin(&mut self.peers(), origin);
+    }
+
+    fn set_origin(&self, peers: &mut Peers, origin: Option<u64>) {
         peers.origin = origin;
         if let (Some(starts), Some(stored)) = (&mut peers.starts, self.0.stored.get()) {
             starts.origin = origin;
@@ -180,6 +191,11 @@ impl PeerAdmission {
     /// Records that all peers run in this process, and so have the features of this program.
     pub(crate) fn set_embedded(&self) {
         self.peers().is_embedded = true;
+    }
+
+    /// Returns whether all peers run in this process.
+    pub(crate) fn is_embedded(&self) -> bool {
+        self.peers().is_embedded
     }
 
     /// Returns the features of a peer. `None` before its first handshake.
@@ -196,6 +212,10 @@ impl PeerAdmission {
     fn learn(&self, peers: &mut Peers, them: &Introduction) {
         let (id, history) = (them.hello.replica, &them.history);
         peers.has_spoken = true;
+        // Until an epoch names a joining replica, it has nothing in common with the cluster.
+        if them.place().is_joining() || peers.roster(self.identity()).is_empty() {
+            return;
+        }
         let supports: Vec<_> = history.supports.iter().cloned().collect();
         let lacking: Vec<_> =
             FEATURES.into_iter().filter(|it| !history.supports.contains(*it)).collect();
@@ -210,7 +230,11 @@ impl PeerAdmission {
             starts.transacting = peers.transacting;
             (stored.record)(starts.clone());
         }
-        if peers.learn_roster(self.identity(), &history.roster) {
+        self.learn_roster(peers, them);
+    }
+
+    fn learn_roster(&self, peers: &mut Peers, them: &Introduction) {
+        if peers.learn_roster(self.identity(), &them.history.roster) {
             let known = ReplicaId::all(REPLICAS_MAX).zip(&peers.all);
             let known = known.filter_map(|(id, peer)| Some((id, peer.incarnation?)));
             (self.0.record.0)(known.collect());
@@ -220,8 +244,11 @@ impl PeerAdmission {
     /// Records the last start of a peer that has accepted this replica. Before that, the peer may still find
     /// its data outdated. Its true folder would then lack the recorded start.
     fn learn_start(&self, peers: &mut Peers, them: &Introduction) {
-        if let (Some(starts), Some(stored)) = (&mut peers.starts, self.0.stored.get())
-            && them.history.starts.last().is_some_and(|it| starts.learn(them.hello.replica, *it))
+        let (id, holder) = (them.hello.replica, them.place().incarnation);
+        if peers.holder(id) == Some(holder)
+            && let (Some(starts), Some(stored)) = (&mut peers.starts, self.0.stored.get())
+            && let Some(last) = them.history.starts.last()
+            && starts.set_holder(id, holder) | starts.learn(id, *last)
         {
             (stored.record)(starts.clone());
         }
@@ -241,7 +268,9 @@ impl PeerAdmission {
         // The replica may have used slots again since its start, but no peer knows that yet.
         let at_start = self.0.stored.get().filter(|_| !peers.has_spoken);
         let own = at_start.map(|stored| &stored.at_start[me.replica.index()]).or(own);
-        let knows_me = them.history.roster.0[me.replica.index()] == Some(me.incarnation);
+        let own = own.filter(|own| own.place.incarnation == peers.place().incarnation);
+        let knows_me = !peers.place().is_founder()
+            || them.history.roster.0[me.replica.index()] == Some(me.incarnation);
         let footprints = own.zip(them.history.footprint.as_ref()).filter(|_| knows_me);
         let evidence = footprints.and_then(|(own, known)| own.lacks(me.replica, id, known));
         let knows_more = &mut peers.all[id.index()].knows_more;
@@ -288,7 +317,8 @@ impl PeerAdmission {
         self.update_status(peers);
         let mut status = Status::failed_precondition(rejection.to_string());
         *status.metadata_mut() = peers.metadata(self.identity(), None);
-        if !is_own {
+        // The word of a replica that is no member must stop nobody.
+        if !is_own && peers.membership().is_member() {
             insert(status.metadata_mut(), REJECTION, rejection.kind());
         }
         status
@@ -315,13 +345,18 @@ impl Handshake for PeerAdmission {
         let them = Introduction::parse(metadata, me.replica).map_err(malformed)?;
         let (id, footprints) = (them.hello.replica, self.footprints().await);
         let mut peers = self.peers();
+        if let (Standing::Removed(by), false) = (&peers.membership().standing, peers.is_embedded) {
+            return Err(Status::failed_precondition(
+                Rejection::Removed(me.replica, by.number).to_string(),
+            ));
+        }
         if let Err(rejection) = self.check(&mut peers, &them, footprints.get(me.replica.index())) {
             return Err(self.reject(&mut peers, id, &rejection));
         }
         if let Some(reason) = peers.outdated(me) {
             return Err(Status::failed_precondition(&*reason));
         }
-        if them.history.roster.0[me.replica.index()].is_some_and(|it| it != me.incarnation) {
+        if peers.is_denied_by(me, &them) {
             // The caller will reject this replica when it reads the answer. Do not record its
             // incarnation: the caller may be an old process from before a restart of the whole
             // cluster.
@@ -330,17 +365,20 @@ impl Handshake for PeerAdmission {
         }
         self.learn(&mut peers, &them);
         self.update_status(&peers);
-        peers.all[id.index()].open += 1;
+        let (caller, end) = (Arc::new(them), CancellationToken::new());
+        peers.streams.push(Stream { caller: caller.clone(), end: end.clone() });
         let answer = peers.metadata(me, footprints.get(id.index()).copied());
-        let open = Box::new(OpenStream(self.clone(), id));
-        Ok(Admitted { from: Some(id), answer, ends: Box::pin(std::future::pending()), open })
+        let open = Box::new(OpenStream(self.clone(), caller));
+        Ok(Admitted { from: Some(id), answer, ends: end.cancelled_owned().map(Ok).boxed(), open })
     }
 
     async fn introduce(&self, to: ReplicaId) -> MetadataMap {
         let footprint = self.footprints().await.get(to.index()).copied();
-        let peers = self.peers();
+        let mut peers = self.peers();
+        peers.all[to.index()].answered = None;
+        peers.end_former_streams();
         let mut metadata = peers.metadata(self.identity(), footprint);
-        if let Some(incarnation) = peers.all[to.index()].incarnation {
+        if let Some(incarnation) = peers.known_as(to) {
             insert(&mut metadata, KNOWN_AS, &incarnation.to_string());
         }
         metadata
@@ -354,7 +392,7 @@ impl Handshake for PeerAdmission {
             self.check(&mut peers, &them, None)
         } else {
             let misdirected = Rejection::Misdirected { expected: to, found };
-            self.identity().check(&them.hello, None).and(Err(misdirected))
+            peers.hello(self.identity()).check(&them.hello, None).and(Err(misdirected))
         };
         if let Err(rejection) = checked {
             self.reject(&mut peers, to, &rejection);
@@ -362,9 +400,12 @@ impl Handshake for PeerAdmission {
         }
         self.learn(&mut peers, &them);
         self.learn_start(&mut peers, &them);
+        let waits = them.place().is_joining() && peers.holder(to) != Some(them.place().incarnation);
+        self.set_waiting(to, waits && !peers.is_embedded);
         let peer = &mut peers.all[to.index()];
-        (peer.reported, peer.accepted) = ([None, None], true);
-        if peer.rejection.take().is_some() {
+        (peer.reported, peer.accepted, peer.answered) = ([None, None], true, Some(them));
+        // An empty replica cannot refute the evidence of its predecessor.
+        if peer.rejection.take_if(|it| !(waits && it.is_outdated)).is_some() {
             (self.0.report.0)(&format!("{to} accepts {me}"));
         }
         self.update_status(&peers);
@@ -377,16 +418,25 @@ impl Handshake for PeerAdmission {
         let (Code::FailedPrecondition, Some(kind)) = (status.code(), kind) else { return };
         let replicas = metadata.get(REPLICAS).and_then(|it| it.to_str().ok()?.parse().ok());
         let mut peers = self.peers();
-        let peer = &mut peers.all[to.index()];
+        let (has_changed, is_joining) = (peers.own.is_some(), peers.place().is_joining());
+        let (peer, by) = (&mut peers.all[to.index()], Introduction::parse(metadata, me).ok());
+        if has_changed && !by.as_ref().is_some_and(Introduction::follows_changes) {
+            return self.report(peer, me, to, &Rejection::Earlier(to));
+        }
         self.report(peer, to, me, &status.message());
+        if is_joining && kind != OUTDATED {
+            return;
+        }
+        // A moved or removed replica waits for its operator. A loop of restarts would not help.
+        let before = peer.rejection.as_ref().filter(|_| ![MOVED, REMOVED].contains(&kind));
         let last = Instant::now();
         peer.rejection = Some(PeerRejection {
             reason: status.message().into(),
-            incarnation: [RESTARTED, SECOND, OUTDATED].contains(&kind),
+            incarnation: [RESTARTED, SECOND, OUTDATED, REMOVED].contains(&kind),
             is_outdated: kind == OUTDATED,
-            by: Introduction::parse(metadata, me).ok().or(peer.introduced.clone()),
+            by: by.or(peer.introduced.clone()),
             replicas: replicas.unwrap_or(usize::MAX),
-            first: peer.rejection.as_ref().map_or(last, |rejection| rejection.first),
+            first: before.map_or(last, |rejection| rejection.first),
             last,
         });
         peer.accepted = false;

@@ -1,7 +1,7 @@
 //! The part of a handshake that shows whether two replicas have the same past. A replica of release
 //! e2cf38e sends none of it.
 //!
-//! * The **roster** is the identity of a cluster: the incarnations of its replicas. No replica has to
+//! * The **roster** is the identity of a cluster: the incarnations of its founders. No replica has to
 //!   choose it. Each one begins with its own entry, and takes over the entries of those that it accepts.
 //! * Each start of a replica with a data folder has a number, and its peers remember the last one. A
 //!   folder that was restored from a copy lacks the later **starts**.
@@ -12,9 +12,11 @@ use std::collections::BTreeSet;
 
 use tonic::metadata::MetadataMap;
 
+use crate::net::handshake::place::{FOOTPRINT_PLACE, PLACE, Place};
 use crate::net::handshake::{HelloError, Incarnation, insert, single_value};
 use epaxos_protocol::attributes::Dependencies;
 use epaxos_protocol::durable::Durable;
+use epaxos_protocol::epoch;
 use epaxos_protocol::id::{InstanceId, REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::instance::Phase;
 use epaxos_protocol::quorum::ReplicaSet;
@@ -39,7 +41,10 @@ pub const TRANSACTING: &str = "epaxos-transacting";
 
 /// The features of this program. With `fence`, a replica covers the instances that it has forgotten.
 /// With `history`, it sends the keys of this module.
-pub const FEATURES: [&str; 4] = ["fence", "history", SWEEP, TRANSACTIONS];
+pub const FEATURES: [&str; 5] = ["fence", "history", SWEEP, TRANSACTIONS, MEMBERS];
+
+/// The feature of a replica that can take part in a change of the members.
+pub const MEMBERS: &str = "members";
 
 /// The feature of a replica that can execute transactions and lists.
 pub const TRANSACTIONS: &str = "transactions";
@@ -47,11 +52,27 @@ pub const TRANSACTIONS: &str = "transactions";
 /// The feature of a replica that can execute sweeps.
 pub const SWEEP: &str = "sweep";
 
-/// The incarnations of the replicas of a cluster, as far as one of them knows.
+/// The incarnations of the founders of a cluster, as far as one replica knows. No change of the members
+/// alters it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Roster(pub [Option<Incarnation>; REPLICAS_MAX]);
 
 impl Roster {
+    /// Returns whether it names no founder, like that of a replica that waits to join.
+    pub fn is_empty(&self) -> bool {
+        self.0.iter().all(Option::is_none)
+    }
+
+    /// Returns whether two rosters share a founder, and so belong to one cluster.
+    pub fn overlaps(&self, other: &Self) -> bool {
+        self.0.iter().zip(other.0).any(|(own, other)| own.is_some() && *own == other)
+    }
+
+    /// Returns its first entries as text.
+    pub(crate) fn words(&self, count: usize) -> Vec<String> {
+        self.0.iter().take(count).map(|it| it.map_or("-".to_owned(), |it| it.to_string())).collect()
+    }
+
     /// Returns whether two rosters belong to different clusters of `replicas`: they share no incarnation,
     /// and the loss of one replica's data does not explain that.
     pub fn is_foreign_to(&self, other: &Self, replicas: usize) -> bool {
@@ -70,6 +91,8 @@ pub struct Starts {
     pub own: Vec<u64>,
     /// For each replica, its last start that this one knows. 0 if it knows none.
     pub peers: Vec<u64>,
+    /// For each replica, the incarnation that has made this start. Without an entry, it is the founder.
+    pub holders: Vec<epoch::Incarnation>,
     /// The other replicas that have started with a program that has [`TRANSACTIONS`].
     pub transacting: ReplicaSet,
     /// The ID of the backup with which the cluster began, if any.
@@ -91,6 +114,21 @@ impl Starts {
         reaches && !theirs.contains(&known)
     }
 
+    /// Returns the incarnation to which the known start of a peer belongs.
+    pub fn holder(&self, peer: ReplicaId) -> epoch::Incarnation {
+        self.holders.get(peer.index()).copied().unwrap_or_default()
+    }
+
+    /// Records to which incarnation the known start of a peer belongs. Returns whether that is new.
+    pub fn set_holder(&mut self, peer: ReplicaId, holder: epoch::Incarnation) -> bool {
+        let is_new = self.holder(peer) != holder;
+        if is_new {
+            self.holders.resize(REPLICAS_MAX, epoch::Incarnation::FOUNDER);
+            self.holders[peer.index()] = holder;
+        }
+        is_new
+    }
+
     /// Records the last start of a peer. Returns whether it is new.
     pub fn learn(&mut self, peer: ReplicaId, start: u64) -> bool {
         self.peers.resize(REPLICAS_MAX, 0);
@@ -101,13 +139,16 @@ impl Starts {
 /// How many of its starts a replica remembers.
 const STARTS_MAX: usize = 64;
 
-/// What a replica has stored before it told others about it. Its footprint therefore never shrinks.
+/// What a replica has stored before it told others about it. Its footprint therefore never shrinks within
+/// an epoch.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Footprint {
     /// The slots that it has used in its row.
     pub slots: u64,
     /// The prefixes that it has executed.
     pub executed: Dependencies,
+    /// The incarnation that has left it, and the epoch.
+    pub place: Place,
 }
 
 impl Footprint {
@@ -120,20 +161,38 @@ impl Footprint {
                 slots.take_while(|(next, (slot, it))| slot == next && it.phase == Phase::Executed);
             truncated.prefix(row) + prefix.count() as u64
         };
+        let membership = durable.membership();
         let of = |id: ReplicaId| {
             if id == own {
                 let executed = Dependencies::from_prefixes(executed, instances.rows());
-                return Self { slots: *next_slot, executed };
+                return Self { slots: *next_slot, executed, place: Place::of(membership) };
             }
+            let place = match &membership.epoch {
+                None => Place::default(),
+                // The state takes the base of the epoch for granted, also for this member.
+                Some(_) if !membership.started.contains(id) => return Self::default(),
+                Some(it) => {
+                    Place { incarnation: it.members[id.index()].incarnation, epoch: it.number }
+                }
+            };
             let last = instances.row(id).next_back();
             let slots = last.map_or(truncated.prefix(id), |(slot, _)| slot + 1);
-            Self { slots, executed: executed_by[id.index()] }
+            Self { slots, executed: executed_by[id.index()], place }
         };
         ReplicaId::all(instances.rows()).map(of).collect()
     }
 
     /// Says what `peer` knows beyond this footprint of the replica `own`, if anything.
     pub fn lacks(&self, own: ReplicaId, peer: ReplicaId, known: &Self) -> Option<String> {
+        let Place { incarnation, epoch } = known.place;
+        if incarnation != self.place.incarnation || epoch < self.place.epoch {
+            return None;
+        }
+        if epoch > self.place.epoch {
+            return Some(format!(
+                "{peer} knows that it has started epoch {epoch}, and the copy has not"
+            ));
+        }
         if known.slots > self.slots {
             let last = InstanceId::new(own, known.slots - 1);
             return Some(format!("{peer} knows its instance {last}, and the copy does not"));
@@ -152,6 +211,8 @@ pub struct PeerHistory {
     pub roster: Roster,
     /// See [`ORIGIN`].
     pub origin: Option<u64>,
+    /// Its place. `None` if no change of the members has reached it.
+    pub place: Option<Place>,
     /// Its last starts.
     pub starts: Vec<u64>,
     /// The footprint that it knows of the receiver.
@@ -168,16 +229,19 @@ impl PeerHistory {
                 insert(metadata, key, &words.join(" "));
             }
         };
-        let entry = |it: &Option<Incarnation>| it.map_or("-".to_owned(), |it| it.to_string());
         list(SUPPORTS, self.supports.iter().cloned().collect());
-        list(ROSTER, self.roster.0.iter().take(replicas).map(entry).collect());
+        list(ROSTER, self.roster.words(replicas));
         list(ORIGIN, self.origin.iter().map(|origin| format!("{origin:x}")).collect());
         list(STARTS, self.starts.iter().map(|start| format!("{start:x}")).collect());
         list(TRANSACTING, self.transacting.iter().map(|id| id.to_string()).collect());
-        if let Some(Footprint { slots, executed }) = self.footprint {
+        if let Some(Footprint { slots, executed, place }) = self.footprint {
             let numbers = ReplicaId::all(replicas).map(|row| executed.prefix(row));
             list(FOOTPRINT, [slots].into_iter().chain(numbers).map(|it| it.to_string()).collect());
+            if place != Place::default() {
+                place.write(FOOTPRINT_PLACE, metadata);
+            }
         }
+        self.place.iter().for_each(|place| place.write(PLACE, metadata));
     }
 
     /// Reads a history from metadata. Each key may be absent.
@@ -186,7 +250,9 @@ impl PeerHistory {
         let entries = list(metadata, ROSTER, "incarnations", REPLICAS_MAX, entry)?;
         let start = |word: &str| u64::from_str_radix(word, 16).ok();
         let numbers = list(metadata, FOOTPRINT, "numbers", 1 + REPLICAS_MAX, |it| it.parse().ok())?;
+        let place = Place::parse(FOOTPRINT_PLACE, metadata)?.unwrap_or_default();
         let footprint = numbers.split_first().map(|(slots, prefixes)| Footprint {
+            place,
             slots: *slots,
             executed: Dependencies::from_prefixes(|row| prefixes[row.index()], prefixes.len()),
         });
@@ -202,6 +268,7 @@ impl PeerHistory {
             origin: list(metadata, ORIGIN, "a hexadecimal number", 1, start)?.pop(),
             starts: list(metadata, STARTS, "hexadecimal numbers", STARTS_MAX, start)?,
             footprint,
+            place: Place::parse(PLACE, metadata)?,
         })
     }
 }

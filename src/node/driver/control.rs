@@ -1,5 +1,7 @@
 //! The control operations of users and scripts on one replica and its gate.
 
+use std::sync::Arc;
+
 use crate::net::handshake::history::Footprint;
 use crate::node::driver::Driver;
 use crate::node::driver::operation::{ControlOperation, UserOperation};
@@ -7,6 +9,7 @@ use epaxos_core::control::error::ControlError;
 use epaxos_core::control::pending_input::PendingInput;
 use epaxos_core::observe::cluster_event::ClusterEvent;
 use epaxos_core::observe::network::NetworkConditions;
+use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_protocol::step::{Step, StepInput};
 use epaxos_protocol::time::Time;
 
@@ -18,9 +21,10 @@ impl Driver {
         match operation {
             ControlOperation::User(operation) => return self.execute(now, None, operation),
             ControlOperation::Monitor(name, action) => return self.on_monitor(now, &name, action),
-            ControlOperation::SetRejection(reason) => self.node.set_rejection(reason),
+            ControlOperation::SetRejection(reason) => self.set_rejection(now, reason),
             ControlOperation::SetUnreachable(peers) => {
                 (self.unreachable, self.is_overruled) = (peers, false);
+                self.close_unneeded();
             }
             ControlOperation::PermitSweeps(is_permitted) => self.node.permit_sweeps(is_permitted),
             ControlOperation::OrderCopy(order) => self.node.order_copy(order),
@@ -57,6 +61,9 @@ impl Driver {
                 sender.send(self.node.leave() || is_stuck).ok();
             }
             ControlOperation::Status(sender) => drop(sender.send(self.status())),
+            ControlOperation::Members(sender) => {
+                drop(self.member_state().map(|it| sender.send(it)))
+            }
             ControlOperation::Footprints(sender) => {
                 sender.send(Footprint::all_in(host.durable(), host.id())).ok();
             }
@@ -108,18 +115,33 @@ impl Driver {
         Ok(())
     }
 
+    fn set_rejection(&mut self, now: Time, reason: Option<Arc<str>>) {
+        let was_excluded = self.node.exclusion().is_some();
+        self.node.set_rejection(reason);
+        // It has missed all messages, perhaps those of the change that has moved it.
+        if was_excluded && self.node.exclusion().is_none() && self.node.host().is_up() {
+            self.node.reconnect(now, self.peers());
+        }
+    }
+
     /// Tells the replica which peers the links cannot reach, if that is news and the replica can act on it.
     /// While a new cluster starts, peers come and go without any consequence.
     pub(super) fn report_unreachable(&mut self) {
-        let Some(replica) = self.node.host().replica() else {
+        let host = self.node.host();
+        let is_member = host.membership().is_member();
+        let Some(replica) = (if is_member { host.replica() } else { host.lagging() }) else {
             return;
         };
-        if self.unreachable != replica.unreachable()
+        if self.unreachable == replica.unreachable() {
+            return;
+        }
+        let unreachable = self.unreachable & ReplicaSet::all(replica.durable().instances.rows());
+        if unreachable != replica.unreachable()
             && !self.is_overruled
-            && (replica.executed() > 0 || !replica.durable().instances.is_empty())
+            && (replica.executed() > 0 || !is_member || !replica.durable().instances.is_empty())
             && !self.node.gate().conditions().paused
         {
-            self.node.set_unreachable(self.clock.now(), self.unreachable);
+            self.node.set_unreachable(self.clock.now(), unreachable);
             self.carry_out();
         }
     }

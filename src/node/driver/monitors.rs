@@ -10,7 +10,6 @@ use crate::node::driver::operation::{MonitorAction, UserOperation};
 use epaxos_core::control::error::ControlError;
 use epaxos_core::observe::cluster_event::ClusterEvent;
 use epaxos_core::observe::network::NetworkConditions;
-use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::time::Time;
 
 /// The monitors in other processes, and what ends with them.
@@ -171,8 +170,7 @@ impl Driver {
             self.subscribers.report(&ClusterEvent::ChangedBy { by, conditions });
             // Cut links and a full gate have lost messages.
             if self.node.host().is_up() && self.node.exclusion().is_none() {
-                let peers = ReplicaId::all(self.links.len()).filter(|peer| *peer != id).collect();
-                self.node.reconnect(self.clock.now(), peers);
+                self.node.reconnect(self.clock.now(), self.peers());
             }
         }
         if has_crash {

@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::{mpsc, oneshot};
 
 use crate::net::handshake::history::Footprint;
+use crate::net::members::MemberState;
 use crate::node::event_throttle::Subscriber;
 use crate::node::stats::ReplicaStats;
 use crate::node::status::ReplicaStatus;
@@ -50,6 +51,8 @@ pub enum ControlOperation {
     Stats(mpsc::UnboundedSender<ReplicaStats>),
     /// Send the state for health checks and metrics.
     Status(mpsc::UnboundedSender<ReplicaStatus>),
+    /// Send the state for the Members service.
+    Members(mpsc::UnboundedSender<MemberState>),
     /// Send the footprint of each replica in the durable state.
     Footprints(mpsc::UnboundedSender<Vec<Footprint>>),
     /// Send a hash of the replica's state.

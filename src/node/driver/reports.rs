@@ -25,7 +25,7 @@ impl Driver {
             NodeReport::Held(envelope, why) => {
                 subscribers.report(&ClusterEvent::Held(envelope, why));
             }
-            NodeReport::Lost(envelope) => self.link(envelope.to).lose(&envelope),
+            NodeReport::Lost(envelope) => self.lose(&envelope),
         }
     }
 

@@ -5,7 +5,6 @@ use crate::net::link::PeerLink;
 use crate::node::driver::Driver;
 use crate::node::status::ReplicaStatus;
 use epaxos_protocol::attributes::Dependencies;
-use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::log_size::LogSize;
 use epaxos_protocol::replica::Replica;
 
@@ -24,12 +23,13 @@ impl Driver {
             executed: replica.map_or(0, Replica::executed),
             lag,
             installed_snapshots: replica.map_or(0, Replica::installed_snapshots),
-            snapshot: replica.and_then(Replica::snapshot_progress),
+            snapshot: self.node.host().lagging().or(replica).and_then(Replica::snapshot_progress),
             instances: durable.instances.len(),
             retained: replica.map_or(LogSize::NONE, Replica::retained),
             keys: replica.map_or(0, |replica| replica.machine().len()),
             quota: self.quota.status(replica),
-            replicas: self.links.len(),
+            replicas: self.peers().len() + 1,
+            epoch: durable.membership().number(),
             storage: self.storage.as_ref().map(|storage| storage.thread.stats()),
         }
     }
@@ -50,7 +50,8 @@ impl Driver {
             Ok(()) => {}
         }
         if !self.has_majority() {
-            let (id, connected, needed) = (self.id(), self.connected_peers(), self.links.len() / 2);
+            let (id, connected, needed) =
+                (self.id(), self.connected_peers(), self.peers().len() / 2);
             let reason = format!(
                 "{id} reaches {connected} other replicas, and needs {needed} for a majority"
             );
@@ -61,12 +62,15 @@ impl Driver {
 
     /// Returns whether the replica reaches enough others to form a majority with them.
     pub(super) fn has_majority(&self) -> bool {
-        self.connected_peers() >= self.links.len() / 2
+        self.connected_peers() >= self.peers().len() / 2
     }
 
     fn connected_peers(&self) -> usize {
-        let links = ReplicaId::all(self.links.len()).zip(&self.links);
-        let reachable = links.filter(|(peer, _)| !self.unreachable.contains(*peer));
-        reachable.filter(|(_, link)| link.as_ref().is_some_and(PeerLink::is_open)).count()
+        let own = self.node.host().membership();
+        let voters = if own.epoch.is_some() { own.started & self.peers() } else { self.peers() };
+        let reachable = voters.without(self.unreachable).iter();
+        reachable
+            .filter(|id| self.links[id.index()].as_ref().is_some_and(PeerLink::is_open))
+            .count()
     }
 }

@@ -10,6 +10,7 @@ use tokio::sync::mpsc;
 use tracing::info;
 
 use crate::net::diagnostics::Diagnosis;
+use crate::net::members::{MemberState, MembersError};
 use crate::net::monitor::{MonitorHello, MonitorHost, MonitorStream};
 use crate::node::driver::{ControlOperation, MonitorAction, UserOperation};
 use crate::node::event_throttle::{EXCERPT_BYTES, Subscriber, WHOLE_BYTES};
@@ -21,6 +22,7 @@ use epaxos_core::control::error::ControlError;
 use epaxos_core::control::request::Report;
 use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent, Effect};
 use epaxos_core::observe::encoding::decode;
+use epaxos_protocol::epoch::ChangeRequest;
 use epaxos_protocol::event::Event;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::replica::CopyOrder;
@@ -54,6 +56,18 @@ impl MonitorHost for MonitorSessions {
 
     fn diagnose(&self) -> BoxFuture<'_, Option<Diagnosis>> {
         Box::pin(async { Some(self.replica.diagnose().await) })
+    }
+
+    fn describe_members(&self) -> BoxFuture<'_, Result<MemberState, MembersError>> {
+        Box::pin(self.replica.member_state())
+    }
+
+    fn change_members(&self, request: ChangeRequest) -> BoxFuture<'_, Result<(), MembersError>> {
+        if self.replica.admission.is_embedded() {
+            let why = "this cluster runs in one process; use 'replace' and 'resize' in its monitor";
+            return Box::pin(std::future::ready(Err(MembersError::Refused(why.to_owned()))));
+        }
+        Box::pin(self.replica.change_members(request))
     }
 
     fn serve(&self, hello: MonitorHello, stream: MonitorStream) -> BoxFuture<'static, ()> {

@@ -1,18 +1,21 @@
-//! What a replica knows about its peers, and what follows from it: which peers it accepts, and whether it
+//! What a replica knows about its peers, and what follows from it: what it tells them, and whether it
 //! takes part itself.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::time::Instant;
+use tokio_util::sync::CancellationToken;
 use tonic::Status;
 use tonic::metadata::MetadataMap;
 
 use crate::net::handshake::history::{
-    FEATURES, Footprint, PeerHistory, Roster, Starts, TRANSACTIONS,
+    FEATURES, Footprint, MEMBERS, PeerHistory, Roster, Starts, TRANSACTIONS,
 };
-use crate::net::handshake::{Hello, HelloError, Incarnation, KnownPeer, Rejection, known_as};
-use epaxos_protocol::id::ReplicaId;
+use crate::net::handshake::place::Place;
+use crate::net::handshake::{Hello, HelloError, Incarnation, Rejection, known_as};
+use epaxos_protocol::epoch::{self, Membership};
+use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::quorum::ReplicaSet;
 
 /// Whether the other replicas accept this one.
@@ -32,18 +35,44 @@ pub enum MembershipStatus {
 pub(super) struct Introduction {
     pub hello: Hello,
     pub history: PeerHistory,
+    /// Whether its epoch has no founder with the ID of the receiver.
+    pub expects_no_founder: bool,
 }
 
 impl Introduction {
     /// Reads the metadata that the replica `to` has received.
     pub fn parse(metadata: &MetadataMap, to: ReplicaId) -> Result<Self, HelloError> {
         let (hello, mut history) = (Hello::parse(metadata)?, PeerHistory::parse(metadata)?);
+        let mut known = known_as(metadata)?;
+        let is_denial = known.take_if(|it| *it == NO_FOUNDER && history.place.is_some()).is_some();
+        let place = history.place.unwrap_or_default();
         // An earlier release names only these two entries of its roster.
         let Roster(roster) = &mut history.roster;
-        roster[to.index()] = known_as(metadata)?.or(roster[to.index()]);
-        roster[hello.replica.index()] = Some(hello.incarnation);
-        Ok(Self { hello, history })
+        roster[to.index()] = known.or(roster[to.index()]);
+        if place.is_founder() {
+            roster[hello.replica.index()] = Some(hello.incarnation);
+        }
+        Ok(Self { hello, history, expects_no_founder: is_denial && !place.is_joining() })
     }
+
+    pub fn place(&self) -> Place {
+        self.history.place.unwrap_or_default()
+    }
+
+    pub fn follows_changes(&self) -> bool {
+        self.history.supports.contains(MEMBERS)
+    }
+}
+
+/// The value of [`KNOWN_AS`](crate::net::handshake::KNOWN_AS) that matches no founder. It keeps the called
+/// replica from taking over the caller's roster.
+const NO_FOUNDER: Incarnation = Incarnation(0);
+
+/// An open stream from a peer.
+#[derive(Clone, Debug)]
+pub(super) struct Stream {
+    pub caller: Arc<Introduction>,
+    pub end: CancellationToken,
 }
 
 /// The state of all peers.
@@ -61,15 +90,21 @@ pub(super) struct Peers {
     pub transacting: ReplicaSet,
     /// Whether all peers run in this process.
     pub is_embedded: bool,
+    /// The open streams from peers.
+    pub streams: Vec<Stream>,
+    /// The state of this replica, once a change of the members has reached it.
+    pub own: Option<Arc<Membership>>,
+    /// The endpoints that replace those of the configuration.
+    pub endpoints: Option<Arc<[String]>>,
 }
 
 /// The state of one peer.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Peer {
-    /// The first known incarnation.
+    /// The incarnation of the founder with this ID.
     pub incarnation: Option<Incarnation>,
-    /// Number of open streams from the peer.
-    pub open: usize,
+    /// The process that the link to this ID has reached.
+    pub answered: Option<Introduction>,
     /// The last reported rejections: of the peer by this replica, and of this replica by the peer.
     pub reported: [Option<String>; 2],
     /// Whether the peer has accepted this replica, and has not rejected it since.
@@ -101,49 +136,74 @@ pub(super) struct PeerRejection {
 }
 
 impl Peers {
-    fn roster(&self, me: &Hello) -> Roster {
+    pub fn membership(&self) -> &Membership {
+        static FOUNDER: Membership = Membership::FOUNDER;
+        self.own.as_deref().unwrap_or(&FOUNDER)
+    }
+
+    pub fn place(&self) -> Place {
+        Place::of(self.membership())
+    }
+
+    /// Returns the incarnation that has an ID in the epoch of this replica.
+    pub fn holder(&self, id: ReplicaId) -> Option<epoch::Incarnation> {
+        match &self.membership().epoch {
+            Some(epoch) => epoch.members.get(id.index()).map(|member| member.incarnation),
+            None => self.place().is_founder().then_some(epoch::Incarnation::FOUNDER),
+        }
+    }
+
+    /// Returns the processes with this ID whose streams are open, the oldest first.
+    pub fn callers(&self, id: ReplicaId) -> impl Iterator<Item = &Introduction> {
+        self.streams.iter().map(|stream| &*stream.caller).filter(move |it| it.hello.replica == id)
+    }
+
+    pub fn roster(&self, me: &Hello) -> Roster {
         let mut roster = std::array::from_fn(|index| self.all[index].incarnation);
-        roster[me.replica.index()] = Some(me.incarnation);
+        if self.place().is_founder() {
+            roster[me.replica.index()] = Some(me.incarnation);
+        }
         Roster(roster)
+    }
+
+    /// Returns the founder that this replica expects when it calls an ID.
+    pub fn known_as(&self, id: ReplicaId) -> Option<Incarnation> {
+        let is_founder = self.holder(id) == Some(epoch::Incarnation::FOUNDER);
+        self.all[id.index()].incarnation.or((!is_founder).then_some(NO_FOUNDER))
+    }
+
+    /// Returns the identity of this replica, with the latest endpoints.
+    pub fn hello(&self, me: &Hello) -> Hello {
+        Hello { endpoints: self.endpoints.as_ref().unwrap_or(&me.endpoints).clone(), ..*me }
+    }
+
+    /// Returns how many founders the cluster may have had.
+    fn founders(&self, me: &Hello) -> usize {
+        if self.own.is_some() { REPLICAS_MAX } else { me.endpoints.len() }
     }
 
     /// Returns what this replica says about itself. `footprint` is that of the receiver.
     pub fn metadata(&self, me: &Hello, footprint: Option<Footprint>) -> MetadataMap {
         let mut metadata = MetadataMap::new();
-        me.write(&mut metadata);
-        let supports = FEATURES.map(str::to_owned).into();
-        let starts = self.starts.as_ref().map(|starts| starts.own.clone()).unwrap_or_default();
-        let (roster, origin, transacting) = (self.roster(me), self.origin, self.transacting);
-        let history = PeerHistory { supports, roster, origin, starts, footprint, transacting };
-        history.write(me.endpoints.len(), &mut metadata);
+        self.hello(me).write(&mut metadata);
+        let history = PeerHistory {
+            supports: FEATURES.map(str::to_owned).into(),
+            roster: self.roster(me),
+            origin: self.origin,
+            place: self.own.as_deref().map(Place::of),
+            starts: self.starts.as_ref().map(|starts| starts.own.clone()).unwrap_or_default(),
+            footprint,
+            transacting: self.transacting,
+        };
+        history.write(self.founders(me), &mut metadata);
         metadata
-    }
-
-    /// Checks whether a peer belongs to the cluster, with its latest data.
-    pub fn check(&self, me: &Hello, them: &Introduction) -> Result<(), Rejection> {
-        let (id, peer) = (them.hello.replica, &self.all[them.hello.replica.index()]);
-        me.check(&them.hello, None)?;
-        if self.origin != them.history.origin {
-            let mut both = [(me.replica, self.origin), (id, them.history.origin)];
-            both.sort_unstable();
-            return Err(Rejection::Origin(both));
-        }
-        if self.roster(me).is_foreign_to(&them.history.roster, me.endpoints.len()) {
-            return Err(Rejection::Stranger(id.min(me.replica), id.max(me.replica)));
-        }
-        let connected = peer.open > 0;
-        me.check(&them.hello, peer.incarnation.map(|it| KnownPeer { incarnation: it, connected }))?;
-        if self.starts.as_ref().is_some_and(|own| own.is_missing_in(id, &them.history.starts)) {
-            let evidence = format!("{} knows a start of it that the copy does not", me.replica);
-            return Err(Rejection::Outdated(id, evidence));
-        }
-        Ok(())
     }
 
     /// Takes over the roster of an accepted peer. Returns whether an entry is new.
     pub fn learn_roster(&mut self, me: &Hello, Roster(roster): &Roster) -> bool {
         let mut is_new = false;
-        for id in ReplicaId::all(me.endpoints.len()).filter(|id| *id != me.replica) {
+        let own = self.place().is_founder().then_some(me.replica);
+        for id in ReplicaId::all(self.founders(me)).filter(|id| Some(*id) != own) {
             let known = &mut self.all[id.index()].incarnation;
             is_new |= known.is_none() && roster[id.index()].is_some();
             *known = known.or(roster[id.index()]);
@@ -165,7 +225,8 @@ impl Peers {
     /// Permits transactions if every replica that has ever taken part has them. The rosters of a
     /// majority name all those replicas.
     pub fn check_transactions(&self, me: &Hello) -> Result<(), Status> {
-        if self.is_embedded {
+        // After a change, a replica accepts no earlier release.
+        if self.is_embedded || self.own.is_some() {
             return Ok(());
         }
         let (id, replicas) = (me.replica, me.endpoints.len());
@@ -217,7 +278,16 @@ impl Peers {
             let incarnation = self.trusted_rejection(me, peer).is_some();
             peer.rejection = peer.rejection.take().map(|it| PeerRejection { incarnation, ..it });
         }
-        membership_status(&peers, me.endpoints.len())
+        let replicas = self.hello(me).endpoints.len();
+        for (index, peer) in peers.iter_mut().enumerate() {
+            peer.accepted &= index < replicas;
+            peer.rejection.take_if(|it| index >= replicas && !it.incarnation);
+            // An epoch leaves no doubt about the size.
+            if let Some(rejection) = peer.rejection.as_mut().filter(|_| self.own.is_some()) {
+                rejection.replicas = replicas;
+            }
+        }
+        membership_status(&peers, replicas)
     }
 }
 

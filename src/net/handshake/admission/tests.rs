@@ -31,7 +31,8 @@ async fn call(from: &PeerAdmission, to: &PeerAdmission) -> Option<Admitted> {
 }
 
 const AMNESIA: &str = "R2 came back without its data; it could contradict its own votes. Start it \
-                       with its own data folder (--data); without one, it cannot return.";
+                       with its own data folder (--data), or replace it: start it with --join and an empty \
+                       folder, and run 'epaxos-tui members replace R2'.";
 
 fn is_member(replica: &PeerAdmission) -> bool {
     *replica.membership().borrow() == MembershipStatus::Member
@@ -288,7 +289,7 @@ async fn a_replica_of_the_earlier_release_is_accepted_without_its_features() {
     let features = [1, 2, 3].map(|id| zero.features_of(ReplicaId(id)).map(|it| it.join(" ")));
     assert_eq!(
         features,
-        [Some(String::new()), Some("fence history sweep transactions".to_owned()), None]
+        [Some(String::new()), Some("fence history members sweep transactions".to_owned()), None]
     );
 
     insert(&mut earlier, "epaxos-roster", "- 12");
