@@ -23,6 +23,7 @@ mod interrupt;
 mod learn;
 mod literal_value;
 mod logging;
+mod members;
 mod monitor;
 mod monitored_cluster;
 // Prints the execution order of a committed log.
@@ -108,6 +109,7 @@ fn dispatch(arguments: Arguments) -> anyhow::Result<()> {
         Some(CliCommand::Data { folder, json }) => data::run(&folder, json),
         Some(CliCommand::Propose(arguments)) => propose::run(&arguments),
         Some(CliCommand::Status(arguments)) => status::run(&arguments),
+        Some(CliCommand::Members(arguments)) => members::run(&arguments),
         Some(CliCommand::Backup(arguments)) => backup::backup(&arguments),
         Some(CliCommand::Restore(arguments)) => backup::restore(&arguments),
         Some(CliCommand::Order { file, json }) => order::run(&file, json),

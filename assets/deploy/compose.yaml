@@ -5,8 +5,15 @@
 #
 # Clients on this host reach the replicas at the ports 9001 to 9005, as in the config.json of the
 # repository. ADDRESS=0.0.0.0 opens the ports to other hosts; a Swarm always does so.
+#
+# If R2 has lost its volume, run this in the folder of this file:
+#
+#   JOIN=--join docker compose up --detach epaxos-2
+#   docker compose exec epaxos-2 epaxos-tui members replace 2 --config /etc/epaxos/config.json
 x-replica: &replica
   image: ${IMAGE:-epaxos-tui}
+  command: >-
+    replica --id auto --config /etc/epaxos/config.json --data /data --listen 9000 --metrics-listen 9090 --insecure ${JOIN:-}
   restart: unless-stopped
 
 services:

@@ -11,6 +11,7 @@ pub mod class;
 pub mod first;
 pub mod host;
 pub mod known;
+pub mod members;
 pub mod outputs;
 pub mod propose;
 pub mod replica;
@@ -36,6 +37,7 @@ use crate::cli::arguments::certs::CertsArguments;
 use crate::cli::arguments::class::ClassArguments;
 use crate::cli::arguments::first::FirstReplicas;
 use crate::cli::arguments::known::{KnownValues, SIZES, lessons, parse_cluster_size};
+use crate::cli::arguments::members::MembersArguments;
 use crate::cli::arguments::outputs::OutputArguments;
 use crate::cli::arguments::propose::ProposeArguments;
 use crate::cli::arguments::replica::ReplicaArguments;
@@ -108,6 +110,9 @@ pub enum CliCommand {
     /// Print the health, version, lag and size of each replica of a running cluster
     #[command(after_help = status::EXAMPLES)]
     Status(StatusArguments),
+    /// List the members of a running cluster, or replace, move, add and remove them
+    #[command(after_help = members::EXAMPLES)]
+    Members(MembersArguments),
     /// Create the certificates of a cluster for TLS, or issue further ones
     #[command(after_help = certs::EXAMPLES)]
     Certs(CertsArguments),

@@ -9,7 +9,7 @@ use tokio_rustls::rustls::pki_types::CertificateDer;
 use tokio_rustls::rustls::pki_types::pem::PemObject;
 
 use crate::cli::arguments::certs::CertsArguments;
-use crate::cli::cluster_options::read_config;
+use crate::cli::cluster_options::{check_listed, read_config};
 use crate::cli::output::print;
 use crate::files::output::{Claim, IfExists, create_folder, write_secret};
 use crate::files::{FileKind, list_folder, read_bytes, read_text};
@@ -29,14 +29,15 @@ struct CertificateRequest {
 
 /// Issues the certificates that the arguments ask for, and prints their files.
 pub fn run(arguments: &CertsArguments) -> anyhow::Result<()> {
-    let CertsArguments { folder, client, renew, days, .. } = arguments;
+    let CertsArguments { folder, client, id, renew, days, .. } = arguments;
     let mut requests = requests(arguments)?;
     let validity = Validity { now: now(), period: DAY * *days };
-    let creates_authority = client.is_none() && !renew;
+    let is_for_all = client.is_none() && id.is_none();
+    let creates_authority = is_for_all && !renew;
     // Check all files first, so that an error leaves no incomplete set.
     check_files(folder, &requests, creates_authority, *renew)?;
     let mut text = String::new();
-    if *renew && client.is_none() {
+    if *renew && is_for_all {
         add_other_clients(folder, &mut requests, &mut text)?;
     }
     let authority = if creates_authority {
@@ -74,14 +75,18 @@ fn requests(arguments: &CertsArguments) -> anyhow::Result<Vec<CertificateRequest
         return Ok(vec![client(name)]);
     }
     let config = arguments.config.as_deref().expect("clap requires it without a client");
-    let endpoints =
-        read_config(config, arguments.first.replicas)?.endpoints.into_iter().enumerate();
-    let replicas = endpoints.map(|(index, endpoint)| CertificateRequest {
-        stem: format!("replica-{index}"),
-        identity: PeerIdentity::Replica(ReplicaId::from_index(index)),
-        hosts: vec![endpoint.host],
-        claim: None,
-    });
+    let config = read_config(config, arguments.first.replicas)?;
+    arguments.id.map_or(Ok(()), |id| check_listed(&config, id.0))?;
+    let mut replicas =
+        config.endpoints.into_iter().enumerate().map(|(index, endpoint)| CertificateRequest {
+            stem: format!("replica-{index}"),
+            identity: PeerIdentity::Replica(ReplicaId::from_index(index)),
+            hosts: vec![endpoint.host],
+            claim: None,
+        });
+    if let Some(id) = arguments.id {
+        return Ok(Vec::from_iter(replicas.nth(id.index())));
+    }
     let (stem, identity) = ("operator".to_owned(), PeerIdentity::Operator);
     let operator = CertificateRequest { stem, identity, hosts: Vec::new(), claim: None };
     Ok(replicas.chain([client("client"), operator]).collect())
@@ -134,7 +139,7 @@ fn check_files(
     if creates_authority && has_authority {
         return Err(anyhow!(
             "{} already contains a certificate authority; issue more certificates with --client \
-             NAME, renew the existing ones with --renew, or choose another folder",
+             NAME or --id ID, renew the existing ones with --renew, or choose another folder",
             folder.display()
         ));
     }

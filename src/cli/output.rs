@@ -21,6 +21,21 @@ pub fn print_bytes(bytes: &[u8]) -> Result<(), OutputError> {
     out.write_all(bytes).and_then(|()| out.flush()).map_err(OutputError)
 }
 
+/// Returns a table with aligned columns. Control characters become spaces.
+pub fn table<const N: usize>(
+    headings: [&str; N],
+    rows: impl IntoIterator<Item = [String; N]>,
+) -> String {
+    let rows = rows.into_iter().map(|row| row.map(|cell| cell.replace(char::is_control, " ")));
+    let lines: Vec<_> = [headings.map(str::to_owned)].into_iter().chain(rows).collect();
+    let width = |column: usize| lines.iter().map(|it| it[column].len()).max().unwrap_or(0);
+    let line = |cells: &[String; N]| {
+        let cells = cells.iter().enumerate().map(|(at, cell)| format!("{cell:<0$}", width(at)));
+        cells.collect::<Vec<_>>().join("  ").trim_end().to_owned() + "\n"
+    };
+    lines.iter().map(line).collect()
+}
+
 /// Writes the warnings about a file to standard error.
 pub fn warn_about(file: &Path, warnings: &[impl Display]) {
     for warning in warnings {

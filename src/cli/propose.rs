@@ -19,6 +19,7 @@ use crate::cli::output::print;
 use crate::cli::resources;
 use crate::net::client::CallError;
 use crate::net::limits::VALUE_MAX;
+use crate::node::client::find_members;
 use epaxos_protocol::command::{
     Key, Listing, Operation, Outcome, PAGE_KEYS_MAX, Transaction, Value,
 };
@@ -28,15 +29,20 @@ pub fn run(arguments: &ProposeArguments) -> anyhow::Result<()> {
     let form = form(arguments)?;
     let credentials = arguments.tls.credentials()?;
     let config = read_config(&arguments.config, arguments.first.replicas)?;
-    if let Some(id) = arguments.at {
-        // The parser sees no conflict between options on both sides of the operation.
-        anyhow::ensure!(!arguments.round_robin, conflict("--at", "--round-robin"));
-        check_listed(&config, id)?;
-    }
+    // The parser sees no conflict between options on both sides of the operation.
+    anyhow::ensure!(
+        arguments.at.is_none() || !arguments.round_robin,
+        conflict("--at", "--round-robin")
+    );
     let operation = operation(&arguments.operation)?;
-    let endpoints = config.addresses();
+    let mut endpoints = config.addresses();
     let runtime = resources::runtime_here(resources::client_files(endpoints.len()))?;
-    runtime.block_on(async {
+    let result = runtime.block_on(async {
+        let unlisted = |list: &[String]| arguments.at.filter(|id| usize::from(*id) >= list.len());
+        if arguments.round_robin || unlisted(&endpoints).is_some() {
+            endpoints = find_members(&endpoints, credentials.as_ref()).await;
+        }
+        unlisted(&endpoints).map_or(Ok(()), |id| check_listed(&config, id))?;
         if let OperationArguments::Watch { .. } = arguments.operation {
             return watch::run(arguments, operation.key(), &endpoints, credentials.as_ref(), form)
                 .await;
@@ -52,7 +58,10 @@ pub fn run(arguments: &ProposeArguments) -> anyhow::Result<()> {
             }
         }
         Ok(())
-    })
+    });
+    // A name lookup may outlast the time limit.
+    runtime.shutdown_background();
+    result
 }
 
 /// Prints the keys from the page `first` on, each page as it arrives.

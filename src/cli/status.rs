@@ -7,17 +7,18 @@ use serde_json::json;
 use crate::cli::arguments::status::StatusArguments;
 use crate::cli::cluster_options::read_config;
 use crate::cli::error::Degraded;
-use crate::cli::output::print;
+use crate::cli::output::{print, table, warn_about};
 use crate::cli::resources;
 use crate::net::diagnostics::{Diagnosis, Figures, diagnose};
 use crate::net::health::Health;
+use crate::node::client::Survey;
 use epaxos_protocol::id::ReplicaId;
 
 /// Asks all replicas at once, and prints a line for each. Fails unless all are ready.
 pub fn run(arguments: &StatusArguments) -> anyhow::Result<()> {
     let credentials = arguments.tls.credentials()?;
     let endpoints = read_config(&arguments.config, arguments.first.replicas)?.addresses();
-    let runtime = resources::runtime_here(resources::client_files(endpoints.len()))?;
+    let runtime = resources::runtime_here(resources::client_files(2 * endpoints.len()))?;
     let ask = async |(index, address): (usize, String)| {
         let (id, limit) = (ReplicaId::from_index(index), arguments.timeout);
         let call = diagnose(&address, id, credentials.as_ref());
@@ -27,10 +28,28 @@ pub fn run(arguments: &StatusArguments) -> anyhow::Result<()> {
         };
         Row::new(id, address, answer)
     };
-    let rows = runtime.block_on(join_all(endpoints.into_iter().enumerate().map(ask)));
+    let rows = runtime.block_on(async {
+        let (lists, configured) = ([&endpoints[..]], endpoints.iter().cloned().enumerate());
+        let survey = Survey::take(&lists, credentials.as_ref(), arguments.timeout);
+        let (rows, survey) = tokio::join!(join_all(configured.map(&ask)), survey);
+        match survey.addresses().filter(|members| *members != endpoints) {
+            Some(members) => {
+                warn_about(
+                    &arguments.config,
+                    &["the members have changed; these are the present ones"],
+                );
+                join_all(members.into_iter().enumerate().map(&ask)).await
+            }
+            None => rows,
+        }
+    });
     // A name lookup may outlast the time limit.
     runtime.shutdown_background();
-    let text = if arguments.json { rows.iter().map(Row::to_json).collect() } else { table(&rows) };
+    let text = if arguments.json {
+        rows.iter().map(Row::to_json).collect()
+    } else {
+        table(HEADINGS, rows.iter().map(Row::cells))
+    };
     let printed = print(&text);
     let (ready, all) = (rows.iter().filter(|row| row.reason.is_none()).count(), rows.len());
     anyhow::ensure!(ready > all / 2, "no majority is ready, only {ready} of {all} replicas");
@@ -87,19 +106,7 @@ impl Row {
             known(self.figures.map(|it| BinaryBytes(it.bytes).to_string())),
             self.reason.clone().unwrap_or_default(),
         ]
-        .map(|cell| cell.replace(char::is_control, " "))
     }
-}
-
-fn table(rows: &[Row]) -> String {
-    let headings = HEADINGS.map(str::to_owned);
-    let lines: Vec<_> = [headings].into_iter().chain(rows.iter().map(Row::cells)).collect();
-    let width = |column: usize| lines.iter().map(|it| it[column].len()).max().unwrap_or(0);
-    let line = |cells: &[String; HEADINGS.len()]| {
-        let cells = cells.iter().enumerate().map(|(at, cell)| format!("{cell:<0$}", width(at)));
-        cells.collect::<Vec<_>>().join("  ").trim_end().to_owned() + "\n"
-    };
-    lines.iter().map(line).collect()
 }
 
 const HEADINGS: [&str; 8] =

@@ -11,8 +11,9 @@ use crate::node::driver::{ControlOperation, UserOperation};
 use crate::node::replica_handle::ReplicaHandle;
 use epaxos_core::control::error::ControlError;
 use epaxos_protocol::admission::Refusal;
-use epaxos_protocol::epoch::ChangeRequest;
+use epaxos_protocol::epoch::{ChangeRequest, Member};
 use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_protocol::replica::Options;
 
 impl ReplicaHandle {
@@ -53,11 +54,9 @@ impl ReplicaHandle {
         let wanted: Vec<_> = request.members.iter().map(|it| it.endpoint.clone()).collect();
         check_endpoints(&wanted).map_err(MembersError::Refused)?;
 
-        let all = wanted.iter().chain(own.endpoints.iter().skip(wanted.len())).enumerate();
-        let credentials = self.credentials.as_ref();
-        let calls = all
-            .map(|(id, at)| describe(at, ReplicaId::from_index(id), credentials, ANSWER_TIMEOUT));
-        let answers = join_all(calls).await;
+        let (answers, moves) =
+            tokio::join!(self.ask_all(&own, &wanted, kept), self.check_moves(&own, &request, kept));
+        moves.map_err(MembersError::Refused)?;
         let earlier = answers.iter().position(|it| *it == Err(MembersError::Earlier));
         if let Some(id) =
             earlier.map(ReplicaId::from_index).or(self.admission.earlier_release(kept))
@@ -76,6 +75,53 @@ impl ReplicaHandle {
         // A concurrent change may have begun meanwhile.
         request.admit(&options, &self.member_state().await?.membership, report).map_err(refuse)?;
         Ok(request)
+    }
+
+    async fn ask(&self, id: ReplicaId, at: &str) -> Result<MemberState, MembersError> {
+        describe(at, id, self.credentials.as_ref(), ANSWER_TIMEOUT).await
+    }
+
+    /// Asks each ID. A member that has moved counts as failed: no link reaches it before the decision.
+    async fn ask_all(
+        &self,
+        own: &MemberState,
+        wanted: &[String],
+        kept: ReplicaSet,
+    ) -> Vec<Result<MemberState, MembersError>> {
+        let ask = |id: ReplicaId| match wanted.get(id.index()) {
+            Some(new) if !kept.contains(id) => self.ask(id, new),
+            _ => self.ask(id, &own.endpoints[id.index()]),
+        };
+        join_all(ReplicaId::all(wanted.len().max(own.endpoints.len())).map(ask)).await
+    }
+
+    /// Checks that each member with a new endpoint answers there.
+    async fn check_moves(
+        &self,
+        own: &MemberState,
+        request: &ChangeRequest,
+        kept: ReplicaSet,
+    ) -> Result<(), String> {
+        for id in kept.iter() {
+            let Member { endpoint, incarnation } = &request.members[id.index()];
+            if *endpoint == own.endpoints[id.index()] {
+                continue;
+            }
+            let why = match self.ask(id, endpoint).await {
+                Ok(it)
+                    if it.membership.incarnation == *incarnation
+                        && it.founders.overlaps(&own.founders) =>
+                {
+                    continue;
+                }
+                Ok(_) => "the replica there has other data".to_owned(),
+                Err(error) => error.to_string(),
+            };
+            return Err(format!(
+                "{id} does not run at {endpoint} ({why}); start it there with its data folder"
+            ));
+        }
+        Ok(())
     }
 }
 

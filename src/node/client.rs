@@ -1,7 +1,9 @@
-//! A client of one replica, for tools. It has a name and numbers its requests, so it can repeat
-//! them safely.
+//! Clients of one replica and of a whole cluster, for tools. Their requests have a name and a number, so
+//! they can repeat them safely.
 
+mod cluster;
 mod failover;
+mod survey;
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
@@ -10,10 +12,13 @@ use std::time::Duration;
 
 use tokio::time::{Instant, sleep_until, timeout_at};
 
+pub use self::cluster::ClusterClient;
 pub use self::failover::propose_at_any;
+pub use self::survey::{Survey, SurveyAnswer, find_members};
 use crate::net::client::{CallError, Connection};
 use crate::security::credentials::Credentials;
 use epaxos_protocol::command::{Command, Operation, Outcome, RequestId};
+use epaxos_protocol::id::ReplicaId;
 
 /// The reason why a proposal failed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -43,6 +48,9 @@ pub enum ClientError {
     /// The request has failed at every replica, for these reasons.
     #[error("no replica has answered: {}", .0.iter().map(ToString::to_string).collect::<Vec<_>>().join("; "))]
     NoReplica(Vec<ClientError>),
+    /// The cluster has no such replica.
+    #[error("{0} is not a member of the cluster")]
+    NoMember(ReplicaId),
 }
 
 /// A named client of one replica. Clones are cheap and share the numbering.

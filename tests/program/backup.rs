@@ -237,7 +237,7 @@ fn with_tls_only_an_operator_gets_a_backup() {
 }
 
 /// Returns the commands of a procedure.
-fn procedure(heading: &str) -> String {
+pub fn procedure(heading: &str) -> String {
     let document = documents::read("operations.md");
     documents::blocks(documents::section(&document, heading), "shell").join("\n")
 }

@@ -184,6 +184,29 @@ impl Hosts {
         self.wait_until_ready();
     }
 
+    /// Deletes a container and its volume, and lets a new one take its place.
+    fn replace(&mut self, id: usize) {
+        let words = env::var("COMPOSE").expect("the command that has started the containers");
+        let compose = |line: &str| {
+            let words =
+                ["env", "JOIN=--join"].into_iter().chain(words.lines()).chain(line.split(' '));
+            run(&words.collect::<Vec<_>>())
+        };
+        let old = &self.containers[id];
+        let volume = run(&["docker", "inspect", "-f", "{{range .Mounts}}{{.Name}}{{end}}", old]);
+        run(&["docker", "rm", "--force", old]);
+        run(&["docker", "volume", "rm", volume.trim()]);
+        // The volume only refers to this disk.
+        fs::remove_dir_all(self.disk(id).join(format!("replica-{id}"))).expect("the folder exists");
+        compose(&format!("up --detach epaxos-{id}"));
+        compose(&format!("ps --quiet epaxos-{id}")).trim().clone_into(&mut self.containers[id]);
+        let replace = format!("members replace {id} --config /etc/epaxos/config.json");
+        let members = compose(&format!("exec -T epaxos-{id} epaxos-tui {replace}"));
+        print!("{members}");
+        assert!(members.starts_with("epoch 1\n"));
+        self.wait_until_ready();
+    }
+
     /// Kills and restarts random replicas until `deadline`. Returns the number of kills. With the
     /// victim of the condition, at most two replicas are down at a time.
     fn kill_until(&self, deadline: Instant, victim: Option<usize>, rng: &mut fastrand::Rng) -> u64 {
@@ -203,20 +226,20 @@ impl Hosts {
 }
 
 /// Clients that write and read until they must stop.
-struct Load {
+pub struct Load {
     clients: Vec<JoinHandle<History>>,
     stopped: Arc<AtomicBool>,
 }
 
 impl Load {
-    fn start(client: impl Fn(u64) -> TestClient) -> Self {
+    pub fn start(client: impl Fn(u64) -> TestClient) -> Self {
         let stopped = Arc::default();
         let clients = (1..=CLIENTS).map(|it| tokio::spawn(client(it).run(Arc::clone(&stopped))));
         Self { clients: clients.collect(), stopped }
     }
 
     /// Adds the calls of the clients to `history`. Returns the number of answers.
-    fn stop(self, runtime: &Runtime, history: &mut History) -> usize {
+    pub fn stop(self, runtime: &Runtime, history: &mut History) -> usize {
         self.stopped.store(true, Ordering::Relaxed);
         let mut answered = 0;
         for client in self.clients {
@@ -256,7 +279,7 @@ fn replicas_on_failing_hosts_lose_nothing() {
         endpoint.connect_timeout(Duration::from_secs(1)).connect_lazy()
     };
     let channels = || (9001..9001 + REPLICAS).map(channel).collect::<Vec<_>>();
-    let hosts = Hosts {
+    let mut hosts = Hosts {
         containers: variable("CONTAINERS").split_whitespace().map(str::to_owned).collect(),
         disks: variable("DISKS").into(),
         channels: channels(),
@@ -288,6 +311,9 @@ fn replicas_on_failing_hosts_lose_nothing() {
         assert!(kills > 0 && answers > 0, "{table}");
     }
     print!("{table}");
+    let load = Load::start(client);
+    hosts.replace(rng.usize(0..REPLICAS));
+    assert!(load.stop(&runtime, &mut history) > 0);
 
     hosts.docker("kill", &ALL);
     verify(&hosts.disks);

@@ -20,6 +20,7 @@ mod gradebook;
 mod histories;
 mod hosts;
 mod interface;
+mod members;
 mod membership;
 mod network;
 mod python_replica;

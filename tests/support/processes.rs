@@ -99,6 +99,11 @@ impl Process {
             .args(["replica", "--id", &id.to_string(), "--config"])
             .arg(config)
             .args(arguments);
+        Self::spawn(&mut command)
+    }
+
+    /// Starts any command.
+    pub fn spawn(command: &mut Command) -> Self {
         command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
         let mut child = command.spawn().expect("the program starts");
         let (stdout, stdout_reader) = collect(child.stdout.take().expect("a pipe"));

@@ -6,6 +6,7 @@ use clap::{Args, ValueHint};
 
 use crate::cli::arguments::first::FirstReplicas;
 use crate::security::identity::is_name;
+use epaxos_protocol::id::ReplicaId;
 
 /// The arguments of `certs`.
 #[derive(Clone, Debug, Args)]
@@ -22,6 +23,9 @@ pub struct CertsArguments {
     /// Issue a certificate for one more client, with the existing authority
     #[arg(long, value_name = "NAME", conflicts_with_all = ["config", "replicas"], value_parser = parse_name)]
     pub client: Option<String>,
+    /// Issue only the certificate of this replica of --config, with the existing authority
+    #[arg(long, value_name = "ID", conflicts_with = "client")]
+    pub id: Option<ReplicaId>,
     /// Replace the certificates by new ones for the same keys, with the existing authority
     #[arg(long)]
     pub renew: bool,
@@ -47,6 +51,7 @@ pub const EXAMPLES: &str = "\
 Examples:
   epaxos-tui certs certs --config config.json            create an authority and all certificates
   epaxos-tui certs certs --client ann                    issue a certificate for the client ann
+  epaxos-tui certs certs --config new.json --id 3        issue a certificate for the new replica R3
   epaxos-tui certs certs --config config.json --renew    renew all certificates in the folder
 
 The authority's key, ca.key, can issue certificates for every identity. Keep it off the hosts of the

@@ -4,7 +4,7 @@ use std::time::SystemTime;
 
 use crate::cli::arguments::propose::ProposeArguments;
 use crate::cli::propose::answer::Answer;
-use crate::node::client::{ClientError, NamedClient, propose_at_any};
+use crate::node::client::{ClientError, ClusterClient};
 use crate::security::credentials::Credentials;
 use epaxos_protocol::command::{Command, Operation, RequestId};
 use epaxos_protocol::id::ReplicaId;
@@ -23,9 +23,9 @@ enum Recipient {
 /// A client of a whole cluster.
 #[derive(Debug)]
 pub struct Session {
-    clients: Vec<NamedClient>,
+    client: ClusterClient,
     recipient: Recipient,
-    /// The index of the replica for the next request.
+    /// The replica of `--at`, or the number of turns so far.
     replica: usize,
     /// The name of the next request.
     request: RequestId,
@@ -39,33 +39,28 @@ impl Session {
         credentials: Option<&Credentials>,
     ) -> Result<Self, ClientError> {
         let request = arguments.request.clone().unwrap_or_else(new_request);
-        let identity = request.client.to_string();
-        let connect = |endpoint: &String| {
-            let client = NamedClient::connect_with(endpoint, &identity, credentials)?;
-            Ok(client.with_timeout(arguments.timeout).telling_deadline())
-        };
-        let clients = endpoints.iter().map(connect).collect::<Result<_, ClientError>>()?;
+        let client = ClusterClient::connect(endpoints, credentials, arguments.timeout)?;
         let recipient = match arguments.at {
             Some(_) => Recipient::One,
             None if arguments.round_robin => Recipient::RoundRobin,
             None => Recipient::Any,
         };
-        Ok(Self { clients, recipient, replica: arguments.at.map_or(0, usize::from), request })
+        Ok(Self { client, recipient, replica: arguments.at.map_or(0, usize::from), request })
     }
 
     /// Proposes an operation under the next number.
     pub async fn propose(&mut self, operation: Operation) -> Result<Answer, ClientError> {
         let command = Command { request: self.request.clone(), operation };
         self.request.number = self.request.number.wrapping_add(1);
-        let (index, outcome) = match self.recipient {
-            Recipient::Any => propose_at_any(&self.clients, self.replica, &command).await?,
-            Recipient::One | Recipient::RoundRobin => {
-                (self.replica, self.clients[self.replica].propose_as(&command).await?)
-            }
+        let at = match self.recipient {
+            Recipient::Any => None,
+            Recipient::One => Some(self.replica),
+            Recipient::RoundRobin => Some(self.replica % self.client.endpoints().len()),
         };
-        let step = usize::from(matches!(self.recipient, Recipient::RoundRobin));
-        self.replica = (index + step) % self.clients.len();
-        Ok(Answer { replica: ReplicaId::from_index(index), command, outcome })
+        let (replica, outcome) =
+            self.client.propose(at.map(ReplicaId::from_index), &command).await?;
+        self.replica += usize::from(matches!(self.recipient, Recipient::RoundRobin));
+        Ok(Answer { replica, command, outcome })
     }
 }
 

@@ -13,7 +13,7 @@ use crate::cli::error::conflict;
 use crate::cli::output::print;
 use crate::cli::propose::answer::{Form, entry};
 use crate::net::client::{CallError, Updates, WatchConnection};
-use crate::node::client::ClientError;
+use crate::node::client::{ClientError, find_members};
 use crate::security::credentials::Credentials;
 use epaxos_protocol::command::{Value, text};
 use epaxos_protocol::id::ReplicaId;
@@ -37,15 +37,22 @@ pub async fn run(
     anyhow::ensure!(!arguments.round_robin, conflict("watch", "--round-robin"));
     anyhow::ensure!(arguments.count == 1, conflict("watch", "--count"));
     anyhow::ensure!(arguments.request.is_none(), conflict("watch", "--as"));
-    let mut candidates = Vec::new();
-    for (id, endpoint) in ReplicaId::all(endpoints.len()).zip(endpoints) {
-        if arguments.at.is_none_or(|at| at == id.0) {
-            let connection = WatchConnection::new(endpoint, credentials);
-            let connection = connection.ok_or_else(|| ClientError::Endpoint(endpoint.clone()))?;
-            candidates.push(Candidate { id, endpoint, connection });
-        }
-    }
+    let (mut endpoints, mut first) = (endpoints.to_vec(), 0);
     loop {
+        endpoints = find_members(&endpoints, credentials).await;
+        let mut candidates = Vec::new();
+        let all = ReplicaId::all(endpoints.len()).zip(&endpoints);
+        for (id, endpoint) in all.cycle().skip(first).take(endpoints.len()) {
+            if arguments.at.is_none_or(|at| at == id.0) {
+                let connection = WatchConnection::new(endpoint, credentials);
+                let connection =
+                    connection.ok_or_else(|| ClientError::Endpoint(endpoint.clone()))?;
+                candidates.push(Candidate { id, endpoint, connection });
+            }
+        }
+        if let Some(id) = arguments.at.filter(|_| candidates.is_empty()) {
+            bail!(ClientError::NoMember(ReplicaId(id)));
+        }
         let (index, mut stream) = open(&candidates, prefix, arguments.timeout).await?;
         let id = candidates[index].id;
         let why = loop {
@@ -60,7 +67,7 @@ pub async fn run(
             bail!(ended);
         }
         writeln!(io::stderr(), "epaxos-tui: {ended}; the state follows again").ok();
-        candidates.rotate_left(index + 1);
+        first = id.index() + 1;
         sleep(RETRY).await;
     }
 }

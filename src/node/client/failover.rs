@@ -61,7 +61,7 @@ pub async fn propose_at_any(
 }
 
 /// Returns whether an outcome lacks nothing. The answer to a repetition may lack what the first call gets.
-fn is_complete(outcome: &Outcome) -> bool {
+pub(super) fn is_complete(outcome: &Outcome) -> bool {
     match outcome {
         Outcome::Unknown => false,
         Outcome::Transacted(result) => result.reads.iter().all(|(_, read)| is_complete(read)),
@@ -164,4 +164,4 @@ impl<'a> Attempts<'a> {
 }
 
 /// How long a client waits for a replica before it also calls the next one.
-const PATIENCE: Duration = Duration::from_millis(500);
+pub(super) const PATIENCE: Duration = Duration::from_millis(500);

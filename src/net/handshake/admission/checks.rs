@@ -22,7 +22,7 @@ impl Peers {
         let (hello, roster) = (self.hello(me), self.roster(me));
         if roster.is_empty() || them.history.roster.is_empty() {
             let fits = self.is_embedded || resembles(&hello.endpoints, &them.hello.endpoints);
-            return if fits { Ok(()) } else { hello.check(&them.hello, None) };
+            return if fits { self.check_data(me, them) } else { hello.check(&them.hello, None) };
         }
         self.check_cluster(me, them)?;
         self.check_data(me, them)?;

@@ -1,0 +1,112 @@
+//! `epaxos-tui members`: lists the members of a running cluster, and changes them.
+
+mod change;
+mod plan;
+
+use std::path::Path;
+
+use anyhow::anyhow;
+use serde_json::json;
+
+use self::change::Change;
+use self::plan::Goal;
+use crate::cli::arguments::members::{ChangeArguments, MembersArguments};
+use crate::cli::cluster_options::read_config;
+use crate::cli::output::{print, table};
+use crate::cli::resources;
+use crate::net::members::{ANSWER_TIMEOUT, MemberState};
+use crate::node::client::{Survey, SurveyAnswer};
+use epaxos_protocol::epoch::Incarnation;
+use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
+
+/// Carries out the change in the arguments, if any, and prints the members.
+pub fn run(arguments: &MembersArguments) -> anyhow::Result<()> {
+    let MembersArguments { config, first, timeout, .. } = arguments;
+    let credentials = arguments.tls.credentials()?;
+    let read = |file: &Path, replicas| read_config(file, replicas).map(|it| it.addresses());
+    let configured = || read(config.as_deref().unwrap_or("config.json".as_ref()), first.replicas);
+    let (goal, known) = match &arguments.change {
+        None => (None, configured()?),
+        Some(ChangeArguments::Replace { id }) => (Some(Goal::Replace(*id)), configured()?),
+        Some(ChangeArguments::Apply { file }) => {
+            let known =
+                config.iter().find(|it| *it != file).map(|it| read(it, None)).transpose()?;
+            (Some(Goal::Apply(read(file, first.replicas)?)), known.unwrap_or_default())
+        }
+    };
+    let (credentials, limit) = (credentials.as_ref(), ANSWER_TIMEOUT.min(*timeout));
+    let runtime = resources::runtime_here(resources::client_files(2 * REPLICAS_MAX))?;
+    let survey = match goal {
+        Some(goal) => runtime.block_on(Change::new(goal, credentials).run(&known, *timeout)),
+        None => Ok(runtime.block_on(Survey::take(&[&known], credentials, limit))),
+    };
+    // A name lookup may outlast the time limit.
+    runtime.shutdown_background();
+    Ok(print(&listing(&survey?, arguments.json)?)?)
+}
+
+/// Returns a line for each member.
+fn listing(survey: &Survey, is_json: bool) -> anyhow::Result<String> {
+    let latest = survey.latest().ok_or_else(|| anyhow!(silence(survey)))?;
+    let (epoch, mut objects, mut rows) = (latest.epoch(), Vec::new(), Vec::new());
+    for (id, member) in ReplicaId::all(REPLICAS_MAX).zip(latest.members()) {
+        let (state, reason) = state(survey, id);
+        let joined = Some(member.incarnation).filter(|it| *it != Incarnation::FOUNDER);
+        let object = json!({
+            "epoch": epoch,
+            "replica": id.to_string(),
+            "address": member.endpoint,
+            "incarnation": joined,
+            "state": state,
+            "reason": reason,
+        });
+        objects.push(format!("{object}\n"));
+        let name = joined.map_or("founder".to_owned(), |it| format!("{:.4}", it.to_string()));
+        rows.push([
+            id.to_string(),
+            member.endpoint,
+            name,
+            state.to_owned(),
+            reason.unwrap_or_default(),
+        ]);
+    }
+    let table = table(["replica", "address", "incarnation", "state", "reason"], rows);
+    Ok(if is_json { objects.concat() } else { format!("epoch {epoch}\n{table}") })
+}
+
+/// Returns the state of a member in one word, and the details.
+fn state(survey: &Survey, id: ReplicaId) -> (&'static str, Option<String>) {
+    let waiting = format!("an empty replica waits; admit it with 'members replace {id}'");
+    let waiting = survey.newcomer(id).map(|_| waiting);
+    let Some((_, it)) = survey.member(id) else {
+        return ("unreachable", waiting.or(survey.of(id).next_back().map(absence)));
+    };
+    let seal = it.membership.seal.as_deref();
+    let word = match seal {
+        _ if it.trouble.is_some() => "excluded",
+        _ if it.is_lagging => "fetching",
+        _ if it.is_joining() => "joining",
+        Some(seal) if seal.decision.is_some() => "draining",
+        Some(seal) if seal.vote.is_some() => "voted",
+        Some(_) => "sealed",
+        None if it.epoch() < survey.latest().map_or(0, MemberState::epoch) => "behind",
+        None => "working",
+    };
+    let snapshot = it.snapshot.map(|(parts, all)| format!("{parts} of {all} parts of a snapshot"));
+    (word, it.trouble.clone().or(snapshot).or(waiting))
+}
+
+/// Says why an answer is not that of a member.
+fn absence(answer: &SurveyAnswer) -> String {
+    match &answer.state {
+        Err(error) => error.to_string(),
+        Ok(it) if it.is_joining() => "it waits to join".to_owned(),
+        Ok(it) => it.trouble.clone().unwrap_or("the replica there has other data".to_owned()),
+    }
+}
+
+/// Says why a survey has found no member.
+fn silence(survey: &Survey) -> String {
+    let reasons = survey.answers.iter().map(|it| format!("{}: {}", it.address, absence(it)));
+    format!("no member has answered: {}", reasons.collect::<Vec<_>>().join("; "))
+}

@@ -1,0 +1,193 @@
+//! Leads a cluster to the members of a goal. Each round begins with what the replicas say, so a repeated
+//! command continues where an interrupted one has stopped.
+
+use std::io::{self, Write};
+use std::time::Duration;
+
+use anyhow::{bail, ensure};
+use tokio::time::{Instant, sleep};
+
+use crate::cli::members::plan::Goal;
+use crate::cli::members::{silence, state};
+use crate::net::client::CallError;
+use crate::net::members::{ANSWER_TIMEOUT, MemberState, MembersError, change};
+use crate::node::client::Survey;
+use crate::security::credentials::Credentials;
+use epaxos_protocol::epoch::{ChangeRequest, Member, member_list, member_name};
+use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::quorum::ReplicaSet;
+
+/// The state of one command.
+pub struct Change<'a> {
+    goal: Goal,
+    credentials: Option<&'a Credentials>,
+    /// The last change that the goal has needed.
+    wanted: Option<ChangeRequest>,
+    /// Whether that change may have begun.
+    has_begun: bool,
+    /// The IDs that get another incarnation.
+    new: ReplicaSet,
+    /// The last line of progress.
+    said: String,
+}
+
+/// The result of one round.
+enum Round {
+    Done,
+    /// The replicas work, and are in this state.
+    Waiting(String),
+    /// The next change cannot begin, for this reason.
+    Refused(String),
+}
+
+impl<'a> Change<'a> {
+    pub fn new(goal: Goal, credentials: Option<&'a Credentials>) -> Self {
+        let (wanted, has_begun, new, said) = Default::default();
+        Self { goal, credentials, wanted, has_begun, new, said }
+    }
+
+    /// Returns the survey that shows the goal: its epoch is established, and its new members have started.
+    pub async fn run(mut self, known: &[String], limit: Duration) -> anyhow::Result<Survey> {
+        let (start, mut refused_since, mut found) = (Instant::now(), None, Vec::new());
+        loop {
+            let wanted = if let Goal::Apply(endpoints) = &self.goal { &endpoints[..] } else { &[] };
+            let survey =
+                Survey::take(&[wanted, known, &found], self.credentials, ANSWER_TIMEOUT).await;
+            found = survey.addresses().unwrap_or(found);
+            let round = self.advance(&survey).await?;
+            let is_late = start.elapsed() >= limit;
+            match round {
+                Round::Done => return Ok(survey),
+                Round::Refused(why) if !self.has_begun => {
+                    let since = refused_since.get_or_insert_with(Instant::now).elapsed();
+                    ensure!(since < GRACE && !is_late, "{why}");
+                    if since > GRACE / 10 {
+                        self.say(format!("waiting: {why}"));
+                    }
+                }
+                Round::Refused(state) | Round::Waiting(state) => {
+                    ensure!(
+                        !is_late,
+                        "the change has not finished within {} ({state}); the replicas continue with it, so \
+                         start those that are down, and repeat this command",
+                        humantime::format_duration(limit)
+                    );
+                    refused_since = None;
+                    self.say(state);
+                }
+            }
+            sleep((start.elapsed() / 4).clamp(PAUSE_MIN, PAUSE_MAX)).await;
+        }
+    }
+
+    async fn advance(&mut self, survey: &Survey) -> anyhow::Result<Round> {
+        let Some(latest) = survey.latest() else { return Ok(Round::Refused(silence(survey))) };
+        let (epoch, present) = (latest.epoch(), latest.members());
+        let planned = self.goal.next_members(survey, latest);
+        if let Some(wanted) = self.wanted.take_if(|wanted| wanted.epoch < epoch)
+            && wanted.members != present
+            && planned.as_ref() != Ok(&present)
+        {
+            bail!(
+                "a concurrent change has won: epoch {epoch} has the members {}; repeat this command if \
+                 you still want its change",
+                with_endpoints(&present)
+            );
+        }
+        let members = match planned {
+            Ok(members) => members,
+            Err(why) => return Ok(Round::Refused(why)),
+        };
+        let ids = ReplicaId::all(present.len());
+        let states: Vec<_> = ids.clone().filter_map(|id| survey.member(id)).collect();
+        let is_sealed =
+            |it: &MemberState| it.membership.number() == epoch && it.membership.seal.is_some();
+        let is_changing = states.iter().any(|(_, it)| is_sealed(it))
+            || latest.latest.iter().any(|it| !it.is_established(survey.started()));
+        let is_kept = |id: &ReplicaId| {
+            let both = members.get(id.index()).zip(present.get(id.index()));
+            both.is_some_and(|(new, old)| new.incarnation == old.incarnation)
+        };
+        let kept: Vec<_> = states.iter().filter(|(_, it)| is_kept(&it.replica)).collect();
+        let joining =
+            kept.iter().filter(|(_, it)| it.is_joining()).map(|(_, it)| it.replica).collect();
+        self.new =
+            self.new | joining | ReplicaId::all(members.len()).filter(|id| !is_kept(id)).collect();
+        let waiting = Round::Waiting(progress(survey, latest));
+        if members == present {
+            let before = latest.latest.as_ref().map_or(REPLICAS_MAX, |it| it.previous_size);
+            let mut new = ids.filter(|id| self.new.contains(*id) || id.index() >= before);
+            let is_done =
+                !is_changing && (epoch == 0 || new.all(|id| survey.started().contains(id)));
+            return Ok(if is_done { Round::Done } else { waiting });
+        }
+        let request = ChangeRequest { epoch, members };
+        self.has_begun = is_changing || self.has_begun && self.wanted.is_some();
+        self.wanted = Some(request.clone());
+        if is_changing || !joining.is_empty() {
+            return Ok(waiting);
+        }
+        // A replica that has moved hears no answers yet.
+        let has_moved = |id: usize| request.members[id] != present[id];
+        let receiver = kept.iter().min_by_key(|(_, it)| {
+            (it.trouble.is_some(), it.membership.number() < epoch, has_moved(it.replica.index()))
+        });
+        let Some((address, receiver)) = receiver else {
+            return Ok(Round::Refused("no member that would continue has answered".to_owned()));
+        };
+        self.request(address, receiver.replica, &request).await
+    }
+
+    async fn request(
+        &mut self,
+        address: &str,
+        id: ReplicaId,
+        request: &ChangeRequest,
+    ) -> anyhow::Result<Round> {
+        let state = match change(address, id, self.credentials, request).await {
+            Ok(()) => format!("{id} begins the change to {}", member_list(&request.members)),
+            Err(MembersError::Call(CallError::Untrusted(why))) => {
+                bail!("{why}; a change needs the certificate of an operator")
+            }
+            Err(MembersError::Overtaken(why)) => why,
+            Err(MembersError::Call(why)) if why.may_take_effect() => format!("{id}: {why}"),
+            Err(why) => {
+                self.has_begun = false;
+                return Ok(Round::Refused(format!("{id} refuses the change: {why}")));
+            }
+        };
+        self.has_begun = true;
+        Ok(Round::Waiting(state))
+    }
+
+    fn say(&mut self, line: String) {
+        if line != self.said {
+            writeln!(io::stderr(), "{}", line.replace(char::is_control, " ")).ok();
+            self.said = line;
+        }
+    }
+}
+
+fn progress(survey: &Survey, latest: &MemberState) -> String {
+    let states = ReplicaId::all(latest.endpoints.len()).map(|id| match state(survey, id) {
+        (word @ "fetching", Some(parts)) => format!("{id} {word} ({parts})"),
+        (word, _) => format!("{id} {word}"),
+    });
+    format!("epoch {}: {}", latest.epoch(), states.collect::<Vec<_>>().join(", "))
+}
+
+fn with_endpoints(members: &[Member]) -> String {
+    let names = ReplicaId::all(members.len()).zip(members);
+    let names =
+        names.map(|(id, it)| format!("{} at {}", member_name(id, it.incarnation), it.endpoint));
+    names.collect::<Vec<_>>().join(", ")
+}
+
+/// How long a refusal must last. A replica may just be starting.
+const GRACE: Duration = Duration::from_secs(10);
+
+/// The time between the first two rounds.
+const PAUSE_MIN: Duration = Duration::from_millis(20);
+
+/// The time between the rounds of a long change.
+const PAUSE_MAX: Duration = Duration::from_millis(500);

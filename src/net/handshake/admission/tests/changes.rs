@@ -1,0 +1,114 @@
+//! Handshakes across changes of the members.
+
+use super::*;
+use epaxos_protocol::attributes::Dependencies;
+use epaxos_protocol::epoch::{self, Epoch, Member, Membership};
+
+fn follow(replica: &PeerAdmission, own: Membership) -> ReplicaSet {
+    replica.follow(Arc::new(own), &replica.identity().endpoints)
+}
+
+fn joining(replica: PeerAdmission, incarnation: u128) -> PeerAdmission {
+    follow(&replica, Membership::joining(epoch::Incarnation(incarnation)));
+    replica
+}
+
+/// Lets a replica be in an epoch with these incarnations, which the first members have `started`.
+fn enter(replica: &PeerAdmission, number: u64, members: [u128; 5], started: usize) -> ReplicaSet {
+    let member = |it| Member { endpoint: String::new(), incarnation: epoch::Incarnation(it) };
+    let members = members.map(member).to_vec();
+    let incarnation = members[replica.identity().replica.index()].incarnation;
+    let epoch =
+        Some(Arc::new(Epoch { number, members, previous_size: 5, earlier: Dependencies::NONE }));
+    follow(
+        replica,
+        Membership { incarnation, epoch, started: ReplicaSet::all(started), ..Membership::FOUNDER },
+    )
+}
+
+fn has_ended(stream: &mut Admitted) -> bool {
+    (&mut stream.ends).now_or_never().is_some()
+}
+
+#[tokio::test]
+async fn a_joining_replica_leaves_no_trace() {
+    let (zero, one) = (stored(0, starts([1]), [0; 5]), stored(1, starts([7, 8]), [0; 5]));
+    meet(&[&zero, &one]).await;
+    let before = (zero.roster(), zero.peers().starts.clone());
+    for id in [1, 2] {
+        let new = joining(stored(id, starts([9]), [0; 5]), 5);
+        assert!(call(&new, &zero).await.is_some() && call(&zero, &new).await.is_some());
+        assert!(new.roster().is_empty() && zero.waiting().borrow().contains(ReplicaId(id)));
+    }
+    assert_eq!(zero.roster(), before.0);
+    assert_eq!(zero.peers().starts, before.1);
+}
+
+#[tokio::test]
+async fn an_enrolled_replica_drops_strangers_and_empty_founders() {
+    let ([zero, ..], [_, stranger, ..]) = (cluster(1).await, cluster(2).await);
+    let (new, empty) = (joining(replica(4, 9).0, 5), replica(2, 3).0);
+    let mut streams = Vec::new();
+    for peer in [&stranger, &zero, &empty] {
+        streams.push(call(peer, &new).await.unwrap());
+        call(&new, peer).await.unwrap();
+    }
+    assert_eq!(new.enroll(ReplicaId(0)), [1, 2].map(ReplicaId).into_iter().collect());
+    assert_eq!(streams.iter_mut().map(has_ended).collect::<Vec<_>>(), [true, false, true]);
+    assert_eq!(new.roster(), zero.roster());
+    assert!(call(&stranger, &new).await.is_none() && is_member(&stranger));
+}
+
+#[tokio::test]
+async fn a_successor_accepts_a_sleeping_founder_but_no_empty_or_foreign_one() {
+    let ([zero, sleeper, ..], [_, stranger, ..]) = (cluster(1).await, cluster(2).await);
+    let new = joining(replica(4, 9).0, 5);
+    let _stream = call(&zero, &new).await;
+    new.enroll(ReplicaId(0));
+    for replica in [&new, &stranger] {
+        enter(replica, 4, [2, 0, 3, 4, 5], 5);
+    }
+    assert!(call(&new, &sleeper).await.is_some() && call(&sleeper, &new).await.is_some());
+    for (other, reason) in [(replica(1, 3).0, "without its data"), (stranger, "different clusters")]
+    {
+        let status = new.admit(&other.introduce(ReplicaId(4)).await).await.unwrap_err();
+        assert!(status.message().contains(reason), "{status}");
+    }
+}
+
+#[tokio::test]
+async fn a_replaced_replica_is_accepted_until_the_epoch_is_established() {
+    let [zero, .., old] = cluster(1).await;
+    enter(&zero, 1, [0, 0, 0, 0, 5], 2);
+    zero.forget(ReplicaId(4));
+    let mut stream = call(&old, &zero).await.unwrap();
+    assert!(!has_ended(&mut stream));
+    enter(&zero, 1, [0, 0, 0, 0, 5], 3);
+    assert!(has_ended(&mut stream) && call(&old, &zero).await.is_none());
+    assert!(old.rejection().unwrap().contains("no longer a member") && is_member(&zero));
+    let wiped = joining(old, 6);
+    assert!(is_member(&wiped) && call(&wiped, &zero).await.is_some());
+}
+
+#[tokio::test]
+async fn starts_belong_to_an_incarnation() {
+    let zero = stored(0, starts([1]), [0; 5]);
+    meet(&[&zero, &stored(1, starts([7, 8]), [0; 5])]).await;
+    enter(&zero, 1, [0, 5, 0, 0, 0], 5);
+    for (own, is_latest) in [(starts([3, 4]), true), (starts([3, 9]), false)] {
+        let new = joining(stored(1, own, [0; 5]), 5);
+        assert_eq!(call(&zero, &new).await.is_some(), is_latest);
+    }
+}
+
+#[tokio::test]
+async fn a_change_closes_the_streams_of_an_earlier_release() {
+    let (zero, mut earlier) = (replica(0, 1).0, MetadataMap::new());
+    replica(1, 1).0.identity().write(&mut earlier);
+    let mut stream = zero.admit(&earlier).await.unwrap();
+    zero.check_answer(ReplicaId(1), &earlier).unwrap();
+    assert_eq!(zero.earlier_release(ReplicaSet::NONE), Some(ReplicaId(1)));
+    assert_eq!(enter(&zero, 1, [0; 5], 1), ReplicaId(1).into());
+    assert!(has_ended(&mut stream) && zero.admit(&earlier).await.is_err());
+    assert!(zero.check_answer(ReplicaId(1), &earlier).is_err());
+}
