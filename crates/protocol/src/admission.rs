@@ -79,7 +79,7 @@ impl ChangeRequest {
         require(self.epoch == own.number(), Refusal::OtherEpoch(self.epoch, own.number()))?;
         require(own.seal.is_none(), Refusal::Sealed(self.epoch))?;
         require(CLUSTER_SIZES.contains(&size), Refusal::Size(size))?;
-        require(size == 3 || !options.single_acceptor, Refusal::SingleAcceptor)?;
+        require(options.permits_size(size), Refusal::SingleAcceptor)?;
 
         let present = own.members(options.quorums.replicas());
         let mut kept = ReplicaSet::NONE;

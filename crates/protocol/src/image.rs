@@ -362,6 +362,6 @@ pub struct LaterEpoch {
     pub started: ReplicaSet,
     /// The number of instances that this replica had executed when the timer was set.
     pub executed: u64,
-    /// Whether a message of the epoch has arrived since then.
-    pub is_heard: bool,
+    /// How often the timer has fired since the last message of the epoch.
+    pub unheard: u8,
 }

@@ -130,7 +130,9 @@ impl<M: StateMachine> Participant<M> {
     ) -> Result<(), Reason> {
         let (kind, own) = (message.kind(), self.membership().number());
         let epoch = self.rules().epoch_of(kind, epoch, own);
-        require(!matches!(self.membership().standing, Standing::Removed(_)), Reason::NotAMember)?;
+        let is_over =
+            matches!(&self.membership().standing, Standing::Removed(by) if epoch <= by.number);
+        require(!is_over, Reason::NotAMember)?;
         if epoch < own {
             return self.on_earlier(from, epoch, &message, out);
         }
@@ -200,9 +202,9 @@ impl<M: StateMachine> Participant<M> {
     /// Keeps the timer set exactly while this replica waits for a step of a change.
     fn update_timer(&mut self, now: Time) {
         let own = self.membership();
-        let is_changing = own.is_member() && (own.seal.is_some() || !own.is_established());
+        let is_changing = own.is_member() && (own.seal.is_some() || self.awaits_starts());
         if !is_changing && self.change.later.is_none() {
-            (self.change.due, self.change.tries) = (None, 0);
+            self.change.due = None;
         } else if self.change.due.is_none() {
             let wait =
                 self.replica.resend_time(now, self.change.tries.saturating_add(1)).since(now);

@@ -48,7 +48,7 @@ impl<M: StateMachine> Participant<M> {
             epoch.is_valid()
                 && epoch.number > own.number()
                 && epoch.names(self.replica.id(), own.incarnation)
-                && (epoch.members.len() == 3 || !self.replica.options().single_acceptor)
+                && self.replica.options().permits_size(epoch.members.len())
                 && ClusterRange(epoch.members.len()).replicas(*started)
                 && ClusterRange(epoch.members.len()).replica(*from)
                 && *from != self.replica.id()

@@ -101,10 +101,7 @@ impl<M: StateMachine> Participant<M> {
     fn check_successor(&self, next: &Epoch) -> Result<(), Reason> {
         let (own, durable) = (self.replica.id(), self.replica.durable());
         require(self.replica.range().successor(self.membership(), next), Reason::OtherEpoch)?;
-        require(
-            next.members.len() == 3 || !self.replica.options().single_acceptor,
-            Reason::OtherEpoch,
-        )?;
+        require(self.replica.options().permits_size(next.members.len()), Reason::OtherEpoch)?;
         require(next.cut().prefix(own) <= durable.next_slot, Reason::NeverLed)
     }
 
@@ -113,6 +110,7 @@ impl<M: StateMachine> Participant<M> {
         (self.change.attempt, self.change.due) = (None, None);
         let limit = self.rules().limit(self.replica.id(), self.replica.durable());
         if self.membership().seal.is_none() {
+            self.change.tries = 0;
             self.report(ChangeEvent::Sealed(limit), out);
         }
         let new = Seal { limit, promised: ballot, wanted: Vec::new(), vote: None, decision: None };
@@ -146,6 +144,7 @@ impl<M: StateMachine> Participant<M> {
             let wanted = own.seal.as_ref().expect("the ballot began with a promise").wanted.clone();
             let new = own.successor(quorums.replicas(), wanted, cut);
             let next = Arc::new(rules.proposes(vote.as_ref().map(|(_, voted)| &**voted), new));
+            self.check_successor(&next)?;
             self.vote(ballot, next.clone(), out);
             self.begin_stage(ballot, ChangeStage::Closing(next.clone()));
             self.send(self.replica.others(), ChangeMessage::Close { ballot, next }, out);

@@ -11,6 +11,7 @@ use crate::membership::{Participant, address};
 use crate::message::{ChangeMessage, Fetch, Message, MessageKind};
 use crate::quorum::ReplicaSet;
 use crate::replica::{Input, Output, Replica, require};
+use crate::thresholds::Threshold;
 use crate::time::Time;
 
 /// The replica that starts an epoch.
@@ -124,14 +125,15 @@ impl<M: StateMachine> Participant<M> {
             self.record_started(started, out);
             return Ok(());
         }
-        require(
-            epoch.members.len() == 3 || !self.replica.options().single_acceptor,
-            Reason::OtherEpoch,
-        )?;
+        require(self.replica.options().permits_size(epoch.members.len()), Reason::OtherEpoch)?;
         if own.is_member() && epoch.number == own.number() + 1 && own.decision().is_none() {
             self.close(now, epoch.clone(), out)?;
         }
         if is_named {
+            if let Standing::Removed(_) = self.membership().standing {
+                // It was admitted again while it still joined. It has kept its votes, as in a crash.
+                self.replica.membership_mut().standing = Standing::Member;
+            }
             return self.follow(now, from, epoch, started, out);
         }
         self.change.foreign = epoch.number;
@@ -150,15 +152,21 @@ impl<M: StateMachine> Participant<M> {
     ) -> Result<(), Reason> {
         if let Some(later) = &mut self.change.later {
             if later.epoch == *epoch {
-                (later.from, later.started, later.is_heard) = (from, later.started | started, true);
+                // The first replica may lack the previous log.
+                let asks_again = !later.started.contains(from);
+                (later.from, later.started, later.unheard) =
+                    (from, later.started | started | from.into(), 0);
+                if asks_again && self.learner.is_none() {
+                    self.replica.fetch_cut(from, &epoch.cut(), out);
+                }
                 return Ok(());
             }
             // The only replica of the latest epoch may have failed. The epoch before it then needs this one.
-            require(epoch.number > later.epoch.number || !later.is_heard, Reason::OtherEpoch)?;
+            require(epoch.number > later.epoch.number || later.unheard > 1, Reason::OtherEpoch)?;
         }
         let executed = self.replica.executed();
         self.change.later =
-            Some(LaterEpoch { epoch: epoch.clone(), from, started, executed, is_heard: true });
+            Some(LaterEpoch { epoch: epoch.clone(), from, started, executed, unheard: 0 });
         (self.learner, self.change.due, self.change.tries) = (None, None, 0);
         if self.membership().decision() == Some(epoch) && self.replica.missing().is_none() {
             self.replica.fetch_cut(from, &epoch.cut(), out);
@@ -201,7 +209,7 @@ impl<M: StateMachine> Participant<M> {
         match &mut self.change.later {
             // Its sender may not have started either.
             _ if kind == MessageKind::FetchSnapshot => {}
-            Some(later) if later.epoch.number == epoch => later.is_heard = true,
+            Some(later) if later.epoch.number == epoch => later.unheard = 0,
             _ if self.change.foreign == epoch => return Err(Reason::NotAMember),
             _ => self.send(from.into(), ChangeMessage::FetchEpoch, out),
         }
@@ -231,20 +239,35 @@ impl<M: StateMachine> Participant<M> {
         self.replica.step(now, Input::Propose(open), out);
     }
 
-    /// Asks again who has started. Fetches a snapshot if the drain has made no progress.
+    /// Asks again who has started. Fetches a snapshot if the drain makes no progress after a second Fetch.
     pub(super) fn repeat_start(&mut self, now: Time, out: &mut Vec<Output>) {
         let executed = self.replica.executed();
         if let Some(later) = &mut self.change.later {
-            let LaterEpoch { epoch, from, executed: before, .. } = later.clone();
-            (later.executed, later.is_heard) = (executed, false);
+            let LaterEpoch { epoch, from, started, executed: before, .. } = later.clone();
+            (later.executed, later.unheard) = (executed, later.unheard.saturating_add(1));
             let all = ReplicaSet::all(epoch.members.len().max(epoch.previous_size));
             self.send(all, ChangeMessage::FetchEpoch, out);
             if self.learner.is_none() && before == executed {
-                self.begin_learning(now, from, &epoch, out);
+                if self.change.tries > 1 {
+                    self.begin_learning(now, from, &epoch, out);
+                } else {
+                    started.iter().for_each(|peer| self.replica.fetch_cut(peer, &epoch.cut(), out));
+                }
             }
-        } else if !self.membership().is_established() {
+        } else if self.awaits_starts()
+            || self.membership().decision().is_some_and(|it| !self.is_named(it))
+        {
             self.send(self.replica.others(), ChangeMessage::FetchEpoch, out);
         }
+    }
+
+    /// Whether to ask who has started the present epoch. After a majority has, the others get only a few
+    /// reminders, so that an idle cluster comes to rest.
+    pub(super) fn awaits_starts(&self) -> bool {
+        let (own, most) =
+            (self.membership(), self.replica.options().thresholds[Threshold::RecoveryResends]);
+        let lacks_one = own.epoch.as_ref().is_some_and(|it| own.started.len() < it.members.len());
+        !own.is_established() || lacks_one && u64::from(self.change.tries) <= most
     }
 
     /// Lets a joining replica ask whether it has missed an epoch that names it.

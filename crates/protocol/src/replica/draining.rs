@@ -28,7 +28,7 @@ impl<M: StateMachine> Replica<M> {
 
     /// Whether new instances must wait for the next epoch.
     pub(super) fn is_sealed(&self) -> bool {
-        self.durable.membership().seal.is_some() && self.rules.membership.stops_leading()
+        self.durable.membership().seal.iter().any(|seal| self.rules.membership.stops_leading(seal))
     }
 
     /// Holds the commands of a new instance back until the next epoch.

@@ -36,7 +36,9 @@ const INSTANCE_BYTES: u64 = 768;
 impl<M: StateMachine> Replica<M> {
     /// Returns the approximate memory for commands that are not executed, in bytes.
     pub fn backlog_bytes(&self) -> u64 {
-        let instances = self.unexecuted() + self.recoveries.waiting().len() as u64;
+        // The next epoch leads all deferred commands at once, and must have room for their instances.
+        let instances =
+            self.unexecuted() + (self.recoveries.waiting().len() + self.held.deferred()) as u64;
         self.unexecuted_bytes + instances * INSTANCE_BYTES + self.held.bytes()
     }
 

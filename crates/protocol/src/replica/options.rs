@@ -158,6 +158,11 @@ impl Options {
         }
     }
 
+    /// Whether a cluster with these options can have this many replicas.
+    pub(crate) fn permits_size(&self, replicas: usize) -> bool {
+        replicas == 3 || !self.single_acceptor
+    }
+
     /// Returns whether the replica measures round-trip times, and adapts its timeouts to them.
     pub fn measures_round_trips(&self) -> bool {
         self.adaptive_timeouts || self.quorum_order == QuorumOrder::Nearest

@@ -3,7 +3,7 @@
 use crate::attributes::Dependencies;
 use crate::command::Command;
 use crate::durable::Durable;
-use crate::epoch::{Epoch, Incarnation};
+use crate::epoch::{Epoch, Incarnation, Seal};
 use crate::id::{Ballot, InstanceId, ReplicaId};
 use crate::message::MessageKind;
 use crate::quorum::{Quorums, ReplicaSet};
@@ -20,7 +20,7 @@ pub struct MembershipRules {
     /// The limit applies to every request for a vote or a promise.
     pub is_limited: fn(MessageKind) -> bool,
     /// A sealed replica leads no instance.
-    pub stops_leading: fn() -> bool,
+    pub stops_leading: fn(&Seal) -> bool,
     /// It keeps the commands for the next epoch, also those of an instance that has become a no-op.
     pub defers: fn(instead_of: Option<InstanceId>) -> bool,
     /// S2: the cut covers the limits of a majority.
@@ -59,7 +59,7 @@ impl MembershipRules {
             use MessageKind::{Accept, PreAccept, Recover, Validate};
             matches!(kind, PreAccept | Accept | Recover | Validate)
         },
-        stops_leading: || true,
+        stops_leading: |_| true,
         defers: |_| true,
         extends_cut: Dependencies::merge,
         proposes: |voted, new| voted.cloned().unwrap_or(new),

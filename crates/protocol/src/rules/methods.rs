@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use crate::attributes::{Attributes, Dependencies};
 use crate::command::{Outcome, Payload, TransactionResult};
 use crate::durable::Durable;
-use crate::epoch::{Epoch, Incarnation};
+use crate::epoch::{Epoch, Incarnation, Seal};
 use crate::event::Reason;
 use crate::id::{Ballot, InstanceId, ReplicaId};
 use crate::instance::{Instance, Proposal};
@@ -93,7 +93,7 @@ methods! { MembershipRules:
     permits_ballot(request: MessageKind, ballot: Ballot, promised: Ballot) -> bool;
     limit(own: ReplicaId, durable: &Durable) -> Dependencies;
     is_limited(kind: MessageKind) -> bool;
-    stops_leading() -> bool;
+    stops_leading(seal: &Seal) -> bool;
     defers(instead_of: Option<InstanceId>) -> bool;
     extends_cut(cut: &mut Dependencies, limit: &Dependencies);
     proposes(voted: Option<&Epoch>, new: Epoch) -> Epoch;

@@ -29,7 +29,10 @@ impl Epoch {
 impl ClusterRange {
     /// Whether `next` can follow the epoch of a replica.
     pub fn successor(self, own: &Membership, next: &Epoch) -> bool {
-        next.is_valid() && next.number - 1 == own.number() && next.previous_size == self.0
+        next.is_valid()
+            && next.number - 1 == own.number()
+            && next.previous_size == self.0
+            && next.cut().covers(&own.base())
     }
 
     /// Whether the replica `id` can have this state.

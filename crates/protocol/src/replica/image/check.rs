@@ -17,10 +17,12 @@ impl Options {
     pub(crate) fn check(&self, image: &ReplicaImage) -> Result<(), InvalidState> {
         let replicas = self.quorums.replicas();
         let Timeouts { fast_path, resend, resend_max, recover } = self.timeouts;
+        let next = image.progress.membership.as_ref().and_then(|own| own.decision());
         let mut timeouts = [fast_path, resend, resend_max].into_iter().chain(recover);
         ensure!(
             replicas == image.progress.executed_by.len()
-                && (replicas == 3 || !self.single_acceptor)
+                && self.permits_size(replicas)
+                && next.is_none_or(|next| self.permits_size(next.members.len()))
                 && self.hold_after.is_none_or(|limit| limit.get() <= HOLD_AFTER_MAX)
                 && timeouts.all(|it| (Duration::from_micros(1)..=DURATION_MAX).contains(&it)),
             "the options are impossible"

@@ -103,6 +103,7 @@ impl Network {
         for output in out {
             match output {
                 Output::Send { to, message } => self.queue.push_back((at, to, message)),
+                Output::SendIn { .. } => unreachable!("the members do not change"),
                 Output::Reply(reply) => self.replies.push(reply),
                 Output::Observe(event) => self.events.push(*event),
             }

@@ -73,6 +73,11 @@ impl Held {
         groups
     }
 
+    /// Returns the number of groups that wait for the next epoch.
+    pub fn deferred(&self) -> usize {
+        self.queues.get(&HeldFor::Change).map_or(0, |it| it.groups.len())
+    }
+
     /// Returns the approximate memory for the held commands.
     pub fn bytes(&self) -> u64 {
         self.bytes
