@@ -148,5 +148,13 @@ fn search(arguments: &SimArguments) -> anyhow::Result<SimulationSearch> {
     let disks = if arguments.disks { DiskModel::Late } else { DiskModel::Immediate };
     let (rules, keeps_going) =
         (Rules::with_unsafe_forgetting(arguments.unsafe_forgetting), arguments.keep_going);
-    Ok(SimulationSearch { disks, topology, single_acceptor, rules, keeps_going, ..search })
+    Ok(SimulationSearch {
+        disks,
+        changes: arguments.changes,
+        topology,
+        single_acceptor,
+        rules,
+        keeps_going,
+        ..search
+    })
 }

@@ -341,6 +341,9 @@ pub struct SimArguments {
     /// Simulate disks that store changes late, and lose unfinished writes in a crash, in all runs [default: in a quarter]
     #[arg(long)]
     pub disks: bool,
+    /// Lose disks and change the members amid the other faults
+    #[arg(long)]
+    pub changes: bool,
     /// Place the replicas at distant sites, and let them ask their nearest peers
     #[arg(long, value_name = "NAME|FILE", value_parser = KnownValues::new(PathBufValueParser::new(), topology::NAMES), hide_possible_values = true, value_hint = ValueHint::AnyPath)]
     pub topology: Option<PathBuf>,

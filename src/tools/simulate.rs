@@ -42,6 +42,8 @@ pub struct SimulationSearch {
     pub replicas: Option<usize>,
     /// The disks of the replicas in all runs. With [`DiskModel::Immediate`], each seed determines them.
     pub disks: DiskModel,
+    /// Whether disks are lost and the members change.
+    pub changes: bool,
     /// The sites of the replicas, which then ask their nearest peers.
     pub topology: Option<Arc<Topology>>,
     /// Whether the replicas have the option of this name. It needs three replicas.
@@ -90,6 +92,7 @@ impl SimulationSearch {
             seeds,
             replicas,
             disks: DiskModel::Immediate,
+            changes: false,
             topology: None,
             single_acceptor: false,
             rules: &Rules::STANDARD,
@@ -110,7 +113,7 @@ impl SimulationSearch {
         if self.topology.is_some() {
             plan.config.options.quorum_order = QuorumOrder::Nearest;
         }
-        plan
+        if self.changes { plan.with_changes() } else { plan }
     }
 
     /// Formats a report of this search as one JSON object, which [`merge`] can combine with others.
@@ -125,6 +128,9 @@ impl SimulationSearch {
             "unsafe_forgetting": *self.rules == Rules::UNSAFE_FORGETTING,
             "keep_going": self.keeps_going,
         });
+        if self.changes {
+            json["options"]["changes"] = json!(true);
+        }
         json
     }
 
@@ -277,13 +283,14 @@ impl Failure {
     pub fn command(&self) -> String {
         let Plan { seed, config, disks, .. } = &self.plan;
         let disks = if *disks == DiskModel::Immediate { "" } else { " --disks" };
+        let changes = if self.plan.changes > 0 { " --changes" } else { "" };
         let single = if config.options.single_acceptor { " --single-acceptor" } else { "" };
         let is_unsafe = *config.options.rules == Rules::UNSAFE_FORGETTING;
         let rules = if is_unsafe { " --unsafe-forgetting" } else { "" };
         let sites = self.plan.topology.as_deref().map(|it| topology::name_of(it).unwrap_or("FILE"));
         let sites = sites.map(|name| format!(" --topology {name}")).unwrap_or_default();
         format!(
-            "epaxos-tui sim{disks}{single}{rules}{sites} --replicas {} --seed {seed}",
+            "epaxos-tui sim{disks}{changes}{single}{rules}{sites} --replicas {} --seed {seed}",
             config.replicas()
         )
     }

@@ -191,7 +191,7 @@ fn lists_are_complete() {
     for property in Property::ALL {
         assert!(testing.iter().any(|cell| cell == property.name()), "testing.md lacks {property}");
     }
-    for Rules { name, .. } in mutations::ALL {
+    for Rules { name, .. } in mutations::ALL.iter().chain(mutations::members::OF_CHANGES) {
         assert!(testing.iter().any(|cell| cell == name), "testing.md lacks {name}");
     }
     let script = documents::read("script.md");

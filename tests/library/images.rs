@@ -47,7 +47,7 @@ pub fn attached_recording(run: &RunTree, first: u64, every: u64) -> String {
         let step = run.step(BranchId::MAIN, at).unwrap();
         let shows =
             |id: &ReplicaId| at == first || at > first && at % every == 0 && *id == step.replica;
-        for id in ReplicaId::all(run.config().replicas()).filter(shows) {
+        for id in whole.view().ids().filter(shows) {
             let flights = whole.view().in_flight.iter().map(|flight| &flight.envelope);
             let held = flights.filter(|it| it.to == id && it.id.number % 2 == 0);
             let held = held.map(|it| (it.clone(), HeldBy::Pause)).collect();

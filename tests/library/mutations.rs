@@ -239,7 +239,7 @@ fn a_conflict_that_is_truncated_during_a_validation_leads_to_two_orders() {
 }
 
 /// Plays a scenario with replicas that follow these rules. Returns it with its output.
-fn play(script: &str, rules: &'static Rules) -> String {
+pub fn play(script: &str, rules: &'static Rules) -> String {
     let make = |mut config: ClusterConfig| {
         config.options.rules = rules;
         Ok(SimulatedCluster::new(config))

@@ -10,7 +10,7 @@ use crate::tidy::{code, sources};
 
 /// The numeric constants of the protocol that random runs do not vary, by the reason.
 const FIXED: &[(&str, &[&str])] = &[
-    ("ENDPOINT_MAX", "limits untrusted input"),
+    ("it limits untrusted input", &["ENDPOINT_MAX"]),
     (
         "it bounds a type",
         &["REPLICAS_MAX", "CLUSTER_SIZES", "ROUND_MAX", "SEQ_MAX", "OFFSET", "PRIME"],

@@ -231,6 +231,17 @@ fn view_of_held_command() -> View {
     cluster.view().clone()
 }
 
+/// Returns the view after a replacement, and a change that a timer has continued.
+fn view_of_changes() -> View {
+    let (mut cluster, mut session) =
+        (SimulatedCluster::new(ClusterConfig::new(REPLICAS)), Session::default());
+    let script = "put x 1\nsettle\nreplace R2\nsettle\nresize 3\nwake R0\nsettle\n";
+    for (_, command) in Script::parse(script).unwrap().commands {
+        session.perform(&mut cluster, &command).expect("the command is valid");
+    }
+    cluster.view().clone()
+}
+
 /// Returns the view of a replica whose events were skipped.
 fn view_of_skipped_events() -> View {
     let config = ClusterConfig::new(REPLICAS);
@@ -272,8 +283,8 @@ fn lines() -> Vec<TraceLine> {
     let installed = view_of_installed_snapshot();
     let loaded = view_of_stored_state();
     let others = [&repeated, &panicked, &lost, &truncated, &skipped, &healed, &installed, &loaded];
-    let held = view_of_held_command();
-    let lines = others.into_iter().chain([&held]).flat_map(|view| &view.trace);
+    let (held, changed) = (view_of_held_command(), view_of_changes());
+    let lines = others.into_iter().chain([&held, &changed]).flat_map(|view| &view.trace);
     documented.view().trace.iter().chain(lines).cloned().collect()
 }
 
@@ -330,6 +341,7 @@ fn is_present(condition: &str, line: &Map<String, Value>) -> bool {
     match condition.split_once(' ') {
         None if condition == "always" => true,
         Some(("if", condition)) => is(condition),
+        Some(("unless", "it is 0")) => line.get("epoch").is_some_and(|epoch| epoch != 0),
         Some(("unless", condition)) => !is(condition),
         _ => panic!("\"{condition}\" is not a condition"),
     }

@@ -5,6 +5,8 @@
 // Other packages include this file by its path.
 #[path = "mutations/commands.rs"]
 mod commands;
+#[path = "mutations/members.rs"]
+pub mod members;
 
 use std::collections::BTreeSet;
 

@@ -150,6 +150,12 @@ fn rows(coverage: &Coverage) -> Vec<(String, u64)> {
         ("held back", coverage.held_back),
         ("unreachable reported", coverage.suspicions),
         ("steady loads", coverage.steady_loads),
+        ("runs with a change", coverage.changed),
+        ("established epochs", coverage.epochs),
+        ("lost disks", coverage.wipes),
+        ("no-ops beyond a cut", coverage.voided),
+        ("starts from a snapshot", coverage.entered),
+        ("withheld changes", coverage.withheld),
         ("histories undecided", coverage.undecided),
         ("longest settling, ms", coverage.longest_settling_us / 1000),
     ];

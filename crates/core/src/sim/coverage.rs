@@ -73,7 +73,7 @@ pub struct Coverage {
     pub voided: u64,
     /// Starts of an epoch with a snapshot.
     pub entered: u64,
-    /// Runs with changes that could not finish, because members of every remaining majority withheld from a recovery.
+    /// Changes that cannot end, because more than f members have lost their disks or withhold from a recovery.
     pub withheld: u64,
     /// Histories of a key for which the linearizability check reached no verdict.
     pub undecided: u64,

@@ -165,9 +165,6 @@ impl Plan {
     /// Returns a variant in which disks are lost and the members change, amid all other faults.
     #[must_use]
     pub fn with_changes(self) -> Self {
-        if self.changes > 0 {
-            return self;
-        }
         let mut rng = Rng::with_seed(self.seed.rotate_left(16) ^ VARIATION);
         let factor = if self.rounds.is_empty() { one_of(&mut rng, [1, 2, 4]) } else { 1 };
         Self {

@@ -49,10 +49,10 @@ impl Simulation<'_> {
         let members = self.members_at(at);
         let any = ReplicaId::from_index(self.rng.usize(..members.len()));
         let lost = self.failed(&members, |_| false);
-        // A topology has no sites for further replicas.
         let size = CLUSTER_SIZES[self.rng.usize(..4).min(self.rng.usize(..4))];
         let change = match self.rng.u8(..6) {
             0 => return Some(ChosenAction::Wipe(any)),
+            // A topology has no sites for further replicas.
             1..4 if size != members.len() && self.plan.topology.is_none() => {
                 MemberChange::Resize(size)
             }
@@ -172,15 +172,20 @@ impl Simulation<'_> {
         Ok(())
     }
 
-    /// Checks that every change has ended. Then opens new streams, as hosts do, so that replicas which
-    /// have missed all of it learn of the last epoch.
-    pub(super) fn end_changes(&mut self) -> Checked {
+    /// Returns a replica that waits for the end of a change.
+    pub(super) fn open_change(&self) -> Option<ReplicaId> {
         let is_open = |host: &&Host<Store>| {
             let own = host.membership();
             host.is_up() && own.is_member() && (own.seal.is_some() || !own.is_established())
         };
-        if let Some(host) = self.hosts().find(is_open) {
-            return Err(self.finding(LIVENESS, format!("the change never ends at {}", host.id())));
+        self.hosts().find(is_open).map(Host::id)
+    }
+
+    /// Checks that every change has ended. Then opens new streams, as hosts do, so that replicas which
+    /// have missed all of it learn of the last epoch.
+    pub(super) fn end_changes(&mut self) -> Checked {
+        if let Some(id) = self.open_change() {
+            return Err(self.finding(LIVENESS, format!("the change never ends at {id}")));
         }
         let all = ReplicaSet::all(self.replica_count());
         for id in all.iter() {

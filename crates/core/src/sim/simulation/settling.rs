@@ -38,10 +38,12 @@ impl Simulation<'_> {
         }
         let start = self.clocks.into_iter().max().unwrap_or_default();
         self.write_command("run");
-        if let Err(finding) = self.settle(start).and_then(|()| self.settle_changes(start)) {
+        let settled =
+            if self.plan.changes > 0 { self.settle_changes(start) } else { self.settle(start) };
+        if let Err(finding) = settled {
             // If too many replicas are down, the cluster need not finish its work.
             return if finding.property == LIVENESS && !self.has_quorum() {
-                self.coverage.withheld += u64::from(self.plan.changes > 0);
+                self.coverage.withheld += u64::from(self.open_change().is_some());
                 Ok(())
             } else {
                 Err(finding)
@@ -50,7 +52,7 @@ impl Simulation<'_> {
         // An instance that is left to others has kept its timer running until the end of the time
         // limit. The following requests then need a limit of their own.
         let is_idle = self.hosts().all(|host| host.next_timer().is_none());
-        let start = if is_idle { start } else { start.max(self.now) };
+        let start = if is_idle && self.plan.changes == 0 { start } else { start.max(self.now) };
         // A replica that has received no message about an instance learns of it only when it
         // executes something that depends on it. These reads depend on every write.
         for id in
@@ -86,8 +88,15 @@ impl Simulation<'_> {
     }
 
     fn settle_changes(&mut self, start: Time) -> Checked {
-        if self.plan.changes == 0 {
-            return Ok(());
+        match self.settle(start) {
+            // Members that withhold from a recovery wait for those that are down.
+            Err(finding) if finding.property == LIVENESS && !self.has_quorum() => {
+                let down: Vec<_> =
+                    self.hosts().filter(|host| !host.is_up()).map(Host::id).collect();
+                down.into_iter().try_for_each(|id| self.restart(id))?;
+                self.settle(self.now)?;
+            }
+            settled => settled?,
         }
         self.end_changes()?;
         self.settle(start.max(self.now))
