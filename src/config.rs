@@ -23,6 +23,8 @@ use epaxos_protocol::quorum::CLUSTER_SIZES;
 pub struct Config {
     /// One endpoint per replica.
     pub endpoints: Vec<Endpoint>,
+    /// The addresses that the file lists after these, as `host:port`. `resize` uses them.
+    pub spare: Vec<String>,
     /// What the file says without effect, as sentences.
     pub warnings: Vec<String>,
 }
@@ -106,6 +108,7 @@ impl Config {
         let AnyCase(mut file): AnyCase<ConfigFile> = serde_json::from_str(text)
             .map_err(|error| name_comment(error, text))
             .map_err(|source| ConfigError::Malformed { path: path.to_owned(), source })?;
+        let mut spare = Vec::new();
         if let Some(count) = replicas.or(file.n) {
             let name = if replicas.is_some() { "--replicas" } else { "\"n\"" };
             let wrong = |but: &str| ConfigError::Selection {
@@ -118,7 +121,9 @@ impl Config {
             if count > file.replicas.len() {
                 return Err(wrong(&format!("the configuration lists {}", file.replicas.len())));
             }
-            file.replicas.truncate(count);
+            for AnyCase(ReplicaEntry { host, port: Port(port) }) in file.replicas.drain(count..) {
+                spare.push(Endpoint { host, port }.to_string());
+            }
         }
         if !CLUSTER_SIZES.contains(&file.replicas.len()) {
             return Err(ConfigError::Size { path: path.to_owned(), found: file.replicas.len() });
@@ -138,7 +143,7 @@ impl Config {
         }
         let ignored = "\"batching\" is ignored; --batch and --no-batch set how replicas batch";
         let warnings = Vec::from_iter(file.batching.map(|_| ignored.to_owned()));
-        Ok(Self { endpoints, warnings })
+        Ok(Self { endpoints, spare, warnings })
     }
 
     /// Returns the endpoints as `host:port`.

@@ -56,28 +56,45 @@ fn live(path: &Path) {
 /// simulator, event by event.
 fn attached(path: &Path) {
     let folder = tempfile::tempdir().expect("a folder");
-    let mut processes = Vec::new();
+    let (mut processes, mut reserved) = (Vec::new(), Vec::new());
+    let script = std::fs::read_to_string(path).expect("a scenario");
     let make = |config: ClusterConfig| {
-        let ports = Ports::reserve(config.replicas());
-        let endpoints = ports.endpoints();
+        let size = config.replicas().max(largest_size(&script));
+        let ports = Ports::reserve(size);
+        let mut endpoints = ports.endpoints();
+        reserved.push(ports);
         let file = processes::config(folder.path(), "config.json", &endpoints);
-        let arguments = replica_arguments(&config);
-        let arguments: Vec<&OsStr> = arguments.iter().map(OsStr::new).collect();
+        let spare = endpoints.split_off(config.replicas());
         // The replicas of an earlier cluster end here.
         processes.clear();
-        let replicas = 0..config.replicas();
-        processes.extend(replicas.map(|id| Process::start_with(&[], id, &file, &arguments)));
+        for id in 0..size {
+            let mut arguments = replica_arguments(&config);
+            arguments.push(format!("--replicas={}", config.replicas().max((id + 1) | 1)));
+            arguments.extend((id >= config.replicas()).then(|| "--join".to_owned()));
+            let arguments: Vec<&OsStr> = arguments.iter().map(OsStr::new).collect();
+            processes.push(Process::start_with(&[], id, &file, &arguments));
+        }
         for process in &processes {
             process.wait_for_line(" listens at ");
         }
         let options =
             AttachOptions { endpoints, credentials: None, read_only: false, name: "test".into() };
-        LiveCluster::attach(&options, true).map_err(|error| error.to_string())
+        let cluster = LiveCluster::attach(&options, true).map_err(|error| error.to_string())?;
+        Ok(cluster.with_spare_endpoints(&spare))
     };
     let mut scenario = Scenario::new(make, |_| {});
-    let script = std::fs::read_to_string(path).expect("a scenario");
     let output = goldenscript::generate(&mut scenario, &script).expect("the scenario runs");
     assert_eq!(output, script, "the attached cluster and the simulator differ");
+}
+
+/// Returns the size of a cluster with all replicas that a script adds. They wait to join from the start.
+fn largest_size(script: &str) -> usize {
+    let size = |line: &str| {
+        let line = line.trim_start_matches('(');
+        let number = line.strip_prefix("resize ").or(line.strip_prefix("wipe R"))?;
+        Some((number.get(..1)?.parse::<usize>().ok()? + usize::from(line.starts_with("wipe"))) | 1)
+    };
+    script.lines().filter_map(size).max().unwrap_or(0)
 }
 
 /// Returns the arguments of replicas with this configuration.

@@ -6,6 +6,7 @@ use crate::storage::error::{StorageCause, StorageError};
 use crate::storage::identity::StorageIdentity;
 use crate::storage::replica_storage::ReplicaStorage;
 use epaxos_protocol::command::{Payload, StateMachine};
+use epaxos_protocol::epoch::Standing;
 use epaxos_protocol::host::Host;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::instance::Phase;
@@ -24,6 +25,8 @@ pub struct Survivor {
     pub blocked: usize,
     /// The writes whose decision the replica does not know.
     pub undecided: usize,
+    /// Whether the replica was a member when it stopped.
+    pub standing: Standing,
 }
 
 impl Survivor {
@@ -47,9 +50,10 @@ impl Survivor {
         let blocked = writes_in(&[Phase::Committed]);
         let undecided = writes_in(&[Phase::Initial, Phase::PreAccepted, Phase::Accepted]);
         let store = host.durable_store().expect("it has just restarted");
+        let standing = host.membership().standing.clone();
         drop(host);
         let (values, writes) = (store.machine().contents(), store.writes());
         let contents = StoredContents { executed: 0, values, writes };
-        Ok(Self { replica, contents, blocked, undecided })
+        Ok(Self { replica, contents, blocked, undecided, standing })
     }
 }

@@ -38,7 +38,7 @@ pub fn run(arguments: &AttachArguments) -> anyhow::Result<()> {
     resources::require(resources::client_files(2 * replicas), resources::processors())?;
     monitor.screen.cluster =
         if arguments.read_only { ShownCluster::ReadOnly } else { ShownCluster::Attached };
-    monitor.show(LiveCluster::attach(&options, false)?)
+    monitor.show(LiveCluster::attach(&options, false)?.with_spare_endpoints(&listed.spare))
 }
 
 /// Returns the options for the cluster whose addresses are in a configuration file.

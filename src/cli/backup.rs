@@ -22,6 +22,7 @@ use crate::storage::error::StorageCause;
 use crate::storage::identity::StorageIdentity;
 use crate::storage::replica_storage::{has_data, replica_folder, replica_folders};
 use crate::storage::restore;
+use epaxos_protocol::epoch::Standing;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::journal::StoredContents;
 
@@ -50,7 +51,7 @@ fn from_folder(
 ) -> anyhow::Result<(BackupHeader, ReplicaId)> {
     let path = only_replica(data)?;
     progress.begin(format!("reading {}", path.display()), 1);
-    let Survivor { replica, contents, blocked, undecided } =
+    let Survivor { replica, contents, blocked, undecided, standing } =
         Survivor::read(&path).map_err(|error| match error.cause {
             StorageCause::InUse => anyhow!(
                 "another process uses {}; stop the replica, or copy the running cluster with --config",
@@ -58,6 +59,16 @@ fn from_folder(
             ),
             _ => error.into(),
         })?;
+    match standing {
+        Standing::Joining => {
+            bail!("{replica} waits to join, and has no data; use the folder of a member")
+        }
+        Standing::Removed(by) => progress.warn(&format!(
+            "epoch {} has removed {replica}, so all later writes are missing",
+            by.number
+        )),
+        Standing::Member => {}
+    }
     let header = BackupHeader::new(&contents)?;
     progress.begin("writing".to_owned(), header.items());
     for (chunk, items) in encode(header, contents) {

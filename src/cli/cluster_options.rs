@@ -42,7 +42,8 @@ pub fn embedded_options(arguments: &ClusterArguments) -> anyhow::Result<ClusterO
     let config = config.transpose()?;
     let replicas = config.as_ref().map(|config| config.endpoints.len()).or(arguments.replicas);
     Ok(ClusterOptions {
-        endpoints: config.map(|config| config.addresses()),
+        endpoints: config.as_ref().map(Config::addresses),
+        spare_endpoints: config.map(|config| config.spare).unwrap_or_default(),
         paused: arguments.paused,
         separate_commands: !arguments.behaviour.batch,
         data: arguments.data.clone(),

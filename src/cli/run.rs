@@ -41,11 +41,10 @@ pub fn run(
         .with_context(|| file.display().to_string())?;
     warn_about(file, &script.warnings);
     let target = match running {
-        Some(config) => ScriptTarget::Running(attach::options(
-            &read_config(config, arguments.replicas)?,
-            tls,
-            false,
-        )?),
+        Some(config) => {
+            let config = read_config(config, arguments.replicas)?;
+            ScriptTarget::Running(attach::options(&config, tls, false)?, config.spare)
+        }
         None if tls.ca.is_some() => {
             let message = "--tls-ca works only with --attach; a new cluster uses no TLS";
             return Err(UsageError(message.to_owned()).into());
@@ -151,8 +150,8 @@ fn verdict(
 enum ScriptTarget {
     /// A new cluster in this process.
     New(Box<ClusterOptions>),
-    /// A cluster in other processes.
-    Running(AttachOptions),
+    /// A cluster in other processes, and the spare addresses of its configuration.
+    Running(AttachOptions, Vec<String>),
 }
 
 impl ScriptTarget {
@@ -160,7 +159,7 @@ impl ScriptTarget {
     fn require_resources(&self) -> anyhow::Result<usize> {
         let (replicas, files) = match self {
             Self::New(options) => (options.replicas, resources::cluster_files(options.replicas)),
-            Self::Running(options) => {
+            Self::Running(options, _) => {
                 let replicas = options.endpoints.len();
                 (replicas, resources::client_files(2 * replicas))
             }
@@ -172,7 +171,9 @@ impl ScriptTarget {
     fn open(&self) -> anyhow::Result<LiveCluster> {
         Ok(match self {
             Self::New(options) => LiveCluster::start(options, false)?,
-            Self::Running(options) => LiveCluster::attach(options, false)?,
+            Self::Running(options, spare) => {
+                LiveCluster::attach(options, false)?.with_spare_endpoints(spare)
+            }
         })
     }
 }

@@ -1,9 +1,10 @@
 //! A cluster in one process. Its replicas communicate over gRPC on the loopback interface.
 
+mod data;
+
+use std::collections::BTreeMap;
 use std::io;
 use std::net::TcpListener;
-use std::path::Path;
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use tokio::runtime::Handle;
@@ -12,27 +13,30 @@ use tokio::sync::mpsc;
 use crate::net::bounds::Usage;
 use crate::net::handshake::Hello;
 use crate::node::breakpoints::StopSignal;
+use crate::node::clock::{self, Clock};
 use crate::node::driver::ControlOperation;
 use crate::node::event_throttle::Subscriber;
 use crate::node::launch::ClusterContext;
 use crate::node::replica_handle::ReplicaHandle;
 use crate::node::stats::ReplicaStats;
-use crate::node::tasks::Tasks;
-use crate::storage::identity::StorageIdentity;
-use crate::storage::replica_storage::{ReplicaStorage, has_data, replica_folder};
 use epaxos_core::control::error::ControlError;
 use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_core::observe::network::NetworkConditions;
+use epaxos_protocol::epoch::Incarnation;
+use epaxos_protocol::host::HostError;
 use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::time::Time;
 
 pub use crate::node::options::{ClusterOptions, StartError};
 
 /// A running cluster.
 #[derive(Debug)]
 pub struct EmbeddedCluster {
-    config: ClusterConfig,
-    replicas: Vec<ReplicaHandle>,
-    stop_signal: Arc<StopSignal>,
-    tasks: Tasks,
+    options: ClusterOptions,
+    context: ClusterContext,
+    replicas: BTreeMap<ReplicaId, ReplicaHandle>,
+    endpoints: BTreeMap<ReplicaId, String>,
 }
 
 impl EmbeddedCluster {
@@ -43,68 +47,98 @@ impl EmbeddedCluster {
         subscriber: Option<Subscriber>,
         runtime: &Handle,
     ) -> Result<EmbeddedCluster, StartError> {
-        if let Some(folder) = &options.data {
-            check_data(folder, options.replicas)?;
-        }
+        // Checks the size and the number of endpoints.
+        options.config(
+            options.endpoints.clone().unwrap_or_else(|| vec![String::new(); options.replicas]),
+        )?;
+        let stored = options.data.as_ref().map(|folder| data::check_data(folder, options.replicas));
+        let stored = stored.transpose()?.flatten();
+        let (replicas, found) =
+            stored.map_or((options.replicas, ReplicaSet::NONE), |it| (it.founders, it.found));
+        let options = ClusterOptions { replicas, ..options.clone() };
         let _runtime = runtime.enter();
         // Bind all ports first: if one is in use, no replica has started.
-        let endpoints = match &options.endpoints {
-            Some(endpoints) => endpoints.clone(),
-            None => vec![LOOPBACK.to_owned(); options.replicas],
-        };
-        let listeners = endpoints.iter().enumerate();
-        let listeners = listeners.map(|(id, at)| listen(ReplicaId::from_index(id), at));
-        let listeners: Vec<_> = listeners.collect::<Result<_, _>>()?;
-        for ((id, endpoint), listener) in endpoints.iter().enumerate().zip(&listeners) {
-            options.check_access(ReplicaId::from_index(id), endpoint, listener)?;
+        let (mut listeners, mut endpoints) = (Vec::new(), BTreeMap::new());
+        for id in (ReplicaSet::all(replicas) | found).iter() {
+            let (listener, endpoint) = bind(&options, id)?;
+            listeners.push((id, listener));
+            endpoints.insert(id, endpoint);
         }
-        let endpoints = match &options.endpoints {
-            Some(endpoints) => endpoints.clone(),
-            None => listeners.iter().map(local).collect::<Result<_, _>>()?,
-        };
-        let context = ClusterContext::new(options, endpoints, subscriber)?;
-        let replicas = ReplicaId::all(options.replicas).zip(listeners);
-        let replicas = replicas.map(|(id, listener)| context.start_replica(id, listener));
-        let replicas = replicas.collect::<Result<_, _>>()?;
-        let ClusterContext { config, stop_signal, tasks, .. } = context;
-        Ok(EmbeddedCluster { config, replicas, stop_signal, tasks })
+        let first = endpoints.values().take(replicas).cloned().collect();
+        let mut context = ClusterContext::new(&options, first, subscriber)?;
+        for (id, endpoint) in &endpoints {
+            context.configure(*id, endpoint.clone());
+        }
+        let mut replicas = BTreeMap::new();
+        for (id, listener) in listeners {
+            // The folder of a removed founder may be gone.
+            context.joins = stored.is_some() && !found.contains(id);
+            replicas.insert(id, context.start_replica(id, listener)?);
+        }
+        Ok(EmbeddedCluster { options, context, replicas, endpoints })
+    }
+
+    /// Starts an empty replica with a new ID. Its clock begins at `now`, or else with that of R0.
+    pub(super) async fn add(
+        &mut self,
+        id: ReplicaId,
+        incarnation: Incarnation,
+        conditions: &NetworkConditions,
+        now: Option<Time>,
+    ) -> Result<(), StartError> {
+        let (listener, endpoint) = bind(&self.options, id)?;
+        let (sender, mut times) = mpsc::unbounded_channel();
+        self.control(ReplicaId(0), ControlOperation::Now(sender)).await.ok();
+        let context = &mut self.context;
+        context.clock = Clock::new(clock::start(), conditions.paused);
+        context.clock.set_forward(now.or(times.try_recv().ok()).unwrap_or_default());
+        context.conditions.clone_from(conditions);
+        context.configure(id, endpoint.clone());
+        self.replicas.insert(id, context.start_joiner(id, listener, incarnation)?);
+        self.endpoints.insert(id, endpoint);
+        Ok(())
+    }
+
+    /// Returns the replicas that run, members or not.
+    pub(super) fn replicas(&self) -> &BTreeMap<ReplicaId, ReplicaHandle> {
+        &self.replicas
     }
 
     /// Returns the configuration of the cluster.
     pub fn config(&self) -> &ClusterConfig {
-        &self.config
+        &self.context.config
     }
 
     /// Returns the endpoint of a replica, as `host:port`.
     pub fn endpoint(&self, replica: ReplicaId) -> &str {
-        &self.config.endpoints[replica.index()]
+        &self.endpoints[&replica]
     }
 
     /// Returns the introduction that a replica sends to the others.
     pub fn hello(&self, replica: ReplicaId) -> &Hello {
-        self.replicas[replica.index()].admission.identity()
+        self.replicas[&replica].admission.identity()
     }
 
     /// Returns the number of messages and requests that a replica rejected because of their
     /// content.
     pub fn rejected(&self, replica: ReplicaId) -> u64 {
-        self.replicas[replica.index()].rejected.load(Ordering::Relaxed)
+        self.replicas[&replica].rejected.load(Ordering::Relaxed)
     }
 
     /// Returns how often the clients of a replica reached its limits.
     pub fn usage(&self, replica: ReplicaId) -> Usage {
-        self.replicas[replica.index()].bounds.usage()
+        self.replicas[&replica].bounds.usage()
     }
 
     /// Returns the number of messages of a replica that were discarded before they reached their
     /// receiver.
     pub fn lost(&self, replica: ReplicaId) -> u64 {
-        self.replicas[replica.index()].lost.load(Ordering::Relaxed)
+        self.replicas[&replica].lost.load(Ordering::Relaxed)
     }
 
     /// Returns the signal that stops all replicas at a breakpoint.
     pub(super) fn stop_signal(&self) -> &StopSignal {
-        &self.stop_signal
+        &self.context.stop_signal
     }
 
     /// Executes a control operation on a replica or its gate. Returns after the replica has
@@ -114,14 +148,14 @@ impl EmbeddedCluster {
         replica: ReplicaId,
         operation: impl Into<ControlOperation>,
     ) -> Result<(), ControlError> {
-        self.replicas[replica.index()].control(operation).await
+        self.replicas.get(&replica).ok_or(HostError::Down(replica))?.control(operation).await
     }
 
     /// Returns the statistics of each replica. Those of a replica that has stopped are empty.
     pub async fn stats(&self) -> Vec<ReplicaStats> {
         let (sender, mut received) = mpsc::unbounded_channel();
         let mut all = Vec::new();
-        for replica in ReplicaId::all(self.replicas.len()) {
+        for replica in self.replicas.keys().copied() {
             self.control(replica, ControlOperation::Stats(sender.clone())).await.ok();
             all.push(received.try_recv().unwrap_or_default());
         }
@@ -130,27 +164,17 @@ impl EmbeddedCluster {
 
     /// Stops all replicas and waits for the end of their tasks.
     pub async fn shutdown(&self) {
-        self.tasks.shutdown().await;
+        self.context.tasks.shutdown().await;
     }
 }
 
-/// Checks that the folder has the data of all replicas, or no votes at all. Otherwise some replicas
-/// would return without their votes, and the others would reject them.
-fn check_data(folder: &Path, replicas: usize) -> Result<(), StartError> {
-    // The start of the replica reports a folder that cannot be read.
-    let is_used = |id: &ReplicaId| has_data(&replica_folder(folder, *id)).unwrap_or(true);
-    let (found, missing): (Vec<_>, Vec<_>) = ReplicaId::all(replicas).partition(is_used);
-    let Some(missing) = missing.first().copied() else { return Ok(()) };
-    for replica in found {
-        // The data keeps its own incarnation.
-        let identity = StorageIdentity { replica, replicas, incarnation: 0 };
-        // A first start may have ended before it created all folders. No replica has met another then.
-        let storage = ReplicaStorage::open(folder, identity)?;
-        if !storage.peers()?.is_empty() || storage.starts().origin.is_some() {
-            return Err(StartError::MissingData { replica: missing, folder: folder.to_owned() });
-        }
-    }
-    Ok(())
+/// Binds the configured or spare port of a replica, or else a free one. Also returns the endpoint.
+fn bind(options: &ClusterOptions, id: ReplicaId) -> Result<(TcpListener, String), StartError> {
+    let listed = options.endpoints.iter().flatten().chain(&options.spare_endpoints).nth(id.index());
+    let listener = listen(id, listed.map_or(LOOPBACK, String::as_str))?;
+    let endpoint = listed.cloned().map_or_else(|| local(&listener), Ok)?;
+    options.check_access(id, &endpoint, &listener)?;
+    Ok((listener, endpoint))
 }
 
 /// Binds the port of a replica.

@@ -110,6 +110,7 @@ pub struct Driver {
     unreachable: ReplicaSet,
     /// Whether a user has told the replica otherwise. That lasts until they leave, or the links have news.
     is_overruled: bool,
+    callers: members::Callers,
     monitors: Monitors,
     watchers: Watchers,
     quota: StoreQuota,
@@ -153,6 +154,7 @@ impl Driver {
             is_stopped_at_breakpoint: false,
             unreachable: ReplicaSet::default(),
             is_overruled: false,
+            callers: members::Callers::default(),
             monitors,
             watchers: Watchers::default(),
             quota: StoreQuota::default(),

@@ -4,7 +4,7 @@ use std::io;
 use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio_util::sync::CancellationToken;
@@ -57,7 +57,8 @@ pub(super) struct ClusterContext {
     pub credentials: Option<Credentials>,
     pub panic_at: Option<(ReplicaId, Key)>,
     pub monitor_timeout: Duration,
-    pub start: Instant,
+    /// The clock with which a replica starts.
+    pub clock: Clock,
     pub subscriber: Option<Subscriber>,
     /// The signal that stops all replicas at a breakpoint.
     pub stop_signal: Arc<StopSignal>,
@@ -99,7 +100,7 @@ impl ClusterContext {
             credentials: options.access.credentials().cloned(),
             panic_at: options.panic_at.clone(),
             monitor_timeout: options.monitor_timeout,
-            start: clock::start(),
+            clock: Clock::new(clock::start(), options.paused),
             subscriber,
             stop_signal: Arc::default(),
             incarnation: options.incarnation.map_or_else(random_incarnation, Ok)?,
@@ -248,7 +249,7 @@ impl ClusterContext {
             queue: incoming,
             links: Vec::new(),
             conditions: self.conditions.clone(),
-            clock: Clock::new(self.start, self.conditions.paused),
+            clock: self.clock.clone(),
             // Anonymous requests need new numbers after a process restart. If the state does not
             // survive the process, a constant makes runs reproducible.
             first_number: match self.distance {
@@ -388,7 +389,7 @@ async fn footprints(
 }
 
 /// Returns a random incarnation, which no other process has.
-fn random_incarnation() -> Result<Incarnation, StartError> {
+pub(super) fn random_incarnation() -> Result<Incarnation, StartError> {
     let mut bytes = [0; 16];
     getrandom::fill(&mut bytes).map_err(|error| StartError::Random(error.to_string()))?;
     Ok(Incarnation(u128::from_le_bytes(bytes)))

@@ -6,13 +6,14 @@
 
 mod load;
 mod lockstep;
+mod members;
 mod quiescence;
 mod replicas;
 mod rerun;
 mod serve;
 mod start;
+mod subscribers;
 
-use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -27,6 +28,7 @@ use crate::node::driver::UserOperation;
 use crate::node::live::lockstep::Lockstep;
 use crate::node::live::quiescence::Quiescence;
 use crate::node::live::replicas::LiveReplicas;
+use crate::node::live::subscribers::LiveSubscribers;
 use crate::node::starved;
 use epaxos_core::control::backlog::Backlog;
 use epaxos_core::control::cluster::{Cluster, ProposalResult, Proposer, requests};
@@ -41,8 +43,11 @@ use epaxos_core::observe::load::LoadSettings;
 use epaxos_core::observe::network::NetworkConditions;
 use epaxos_core::observe::trace::TraceLine;
 use epaxos_core::observe::view::View;
+use epaxos_protocol::admission::MemberReport;
 use epaxos_protocol::command::{Command, Operation, RequestId};
-use epaxos_protocol::id::{MessageId, ReplicaId};
+use epaxos_protocol::epoch::{ChangeRequest, Incarnation, Membership};
+use epaxos_protocol::host::HostError;
+use epaxos_protocol::id::{MessageId, REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_protocol::time::Time;
 
@@ -58,7 +63,9 @@ pub struct LiveCluster {
     replicas: LiveReplicas,
     /// The name under which other monitors see the changes of this one.
     name: Arc<str>,
-    connections: Vec<Connection>,
+    connections: [Option<Connection>; REPLICAS_MAX],
+    /// The highest incarnation that this monitor has given a replica.
+    last_wipe: Incarnation,
     inbox: mpsc::UnboundedReceiver<Report>,
     /// Sends the answers to our proposals to the inbox.
     answer_sender: mpsc::UnboundedSender<Report>,
@@ -75,51 +82,6 @@ pub struct LiveCluster {
     began: Instant,
     lockstep: Option<Lockstep>,
     subscribers: LiveSubscribers,
-}
-
-/// The receivers of reports, besides the view.
-#[derive(Default)]
-struct LiveSubscribers {
-    reports: Option<mpsc::UnboundedSender<Report>>,
-    lines: Option<Box<dyn LineCallback>>,
-    events: Option<Box<dyn EventCallback>>,
-    /// Cancelled when the process must end.
-    ended: CancellationToken,
-}
-
-/// A callback that receives new trace lines.
-trait LineCallback: FnMut(&[TraceLine]) + Send {}
-
-impl<F: FnMut(&[TraceLine]) + Send> LineCallback for F {}
-
-/// A callback that receives an event and the view that includes it.
-trait EventCallback: FnMut(&ClusterEvent, &View) + Send {}
-
-impl<F: FnMut(&ClusterEvent, &View) + Send> EventCallback for F {}
-
-impl LiveSubscribers {
-    /// Completes when the monitor has disconnected or the process must end. Waiting is pointless
-    /// then.
-    async fn disconnected(&self) {
-        match &self.reports {
-            Some(reports) => tokio::select! {
-                () = reports.closed() => {}
-                () = self.ended.cancelled() => {}
-            },
-            None => self.ended.cancelled().await,
-        }
-    }
-
-    /// Returns whether the monitor has disconnected. Its reports are then irrelevant.
-    fn is_disconnected(&self) -> bool {
-        self.reports.as_ref().is_some_and(mpsc::UnboundedSender::is_closed)
-    }
-}
-
-impl fmt::Debug for LiveSubscribers {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("LiveSubscribers").finish_non_exhaustive()
-    }
 }
 
 impl LiveCluster {
@@ -178,6 +140,8 @@ impl LiveCluster {
             Report::Event(event) => {
                 self.quiescence.record(&event);
                 let copy = self.subscribers.events.is_some().then(|| event.clone());
+                let step =
+                    if let ClusterEvent::Step(step) = &event { Some(step.clone()) } else { None };
                 let lines = self.view.apply(event);
                 if let (Some(show), Some(event)) = (&mut self.subscribers.events, copy) {
                     show(&event, &self.view);
@@ -186,6 +150,9 @@ impl LiveCluster {
                     && !lines.is_empty()
                 {
                     show(&lines);
+                }
+                if let Some(step) = step {
+                    self.follow_members(&step);
                 }
             }
             Report::Answer(answer) => {
@@ -290,8 +257,15 @@ impl LiveCluster {
 
     /// Sends proposals over gRPC. The answers arrive in the inbox.
     fn send_proposals(&self, at: ReplicaId, commands: Vec<Command>, batching: Batching) {
-        let connection = self.connections[at.index()].with_batching(batching);
         let inbox = self.answer_sender.clone();
+        let Some(connection) = &self.connections[at.index()] else {
+            for Command { request, .. } in commands {
+                let result = Err(HostError::Down(at).into());
+                inbox.send(Report::Answer(ProposalResult { request, result })).ok();
+            }
+            return;
+        };
+        let connection = connection.with_batching(batching);
         self.runtime.spawn(async move {
             // No time limit: a user may keep the cluster paused for any time.
             for (request, result) in connection.propose_together(commands).await {
@@ -476,6 +450,14 @@ impl Cluster for LiveCluster {
     }
 
     fn reconnect(&mut self, replica: ReplicaId, peers: ReplicaSet) -> Result<(), ControlError> {
+        // A process refuses the IDs that wait to join, until a change has reached it.
+        let is_founder = *self.view.replica(replica).membership == Membership::FOUNDER;
+        let peers = match self.replicas {
+            LiveReplicas::Remote(_) if is_founder => {
+                peers & ReplicaSet::all(self.view.config.replicas())
+            }
+            _ => peers,
+        };
         self.control(replica, UserOperation::Reconnect(peers))
     }
 
@@ -487,6 +469,26 @@ impl Cluster for LiveCluster {
         self.control(replica, UserOperation::SetUnreachable(peers))
     }
 
+    fn fresh_incarnation(&self, counted: Incarnation) -> Result<Incarnation, String> {
+        self.unused_incarnation(counted)
+    }
+
+    fn wipe(&mut self, replica: ReplicaId, incarnation: Incarnation) -> Result<(), ControlError> {
+        self.wipe_at(replica, incarnation, self.lockstep.is_some().then(|| self.now()))
+    }
+
+    fn member_report(&self, replica: ReplicaId) -> Option<MemberReport> {
+        self.ask_member(replica)
+    }
+
+    fn change_members(
+        &mut self,
+        at: ReplicaId,
+        request: ChangeRequest,
+    ) -> Result<(), ControlError> {
+        self.begin_change(at, request)
+    }
+
     fn set_conditions(&mut self, new: NetworkConditions) -> Result<(), ControlError> {
         self.replicas.check_access(ReplicaId(0))?;
         self.drain_inbox();
@@ -496,8 +498,8 @@ impl Cluster for LiveCluster {
         if resumes {
             self.replicas.clear_breakpoint();
         }
-        let replicas = ReplicaId::all(self.view.config.replicas());
-        let operations = replicas.map(async |id| {
+        let replicas = self.replicas.ids();
+        let operations = replicas.iter().map(async |id| {
             let operation = UserOperation::SetConditions(conditions.clone().into());
             let done = self.replicas.control(id, operation).await;
             self.replicas.report_change(id, &self.name).await;
@@ -508,8 +510,7 @@ impl Cluster for LiveCluster {
         let done = self.runtime.block_on(futures::future::join_all(operations));
         self.drain_inbox();
         // An unreachable replica receives the conditions when it returns.
-        let replicas = self.view.replicas.iter().zip(done);
-        let reached = replicas.filter(|(replica, _)| replica.unreachable.is_none());
+        let reached = replicas.iter().zip(done).filter(|(id, _)| self.is_reachable(*id));
         reached.map(|(_, done)| done).try_for_each(|done| done)?;
         self.wait_for_gates()?;
         self.note_delays();

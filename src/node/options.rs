@@ -37,6 +37,8 @@ pub struct ClusterOptions {
     /// The endpoint of each replica, as `host:port`. `None` chooses free ports of the loopback
     /// interface.
     pub endpoints: Option<Vec<String>>,
+    /// The endpoints that follow those, for replicas that a cluster in one process adds.
+    pub spare_endpoints: Vec<String>,
     /// Whether a replica first asks only as many other replicas as a quorum needs.
     pub thrifty: bool,
     /// The peers that a thrifty replica prefers.
@@ -102,6 +104,7 @@ impl ClusterOptions {
         Self {
             replicas,
             endpoints: None,
+            spare_endpoints: Vec::new(),
             thrifty: true,
             quorum_order: QuorumOrder::Ring,
             adaptive_timeouts: false,

@@ -11,9 +11,8 @@ use epaxos_protocol::replica::ReplyOn;
 /// Returns the counters of every replica and their sum. The names are stable; `docs/trace.md` lists
 /// them.
 pub fn to_json(view: &View) -> Value {
-    let replicas: Vec<_> = ReplicaId::all(view.config.replicas())
-        .map(|id| replica_to_json(id, &view.replica(id).counters))
-        .collect();
+    let replicas: Vec<_> =
+        view.ids().map(|id| replica_to_json(id, &view.replica(id).counters)).collect();
     let options = &view.config.options;
     json!({
         "cluster": {

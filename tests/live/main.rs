@@ -11,6 +11,8 @@ mod faults;
 mod last_commits;
 mod leader_kills;
 mod load;
+mod members;
+mod members_attached;
 mod recording;
 mod requests;
 mod run_tree;

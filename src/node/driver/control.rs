@@ -68,6 +68,7 @@ impl Driver {
                 sender.send(Footprint::all_in(host.durable(), host.id())).ok();
             }
             ControlOperation::Fingerprint(sender) => drop(sender.send(host.fingerprint())),
+            ControlOperation::Now(sender) => drop(sender.send(now)),
             ControlOperation::Conditions(sender) => drop(sender.send(conditions.clone())),
             ControlOperation::Preview(next, sender) => drop(sender.send(self.preview(now, next)?)),
         }
@@ -101,7 +102,10 @@ impl Driver {
                 node.set_unreachable(now, peers);
                 self.is_overruled = true;
             }
-            UserOperation::SetConditions(conditions) => self.set_conditions(*conditions),
+            UserOperation::SetConditions(conditions) => {
+                self.set_conditions(*conditions);
+                self.greet_deferred();
+            }
             UserOperation::SetClock(time) => self.clock.set_forward(time),
             UserOperation::ArmBreakpoints => {
                 // To the monitor, a replica that has stopped by itself still runs.

@@ -23,6 +23,14 @@ pub(super) struct Followed {
     latest: Option<Arc<Epoch>>,
 }
 
+/// The peers that have opened a stream.
+#[derive(Debug, Default)]
+pub(super) struct Callers {
+    known: ReplicaSet,
+    /// Those whose first stream the replica has yet to learn of, because it is paused.
+    deferred: ReplicaSet,
+}
+
 impl Driver {
     /// Opens the links to the members, and lets them follow each change. With an incarnation, the replica
     /// discards its state, and waits to join.
@@ -103,9 +111,50 @@ impl Driver {
     pub(super) fn on_connected(&mut self, now: Time, peer: ReplicaId) {
         self.relink(peer);
         self.contact(peer).into_iter().for_each(Contact::record_connection);
-        if self.peers().contains(peer) || self.followed.own.is_some() {
+        if self.callers.known.insert(peer) && self.followed.own.is_some() {
+            // Within one process, no message is lost before the first stream.
+            if self.linker.iter().any(|linker| linker.distance == Distance::Network) {
+                self.callers.deferred.insert(peer);
+                self.greet_deferred();
+            }
+        } else if self.peers().contains(peer) || self.followed.own.is_some() {
             self.node.connected(now, peer);
         }
+    }
+
+    /// Tells the replica of the first streams from its peers, unless it is paused.
+    pub(super) fn greet_deferred(&mut self) {
+        if !self.node.gate().conditions().paused {
+            for peer in std::mem::take(&mut self.callers.deferred).iter() {
+                self.node.connected(self.clock.now(), peer);
+            }
+        }
+    }
+
+    /// Checks that a monitor in another process may discard the state of the replica.
+    pub(super) fn check_wipe(&self, incarnation: Incarnation) -> Result<(), String> {
+        let (id, host) = (self.id(), self.node.host());
+        let admission = self.linker.as_ref().map(|linker| &linker.admission);
+        let Some(admission) = admission.filter(|it| !it.is_embedded()) else {
+            return Err("this cluster runs in one process; change its members in its own monitor"
+                .to_owned());
+        };
+        if self.storage.is_some() {
+            return Err(format!(
+                "{id} has a data folder, which no monitor erases; stop its process, start it with --join and \
+                 an empty folder, and admit it with 'replace {id}' or 'resize'"
+            ));
+        }
+        // No change could admit the replica again.
+        if let Some(peer) = admission.earlier_release(self.peers()) {
+            return Err(Rejection::Earlier(peer).to_string());
+        }
+        let is_named = host.latest_epoch().is_some_and(|epoch| epoch.names(id, incarnation));
+        if is_named || [Incarnation::FOUNDER, host.membership().incarnation].contains(&incarnation)
+        {
+            return Err(format!("{id} has had the incarnation {incarnation} before"));
+        }
+        Ok(())
     }
 
     /// Enrolls a joining replica in the cluster that names it, before it can store anything of that cluster.

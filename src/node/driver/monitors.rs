@@ -88,7 +88,13 @@ impl Driver {
         self.is_overruled &= !matches!(action, MonitorAction::Keep | MonitorAction::Forget);
         match action {
             MonitorAction::Attach => *self.monitors.sessions.entry(name.clone()).or_default() += 1,
-            MonitorAction::Execute(operation) => return self.execute(now, Some(name), operation),
+            MonitorAction::Execute(operation) => {
+                if let UserOperation::Wipe(incarnation) = operation {
+                    self.check_wipe(incarnation)
+                        .map_err(|reason| ControlError::Remote { replica: self.id(), reason })?;
+                }
+                return self.execute(now, Some(name), operation);
+            }
             MonitorAction::Keep => {
                 if has_conditions {
                     // Breakpoints end with their session in any case.
@@ -132,6 +138,7 @@ impl Driver {
                 let change = if new.paused { "paused" } else { "resumed" };
                 warn!("{id} is {change} by monitor {by}");
             }
+            UserOperation::Wipe(_) => warn!("{id} is wiped by monitor {by}"),
             UserOperation::Crash => warn!("{id} is crashed by monitor {by}"),
             UserOperation::Restart => warn!("{id} is restarted by monitor {by}"),
             _ => {}

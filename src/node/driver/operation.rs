@@ -65,6 +65,8 @@ pub enum ControlOperation {
     /// Remove all breakpoints. The replica continues if one has stopped it, unless a monitor has
     /// paused the cluster since.
     RemoveBreakpoints,
+    /// Send the time on the clock of the replica.
+    Now(mpsc::UnboundedSender<Time>),
     /// Send the network conditions.
     Conditions(mpsc::UnboundedSender<NetworkConditions>),
     /// Send the step that an input would cause now, without executing it.

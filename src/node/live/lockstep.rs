@@ -6,7 +6,7 @@ use crate::node::live::LiveCluster;
 use epaxos_core::control::delays::Delays;
 use epaxos_core::control::error::ControlError;
 use epaxos_core::control::stepwise::Stepwise;
-use epaxos_protocol::id::{MessageId, ReplicaId};
+use epaxos_protocol::id::MessageId;
 use epaxos_protocol::time::Time;
 
 /// The state of a cluster in lockstep.
@@ -43,7 +43,7 @@ impl Stepwise for LiveCluster {
         if let Some(lockstep) = &mut self.lockstep {
             lockstep.now = lockstep.now.max(time);
         }
-        for id in ReplicaId::all(self.view.config.replicas()) {
+        for id in self.replicas.ids().iter() {
             self.control(id, UserOperation::SetClock(time))?;
         }
         Ok(())

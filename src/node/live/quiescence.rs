@@ -8,6 +8,7 @@ use epaxos_core::observe::count::counted;
 use epaxos_core::observe::in_flight::{Flight, InFlight};
 use epaxos_core::observe::network::HeldBy;
 use epaxos_protocol::command::RequestId;
+use epaxos_protocol::event::{ChangeEvent, Event};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::quorum::ReplicaSet;
 
@@ -83,6 +84,15 @@ impl Quiescence {
             if let Effect::Reply(reply) = effect {
                 self.record_reply(&reply.command.request);
             }
+        }
+        let stops_serving = |it: &Effect| {
+            matches!(
+                it.event(),
+                Some(Event::Change(ChangeEvent::Fetching(..) | ChangeEvent::Removed(_)))
+            )
+        };
+        if step.effects.iter().any(stops_serving) {
+            self.record_errors(step.replica);
         }
     }
 

@@ -4,6 +4,9 @@ use std::sync::Arc;
 
 use tokio::sync::mpsc;
 
+use crate::net::client::Connection;
+use crate::net::liveness::Distance;
+use crate::net::members::{MemberState, MembersError};
 use crate::node::cluster::EmbeddedCluster;
 use crate::node::driver::{ControlOperation, UserOperation};
 use crate::node::monitor::remote::RemoteCluster;
@@ -11,6 +14,7 @@ use epaxos_core::control::error::ControlError;
 use epaxos_core::control::pending_input::PendingInput;
 use epaxos_core::observe::cluster_event::{ClusterConfig, Step};
 use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::quorum::ReplicaSet;
 
 /// The replicas of a live cluster.
 #[derive(Debug)]
@@ -27,6 +31,35 @@ impl LiveReplicas {
         match self {
             Self::Embedded(cluster) => cluster.config(),
             Self::Remote(cluster) => cluster.config(),
+        }
+    }
+
+    /// Returns the replicas that take operations, members or not.
+    pub fn ids(&self) -> ReplicaSet {
+        match self {
+            Self::Embedded(cluster) => cluster.replicas().keys().copied().collect(),
+            Self::Remote(cluster) => cluster.ids(),
+        }
+    }
+
+    /// Returns a client of one of them. `None` if its address is invalid. Call this on a runtime.
+    pub fn connect(&self, replica: ReplicaId) -> Option<Connection> {
+        match self {
+            Self::Embedded(cluster) => {
+                Connection::at_distance(cluster.endpoint(replica), Distance::SameProcess)
+            }
+            Self::Remote(cluster) => cluster.connect(replica),
+        }
+    }
+
+    /// Returns what a replica says about its members. `None` if the ID is unknown.
+    pub async fn member_state(
+        &self,
+        replica: ReplicaId,
+    ) -> Option<Result<MemberState, MembersError>> {
+        match self {
+            Self::Embedded(cluster) => Some(cluster.replicas().get(&replica)?.member_state().await),
+            Self::Remote(cluster) => cluster.member_state(replica).await,
         }
     }
 

@@ -116,7 +116,9 @@ impl LiveCluster {
     fn repeat_input(&mut self, at: u64, step: &Step) -> Result<bool, RerunError> {
         let replica = step.replica;
         let impossible = |reason| RerunError::Impossible { at, reason };
-        self.control(replica, UserOperation::SetClock(step.now)).map_err(impossible)?;
+        if self.replicas.ids().contains(replica) {
+            self.control(replica, UserOperation::SetClock(step.now)).map_err(impossible)?;
+        }
         let done = match &step.input {
             StepInput::Propose(commands) => self.repeat_proposal(replica, commands),
             StepInput::Deliver(envelope) => {
@@ -141,9 +143,7 @@ impl LiveCluster {
             StepInput::Unreachable(peers) => {
                 self.control(replica, UserOperation::SetUnreachable(*peers))
             }
-            StepInput::Wipe(incarnation) => {
-                self.control(replica, UserOperation::Wipe(*incarnation))
-            }
+            StepInput::Wipe(incarnation) => self.wipe_at(replica, *incarnation, Some(step.now)),
             StepInput::Change(request) => {
                 self.control(replica, UserOperation::ChangeMembers((**request).clone()))
             }

@@ -8,8 +8,7 @@ use tokio::sync::mpsc;
 use tokio::time::Instant;
 
 use crate::net::batching::Batching;
-use crate::net::client::Connection;
-use crate::net::liveness::Distance;
+use crate::net::members::is_dialable;
 use crate::node::cluster::{ClusterOptions, EmbeddedCluster, StartError};
 use crate::node::event_throttle::Subscriber;
 use crate::node::live::lockstep::Lockstep;
@@ -24,6 +23,7 @@ use epaxos_core::control::request::Report;
 use epaxos_core::observe::cluster_event::ClusterEvent;
 use epaxos_core::observe::network::NetworkConditions;
 use epaxos_core::observe::view::View;
+use epaxos_protocol::epoch::Incarnation;
 
 impl LiveCluster {
     /// Starts a cluster.
@@ -40,19 +40,12 @@ impl LiveCluster {
         let subscriber = Subscriber::from(answer_sender.clone());
         let backlog = subscriber.backlog.clone();
         let cluster = EmbeddedCluster::start(&started, Some(subscriber), runtime.handle())?;
-        let connections = {
-            let _runtime = runtime.enter();
-            let connect = |endpoint: &String| {
-                let endpoint = endpoint.clone();
-                Connection::at_distance(&endpoint, Distance::SameProcess)
-                    .ok_or(StartError::Endpoint { endpoint })
-            };
-            cluster.config().endpoints.iter().map(connect).collect::<Result<_, _>>()?
-        };
+        // The stored states, with their members, are in the inbox once each replica has answered.
+        runtime.block_on(cluster.stats());
         let clients = clients(options.data.is_some());
         let replicas = LiveReplicas::Embedded(cluster);
         let channels = (answer_sender, inbox, backlog);
-        let mut live = Self::new(runtime, replicas, connections, channels, clients, own_name());
+        let mut live = Self::new(runtime, replicas, channels, clients, own_name());
         live.lockstep = lockstep.then(Lockstep::default);
         live.batching =
             if options.separate_commands { Batching::Refused } else { Batching::Allowed };
@@ -72,19 +65,14 @@ impl LiveCluster {
         let backlog = subscriber.backlog.clone();
         let cluster = runtime.block_on(RemoteCluster::attach(options, subscriber))?;
         let conditions = cluster.initial_conditions().clone();
-        let connections = {
-            let _runtime = runtime.enter();
-            let connect = |endpoint: &String| {
-                let connection = Connection::with_tls(endpoint, options.credentials.as_ref());
-                connection.ok_or_else(|| AttachError::Endpoint(endpoint.clone()))
-            };
-            options.endpoints.iter().map(connect).collect::<Result<_, _>>()?
-        };
+        if let Some(endpoint) = options.endpoints.iter().find(|it| !is_dialable(it)) {
+            return Err(AttachError::Endpoint(endpoint.clone()));
+        }
         let clients = clients(!lockstep);
         let replicas = LiveReplicas::Remote(cluster);
         let channels = (answer_sender, inbox, backlog);
         let name = options.name.as_str().into();
-        let mut live = Self::new(runtime, replicas, connections, channels, clients, name);
+        let mut live = Self::new(runtime, replicas, channels, clients, name);
         live.lockstep = lockstep.then(Lockstep::default);
         let conditions = NetworkConditions { paused: conditions.paused && !lockstep, ..conditions };
         live.receive(Report::Event(ClusterEvent::Conditions(conditions)));
@@ -94,17 +82,18 @@ impl LiveCluster {
     fn new(
         runtime: Runtime,
         replicas: LiveReplicas,
-        connections: Vec<Connection>,
+
         (answer_sender, inbox, backlog): Channels,
         (proposer, load): (Proposer, LoadGenerator),
         name: Arc<str>,
     ) -> LiveCluster {
-        LiveCluster {
+        let mut live = LiveCluster {
             view: View::new(replicas.config().clone()),
             runtime,
             replicas,
             name,
-            connections,
+            connections: Default::default(),
+            last_wipe: Incarnation::FOUNDER,
             inbox,
             answer_sender,
             backlog,
@@ -116,7 +105,9 @@ impl LiveCluster {
             began: Instant::now(),
             lockstep: None,
             subscribers: LiveSubscribers::default(),
-        }
+        };
+        live.connect_clients(live.replicas.ids());
+        live
     }
 }
 

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use futures::StreamExt;
-use tokio::sync::{mpsc, oneshot};
+use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::{Instant, MissedTickBehavior, interval, sleep_until};
 
 use crate::net::monitor::{MonitorHello, MonitorStream, attach};
@@ -55,7 +55,8 @@ pub(super) enum SessionItem {
 #[derive(Debug)]
 pub(super) struct MonitorConnection {
     pub id: ReplicaId,
-    pub address: String,
+    /// The session follows a member that moves.
+    pub address: watch::Receiver<String>,
     pub credentials: Option<Credentials>,
     pub hello: MonitorHello,
     pub requests: mpsc::UnboundedReceiver<RemoteRequest>,
@@ -67,6 +68,19 @@ pub(super) struct MonitorConnection {
     pub conditions: Arc<Mutex<NetworkConditions>>,
     /// The process of the last session.
     pub process: Option<u128>,
+    /// Whether to discard the events before [`MonitorReport::Begin`].
+    pub skips_state: bool,
+}
+
+/// When the first session with a replica begins.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum SessionStart {
+    /// With the monitor, which takes over the conditions of the replica.
+    First,
+    /// Later. The replica takes over the conditions of the monitor.
+    Later,
+    /// Later, for an empty replica whose first step in the run will be a wipe.
+    BeforeWipe,
 }
 
 /// The state of one session.
@@ -92,8 +106,8 @@ impl MonitorConnection {
     pub async fn run(mut self) {
         let mut last = None;
         loop {
-            let hello = self.hello.clone();
-            let stream = attach(&self.address, self.id, self.credentials.as_ref(), hello).await;
+            let (hello, address) = (self.hello.clone(), self.address.borrow_and_update().clone());
+            let stream = attach(&address, self.id, self.credentials.as_ref(), hello).await;
             let failure = match stream {
                 Ok(stream) => match self.serve(stream, &mut last).await {
                     Some(failure) => failure,
@@ -130,6 +144,7 @@ impl MonitorConnection {
         let failure = loop {
             let request = tokio::select! {
                 request = self.requests.recv() => Some(self.encode_request(request?, &mut state)),
+                Ok(()) = self.address.changed() => break format!("{} has moved", self.id),
                 message = incoming.next() => {
                     let reports = match message {
                         Some(Ok(message)) => unpack(&message),
@@ -192,7 +207,7 @@ impl MonitorConnection {
         for report in reports {
             match report {
                 MonitorReport::Welcome(welcome) if welcome.id != self.id => {
-                    return Err(format!("{} answers at {}", welcome.id, self.address));
+                    return Err(format!("{} answers at {}", welcome.id, *self.address.borrow()));
                 }
                 MonitorReport::Welcome(welcome) => {
                     request = self.begin(welcome, last).map(|conditions| {
@@ -200,7 +215,13 @@ impl MonitorConnection {
                         MonitorRequest::Execute(state.next_number(), operation)
                     });
                 }
-                MonitorReport::Begin => self.report(SessionItem::Begin),
+                MonitorReport::Begin => {
+                    self.skips_state = false;
+                    self.report(SessionItem::Begin);
+                }
+                MonitorReport::Event(event) if self.skips_state => {
+                    state.unacknowledged += event.weight()
+                }
                 MonitorReport::Event(event) => {
                     if let ClusterEvent::ChangedBy { conditions, .. } = &event {
                         self.remember(conditions);
@@ -230,9 +251,9 @@ impl MonitorConnection {
         last: &mut Option<String>,
     ) -> Option<NetworkConditions> {
         let (process, replica) = (welcome.process, self.id);
-        let is_new = self.process.replace(process).is_some_and(|before| before != process);
         let resumes = std::mem::replace(&mut self.hello.resumes, true);
-        if resumes || last.take().is_some() {
+        let is_new = self.process.replace(process) != Some(process) && resumes;
+        if last.take().is_some() || resumes {
             let event = ClusterEvent::Reachability { replica, failure: None };
             self.report(SessionItem::Event(event));
         }

@@ -10,7 +10,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use epaxos_core::observe::cluster_event::{ClusterEvent, Effect, StepInput};
-use epaxos_protocol::id::{MessageId, ReplicaId};
+use epaxos_protocol::id::{MessageId, REPLICAS_MAX, ReplicaId};
 
 /// Merges events and other items of type `T`, which wait only for the events before them.
 #[derive(Debug)]
@@ -42,15 +42,16 @@ struct MergedSession<T> {
 }
 
 impl<T> Merge<T> {
-    /// Creates a merge of this many sessions. Each is about to begin.
+    /// Creates a merge of this many sessions. Each is about to begin. Nothing waits for those of further IDs
+    /// before they have begun.
     pub fn new(replicas: usize) -> Self {
-        let session = || MergedSession {
+        let session = |index| MergedSession {
             waiting: VecDeque::new(),
             blocked_since: None,
             sent: 0,
-            is_reporting: true,
+            is_reporting: index < replicas,
         };
-        Self { sessions: (0..replicas).map(|_| session()).collect(), released: None }
+        Self { sessions: (0..REPLICAS_MAX).map(session).collect(), released: None }
     }
 
     /// Adds the next item of a session.

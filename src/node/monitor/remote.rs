@@ -1,31 +1,34 @@
 //! A cluster whose replicas run in other processes.
 
+mod members;
+mod sessions;
+
 use std::fmt;
-use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, sleep_until, timeout};
 
+use crate::net::client::Connection;
 use crate::net::liveness::sleep_after_lookup;
-use crate::net::monitor::MonitorHello;
 use crate::node::driver::UserOperation;
 use crate::node::event_throttle::Subscriber;
 use crate::node::monitor::connection::{
-    MonitorConnection, RemoteOperation, RemoteRequest, RequestResult, SessionItem,
+    RemoteOperation, RemoteRequest, RequestResult, SessionItem, SessionStart,
 };
 use crate::node::monitor::merge::{Merge, MergeItem};
-use crate::node::monitor::messages;
 use crate::node::monitor::messages::Welcome;
-use crate::node::tasks::Tasks;
+use crate::node::monitor::remote::members::FoundMembers;
+use crate::node::monitor::remote::sessions::Sessions;
 use crate::security::credentials::Credentials;
 use epaxos_core::control::error::ControlError;
 use epaxos_core::control::pending_input::PendingInput;
 use epaxos_core::control::request::Report;
 use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent, Step};
 use epaxos_core::observe::network::NetworkConditions;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::quorum::{CLUSTER_SIZES, Quorums, ReplicaSet};
 
 /// How to attach to a cluster.
 #[derive(Clone, Debug)]
@@ -89,9 +92,11 @@ fn reasons(failures: &[(ReplicaId, String)]) -> String {
 pub struct RemoteCluster {
     config: ClusterConfig,
     conditions: NetworkConditions,
-    read_only: bool,
-    requests: Vec<mpsc::UnboundedSender<RemoteRequest>>,
-    tasks: Tasks,
+    sessions: Sessions,
+    /// The last epoch that the sessions have followed.
+    epoch: u64,
+    /// The endpoints of its members, as these know them.
+    listed: Vec<String>,
 }
 
 impl fmt::Debug for RemoteCluster {
@@ -108,42 +113,35 @@ impl RemoteCluster {
         subscriber: Subscriber,
     ) -> Result<RemoteCluster, AttachError> {
         let (items, mut received) = mpsc::unbounded_channel();
-        let tasks = Tasks::default();
-        let replicas = options.endpoints.len();
-        let conditions = Arc::default();
-        let connect = |(index, address): (usize, &String)| {
-            let (sender, requests) = mpsc::unbounded_channel();
-            let hello = MonitorHello {
-                format: messages::format(),
-                name: options.name.clone(),
-                read_only: options.read_only,
-                resumes: false,
-            };
-            let connection = MonitorConnection {
-                id: ReplicaId::from_index(index),
-                address: address.clone(),
-                credentials: options.credentials.clone(),
-                hello,
-                requests,
-                items: items.clone(),
-                backlog: subscriber.backlog.clone(),
-                conditions: Arc::clone(&conditions),
-                process: None,
-            };
-            tasks.spawn(connection.run());
-            sender
-        };
-        let requests = options.endpoints.iter().enumerate().map(connect).collect();
-        let mut merge = Merge::new(replicas);
-        let Welcome { config, conditions, .. } =
-            first_answers(&options.endpoints, &mut received, &mut merge).await?;
+        let found = FoundMembers::find(options).await?;
+        let mut sessions = Sessions::new(options.clone(), items, subscriber.backlog.clone());
+        for (id, address) in ReplicaId::all(REPLICAS_MAX).zip(&found.addresses) {
+            sessions.open(id, address.clone(), SessionStart::First);
+        }
+        let mut merge = Merge::new(found.addresses.len());
+        let Welcome { mut config, conditions, .. } =
+            first_answers(&found, &mut received, &mut merge).await?;
         // The first events are the states of the replicas. The caller finds them in the channel.
         release(&mut merge, &subscriber);
         // The addresses in the configuration of the replicas may have no meaning here.
-        let config = ClusterConfig { endpoints: options.endpoints.clone(), ..config };
-        tasks.spawn(forward(merge, received, subscriber));
-        let read_only = options.read_only;
-        Ok(Self { config, conditions, read_only, requests, tasks })
+        let listed = std::mem::replace(&mut config.endpoints, found.addresses);
+        config.options.quorums = Quorums::new(config.endpoints.len());
+        let (epoch, listed) = found.latest.map_or((0, listed), |it| (it.epoch(), it.endpoints));
+        sessions.tasks.spawn(forward(merge, received, subscriber));
+        Ok(Self { config, conditions, sessions, epoch, listed })
+    }
+
+    /// Returns the replicas that have a session, reachable or not.
+    pub(in crate::node) fn ids(&self) -> ReplicaSet {
+        self.sessions.open.keys().copied().collect()
+    }
+
+    /// Returns a client of a replica. `None` without a valid address.
+    pub(in crate::node) fn connect(&self, id: ReplicaId) -> Option<Connection> {
+        Connection::with_tls(
+            &self.sessions.address(id)?,
+            self.sessions.options.credentials.as_ref(),
+        )
     }
 
     /// Returns the configuration of the cluster.
@@ -158,7 +156,7 @@ impl RemoteCluster {
 
     /// Returns whether the monitor cannot change anything.
     pub fn is_read_only(&self) -> bool {
-        self.read_only
+        self.sessions.options.read_only
     }
 
     /// Executes an operation on a replica. Returns after all events of the operation are reported.
@@ -183,7 +181,8 @@ impl RemoteCluster {
     async fn request(&self, replica: ReplicaId, operation: RemoteOperation) -> RequestResult {
         let (done, doing) = oneshot::channel();
         let stopped = ControlError::Stopped(replica);
-        let sent = self.requests[replica.index()].send(RemoteRequest { operation, done });
+        let session = self.sessions.open.get(&replica).ok_or(stopped.clone())?;
+        let sent = session.requests.send(RemoteRequest { operation, done });
         sent.map_err(|_| stopped.clone())?;
         doing.await.map_err(|_| stopped)?
     }
@@ -191,17 +190,17 @@ impl RemoteCluster {
     /// Sends an operation to all replicas, before any later operation. Does not wait for them. Does
     /// nothing if the monitor cannot change anything.
     pub fn send_to_all(&self, operation: &UserOperation) {
-        for replica in self.requests.iter().filter(|_| !self.read_only) {
+        for replica in self.sessions.open.values().filter(|_| !self.is_read_only()) {
             let (done, _) = oneshot::channel();
             let operation = RemoteOperation::Execute(operation.clone());
             // An unreachable replica has no breakpoints.
-            replica.send(RemoteRequest { operation, done }).ok();
+            replica.requests.send(RemoteRequest { operation, done }).ok();
         }
     }
 
     /// Ends all sessions on purpose. The replicas continue under the present conditions.
     pub async fn leave(&self) {
-        let replicas = ReplicaId::all(self.requests.len()).filter(|_| !self.read_only);
+        let replicas = self.ids().iter().filter(|_| !self.is_read_only());
         let told = join_all(replicas.map(|id| self.request(id, RemoteOperation::Leave)));
         // A replica that does not receive this ends the conditions of the monitor.
         timeout(LEAVE_TIMEOUT, told).await.ok();
@@ -210,7 +209,7 @@ impl RemoteCluster {
 
     /// Ends all sessions without a word. The replicas end the conditions of this monitor later.
     pub async fn vanish(&self) {
-        self.tasks.shutdown().await;
+        self.sessions.tasks.shutdown().await;
     }
 }
 
@@ -218,7 +217,7 @@ type Received = mpsc::UnboundedReceiver<(ReplicaId, SessionItem)>;
 
 /// Waits until each replica has answered or was unreachable. Returns the first welcome.
 async fn first_answers(
-    endpoints: &[String],
+    FoundMembers { addresses: endpoints, changed, .. }: &FoundMembers,
     received: &mut Received,
     merge: &mut Merge<SessionItem>,
 ) -> Result<Welcome, AttachError> {
@@ -235,14 +234,18 @@ async fn first_answers(
         match item {
             SessionItem::Welcome(welcome) => {
                 let found = welcome.config.replicas();
-                if found != replicas {
+                let may_differ = changed.contains(id) && CLUSTER_SIZES.contains(&replicas);
+                if found != replicas && !may_differ {
                     return Err(AttachError::Size { id, found, expected: replicas });
                 }
                 let Some(first) = &mut first else {
                     first = Some(*welcome);
                     continue;
                 };
-                if first.config.endpoints != welcome.config.endpoints {
+                if first.config.endpoints != welcome.config.endpoints
+                    && !may_differ
+                    && !changed.contains(first.id)
+                {
                     return Err(AttachError::Cluster { id, other: first.id });
                 }
                 // A breakpoint may have stopped only some of the replicas.

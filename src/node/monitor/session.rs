@@ -22,9 +22,9 @@ use epaxos_core::control::error::ControlError;
 use epaxos_core::control::request::Report;
 use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent, Effect};
 use epaxos_core::observe::encoding::decode;
-use epaxos_protocol::epoch::ChangeRequest;
+use epaxos_protocol::epoch::{ChangeRequest, Membership};
 use epaxos_protocol::event::Event;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::replica::CopyOrder;
 
 /// Serves the monitors of one replica.
@@ -177,6 +177,21 @@ impl MonitorSessions {
         }
     }
 
+    /// Returns a replica in the operation that the cluster cannot have.
+    async fn unknown_replica(&self, operation: &UserOperation) -> Option<ReplicaId> {
+        let (UserOperation::Reconnect(peers) | UserOperation::SetUnreachable(peers)) = operation
+        else {
+            return None;
+        };
+        let state = self.replica.member_state().await.ok()?;
+        let size = if *state.membership == Membership::FOUNDER {
+            state.endpoints.len()
+        } else {
+            REPLICAS_MAX
+        };
+        peers.iter().find(|id| id.index() >= size)
+    }
+
     async fn act(&self, hello: &MonitorHello, action: MonitorAction) -> Result<(), ControlError> {
         self.replica.control(ControlOperation::Monitor(printable(&hello.name), action)).await
     }
@@ -202,9 +217,10 @@ impl MonitorSessions {
         };
         let result = if hello.read_only {
             Err(format!("{id} refuses the operation: this monitor is attached with --read-only"))
-        } else if matches!(operation, UserOperation::Wipe(_) | UserOperation::ChangeMembers(_)) {
-            Err(format!("{id} lets no monitor change the members"))
-        } else if let Some(unknown) = unknown_replica(&operation, self.config.replicas()) {
+        } else if let UserOperation::ChangeMembers(request) = operation {
+            info!("monitor {} asks {id} to change the members", printable(&hello.name));
+            self.change_members(request).await.map_err(|error| error.to_string())
+        } else if let Some(unknown) = self.unknown_replica(&operation).await {
             Err(format!("unknown replica {unknown}"))
         } else {
             let changes_conditions = matches!(operation, UserOperation::SetConditions(_));
@@ -217,16 +233,6 @@ impl MonitorSessions {
             done.map_err(|error| error.to_string())
         };
         MonitorReport::Result(number, result.map(|()| None))
-    }
-}
-
-/// Returns a replica in the operation that the cluster does not have.
-fn unknown_replica(operation: &UserOperation, replicas: usize) -> Option<ReplicaId> {
-    match operation {
-        UserOperation::Reconnect(peers) | UserOperation::SetUnreachable(peers) => {
-            peers.iter().find(|id| id.index() >= replicas)
-        }
-        _ => None,
     }
 }
 

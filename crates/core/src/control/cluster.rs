@@ -128,6 +128,11 @@ pub trait Cluster {
         Err(ControlError::NoProbes(replica))
     }
 
+    /// Returns an incarnation from which on none was used. That is `counted` if the view has seen every wipe.
+    fn fresh_incarnation(&self, counted: Incarnation) -> Result<Incarnation, String> {
+        Ok(counted)
+    }
+
     /// Replaces a replica, up or down, by an empty one that waits to join. A new ID adds a replica.
     fn wipe(&mut self, _replica: ReplicaId, _incarnation: Incarnation) -> Result<(), ControlError> {
         Err(ControlError::FixedMembers)

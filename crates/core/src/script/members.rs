@@ -2,6 +2,7 @@
 
 use std::fmt;
 use std::str::FromStr;
+use std::sync::Arc;
 
 use crate::control::cluster::Cluster;
 use crate::control::members::{MemberChange, PlannedChange, fresh_incarnation};
@@ -9,7 +10,7 @@ use crate::control::request::ScriptResult;
 use crate::observe::view::View;
 use crate::script::replicas::check_exists;
 use crate::script::words::At;
-use epaxos_protocol::epoch::{Incarnation, Standing};
+use epaxos_protocol::epoch::{Incarnation, Membership, Standing};
 use epaxos_protocol::host::HostError;
 use epaxos_protocol::id::{ParseIdError, ReplicaId};
 use epaxos_protocol::quorum::ReplicaSet;
@@ -44,7 +45,7 @@ impl fmt::Display for ReplaceWord {
 }
 
 pub(super) fn wipe(cluster: &mut impl Cluster, replica: ReplicaId) -> ScriptResult {
-    cluster.wipe(replica, fresh(cluster.view()))?;
+    cluster.wipe(replica, fresh(cluster)?)?;
     Ok(vec![])
 }
 
@@ -64,7 +65,7 @@ pub(super) fn replace(cluster: &mut impl Cluster, words: &[ReplaceWord]) -> Scri
     }
     let view = cluster.view();
     let at = receiver(view, at, ids)?;
-    let size = view.quorums_at(at).replicas();
+    let (_, size) = present(cluster, at);
     if let Some(other) = ids.iter().find(|id| id.index() >= size) {
         return Err(format!("{other} is not among the {size} members; use resize to add replicas"));
     }
@@ -74,7 +75,8 @@ pub(super) fn replace(cluster: &mut impl Cluster, words: &[ReplaceWord]) -> Scri
 pub(super) fn resize(cluster: &mut impl Cluster, size: usize, at: Option<At>) -> ScriptResult {
     let view = cluster.view();
     let at = receiver(view, at.map(|at| at.0), ReplicaSet::NONE)?;
-    if view.quorums_at(at).replicas() == size && view.replica(at).membership.seal.is_none() {
+    let (own, before) = present(cluster, at);
+    if before == size && own.seal.is_none() {
         return Ok(vec![format!("the cluster already has {size} members")]);
     }
     change(cluster, at, MemberChange::Resize(size))
@@ -106,16 +108,27 @@ fn receiver(
 
 fn change(cluster: &mut impl Cluster, at: ReplicaId, change: MemberChange) -> ScriptResult {
     let view = cluster.view();
-    let (options, own) = (view.config.options.of_replica(at), &view.replica(at).membership);
-    let planned = change.plan(&options, own, fresh(view), |id| cluster.member_report(id));
+    let (options, own) = (view.config.options.of_replica(at), &present(cluster, at).0);
+    let planned = change.plan(&options, own, fresh(cluster)?, |id| cluster.member_report(id));
     let PlannedChange { wipes, request } = planned.map_err(|refusal| refusal.to_string())?;
     wipes.into_iter().try_for_each(|(id, incarnation)| cluster.wipe(id, incarnation))?;
     cluster.change_members(at, request)?;
     Ok(vec![])
 }
 
-fn fresh(view: &View) -> Incarnation {
-    fresh_incarnation(view.replicas.iter().map(|replica| &*replica.membership))
+fn fresh(cluster: &impl Cluster) -> Result<Incarnation, String> {
+    let known = cluster.view().replicas.iter().map(|replica| &*replica.membership);
+    cluster.fresh_incarnation(fresh_incarnation(known))
+}
+
+/// Returns the state of a replica, and the size of its epoch. The view of a throttled one may be behind.
+fn present(cluster: &impl Cluster, id: ReplicaId) -> (Arc<Membership>, usize) {
+    let view = cluster.view();
+    let own = cluster
+        .member_report(id)
+        .map_or_else(|| view.replica(id).membership.clone(), |it| it.membership);
+    let size = own.members(view.config.replicas()).len();
+    (own, size)
 }
 
 /// Returns what `status` says about the epoch of a replica. Empty before the first change.
