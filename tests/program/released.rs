@@ -103,7 +103,8 @@ fn check_data(archive: &Path) {
     }
     let stores = |text: &str| text.lines().filter(|it| it.contains("digest")).collect::<String>();
     assert_eq!(stores(&output(&folder, &["data", "data"])), stores(&expected));
-    assert_eq!(output(&folder, &["data", "data", "--json"]).matches("\"version\":3").count(), 3);
+    let migrated = output(&folder, &["data", "data", "--json"]).matches("\"version\":3").count();
+    assert_eq!(migrated, expected.matches(" valid, ").count());
     (0..3).for_each(|id| cluster.start_replica(id));
     cluster.answer(0, &["put", "after", "migration"]);
     assert!(cluster.answer(2, &["get", "after"]).contains("migration"));
