@@ -22,7 +22,32 @@ use crate::support::mutations::members::OF_CHANGES;
 /// For each mutation that random runs detect: the first number of replicas, a seed, and the violated
 /// property. [`print_first_seeds`] finds new ones.
 const DETECTED: &[(&str, usize, u64, &str)] = &[
-//SEEDS
+    ("seal-ignores-votes", 5, 48, "agreement"),
+    ("vote-with-new-cut", 5, 48, "agreement"),
+    ("unlimited-pre-accepts", 5, 10, "epochs"),
+    ("limit-of-commits", 5, 22, "epochs"),
+    ("limit-without-accepts", 5, 101, "epochs"),
+    ("limit-without-truncated", 3, 19, "epochs"),
+    ("forget-seal", 5, 2477, "epochs"),
+    ("decision-unseals", 5, 85, "durability"),
+    ("sealed-leader", 3, 88, "epochs"),
+    ("cut-of-one", 3, 5, "epochs"),
+    ("commit-of-any-epoch", 5, 350, "epochs"),
+    ("drain-own-row", 5, 0, "epochs"),
+    ("start-without-requests", 3, 39, "once"),
+    ("restart-without-base", 3, 4, "once"),
+    ("propose-after-snapshot", 3, 1029, "once"),
+    ("join-without-store", 3, 0, "answers"),
+    ("start-again", 3, 0, "epochs"),
+    ("propose-before-start", 5, 0, "durability"),
+    ("any-incarnation", 3, 1, "epochs"),
+    ("stop-on-completion", 5, 21, "epochs"),
+    ("stop-at-first-start", 5, 33, "epochs"),
+    ("no-takeover", 3, 0, "liveness"),
+    ("no-noops-beyond-cut", 5, 0, "liveness"),
+    ("no-continuing-majority", 5, 131, "liveness"),
+    ("limit-never-rises", 5, 0, "liveness"),
+    ("abandon-beyond-cut", 5, 0, "liveness"),
 ];
 
 /// For each of the others: a scenario, and the beginning of the violation.
@@ -73,6 +98,12 @@ fn deferred_commands_stay_within_the_memory_limit() {
     for (replicas, seed) in [(5, 4_475), (3, 3_939)] {
         assert_eq!(violated(&Rules::STANDARD, replicas, seed), None);
     }
+}
+
+/// A crash undoes a decision and the start after it. The epoch then begins with another state.
+#[test]
+fn a_start_counts_only_on_the_disk() {
+    assert_eq!(violated(&Rules::STANDARD, 3, 2_853), None);
 }
 
 #[test]

@@ -23,6 +23,8 @@ pub(super) struct Changes {
     lists: Vec<(u64, Vec<Member>)>,
     /// The state with which each epoch begins.
     states: BTreeMap<u64, StoredContents>,
+    /// The state with which each replica has started an epoch. A crash may still undo this step.
+    starts: BTreeMap<(ReplicaId, u64), StoredContents>,
     requests: u8,
 }
 
@@ -31,6 +33,7 @@ impl Changes {
         Self {
             lists: vec![(0, vec![Member::default(); founders])],
             states: BTreeMap::new(),
+            starts: BTreeMap::new(),
             requests: 0,
         }
     }
@@ -134,20 +137,24 @@ impl Simulation<'_> {
         Ok(())
     }
 
-    /// Checks that all replicas start an epoch with the same store and the same records of writes.
-    pub(super) fn compare_start(&mut self, id: ReplicaId, number: u64) -> Checked {
-        let own = self.host(id).image().store.expect("the replica is up").contents;
-        if *self.changes.states.entry(number).or_insert_with(|| own.clone()) == own {
-            return Ok(());
-        }
-        Err(self.finding(
-            Property::Convergence.name(),
-            format!("{id} starts epoch {number} with another state"),
-        ))
+    /// Copies the state with which a replica has just started an epoch.
+    pub(super) fn copy_start(&mut self, id: ReplicaId, number: u64) {
+        let store = self.host(id).image().store.expect("the replica is up");
+        self.changes.starts.insert((id, number), store.contents);
     }
 
-    /// Follows an event that is on the disk of its replica.
-    pub(super) fn follow_change(&mut self, event: &ChangeEvent) {
+    /// Follows an event that is on the disk of its replica. Checks that all replicas start an epoch with the
+    /// same store and the same records of writes.
+    pub(super) fn follow_change(&mut self, id: ReplicaId, event: &ChangeEvent) -> Checked {
+        if let ChangeEvent::Started(epoch) = event
+            && let Some(own) = self.changes.starts.remove(&(id, epoch.number))
+            && *self.changes.states.entry(epoch.number).or_insert_with(|| own.clone()) != own
+        {
+            return Err(self.finding(
+                Property::Convergence.name(),
+                format!("{id} {event} with another state"),
+            ));
+        }
         if let ChangeEvent::Established(epoch) = event {
             let is_needed =
                 |(number, list): &(u64, _)| *number > epoch.number || *list == epoch.members;
@@ -156,6 +163,7 @@ impl Simulation<'_> {
                 (self.coverage.epochs, self.coverage.changed) = (epoch.number, 1);
             }
         }
+        Ok(())
     }
 }
 

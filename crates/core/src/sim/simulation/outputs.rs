@@ -88,7 +88,8 @@ impl Simulation<'_> {
         for fact in Fact::of(step) {
             self.checker.record_fact(self.coverage.steps, step.replica, &fact);
             if let Fact::Changed(event) = fact {
-                self.follow_change(event);
+                self.check()?;
+                self.follow_change(step.replica, event)?;
             }
             if let Fact::Replied { command, .. } = fact {
                 self.machines[step.replica.index()].answerable.push(command.clone());
@@ -185,7 +186,7 @@ impl Simulation<'_> {
             Effect::Event(event) => {
                 self.count_event(id, event);
                 if let Event::Change(ChangeEvent::Started(epoch)) = &**event {
-                    self.compare_start(id, epoch.number)?;
+                    self.copy_start(id, epoch.number);
                 }
             }
             Effect::Reply(_) => {}
