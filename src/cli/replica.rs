@@ -24,12 +24,13 @@ use crate::cli::interrupt::Interrupt;
 use crate::cli::{logging, resources};
 use crate::net::handshake::admission::{MembershipStatus, RejectionReporter};
 use crate::net::listen::wait_for_name;
-use crate::node::cluster::ClusterOptions;
+use crate::node::cluster::{ClusterOptions, StartError};
 use crate::node::event_throttle::Subscriber;
 #[cfg(feature = "otlp")]
 use crate::node::otlp::OtlpExporter;
 use crate::node::standalone::{Standalone, stored_members};
 use crate::security::credentials::AccessPolicy;
+use crate::storage::error::StorageCause;
 use crate::storage::replica_storage::replica_folder;
 use crate::tools::metrics;
 use epaxos_core::control::request::Report;
@@ -73,7 +74,8 @@ pub fn run(arguments: &ReplicaArguments) -> anyhow::Result<()> {
         return Ok(());
     }
     let counting = Subscriber { reads_states: false, ..reports.into() };
-    let replica = Standalone::start_with_callback(&options, id, Some(counting), tell, handle)?;
+    let replica = Standalone::start_with_callback(&options, id, Some(counting), tell, handle)
+        .map_err(|error| with_way_back(id, error))?;
     announce(id, &replica, host, options.access == AccessPolicy::Everyone, &runtime, &log)?;
     #[cfg(feature = "otlp")]
     if let Some(exporter) = &exporter {
@@ -115,6 +117,22 @@ pub fn run(arguments: &ReplicaArguments) -> anyhow::Result<()> {
     io::stderr().flush().ok();
     runtime.shutdown_background();
     result
+}
+
+/// Adds what to do if the replica does not start because its data is damaged.
+fn with_way_back(id: ReplicaId, error: StartError) -> anyhow::Error {
+    use StorageCause::{Journal, Lost, Missing, Part};
+    match &error {
+        StartError::Storage(it)
+            if matches!(it.cause, Missing(_) | Part(_) | Lost { .. } | Journal(_)) =>
+        {
+            anyhow!(
+                "{error}. To replace {id}, start it with --join and an empty folder, and run 'epaxos-tui members \
+             replace {id}'"
+            )
+        }
+        _ => error.into(),
+    }
 }
 
 /// Returns the ID of the replica, and the endpoints with which it starts. These are the stored ones if the

@@ -201,7 +201,8 @@ pub enum Rejection {
     Stranger(ReplicaId, ReplicaId),
     /// The stores of the two replicas began differently: each with the backup of this ID, or empty.
     #[error(
-        "{}, and {}; restore all replicas of a cluster from the same file, and stop those of the old cluster",
+        "{}, and {}; restore all replicas of a cluster from the same file, and stop those of the old cluster. \
+         A replica that has lost its data returns with --join and 'epaxos-tui members replace'",
         beginning(.0[0]),
         beginning(.0[1])
     )]

@@ -109,7 +109,9 @@ impl ReplicaHandle {
     pub async fn track_unreachable(self, mut unreachable: watch::Receiver<ReplicaSet>) {
         let mut waiting = self.admission.waiting();
         // A link may be faster than the start of this task.
-        waiting.mark_changed();
+        if !waiting.borrow().is_empty() {
+            waiting.mark_changed();
+        }
         while tokio::select! { it = unreachable.changed() => it.is_ok(), it = waiting.changed() => it.is_ok() }
         {
             let peers = *unreachable.borrow_and_update() | *waiting.borrow_and_update();

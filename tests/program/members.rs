@@ -130,6 +130,12 @@ fn an_empty_replica_returns_only_by_joining() {
     }
     (0..3).for_each(|id| cluster.launch(id, id, "config.json", "--join"));
     (0..3).for_each(|id| cluster.check_store(id));
+
+    cluster.hosts.kill(2);
+    let file = fs::read_dir(cluster.disk(2).join("replica-2")).unwrap().next().unwrap();
+    fs::remove_file(file.unwrap().path()).unwrap();
+    let damaged = cluster.run("replica --id 2 --config config.json --data disk-2 --join");
+    damaged.code(1).stderr(contains("To replace R2, start it with --join and an empty folder"));
 }
 
 #[test]

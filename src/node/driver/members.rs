@@ -47,7 +47,9 @@ impl Driver {
     #[inline]
     pub(super) fn follow_members(&mut self) {
         let (host, Followed { own, latest }) = (self.node.host(), &self.followed);
-        if host.durable().membership != *own || host.latest_epoch() != latest.as_ref() {
+        if !is_same(host.durable().membership.as_ref(), own.as_ref())
+            || !is_same(host.latest_epoch(), latest.as_ref())
+        {
             self.follow_change();
         }
     }
@@ -213,6 +215,12 @@ impl Driver {
             trouble: self.node.exclusion().map(ToString::to_string).or(down),
         })
     }
+}
+
+/// A shared value changes only in a copy, so its address tells enough.
+#[inline]
+fn is_same<T>(one: Option<&Arc<T>>, other: Option<&Arc<T>>) -> bool {
+    one.map(Arc::as_ptr) == other.map(Arc::as_ptr)
 }
 
 /// Returns one entry for each possible ID.

@@ -2,13 +2,18 @@
 
 #![expect(clippy::disallowed_methods, reason = "a history has real times")]
 
-use std::fs;
 use std::process::Command;
 use std::sync::Arc;
 use std::time::Instant;
 
 use epaxos_core::check::linearization::{OrderVerdict, verdict};
+use epaxos_core::observe::filter::Filter;
+use epaxos_core::observe::network::NetworkConditions;
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::message::MessageKind;
 use epaxos_tui::net::members::MemberState;
+use epaxos_tui::node::driver::UserOperation;
+use epaxos_tui::node::monitor::remote::{AttachOptions, RemoteCluster};
 use tonic::transport::Endpoint;
 
 use super::Changing;
@@ -30,13 +35,15 @@ impl Phase {
     const ALL: [Self; 5] =
         [Self::Sealed, Self::Voted, Self::Draining, Self::Fetching, Self::Started];
 
-    fn rules(self) -> &'static str {
+    fn held(self) -> &'static [MessageKind] {
         match self {
-            Self::Sealed => "hold kind=SealReply",
-            Self::Voted => "hold kind=CloseReply",
-            Self::Draining => "hold kind=Commit\nhold kind=RecoverReply\nhold kind=SnapshotPart",
-            Self::Fetching => "hold kind=SnapshotPart",
-            Self::Started => "hold kind=Started",
+            Self::Sealed => &[MessageKind::SealReply],
+            Self::Voted => &[MessageKind::CloseReply],
+            Self::Draining => {
+                &[MessageKind::Commit, MessageKind::RecoverReply, MessageKind::FetchSnapshot]
+            }
+            Self::Fetching => &[MessageKind::FetchSnapshot],
+            Self::Started => &[MessageKind::Started],
         }
     }
 
@@ -54,9 +61,31 @@ impl Phase {
 }
 
 impl Changing {
-    pub fn script(&self, config: &str, script: &str) {
-        fs::write(self.hosts.folder.path().join("script"), script).unwrap();
-        self.run(&format!("run script --attach {config}")).success();
+    /// Lets a monitor hold exactly these messages at the first `size` replicas.
+    pub fn hold(&self, size: usize, kinds: &[MessageKind]) {
+        let endpoints = (0..size).map(|port| self.address(port)).collect();
+        let options = AttachOptions {
+            endpoints,
+            credentials: None,
+            read_only: false,
+            name: "test".to_owned(),
+        };
+        let holds = kinds.iter().map(|kind| Filter { kind: Some(*kind), ..Filter::default() });
+        let conditions =
+            NetworkConditions { holds: holds.collect(), ..NetworkConditions::default() };
+        let attempt = async || {
+            let (reports, _events) = tokio::sync::mpsc::unbounded_channel();
+            let monitor = RemoteCluster::attach(&options, reports.into()).await.ok()?;
+            for id in ReplicaId::all(monitor.config().replicas()) {
+                monitor
+                    .control(id, UserOperation::SetConditions(conditions.clone().into()))
+                    .await
+                    .ok()?;
+            }
+            monitor.leave().await;
+            Some(())
+        };
+        wait_for("all replicas have the rules", || self.runtime.block_on(attempt()));
     }
 
     pub fn in_background(&self, line: &str) -> Process {
@@ -73,7 +102,7 @@ impl Changing {
         rng: &mut fastrand::Rng,
     ) {
         let config = if size == 3 { "config.json" } else { "five.json" };
-        self.script(config, phase.rules());
+        self.hold(size, phase.held());
         if phase == Phase::Draining {
             // The cut thus has an instance whose decision the others lack.
             let leader = (0..3).find(|id| self.state(*id, *id).is_some_and(|it| !it.is_joining()));
@@ -95,7 +124,7 @@ impl Changing {
         for id in ids {
             self.launch(id, id, config, "");
         }
-        self.script(config, "release");
+        self.hold(size, &[]);
         assert!(command.wait_for_end().success(), "{}", command.stderr());
     }
 }

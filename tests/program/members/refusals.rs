@@ -4,6 +4,7 @@ use std::process::Command;
 
 use epaxos_protocol::epoch::ChangeRequest;
 use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::message::MessageKind;
 use epaxos_tui::net::members::{MembersError, change};
 use predicates::str::contains;
 
@@ -50,7 +51,7 @@ fn a_change_that_could_not_finish_is_refused_with_the_reason() {
 #[test]
 fn the_loser_of_two_changes_names_the_winner() {
     let mut cluster = Changing::start();
-    cluster.script("config.json", "hold kind=CloseReply");
+    cluster.hold(3, &[MessageKind::CloseReply]);
     for (file, port) in [("one.json", 5), ("other.json", 6)] {
         cluster.configure(file, &[0, 1, port]);
         cluster.launch(port, 2, file, "--join");
@@ -59,7 +60,7 @@ fn the_loser_of_two_changes_names_the_winner() {
     wait_for("a vote", || cluster.state(1, 1)?.membership.seal.as_ref()?.vote.clone());
     let mut loser = cluster.in_background("members apply other.json");
     loser.wait_for_line("R1 voted");
-    cluster.script("config.json", "release");
+    cluster.hold(3, &[]);
     assert_eq!(loser.wait_for_end().code(), Some(1));
     loser.wait_for_line("a concurrent change has won: epoch 1");
     loser.wait_for_line(&cluster.address(5));

@@ -29,7 +29,12 @@ impl PeerAdmission {
         for id in ReplicaId::all(REPLICAS_MAX) {
             let Some(them) = peers.all[id.index()].answered.clone() else { continue };
             if peers.holder(id) != before[id.index()] {
-                self.set_waiting(id, false);
+                // A monitor may have wiped the peer since its answer, so any successor ends the wait.
+                if before[id.index()].is_some()
+                    || peers.holder(id) == Some(them.place().incarnation)
+                {
+                    self.set_waiting(id, false);
+                }
                 self.learn_start(&mut peers, &them);
             }
             if !them.follows_changes() {
