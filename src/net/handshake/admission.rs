@@ -345,7 +345,11 @@ impl Handshake for PeerAdmission {
         let them = Introduction::parse(metadata, me.replica).map_err(malformed)?;
         let (id, footprints) = (them.hello.replica, self.footprints().await);
         let mut peers = self.peers();
-        if let (Standing::Removed(by), false) = (&peers.membership().standing, peers.is_embedded) {
+        // Only a later epoch can have news for a removed replica: it may name it again.
+        if let Standing::Removed(by) = &peers.membership().standing
+            && !peers.is_embedded
+            && them.place().epoch <= by.number
+        {
             return Err(Status::failed_precondition(
                 Rejection::Removed(me.replica, by.number).to_string(),
             ));

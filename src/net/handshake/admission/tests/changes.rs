@@ -91,6 +91,17 @@ async fn a_replaced_replica_is_accepted_until_the_epoch_is_established() {
 }
 
 #[tokio::test]
+async fn a_removed_replica_listens_only_to_later_epochs() {
+    let [zero, .., removed] = cluster(1).await;
+    enter(&zero, 1, [0, 0, 0, 0, 5], 3);
+    let standing = Standing::Removed(zero.peers().membership().epoch.clone().unwrap());
+    follow(&removed, Membership { standing, ..Membership::FOUNDER });
+    assert!(call(&zero, &removed).await.is_none() && is_member(&zero));
+    enter(&zero, 2, [0; 5], 3);
+    assert!(call(&zero, &removed).await.is_some());
+}
+
+#[tokio::test]
 async fn starts_belong_to_an_incarnation() {
     let zero = stored(0, starts([1]), [0; 5]);
     meet(&[&zero, &stored(1, starts([7, 8]), [0; 5])]).await;
