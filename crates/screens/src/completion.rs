@@ -10,6 +10,7 @@ use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::script::topology;
 use epaxos_protocol::instance::Path;
 use epaxos_protocol::message::MessageKind;
+use epaxos_protocol::quorum::CLUSTER_SIZES;
 
 /// The names in the current view that can complete a word.
 #[derive(Clone, Debug, Default)]
@@ -35,7 +36,7 @@ impl KnownNames {
                 (epaxos_protocol::id::InstanceId::new(row, slot), instance)
             })
         };
-        let rows = epaxos_protocol::id::ReplicaId::all(view.config.replicas());
+        let rows = view.ids();
         let latest: Vec<_> = rows.flat_map(latest).collect();
         let mut keys: Vec<String> = latest
             .iter()
@@ -49,7 +50,7 @@ impl KnownNames {
         keys.dedup();
         let held = view.in_flight.held().take(4 * NAMES_MAX);
         Self {
-            replicas: view.config.replicas(),
+            replicas: view.replicas.len(),
             keys,
             instances: latest.iter().map(|(id, _)| id.to_string()).collect(),
             messages: held.map(|flight| flight.envelope.id.to_string()).collect(),
@@ -108,9 +109,10 @@ fn arguments(command: &str, given: &[&str], word: &str, known: &KnownNames) -> V
         ("load", 0) => ["5/s", "1/s", "0.5/s", "off"].map(str::to_owned).to_vec(),
         ("load", 1) if given[0] != "off" => vec!["conflict=".to_owned()],
         ("topology", 0) => topology::NAMES.into_iter().chain(["none"]).map(str::to_owned).collect(),
+        ("resize", 0) => CLUSTER_SIZES.iter().map(ToString::to_string).collect(),
         ("step", 0) => vec!["all".to_owned()],
         ("sleep", 0) => vec!["100ms".to_owned(), "1s".to_owned()],
-        ("wake" | "clock" | "crash" | "restart", 0)
+        ("wake" | "clock" | "crash" | "restart" | "wipe" | "replace", 0)
         | ("cut" | "uncut" | "heal", 0 | 1)
         | ("loss", 1 | 2)
         | ("partition", _) => replicas(""),
@@ -276,7 +278,12 @@ mod tests {
         assert_eq!(offered("list x "), ["after", "limit"]);
         assert_eq!(offered("watch o"), ["off"]);
         assert_eq!(offered("deliver R"), ["R0-5"]);
-        assert_eq!(offered("drop kind=C"), ["kind=Commit"]);
+        assert_eq!(
+            offered("drop kind=C"),
+            ["kind=Commit", "kind=Close", "kind=CloseReply", "kind=Closed"]
+        );
+        assert_eq!(offered("replace "), ["R0", "R1", "R2"]);
+        assert_eq!(offered("resize "), ["3", "5", "7", "9"]);
         assert_eq!(offered("hold to=R1 ins"), ["instance="]);
         assert_eq!(offered("release "), ["kind=Commit to=R1"]);
         assert_eq!(offered("wake "), ["R0", "R1", "R2"]);

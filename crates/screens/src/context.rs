@@ -136,9 +136,14 @@ impl Context {
         self.settings.keys.key(context, command)
     }
 
-    /// Returns the number of replicas.
+    /// Returns the number of replicas, with joining and removed ones.
     pub fn replicas(&self) -> usize {
-        self.view.config.replicas()
+        self.view.replicas.len()
+    }
+
+    /// Returns the replica with the highest ID. Another position of the run may have fewer replicas.
+    pub(crate) fn last_replica(&self) -> ReplicaId {
+        ReplicaId::from_index(self.replicas() - 1)
     }
 
     /// Whether the demo runs.

@@ -4,6 +4,7 @@ pub mod answer;
 pub mod dependencies;
 pub mod instance;
 pub(crate) mod legend;
+pub(crate) mod members;
 pub mod phases;
 pub mod reason;
 

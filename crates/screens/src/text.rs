@@ -9,6 +9,7 @@ use unicode_width::UnicodeWidthStr;
 
 use crate::glyphs;
 use epaxos_protocol::command::Operation;
+use epaxos_protocol::id::InstanceId;
 use epaxos_protocol::message::Message;
 use epaxos_protocol::quorum::ReplicaSet;
 
@@ -106,6 +107,11 @@ pub fn brief(count: u64, columns: usize) -> String {
 /// none.
 pub fn attributes(message: &Message) -> String {
     message.attributes().map(ToString::to_string).unwrap_or_default()
+}
+
+/// Returns the instance of a message or a timer. Empty if it belongs to a change of the members.
+pub fn instance(id: InstanceId) -> String {
+    id.real().map(|id| id.to_string()).unwrap_or_default()
 }
 
 /// Formats a number of microseconds with a unit that keeps it short.

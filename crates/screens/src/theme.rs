@@ -145,6 +145,11 @@ impl Theme {
         }
     }
 
+    /// A change of the members.
+    pub fn membership(self) -> Style {
+        self.color(ORANGE)
+    }
+
     /// An error or a failure.
     pub fn bad(self) -> Style {
         self.color(RED).add_modifier(Modifier::BOLD)
@@ -180,6 +185,7 @@ struct Hue {
 }
 
 const RED: Hue = Hue { dark: 210, light: 160, bright: 210 };
+const ORANGE: Hue = Hue { dark: 215, light: 88, bright: 215 };
 const YELLOW: Hue = Hue { dark: 221, light: 94, bright: 227 };
 const GREEN: Hue = Hue { dark: 78, light: 22, bright: 120 };
 const BLUE: Hue = Hue { dark: 81, light: 26, bright: 123 };
@@ -219,6 +225,7 @@ mod tests {
             ("changed", theme.changed(theme.text())),
             ("good", theme.good()),
             ("notable", theme.notable()),
+            ("membership", theme.membership()),
             ("bad", theme.bad()),
         ];
         plain.into_iter().chain(phases).chain(paths).collect()

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 use crate::explain::answer::{AnswerBuilder, ClauseLink};
 use crate::explain::evidence::{Evidence, Undelivered};
-use crate::explain::phrase::names;
+use crate::explain::phrase::{have, names};
 use crate::observe::cluster_event::StepInput;
 use crate::observe::count::noun;
 use crate::observe::links::LinkId;
@@ -219,6 +219,8 @@ pub(super) struct Reachability {
     /// The other replicas that are up, with no link cut in either direction.
     up: Vec<ReplicaId>,
     down: Vec<ReplicaId>,
+    /// The replicas that are up, but have not started the epoch or have lost their disks.
+    absent: Vec<ReplicaId>,
     /// The replicas with cut links: both links, only the link to them, only the link from them.
     cut: [Vec<ReplicaId>; 3],
 }
@@ -226,12 +228,15 @@ pub(super) struct Reachability {
 impl Reachability {
     pub(super) fn of(evidence: Evidence<'_>, at: ReplicaId) -> Self {
         let (up, down, cut) = (Vec::new(), Vec::new(), Default::default());
-        let mut reachability = Self { at, up, down, cut };
-        for peer in evidence.replicas().filter(|peer| *peer != at) {
+        let mut reachability = Self { at, up, down, absent: Vec::new(), cut };
+        for peer in
+            evidence.0.ids().take(evidence.0.quorums().replicas()).filter(|peer| *peer != at)
+        {
             let link = LinkId { from: at, to: peer };
             let is_cut = |link| evidence.0.conditions.cuts.contains(&link);
             match (is_cut(link), is_cut(link.reversed())) {
                 _ if !evidence.replica(peer).up => reachability.down.push(peer),
+                _ if !evidence.has(peer) => reachability.absent.push(peer),
                 (true, true) => reachability.cut[0].push(peer),
                 (true, false) => reachability.cut[1].push(peer),
                 (false, true) => reachability.cut[2].push(peer),
@@ -243,7 +248,7 @@ impl Reachability {
 
     /// Returns whether these replicas and the replica itself form a majority.
     pub(super) fn is_enough(&self, evidence: Evidence<'_>) -> bool {
-        self.up.len() + 1 >= evidence.0.config.options.quorums.slow()
+        self.up.len() + 1 >= evidence.0.quorums().slow()
     }
 
     /// Returns why the other replicas are unreachable, as a clause: `R1 is down, and R0's link from
@@ -254,6 +259,9 @@ impl Reachability {
         if !self.down.is_empty() {
             let are = if self.down.len() == 1 { "is" } else { "are" };
             parts.push(format!("{} {are} down", names(&self.down)));
+        }
+        if !self.absent.is_empty() {
+            parts.push(format!("{} no state of this epoch", have(&self.absent)));
         }
         for (way, peers) in ["to and from", "to", "from"].into_iter().zip(&self.cut) {
             let (links, are) = match (way, peers.len()) {
@@ -279,7 +287,7 @@ impl Reachability {
         };
         let text = format!(
             "A decision needs {} replicas, but {at} {reaches}: {}.",
-            evidence.0.config.options.quorums.slow(),
+            evidence.0.quorums().slow(),
             self.why_not()
         );
         builder.add(text, ClauseLink::Replica(at));

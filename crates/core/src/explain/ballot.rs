@@ -7,7 +7,7 @@ use crate::explain::evidence::{Evidence, RecordedFact};
 use crate::explain::phrase::{named, names, span};
 use crate::observe::count::noun;
 use crate::observe::log::Entry;
-use epaxos_protocol::event::{Event, TimerKind};
+use epaxos_protocol::event::{ChangeEvent, Event, TimerKind};
 use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};
 
 /// Adds the clauses of the answer, and returns the question as a sentence.
@@ -102,9 +102,17 @@ pub(super) fn explain_recovery_start(
         Event::TimerFired(timer) => Some(timer.kind),
         _ => None,
     });
+    let own = evidence.before(entry.id + 1).filter(|it| it.step.replica == recoverer);
+    let is_draining = evidence.replica(recoverer).membership.decision().is_some_and(|next| {
+        own.flat_map(|it| it.changes())
+            .any(|it| matches!(it, ChangeEvent::Closed(it) if it == next))
+    });
     let why = match fired {
         Some(TimerKind::Resend) => ", because its previous attempt had not succeeded".to_owned(),
         _ => match evidence.entries(recoverer, id).next().filter(|first| first.id < entry.id) {
+            _ if is_draining => {
+                ", because the epoch ends only when every slot inside its cut is decided".to_owned()
+            }
             _ if evidence.has_lost_history(recoverer, id) => {
                 ", because its recover timer had fired".to_owned()
             }

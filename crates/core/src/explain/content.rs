@@ -1,13 +1,15 @@
 //! Phrases about the content of messages and the results of commands.
 
+use crate::explain::evidence::sent;
 use crate::explain::phrase::names;
+use crate::observe::log::Entry;
 use crate::observe::results::brief;
 use epaxos_protocol::attributes::Attributes;
 use epaxos_protocol::command::{Outcome, Payload};
-use epaxos_protocol::event::CommandResult;
+use epaxos_protocol::event::{CommandResult, Rule};
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_protocol::instance::Phase;
-use epaxos_protocol::message::{RecoverReply, ValidateReply};
+use epaxos_protocol::message::{Message, RecoverReply, ValidateReply};
 
 /// Describes a reply to a PreAccept that differs from the proposal.
 pub(super) fn changed_reply(
@@ -62,6 +64,24 @@ pub(super) fn recovery_state(reply: &RecoverReply, id: InstanceId) -> String {
     }
 }
 
+/// Describes the reply to a recovery that an entry sends, as a predicate.
+pub(super) fn recovery_report(entry: &Entry) -> Option<String> {
+    sent(entry).find_map(|it| match &it.message {
+        Message::RecoverReply(reply) => {
+            Some(format!("reports to {} that it {}", it.to, recovery_state(reply, reply.instance)))
+        }
+        _ => None,
+    })
+}
+
+/// Returns the reply to a validation that an entry sends.
+pub(super) fn validation(entry: &Entry) -> Option<&ValidateReply> {
+    sent(entry).find_map(|it| match &it.message {
+        Message::ValidateReply(reply) => Some(reply),
+        _ => None,
+    })
+}
+
 /// Describes the conflicts that a validation found.
 pub(super) fn conflicts(reply: &ValidateReply) -> String {
     let conflicts: Vec<_> = reply.conflicts.iter().map(|conflict| conflict.instance).collect();
@@ -87,5 +107,16 @@ pub(super) fn results_of(results: &[CommandResult]) -> String {
         // Plain writes have no result worth a mention.
         results if results.iter().all(plain) => String::new(),
         _ => format!(", which returns {}", names(outcomes)),
+    }
+}
+
+/// Returns the finding of a rule, as a clause that stands alone.
+pub(super) fn finding(rule: Rule) -> &'static str {
+    match rule {
+        Rule::W1 => "a conflicting instance was committed without it",
+        Rule::W2 => "every conflicting instance was committed after it or as a no-op",
+        Rule::W3 => "a conflicting instance has too many holders",
+        Rule::W4 => "a late reply settles it",
+        other => other.finding(),
     }
 }

@@ -11,12 +11,12 @@ use crate::observe::view::{InstanceView, ReplicaView, View};
 use epaxos_protocol::attributes::Attributes;
 use epaxos_protocol::event::{Cause, Event, StatusChange};
 use epaxos_protocol::id::{Ballot, InstanceId, MessageId, ReplicaId};
-use epaxos_protocol::instance::{Path, Phase};
+use epaxos_protocol::instance::Path;
 use epaxos_protocol::message::Envelope;
 
-/// A view as a source of evidence.
+/// A view as a source of evidence about the instances of one epoch. Another epoch may use the same names.
 #[derive(Clone, Copy)]
-pub(super) struct Evidence<'a>(pub(super) &'a View);
+pub(super) struct Evidence<'a>(pub(super) &'a View, u64);
 
 /// A fact, with the entry of the event log that records it.
 pub(super) struct RecordedFact<'a, T> {
@@ -72,12 +72,37 @@ impl Undelivered {
 }
 
 impl<'a> Evidence<'a> {
+    /// Returns the evidence about the latest epoch.
+    pub(super) fn of(view: &'a View) -> Self {
+        Self(view, view.epoch_number())
+    }
+
+    /// Returns the evidence about the epoch of an entry's message.
+    pub(super) fn of_entry(view: &'a View, entry: &Entry) -> Self {
+        entry.step.input.message().map_or_else(|| Self::of(view), |it| Self(view, it.epoch))
+    }
+
+    /// Returns the evidence about the epoch of a replica.
+    pub(super) fn of_replica(view: &'a View, at: ReplicaId) -> Self {
+        Self(view, view.replica(at).membership.number())
+    }
+
+    pub(super) fn epoch(self) -> u64 {
+        self.1
+    }
+
+    /// Returns the replicas that are in the epoch now.
     pub(super) fn replicas(self) -> impl Iterator<Item = ReplicaId> + Clone {
-        ReplicaId::all(self.0.config.replicas())
+        self.0.replicas_in(self.1)
+    }
+
+    /// Whether a replica is one of them.
+    pub(super) fn has(self, at: ReplicaId) -> bool {
+        self.0.replicas.get(at.index()).is_some_and(|it| it.is_in(self.1))
     }
 
     pub(super) fn exists(self, replica: ReplicaId) -> bool {
-        replica.index() < self.0.config.replicas()
+        replica.index() < self.0.replicas.len()
     }
 
     pub(super) fn replica(self, id: ReplicaId) -> &'a ReplicaView {
@@ -86,7 +111,7 @@ impl<'a> Evidence<'a> {
 
     /// Returns a replica's state of an instance.
     pub(super) fn instance(self, at: ReplicaId, id: InstanceId) -> Option<&'a InstanceView> {
-        self.0.replica(at).instance(id)
+        self.0.replica(at).instance(id).filter(|_| self.has(at))
     }
 
     /// Returns whether any replica has a history of an instance, or has it in a snapshot.
@@ -108,8 +133,8 @@ impl<'a> Evidence<'a> {
         at: ReplicaId,
         id: InstanceId,
     ) -> impl DoubleEndedIterator<Item = &'a Arc<Entry>> {
-        let history = self.replica(at).history.get(id).into_iter().flatten();
-        history.filter_map(move |entry| self.0.log.get(*entry))
+        let history = self.replica(at).history.get(id).filter(|_| self.has(at));
+        history.into_iter().flatten().filter_map(move |entry| self.0.log.get(*entry))
     }
 
     /// Returns whether the event log no longer keeps some of those entries.
@@ -269,7 +294,9 @@ impl<'a> Evidence<'a> {
         let scanned = if indexed.is_some() { 0..0 } else { entry + 1..self.0.log.len() };
         let entries = indexed.into_iter().flatten().chain(scanned);
         let few = self.0.log.len().saturating_sub(entry) <= SCANNED;
-        few.then(|| entries.filter_map(move |entry| self.0.log.get(entry)))
+        let is_own =
+            move |it: &&Arc<Entry>| it.step.input.message().is_none_or(|it| it.epoch == self.1);
+        few.then(|| entries.filter_map(move |entry| self.0.log.get(entry)).filter(is_own))
     }
 
     /// Returns the messages in flight about an instance, among the first [`FLIGHTS`].
@@ -278,7 +305,13 @@ impl<'a> Evidence<'a> {
             self.0.message_index.as_ref().map(|index| index.flights(&self.0.in_flight, id));
         let scanned = self.0.in_flight.iter().take(if indexed.is_some() { 0 } else { FLIGHTS });
         let flights = indexed.into_iter().flatten().chain(scanned);
-        flights.filter(move |flight| flight.envelope.message.instance() == id)
+        flights
+            .filter(move |it| it.envelope.message.instance() == id && it.envelope.epoch == self.1)
+    }
+
+    /// Returns up to [`SEARCHED`] entries from `entry` on, oldest first.
+    pub(super) fn since(self, entry: EntryId) -> impl Iterator<Item = &'a Arc<Entry>> {
+        (entry..).take(SEARCHED).map_while(move |entry| self.0.log.get(entry))
     }
 
     /// Returns up to [`SEARCHED`] entries before `entry`, newest first.
@@ -308,8 +341,7 @@ impl<'a> Evidence<'a> {
 
     /// Returns whether a replica has executed an instance.
     pub(super) fn is_executed(self, at: ReplicaId, id: InstanceId) -> bool {
-        self.replica(at).truncated.contains(id)
-            || self.instance(at, id).is_some_and(|known| known.phase == Phase::Executed)
+        self.has(at) && self.replica(at).has_executed(id)
     }
 }
 

@@ -2,8 +2,8 @@
 
 use crate::explain::answer::{AnswerBuilder, ClauseLink};
 use crate::explain::evidence::Evidence;
-use crate::explain::execution;
 use crate::explain::phrase::{names, short};
+use crate::explain::{change, execution};
 use crate::observe::count::counted;
 use epaxos_protocol::command::{Payload, SCANS};
 use epaxos_protocol::event::{Event, HeldFor};
@@ -34,6 +34,11 @@ pub(super) fn explain(builder: &mut AnswerBuilder<'_>, at: ReplicaId) -> Option<
     let evidence = builder.evidence;
     let (count, event) = evidence.replica(at).held_back.summary()?;
     builder.add(format!("{at} {}.", action(event)?), ClauseLink::Replica(at));
+    let question = format!("Why does {at} hold {} back?", counted(count, "command"));
+    // A sealed replica proposes nothing, whatever has held the commands first.
+    if change::explain(builder, at).is_some() {
+        return Some(question);
+    }
     let text = format!(
         "Further instances would keep the chain of dependencies growing, and none of it could execute. \
          When it has executed, {at} proposes what it has held as one batch."
@@ -42,7 +47,7 @@ pub(super) fn explain(builder: &mut AnswerBuilder<'_>, at: ReplicaId) -> Option<
     if let Some(first) = first_open(evidence, at, event) {
         execution::explain(builder, first);
     }
-    Some(format!("Why does {at} hold {} back?", counted(count, "command")))
+    Some(question)
 }
 
 fn first_open(evidence: Evidence<'_>, at: ReplicaId, event: &Event) -> Option<InstanceId> {

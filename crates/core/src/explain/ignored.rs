@@ -1,5 +1,6 @@
 //! Explains why a replica ignored a message.
 
+use crate::explain::change_step;
 use crate::explain::evidence::{Evidence, sent};
 use crate::observe::cluster_event::StepInput;
 use crate::observe::log::Entry;
@@ -13,6 +14,9 @@ pub(super) fn why_ignored(evidence: Evidence<'_>, entry: &Entry, reason: Reason)
     let StepInput::Deliver(envelope) = &entry.step.input else {
         return reason.name().to_owned();
     };
+    if let Some(why) = change_step::why_ignored(entry, envelope, reason) {
+        return why;
+    }
     let (at, id) = (entry.step.replica, envelope.message.instance());
     let kind = envelope.message.kind();
     let answers = sent(entry).next().is_some();
@@ -77,9 +81,7 @@ fn why_rejected(at: ReplicaId, envelope: &Envelope, reason: Reason) -> String {
         Reason::NotTheLeader => {
             format!("only the owner of its ballot may send it, and {from} is not")
         }
-        Reason::Sealed => format!("{at} is sealed, and {id} lies beyond its limit"),
-        Reason::OtherEpoch => format!("it belongs to epoch {}", envelope.epoch),
-        Reason::NotAMember => format!("{at} and {from} are not members of the same epoch"),
+
         Reason::NotJoined => format!("{at} has not joined that ballot"),
         Reason::NeverLed => format!("{at} never proposed {id}"),
         Reason::Truncated => format!("{at} has executed and truncated {id}"),
@@ -106,11 +108,14 @@ fn why_rejected(at: ReplicaId, envelope: &Envelope, reason: Reason) -> String {
         Reason::MayHideConflict => format!(
             "{at} has installed a snapshot, which may hide an instance that conflicts with {id}"
         ),
-        // [`why_ignored`] explains these from the state of the instance.
+        // [`why_ignored`] explains these from the state of the instance, or of the change.
         Reason::StaleBallot
         | Reason::Repeated
         | Reason::AlreadyCommitted
         | Reason::AlreadyAccepted
+        | Reason::Sealed
+        | Reason::OtherEpoch
+        | Reason::NotAMember
         | Reason::NotWaiting => reason.name().to_owned(),
     }
 }

@@ -139,7 +139,7 @@ fn add_decision(builder: &mut AnswerBuilder<'_>, id: InstanceId) {
         };
         return builder.add(text, ClauseLink::Instance(id, None));
     };
-    let (at, quorums) = (commit.at(), evidence.0.config.options.quorums);
+    let (at, quorums) = (commit.at(), evidence.0.quorums());
     let counted = match commit.fact.cause {
         Cause::FastQuorum { equal } => Some((equal, "an unchanged reply", "fast", quorums.fast())),
         Cause::SlowQuorum { accepted } | Cause::RecoveryQuorum { accepted } => {

@@ -29,6 +29,9 @@ pub(super) fn why_listed(
     id: InstanceId,
     other: InstanceId,
 ) -> (String, Option<ClauseLink>) {
+    if evidence.replica(at).membership.base().contains(other) {
+        return (format!("{other} belongs to an earlier epoch"), None);
+    }
     if evidence.replica(at).truncated.contains(other) {
         let text = format!(
             "{other}, which it has truncated, interferes or was in its fence of instances that it \

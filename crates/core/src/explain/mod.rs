@@ -21,7 +21,10 @@ pub mod question;
 
 mod attempt;
 mod ballot;
+mod change;
+mod change_step;
 mod content;
+mod cut;
 mod dependency;
 mod evidence;
 mod execution;
@@ -57,13 +60,22 @@ pub use crate::explain::sentence::sentence;
 /// replica knows the instance.
 pub fn explain(view: &View, question: &Question) -> Answer {
     let question = question.resolved(view);
-    let evidence = Evidence(view);
+    let evidence = Evidence::of(view);
     let mut builder = AnswerBuilder::new(evidence, question.observer());
     if let Some(replica) = question.replicas().into_iter().find(|id| !evidence.exists(*id)) {
-        let last = evidence.replicas().last().unwrap_or_default();
+        let last = view.ids().last().unwrap_or_default();
         let text = format!("{replica} does not exist. The replicas are R0 to {last}.");
         builder.add(text, None);
         return builder.build(format!("What about {replica}?"));
+    }
+    if let Some(id) =
+        question.instances().into_iter().find(|id| cut::explain_outside(&mut builder, *id))
+    {
+        if question.instances().len() > 1 && view.epoch().is_some() {
+            let text = "Every command of an epoch executes after those of all earlier ones.";
+            builder.add(text.to_owned(), None);
+        }
+        return builder.build(format!("What about {id}?"));
     }
     let is_truncated = |id: &InstanceId| {
         evidence.exists(id.replica) && evidence.truncated_at(*id).next().is_some()
@@ -110,21 +122,25 @@ fn answer(builder: &mut AnswerBuilder<'_>, about: About) -> String {
         About::Noop(id) => noop::explain(builder, id),
         About::Message(id) => message::explain(builder, id),
         About::Entry(id) => sentence::explain(builder, id),
-        About::Replica(id) => {
-            held::explain(builder, id).unwrap_or_else(|| replica::explain(builder, id))
-        }
+        About::Replica(id) => held::explain(builder, id)
+            .or_else(|| change::explain(builder, id))
+            .unwrap_or_else(|| replica::explain(builder, id)),
     }
 }
 
 /// Returns whether any replica knows or has truncated an instance. Questions about such an instance
 /// have an answer.
 pub fn is_known(view: &View, instance: InstanceId) -> bool {
-    let evidence = Evidence(view);
+    let evidence = Evidence::of(view);
     evidence.is_known(instance)
+        || view.epochs().any(|it| {
+            it.earlier.contains(instance) || view.voided_at(it.number, instance).is_some()
+        })
+        || (evidence.exists(instance.replica) && view.epoch_of(instance).is_some())
         || (evidence.exists(instance.replica) && evidence.truncated_at(instance).next().is_some())
 }
 
 /// Returns the first proposal of an instance's command leader, if the event log still shows it.
 pub fn proposal(view: &View, instance: InstanceId) -> Option<&Attributes> {
-    Evidence(view).proposal(instance).map(|proposed| proposed.fact)
+    Evidence::of(view).proposal(instance).map(|proposed| proposed.fact)
 }

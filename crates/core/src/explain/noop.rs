@@ -1,10 +1,10 @@
 //! Explains why an instance is a no-op.
 
 use crate::explain::answer::{AnswerBuilder, ClauseLink};
-use crate::explain::ballot;
 use crate::explain::evidence::RecordedChange;
 use crate::explain::phrase::{by_path, named};
 use crate::explain::rule::explain_rule;
+use crate::explain::{ballot, cut};
 use epaxos_protocol::command::Payload;
 use epaxos_protocol::event::{Cause, Event};
 use epaxos_protocol::id::InstanceId;
@@ -14,6 +14,9 @@ pub(super) fn explain(builder: &mut AnswerBuilder<'_>, id: InstanceId) -> String
     let evidence = builder.evidence;
     let named = named(evidence, id);
     let question = format!("Why is {id} a no-op?");
+    if cut::explain_void(builder, id) {
+        return question;
+    }
     let Some((who, known)) = evidence.decision(id) else {
         let votes = evidence.change_anywhere(id, |change| {
             change.payload == Payload::Noop && matches!(change.cause, Cause::Recovery(_))

@@ -8,12 +8,13 @@ use epaxos_protocol::id::{InstanceId, ReplicaId};
 
 /// Returns what the answer to a request waits for, or `None` if no replica leads the request.
 pub fn waits_for(view: &View, request: &RequestId) -> Option<String> {
-    let evidence = Evidence(view);
-    let held = |at| Some((at, held::action(evidence.replica(at).held_back.get(request)?)?));
-    if let Some((at, action)) = evidence.replicas().find_map(held) {
-        return Some(format!("{at} {action}"));
+    let held = |at| Some((at, held::action(view.replica(at).held_back.get(request)?)?));
+    if let Some((at, action)) = view.ids().find_map(held) {
+        let state = view.member_state(at).map(|state| format!(" is {state}, and"));
+        return Some(format!("{at}{} {action}", state.unwrap_or_default()));
     }
-    let (leader, id) = leader_of(evidence, request)?;
+    let (leader, id) = leader_of(view, request)?;
+    let evidence = Evidence::of_replica(view, leader);
     let replica = evidence.replica(leader);
     if !replica.up {
         return Some(format!("{leader} is down"));
@@ -34,16 +35,16 @@ pub fn waits_for(view: &View, request: &RequestId) -> Option<String> {
 
 /// Returns the replica that leads a request, and the instance. Returns the newest instance if a
 /// no-op replaced an earlier one.
-fn leader_of(evidence: Evidence<'_>, request: &RequestId) -> Option<(ReplicaId, InstanceId)> {
+fn leader_of(view: &View, request: &RequestId) -> Option<(ReplicaId, InstanceId)> {
     let carries = |at: ReplicaId, id: InstanceId| {
-        let known = evidence.instance(at, id);
+        let known = view.replica(at).instance(id);
         known.is_some_and(|it| it.payload.commands().iter().any(|it| it.request == *request))
     };
     let own = |at: ReplicaId| {
-        let open = evidence.replica(at).open.iter().rev().filter(move |id| id.replica == at);
+        let open = view.replica(at).open.iter().rev().filter(move |id| id.replica == at);
         open.take(SEARCHED).find(|id| carries(at, **id)).map(|id| (at, *id))
     };
-    evidence.replicas().find_map(own)
+    view.ids().find_map(own)
 }
 
 /// The longest search for a request, in instances per replica.

@@ -3,7 +3,7 @@
 use crate::explain::answer::{AnswerBuilder, ClauseLink};
 use crate::explain::phrase::{named, names};
 use crate::explain::rule::explain_rule;
-use crate::explain::{ballot, noop, progress, slow_path};
+use crate::explain::{ballot, cut, noop, progress, slow_path};
 use epaxos_protocol::event::{Cause, StatusChange};
 use epaxos_protocol::id::InstanceId;
 use epaxos_protocol::instance::Path;
@@ -12,6 +12,9 @@ use epaxos_protocol::quorum::ReplicaSet;
 /// Adds the clauses of the answer, and returns the question as a sentence.
 pub(super) fn explain(builder: &mut AnswerBuilder<'_>, id: InstanceId) -> String {
     let named = named(builder.evidence, id);
+    if cut::explain_void(builder, id) {
+        return format!("Why does {named} take no path?");
+    }
     match builder.evidence.path(id) {
         None => {
             progress::explain_undecided(builder, id);
@@ -35,7 +38,7 @@ pub(super) fn explain(builder: &mut AnswerBuilder<'_>, id: InstanceId) -> String
 fn fast(builder: &mut AnswerBuilder<'_>, id: InstanceId) {
     let evidence = builder.evidence;
     let leader = id.replica;
-    let quorum = evidence.0.config.options.quorums.fast();
+    let quorum = evidence.0.quorums().fast();
     if let Some(commit) = evidence.quorum_commit(id)
         && let Cause::SingleAcceptor { acceptor } = commit.fact.cause
     {

@@ -7,9 +7,9 @@ use crate::explain::evidence::Evidence;
 use crate::observe::interference::{AccessedKeys, Interference};
 use crate::observe::network::HeldBy;
 use epaxos_protocol::command::{Key, Operation, Payload, text};
-use epaxos_protocol::id::InstanceId;
+use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_protocol::instance::Path;
-use epaxos_protocol::message::Envelope;
+use epaxos_protocol::message::{Envelope, MessageKind};
 
 /// Joins names: `R0, R1 and R2`. Replaces the last ones of a long list with their number.
 pub(super) fn names<T: Display>(names: impl IntoIterator<Item = T>) -> String {
@@ -24,6 +24,17 @@ pub(super) fn names<T: Display>(names: impl IntoIterator<Item = T>) -> String {
         Some((last, [])) => last.clone(),
         Some((last, others)) => format!("{} and {last}", others.join(", ")),
     }
+}
+
+/// Returns replicas as the subject of a sentence: `R0 and R1 have`.
+pub(super) fn have(replicas: &[ReplicaId]) -> String {
+    let verb = if replicas.len() == 1 { "has" } else { "have" };
+    format!("{} {verb}", names(replicas))
+}
+
+/// Names a message by its kind, and its instance if it has one: `Commit for R0.0`.
+pub(super) fn kind_for(kind: MessageKind, id: InstanceId) -> String {
+    id.real().map_or_else(|| kind.to_string(), |id| format!("{kind} for {id}"))
 }
 
 /// Formats a payload, shortened to [`PAYLOAD_CHARACTERS`].

@@ -5,8 +5,9 @@ use crate::explain::answer::{AnswerBuilder, ClauseLink};
 use crate::explain::attempt::{
     BallotAttempt, BallotStage, JOINING, PROPOSING, Reachability, Replies, VALIDATING, VOTING,
 };
+use crate::explain::cut;
 use crate::explain::evidence::{Evidence, FLIGHTS, sent};
-use crate::explain::phrase::{names, whereabouts};
+use crate::explain::phrase::{have, names, whereabouts};
 use crate::explain::rule::{conflicts, explain_rule};
 use crate::explain::slow_path::explain_slow_path;
 use crate::observe::in_flight::Flight;
@@ -22,6 +23,9 @@ pub(super) fn explain_not_committed(
     at: ReplicaId,
     id: InstanceId,
 ) {
+    if cut::explain_void(builder, id) {
+        return;
+    }
     let evidence = builder.evidence;
     let Some((who, known)) = evidence.decision(id) else { return explain_undecided(builder, id) };
     let decided = evidence.quorum_commit(id);
@@ -65,6 +69,7 @@ pub(super) fn explain_not_committed(
 fn explain_next_request(builder: &mut AnswerBuilder<'_>, at: ReplicaId, id: InstanceId) {
     let evidence = builder.evidence;
     let waits = evidence.instance(at, id).is_some()
+        || evidence.replica(at).membership.decision().is_some()
         || evidence.replica(at).open.iter().take(SEARCHED).any(|open| {
             evidence.instance(at, *open).is_some_and(|known| known.blocked_on == Some(id))
         });
@@ -118,6 +123,9 @@ fn is_commit(envelope: &Envelope, to: ReplicaId) -> bool {
 
 /// Explains why no replica has decided an instance.
 pub(super) fn explain_undecided(builder: &mut AnswerBuilder<'_>, id: InstanceId) {
+    if cut::explain_void(builder, id) {
+        return;
+    }
     let evidence = builder.evidence;
     let ballots = evidence.replicas().filter_map(|at| Some(evidence.ballot(at, id)?.0));
     let ballot = ballots.max().unwrap_or(Ballot::initial(id.replica));
@@ -127,6 +135,11 @@ pub(super) fn explain_undecided(builder: &mut AnswerBuilder<'_>, id: InstanceId)
     } else {
         explain_recovery_progress(builder, id, ballot)
     };
+    cut::explain_limits(builder, id);
+    if !evidence.has(proposer) {
+        builder.add(format!("{proposer} has lost its disk."), ClauseLink::Replica(proposer));
+        return explain_takeover(builder, id, proposer);
+    }
     if !evidence.replica(proposer).up {
         builder.add(format!("{proposer} is down."), ClauseLink::Replica(proposer));
         return explain_takeover(builder, id, proposer);
@@ -145,7 +158,7 @@ pub(super) fn explain_undecided(builder: &mut AnswerBuilder<'_>, id: InstanceId)
 fn explain_leader_progress(builder: &mut AnswerBuilder<'_>, id: InstanceId) -> BallotStage {
     let evidence = builder.evidence;
     let leader = id.replica;
-    let quorums = evidence.0.config.options.quorums;
+    let quorums = evidence.0.quorums();
     let in_phase = |phase| {
         evidence
             .replicas()
@@ -216,11 +229,6 @@ fn explain_count(
     }
 }
 
-fn have(replicas: &[ReplicaId]) -> String {
-    let verb = if replicas.len() == 1 { "has" } else { "have" };
-    format!("{} {verb}", names(replicas))
-}
-
 /// Explains the progress of a recovery, and returns its stage, or `None` if it waits for other
 /// instances.
 fn explain_recovery_progress(
@@ -230,7 +238,7 @@ fn explain_recovery_progress(
 ) -> Option<BallotStage> {
     let evidence = builder.evidence;
     let proposer = ballot.replica;
-    let slow = evidence.0.config.options.quorums.slow();
+    let slow = evidence.0.quorums().slow();
     super::ballot::explain_recovery_start(builder, id, ballot);
     let events = evidence.events(proposer, id).skip_while(
         |event| !matches!(event.fact, Event::Recovering { ballot: other, .. } if *other == ballot),
@@ -293,7 +301,12 @@ fn explain_takeover(builder: &mut AnswerBuilder<'_>, id: InstanceId, proposer: R
     if evidence.0.config.options.timeouts.recover.is_none() {
         return builder.add("Recovery is disabled in this cluster.".to_owned(), None);
     }
-    let knows = |at: &ReplicaId| evidence.replica(*at).up && evidence.ballot(*at, id).is_some();
+    let knows = |at: &ReplicaId| {
+        let replica = evidence.replica(*at);
+        replica.up
+            && evidence.ballot(*at, id).is_some()
+            && replica.limit().is_none_or(|it| it.contains(id))
+    };
     let successors: Vec<_> =
         evidence.replicas().filter(|at| *at != proposer && knows(at)).collect();
     let reaches = |at: &&ReplicaId| Reachability::of(evidence, **at).is_enough(evidence);
@@ -332,6 +345,7 @@ fn explain_messages(builder: &mut AnswerBuilder<'_>, attempt: BallotAttempt, stu
         let envelope = &flight.envelope;
         stage.contains(envelope.message.kind())
             && evidence.replica(envelope.to).up
+            && evidence.has(envelope.to)
             && (envelope.to == proposer || envelope.id.sender == proposer)
     };
     let flights: Vec<_> = evidence.flights(attempt.id).filter(matters).collect();
@@ -368,7 +382,6 @@ fn next(evidence: Evidence<'_>, attempt: BallotAttempt, replies: Option<&Replies
     let proposer = attempt.ballot.replica;
     let kind = timer(evidence, attempt, replies);
     match kind {
-        Some(TimerKind::Change) => String::new(),
         Some(TimerKind::FastPath) => {
             format!(
                 "; {proposer} will take the slow path when its {} timer fires",
@@ -382,7 +395,7 @@ fn next(evidence: Evidence<'_>, attempt: BallotAttempt, replies: Option<&Replies
         Some(TimerKind::Recover) => {
             format!("; {proposer} will start a new attempt when its recover timer fires")
         }
-        None => String::new(),
+        Some(TimerKind::Change) | None => String::new(),
     }
 }
 
@@ -399,7 +412,7 @@ fn timer(
         return Some(timer.kind);
     }
     let replies = replies?;
-    let majority = replies.senders().count() + 1 >= evidence.0.config.options.quorums.slow();
+    let majority = replies.senders().count() + 1 >= evidence.0.quorums().slow();
     Some(match stage {
         // After a restart, a replica resumes the instances that it leads, but not its recoveries.
         _ if replies.restarted && !ballot.is_initial() => return None,

@@ -43,7 +43,7 @@ pub enum About {
     Message(MessageId),
     /// What happened in an entry of the event log.
     Entry(EntryId),
-    /// Why a replica holds commands back, or else why it is behind the others.
+    /// Why a replica holds commands back, where it stands in a change of the members, or else why it is behind the others.
     Replica(ReplicaId),
 }
 
@@ -56,7 +56,7 @@ impl Question {
     /// Returns the suggested question for an instance: why it is not executed, if it should be;
     /// otherwise why it is a no-op, or why it was decided on its path.
     pub fn suggested(view: &View, id: InstanceId, at: Option<ReplicaId>) -> Self {
-        let evidence = Evidence(view);
+        let evidence = Evidence::of(view);
         let about = |about| Self { about, observer: at };
         // The executions of another implementation are not visible.
         if view.config.external {
@@ -82,7 +82,7 @@ impl Question {
     /// Returns the questions about an instance that a user may ask, the suggested one first. If
     /// `observer` is `None`, the best-informed replica is the observer.
     pub fn all(view: &View, id: InstanceId, observer: Option<ReplicaId>) -> Vec<Self> {
-        let evidence = Evidence(view);
+        let evidence = Evidence::of(view);
         let mut subjects =
             vec![Self::suggested(view, id, observer).about, About::Path(id), About::Seq(id)];
         let replica = observer.unwrap_or_else(|| evidence.best_observer(id));
@@ -111,13 +111,20 @@ impl Question {
     }
 
     /// Returns the question about a replica that is up but has executed fewer instances than
-    /// another replica, while no message is in flight.
+    /// another replica, while no message is in flight. One that waits for a change of the members comes first.
     pub fn of_a_lagging_replica(view: &View) -> Option<Self> {
+        let waits = |at: &ReplicaId| {
+            let replica = view.replica(*at);
+            replica.up && !replica.is_removed() && view.member_state(*at).is_some()
+        };
+        if let Some(at) = view.ids().find(waits) {
+            return Some(Self::new(About::Replica(at)));
+        }
         if !view.in_flight.is_empty() {
             return None;
         }
         let executed = |at: ReplicaId| view.replica(at).executed_total();
-        let replicas = || ReplicaId::all(view.config.replicas());
+        let replicas = || view.replicas_in(view.epoch_number());
         let most = replicas().map(executed).max()?;
         let lags = |at: &ReplicaId| view.replica(*at).up && executed(*at) < most;
         replicas().find(lags).map(|at| Self::new(About::Replica(at)))
@@ -126,7 +133,7 @@ impl Question {
     /// Replaces [`About::Instance`] with the suggested question.
     pub(super) fn resolved(self, view: &View) -> Self {
         match self.about {
-            About::Instance(id) if Evidence(view).exists(id.replica) => {
+            About::Instance(id) if Evidence::of(view).exists(id.replica) => {
                 Self::suggested(view, id, self.observer)
             }
             _ => self,

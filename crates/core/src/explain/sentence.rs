@@ -1,14 +1,16 @@
 //! Describes one entry of the event log in one sentence.
 
 use crate::explain::answer::{AnswerBuilder, ClauseLink};
+use crate::explain::change_step;
 use crate::explain::content::{
-    changed_reply, conflicts, dependencies, differs, recovery_state, results_of,
+    changed_reply, conflicts, dependencies, differs, finding, recovery_report, recovery_state,
+    results_of, validation,
 };
 use crate::explain::evidence::{Evidence, sent};
 use crate::explain::held;
 use crate::explain::ignored::why_ignored;
 use crate::explain::inferred;
-use crate::explain::phrase::{by_path, line, names, short};
+use crate::explain::phrase::{by_path, kind_for, line, names, short};
 use crate::observe::cluster_event::{Effect, StepInput};
 use crate::observe::count::counted;
 use crate::observe::log::{Entry, EntryId};
@@ -23,8 +25,11 @@ use epaxos_protocol::message::{Envelope, Message, MessageKind};
 /// Describes an entry of the event log in one sentence. A second one may give the background.
 pub fn sentence(view: &View, entry: &Entry) -> String {
     line(match &entry.step.input {
-        StepInput::Wipe(_) => format!("{} starts with an empty disk.", entry.step.replica),
-        StepInput::Change(_) => format!("{} begins a change of the members.", entry.step.replica),
+        StepInput::Wipe(_) => format!(
+            "{} starts with an empty disk, and takes no part until an epoch names it.",
+            entry.step.replica
+        ),
+
         StepInput::Drop(envelope) if !was_up(view, entry) => {
             format!("{} is lost because {} is down.", described(envelope), envelope.to)
         }
@@ -61,10 +66,11 @@ pub fn sentence(view: &View, entry: &Entry) -> String {
         StepInput::Propose(_)
         | StepInput::Deliver(_)
         | StepInput::Wake
+        | StepInput::Change(_)
         | StepInput::Restart
         | StepInput::Reconnect(_)
         | StepInput::Unreachable(_) => {
-            Sentence::of(Evidence(view), entry).text() + &reserved(view, entry)
+            Sentence::of(Evidence::of_entry(view, entry), entry).text() + &reserved(view, entry)
         }
     })
 }
@@ -99,14 +105,14 @@ pub(super) fn explain(builder: &mut AnswerBuilder<'_>, id: EntryId) -> String {
 
 /// Returns whether the replica of an entry was up when the entry happened.
 fn was_up(view: &View, entry: &Entry) -> bool {
-    Evidence(view).crash_before(entry.step.replica, entry.id).is_none()
+    Evidence::of(view).crash_before(entry.step.replica, entry.id).is_none()
 }
 
 /// Describes a message, as the subject of a sentence.
 fn described(envelope: &Envelope) -> String {
     let Envelope { id, to, message, .. } = envelope;
-    let (kind, about) = (message.kind(), message.instance());
-    format!("{id}, the {kind} for {about} from {} to {to},", id.sender)
+    let what = kind_for(message.kind(), message.instance());
+    format!("{id}, the {what} from {} to {to},", id.sender)
 }
 
 /// Collects the actions of a replica in one step, and joins them into a sentence.
@@ -126,6 +132,7 @@ impl<'a> Sentence<'a> {
         });
         sentence.actions.extend(responds_again);
         let before = sentence.actions.len();
+        sentence.actions.extend(change_step::input(&entry.step.input).filter(|_| !ignored));
         match &entry.step.input {
             StepInput::Deliver(envelope) if !ignored => sentence.add_message(envelope),
             StepInput::Restart => {
@@ -145,6 +152,7 @@ impl<'a> Sentence<'a> {
         for event in entry.events() {
             sentence.add_event(event);
         }
+        sentence.actions.extend(change_step::requests(entry));
         sentence.add_replies();
         if sentence.actions.len() == before + 1
             && let StepInput::Deliver(envelope) = &entry.step.input
@@ -185,9 +193,10 @@ impl<'a> Sentence<'a> {
     fn text(mut self) -> String {
         let at = self.entry.step.replica;
         // A step with several timers or many executions has more actions than a sentence can hold.
-        if self.actions.len() > ACTIONS_MAX {
-            let more = self.actions.len() - ACTIONS_MAX;
-            self.actions.truncate(ACTIONS_MAX);
+        let most = ACTIONS_MAX + self.entry.changes().count();
+        if self.actions.len() > most {
+            let more = self.actions.len() - most;
+            self.actions.truncate(most);
             self.add(format!("takes {}", counted(more, "more action")));
         }
         match self.actions.as_slice() {
@@ -237,11 +246,8 @@ impl<'a> Sentence<'a> {
             }
             Message::Validate(_) => {
                 self.add(format!("records {}'s proposal for {id}", id.replica));
-                let reply = sent(self.entry).find_map(|envelope| match &envelope.message {
-                    Message::ValidateReply(reply) => Some(reply),
-                    _ => None,
-                });
-                let Some(reply) = reply else { return };
+
+                let Some(reply) = validation(self.entry) else { return };
                 format!("reports {} to {from}", conflicts(reply))
             }
             Message::ValidateReply(reply) => {
@@ -281,8 +287,7 @@ impl<'a> Sentence<'a> {
 
     fn add_event(&mut self, event: &Event) {
         match event {
-            Event::Change(event) => self.add(event.to_string()),
-            Event::Members { .. } => {}
+            Event::Change(event) => self.add(change_step::event(event)),
             Event::Proposed { instance, commands, attributes, instead_of } => {
                 let payload = short(&Payload::Commands(commands.clone()));
                 let proposal = match instead_of {
@@ -316,16 +321,8 @@ impl<'a> Sentence<'a> {
             }
             Event::Joined { instance, ballot } => {
                 self.add(format!("joins {ballot}, {}'s recovery of {instance}", ballot.replica));
-                let reply = sent(self.entry).find_map(|envelope| match &envelope.message {
-                    Message::RecoverReply(reply) => Some((envelope.to, reply)),
-                    _ => None,
-                });
-                if let Some((to, reply)) = reply {
-                    self.add(format!(
-                        "reports to {to} that it {}",
-                        recovery_state(reply, *instance)
-                    ));
-                }
+
+                self.actions.extend(recovery_report(self.entry));
             }
             Event::RuleApplied { instance, rule } => {
                 self.add(format!("applies rule {} ({})", rule.name(), finding(*rule)));
@@ -348,11 +345,14 @@ impl<'a> Sentence<'a> {
             Event::TimerFired(timer) => self.add_timer(*timer),
             Event::Ignored { from, kind, instance, reason } => {
                 let why = why_ignored(self.evidence, self.entry, *reason);
-                self.add(format!("ignores {from}'s {kind} for {instance}: {why}"));
+                self.add(format!("ignores {from}'s {}: {why}", kind_for(*kind, *instance)));
             }
             Event::Executed { instance, .. } => self.add_execution(*instance),
             // `of` adds `Answers`, and `add_silent` adds `Silent`.
-            Event::AnswersAgain { .. } | Event::Silent { .. } | Event::Searched { .. } => {}
+            Event::AnswersAgain { .. }
+            | Event::Silent { .. }
+            | Event::Searched { .. }
+            | Event::Members { .. } => {}
         }
     }
 
@@ -370,7 +370,9 @@ impl<'a> Sentence<'a> {
                 "lags: {by} has truncated {instance}, so it stops taking part until it has received \
                  a snapshot"
             )),
-            Event::SnapshotInstalled { from, number, .. } => self.add(format!(
+            // Its number also counts the slots that the changes have taken.
+Event::SnapshotInstalled { from, .. } if self.evidence.epoch() > 0 => { self.add(format!("replaces its state by {from}'s snapshot")); }
+Event::SnapshotInstalled { from, number, .. } => self.add(format!(
                 "replaces its state by {from}'s snapshot of {}",
                 counted(*number, "executed instance")
             )),
@@ -384,7 +386,7 @@ impl<'a> Sentence<'a> {
         let what = format!("{id} ({})", short(&change.payload));
         match &change.cause {
             Cause::Proposed => {}
-            Cause::BeyondCut => self.add(format!("commits {what} beyond the cut")),
+            Cause::BeyondCut => self.add(format!("records a no-op for {id} beyond the cut")),
             Cause::PreAccept { from, proposal } => {
                 self.add(format!("pre-accepts {what}"));
                 let reply = if *proposal == change.after {
@@ -462,11 +464,13 @@ impl<'a> Sentence<'a> {
 
     fn add_timer(&mut self, timer: Timer) {
         let id = timer.instance;
-        if let Some(to) = self.asked_for_snapshot() {
+        if let Some(to) = self.asked_for_snapshot().filter(|_| timer != Timer::CHANGE) {
             return self.add(format!("still lacks {id}, and asks {to} for a snapshot"));
         }
         match timer.kind {
-            TimerKind::Change => self.add("continues the change of the members".to_owned()),
+            TimerKind::Change => {
+                self.add("times out waiting for the change of the members".to_owned());
+            }
             TimerKind::FastPath => {
                 self.add(format!("stops waiting for a fast quorum for {id}"));
                 self.add_silent(id);
@@ -559,17 +563,6 @@ impl<'a> Sentence<'a> {
     }
 }
 
-/// Returns the finding of a rule, as a clause that stands alone.
-fn finding(rule: Rule) -> &'static str {
-    match rule {
-        Rule::W1 => "a conflicting instance was committed without it",
-        Rule::W2 => "every conflicting instance was committed after it or as a no-op",
-        Rule::W3 => "a conflicting instance has too many holders",
-        Rule::W4 => "a late reply settles it",
-        other => other.finding(),
-    }
-}
-
 /// Returns whether a message is one of several replies that its receiver waits for.
 fn is_one_of_several(kind: MessageKind) -> bool {
     matches!(
@@ -578,6 +571,8 @@ fn is_one_of_several(kind: MessageKind) -> bool {
             | MessageKind::AcceptReply
             | MessageKind::RecoverReply
             | MessageKind::ValidateReply
+            | MessageKind::SealReply
+            | MessageKind::CloseReply
     )
 }
 

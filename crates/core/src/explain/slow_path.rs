@@ -51,7 +51,7 @@ pub(super) fn explain_slow_path(
         builder.add(format!("{voter} replied {vote}, because {why}."), link);
     }
     let equal = votes.iter().filter(|(_, vote)| vote == proposal).map(|(voter, _)| *voter);
-    let quorum = evidence.0.config.options.quorums.fast();
+    let quorum = evidence.0.quorums().fast();
     let text = match SlowPathReason::of(votes, *timed_out) {
         SlowPathReason::TimedOut => format!(
             "When the fast-path timer fired, only {} held the proposal unchanged, and a fast \

@@ -9,7 +9,6 @@ use serde_json::Value;
 
 use crate::observe::counters::Counters;
 use crate::observe::view::View;
-use epaxos_protocol::id::ReplicaId;
 
 /// Exports the counters. They cover the whole run, including entries that the log no longer keeps.
 /// The last rows give the size of the log and the number of those entries. An unknown counter has
@@ -18,7 +17,7 @@ pub fn text(view: &View) -> String {
     let total = rows(&view.total().to_json());
     let replicas: Vec<_> =
         view.replicas.iter().map(|replica| rows(&replica.counters.to_json())).collect();
-    let names = ReplicaId::all(view.config.replicas()).map(|id| id.to_string());
+    let names = view.ids().map(|id| id.to_string());
     let names: Vec<_> = names.collect();
     let mut text = format!("counter,{},total\n", names.join(","));
     let none = vec![String::new(); names.len()];

@@ -220,9 +220,10 @@ fn spanning(root: InstanceId, edges: &[(InstanceId, InstanceId)]) -> Vec<(Instan
     tree
 }
 
-/// Returns every known instance, in the state of the replica that knows it best.
+/// Returns every known instance of the latest epoch, in the state of the replica that knows it best.
 fn known(view: &View) -> BTreeMap<InstanceId, &InstanceView> {
-    let rows = view.replicas.iter().flat_map(|replica| replica.instances.iter());
+    let rows =
+        view.replicas_in(view.epoch_number()).flat_map(|at| view.replica(at).instances.iter());
     let ids: BTreeSet<InstanceId> = rows.map(|(id, _)| id).collect();
     ids.into_iter().filter_map(|id| Some((id, view.best_known(id)?))).collect()
 }
@@ -258,7 +259,7 @@ fn edges(view: &View, kept: &BTreeMap<InstanceId, &InstanceView>) -> Edges {
                     || has_scans && own.payload.interferes_by_scan(&kept[*other].payload)
             });
             found.extend(met.map(|(other, _)| *other));
-            let is_there = last.replica.index() < view.config.replicas();
+            let is_there = last.replica.index() < view.replicas.len();
             if last != *id && is_there && !known_to_any(last) && !truncated.contains(last) {
                 found.insert(last);
                 edges.entry(last).or_default();

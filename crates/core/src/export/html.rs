@@ -27,9 +27,9 @@ use crate::export::text::{self, one_line};
 use crate::observe::cluster_event::{ClusterEvent, Effect, StepInput};
 use crate::observe::log::{Entry, EntryId, instance_of};
 use crate::observe::trace::TraceLine;
-use crate::observe::view::View;
+use crate::observe::view::{ReplicaView, View};
 use epaxos_protocol::command::{Key, text as readable};
-use epaxos_protocol::event::Event;
+use epaxos_protocol::event::{ChangeEvent, Event};
 use epaxos_protocol::id::{InstanceId, MessageId, ReplicaId};
 use epaxos_protocol::message::Envelope;
 
@@ -66,7 +66,7 @@ fn run(name: &str, view: &View) -> Value {
     let mut steps = Vec::new();
     let shown = if let Some(forgotten) = text::forgotten(view) {
         notes.push(format!("{forgotten}; the tables show the end of the run"));
-        ReplicaId::all(view.config.replicas()).for_each(|at| data.update_replica(view, at));
+        view.ids().for_each(|at| data.update_replica(view, at));
         data.update_graph(view);
         let last = view.log.iter().rev().take(TAIL_STEPS).rev();
         steps.extend(last.map(|entry| data.step(view, entry.id)));
@@ -75,7 +75,7 @@ fn run(name: &str, view: &View) -> Value {
         let mut past = View::new(view.config.clone());
         for entry in view.log.iter().take(STEPS_MAX) {
             let at = entry.step.replica;
-            let executed = past.replica(at).executed_total();
+            let executed = past.replicas.get(at.index()).map_or(0, ReplicaView::executed_total);
             replay(&mut past, view, entry);
             // A restart normally restores the store, or executes all instances again.
             if past.replica(at).executed_total() < executed {
@@ -89,8 +89,7 @@ fn run(name: &str, view: &View) -> Value {
         }
         0..steps.len() as u64
     };
-    let lanes: Vec<_> =
-        ReplicaId::all(view.config.replicas()).map(|at| text::lane(view, at)).collect();
+    let lanes: Vec<_> = view.ids().map(|at| text::lane(view, at)).collect();
     let messages = data.messages(view, shown);
     let texts: BTreeMap<_, _> = data.texts.into_iter().map(|(text, index)| (index, text)).collect();
     let texts: Vec<_> = texts.into_values().collect();
@@ -200,12 +199,17 @@ impl PageData {
     /// Records what an entry has changed. `view` includes the entry.
     fn update(&mut self, view: &View, entry: &Entry) {
         let at = entry.step.replica;
-        let mut replaces = matches!(entry.step.input, StepInput::Show(_) | StepInput::Load(_));
+        let mut replaces = matches!(
+            entry.step.input,
+            StepInput::Show(_) | StepInput::Load(_) | StepInput::Wipe(_)
+        );
         let mut touched = BTreeSet::from_iter(instance_of(entry));
         for event in entry.events() {
             touched.extend(event.instance());
             match event {
-                Event::SnapshotInstalled { .. } => replaces = true,
+                Event::SnapshotInstalled { .. } | Event::Change(ChangeEvent::Started(_)) => {
+                    replaces = true;
+                }
                 Event::Truncated { up_to, .. } => {
                     up_to.iter().for_each(|last| self.update_row(view, at, last));
                 }

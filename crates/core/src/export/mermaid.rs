@@ -20,7 +20,7 @@ use epaxos_protocol::message::Envelope;
 
 /// Exports the newest log entries that fit, and the messages in flight.
 pub fn text(view: &View) -> String {
-    let replicas = view.config.replicas();
+    let replicas = view.replicas.len();
     let mut head = format!("sequenceDiagram\n    participant {CLIENTS}\n");
     for replica in ReplicaId::all(replicas) {
         writeln!(head, "    participant {replica}").expect("strings take any text");
@@ -57,6 +57,9 @@ fn block(entry: &Arc<Entry>) -> String {
     let mut block = String::new();
     input(&mut block, entry);
     for event in entry.events() {
+        if let Event::Change(change) = event {
+            note(&mut block, &entry.step.replica.to_string(), &change.to_string());
+        }
         if let Event::Status(change) = event
             && is_decision(change)
         {

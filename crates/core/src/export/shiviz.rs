@@ -64,7 +64,7 @@ impl Clocks {
         for (replica, before) in view.log.iter().rev().filter_map(own) {
             missing[replica.index()] = before;
         }
-        let replicas = view.config.replicas();
+        let replicas = view.replicas.len();
         Self { replicas, missing, events: 0, past: VectorClock::default() }
     }
 

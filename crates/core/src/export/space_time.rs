@@ -6,7 +6,7 @@ use crate::export::text;
 use crate::observe::cluster_event::StepInput;
 use crate::observe::log::{Entry, EntryId};
 use crate::observe::view::View;
-use epaxos_protocol::event::Event;
+use epaxos_protocol::event::{ChangeEvent, Event};
 use epaxos_protocol::id::ReplicaId;
 
 /// The part of a run that a diagram shows.
@@ -26,7 +26,7 @@ impl DiagramPart {
     /// Returns the last steps of a run, at all replicas.
     pub fn last_steps(view: &View) -> Self {
         let first = view.log.len().saturating_sub(STEPS_MAX).max(view.log.truncated());
-        let lanes = ReplicaId::all(view.config.replicas()).collect();
+        let lanes = view.ids().collect();
         Self { entries: (first..view.log.len()).collect(), lanes, lines: 2, selected: None }
     }
 }
@@ -72,6 +72,11 @@ pub fn picture(view: &View, part: &DiagramPart) -> String {
 }
 
 fn new_state(entry: &Entry) -> Option<String> {
+    if let Some(change) =
+        entry.changes().filter(|it| !matches!(it, ChangeEvent::Established(_))).last()
+    {
+        return Some(change.to_string());
+    }
     entry.events().find_map(|event| match event {
         Event::Status(change) => Some(format!("{} {}", change.to, change.after)),
         _ => None,

@@ -45,7 +45,8 @@ pub fn label(entry: &Entry) -> String {
 
 /// Returns a short name for a message.
 pub fn message(sent: &Envelope) -> String {
-    format!("{} {}", sent.message.kind(), sent.message.instance())
+    let kind = sent.message.kind();
+    sent.message.instance().real().map_or_else(|| kind.to_string(), |id| format!("{kind} {id}"))
 }
 
 /// Returns the name of a replica, with its site if it has one.

@@ -118,7 +118,7 @@ pub struct BundledLesson {
 }
 
 /// The built-in lessons, in the recommended order.
-pub const LESSONS: [BundledLesson; 13] = [
+pub const LESSONS: [BundledLesson; 14] = [
     BundledLesson {
         name: "fast-path",
         text: include_str!("../../assets/lessons/1-fast-path.lesson"),
@@ -152,6 +152,10 @@ pub const LESSONS: [BundledLesson; 13] = [
     BundledLesson {
         name: "transfers",
         text: include_str!("../../assets/lessons/13-transfers.lesson"),
+    },
+    BundledLesson {
+        name: "lost-disk",
+        text: include_str!("../../assets/lessons/14-lost-disk.lesson"),
     },
 ];
 

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use crate::observe::causality::{Moment, VectorClock};
 use crate::observe::cluster_event::{Effect, Step, StepInput};
 use epaxos_protocol::command::Command;
-use epaxos_protocol::event::{Event, StatusChange};
+use epaxos_protocol::event::{ChangeEvent, Event, StatusChange};
 use epaxos_protocol::id::{InstanceId, MessageId, REPLICAS_MAX};
 use epaxos_protocol::instance::Phase;
 use epaxos_protocol::message::{Envelope, Message};
@@ -194,6 +194,12 @@ impl Entry {
     /// Returns the events of the step, in order.
     pub fn events(&self) -> impl Iterator<Item = &Event> {
         self.step.effects.iter().filter_map(Effect::event)
+    }
+
+    /// Returns the events that belong to a change of the members.
+    pub fn changes(&self) -> impl Iterator<Item = &ChangeEvent> {
+        self.events()
+            .filter_map(|event| if let Event::Change(it) = event { Some(it) } else { None })
     }
 
     /// Returns what a replica of another implementation does in a step without a visible input: it

@@ -14,6 +14,7 @@ pub mod count;
 pub mod counters;
 pub mod edges;
 pub mod encoding;
+pub mod epochs;
 pub mod fields;
 pub mod filter;
 pub mod former_names;

@@ -11,12 +11,12 @@ use crate::observe::view::{InstanceView, View};
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 
 impl View {
-    /// Returns the replica that knows most about an instance: the one with the latest phase. None if
+    /// Returns the replica that knows most about an instance: the latest phase in the latest epoch. None if
     /// no replica knows the instance.
     pub fn best_informed(&self, id: InstanceId) -> Option<ReplicaId> {
         let phase = |at: ReplicaId| self.replica(at).instances.get(id).map(|known| known.phase);
         let known = ReplicaId::all(self.replicas.len()).filter(|at| phase(*at).is_some());
-        most(known, |at| (phase(at), at == id.replica))
+        most(known, |at| (self.replica(at).membership.number(), phase(at), at == id.replica))
     }
 
     /// Returns an instance as [`best_informed`](Self::best_informed) has it.
@@ -39,7 +39,7 @@ impl View {
 
     /// Returns the [`furthest`](Self::furthest) of some replicas. None if there are none.
     pub fn furthest_of(&self, replicas: impl Iterator<Item = ReplicaId>) -> Option<ReplicaId> {
-        most(replicas, |at| self.replica(at).executed_total())
+        most(replicas, |at| self.replica(at).progress())
     }
 }
 

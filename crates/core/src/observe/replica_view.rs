@@ -93,6 +93,8 @@ pub struct ReplicaView {
     pub membership: Arc<Membership>,
     /// The later epoch of which it fetches a snapshot.
     pub fetching: Option<Arc<Epoch>>,
+    /// The last instances that it executed in the previous epoch, until it truncates the present log.
+    pub before_cut: Vec<(InstanceId, InstanceView)>,
 }
 
 /// One instance at one replica.
@@ -160,22 +162,13 @@ impl ReplicaView {
             panic: None,
             membership: Arc::new(Membership::FOUNDER),
             fetching: None,
+            before_cut: Vec::new(),
         }
     }
 
     /// Returns a replica with an ID beyond the first ones, before its first step.
     pub(super) fn absent(options: &Options) -> Self {
         Self { up: false, membership: Arc::new(Membership::joining(ABSENT)), ..Self::new(options) }
-    }
-
-    /// Returns whether the replica accepts commands, as far as its events show.
-    pub fn serves(&self, id: ReplicaId) -> bool {
-        let own = &self.membership;
-        self.is_available()
-            && self.lagging.is_none()
-            && self.fetching.is_none()
-            && own.is_member()
-            && own.decision().is_none_or(|next| next.names(id, own.incarnation))
     }
 
     /// Returns an instance. `None` if the replica does not know it, or has truncated it.
@@ -295,9 +288,13 @@ impl ReplicaView {
     fn change_members(&mut self, entry: EntryId, event: &ChangeEvent) {
         match event {
             ChangeEvent::Fetching(epoch, _) => self.fetching = Some(epoch.clone()),
-            ChangeEvent::Started(epoch) | ChangeEvent::Entered(epoch) => {
-                self.empty_log(entry, epoch.base())
+            ChangeEvent::Started(epoch) => {
+                let last = self.executed.iter().rev().take(BEFORE_CUT_MAX).rev();
+                let last = last.filter_map(|id| Some((*id, self.instance(*id)?.clone()))).collect();
+                self.empty_log(entry, epoch.base());
+                self.before_cut = last;
             }
+            ChangeEvent::Entered(epoch) => self.empty_log(entry, epoch.base()),
             ChangeEvent::Removed(_) => self.fetching = None,
             _ => {}
         }
@@ -373,6 +370,7 @@ impl ReplicaView {
             }
         }
         self.truncated.merge(up_to);
+        self.before_cut.clear();
         // A truncated instance behind a retained one stays, so that `executed` remains contiguous.
         while self.executed.front().is_some_and(|id| up_to.contains(*id)) {
             self.executed.pop_front();
@@ -589,3 +587,6 @@ impl InstanceView {
         })
     }
 }
+
+/// The number of instances that stay visible after their epoch.
+const BEFORE_CUT_MAX: usize = 8;

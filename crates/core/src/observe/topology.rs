@@ -11,7 +11,7 @@ use epaxos_protocol::quorum::Quorums;
 /// The site of each replica, and the round-trip times between the sites.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Topology {
-    /// The name of each site, by replica.
+    /// The name of each site, by replica. Replicas that a cluster adds later share the sites in turn.
     pub sites: Vec<String>,
     /// The round-trip time of each link, the same in both directions.
     pub round_trips: PerLink<Duration>,
@@ -31,17 +31,21 @@ pub struct ClosedForm {
 impl Topology {
     /// Returns the name of a replica's site.
     pub fn site(&self, replica: ReplicaId) -> &str {
-        self.sites.get(replica.index()).map_or("", String::as_str)
+        self.sites.get(self.first_at_site(replica).index()).map_or("", String::as_str)
     }
 
     /// Returns the round-trip time between two replicas; zero from a replica to itself.
     pub fn round_trip(&self, from: ReplicaId, to: ReplicaId) -> Duration {
-        self.round_trips.of(LinkId { from, to })
+        self.round_trips.of(LinkId { from: self.first_at_site(from), to: self.first_at_site(to) })
+    }
+
+    fn first_at_site(&self, replica: ReplicaId) -> ReplicaId {
+        replica.index().checked_rem(self.sites.len()).map_or(replica, ReplicaId::from_index)
     }
 
     /// Returns the time that a message takes on a link.
     pub fn delay(&self, link: LinkId) -> Delay {
-        let min = self.round_trips.of(link) / 2;
+        let min = self.round_trip(link.from, link.to) / 2;
         Delay { min, max: min.saturating_add(self.jitter) }
     }
 

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use crate::observe::cluster_event::{ClusterConfig, ClusterEvent, Step, StepInput};
 use crate::observe::counters::Counters;
+use crate::observe::epochs::EpochHistory;
 use crate::observe::fields::EventFields;
 use crate::observe::in_flight::InFlight;
 use crate::observe::load::LoadSettings;
@@ -38,6 +39,7 @@ pub struct View {
     /// The monitor that has set the network conditions, if it is another one.
     pub conditions_by: Option<Arc<str>>,
     past_conditions: PastConditions,
+    pub(super) epoch_history: EpochHistory,
     /// The load that this cluster proposes. A replay has only its commands.
     pub load: Option<LoadSettings>,
     /// The last step that matched a breakpoint.
@@ -74,6 +76,7 @@ impl View {
             conditions: NetworkConditions::default(),
             conditions_by: None,
             past_conditions: PastConditions::default(),
+            epoch_history: EpochHistory::default(),
             load: None,
             breakpoint_hit: None,
             armed: true,
@@ -197,7 +200,9 @@ impl View {
         if self.conditions.paused {
             replica.paused_at = Some(entry.step.now);
         }
+        let epoch = replica.membership.number();
         replica.apply(&entry);
+        self.epoch_history.record(&entry, epoch, &replica.membership);
         let mut lines = TraceLine::of(&entry, self.trace_len);
         if self.replicas.iter().any(|replica| !replica.reserved.is_empty()) {
             for line in &mut lines {
@@ -291,9 +296,11 @@ impl View {
         replicas.min_by_key(|id| Reverse(components(id))).unwrap_or_default()
     }
 
-    /// Returns an instance as each replica has it, by replica.
+    /// Returns an instance as each replica in [its epoch](Self::epoch_of) has it, by replica.
     pub fn instance(&self, id: InstanceId) -> Vec<Option<&InstanceView>> {
-        self.replicas.iter().map(|replica| replica.instance(id)).collect()
+        let epoch = self.epoch_of(id);
+        let all = self.replicas.iter();
+        all.map(|it| it.instance(id).filter(|_| Some(it.membership.number()) == epoch)).collect()
     }
 
     /// Returns the network conditions at an entry. None if too many changes followed.

@@ -78,6 +78,9 @@ pub fn from_commands<T: AsRef<str>>(
             other => return Err(format!("\"{other}\" does not set network conditions")),
         }
     }
+    // A cluster keeps its topology when it grows.
+    let larger = conditions.topology.as_ref().filter(|it| it.sites.len() > replicas);
+    larger.map_or(Ok(()), |topology| topology.check_size(replicas))?;
     Ok(conditions)
 }
 

@@ -37,9 +37,7 @@ pub(super) fn changed(
             set_delay(&mut conditions, Scope::from_words(on)?, *delay)?;
         }
         ScriptCommand::Topology { sites } => {
-            let topology = topology::from_words(sites)?;
-            topology.iter().try_for_each(|topology| topology.check_size(replicas))?;
-            conditions.topology = topology.map(Into::into);
+            conditions.topology = topology::from_words(sites)?.map(Into::into);
         }
         ScriptCommand::Seed { seed } => conditions.seed = *seed,
         _ => {}

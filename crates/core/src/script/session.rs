@@ -245,6 +245,9 @@ impl Session {
     fn change_links(cluster: &mut impl Cluster, command: &ScriptCommand) -> ScriptResult {
         let (before, replicas) = (&cluster.view().conditions, cluster.view().replicas.len());
         let changed = faults::changed(command, before, replicas)?;
+        if let (ScriptCommand::Topology { .. }, Some(topology)) = (command, &changed.topology) {
+            topology.check_size(cluster.view().quorums().replicas())?;
+        }
         let healed = faults::healed(before, &changed, replicas);
         cluster.set_conditions(changed)?;
         for (to, from) in healed {

@@ -117,7 +117,7 @@ pub fn table(view: &View) -> Vec<String> {
     let Some(topology) = &view.conditions.topology else {
         return vec!["no topology is set".to_owned()];
     };
-    let replicas = || ReplicaId::all(view.config.replicas());
+    let replicas = || ReplicaId::all(view.quorums().replicas());
     let width = topology.sites.iter().map(|site| site.chars().count()).fold(4, usize::max);
     let mut heading = format!("ms {:width$}  fast  best  slow  best ", "site");
     let column = width.min(COLUMN_MAX);
@@ -126,7 +126,7 @@ pub fn table(view: &View) -> Vec<String> {
         write!(heading, " {name:>column$}").expect("infallible");
     }
     let rows = replicas().map(|id| {
-        let ClosedForm { fast, slow } = topology.closed_form(id, view.config.options.quorums);
+        let ClosedForm { fast, slow } = topology.closed_form(id, view.quorums());
         let mut row = format!("{id} {:width$}", topology.site(id));
         for (path, best) in [(Path::Fast, fast), (Path::Slow, slow)] {
             let latencies = &view.replica(id).counters.commit_latency_by_path[path as usize];

@@ -19,6 +19,7 @@ use crate::sim::schedule::flags;
 use crate::timeline::recorder::Recorder;
 use crate::timeline::tree::{BranchId, RunTree};
 use epaxos_protocol::command::{self, Client, Command, Operation};
+use epaxos_protocol::epoch::ChangeRequest;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::retention::Retention;
 use epaxos_protocol::rules::Rules;
@@ -158,8 +159,10 @@ fn is_alike(is: &Step, expected: &Step) -> bool {
         });
         sent.collect()
     };
-    (is.replica, is.now, is.input.name(), sent(is), is.timer)
-        == (expected.replica, expected.now, expected.input.name(), sent(expected), expected.timer)
+    let is_in_time = is.now == expected.now || matches!(is.input, StepInput::Wipe(_));
+    is_in_time
+        && (is.replica, is.input.name(), sent(is), is.timer)
+            == (expected.replica, expected.input.name(), sent(expected), expected.timer)
 }
 
 /// Returns the commands that have the effects of a step, in a cluster that has replayed the steps
@@ -180,9 +183,7 @@ fn commands(step: &ReplayStep, played: &SimulatedCluster) -> Result<Vec<String>,
             grammar::ScriptCommand::Reconnect { replica, from: peers.iter().collect() }.to_string()
         }
         ReplayInput::Wipe(_) => grammar::ScriptCommand::Wipe { replica }.to_string(),
-        ReplayInput::Change(request) => {
-            grammar::ScriptCommand::Resize { size: request.members.len(), at: None }.to_string()
-        }
+        ReplayInput::Change(request) => change(replica, request, played.view())?,
         ReplayInput::Unreachable(peers) => {
             grammar::ScriptCommand::Unreachable { replica, peers: peers.iter().collect() }
                 .to_string()
@@ -192,6 +193,10 @@ fn commands(step: &ReplayStep, played: &SimulatedCluster) -> Result<Vec<String>,
             return Err("the replica panicked".to_owned());
         }
     };
+    // No command sets the clock of a replica before it exists.
+    if replica.index() >= played.view().replicas.len() {
+        return Ok(vec![line]);
+    }
     let due = played.host(replica).next_timer().map(|(due, _)| due);
     let shows = match step.input {
         // `wake` sets the clock forward.
@@ -205,6 +210,21 @@ fn commands(step: &ReplayStep, played: &SimulatedCluster) -> Result<Vec<String>,
     }
     lines.push(line);
     Ok(lines)
+}
+
+fn change(at: ReplicaId, request: &ChangeRequest, view: &View) -> Result<String, String> {
+    let size = request.members.len();
+    let is_new = |id: &ReplicaId| {
+        let present = view.replica(at).membership.members(view.config.replicas());
+        let both = present.get(id.index()).zip(request.members.get(id.index()));
+        both.is_some_and(|(old, new)| old.incarnation != new.incarnation)
+    };
+    let replaced: Vec<_> = view.ids().filter(is_new).map(|id| id.to_string()).collect();
+    match (size == view.quorums_at(at).replicas(), replaced.is_empty()) {
+        (true, false) => Ok(format!("replace {} @{at}", replaced.join(" "))),
+        (false, true) => Ok(format!("resize {size} @{at}")),
+        _ => Err("neither replace nor resize makes this change of the members".to_owned()),
+    }
 }
 
 fn proposal(at: ReplicaId, commands: &[Command]) -> Result<String, String> {
@@ -285,7 +305,7 @@ fn longest_run_of_hashes(text: &str) -> usize {
 /// Lists each instance at each replica, and each replica's store, one per line.
 pub fn known(view: &View) -> Vec<String> {
     let mut lines = Vec::new();
-    for id in ReplicaId::all(view.config.replicas()) {
+    for id in view.ids() {
         let replica = view.replica(id);
         for (instance, own) in replica.instances.iter() {
             let (phase, attributes, payload) = (own.phase, own.attributes, &own.payload);

@@ -11,6 +11,7 @@ use crate::observe::trace::TraceLine;
 use crate::observe::view::{InstanceView, View};
 use crate::timeline::equivalence::are_equivalent;
 use epaxos_protocol::command::Outcome;
+use epaxos_protocol::epoch::{Epoch, member_list};
 use epaxos_protocol::event::Event;
 use epaxos_protocol::id::InstanceId;
 
@@ -119,7 +120,7 @@ fn row(
 fn run_rows(runs: [&View; 2]) -> Vec<ComparisonRow> {
     let count =
         |label, count: fn(&View) -> u64| row(None, label, runs, |view| count(view).to_string());
-    vec![
+    let mut rows = vec![
         count("steps", |view| view.log.len()),
         count("fast path", |view| view.total().fasts),
         count("slow path", |view| view.total().slows),
@@ -128,10 +129,25 @@ fn run_rows(runs: [&View; 2]) -> Vec<ComparisonRow> {
         count("messages lost", |view| view.total().dropped + view.total().lost),
         count("timers", |view| view.total().timers),
         row(None, "different stores", runs, |view| {
-            let digests = view.replicas.iter().map(|replica| replica.store.digest());
+            let digests = view
+                .replicas
+                .iter()
+                .filter(|it| it.membership.is_member())
+                .map(|it| it.store.digest());
             digests.collect::<BTreeSet<_>>().len().to_string()
         }),
-    ]
+    ];
+    if runs.iter().any(|view| view.epoch().is_some()) {
+        let of = |label, value: fn(&Epoch) -> String| {
+            row(None, label, runs, |view| view.epoch().map_or_else(|| "–".to_owned(), value))
+        };
+        rows.extend([
+            count("epoch", View::epoch_number),
+            of("members", |epoch| member_list(&epoch.members)),
+            of("cut", |epoch| epoch.cut().to_string()),
+        ]);
+    }
+    rows
 }
 
 /// Values of each instance that only the log contains.
@@ -150,6 +166,9 @@ impl LogSummary {
             match effect {
                 Effect::Send(envelope) => {
                     let id = envelope.message.instance();
+                    if view.epoch_of(id).is_some_and(|epoch| epoch != envelope.epoch) {
+                        continue;
+                    }
                     *messages.entry(id).or_default() += 1;
                     let name = envelope.message.kind().name();
                     if ["PreAccept", "Accept", "Recover", "Validate"].contains(&name) {
@@ -160,7 +179,11 @@ impl LogSummary {
                     if let Event::Executed { instance, results: own, .. } = &**event {
                         let outcome = |outcome: &Outcome| outcome.to_string();
                         let own = own.iter().map(|applied| outcome(&applied.outcome)).collect();
-                        results.entry(*instance).or_insert(own);
+                        // A no-op has no results, and its name may return in the next epoch.
+                        let known: &mut Vec<_> = results.entry(*instance).or_default();
+                        if known.is_empty() {
+                            *known = own;
+                        }
                     }
                 }
                 Effect::Reply(_) => {}

@@ -82,16 +82,15 @@ impl Goal {
     }
 
     /// Whether an entry meets all conditions except `violation`, given the replicas after it.
-    /// `view` must have the same number of replicas, and may be empty.
+    /// `view` may be empty.
     pub fn is_met(&self, entry: &Arc<Entry>, replicas: &Replicas, view: &View) -> bool {
         let holds = |(id, wanted): &(InstanceId, InstanceGoal)| {
-            let mut known = replicas.hosts().filter_map(|host| host.durable().instances.get(*id));
+            let logs = replicas.hosts().map(|host| &host.durable().instances);
+            let mut known =
+                logs.filter(|log| id.replica.index() < log.rows()).filter_map(|log| log.get(*id));
             known.any(|instance| wanted.is_met(instance.phase, instance.payload.as_ref()))
         };
-        let exists =
-            |(id, _): &(InstanceId, InstanceGoal)| id.replica.index() < view.config.replicas();
-        self.phases.iter().all(|wanted| exists(wanted) && holds(wanted))
-            && self.matches(entry, view)
+        self.phases.iter().all(holds) && self.matches(entry, view)
     }
 
     /// Whether an entry meets all conditions except `violation`, given the view after it.

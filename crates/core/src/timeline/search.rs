@@ -359,7 +359,7 @@ impl SearchState {
         use std::hash::{DefaultHasher, Hash, Hasher};
         let message = |envelope: &Envelope| {
             let mut hasher = DefaultHasher::new();
-            (envelope.id.sender, envelope.to, &envelope.message).hash(&mut hasher);
+            (envelope.id.sender, envelope.to, envelope.epoch, &envelope.message).hash(&mut hasher);
             hasher.finish()
         };
         let flights = self.flights.iter().map(message).fold(0, u64::wrapping_add);
@@ -373,7 +373,11 @@ impl SearchState {
     }
 
     fn failures(&self) -> usize {
-        (self.fingerprints.len() - 1) / 2
+        let latest = self
+            .replicas
+            .hosts()
+            .max_by_key(|host| (host.membership().is_member(), host.membership().number()));
+        latest.map_or(0, |host| host.options().quorums.failures())
     }
 
     fn down(&self) -> usize {

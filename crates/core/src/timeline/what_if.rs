@@ -1,7 +1,7 @@
 //! Creates a branch by changing one step of another.
 //!
 //! The later steps are replayed as far as they are still possible. A message of the branch
-//! corresponds to one of the original if sender, receiver, kind and instance are the same. Then the
+//! corresponds to one of the original if sender, receiver, kind, instance and epoch are the same. Then the
 //! remaining messages are delivered, the oldest first, and timers fire, until the cluster comes to
 //! rest. A timer that only the branch has fires in between, at its time on the replica's clock.
 
@@ -17,6 +17,7 @@ use crate::sim::cluster::SimulatedCluster;
 use crate::sim::cluster::replay::ReplayError;
 use crate::timeline::tree::{Branch, BranchId, RunTree};
 use epaxos_protocol::command::Operation;
+use epaxos_protocol::event::Timer;
 use epaxos_protocol::id::{InstanceId, MessageId, ReplicaId};
 use epaxos_protocol::message::{Envelope, MessageKind};
 use epaxos_protocol::time::Time;
@@ -224,8 +225,9 @@ impl WhatIf {
     fn pass_time(&mut self, run_tree: &mut RunTree, step: &ReplayStep) -> Result<(), String> {
         let Some((first, _)) = self.own_timer() else { return Ok(()) };
         // A clock that a command set forward says nothing about the other clocks.
+        let exists = step.replica.index() < self.original.view().replicas.len();
         let is_ahead = step.input == ReplayInput::Wake
-            || step.now <= self.original.replicas().clock(step.replica);
+            || exists && step.now <= self.original.replicas().clock(step.replica);
         let now = if is_ahead { self.original.now() } else { step.now };
         // Replicas that cannot commit resend for as long as nothing else happens.
         let until = now.min(first + free_run::FREE_RUN_MAX);
@@ -243,8 +245,7 @@ impl WhatIf {
 
     /// Returns the first timer that the original does not have.
     fn own_timer(&self) -> Option<(Time, ReplicaId)> {
-        let timer = |cluster: &SimulatedCluster, at| cluster.host(at).next_timer();
-        let replicas = ReplicaId::all(self.changed.view().config.replicas());
+        let replicas = self.changed.view().ids();
         let own = replicas.filter_map(|at| {
             let (due, own) = timer(&self.changed, at)?;
             let there = timer(&self.original, at).map(|(_, there)| there);
@@ -276,7 +277,7 @@ impl WhatIf {
                 ReplayInput::Duplicate(id, self.changed.in_flight().next_copy_id(id))
             }
             ReplayInput::Wake => {
-                let timer = |cluster: &SimulatedCluster| cluster.host(step.replica).next_timer();
+                let timer = |cluster| timer(cluster, step.replica);
                 let due = timer(&self.original)?.1;
                 (timer(&self.changed)?.1 == due).then_some(ReplayInput::Wake)?
             }
@@ -330,9 +331,15 @@ impl WhatIf {
     }
 }
 
+/// Returns the next timer of a replica, which only one of the two clusters may have.
+fn timer(cluster: &SimulatedCluster, at: ReplicaId) -> Option<(Time, Timer)> {
+    cluster.replicas().hosts().nth(at.index())?.next_timer()
+}
+
 /// Returns the properties that corresponding messages share.
-fn identity(message: &Envelope) -> (ReplicaId, ReplicaId, MessageKind, InstanceId) {
-    (message.id.sender, message.to, message.message.kind(), message.message.instance())
+fn identity(message: &Envelope) -> (ReplicaId, ReplicaId, MessageKind, InstanceId, u64) {
+    let Envelope { id, to, message, epoch } = message;
+    (id.sender, *to, message.kind(), message.instance(), *epoch)
 }
 
 /// Returns the message that a step delivers.

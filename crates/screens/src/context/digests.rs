@@ -6,6 +6,7 @@ use std::time::Duration;
 use epaxos_core::observe::view::{ReplicaView, View};
 use epaxos_protocol::command::Key;
 use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::quorum::ReplicaSet;
 
 /// The keys and digests of the stores.
 #[derive(Clone, Debug, Default)]
@@ -25,6 +26,8 @@ pub struct StoreDigests {
     are_unknown: bool,
     /// The most keys that the monitor lacks of one store.
     omitted: u64,
+    /// The joining and removed replicas. Their stores need not equal the others.
+    outsiders: ReplicaSet,
 }
 
 impl StoreDigests {
@@ -32,6 +35,8 @@ impl StoreDigests {
     /// far: the digests of another cluster are discarded.
     pub fn sync(&mut self, view: &View, switches: u64) {
         self.are_unknown = view.config.external;
+        self.outsiders =
+            view.ids().filter(|id| !view.replica(*id).membership.is_member()).collect();
         self.omitted = view.replicas.iter().map(|it| it.omitted.keys).max().unwrap_or(0);
         if self.switches != switches {
             self.switches = switches;
@@ -112,16 +117,19 @@ impl StoreDigests {
         self.omitted
     }
 
-    /// Whether all stores are equal.
+    /// Whether the stores of all members are equal.
     pub fn all_equal(&self) -> bool {
-        self.known.windows(2).all(|pair| pair[0].1 == pair[1].1)
+        let members = ReplicaSet::all(self.known.len()).without(self.outsiders);
+        let mut digests = members.iter().map(|id| self.known[id.index()].1);
+        digests.next().is_none_or(|first| digests.all(|it| it == first))
     }
 }
 
 /// Returns a number that changes with the store of a replica. The store changes when the replica
 /// executes an instance, and when it loads or installs a state, which counts as many executed instances.
 fn store_version(replica: &ReplicaView) -> u64 {
-    replica.counters.executed + replica.executed_total()
+    // The total starts anew in each epoch.
+    (replica.membership.number() << 40) + replica.counters.executed + replica.executed_total()
 }
 
 /// The digest of an empty store.

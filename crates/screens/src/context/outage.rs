@@ -26,14 +26,14 @@ impl Outage {
     /// Returns the outage behind the error of a command. `receiver` is the replica of a proposal.
     pub(super) fn of_command(error: &str, receiver: Option<ReplicaId>, view: &View) -> Self {
         let is_named = |id: &ReplicaId| error.starts_with(&format!("{id} is "));
-        let named = ReplicaId::all(view.config.replicas()).filter(is_named);
+        let named = view.ids().filter(is_named);
         Self::new(error, receiver, named.chain(receiver).collect())
     }
 
     /// Returns the outage behind a failed answer. The request may still take effect, so the message
     /// does not suggest a repetition.
     pub(super) fn of_answer(error: &str, view: &View) -> Self {
-        Self::new(error, None, ReplicaSet::all(view.config.replicas()))
+        Self::new(error, None, ReplicaSet::all(view.replicas.len()))
     }
 
     fn new(error: &str, receiver: Option<ReplicaId>, suspects: ReplicaSet) -> Self {
@@ -48,7 +48,7 @@ impl Outage {
 
     /// Returns the message for the present state of the cluster, as an error while the outage lasts.
     pub(super) fn message(&mut self, view: &View) -> Result<String, String> {
-        let all = ReplicaId::all(view.config.replicas());
+        let all = view.ids();
         let up: ReplicaSet = all.filter(|id| view.replica(*id).is_available()).collect();
         // A client can notice the end of a process a moment before the monitor does.
         if self.ticks < 2 {
@@ -67,8 +67,8 @@ impl Outage {
         } else {
             format!("{at} is unreachable: {error}")
         };
-        let serves = |id: &ReplicaId| up.contains(*id) && view.replica(*id).lagging.is_none();
-        Err(match at.successors(view.config.replicas()).find(serves) {
+        let serves = |id: &ReplicaId| view.replica(*id).serves(*id);
+        Err(match at.successors(view.replicas.len()).find(serves) {
             Some(other) => format!("{cause}; try @{other}, which is up"),
             None => format!("{cause}; no other replica is available"),
         })

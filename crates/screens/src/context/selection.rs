@@ -120,10 +120,24 @@ impl Selection {
     /// Finds the replica that has executed the most. If several replicas have executed equally many,
     /// the current one stays, so that the lists do not jump.
     pub fn sync(&mut self, view: &View) {
-        let executed = |id: ReplicaId| view.replica(id).executed_total();
+        self.fit(view);
+        let executed = |id: ReplicaId| view.replica(id).progress();
         let furthest = view.furthest();
         if executed(furthest) > executed(self.most_advanced) {
             self.most_advanced = furthest;
+        }
+    }
+
+    /// Drops the replicas that a view lacks, and leaves a target that is removed.
+    pub(super) fn fit(&mut self, view: &View) {
+        let exists = |id: &ReplicaId| id.index() < view.replicas.len();
+        self.instance = self.instance.filter(|id| exists(&id.replica));
+        self.observer = self.observer.filter(exists);
+        self.focused.replica = self.focused.replica.filter(exists);
+        self.most_advanced = Some(self.most_advanced).filter(exists).unwrap_or_default();
+        if !exists(&self.target) || view.replica(self.target).is_removed() {
+            let mut members = view.replicas_in(view.epoch_number());
+            self.target = members.find(|id| view.replica(*id).is_available()).unwrap_or_default();
         }
     }
 

@@ -14,7 +14,7 @@ use epaxos_protocol::id::InstanceId;
 /// Formats dependencies for a table. One word replaces the rows that end with an instance that all
 /// running replicas have truncated: every new instance has such rows, and they would hide its conflicts.
 pub(crate) fn listed(view: &View, deps: &Dependencies) -> String {
-    let replicas = view.replicas.iter().take(view.config.replicas());
+    let replicas = view.replicas.iter().filter(|it| it.is_in(view.epoch_number()));
     let running = replicas.filter(|replica| replica.up).map(|replica| replica.truncated);
     let truncated = running.reduce(|one, other| one.intersection(&other)).unwrap_or_default();
     let retained: Dependencies = deps.iter().filter(|last| !truncated.contains(*last)).collect();

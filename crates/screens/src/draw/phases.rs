@@ -32,18 +32,11 @@ pub fn counts(cx: &Context, id: ReplicaId, columns: [usize; COUNTED.len()]) -> V
 
 /// Returns the colour of a message kind: the colour of the phase that an instance reaches with this
 /// message. Messages of a recovery and of catching up lead to no particular phase, and have the
-/// colour for unusual events.
+/// colour for unusual events. Those of a change of the members have their own.
 pub fn kind_style(theme: Theme, kind: MessageKind) -> Style {
     let phase = match kind {
         MessageKind::Recover
         | MessageKind::RecoverReply
-        | MessageKind::Seal
-        | MessageKind::SealReply
-        | MessageKind::Close
-        | MessageKind::CloseReply
-        | MessageKind::Closed
-        | MessageKind::Started
-        | MessageKind::FetchEpoch
         | MessageKind::Validate
         | MessageKind::ValidateReply
         | MessageKind::Waiting
@@ -52,6 +45,13 @@ pub fn kind_style(theme: Theme, kind: MessageKind) -> Style {
         | MessageKind::Truncated
         | MessageKind::FetchSnapshot
         | MessageKind::SnapshotPart => return theme.notable(),
+        MessageKind::Seal
+        | MessageKind::SealReply
+        | MessageKind::Close
+        | MessageKind::CloseReply
+        | MessageKind::Closed
+        | MessageKind::Started
+        | MessageKind::FetchEpoch => return theme.membership(),
         MessageKind::PreAccept | MessageKind::PreAcceptReply => Phase::PreAccepted,
         MessageKind::Accept | MessageKind::AcceptReply => Phase::Accepted,
         MessageKind::Commit => Phase::Committed,

@@ -38,7 +38,7 @@ pub fn since(instance: &InstanceView) -> String {
 /// Returns a cause as a clause that ends a sentence.
 fn sentence(cause: &Cause) -> String {
     match cause {
-        Cause::BeyondCut => "it lies beyond the cut of its epoch.".to_owned(),
+        Cause::BeyondCut => "a no-op, since it lies beyond the cut of its epoch.".to_owned(),
         Cause::Proposed => "it leads the instance and has recorded its own proposal.".to_owned(),
         Cause::PreAccept { from, .. } => format!("the leader {from} sent a PreAccept."),
         Cause::SingleAcceptor { acceptor } => {
@@ -66,6 +66,7 @@ fn sentence(cause: &Cause) -> String {
 pub fn down(view: &View, id: ReplicaId) -> String {
     match &view.replica(id).panic {
         Some(sentence) => format!("{id} is down, its program failed: {sentence}"),
+        None if view.replica(id).steps == 0 => format!("{id} has not been started"),
         None => format!("{id} is down after a crash"),
     }
 }

@@ -91,7 +91,7 @@ impl<'a> InstanceOrder<'a> {
     }
 
     fn is_waiting(&self, id: InstanceId) -> bool {
-        id.replica.index() < self.view.config.replicas()
+        id.replica.index() < self.view.replicas.len()
             && !self.executor.truncated.contains(id)
             && self.executor.instance(id).is_none_or(|known| known.order.is_none())
     }
@@ -107,7 +107,7 @@ impl<'a> InstanceOrder<'a> {
         let slot = selected.map_or(0, |id| id.slot);
         let mut found: BTreeSet<InstanceId> = selected.into_iter().collect();
         for replica in self.sources() {
-            found.extend(near(&replica.open, slot, self.view.config.replicas()));
+            found.extend(near(&replica.open, slot, self.view.replicas.len()));
             found.extend(replica.executed.iter().rev().take(EXECUTED_ELSEWHERE_MAX));
         }
         found.retain(|id| self.is_waiting(*id));
@@ -131,7 +131,7 @@ impl<'a> InstanceOrder<'a> {
 
     /// Returns the number of slots in use, without the executed ones.
     fn unexecuted(&self) -> u64 {
-        let slots = ReplicaId::all(self.view.config.replicas()).filter_map(|row| {
+        let slots = self.view.ids().filter_map(|row| {
             let end = |replica: &ReplicaView| {
                 let last = replica.instances.row(row).next_back();
                 last.map_or(replica.truncated.prefix(row), |(slot, _)| slot + 1)

@@ -97,7 +97,7 @@ impl<'a> GraphWindow<'a> {
     fn part_at(&self, zoom: usize, first: Option<usize>) -> Option<Shown> {
         let leaders = self.near.clone().map(|position| self.nodes[&position].0.id.replica);
         let is_staggered =
-            2 * leaders.collect::<BTreeSet<_>>().len() <= self.order.view.config.replicas();
+            2 * leaders.collect::<BTreeSet<_>>().len() <= self.order.view.replicas.len();
         let spacings = SPACINGS[self.level(zoom)..].iter();
         let mut tries = spacings.flat_map(|spacing| [(spacing, self.pinned), (spacing, &[])]);
         tries.find_map(|(spacing, pinned)| {
@@ -152,7 +152,7 @@ impl<'a> GraphWindow<'a> {
     }
 
     fn arrange(&self, positions: &[usize], spacing: NodeSpacing) -> Option<Arrangement> {
-        let replicas = self.order.view.config.replicas();
+        let replicas = self.order.view.replicas.len();
         let nodes = (positions.len() <= NODES_MAX).then(|| self.outlines(positions))?;
         layout::lanes(&nodes, spacing, self.size, replicas)
     }

@@ -16,6 +16,7 @@ use ratatui::widgets::canvas::{self, Canvas};
 use crate::command::UiCommand;
 use crate::context::Context;
 use crate::context::selection::FocusedItem;
+use crate::draw::members;
 use crate::draw::phases::kind_style;
 use crate::draw::{framed, legend};
 use crate::glyphs;
@@ -66,6 +67,7 @@ impl Pane for ClusterPane {
             self.places = places::of(cx.replicas(), topology.as_deref());
             self.topology.clone_from(topology);
         }
+        self.selected = self.selected.min(cx.replicas() - 1);
         self.traffic.sync(cx.clock.filter(|_| !place.area.is_empty()), cx);
     }
 
@@ -118,14 +120,22 @@ impl Pane for ClusterPane {
         }
         legend::render(frame, place.area, Line::styled(" ● request  ○ reply ", theme.dim()));
         let map = Map::of(&self.places, area, cx);
-        let markers = self.traffic.markers(cx);
+        let mut markers = self.traffic.markers(cx);
+        markers.retain(|marker| map.has(marker.link));
         map.render_links(frame, &markers, cx);
-        for cut in &cx.view.conditions.cuts {
+        for cut in cx.view.conditions.cuts.iter().filter(|cut| map.has(**cut)) {
             map.put(frame, map.on(*cut, CUT), Line::styled("✗", theme.bad()));
         }
         for Marker { link, kind, along } in markers {
             let style = kind_style(theme, kind).patch(theme.strong());
             map.put(frame, map.on(link, along), Line::styled(sign(kind), style));
+        }
+        for id in cx.view.ids() {
+            let Some(state) = cx.view.member_state(id) else { continue };
+            // The word stands on the side of the name that has room.
+            let [x, y] = map.points[id.index()];
+            let y = if y < 1.0 { y + 1.0 } else { y - 1.0 };
+            map.put(frame, [x, y], Line::styled(state.to_string(), members::style(cx, state)));
         }
         for id in ReplicaId::all(cx.replicas()) {
             let is_selected = place.framed && id.index() == self.selected;
@@ -156,6 +166,10 @@ impl Map {
             [(margin + x * (width - 2.0 * margin)).round(), (y * (height - 1.0)).round() + 0.5]
         };
         Self { area, points: places.iter().map(point).collect(), site }
+    }
+
+    fn has(&self, link: LinkId) -> bool {
+        link.from.max(link.to).index() < self.points.len()
     }
 
     fn on(&self, link: LinkId, along: f64) -> Point {
@@ -192,7 +206,9 @@ impl Map {
         let is_drawn = |link: &LinkId| {
             let is_neighbour =
                 [1, replicas - 1].contains(&link.from.index().abs_diff(link.to.index()));
-            replicas <= MESH_MAX || is_neighbour || cuts.contains(link)
+            let is_used = [link.from, link.to].iter().all(|id| !cx.view.replica(*id).is_removed());
+            is_used
+                && (cx.view.quorums().replicas() <= MESH_MAX || is_neighbour || cuts.contains(link))
         };
         let canvas = Canvas::default()
             .marker(symbols::Marker::Braille)
@@ -231,6 +247,7 @@ fn sign(kind: MessageKind) -> String {
 fn label(cx: &Context, id: ReplicaId, is_selected: bool, site: usize) -> Line<'static> {
     let (theme, replica) = (cx.theme(), cx.view.replica(id));
     let (fault, style) = match (&replica.unreachable, replica.up) {
+        _ if replica.is_removed() => ("", theme.dim()),
         (Some(_), _) => ("?", theme.bad()),
         (None, false) => ("✗", theme.bad()),
         (None, true) => ("", theme.title(id == cx.selection.target)),

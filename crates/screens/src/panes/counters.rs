@@ -204,6 +204,8 @@ fn reply_to(request: MessageKind) -> Option<MessageKind> {
         MessageKind::Accept => Some(MessageKind::AcceptReply),
         MessageKind::Recover => Some(MessageKind::RecoverReply),
         MessageKind::Validate => Some(MessageKind::ValidateReply),
+        MessageKind::Seal => Some(MessageKind::SealReply),
+        MessageKind::Close => Some(MessageKind::CloseReply),
         _ => None,
     }
 }

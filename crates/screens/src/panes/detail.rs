@@ -16,8 +16,8 @@ use crate::list::ListState;
 use crate::pane::{Handled, Pane, Placement};
 use crate::text;
 use crate::text::{cell, column, number, whole};
-use epaxos_core::explain::explain;
 use epaxos_core::explain::question::Question;
+use epaxos_core::explain::{explain, is_known};
 use epaxos_core::observe::view::InstanceView;
 use epaxos_protocol::attributes::Attributes;
 use epaxos_protocol::event::{Cause, Event};
@@ -107,10 +107,14 @@ fn lines(cx: &Context, place: Placement, width: usize) -> Vec<Line<'static>> {
     };
     let known = cx.view.instance(id);
     let Some(best) = cx.view.best_known(id) else {
+        if cx.view.epoch().is_some() && is_known(&cx.view, id) {
+            let answer = explain(&cx.view, &Question::suggested(&cx.view, id, None)).paragraph();
+            return text::wrap(&answer, width).into_iter().map(Line::raw).collect();
+        }
         return vec![Line::styled(format!("No replica knows {id} yet."), theme.dim())];
     };
     let mut lines = summary(cx, id, best, width);
-    lines.extend(agreement(cx, &known));
+    lines.extend(agreement(cx, id, &known));
     // Longer rows are hard to read.
     let columns = width.min(TABLE_MOST);
     if !place.elsewhere.answer {
@@ -216,7 +220,14 @@ impl ReplicaTable {
             if cx.selection.observer == Some(replica) { theme.accent() } else { theme.text() };
         let mut spans = vec![cell(&replica.to_string(), NAME, name)];
         let Some(known) = known else {
-            spans.push(Span::styled("unknown", theme.dim()));
+            let own = &cx.view.replica(replica).membership;
+            let epoch = cx.selection.instance.and_then(|id| cx.view.epoch_of(id));
+            let why = match cx.view.member_state(replica) {
+                Some(state) if !own.is_member() => state.to_string(),
+                _ if Some(own.number()) != epoch => format!("in epoch {}", own.number()),
+                _ => "unknown".to_owned(),
+            };
+            spans.push(Span::styled(why, theme.dim()));
             return vec![Line::from(spans)];
         };
         let phase = format!("{} {}", known.phase.letter(), known.phase);
@@ -253,21 +264,24 @@ const PHASE: usize = 14;
 const BALLOT: usize = 7;
 
 /// Compares the decisions of the replicas that have committed the instance.
-fn agreement(cx: &Context, known: &[Option<&InstanceView>]) -> Option<Line<'static>> {
+fn agreement(
+    cx: &Context,
+    id: InstanceId,
+    known: &[Option<&InstanceView>],
+) -> Option<Line<'static>> {
     let theme = cx.theme();
     let decided: Vec<_> =
         known.iter().flatten().filter(|known| known.phase.is_committed()).collect();
     let first = decided.first()?;
+    let epoch = cx.view.replica(cx.view.best_informed(id)?).membership.epoch.as_ref();
+    let size = epoch.map_or(cx.view.config.replicas(), |it| it.members.len());
     let same = decided
         .iter()
         .all(|other| other.attributes == first.attributes && other.payload == first.payload);
     Some(if same && cx.view.config.external {
         Line::styled("each row is as of the replica's last message", theme.dim())
     } else if same {
-        Line::styled(
-            format!("same decision on {}/{} replicas", decided.len(), known.len()),
-            theme.dim(),
-        )
+        Line::styled(format!("same decision on {}/{} replicas", decided.len(), size), theme.dim())
     } else {
         Line::styled("DECISIONS DIFFER: the protocol forbids this", theme.bad())
     })

@@ -22,7 +22,8 @@ use epaxos_core::observe::log::{Entry, EntryId};
 use epaxos_core::observe::network::HeldBy;
 use epaxos_core::observe::trace::reach;
 use epaxos_protocol::command::Payload;
-use epaxos_protocol::event::{Event, StatusChange};
+use epaxos_protocol::epoch::{member_list, member_name};
+use epaxos_protocol::event::{Event, HeldFor, StatusChange};
 use epaxos_protocol::instance::Phase;
 use epaxos_protocol::message::Envelope;
 
@@ -112,13 +113,15 @@ fn flow(facts: &[String], columns: usize, style: Style) -> Vec<Line<'static>> {
 
 fn of_message(envelope: &Envelope) -> Vec<String> {
     let message = &envelope.message;
-    let ballot = message.ballot().filter(|ballot| !ballot.is_initial());
+    let ballot =
+        message.ballot().filter(|ballot| !ballot.is_initial() && message.change().is_none());
     vec![
         format!("{} → {}", envelope.id.sender, envelope.to),
-        message.kind().name().to_owned(),
-        message.instance().to_string(),
+        message.change().map_or_else(|| message.kind().to_string(), ToString::to_string),
+        text::instance(message.instance()),
         text::attributes(message),
         ballot.map(|ballot| format!("ballot {ballot}")).unwrap_or_default(),
+        if envelope.epoch > 0 { format!("in epoch {}", envelope.epoch) } else { String::new() },
         format!("[{}]", envelope.id),
     ]
 }
@@ -208,9 +211,13 @@ fn headline(entry: &Entry) -> Vec<String> {
         StepInput::Load(_) => vec![format!("{replica} loads its stored state")],
         StepInput::Restart => vec![format!("{replica} restarts with its durable state")],
         StepInput::Reconnect(peers) => vec![format!("{replica} reconnects to {peers}")],
-        StepInput::Wipe(_) | StepInput::Change(_) => {
-            vec![format!("{replica} {}", entry.step.input.name())]
+        StepInput::Wipe(new) => {
+            vec![format!("{replica} starts with an empty disk, as {}", member_name(replica, *new))]
         }
+        StepInput::Change(request) => vec![
+            format!("operator → {replica}"),
+            format!("members {}", member_list(&request.members)),
+        ],
         StepInput::Unreachable(peers) => vec![format!("{replica} {}", reach(*peers))],
         StepInput::Panic(sentence) => vec![format!("{replica} fails: {sentence}")],
         StepInput::Show(sight) => vec![
@@ -265,9 +272,12 @@ fn changed(cx: &Context, change: &StatusChange, columns: usize) -> Vec<Line<'sta
 /// Describes an event in a few words.
 fn describe(event: &Event) -> String {
     match event {
-        Event::Change(_) | Event::Members { .. } => event.name().to_owned(),
+        Event::Change(change) => change.to_string(),
         Event::Proposed { instance, attributes, .. } => {
             format!("proposed as {instance} {attributes}")
+        }
+        Event::HeldBack { commands, cause: HeldFor::Change, .. } => {
+            format!("holds {} back until the next epoch", Payload::Commands(commands.clone()))
         }
         Event::HeldBack { commands, behind, .. } => {
             let behind: Vec<_> = behind.iter().take(8).map(ToString::to_string).collect();
@@ -304,10 +314,13 @@ fn describe(event: &Event) -> String {
         Event::Silent { peer, instance } => format!("{peer} is silent: no answer about {instance}"),
         Event::AnswersAgain { peer } => format!("{peer} answers again"),
         Event::TimerFired(timer) => format!("timer {timer} fires"),
+        Event::Ignored { kind, reason, .. } if kind.is_change() => {
+            format!("ignores {kind}: {reason}")
+        }
         Event::Ignored { kind, instance, reason, .. } => {
             format!("ignores {kind} {instance}: {reason}")
         }
-        Event::Status(_) | Event::Searched { .. } => String::new(),
+        Event::Status(_) | Event::Members { .. } | Event::Searched { .. } => String::new(),
     }
 }
 

@@ -202,7 +202,7 @@ struct ExecutionColumns {
 
 impl ExecutionColumns {
     fn of(cx: &Context, width: usize, lanes: usize, seen: &[InstanceId]) -> Self {
-        let replicas = cx.view.config.replicas();
+        let replicas = cx.view.replicas.len();
         let observer = cx.selection.order_observer();
         let known = || seen.iter().filter_map(|id| cx.view.known_at(observer, *id));
         let orders = known().filter_map(|known| known.order);
@@ -275,8 +275,11 @@ impl ExecutionColumns {
             whole(&listed(&cx.view, &known.attributes.deps), self.deps, theme.text()),
             self.gap(),
         ];
+        let epoch = here
+            .map(|_| cx.view.replica(observer).membership.number())
+            .or_else(|| cx.view.epoch_of(id));
         for replica in &cx.view.replicas {
-            let here = replica.instances.get(id);
+            let here = replica.instance(id).filter(|_| Some(replica.membership.number()) == epoch);
             let phase = here.map_or(Phase::Initial, |here| here.phase);
             let style = theme.phase(phase);
             let changed = here.is_some_and(|here| cx.is_changed(here.since));
@@ -320,7 +323,7 @@ fn summary(cx: &Context, columns: usize, rows: usize) -> Vec<Line<'static>> {
         PropertyStatus::HeldAt(0) => ("the orders of the replicas are not compared", theme.dim()),
         _ => ("interfering commands have one order everywhere so far", theme.good()),
     };
-    let waiting = ReplicaId::all(cx.view.config.replicas()).filter_map(|id| {
+    let waiting = cx.view.ids().filter_map(|id| {
         let replica = cx.view.replica(id);
         let blocked = |open: &&InstanceId| {
             replica.instances.get(**open).is_some_and(|known| known.phase == Phase::Committed)

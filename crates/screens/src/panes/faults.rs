@@ -140,6 +140,11 @@ impl Pane for FaultsPane {
         &["Faults"]
     }
 
+    fn sync(&mut self, _place: Placement, cx: &mut Context) {
+        let (LinkId { from, to }, last) = (self.link_cell, cx.last_replica());
+        self.link_cell = LinkId { from: from.min(last), to: to.min(last) };
+    }
+
     fn handle(&mut self, command: UiCommand, _place: Placement, cx: &mut Context) -> Handled {
         match command {
             UiCommand::Go(to) => self.go(to, cx.replicas()),

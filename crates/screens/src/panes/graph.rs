@@ -276,7 +276,7 @@ fn waiting(cx: &Context, columns: usize) -> Vec<Line<'static>> {
         return vec![Line::styled("Unknown: executions are not visible.", theme.dim())];
     }
     let mut lines = Vec::new();
-    for id in ReplicaId::all(cx.view.config.replicas()) {
+    for id in cx.view.ids() {
         let replica = cx.view.replica(id);
         if !replica.up {
             lines.push(Line::styled(format!("{id} is down"), theme.bad()));

@@ -244,7 +244,7 @@ impl InstancesPane {
         match to {
             Movement::Up => ReplicaId::all(replica.index()).rev().find_map(nearest),
             Movement::Down => {
-                let rows = ReplicaId::all(view.config.replicas());
+                let rows = view.ids();
                 rows.skip(replica.index() + 1).find_map(nearest)
             }
             _ => {
@@ -279,7 +279,7 @@ fn columns(place: Placement, cx: &Context) -> u64 {
 
 /// Returns the highest slot that any replica knows, over all rows.
 fn last_slot(view: &View) -> Option<u64> {
-    let rows = ReplicaId::all(view.config.replicas());
+    let rows = view.ids();
     let last = rows.flat_map(|row| {
         view.replicas
             .iter()
@@ -358,8 +358,7 @@ fn known_by_all(cx: &Context, id: InstanceId) -> Vec<Span<'static>> {
         let truncated = replicas.iter().any(|replica| replica.truncated.contains(id));
         return vec![Span::styled(if truncated { TRUNCATED } else { "-" }, theme.dim())];
     }
-    let letters = replicas.iter().map(|replica| {
-        let instance = replica.instances.get(id);
+    let letters = replicas.iter().zip(cx.view.instance(id)).map(|(replica, instance)| {
         if instance.is_none() && replica.truncated.contains(id) {
             return Span::styled(TRUNCATED, theme.dim());
         }

@@ -1,6 +1,7 @@
 //! The logs of all replicas, side by side. They show that replicas know different things, and still
 //! execute conflicting commands in one order.
 
+mod bounds;
 mod column;
 mod entry;
 
@@ -12,6 +13,7 @@ use crate::area::take_top;
 use crate::command::{Movement, UiCommand};
 use crate::context::selection::FocusedItem;
 use crate::context::{Context, Navigation};
+use crate::draw::members;
 use crate::draw::{draw_lines, framed, instance, legend};
 use crate::glyphs;
 use crate::keys::KeyContext;
@@ -21,6 +23,7 @@ use crate::panes::logs::column::{Column, tops};
 use crate::panes::logs::entry::Form;
 use crate::text::{self, cell};
 use epaxos_core::observe::view::{InstanceView, ReplicaView};
+use epaxos_protocol::attributes::Dependencies;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_protocol::quorum::ReplicaSet;
 
@@ -70,8 +73,9 @@ impl Pane for LogsPane {
     }
 
     fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<usize> {
-        let row = place.row_at(at, HEADINGS)?;
-        let rows = place.rows(HEADINGS);
+        let headings = HEADINGS + bounds::rows_above(&cx.view, place.rows(HEADINGS).height);
+        let row = place.row_at(at, headings)?;
+        let rows = place.rows(headings);
         let index = (0..cx.replicas()).find(|index| share(rows, *index, cx).contains(at))?;
         let id = *visible(cx, rows.height)[index].instances.get(row)?;
         self.chosen = Some(ReplicaId::from_index(index));
@@ -96,19 +100,40 @@ impl Pane for LogsPane {
             let is_current = place.framed && id == self.replica(cx);
             frame.render_widget(heading(cx, id, is_current, usize::from(area.width)), area);
         }
-        let is_new = |it: &ReplicaView| it.executed_total() == 0 && it.instances.is_empty();
+        let above = bounds::rows_above(&cx.view, rows.height);
+        let earlier = take_top(&mut rows, above.saturating_sub(1));
+        let starts = take_top(&mut rows, above.min(1));
+        let is_new = |it: &ReplicaView| {
+            it.progress() == (0, 0) && it.instances.is_empty() && it.limit().is_none()
+        };
         if cx.view.replicas.iter().all(is_new) {
             return render_welcome(frame, rows, cx);
         }
         legend::render(frame, place.area, legend::phases(cx.theme()));
         let columns = visible(cx, rows.height);
-        let known: Vec<_> = columns.iter().flat_map(Visible::entries).collect();
+        let known: Vec<_> = columns
+            .iter()
+            .flat_map(Visible::entries)
+            .chain(cx.view.replicas.iter().flat_map(|it| bounds::previous(it, earlier.height)))
+            .collect();
         let form = Form::of(&known, usize::from(rows.width) / cx.replicas());
         for (index, column) in columns.iter().enumerate() {
+            let epoch = column.replica.membership.number();
+            let previous = bounds::previous(column.replica, earlier.height);
+            draw_lines(
+                frame,
+                share(earlier, index, cx),
+                previous.map(|(id, it)| form.line(cx, epoch - 1, id, it)).collect(),
+            );
             let area = share(rows, index, cx);
             let mut lines: Vec<_> =
-                column.entries().map(|(id, it)| form.line(cx, id, it)).collect();
+                column.entries().map(|(id, it)| form.line(cx, epoch, id, it)).collect();
             lines.extend(column.note(area.width).map(|it| Line::styled(it, cx.theme().dim())));
+            lines.extend(bounds::end(cx, column.replica, area.width));
+            frame.render_widget(
+                bounds::start(cx, column.replica, area.width),
+                share(starts, index, cx),
+            );
             draw_lines(frame, area, lines);
         }
     }
@@ -116,7 +141,7 @@ impl Pane for LogsPane {
 
 impl LogsPane {
     fn replica(&self, cx: &Context) -> ReplicaId {
-        self.chosen.unwrap_or(cx.selection.target)
+        self.chosen.unwrap_or(cx.selection.target).min(cx.last_replica())
     }
 
     /// Moves the selection through the current column. At its end, the selection follows again.
@@ -149,11 +174,13 @@ impl Visible<'_> {
 
     /// Counts the instances that the column does not show.
     fn note(&self, width: u16) -> Option<String> {
-        let (count, what) = match (self.below, self.replica.executed_total()) {
-            (0, executed @ 1..) if self.instances.is_empty() => (executed, "executed"),
-            (0, _) => return None,
-            (below, _) => (below, "more"),
-        };
+        let earlier = self.replica.membership.base().slots_beyond(&Dependencies::NONE);
+        let (count, what) =
+            match (self.below, self.replica.executed_total().saturating_sub(earlier)) {
+                (0, executed @ 1..) if self.instances.is_empty() => (executed, "executed"),
+                (0, _) => return None,
+                (below, _) => (below, "more"),
+            };
         let note = format!(" +{count} {what}");
         let fits = text::width(&note) <= usize::from(width);
         Some(if fits { note } else { format!(" +{}", text::brief(count, 5)) })
@@ -161,7 +188,8 @@ impl Visible<'_> {
 }
 
 fn visible(cx: &Context, rows: u16) -> Vec<Visible<'_>> {
-    let rows = u64::from(rows);
+    let has_ends = cx.view.replicas.iter().any(|it| it.limit().is_some());
+    let rows = u64::from(rows.saturating_sub(has_ends.into()));
     let columns: Vec<_> = cx.view.replicas.iter().map(Column::of).collect();
     let kept = cx.selection.instance.filter(|_| !cx.selection.follow);
     let tops = tops(&columns, rows, kept, !cx.view.config.external);
@@ -184,12 +212,12 @@ fn share(area: Rect, index: usize, cx: &Context) -> Rect {
 
 /// Returns the first problem that explains why a log is behind, or else the order of the entries.
 fn remark(cx: &Context) -> String {
-    let replicas = || ReplicaId::all(cx.replicas()).zip(&cx.view.replicas);
+    let replicas = || cx.view.ids().zip(&cx.view.replicas).filter(|(_, it)| !it.is_removed());
     let unreachable = replicas()
         .find_map(|(id, it)| Some(format!("{id} is unreachable: {}", it.unreachable.as_ref()?)));
     let silent = replicas().find_map(|(id, it)| {
         let silent = it.unanswering().iter();
-        let up: ReplicaSet = silent.filter(|peer| cx.view.replica(*peer).is_available()).collect();
+        let up: ReplicaSet = silent.filter(|peer| members::should_answer(cx, *peer)).collect();
         (!up.is_empty()).then(|| format!("{id} has no answer from {}", text::listed(up)))
     });
     let order = if cx.view.config.external {
@@ -197,7 +225,7 @@ fn remark(cx: &Context) -> String {
     } else {
         "executed in order, then waiting"
     };
-    unreachable.or(silent).unwrap_or_else(|| order.to_owned())
+    unreachable.or(silent).or_else(|| bounds::remark(&cx.view)).unwrap_or_else(|| order.to_owned())
 }
 
 fn heading(cx: &Context, id: ReplicaId, is_current: bool, columns: usize) -> Line<'static> {
@@ -207,8 +235,9 @@ fn heading(cx: &Context, id: ReplicaId, is_current: bool, columns: usize) -> Lin
         (None, false, _) => Some("DOWN"),
         (None, true, lagging) => lagging.map(|_| "LAGGING"),
     };
-    let (words, style) = match fault {
-        Some(fault) => (format!("{id} {fault}"), theme.bad()),
+    let fault = fault.filter(|_| !replica.is_removed()).map(|it| (it.to_owned(), theme.bad()));
+    let (words, style) = match fault.or_else(|| members::state(cx, id)) {
+        Some((state, style)) => (format!("{id} {state}"), style),
         None => (format!("at {id}"), theme.title(is_current)),
     };
     let style = if is_current { theme.changed(style) } else { style };

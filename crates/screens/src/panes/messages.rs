@@ -18,7 +18,7 @@ use crate::keys::KeyContext;
 use crate::keys::table::{ENTER, TableRow, bind, char};
 use crate::pane::{Handled, ListFilter, Pane, Placement};
 use crate::panes::messages::deliverables::{Deliverable, Deliverables};
-use crate::text::{brief, cell, column, number, right, whole};
+use crate::text::{self, brief, cell, column, number, right, whole};
 use epaxos_core::observe::count::counted;
 use epaxos_core::observe::in_flight::Flight;
 use epaxos_core::observe::network::HeldBy;
@@ -260,7 +260,7 @@ impl MessageColumns {
         });
         let id = column(names, if wide { 6 } else { 9 });
         let route = if wide { ROUTE } else { 0 };
-        let instance = column(instances.map(|id| id.to_string()), 5);
+        let instance = column(instances.map(text::instance), 5);
         let marks = if !wide && is_held { 3 } else { 2 };
         let used = marks + id + route + KIND + instance + seq + age + held;
         let deps = usize::from(width).saturating_sub(used);
@@ -316,7 +316,7 @@ impl MessageColumns {
             cell(&envelope.id.to_string(), self.id, name_style(cx, flight)),
             cell(&route, self.route, theme.text()),
             cell(message.kind().name(), KIND, kind_style(theme, message.kind())),
-            cell(&message.instance().to_string(), self.instance, theme.text()),
+            cell(&text::instance(message.instance()), self.instance, theme.text()),
             seq,
             deps,
             number(&brief(age, AGE), AGE, theme.dim()),
@@ -334,7 +334,7 @@ impl MessageColumns {
             cell(mark, self.marks - 1, theme.notable()),
             cell(&route_of(flight), self.id, name_style(cx, flight)),
             cell(message.kind().name(), KIND, kind_style(theme, message.kind())),
-            cell(&message.instance().to_string(), self.instance, theme.text()),
+            cell(&text::instance(message.instance()), self.instance, theme.text()),
             seq,
             deps,
         ]
@@ -351,7 +351,7 @@ impl MessageColumns {
             cell(&name, self.id, theme.notable()),
             cell(&id.to_string(), self.route, theme.text()),
             cell(timer.kind.name(), KIND, theme.text()),
-            cell(&timer.instance.to_string(), self.instance, theme.text()),
+            cell(&text::instance(timer.instance), self.instance, theme.text()),
             whole(&ahead, self.seq + self.deps, theme.dim()),
         ]
     }

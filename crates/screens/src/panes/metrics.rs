@@ -153,11 +153,15 @@ const GAP: usize = 2;
 fn message_rows(cx: &Context, total: &Counters, width: usize) -> Vec<Line<'static>> {
     let mut table = MetricsTable::new(cx, total, width);
     table.heading("messages");
-    for (kind, name) in MessageKind::ALL.iter().map(|kind| (kind.index(), kind.name())) {
+    let is_shown = |kind: &&MessageKind| {
+        !kind.is_change() || total.sends[kind.index()] + total.receives[kind.index()] > 0
+    };
+    let kinds = || MessageKind::ALL.iter().filter(is_shown).map(|kind| (kind.index(), kind.name()));
+    for (kind, name) in kinds() {
         table.row(&format!("sent {name}"), |counters| counters.sends[kind]);
     }
     table.row("sent in total", Counters::sends_total);
-    for (kind, name) in MessageKind::ALL.iter().map(|kind| (kind.index(), kind.name())) {
+    for (kind, name) in kinds() {
         table.row(&format!("got {name}"), |counters| counters.receives[kind]);
     }
     table.row("got in total", Counters::receives_total);
@@ -174,7 +178,14 @@ fn event_rows(cx: &Context, total: &Counters, width: usize) -> Vec<Line<'static>
     }
     table.heading("ignored messages");
     // These reasons are rare, and appear only after they have occurred.
-    let rare = [Reason::TooFarAhead, Reason::NoRoom, Reason::Lagging];
+    let rare = [
+        Reason::TooFarAhead,
+        Reason::NoRoom,
+        Reason::Lagging,
+        Reason::Sealed,
+        Reason::OtherEpoch,
+        Reason::NotAMember,
+    ];
     let shown = |reason: &Reason| !rare.contains(reason) || total.ignored[*reason as usize] > 0;
     for reason in Reason::ALL.into_iter().filter(shown) {
         table.row(&format!("  {reason}"), |counters| counters.ignored[reason as usize]);

@@ -8,6 +8,7 @@ use crate::area::take_top;
 use crate::command::UiCommand;
 use crate::context::selection::FocusedItem;
 use crate::context::{Context, Navigation, Ticked};
+use crate::draw::members;
 use crate::draw::phases::counts;
 use crate::draw::{draw_lines, framed, row_of};
 use crate::glyphs;
@@ -57,6 +58,7 @@ impl Pane for ReplicasPane {
         if !place.area.is_empty() {
             cx.sync_digests();
         }
+        self.list.selected = self.list.selected.min(cx.replicas() - 1);
         self.list.keep_in_view(cx.replicas(), place.height(HEADINGS));
     }
 
@@ -101,7 +103,7 @@ impl Pane for ReplicasPane {
     fn text_to_copy(&self, cx: &Context) -> Option<String> {
         let id = self.selected();
         let replica = cx.view.replica(id);
-        let endpoint = cx.view.config.endpoints.get(id.index()).cloned().unwrap_or_default();
+        let endpoint = endpoint(cx, id).unwrap_or_default();
         let up = match (&replica.unreachable, replica.up) {
             (Some(_), _) => "UNREACHABLE",
             (None, true) => "up",
@@ -163,8 +165,7 @@ fn row(cx: &Context, id: ReplicaId, selected: bool, focused: bool) -> Line<'stat
     let changed = cx.is_replica_changed(id);
     let here = if changed { theme.changed(here) } else { here };
     let name = if changed { format!("{id}*") } else { id.to_string() };
-    let endpoint = cx.view.config.endpoints.get(id.index());
-    let port = endpoint.and_then(|endpoint| endpoint.rsplit(':').next()).unwrap_or("-");
+    let port = endpoint(cx, id).and_then(|endpoint| endpoint.rsplit(':').next()).unwrap_or("-");
     let site = cx.view.conditions.topology.as_ref().map(|it| crate::text::cut(it.site(id), 5));
     let place = site.as_deref().unwrap_or(port);
     let mut spans = vec![
@@ -184,12 +185,22 @@ fn row(cx: &Context, id: ReplicaId, selected: bool, focused: bool) -> Line<'stat
         (None, None) if cx.view.config.external => ("?".to_owned(), theme.dim()),
         (None, None) => ("-".to_owned(), theme.dim()),
     };
+    let state =
+        members::state(cx, id).filter(|_| replica.unreachable.is_none() || replica.is_removed());
+    let (timer, style) = state.unwrap_or((timer, style));
     spans.extend([Span::raw(" "), whole(&timer, 14, style)]);
     let now = if cx.view.config.external { "?".to_owned() } else { clock(replica.now.0) };
     spans.push(number(&now, 8, theme.dim()));
     let digest = cx.digests.of(id).unwrap_or_default();
     spans.extend([Span::raw(" "), whole(&digest, 5, theme.dim())]);
     row_of(theme, spans, selected && focused)
+}
+
+/// Returns the address of a replica: that of its epoch, or else the configured one.
+fn endpoint(cx: &Context, id: ReplicaId) -> Option<&str> {
+    let epoch = cx.view.replica(id).membership.epoch.as_ref();
+    let own = epoch.and_then(|it| it.members.get(id.index())).map(|it| &it.endpoint);
+    own.filter(|it| !it.is_empty()).or(cx.view.config.endpoints.get(id.index())).map(String::as_str)
 }
 
 /// Formats a replica's clock, to the millisecond if it fits.

@@ -55,7 +55,7 @@ fn lines(cx: &Context, columns: usize) -> Vec<Line<'static>> {
     let lines = table(view).into_iter().zip(styles).map(|(line, style)| Line::styled(line, style));
     let mut lines: Vec<_> = lines.collect();
     let Some(topology) = &view.conditions.topology else { return lines };
-    let counts = ReplicaId::all(view.config.replicas()).map(|id| asked_far(view, topology, id));
+    let counts = view.ids().take(view.quorums().replicas()).map(|id| asked_far(view, topology, id));
     let counts: Vec<_> = counts.collect();
     let cells = counts.iter().map(|(far, all)| format!("  {far} of {}", counted(*all, "instance")));
     let cells: Vec<_> = std::iter::once("  asked far peers".to_owned()).chain(cells).collect();
@@ -68,7 +68,7 @@ fn lines(cx: &Context, columns: usize) -> Vec<Line<'static>> {
 
 /// Returns for how many instances a leader did not ask its nearest fast quorum, and how many it has led.
 fn asked_far(view: &View, topology: &Topology, leader: ReplicaId) -> (u64, u64) {
-    let quorums = view.config.options.quorums;
+    let quorums = view.quorums();
     let best = topology.closed_form(leader, quorums).fast;
     let (mut far, mut all) = (0, 0);
     for (peers, instances) in &view.replica(leader).counters.asked {
@@ -83,13 +83,13 @@ fn asked_far(view: &View, topology: &Topology, leader: ReplicaId) -> (u64, u64) 
 fn reason(view: &View) -> Option<&'static str> {
     let topology = view.conditions.topology.as_deref()?;
     let is_above = |id: &ReplicaId| {
-        let ClosedForm { fast, slow } = topology.closed_form(*id, view.config.options.quorums);
+        let ClosedForm { fast, slow } = topology.closed_form(*id, view.quorums());
         [(Path::Fast, fast), (Path::Slow, slow)].into_iter().any(|(path, best)| {
             let latencies = &view.replica(*id).counters.commit_latency_by_path[path as usize];
             Duration::from_micros(latencies.value_at_quantile(0.5)) > best.mul_f64(TOLERANCE)
         })
     };
-    let above: Vec<_> = ReplicaId::all(view.config.replicas()).filter(is_above).collect();
+    let above: Vec<_> = view.ids().take(view.quorums().replicas()).filter(is_above).collect();
     // A few such instances do not move a median.
     let is_far = above.iter().any(|id| {
         let (far, all) = asked_far(view, topology, *id);

@@ -16,6 +16,7 @@ mod arrow;
 mod diagram;
 mod event_row;
 mod lanes;
+mod lifelines;
 mod overview;
 mod words;
 
@@ -114,7 +115,7 @@ impl SpaceTimePane {
     /// Returns the instance of the selected event.
     pub fn event_instance(&self, view: &View) -> Option<InstanceId> {
         match self.rows.flight(view) {
-            Some(flight) => Some(flight.envelope.message.instance()),
+            Some(flight) => flight.envelope.message.instance().real(),
             None => instance_of(self.rows.entry(view)?),
         }
     }

@@ -140,7 +140,9 @@ impl Pane for StorePane {
         let heading = take_top(&mut rows, HEADINGS);
         let mut titles = vec![cell("   key", columns.key + 3, theme.heading())];
         for id in ReplicaId::all(cx.replicas()) {
-            let digest = cx.digests.of(id).unwrap_or_default();
+            let outside =
+                cx.view.member_state(id).filter(|_| !cx.view.replica(id).membership.is_member());
+            let digest = outside.map(|it| it.to_string()).or(cx.digests.of(id)).unwrap_or_default();
             titles.push(cell(&format!("{id} {digest}"), columns.value, theme.heading()));
         }
         draw_lines(frame, heading, vec![Line::from(titles)]);
@@ -176,7 +178,7 @@ impl StoreColumns {
 
 fn row(cx: &Context, key: &Key, selected: bool, columns: &StoreColumns) -> Line<'static> {
     let theme = cx.theme();
-    let known = cx.view.replicas.iter().filter(|replica| replica.knows_key(key));
+    let known = cx.view.replicas.iter().filter(|it| it.knows_key(key) && it.membership.is_member());
     let values: Vec<Option<&Value>> = known.map(|replica| replica.store.get(key)).collect();
     let differs = values.windows(2).any(|pair| pair[0] != pair[1]);
     let mark = if selected { glyphs::SELECTED } else { " " };
@@ -193,6 +195,7 @@ fn row(cx: &Context, key: &Key, selected: bool, columns: &StoreColumns) -> Line<
         let value = replica.store.get(key);
         let shown = value.map_or_else(|| absent(replica, key).to_owned(), |it| command::text(it));
         let style = match (value == usual || !replica.knows_key(key), value) {
+            _ if !replica.membership.is_member() => theme.dim(),
             (false, _) => theme.notable().patch(theme.selection()),
             (true, None) => theme.dim(),
             (true, Some(_)) => theme.text(),

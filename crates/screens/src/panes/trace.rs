@@ -184,7 +184,8 @@ fn style(theme: Theme, line: &TraceLine) -> Style {
         TracePart::Effect(Effect::Send(_)) => theme.dim(),
         TracePart::Effect(Effect::Reply(_)) => theme.strong(),
         TracePart::Effect(Effect::Event(event)) => match &**event {
-            Event::Change(_) | Event::Members { .. } | Event::Proposed { .. } => theme.strong(),
+            Event::Change(_) | Event::Members { .. } => theme.membership(),
+            Event::Proposed { .. } => theme.strong(),
             Event::Status(change) => theme.phase(change.to),
             Event::Executed { .. } => theme.phase(Phase::Executed),
             Event::Lagging { .. } => theme.bad(),

@@ -6,12 +6,14 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
 use crate::context::{Context, ShownCluster};
+use crate::draw::members;
 use crate::glyphs;
 use crate::screens::layout::Screen;
 use crate::text;
 use crate::text::listed;
 use epaxos_core::observe::count::counted;
 use epaxos_core::observe::counters::Counters;
+use epaxos_core::observe::epochs::MemberState;
 use epaxos_core::observe::filter::Filter;
 use epaxos_core::observe::links::{Delay, PerLink};
 use epaxos_core::observe::view::ReplicaView;
@@ -26,7 +28,7 @@ pub fn render(frame: &mut Frame, area: Rect, cx: &Context) {
     let theme = cx.theme();
     let wide = area.width >= 100;
     let name = if wide { " epaxos-tui " } else { "" };
-    let size = format!(" {}", counted(cx.replicas(), "replica"));
+    let size = format!(" {}", counted(cx.view.quorums().replicas(), "replica"));
     let mut spans = vec![Span::styled(name, theme.strong()), Span::styled(size, theme.text())];
     let (state, style) = if let Some(place) = place(cx, wide) {
         (format!("  {} {place}", glyphs::BACK), theme.accent())
@@ -163,7 +165,7 @@ fn place(cx: &Context, wide: bool) -> Option<String> {
 /// Returns the facts to show before the result of the checks.
 fn facts(cx: &Context, wide: bool) -> Vec<HeaderFact> {
     let (theme, view) = (cx.theme(), &cx.view);
-    let mut facts = Vec::new();
+    let mut facts = Vec::from_iter(epoch(cx));
     let notable = |text: String| HeaderFact::new(Rank::Condition, text, theme.notable());
     let accent = |text: &str| HeaderFact::new(Rank::Condition, text, theme.accent());
     if let Some((command, waiting)) = cx.requests.busy_with() {
@@ -224,6 +226,31 @@ fn facts(cx: &Context, wide: bool) -> Vec<HeaderFact> {
     facts
 }
 
+/// Returns the epoch and the phase of its change. `None` for a cluster that has never begun one.
+fn epoch(cx: &Context) -> Option<HeaderFact> {
+    let number = cx.view.epoch_number();
+    let text = match cx.view.change_phase() {
+        None if number == 0 => return None,
+        None => format!("epoch {number}"),
+        Some(phase) => format!("epoch {number} {}", phase.to_string().to_uppercase()),
+    };
+    Some(HeaderFact::new(Rank::Fault, text, cx.theme().membership()))
+}
+
+/// Returns the running replicas that have yet to enter the latest epoch.
+fn newcomers(cx: &Context) -> impl Iterator<Item = HeaderFact> {
+    [MemberState::Joining, MemberState::Fetching, MemberState::Outdated].into_iter().filter_map(
+        |state| {
+            let has = |id: &ReplicaId| {
+                cx.view.replica(*id).is_available() && cx.view.member_state(*id) == Some(state)
+            };
+            let those: ReplicaSet = cx.view.ids().filter(has).collect();
+            let (word, style) = members::state(cx, those.iter().next()?)?;
+            Some(HeaderFact::new(Rank::Fault, format!("{} {word}", listed(those)), style))
+        },
+    )
+}
+
 /// Returns the facts to show after the result of the checks: counters and the sizes of quorums.
 fn counts(cx: &Context) -> Vec<HeaderFact> {
     let (theme, view) = (cx.theme(), &cx.view);
@@ -239,11 +266,16 @@ fn counts(cx: &Context) -> Vec<HeaderFact> {
     let with_unit = format!("instances: {all}");
     let mut facts = vec![HeaderFact::new(Rank::Count, paths, theme.text()).or(all).or(with_unit)];
     let detail = |text: String| HeaderFact::new(Rank::Detail, text, theme.dim());
-    let truncated = view.replicas.iter().map(ReplicaView::instances_truncated).max().unwrap_or(0);
+    let truncated = view
+        .replicas
+        .iter()
+        .map(|it| it.truncated.slots_beyond(&it.membership.base()))
+        .max()
+        .unwrap_or(0);
     for (count, unit) in [(truncated, "instance"), (view.log.truncated(), "step")] {
         facts.extend((count > 0).then(|| detail(format!("{} truncated", counted(count, unit)))));
     }
-    let quorums = view.config.options.quorums;
+    let quorums = view.quorums();
     let (failures, fast, slow) = (quorums.failures(), quorums.fast(), quorums.slow());
     let short = format!("F={failures} fastQ={fast} slowQ={slow}");
     let long = format!("{failures} may fail, fast quorum {fast}, slow quorum {slow}");
@@ -254,7 +286,12 @@ fn counts(cx: &Context) -> Vec<HeaderFact> {
 /// Returns the faults of replicas.
 fn replica_faults(cx: &Context) -> Vec<HeaderFact> {
     let those = |has: fn(&ReplicaView) -> bool| -> ReplicaSet {
-        ReplicaId::all(cx.replicas()).filter(|id| has(cx.view.replica(*id))).collect()
+        let needed = cx.view.ids().filter(|id| {
+            let replica = cx.view.replica(*id);
+            id.index() < cx.view.quorums().replicas()
+                || replica.membership.is_member() && cx.view.change_phase().is_some()
+        });
+        needed.filter(|id| has(cx.view.replica(*id))).collect()
     };
     let states = [
         (those(|it| it.lagging.is_some()), "LAGGING"),
@@ -273,7 +310,7 @@ fn replica_faults(cx: &Context) -> Vec<HeaderFact> {
             count => Some(fault(format!("{count} {state}")).or(named)),
         }
     };
-    states.into_iter().filter_map(fact).collect()
+    states.into_iter().filter_map(fact).chain(newcomers(cx)).collect()
 }
 
 /// Returns the faults of replicas and links.
@@ -301,10 +338,11 @@ fn faults(cx: &Context) -> Vec<HeaderFact> {
         (all, _) => Some(format!("{} late", delay_word(all))),
     };
     faults.extend(late.map(notable));
-    // The header already names the replicas that are down or unreachable.
-    let available = cx.view.replicas.iter().filter(|replica| replica.is_available());
+    // The header already names the replicas that are down, unreachable or outside the epoch.
+    let available =
+        cx.view.replicas.iter().filter(|it| it.is_available() && it.membership.is_member());
     let silent = available.flat_map(|replica| replica.unanswering().iter());
-    let silent: ReplicaSet = silent.filter(|id| cx.view.replica(*id).is_available()).collect();
+    let silent: ReplicaSet = silent.filter(|id| members::should_answer(cx, *id)).collect();
     if !silent.is_empty() {
         faults.push(notable(format!("{} silent", listed(silent))));
     }

@@ -6,6 +6,7 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
 use crate::context::Context;
+use crate::draw::members;
 use crate::draw::phases::kind_style;
 use crate::glyphs;
 use crate::text;
@@ -184,6 +185,11 @@ const KEY_MAX: usize = 8;
 /// Returns the words and the style of a past step.
 fn describe(cx: &Context, entry: &Entry) -> (Option<String>, Style) {
     let theme = cx.theme();
+    if let Some(boundary) = entry.changes().filter(|it| members::sign(it).is_some()).last() {
+        let note = members::note(boundary);
+        let without_slots = note.split(" {").next().unwrap_or_default();
+        return (Some(format!("{} {without_slots}", entry.step.replica)), theme.membership());
+    }
     let decision = entry.events().find_map(|event| match event {
         Event::Status(change) if decides(change) => Some((change.instance, change.path()?)),
         _ => None,

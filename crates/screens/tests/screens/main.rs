@@ -20,6 +20,7 @@ mod keyboard;
 mod leaving;
 mod lessons;
 mod load;
+mod members;
 #[allow(dead_code, reason = "the screens need one mutation")]
 mod mutations;
 mod neighbourhood;
@@ -54,6 +55,8 @@ macro_rules! assert_screen {
         });
     };
 }
+
+use assert_screen;
 
 const LARGE: (u16, u16) = (120, 40);
 const SMALL: (u16, u16) = (80, 24);

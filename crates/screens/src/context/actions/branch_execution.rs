@@ -11,7 +11,6 @@ use epaxos_core::script::session::Session;
 use epaxos_core::script::words::StepCount;
 use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_core::timeline::tree::BranchId;
-use epaxos_protocol::id::ReplicaId;
 
 impl Context {
     /// Executes a command on the displayed replay. If the command has an effect, and the branch is
@@ -127,7 +126,7 @@ impl Context {
         let mut cluster = replay.cluster.clone();
         let output = session.perform(&mut cluster, command)?;
         let state = |cluster: &SimulatedCluster| {
-            let replicas = ReplicaId::all(cluster.view().config.replicas());
+            let replicas = cluster.view().ids();
             let clocks: Vec<_> = replicas.map(|id| cluster.replicas().clock(id)).collect();
             (cluster.view().log.len(), cluster.now(), clocks, cluster.view().load)
         };

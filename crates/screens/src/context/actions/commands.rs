@@ -137,6 +137,7 @@ impl Context {
         match name {
             _ if self.is_read_only() => ["status", "order", "help", "why", "watch"].contains(&name),
             "pause" => !conditions.paused,
+            "wipe" | "replace" | "resize" => !self.view.config.external,
             "run" => conditions.paused,
             "step" | "round" => self.can_handle(UiCommand::Step) == Some(true),
             "unbreak" => !conditions.breakpoints.is_empty(),

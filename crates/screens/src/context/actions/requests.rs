@@ -8,6 +8,7 @@ use epaxos_core::control::load::is_of_load;
 use epaxos_core::control::request::Report;
 use epaxos_core::control::request::ScriptResult;
 use epaxos_core::observe::cluster_event::ClusterEvent;
+use epaxos_core::observe::cluster_event::Effect;
 use epaxos_core::observe::cluster_event::StepInput;
 use epaxos_core::observe::log::instance_of;
 use epaxos_core::observe::results::{ENTRIES_SHOWN, brief};
@@ -132,7 +133,13 @@ impl Context {
         if let StepInput::Panic(sentence) = &step.input {
             self.notify(format!("{} has failed: {sentence}", step.replica), Severity::Bad);
         }
-        let StepInput::Propose(_) = step.input else { return };
+        // The start of an epoch proposes the commands that have waited for it.
+        let mut events = step.effects.iter().filter_map(Effect::event);
+        if !matches!(step.input, StepInput::Propose(_))
+            && !events.any(|it| matches!(it, Event::Change(_)))
+        {
+            return;
+        }
         for effect in &step.effects {
             let Some(Event::Proposed { instance, commands, .. }) = effect.event() else {
                 continue;

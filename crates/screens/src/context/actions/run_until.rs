@@ -18,7 +18,7 @@ impl Context {
     /// Executes `until`.
     pub(super) fn execute_until(&mut self, words: &str) -> Result<(), String> {
         let goal = Goal::parse(words)?;
-        if let Some(id) = goal.replicas().find(|id| id.index() >= self.view.config.replicas()) {
+        if let Some(id) = goal.replicas().find(|id| id.index() >= self.view.replicas.len()) {
             return Err(self.unknown_replica(id));
         }
         if let Some(at) = self.already_met_at(&goal) {

@@ -16,7 +16,7 @@ impl Context {
     /// Starts the search for a schedule that reaches a goal.
     pub(super) fn find(&mut self, goal: Goal) -> Result<(), String> {
         self.timeline.run_tree.check_reproducible()?;
-        let replicas = self.view.config.replicas();
+        let replicas = self.view.replicas.len();
         if let Some(id) = goal.replicas().find(|id| id.index() >= replicas) {
             return Err(self.unknown_replica(id));
         }

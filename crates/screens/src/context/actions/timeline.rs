@@ -158,6 +158,7 @@ impl Context {
     /// Discards what belongs to the previous view. All that was derived from it updates itself.
     fn after_switch(&mut self) {
         self.timeline.switches += 1;
+        self.selection.fit(&self.view);
         self.view.version = self.timeline.switches << VERSION_SHIFT;
         self.requests.preview.forget_all();
         self.timeline.stopped = None;

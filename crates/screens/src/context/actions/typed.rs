@@ -63,16 +63,25 @@ impl Context {
 
     /// Opens the prompt for commands to a replica.
     pub(crate) fn open_prompt_at(&mut self, replica: ReplicaId) {
+        if let Err(sentence) = self.check_target(replica) {
+            return self.notify(sentence, Severity::Bad);
+        }
         self.selection.target = replica;
         self.navigate(Navigation::Prompt(None));
+    }
+
+    fn check_target(&self, id: ReplicaId) -> Result<(), String> {
+        match self.view.replicas.get(id.index()) {
+            None => Err(self.unknown_replica(id)),
+            Some(it) if it.is_removed() => Err(format!("{id} is removed; choose a member")),
+            Some(_) => Ok(()),
+        }
     }
 
     /// Selects the replica that receives proposals which name none.
     pub fn set_target(&mut self, replica: &str) -> Result<(), String> {
         let replica: ReplicaId = replica.parse().map_err(|error| format!("{error}"))?;
-        if replica.index() >= self.replicas() {
-            return Err(self.unknown_replica(replica));
-        }
+        self.check_target(replica)?;
         self.selection.target = replica;
         self.notify(format!("proposals go to {replica} now"), Severity::Plain);
         Ok(())

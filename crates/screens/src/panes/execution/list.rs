@@ -12,6 +12,8 @@ use epaxos_protocol::id::{InstanceId, ReplicaId};
 #[derive(Clone, Debug, Default)]
 pub struct ExecutionList {
     observer: ReplicaId,
+    /// Its epoch. Each one has its own positions.
+    epoch: u64,
     /// The filter. After a change of it, call [`ExecutionList::reset`].
     pub filter: ListFilter,
     /// The executed instances that match the filter. Empty without a filter.
@@ -97,7 +99,9 @@ impl ExecutionList {
     /// `switches` is the number of switches between clusters so far.
     pub fn sync(&mut self, view: &View, switches: u64, selection: &Selection, height: usize) {
         let observer = selection.order_observer();
-        if self.observer != observer || self.switches != switches {
+        let epoch = view.replica(observer).membership.number();
+        if (self.observer, self.epoch, self.switches) != (observer, epoch, switches) {
+            self.epoch = epoch;
             self.observer = observer;
             self.switches = switches;
             self.reset();
@@ -124,7 +128,8 @@ impl ExecutionList {
             return;
         }
         let own = &view.replica(self.observer).instances;
-        for replica in &view.replicas {
+
+        for replica in view.replicas.iter().filter(|it| it.is_in(self.epoch)) {
             let open = replica.open.iter().rev().take(UNKNOWN_MAX);
             let unknown = open.filter(|id| own.get(**id).is_none());
             self.unknown_here.extend(unknown.copied());

@@ -5,6 +5,7 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
 use crate::context::Context;
+use crate::draw::members;
 use crate::glyphs;
 use crate::text::{self, cell, left, whole};
 use crate::theme::Theme;
@@ -140,7 +141,9 @@ fn timer(cx: &Context, id: ReplicaId, room: usize) -> (String, Style) {
     let replica = cx.view.replica(id);
     match (replica.timer, &replica.panic) {
         _ if replica.up && cx.view.config.external => ("?".to_owned(), theme.dim()),
-        _ if replica.up && replica.timer.is_none() => ("-".to_owned(), theme.dim()),
+        _ if replica.up && replica.timer.is_none() => {
+            members::state(cx, id).unwrap_or(("-".to_owned(), theme.dim()))
+        }
         (_, Some(_)) => ("DOWN, failed".to_owned(), theme.bad()),
         (None, None) => ("DOWN".to_owned(), theme.bad()),
         (Some((due, timer)), None) => {

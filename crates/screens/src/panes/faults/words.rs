@@ -76,7 +76,8 @@ fn replica(cx: &Context, id: ReplicaId) -> String {
         0 => String::new(),
         inbox => format!("; {} to it", counted(inbox, "held message")),
     };
-    format!("{id} is up; {timer}{held}.")
+    let state = cx.view.member_state(id).map(|it| format!(" and {it}")).unwrap_or_default();
+    format!("{id} is up{state}; {timer}{held}.")
 }
 
 /// Returns all faults and hold rules. The flag marks faults that stop a replica or a link

@@ -62,8 +62,12 @@ pub(super) fn tops(
             latest(column)
         }
     };
-    let shared = columns.iter().map(|column| latest(column).min(front(column))).max();
     let top = |column: &Column| {
+        // Each epoch has its own positions.
+        let peers = columns
+            .iter()
+            .filter(|it| it.replica.membership.number() == column.replica.membership.number());
+        let shared = peers.map(|column| latest(column).min(front(column))).max();
         let top = shared.unwrap_or(0).min(front(column));
         // The last row may count the instances below it.
         let is_hidden = |at: &u64| {

@@ -34,10 +34,17 @@ impl Form {
         Self { name, command: if left < 4 { 0 } else { width(is_short).min(left) }, is_short }
     }
 
-    /// Returns the line of an entry.
-    pub fn line(&self, cx: &Context, id: InstanceId, known: &InstanceView) -> Line<'static> {
+    /// Returns the line of an entry in the log of an epoch.
+    pub fn line(
+        &self,
+        cx: &Context,
+        epoch: u64,
+        id: InstanceId,
+        known: &InstanceView,
+    ) -> Line<'static> {
         let theme = cx.theme();
-        let is_selected = cx.selection.instance == Some(id);
+        let is_selected =
+            cx.selection.instance == Some(id) && cx.view.epoch_of(id).is_none_or(|it| it == epoch);
         let phase = theme.phase(known.phase);
         let (name, words) = if known.phase == Phase::Executed && !is_selected {
             (theme.dim(), theme.text())
@@ -45,7 +52,11 @@ impl Form {
             (phase, phase)
         };
         let letter = if cx.is_changed(known.since) { theme.changed(phase) } else { phase };
-        let mark = if is_selected { glyphs::SELECTED } else { " " };
+        let next = cx.view.epochs().find(|it| it.number == epoch + 1);
+        let mark = match next {
+            Some(next) if !next.cut().contains(id) => whole("×", 1, theme.membership()),
+            _ => whole(if is_selected { glyphs::SELECTED } else { " " }, 1, theme.accent()),
+        };
         let [first, more] = command(&known.payload, self.is_short);
         // A batch must not look like one command, however little room there is.
         let first = text::cut(&first, self.command.saturating_sub(1 + more.len()));
@@ -54,7 +65,7 @@ impl Form {
             Span::styled(known.phase.letter().to_string(), letter),
             whole(&format!(" {first}{more}"), self.command, words),
         ];
-        let mut line = Line::from(whole(mark, 1, theme.accent()));
+        let mut line = Line::from(mark);
         line.extend(
             spans.map(|span| if is_selected { span.patch_style(theme.selection()) } else { span }),
         );

@@ -107,8 +107,7 @@ impl Deliverables {
         self.rows.extend(held.map(|flight| Deliverable::Message(flight.envelope.id)));
         self.messages = self.rows.len();
         if view.conditions.paused {
-            let waiting = ReplicaId::all(view.config.replicas())
-                .filter(|replica| matches_timer(query, view, *replica));
+            let waiting = view.ids().filter(|replica| matches_timer(query, view, *replica));
             self.rows.extend(waiting.map(Deliverable::Timer));
         }
         let chosen = self.chosen.and_then(|row| self.rows.iter().position(|own| *own == row));

@@ -9,12 +9,12 @@ use crate::draw::phases::kind_style;
 use crate::glyphs;
 use crate::panes::space_time::arrow::{self, Fate, Look};
 use crate::panes::space_time::lanes::{End, Lanes, gutter};
+use crate::panes::space_time::lifelines::Down;
 use crate::panes::space_time::rows::{DiagramItem, SpaceTime};
 use crate::panes::space_time::words;
 use crate::text;
 use epaxos_core::observe::in_flight::Flight;
 use epaxos_core::observe::network::HeldBy;
-use epaxos_protocol::id::ReplicaId;
 
 /// The diagram, with everything that drawing it needs.
 pub struct Diagram<'a> {
@@ -70,25 +70,19 @@ impl Diagram<'_> {
     }
 
     /// Draws the lanes. A replica that is down has a gap.
-    pub fn render_lifelines(
-        &self,
-        buffer: &mut Buffer,
-        area: Rect,
-        is_down: impl Fn(ReplicaId) -> bool,
-    ) {
+    pub fn render_lifelines(&self, buffer: &mut Buffer, area: Rect, down: Down) {
         let (lanes, style) = (&self.lanes, self.cx.theme().dim());
         for y in area.top()..area.bottom() {
             arrow::put(buffer, lanes, lanes.client, y, "│", style);
             for (id, column) in &lanes.seen {
-                let line = if is_down(*id) { " " } else { "│" };
-                arrow::put(buffer, lanes, *column, y, line, style);
+                arrow::put(buffer, lanes, *column, y, down.line(*id), style);
             }
         }
     }
 
     /// Draws the lanes after the last event.
     pub fn render_lifelines_now(&self, buffer: &mut Buffer, area: Rect) {
-        self.render_lifelines(buffer, area, |id| !self.cx.view.replica(id).up);
+        self.render_lifelines(buffer, area, Down::now(&self.cx.view));
     }
 
     /// Draws the line 'now', and the messages in flight below it.
@@ -103,7 +97,7 @@ impl Diagram<'_> {
         for x in area.x + gutter(&self.cx.view)..area.right() {
             arrow::put(buffer, lanes, x, area.y, "┄", theme.dim());
         }
-        for (_, x) in &lanes.seen {
+        for (_, x) in lanes.seen.iter().filter(|(id, _)| !self.cx.view.replica(*id).is_removed()) {
             arrow::put(buffer, lanes, *x, area.y, "│", theme.dim());
         }
         arrow::put(buffer, lanes, lanes.client, area.y, "│", theme.dim());

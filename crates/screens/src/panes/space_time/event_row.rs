@@ -5,6 +5,7 @@ use ratatui::layout::Rect;
 use ratatui::style::{Modifier, Style};
 
 use crate::area::take_top;
+use crate::draw::members;
 use crate::draw::phases::kind_style;
 use crate::glyphs;
 use crate::panes::space_time::arrow::{self, Fate, Look};
@@ -20,6 +21,7 @@ use epaxos_core::observe::log::{Entry, EntryId};
 use epaxos_core::observe::results::brief;
 use epaxos_core::observe::trace::reach;
 use epaxos_protocol::command::Payload;
+use epaxos_protocol::epoch::member_list;
 use epaxos_protocol::event::Event;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::message::Envelope;
@@ -40,7 +42,7 @@ pub fn render(buffer: &mut Buffer, area: Rect, diagram: &Diagram) {
             continue;
         };
         let Some(entry) = cx.view.log.get(row.entry) else { continue };
-        diagram.render_lifelines(buffer, area, |id| row.down.contains(id));
+        diagram.render_lifelines(buffer, area, row.down);
         let selected = index == place.selected;
         EventDrawing { diagram, y: area.y, row, entry, selected }.render(buffer, area.height);
     }
@@ -63,16 +65,17 @@ impl EventDrawing<'_> {
     fn render(&self, buffer: &mut Buffer, height: u16) {
         let lanes = &self.diagram.lanes;
         self.number(buffer);
-        match self.row.reply.and_then(|index| self.entry.step.effects.get(index)) {
-            Some(Effect::Reply(reply)) => {
-                let from = lanes.end(self.entry.step.replica);
-                let outcome = brief(&reply.outcome);
-                let labels = [format!("{} = {outcome}", reply.command), outcome];
-                self.arrow(buffer, (from, End::At(lanes.client)), &labels, Fate::Arrived);
-                let mark = self.style(self.diagram.cx.theme().strong());
-                arrow::put(buffer, lanes, lanes.client, self.y, "○", mark);
-            }
-            _ => self.step(buffer),
+        let effect = self.row.reply.and_then(|index| self.entry.step.effects.get(index));
+        if let Some(Effect::Reply(reply)) = effect {
+            let from = lanes.end(self.entry.step.replica);
+            let outcome = brief(&reply.outcome);
+            let labels = [format!("{} = {outcome}", reply.command), outcome];
+            self.arrow(buffer, (from, End::At(lanes.client)), &labels, Fate::Arrived);
+            let mark = self.style(self.diagram.cx.theme().strong());
+            arrow::put(buffer, lanes, lanes.client, self.y, "○", mark);
+        } else {
+            self.step(buffer);
+            self.boundaries(buffer, height == 1);
         }
         if height > 1 && self.row.reply.is_none() {
             self.note(buffer, self.y + 1);
@@ -164,8 +167,12 @@ impl EventDrawing<'_> {
             StepInput::Reconnect(peers) => {
                 self.local(buffer, "▲", &format!("reconnects to {peers}"), true);
             }
-            input @ (StepInput::Wipe(_) | StepInput::Change(_)) => {
-                self.local(buffer, "▲", input.name(), true)
+            StepInput::Wipe(_) => self.local(buffer, "▲", "empty disk", true),
+            StepInput::Change(request) => {
+                let members = member_list(&request.members);
+                let lanes = &self.diagram.lanes;
+                let labels = [format!("members {members}"), members, "change".to_owned()];
+                self.arrow(buffer, (End::At(lanes.client), lanes.end(at)), &labels, Fate::Arrived);
             }
             StepInput::Unreachable(peers) => self.local(buffer, "▲", &reach(*peers), true),
             StepInput::Show(sight) => {
@@ -261,6 +268,33 @@ impl EventDrawing<'_> {
         arrow::put(buffer, lanes, x, self.y, &symbol, style);
     }
 
+    /// Marks the lanes in which a replica seals, learns the cut, starts an epoch or stops. The note stands
+    /// on the side without the arrow.
+    fn boundaries(&self, buffer: &mut Buffer, with_note: bool) {
+        let Diagram { cx, lanes, .. } = self.diagram;
+        let style = self.style(cx.theme().membership());
+        let folded = self.row.also.iter().filter_map(|id| cx.view.log.get(*id)).map(|it| &**it);
+        for entry in folded.chain([self.entry]) {
+            let last = entry.changes().filter_map(|it| Some((it, members::sign(it)?))).last();
+            let (Some((event, sign)), End::At(x)) = (last, lanes.end(entry.step.replica)) else {
+                continue;
+            };
+            arrow::put(buffer, lanes, x, self.y, sign, style.add_modifier(Modifier::BOLD));
+            let from_left = match &entry.step.input {
+                StepInput::Deliver(it) => it.id.sender < it.to,
+                StepInput::Change(_) => true,
+                _ => continue,
+            };
+            let (note, (left, right)) = (members::note(event), self.room_beside(x, 1));
+            let width = u16::try_from(text::width(&note)).unwrap_or(u16::MAX);
+            let (start, room) =
+                if from_left { (x + 2, right) } else { ((x - 1).saturating_sub(width), left) };
+            if with_note && self.row.also.is_empty() && usize::from(width) <= room {
+                arrow::write(buffer, lanes, start, self.y, &note, style);
+            }
+        }
+    }
+
     /// Draws an event without a message.
     fn local(&self, buffer: &mut Buffer, symbol: &str, note: &str, good: bool) {
         let Diagram { cx, lanes, .. } = self.diagram;
@@ -309,7 +343,9 @@ impl EventDrawing<'_> {
             (note, _) = words::outcome(self.entry, false);
         }
         let theme = cx.theme();
-        let style = phase.map_or(theme.dim(), |phase| theme.phase(phase));
+        let plain =
+            if self.entry.changes().next().is_some() { theme.membership() } else { theme.dim() };
+        let style = phase.map_or(plain, |phase| theme.phase(phase));
         self.beside(buffer, x, y, &note, self.style(style), 0);
     }
 }

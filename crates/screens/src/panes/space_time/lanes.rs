@@ -38,7 +38,7 @@ pub enum End {
 impl Lanes {
     /// Places the lanes in an area. The lane under the cursor is always visible.
     pub fn of(rows: &SpaceTime, view: &View, area: Rect) -> Self {
-        let lanes = rows.lanes(view.config.replicas());
+        let lanes = rows.lanes(view.replicas.len());
         let client = area.x + gutter(view) + 1;
         let room = area.right().saturating_sub(client + MARGIN);
         let count = u16::try_from(lanes.len()).unwrap_or(u16::MAX).max(1);

@@ -13,6 +13,8 @@ use epaxos_core::observe::trace::TraceLine;
 use epaxos_core::observe::view::View;
 use epaxos_protocol::id::{MessageId, ReplicaId};
 
+pub use crate::panes::space_time::lifelines::Down;
+
 /// The size of an event in the diagram.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Zoom {
@@ -68,29 +70,6 @@ pub struct EventRow {
     pub also: Vec<EntryId>,
     /// The replicas that were down at that time.
     pub down: Down,
-}
-
-/// A set of replicas that are down.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Down(u16);
-
-impl Down {
-    /// Whether the set contains a replica.
-    pub fn contains(self, replica: ReplicaId) -> bool {
-        self.0 & (1 << replica.index()) != 0
-    }
-
-    fn record(&mut self, entry: &Entry) {
-        let bit = 1 << entry.step.replica.index();
-        match entry.step.input {
-            StepInput::Show(ref snapshot) if snapshot.host.is_up() => self.0 &= !bit,
-            StepInput::Crash | StepInput::Panic(_) | StepInput::Show(_) | StepInput::Load(_) => {
-                self.0 |= bit;
-            }
-            StepInput::Restart => self.0 &= !bit,
-            _ => {}
-        }
-    }
 }
 
 /// A selectable item of the diagram.
@@ -437,6 +416,10 @@ impl SpaceTime {
     /// Updates the rows and the messages, and keeps the selection visible.
     pub fn sync(&mut self, view: &View, height: usize, default_zoom: Zoom) {
         self.default_zoom = default_zoom;
+        // An earlier position may lack the only lanes that are not hidden.
+        if view.ids().all(|id| self.hidden.contains(&id)) {
+            self.show_all();
+        }
         if self.version != Some(view.version) {
             self.version = Some(view.version);
             self.sync_flights(view);
@@ -496,6 +479,9 @@ impl SpaceTime {
         while self.rows.front().is_some_and(|row| row.entry < truncated) {
             self.rows.pop_front();
             self.truncated += 1;
+        }
+        if self.scanned == 0 {
+            self.down = Down::at_start(view);
         }
         for id in self.scanned.max(truncated)..view.log.len() {
             let Some(entry) = view.log.get(id) else { continue };

@@ -1,25 +1,26 @@
 //! The labels along the arrows, and the notes on the outcome of events.
 
+use crate::draw::members;
 use crate::text;
 use epaxos_core::explain::proposal;
 use epaxos_core::observe::log::Entry;
 use epaxos_core::observe::view::View;
 use epaxos_protocol::event::{Cause, Event, StatusChange};
 use epaxos_protocol::instance::{Path, Phase};
-use epaxos_protocol::message::{Envelope, Message, MessageKind};
+use epaxos_protocol::message::{ChangeMessage, Envelope, Message, MessageKind};
 
 /// Returns the possible labels for the arrow of a message, the most detailed first. A label shows
 /// all attributes or none.
 pub fn labels(view: &View, envelope: &Envelope) -> Vec<String> {
     let message = &envelope.message;
     let (kind, instance) = (message.kind(), message.instance());
-    let attributes = text::attributes(message);
-    let short = short_kind(view, message);
+    let attributes = message.change().map_or_else(|| text::attributes(message), content);
+    let short = short_kind(view, envelope);
     let with = |parts: &[&str]| {
         let parts: Vec<&str> = parts.iter().copied().filter(|part| !part.is_empty()).collect();
         parts.join(" ")
     };
-    let (id, instance) = (envelope.id.to_string(), instance.to_string());
+    let (id, instance) = (envelope.id.to_string(), text::instance(instance));
     let mut labels = vec![
         with(&[&id, kind.name(), &instance, &attributes]),
         with(&[kind.name(), &instance, &attributes]),
@@ -40,6 +41,21 @@ pub fn labels(view: &View, envelope: &Envelope) -> Vec<String> {
     labels
 }
 
+/// Returns what matters most in a message of a change.
+fn content(message: &ChangeMessage) -> String {
+    match message {
+        ChangeMessage::Seal { ballot, .. } | ChangeMessage::CloseReply { ballot } => {
+            ballot.to_string()
+        }
+        ChangeMessage::SealReply { limit, .. } => limit.to_string(),
+        ChangeMessage::Close { next, .. } | ChangeMessage::Closed { next } => {
+            next.cut().to_string()
+        }
+        ChangeMessage::Started { epoch, .. } => format!("epoch {}", epoch.number),
+        ChangeMessage::FetchEpoch => String::new(),
+    }
+}
+
 fn is_reply(message: &Message) -> bool {
     matches!(
         message.kind(),
@@ -47,15 +63,22 @@ fn is_reply(message: &Message) -> bool {
             | MessageKind::AcceptReply
             | MessageKind::RecoverReply
             | MessageKind::ValidateReply
+            | MessageKind::SealReply
     )
 }
 
 /// Returns an abbreviation of a message kind; for a reply, its verdict.
-fn short_kind(view: &View, message: &Message) -> &'static str {
+fn short_kind(view: &View, Envelope { message, epoch, .. }: &Envelope) -> &'static str {
     match message {
         Message::PreAccept(_) => "PreAcc",
         Message::Accept(_) => "Acc",
-        Message::Change(it) => it.kind().name(),
+        Message::Change(it) => match it.kind() {
+            MessageKind::SealReply => "SealOK",
+            MessageKind::CloseReply => "CloseOK",
+            MessageKind::FetchEpoch => "FetchE",
+            kind => kind.name(),
+        },
+        Message::PreAcceptReply(_) if *epoch != view.epoch_number() => "Reply",
         // The fast path needs replies that equal the proposal.
         Message::PreAcceptReply(reply) => match proposal(view, reply.instance) {
             Some(proposal) if *proposal == reply.attributes => "OK",
@@ -92,7 +115,7 @@ pub fn outcome(entry: &Entry, with_attributes: bool) -> (String, Option<Phase>) 
     let mut executed = 0;
     for event in entry.events() {
         // A single commit can lead to thousands of executions.
-        if parts.len() >= PARTS_MOST {
+        if parts.len() >= PARTS_MOST && !matches!(event, Event::Change(_)) {
             executed += usize::from(matches!(event, Event::Executed { .. }));
             continue;
         }
@@ -122,6 +145,7 @@ pub fn outcome(entry: &Entry, with_attributes: bool) -> (String, Option<Phase>) 
             Event::RuleApplied { rule, .. } => parts.push(format!("rule {}", rule.name())),
             Event::Truncated { up_to, .. } => parts.push(format!("truncates {up_to}")),
             Event::Lagging { .. } => parts.push("lags too far".to_owned()),
+            Event::Change(change) => parts.push(members::note(change)),
             Event::CaughtUp => parts.push("caught up".to_owned()),
             Event::SnapshotInstalled { from, .. } => {
                 parts.push(format!("installs {from}'s snapshot"));
@@ -133,7 +157,6 @@ pub fn outcome(entry: &Entry, with_attributes: bool) -> (String, Option<Phase>) 
             | Event::AnswersAgain { .. }
             | Event::Proposed { .. }
             | Event::Searched { .. }
-            | Event::Change(_)
             | Event::Members { .. }
             | Event::TimerFired(_) => {}
         }
@@ -148,6 +171,7 @@ pub fn outcome(entry: &Entry, with_attributes: bool) -> (String, Option<Phase>) 
 fn change_in_short(change: &StatusChange, with_attributes: bool) -> String {
     let path = match (&change.cause, change.path()) {
         (Cause::SlowPath { .. }, _) => " SLOW",
+        (Cause::BeyondCut, _) => " NO-OP",
         (Cause::Committed { .. }, _) => "",
         (_, Some(Path::Fast)) => " FAST",
         (_, Some(Path::Recovery)) => " RECOVERED",
