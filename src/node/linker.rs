@@ -68,7 +68,11 @@ impl Linker {
             Some(epoch?.members.get(id.index())?.endpoint.clone()).filter(|it| !it.is_empty())
         };
         let claimed = self.admission.claimed_endpoint(id);
-        listed(host.latest_epoch())
+        // A replica that has slept may know no present endpoint at which to ask for the epoch.
+        let later =
+            self.admission.later_endpoint(id, host.latest_epoch().map_or(0, |it| it.number));
+        later
+            .or_else(|| listed(host.latest_epoch()))
             .or_else(|| listed(host.membership().epoch.as_ref()))
             .or_else(|| claimed.clone().filter(|_| !needed(host).contains(id)))
             .or_else(|| self.target(id).cloned())

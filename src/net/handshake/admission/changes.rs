@@ -83,6 +83,13 @@ impl PeerAdmission {
         self.peers().callers(id).last().map(|it| it.hello.endpoints[id.index()].clone())
     }
 
+    /// Returns the endpoint of a caller with this ID that has started an epoch after this one.
+    pub(crate) fn later_endpoint(&self, id: ReplicaId, epoch: u64) -> Option<String> {
+        let peers = self.peers();
+        let latest = peers.callers(id).max_by_key(|it| it.place().epoch)?;
+        (latest.place().epoch > epoch).then(|| latest.hello.endpoints[id.index()].clone())
+    }
+
     /// Returns the IDs whose links lead to a replica that waits to join. It answers probes, but never votes.
     pub(crate) fn waiting(&self) -> watch::Receiver<ReplicaSet> {
         self.0.waiting.subscribe()

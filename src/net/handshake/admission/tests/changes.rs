@@ -69,6 +69,9 @@ async fn a_successor_accepts_a_sleeping_founder_but_no_empty_or_foreign_one() {
         enter(replica, 4, [2, 0, 3, 4, 5], 5);
     }
     assert!(call(&new, &sleeper).await.is_some() && call(&sleeper, &new).await.is_some());
+    let _stream = call(&new, &sleeper).await;
+    let endpoints = [3, 4].map(|epoch| sleeper.later_endpoint(ReplicaId(4), epoch));
+    assert_eq!(endpoints, [Some("e:5".to_owned()), None]);
     for (other, reason) in [(replica(1, 3).0, "without its data"), (stranger, "different clusters")]
     {
         let status = new.admit(&other.introduce(ReplicaId(4)).await).await.unwrap_err();
