@@ -44,7 +44,8 @@ pub(super) fn check_data(
         // The data keeps its own incarnation.
         let identity = StorageIdentity { replica, replicas, incarnation: 0 };
         // A first start may have ended before it created all folders. No replica has met another then.
-        if !ReplicaStorage::open(folder, identity)?.peers()?.is_empty() {
+        let storage = ReplicaStorage::open(folder, identity)?;
+        if !storage.peers()?.is_empty() || storage.starts().origin.is_some() {
             return Err(error);
         }
     }
