@@ -5,8 +5,14 @@ use std::path::PathBuf;
 
 use assert_cmd::Command;
 use epaxos_core::control::cluster::Cluster;
+use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_core::observe::replay_step::{ReplayInput, ReplayStep};
+use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_protocol::command::Operation;
 use epaxos_protocol::epoch::{ChangeRequest, Incarnation, Member};
 use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::message::Envelope;
+use epaxos_protocol::time::Time;
 use epaxos_tui::storage::replica_storage::replica_folder;
 use predicates::str::contains;
 use tempfile::TempDir;
@@ -196,4 +202,19 @@ fn a_wiped_process_never_gets_an_incarnation_that_has_voted() {
     }
     converge(&mut monitor, "y", 2);
     monitor.shutdown();
+}
+
+/// Both processes of a replica that moves count their messages from 0.
+#[test]
+fn a_replay_tells_messages_of_the_same_name_apart() {
+    let mut cluster = SimulatedCluster::new(ClusterConfig::new(3));
+    cluster.propose(ReplicaId(0), vec![Operation::put("x", "1")]).unwrap();
+    let sent = cluster.in_flight().iter().next().unwrap().envelope.clone();
+    for envelope in [Envelope { to: ReplicaId(2), ..sent.clone() }, sent] {
+        let (replica, input) = (envelope.to, ReplayInput::Deliver(envelope.id));
+        let step = ReplayStep { replica, now: Time(0), input, unseen: Some(envelope.into()) };
+        cluster.replay(&step).unwrap();
+        assert_eq!(ReplayStep::of_entry(cluster.view().log.iter().next_back().unwrap()), step);
+    }
+    assert!(cluster.in_flight().iter().all(|it| it.envelope.to == ReplicaId(0)), "only replies");
 }

@@ -45,6 +45,8 @@ pub(super) enum RemoteOperation {
 pub(super) enum SessionItem {
     /// The replica has accepted the monitor for the first time.
     Welcome(Box<Welcome>),
+    /// This epoch has brought a new process, to which the monitor is about to connect.
+    Expected(u64),
     /// The replica has reported its state.
     Begin,
     Event(ClusterEvent),
@@ -123,7 +125,8 @@ impl MonitorConnection {
                 }));
                 last = Some(failure.clone());
             }
-            if self.refuse_requests(&failure).await.is_none() {
+            let has_moved = *self.address.borrow() != address;
+            if !has_moved && self.refuse_requests(&failure).await.is_none() {
                 return;
             }
         }
@@ -287,6 +290,7 @@ impl MonitorConnection {
         loop {
             tokio::select! {
                 () = sleep_until(end) => return Some(()),
+                Ok(()) = self.address.changed() => return Some(()),
                 request = self.requests.recv() => {
                     let result = Err(self.unreachable(failure));
                     self.report(SessionItem::Result(request?.done, result));

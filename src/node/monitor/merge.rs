@@ -10,7 +10,8 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use epaxos_core::observe::cluster_event::{ClusterEvent, Effect, StepInput};
-use epaxos_protocol::id::{MessageId, REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::message::{Envelope, MessageKind};
 
 /// Merges events and other items of type `T`, which wait only for the events before them.
 #[derive(Debug)]
@@ -39,6 +40,8 @@ struct MergedSession<T> {
     sent: u64,
     /// Whether the replica reports every step now. Nothing waits for one that does not.
     is_reporting: bool,
+    /// The epoch that has brought this process. Messages of earlier ones come from the one that it replaces.
+    first_epoch: u64,
 }
 
 impl<T> Merge<T> {
@@ -49,9 +52,16 @@ impl<T> Merge<T> {
             waiting: VecDeque::new(),
             blocked_since: None,
             sent: 0,
+            first_epoch: 0,
             is_reporting: index < replicas,
         };
         Self { sessions: (0..REPLICAS_MAX).map(session).collect(), released: None }
+    }
+
+    /// Waits for the session with a process that an epoch has added.
+    pub fn expect(&mut self, id: ReplicaId, epoch: u64) {
+        let session = &mut self.sessions[id.index()];
+        (session.is_reporting, session.first_epoch) = (true, epoch);
     }
 
     /// Adds the next item of a session.
@@ -71,7 +81,7 @@ impl<T> Merge<T> {
                 let item = session.waiting.pop_front()?;
                 match &item {
                     MergeItem::Event(event) => {
-                        if !is_ready && let Some(id) = message_of(event) {
+                        if !is_ready && let Some(Envelope { id, .. }) = message_of(event) {
                             // The other events need not wait as long for this sender.
                             self.sessions[id.sender.index()].is_reporting = false;
                         }
@@ -97,10 +107,13 @@ impl<T> Merge<T> {
 
     fn is_ready(&self, item: &MergeItem<T>) -> bool {
         let MergeItem::Event(event) = item else { return true };
-        let Some(MessageId { sender, number, .. }) = message_of(event) else { return true };
-        self.sessions
-            .get(sender.index())
-            .is_none_or(|sender| !sender.is_reporting || sender.sent > number)
+        let Some(Envelope { id, message, epoch, .. }) = message_of(event) else { return true };
+        let asks_to_join = *epoch == 0 && message.kind() == MessageKind::FetchEpoch;
+        self.sessions.get(id.sender.index()).is_none_or(|sender| {
+            !sender.is_reporting
+                || sender.sent > id.number
+                || *epoch < sender.first_epoch && !asks_to_join
+        })
     }
 
     /// Records what a replica has reported.
@@ -118,6 +131,11 @@ impl<T> Merge<T> {
                     }
                 }
             }
+            // Its state follows, with the number of its messages.
+            ClusterEvent::Reachability { replica, failure: None } => {
+                let session = &mut self.sessions[replica.index()];
+                (session.is_reporting, session.sent) = (true, 0);
+            }
             ClusterEvent::Throttled { replica, .. }
             | ClusterEvent::Reachability { replica, .. } => {
                 self.sessions[replica.index()].is_reporting = false;
@@ -133,10 +151,10 @@ impl<T> Merge<T> {
 }
 
 /// Returns the message whose sending must come before an event.
-fn message_of(event: &ClusterEvent) -> Option<MessageId> {
+fn message_of(event: &ClusterEvent) -> Option<&Envelope> {
     match event {
-        ClusterEvent::Step(step) => step.input.message().map(|envelope| envelope.id),
-        ClusterEvent::Held(envelope, _) => Some(envelope.id),
+        ClusterEvent::Step(step) => step.input.message(),
+        ClusterEvent::Held(envelope, _) => Some(envelope),
         _ => None,
     }
 }
@@ -158,8 +176,8 @@ const PATIENCE_MAX: Duration = Duration::from_secs(20);
 mod tests {
     use super::*;
     use epaxos_core::observe::cluster_event::Step;
-    use epaxos_protocol::id::InstanceId;
-    use epaxos_protocol::message::{Envelope, Message, Waiting};
+    use epaxos_protocol::id::{InstanceId, MessageId};
+    use epaxos_protocol::message::{Message, Waiting};
     use epaxos_protocol::time::Time;
 
     fn message(number: u64) -> Envelope {
@@ -192,6 +210,18 @@ mod tests {
             MergeItem::Other(other) => other.to_owned(),
         };
         items.map(name).collect()
+    }
+
+    #[test]
+    fn only_the_messages_of_a_new_process_wait_for_its_session() {
+        let (mut merge, now) = (merge(), Instant::now());
+        merge.expect(ReplicaId(0), 1);
+        let later = Envelope { epoch: 1, ..message(0) };
+        merge.push(ReplicaId(1), step(1, StepInput::Deliver(message(99)), &[]));
+        merge.push(ReplicaId(1), step(1, StepInput::Deliver(later.clone()), &[]));
+        assert_eq!(ready(&mut merge, now), ["R1"]);
+        merge.push(ReplicaId(0), step(0, StepInput::Wake, &[later]));
+        assert_eq!(ready(&mut merge, now), ["R0", "R1"]);
     }
 
     #[test]

@@ -265,7 +265,7 @@ async fn first_answers(
                 }
                 merge.push(id, MergeItem::Event(event));
             }
-            SessionItem::Result(..) => {}
+            SessionItem::Result(..) | SessionItem::Expected(_) => {}
         }
     }
     failures.sort();
@@ -288,6 +288,7 @@ async fn forward(mut merge: Merge<SessionItem>, mut received: Received, subscrib
             item = received.recv() => match item {
                 Some((id, SessionItem::Event(event))) => merge.push(id, MergeItem::Event(event)),
                 Some((id, SessionItem::Begin)) => merge.push(id, MergeItem::Begin),
+                Some((id, SessionItem::Expected(epoch))) => merge.expect(id, epoch),
                 Some((id, other)) => merge.push(id, MergeItem::Other(other)),
                 None => return,
             },

@@ -82,6 +82,8 @@ impl InFlight {
     }
 
     fn insert(&mut self, envelope: Envelope, held: Option<HeldBy>) {
+        // Another process of the sender may have used the name.
+        self.remove(envelope.id);
         let sent = self.sent;
         self.sent += 1;
         self.by_id.insert(envelope.id, sent);
@@ -96,7 +98,9 @@ impl InFlight {
     /// new.
     fn hold(&mut self, envelope: &Envelope, why: HeldBy) {
         let flight = self.by_id.get(&envelope.id).and_then(|sent| self.flights.get_mut(sent));
-        let Some(flight) = flight else { return self.insert(envelope.clone(), Some(why)) };
+        let Some(flight) = flight.filter(|it| it.envelope == *envelope) else {
+            return self.insert(envelope.clone(), Some(why));
+        };
         self.delayed -= usize::from(is_delayed(flight.held));
         self.delayed += usize::from(is_delayed(Some(why)));
         flight.held = Some(why);

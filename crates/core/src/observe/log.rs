@@ -78,8 +78,8 @@ impl Log {
     /// Appends a step.
     pub fn append(&mut self, step: impl Into<Arc<Step>>) -> Arc<Entry> {
         let (id, step) = (self.total, step.into());
-        self.total += 1;
         let sender = self.sender(&step.input);
+        self.total += 1;
         let moment = self.moment(&step, sender.map(|(_, clock)| clock));
         for effect in &step.effects {
             if let Effect::Send(envelope) = effect {
@@ -105,6 +105,9 @@ impl Log {
 
     /// Returns the entry that sent the message of an input, and its past.
     fn sender(&mut self, input: &StepInput) -> Option<(EntryId, VectorClock)> {
+        if let Some(envelope) = input.message().filter(|it| self.has_namesake(it)) {
+            self.senders.remove(&envelope.id);
+        }
         match input {
             StepInput::Deliver(envelope)
             | StepInput::Drop(envelope)
@@ -126,6 +129,20 @@ impl Log {
             | StepInput::Show(_)
             | StepInput::Load(_) => None,
         }
+    }
+
+    /// Whether the log has sent another message under this name. Each process of a replica counts from 0.
+    fn has_namesake(&self, envelope: &Envelope) -> bool {
+        let Envelope { id, to, message, epoch } = envelope;
+        let differs = |effect: &Effect| match effect {
+            Effect::Send(it) => {
+                it.id.number == id.number
+                    && (it.to != *to || it.epoch != *epoch || it.message != *message)
+            }
+            Effect::Reply(_) | Effect::Event(_) => false,
+        };
+        let sender = self.senders.get(id).and_then(|(entry, _)| self.get(*entry));
+        sender.is_some_and(|entry| entry.step.effects.iter().any(differs))
     }
 
     /// Returns the position of a step in the happened-before order. An event about a message in

@@ -84,7 +84,7 @@ impl RemoteCluster {
         let mut changed = ReplicaSet::NONE;
         for (id, endpoint) in ReplicaId::all(REPLICAS_MAX).zip(&listed) {
             if self.listed.get(id.index()) != Some(endpoint) || !self.ids().contains(id) {
-                self.sessions.open(id, endpoint.clone(), SessionStart::Later);
+                self.sessions.follow(id, endpoint, epoch.number);
                 changed.insert(id);
             }
         }

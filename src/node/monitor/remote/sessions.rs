@@ -52,6 +52,15 @@ impl Sessions {
         open.or_else(|| self.options.endpoints.get(id.index()).cloned())
     }
 
+    /// Lets the session with an ID lead to its address in an epoch.
+    pub fn follow(&mut self, id: ReplicaId, address: &str, epoch: u64) {
+        if self.open.get(&id).is_none_or(|session| *session.address.borrow() != address) {
+            // The merge ends together with the monitor.
+            self.items.send((id, SessionItem::Expected(epoch))).ok();
+            self.open(id, address.to_owned(), SessionStart::Later);
+        }
+    }
+
     /// Begins the session with an ID, or moves it to this address.
     pub fn open(&mut self, id: ReplicaId, address: String, start: SessionStart) {
         if let Some(session) = self.open.get(&id) {

@@ -53,7 +53,10 @@ impl SimulatedCluster {
         self.include(step.replica);
         let set_aside = step.input.message().and_then(|id| self.set_aside.remove(&id));
         if let Some(unseen) = step.unseen.as_deref().or(set_aside.as_ref())
-            && self.in_flight().get(unseen.id).is_none()
+            && self
+                .in_flight()
+                .get(unseen.id)
+                .is_none_or(|it| step.unseen.is_some() && it.envelope != *unseen)
         {
             self.arrive(unseen);
         }
