@@ -274,10 +274,10 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
         self.emit();
         match self.host().check_serves() {
             Err(why @ HostError::Lagging(_)) if !self.clients.is_empty() => {
-                self.refuse_waiting(&why.to_string().into())
+                self.refuse_waiting(&why.to_string().into());
             }
             Err(why @ (HostError::Joining(_) | HostError::Removed(_))) => {
-                self.dismiss_clients(&why.to_string().into())
+                self.dismiss_clients(&why.to_string().into());
             }
             _ => {}
         }

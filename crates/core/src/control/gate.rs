@@ -187,7 +187,7 @@ mod tests {
         let instance = InstanceId::new(ReplicaId(0), 0);
         let reply = AcceptReply { instance, ballot: Ballot::initial(ReplicaId(0)) };
         let id = MessageId { sender: ReplicaId(1), number, copy: 0 };
-        Envelope { id, to: ReplicaId(0), message: Message::AcceptReply(reply) }
+        Envelope { id, to: ReplicaId(0), message: Message::AcceptReply(reply), epoch: 0 }
     }
 
     fn id(number: u64) -> MessageId {

@@ -152,7 +152,7 @@ mod tests {
         let instance = InstanceId::new(ReplicaId(0), 3);
         let message = Message::FetchSnapshot(FetchSnapshot { instance, number: 7, part: 0 });
         let id = MessageId { sender: ReplicaId(2), number: 0, copy: 0 };
-        let envelope = Envelope { id, to: ReplicaId(1), message };
+        let envelope = Envelope { id, to: ReplicaId(1), message, epoch: 0 };
         for reason in [Reason::Lagging, Reason::OtherSnapshot] {
             let why = why_rejected(ReplicaId(1), &envelope, reason);
             assert_eq!(why, "R1 has no snapshot that R2 can use");

@@ -17,7 +17,7 @@ impl HeldBack {
     pub(super) fn step(&mut self, step: &Step) {
         match &step.input {
             StepInput::Wipe(_) | StepInput::Crash | StepInput::Panic(_) | StepInput::Load(_) => {
-                self.0.clear()
+                self.0.clear();
             }
             StepInput::Show(snapshot) => {
                 self.0.clear();

@@ -338,7 +338,7 @@ mod tests {
         let message = |number, to| {
             let id = MessageId { sender: ReplicaId(0), number, copy: 0 };
             let waiting = Waiting { instance: InstanceId::new(ReplicaId(0), 0), holders: 1 };
-            Envelope { id, to: ReplicaId(to), message: Message::Waiting(waiting) }
+            Envelope { id, to: ReplicaId(to), message: Message::Waiting(waiting), epoch: 0 }
         };
         let mut at = |replica, input, sent: &[Envelope]| {
             let effects = sent.iter().cloned().map(Effect::Send).collect();
@@ -393,7 +393,7 @@ mod tests {
         let message = Message::Commit(Commit { instance, payload, attributes, path });
         Step {
             replica,
-            input: StepInput::Deliver(Envelope { id, to: replica, message }),
+            input: StepInput::Deliver(Envelope { id, to: replica, message, epoch: 0 }),
             effects: vec![Effect::Event(Box::new(Event::Status(status)))],
             ..step(0)
         }

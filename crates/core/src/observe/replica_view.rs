@@ -232,7 +232,7 @@ impl ReplicaView {
                 Event::Change(event) => self.change_members(entry.id, event),
                 Event::Members { membership, silent } => {
                     (self.membership, self.silent, self.keeps_store) =
-                        (membership.clone(), *silent, true)
+                        (membership.clone(), *silent, true);
                 }
                 Event::SnapshotInstalled { state, .. } => self.install(entry.id, state),
                 // At its restart, a replica recovers only the slots for which it has no proposal.

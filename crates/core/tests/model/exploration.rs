@@ -105,10 +105,12 @@ impl SmallCluster {
             host.replica().expect("the replica is up").check_invariants();
             for output in out {
                 match output {
-                    Output::Send { to, message } if self.is_prompt(to, &message) => {
+                    Output::Send { to, message } | Output::SendIn { to, message, .. }
+                        if self.is_prompt(to, &message) =>
+                    {
                         inputs.push_back((to, Input::Receive { from: at, message }));
                     }
-                    Output::Send { to, message } => {
+                    Output::Send { to, message } | Output::SendIn { to, message, .. } => {
                         state.sent.insert((at, to, message));
                     }
                     Output::Observe(event) => self.observe(state, *event),

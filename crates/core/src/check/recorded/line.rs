@@ -186,7 +186,7 @@ fn check(schema: &EventSchema, fields: &Fields) -> Result<(), String> {
         let is_due = present.holds(|other| fields.get(other)?.as_str());
         match fields.get(name) {
             Some(value) if is_due || *present == Presence::NonZero => {
-                check_type(name, *holds, value)?
+                check_type(name, *holds, value)?;
             }
             None if !is_due => {}
             None => return Err(format!("the field \"{name}\" is missing")),

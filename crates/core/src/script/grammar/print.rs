@@ -35,12 +35,8 @@ impl ScriptCommand {
             Self::Put { key, value, to } => {
                 ("put", [key.clone(), value.clone()].into_iter().chain(strings(to)).collect())
             }
-            Self::Get { key, to } => {
-                ("get", std::iter::once(key.clone()).chain(strings(to)).collect())
-            }
-            Self::Del { key, to } => {
-                ("del", std::iter::once(key.clone()).chain(strings(to)).collect())
-            }
+            Self::Get { key, to } => ("get", [vec![key.clone()], strings(to)].concat()),
+            Self::Del { key, to } => ("del", [vec![key.clone()], strings(to)].concat()),
             Self::Cas { words } => ("cas", words.clone()),
             Self::Txn { words } => ("txn", words.clone()),
             Self::List { words } => ("list", words.clone()),
