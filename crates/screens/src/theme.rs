@@ -147,7 +147,7 @@ impl Theme {
 
     /// A change of the members.
     pub fn membership(self) -> Style {
-        self.color(ORANGE)
+        self.color(ORANGE_OR_INDIGO)
     }
 
     /// An error or a failure.
@@ -185,7 +185,8 @@ struct Hue {
 }
 
 const RED: Hue = Hue { dark: 210, light: 160, bright: 210 };
-const ORANGE: Hue = Hue { dark: 215, light: 88, bright: 215 };
+/// An orange that is dark enough for a light background would look like an error.
+const ORANGE_OR_INDIGO: Hue = Hue { dark: 215, light: 55, bright: 215 };
 const YELLOW: Hue = Hue { dark: 221, light: 94, bright: 227 };
 const GREEN: Hue = Hue { dark: 78, light: 22, bright: 120 };
 const BLUE: Hue = Hue { dark: 81, light: 26, bright: 123 };

@@ -132,10 +132,11 @@ impl Pane for ClusterPane {
         }
         for id in cx.view.ids() {
             let Some(state) = cx.view.member_state(id) else { continue };
-            // The word stands on the side of the name that has room.
+            // The word stands above the name. In the top row it stands beside it, clear of the links.
             let [x, y] = map.points[id.index()];
-            let y = if y < 1.0 { y + 1.0 } else { y - 1.0 };
-            map.put(frame, [x, y], Line::styled(state.to_string(), members::style(cx, state)));
+            let aside = if x > f64::from(map.area.width) * 0.6 { -8.0 } else { 8.0 };
+            let point = if y < 1.0 { [x + aside, y] } else { [x, y - 1.0] };
+            map.put(frame, point, Line::styled(state.to_string(), members::style(cx, state)));
         }
         for id in ReplicaId::all(cx.replicas()) {
             let is_selected = place.framed && id.index() == self.selected;
