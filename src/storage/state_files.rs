@@ -59,7 +59,7 @@ impl StateFiles {
         match &self.base {
             StateBase::Empty => {}
             StateBase::Checkpoint(file, _) => {
-                checkpoint::for_each_part(file, 1, |part| note(part.progress))?
+                checkpoint::for_each_part(file, 1, |part| note(part.progress))?;
             }
             StateBase::Installation(records) => {
                 let first = self.journal.within(records.start..records.start.saturating_add(1));

@@ -62,7 +62,9 @@ impl Driver {
             }
             ControlOperation::Status(sender) => drop(sender.send(self.status())),
             ControlOperation::Members(sender) => {
-                drop(self.member_state().map(|it| sender.send(it)))
+                if let Some(state) = self.member_state() {
+                    sender.send(state).ok();
+                }
             }
             ControlOperation::Footprints(sender) => {
                 sender.send(Footprint::all_in(host.durable(), host.id())).ok();

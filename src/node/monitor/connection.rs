@@ -223,7 +223,7 @@ impl MonitorConnection {
                     self.report(SessionItem::Begin);
                 }
                 MonitorReport::Event(event) if self.skips_state => {
-                    state.unacknowledged += event.weight()
+                    state.unacknowledged += event.weight();
                 }
                 MonitorReport::Event(event) => {
                     if let ClusterEvent::ChangedBy { conditions, .. } = &event {
