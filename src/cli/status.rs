@@ -32,7 +32,7 @@ pub fn run(arguments: &StatusArguments) -> anyhow::Result<()> {
         let (lists, configured) = ([&endpoints[..]], endpoints.iter().cloned().enumerate());
         let survey = Survey::take(&lists, credentials.as_ref(), arguments.timeout);
         let (rows, survey) = tokio::join!(join_all(configured.map(&ask)), survey);
-        match survey.addresses().filter(|members| *members != endpoints) {
+        let mut rows = match survey.addresses().filter(|members| *members != endpoints) {
             Some(members) => {
                 warn_about(
                     &arguments.config,
@@ -41,7 +41,14 @@ pub fn run(arguments: &StatusArguments) -> anyhow::Result<()> {
                 join_all(members.into_iter().enumerate().map(&ask)).await
             }
             None => rows,
+        };
+        for row in
+            rows.iter_mut().filter(|it| it.reason.is_none() && survey.is_foreign(&it.address))
+        {
+            (row.health, row.reason) =
+                ("unready", Some("it has the data of another cluster".to_owned()));
         }
+        rows
     });
     // A name lookup may outlast the time limit.
     runtime.shutdown_background();

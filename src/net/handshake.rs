@@ -38,7 +38,7 @@ pub const INCARNATION: &str = "epaxos-incarnation";
 pub const KNOWN_AS: &str = "epaxos-known-as";
 
 /// Metadata key of a status that rejects a replica: `restarted`, `second`, `outdated`,
-/// `removed`, `moved`, `stranger` or `configuration`.
+/// `removed`, `moved`, `copy`, `stranger` or `configuration`.
 pub const REJECTION: &str = "epaxos-rejection";
 
 /// Maximum length of the list of endpoints, in bytes: enough for nine host names of the maximum
@@ -233,6 +233,18 @@ pub enum Rejection {
         /// Its endpoint in its own configuration.
         to: String,
     },
+    /// A larger cluster knows another founder in the place of this one.
+    #[error(
+        "{0} lacks the data of its cluster, which {1} knows with more members. Start it with its own data \
+         folder, or with --join and an empty one, and run 'epaxos-tui members replace {0}'. If {1} belongs \
+         to a former cluster, stop that, and restart {0}."
+    )]
+    Displaced(ReplicaId, ReplicaId),
+    /// Another process with the same data is connected.
+    #[error(
+        "another process runs as {0} with a copy of the same data folder; stop this one, and delete its copy"
+    )]
+    Copy(ReplicaId),
     /// The replica lacks the feature [`MEMBERS`](history::MEMBERS).
     #[error(
         "{0} runs a release that cannot take part in a change of the members; upgrade and start it"
@@ -256,6 +268,7 @@ impl Rejection {
             Self::Outdated(..) => OUTDATED,
             Self::Removed(..) => REMOVED,
             Self::Moved { .. } => MOVED,
+            Self::Copy(_) => COPY,
             Self::Stranger(..) | Self::Origin(_) => "stranger",
             _ => "configuration",
         }
@@ -281,6 +294,9 @@ const OUTDATED: &str = "outdated";
 
 /// The kind of [`Rejection::Removed`].
 const REMOVED: &str = "removed";
+
+/// The kind of [`Rejection::Copy`].
+const COPY: &str = "copy";
 
 /// The kind of [`Rejection::Moved`].
 const MOVED: &str = "moved";

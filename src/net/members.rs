@@ -41,6 +41,8 @@ pub struct MemberState {
     pub snapshot: Option<(u32, u32)>,
     /// Why it takes no part: it is down, or other replicas reject it.
     pub trouble: Option<String>,
+    /// The number of its last start, or 0 without a data folder.
+    pub start: u64,
 }
 
 impl MemberState {
@@ -85,6 +87,7 @@ impl MemberState {
             withholds: answer.withholds,
             snapshot: (answer.parts > 0).then_some((answer.received_parts, answer.parts)),
             trouble: answer.trouble,
+            start: answer.start,
         })
     }
 }
@@ -125,6 +128,7 @@ impl Members for MonitorService {
             received_parts,
             parts,
             trouble: state.trouble,
+            start: state.start,
         }))
     }
 

@@ -107,15 +107,20 @@ impl ReplicaHandle {
             if *endpoint == own.endpoints[id.index()] {
                 continue;
             }
-            let why = match self.ask(id, endpoint).await {
-                Ok(it)
-                    if it.membership.incarnation == *incarnation
-                        && it.founders.overlaps(&own.founders) =>
-                {
-                    continue;
+            let old = &own.endpoints[id.index()];
+            let is_member = |it: &MemberState| {
+                it.membership.incarnation == *incarnation && it.founders.overlaps(&own.founders)
+            };
+            let why = match tokio::join!(self.ask(id, endpoint), self.ask(id, old)) {
+                (Ok(new), Ok(it)) if is_member(&new) && is_member(&it) && new.start != it.start => {
+                    return Err(format!(
+                        "{id} still runs at {old}, so its folder at {endpoint} is an old copy; stop both, and \
+                         move the folder again"
+                    ));
                 }
-                Ok(_) => "the replica there has other data".to_owned(),
-                Err(error) => error.to_string(),
+                (Ok(new), _) if is_member(&new) => continue,
+                (Ok(_), _) => "the replica there has other data".to_owned(),
+                (Err(error), _) => error.to_string(),
             };
             return Err(format!(
                 "{id} does not run at {endpoint} ({why}); start it there with its data folder"

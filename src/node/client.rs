@@ -14,6 +14,7 @@ use tokio::time::{Instant, sleep_until, timeout_at};
 
 pub use self::cluster::ClusterClient;
 pub use self::failover::propose_at_any;
+pub(crate) use self::survey::find_members_and_strangers;
 pub use self::survey::{Survey, SurveyAnswer, find_members};
 use crate::net::client::{CallError, Connection};
 use crate::security::credentials::Credentials;
@@ -48,7 +49,7 @@ pub enum ClientError {
     /// The request has failed at every replica, for these reasons.
     #[error("no replica has answered: {}", .0.iter().map(ToString::to_string).collect::<Vec<_>>().join("; "))]
     NoReplica(Vec<ClientError>),
-    /// The cluster has no such replica.
+    /// The cluster has no such replica, or the one at its address has other data.
     #[error("{0} is not a member of the cluster")]
     NoMember(ReplicaId),
 }

@@ -1,6 +1,7 @@
 //! `members` and `replica --join` with replica processes.
 
 mod kills;
+mod mistakes;
 mod procedures;
 mod refusals;
 

@@ -15,7 +15,7 @@ use crate::cli::cluster_options::read_config;
 use crate::cli::resources;
 use crate::net::backup::take_backup;
 use crate::net::client::CallError;
-use crate::node::client::find_members;
+use crate::node::client::find_members_and_strangers;
 use crate::security::credentials::Credentials;
 use epaxos_protocol::id::ReplicaId;
 
@@ -58,11 +58,16 @@ struct Download<'a> {
 impl Download<'_> {
     /// Asks each replica in turn. Begins again within the time limit, since a cluster may just be starting.
     async fn ask_all(&self, addresses: &[String]) -> anyhow::Result<ReplicaId> {
-        let addresses = &find_members(addresses, self.credentials.as_ref()).await;
+        let (addresses, strangers) =
+            &find_members_and_strangers(addresses, self.credentials.as_ref()).await;
         let start = Instant::now();
         loop {
             let (mut reasons, mut may_help) = (Vec::new(), false);
             for (id, address) in ReplicaId::all(addresses.len()).zip(addresses) {
+                if strangers.contains(id) {
+                    reasons.push(format!("{id} at {address}: it has the data of another cluster"));
+                    continue;
+                }
                 let Err(error) = self.ask(id, address).await else {
                     for reason in &reasons {
                         self.progress.warn(&format!("skipped {reason}"));

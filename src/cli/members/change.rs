@@ -7,9 +7,10 @@ use std::time::Duration;
 use anyhow::{bail, ensure};
 use tokio::time::{Instant, sleep};
 
-use crate::cli::members::plan::Goal;
+use crate::cli::members::plan::{Goal, not_joining};
 use crate::cli::members::{silence, state};
 use crate::net::client::CallError;
+use crate::net::handshake::history::Roster;
 use crate::net::members::{ANSWER_TIMEOUT, MemberState, MembersError, change};
 use crate::node::client::Survey;
 use crate::security::credentials::Credentials;
@@ -27,6 +28,8 @@ pub struct Change<'a> {
     has_begun: bool,
     /// The IDs that get another incarnation.
     new: ReplicaSet,
+    /// The identity of the cluster at the addresses of `--config`.
+    founders: Option<Roster>,
     /// The last line of progress.
     said: String,
 }
@@ -43,7 +46,7 @@ enum Round {
 impl<'a> Change<'a> {
     pub fn new(goal: Goal, credentials: Option<&'a Credentials>) -> Self {
         let (wanted, has_begun, new, said) = Default::default();
-        Self { goal, credentials, wanted, has_begun, new, said }
+        Self { goal, credentials, wanted, has_begun, new, said, founders: None }
     }
 
     /// Returns the survey that shows the goal: its epoch is established, and its new members have started.
@@ -53,11 +56,20 @@ impl<'a> Change<'a> {
             let wanted = if let Goal::Apply(endpoints) = &self.goal { &endpoints[..] } else { &[] };
             let survey =
                 Survey::take(&[wanted, known, &found], self.credentials, ANSWER_TIMEOUT).await;
-            found = survey.addresses().unwrap_or(found);
-            let round = self.advance(&survey).await?;
+            let round = if let Some(why) = self.doubt(known, &survey).await {
+                Round::Refused(why)
+            } else {
+                found = survey.addresses().unwrap_or(found);
+                self.advance(&survey).await?
+            };
             let is_late = start.elapsed() >= limit;
             match round {
-                Round::Done => return Ok(survey),
+                Round::Done => {
+                    if !self.has_begun && self.new.is_empty() {
+                        self.say("nothing to change".to_owned());
+                    }
+                    return Ok(survey);
+                }
                 Round::Refused(why) if !self.has_begun => {
                     let since = refused_since.get_or_insert_with(Instant::now).elapsed();
                     ensure!(since < GRACE && !is_late, "{why}");
@@ -78,6 +90,38 @@ impl<'a> Change<'a> {
             }
             sleep((start.elapsed() / 4).clamp(PAUSE_MIN, PAUSE_MAX)).await;
         }
+    }
+
+    /// Returns a reason to think that the operator means other replicas than those that have answered.
+    async fn doubt(&mut self, known: &[String], survey: &Survey) -> Option<String> {
+        let latest = survey.latest()?;
+        let wanted = match &self.goal {
+            Goal::Apply(wanted) => wanted,
+            // The new replica may be about to start at the silent address.
+            Goal::Replace(id) => {
+                let is_idle = self.new.is_empty()
+                    && survey.newcomer(*id).is_none()
+                    && survey.started().contains(*id);
+                let is_silent = survey.of(*id).any(|it| it.state.is_err());
+                return (is_idle && is_silent).then(|| not_joining(survey, *id));
+            }
+        };
+        if self.founders.is_none() && !known.is_empty() {
+            let configured = Survey::take(&[known], self.credentials, ANSWER_TIMEOUT).await;
+            let Some(latest) = configured.latest() else { return Some(silence(&configured)) };
+            self.founders = Some(latest.founders.clone());
+        }
+        let founders = self.founders.as_ref().unwrap_or(&latest.founders);
+        let is_mistaken = !latest.founders.overlaps(founders);
+        let mut strangers = survey.strangers(founders);
+        let stranger = strangers.find(|it| {
+            is_mistaken
+                || wanted.contains(&it.address) && it.state.iter().all(|it| it.trouble.is_none())
+        })?;
+        Some(format!(
+            "{} at {} belongs to another cluster; check the addresses",
+            stranger.id, stranger.address
+        ))
     }
 
     async fn advance(&mut self, survey: &Survey) -> anyhow::Result<Round> {

@@ -71,7 +71,8 @@ fn newcomer_at(survey: &Survey, id: ReplicaId, address: &str) -> Option<Incarnat
     state.is_joining().then_some(state.membership.incarnation)
 }
 
-fn not_joining(survey: &Survey, id: ReplicaId) -> String {
+/// Says that no replica waits to join with this ID.
+pub fn not_joining(survey: &Survey, id: ReplicaId) -> String {
     let failed = survey.of(id).find(|it| it.state.is_err());
     let cause = failed.map(|it| format!(" ({}: {})", it.address, absence(it)));
     format!("{}{}", Refusal::NotJoining(id), cause.unwrap_or_default())

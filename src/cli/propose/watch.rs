@@ -13,7 +13,7 @@ use crate::cli::error::conflict;
 use crate::cli::output::print;
 use crate::cli::propose::answer::{Form, entry};
 use crate::net::client::{CallError, Updates, WatchConnection};
-use crate::node::client::{ClientError, find_members};
+use crate::node::client::{ClientError, find_members_and_strangers};
 use crate::security::credentials::Credentials;
 use epaxos_protocol::command::{Value, text};
 use epaxos_protocol::id::ReplicaId;
@@ -39,11 +39,12 @@ pub async fn run(
     anyhow::ensure!(arguments.request.is_none(), conflict("watch", "--as"));
     let (mut endpoints, mut first) = (endpoints.to_vec(), 0);
     loop {
-        endpoints = find_members(&endpoints, credentials).await;
+        let strangers;
+        (endpoints, strangers) = find_members_and_strangers(&endpoints, credentials).await;
         let mut candidates = Vec::new();
         let all = ReplicaId::all(endpoints.len()).zip(&endpoints);
         for (id, endpoint) in all.cycle().skip(first).take(endpoints.len()) {
-            if arguments.at.is_none_or(|at| at == id.0) {
+            if arguments.at.is_none_or(|at| at == id.0) && !strangers.contains(id) {
                 let connection = WatchConnection::new(endpoint, credentials);
                 let connection =
                     connection.ok_or_else(|| ClientError::Endpoint(endpoint.clone()))?;

@@ -38,8 +38,8 @@ use tracing::warn;
 use crate::net::handshake::admission::peers::{Introduction, Peer, PeerRejection, Peers, Stream};
 use crate::net::handshake::history::{FEATURES, Footprint, Starts};
 use crate::net::handshake::{
-    Admitted, AnswerError, Handshake, Hello, HelloError, Incarnation, KNOWN_AS, MOVED, OUTDATED,
-    REJECTION, REMOVED, REPLICAS, RESTARTED, Rejection, SECOND, insert,
+    Admitted, AnswerError, COPY, Handshake, Hello, HelloError, Incarnation, KNOWN_AS, MOVED,
+    OUTDATED, REJECTION, REMOVED, REPLICAS, RESTARTED, Rejection, SECOND, insert,
 };
 use epaxos_protocol::epoch::Standing;
 use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
@@ -264,6 +264,7 @@ impl PeerAdmission {
     ) -> Result<(), Rejection> {
         let (me, id) = (self.identity(), them.hello.replica);
         peers.all[id.index()].introduced = Some(them.clone());
+        peers.note_displacement(me, them)?;
         peers.check(me, them)?;
         // The replica may have used slots again since its start, but no peer knows that yet.
         let at_start = self.0.stored.get().filter(|_| !peers.has_spoken);
@@ -311,7 +312,7 @@ impl PeerAdmission {
     /// Rejects the replica `them`. Returns the status for the caller.
     fn reject(&self, peers: &mut Peers, them: ReplicaId, rejection: &Rejection) -> Status {
         let me = self.identity().replica;
-        let is_own = matches!(rejection, Rejection::Outdated(id, _) if *id == me);
+        let is_own = matches!(rejection, Rejection::Outdated(id, _) | Rejection::Displaced(id, _) if *id == me);
         let (by, target) = if is_own { (them, me) } else { (me, them) };
         self.report(&mut peers.all[them.index()], by, target, rejection);
         self.update_status(peers);
@@ -354,7 +355,10 @@ impl Handshake for PeerAdmission {
                 Rejection::Removed(me.replica, by.number).to_string(),
             ));
         }
-        if let Err(rejection) = self.check(&mut peers, &them, footprints.get(me.replica.index())) {
+        let checked = peers
+            .check_single(&them)
+            .and_then(|()| self.check(&mut peers, &them, footprints.get(me.replica.index())));
+        if let Err(rejection) = checked {
             return Err(self.reject(&mut peers, id, &rejection));
         }
         if let Some(reason) = peers.outdated(me) {
@@ -404,6 +408,12 @@ impl Handshake for PeerAdmission {
         }
         self.learn(&mut peers, &them);
         self.learn_start(&mut peers, &them);
+        // The process at the endpoint of the member is the true one.
+        for stream in
+            peers.streams.iter().filter(|it| peers.own.is_some() && it.caller.is_twin_of(&them))
+        {
+            stream.end.cancel();
+        }
         let waits = them.place().is_joining() && peers.holder(to) != Some(them.place().incarnation);
         self.set_waiting(to, waits && !peers.is_embedded);
         let peer = &mut peers.all[to.index()];
@@ -423,7 +433,12 @@ impl Handshake for PeerAdmission {
         let replicas = metadata.get(REPLICAS).and_then(|it| it.to_str().ok()?.parse().ok());
         let mut peers = self.peers();
         let (has_changed, is_joining) = (peers.own.is_some(), peers.place().is_joining());
-        let (peer, by) = (&mut peers.all[to.index()], Introduction::parse(metadata, me).ok());
+        let by = Introduction::parse(metadata, me).ok();
+        if let Some(Err(own)) = by.as_ref().map(|by| peers.note_displacement(self.identity(), by)) {
+            self.reject(&mut peers, to, &own);
+            return;
+        }
+        let peer = &mut peers.all[to.index()];
         if has_changed && !by.as_ref().is_some_and(Introduction::follows_changes) {
             return self.report(peer, me, to, &Rejection::Earlier(to));
         }
@@ -431,12 +446,12 @@ impl Handshake for PeerAdmission {
         if is_joining && kind != OUTDATED {
             return;
         }
-        // A moved or removed replica waits for its operator. A loop of restarts would not help.
-        let before = peer.rejection.as_ref().filter(|_| ![MOVED, REMOVED].contains(&kind));
+        // A moved, removed or copied replica waits for its operator. A loop of restarts would not help.
+        let before = peer.rejection.as_ref().filter(|_| ![MOVED, REMOVED, COPY].contains(&kind));
         let last = Instant::now();
         peer.rejection = Some(PeerRejection {
             reason: status.message().into(),
-            incarnation: [RESTARTED, SECOND, OUTDATED, REMOVED].contains(&kind),
+            incarnation: [RESTARTED, SECOND, OUTDATED, REMOVED, COPY].contains(&kind),
             is_outdated: kind == OUTDATED,
             by: by.or(peer.introduced.clone()),
             replicas: replicas.unwrap_or(usize::MAX),

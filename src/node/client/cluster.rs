@@ -13,6 +13,7 @@ use crate::node::client::{ClientError, NamedClient, propose_at_any};
 use crate::security::credentials::Credentials;
 use epaxos_protocol::command::{Command, Outcome};
 use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::quorum::ReplicaSet;
 
 /// A client of all members. It asks for them when a request is slow, and now and then while it is in use.
 #[derive(Debug)]
@@ -21,11 +22,16 @@ pub struct ClusterClient {
     credentials: Option<Credentials>,
     timeout: Duration,
     clients: Vec<NamedClient>,
+    /// The IDs at whose addresses a replica of another cluster runs.
+    strangers: ReplicaSet,
     /// The replica that has answered last.
     last: usize,
     /// When the last lookup in the background began, and its task.
-    lookup: (Instant, Option<JoinHandle<Option<Vec<String>>>>),
+    lookup: (Instant, Option<JoinHandle<Option<Directory>>>),
 }
+
+/// The addresses of the members, and the IDs whose address is foreign.
+type Directory = (Vec<String>, ReplicaSet);
 
 type Answer = Result<(usize, Outcome), ClientError>;
 
@@ -39,9 +45,16 @@ impl ClusterClient {
     ) -> Result<Self, ClientError> {
         let (configured, credentials) = (endpoints.to_vec(), credentials.cloned());
         let lookup = (Instant::now(), None);
-        let mut client =
-            Self { configured, credentials, timeout, clients: Vec::new(), last: 0, lookup };
-        client.follow(endpoints)?;
+        let mut client = Self {
+            configured,
+            credentials,
+            timeout,
+            clients: Vec::new(),
+            strangers: ReplicaSet::NONE,
+            last: 0,
+            lookup,
+        };
+        client.follow(&(endpoints.to_vec(), ReplicaSet::NONE))?;
         Ok(client)
     }
 
@@ -59,12 +72,12 @@ impl ClusterClient {
     ) -> Result<(ReplicaId, Outcome), ClientError> {
         self.follow_in_background()?;
         let (known, last) = (self.clients.clone(), self.last);
-        let mut first = pin!(attempt(&known, at, last, command));
+        let mut first = pin!(attempt(&known, self.strangers, at, last, command));
         let (index, outcome) = tokio::select! {
             answer = &mut first => answer?,
             endpoints = self.other_members(at) => {
                 self.follow(&endpoints)?;
-                let second = pin!(attempt(&self.clients, at, last, command));
+                let second = pin!(attempt(&self.clients, self.strangers, at, last, command));
                 let (answer, other) = futures::future::select(first, second).await.factor_first();
                 better(answer, other, command).await?
             }
@@ -74,9 +87,9 @@ impl ClusterClient {
     }
 
     /// Completes when the members have another address for a request.
-    async fn other_members(&self, at: Option<ReplicaId>) -> Vec<String> {
+    async fn other_members(&self, at: Option<ReplicaId>) -> Directory {
         let known = self.endpoints();
-        let is_new = |found: &Vec<String>| match at {
+        let is_new = |(found, _): &Directory| match at {
             Some(id) => found.get(id.index()).is_some_and(|it| Some(it) != known.get(id.index())),
             None => found.iter().any(|it| !known.contains(it)),
         };
@@ -88,13 +101,13 @@ impl ClusterClient {
         }
     }
 
-    fn look_up(&self) -> impl Future<Output = Option<Vec<String>>> + use<> {
+    fn look_up(&self) -> impl Future<Output = Option<Directory>> + use<> {
         let (configured, known) = (self.configured.clone(), self.endpoints());
         let credentials = self.credentials.clone();
         async move {
             Survey::take(&[&configured, &known], credentials.as_ref(), LOOKUP_TIMEOUT)
                 .await
-                .addresses()
+                .directory()
         }
     }
 
@@ -110,7 +123,7 @@ impl ClusterClient {
         Ok(())
     }
 
-    fn follow(&mut self, endpoints: &[String]) -> Result<(), ClientError> {
+    fn follow(&mut self, (endpoints, strangers): &Directory) -> Result<(), ClientError> {
         let connect = |endpoint: &String| {
             if let Some(known) = self.clients.iter().find(|it| *it.endpoint == **endpoint) {
                 return Ok(known.clone());
@@ -120,21 +133,34 @@ impl ClusterClient {
             Ok(client.with_timeout(self.timeout).telling_deadline())
         };
         self.clients = endpoints.iter().map(connect).collect::<Result<_, ClientError>>()?;
+        self.strangers = *strangers;
         Ok(())
     }
 }
 
 async fn attempt(
     clients: &[NamedClient],
+    strangers: ReplicaSet,
     at: Option<ReplicaId>,
     last: usize,
     command: &Command,
 ) -> Answer {
     let Some(id) = at else {
-        let first = last.checked_rem(clients.len()).ok_or(ClientError::NoReplica(Vec::new()))?;
-        return propose_at_any(clients, first, command).await;
+        let ids: Vec<_> = ReplicaSet::all(clients.len())
+            .without(strangers)
+            .iter()
+            .map(ReplicaId::index)
+            .collect();
+        let usable: Vec<_> = ids.iter().map(|id| clients[*id].clone()).collect();
+        let first = ids.partition_point(|id| *id < last).checked_rem(ids.len());
+        let first = first.ok_or(ClientError::NoReplica(Vec::new()))?;
+        let (index, outcome) = propose_at_any(&usable, first, command).await?;
+        return Ok((ids[index], outcome));
     };
-    let client = clients.get(id.index()).ok_or(ClientError::NoMember(id))?;
+    let client = clients
+        .get(id.index())
+        .filter(|_| !strangers.contains(id))
+        .ok_or(ClientError::NoMember(id))?;
     Ok((id.index(), client.propose_as(command).await?))
 }
 

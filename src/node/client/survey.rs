@@ -5,6 +5,7 @@ use std::time::Duration;
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 
+use crate::net::handshake::history::Roster;
 use crate::net::members::{MemberState, MembersError, describe};
 use crate::security::credentials::Credentials;
 use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
@@ -68,15 +69,27 @@ impl Survey {
         }
     }
 
-    /// Returns the answer with the latest epoch. If several clusters answer, the one with most answers counts.
+    /// Returns the answer with the latest epoch. If several clusters answer, the one with most working replicas counts.
     pub fn latest(&self) -> Option<&MemberState> {
         let states = || self.answers.iter().filter_map(|it| it.state.as_ref().ok());
-        let kin =
-            |one: &MemberState| states().filter(|it| it.founders.overlaps(&one.founders)).count();
+        let kin = |one: &MemberState| {
+            states()
+                .filter(|it| it.trouble.is_none() && it.founders.overlaps(&one.founders))
+                .count()
+        };
         let informed = states().filter(|it| !it.is_joining() || it.latest.is_some());
         informed
             .rev()
             .max_by_key(|it| (kin(it), it.epoch(), it.trouble.is_none(), it.membership.number()))
+    }
+
+    /// Returns the [addresses](Self::addresses), and the IDs whose address is foreign.
+    pub(super) fn directory(&self) -> Option<(Vec<String>, ReplicaSet)> {
+        let addresses = self.addresses()?;
+        let foreign = ReplicaId::all(addresses.len())
+            .filter(|id| self.is_foreign(&addresses[id.index()]))
+            .collect();
+        Some((addresses, foreign))
     }
 
     /// Returns the answers for one ID.
@@ -111,6 +124,18 @@ impl Survey {
         present.flat_map(|it| it.membership.started.without(it.replica.into()).iter()).collect()
     }
 
+    /// Whether the members have changed, and the replica at this address has other data than they.
+    pub fn is_foreign(&self, address: &str) -> bool {
+        let latest = self.latest().filter(|it| it.epoch() > 0);
+        latest.is_some_and(|it| self.strangers(&it.founders).any(|it| it.address == address))
+    }
+
+    /// Returns the answers of replicas that neither have these founders nor wait to join.
+    pub fn strangers(&self, founders: &Roster) -> impl Iterator<Item = &SurveyAnswer> {
+        let differs = move |it: &MemberState| !it.is_joining() && !it.founders.overlaps(founders);
+        self.answers.iter().filter(move |it| it.state.as_ref().is_ok_and(differs))
+    }
+
     /// Returns the addresses of the members, unless they have never changed. An address at which a member has
     /// answered stays: a client may reach it through a forwarded port.
     pub fn addresses(&self) -> Option<Vec<String>> {
@@ -123,8 +148,16 @@ impl Survey {
 
 /// Returns the addresses of the present members. These are the `known` ones, unless a replica there knows better.
 pub async fn find_members(known: &[String], credentials: Option<&Credentials>) -> Vec<String> {
+    find_members_and_strangers(known, credentials).await.0
+}
+
+/// Like [`find_members`]. Also returns the IDs at whose addresses a [foreign](Survey::is_foreign) replica runs.
+pub(crate) async fn find_members_and_strangers(
+    known: &[String],
+    credentials: Option<&Credentials>,
+) -> (Vec<String>, ReplicaSet) {
     let survey = Survey::take(&[known], credentials, LOOKUP_TIMEOUT).await;
-    survey.addresses().unwrap_or_else(|| known.to_vec())
+    survey.directory().unwrap_or_else(|| (known.to_vec(), ReplicaSet::NONE))
 }
 
 /// How long a client waits for the members that one replica knows.

@@ -208,6 +208,7 @@ impl Driver {
             membership: Arc::new(host.membership().clone()),
             latest: host.latest_epoch().cloned(),
             endpoints: linker.endpoints(host),
+            start: linker.admission.start(),
             founders: linker.admission.roster(),
             is_lagging: host.lagging().is_some(),
             withholds: host.report().is_some_and(|it| it.withholds),

@@ -104,6 +104,11 @@ impl PeerAdmission {
         self.peers().roster(self.identity())
     }
 
+    /// Returns the number of this start, or 0 without a data folder.
+    pub(crate) fn start(&self) -> u64 {
+        self.peers().starts.as_ref().and_then(|starts| starts.own.last().copied()).unwrap_or(0)
+    }
+
     /// Whether the replica has left epoch 0. It then accepts only peers with all present features.
     pub(crate) fn has_changed(&self) -> bool {
         self.peers().place().epoch > 0

@@ -91,6 +91,35 @@ impl Peers {
         Ok(())
     }
 
+    /// Checks that a caller is no copy of a running replica. Before a change, its configuration shows that.
+    /// A stream alone proves nothing, since it outlasts a host that has lost its power.
+    pub fn check_single(&self, them: &Introduction) -> Result<(), Rejection> {
+        let id = them.hello.replica;
+        let is_copy = self.own.is_some()
+            && self.all[id.index()].answered.iter().any(|it| it.is_twin_of(them))
+            && self.callers(id).any(|it| it.is_twin_of(them));
+        if is_copy { Err(Rejection::Copy(id)) } else { Ok(()) }
+    }
+
+    /// Stops a founder whose cluster has grown without its data. Such founders may be a majority of their
+    /// outdated configuration, and would take the true members for strangers.
+    pub fn note_displacement(&mut self, me: &Hello, them: &Introduction) -> Result<(), Rejection> {
+        let (listed, own) = (&them.hello.endpoints, me.replica.index());
+        let is_displaced = self.own.is_none()
+            && self.origin.is_none()
+            && !self.is_embedded
+            && them.place().epoch > 0
+            && listed.len() > me.endpoints.len()
+            && (listed[own] == me.endpoints[own] || resembles(listed, &me.endpoints))
+            && self.is_denied_by(me, them);
+        if !is_displaced {
+            return Ok(());
+        }
+        let rejection = Rejection::Displaced(me.replica, them.hello.replica);
+        self.all[them.hello.replica.index()].knows_more = Some(rejection.clone());
+        Err(rejection)
+    }
+
     /// Returns the epoch of this replica, if it is established and has replaced or removed the peer.
     pub fn established_without(&self, them: &Introduction) -> Option<u64> {
         let (own, place) = (self.membership(), them.place());

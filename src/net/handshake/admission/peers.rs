@@ -59,6 +59,13 @@ impl Introduction {
         self.history.place.unwrap_or_default()
     }
 
+    /// Whether two processes have started from the same data.
+    pub fn is_twin_of(&self, other: &Self) -> bool {
+        (self.hello.replica, self.hello.incarnation)
+            == (other.hello.replica, other.hello.incarnation)
+            && self.history.starts.last() != other.history.starts.last()
+    }
+
     pub fn follows_changes(&self) -> bool {
         self.history.supports.contains(MEMBERS)
     }
@@ -115,7 +122,7 @@ pub(super) struct Peer {
     pub supports: Option<Vec<String>>,
     /// Its last introduction, also if it was rejected. An earlier release sends none with a rejection.
     pub introduced: Option<Introduction>,
-    /// Why this replica is outdated, if the footprint at this peer has shown that.
+    /// Why this replica is outdated, or displaced, if this peer has shown that.
     pub knows_more: Option<Rejection>,
 }
 
