@@ -99,7 +99,7 @@ fn check_valid(trace: &str) -> CheckReport {
 fn a_complete_trace_is_checked_completely() {
     let cluster = play(3, &["put x 1", "settle", "get x @R1", "settle"]);
     let report = check_valid(&complete_trace(cluster.view()));
-    assert_eq!((report.decided, report.properties.len()), (2, 17));
+    assert_eq!((report.decided, report.properties.len()), (2, 18));
     assert_eq!(report.unchecked, Vec::<String>::new());
 }
 
@@ -327,7 +327,7 @@ fn only_the_format_is_checked_after_skipped_steps() {
     }
     let report = check_valid(&lines.join("\n"));
     assert_eq!(report.skipped_from, Some(half as u64));
-    assert_eq!(report.properties.len(), 14, "three properties need the complete run");
+    assert_eq!(report.properties.len(), 15, "three properties need the complete run");
     assert!(report.unchecked[0].starts_with(&format!("events from {half} on")), "{report:?}");
     let last = lines.pop().expect("there are lines").replace("\"event\"", "\"evnt\"");
     lines.push(last);

@@ -312,7 +312,7 @@ fn check_accepts_a_correct_run() {
     let checked: serde_json::Value =
         serde_json::from_slice(&checked.get_output().stdout).expect("one object");
     assert_eq!(checked["violations"], serde_json::json!([]));
-    assert_eq!(checked["properties"].as_array().map(Vec::len), Some(17));
+    assert_eq!(checked["properties"].as_array().map(Vec::len), Some(18));
 }
 
 /// With `--reply-on commit`, clients may see writes in a different order.
