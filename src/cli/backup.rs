@@ -4,13 +4,13 @@ mod download;
 mod progress;
 
 use std::fs::File;
-use std::io::Write;
+use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, anyhow, bail};
 
 use self::progress::Progress;
-use crate::backup::file::{BackupHeader, BackupItem, BackupReader, encode};
+use crate::backup::file::{BackupHeader, BackupReader, encode};
 use crate::backup::survivor::Survivor;
 use crate::cli::arguments::backup::{BackupArguments, RestoreArguments};
 use crate::cli::cluster_options::{check_listed, read_config};
@@ -24,7 +24,6 @@ use crate::storage::replica_storage::{has_data, replica_folder, replica_folders}
 use crate::storage::restore;
 use epaxos_protocol::epoch::Standing;
 use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::journal::StoredContents;
 
 /// Writes a backup. The file gets its name only when it is complete and on the disk.
 pub fn backup(arguments: &BackupArguments) -> anyhow::Result<()> {
@@ -104,7 +103,7 @@ fn only_replica(data: &Path) -> anyhow::Result<PathBuf> {
     }
 }
 
-/// Prepares a replica of a new cluster. Verifies the whole backup before it creates anything.
+/// Prepares a replica of a new cluster. Holds only one item of the backup in memory.
 pub fn restore(arguments: &RestoreArguments) -> anyhow::Result<()> {
     let RestoreArguments { file, config, first, id, data } = arguments;
     let config = read_config(config, first.replicas)?;
@@ -112,8 +111,15 @@ pub fn restore(arguments: &RestoreArguments) -> anyhow::Result<()> {
     let replica = id.resolve(replicas)?;
     check_listed(&config, replica.0)?;
     let progress = Progress::new()?;
-    let (header, contents) =
-        read(file, &progress).with_context(|| format!("cannot read {}", file.display()))?;
+    let unreadable = || format!("cannot read {}", file.display());
+    // A pipe can be read only once. Its damage shows while the files are still staged.
+    if file.is_file() {
+        verify(file, &progress).with_context(unreadable)?;
+    }
+    let mut reader =
+        BackupReader::open(large::open(file).with_context(unreadable)?).with_context(unreadable)?;
+    let header = reader.header();
+    let items = std::iter::from_fn(|| reader.next_item().map_err(io::Error::other).transpose());
     let mut random = [0; size_of::<u128>()];
     getrandom::fill(&mut random).context("cannot choose an incarnation")?;
     let identity = StorageIdentity { replica, replicas, incarnation: u128::from_le_bytes(random) };
@@ -121,7 +127,7 @@ pub fn restore(arguments: &RestoreArguments) -> anyhow::Result<()> {
     let mebibytes = file.metadata().map_or(0, |it| it.len() >> 20);
     progress.begin(format!("writing {}", path.display()), mebibytes + 1);
     let is_cancelled = || progress.advance(1).is_err();
-    if let Err(error) = restore::restore(data, identity, header.id, contents, is_cancelled) {
+    if let Err(error) = restore::restore(data, identity, header.id, items, is_cancelled) {
         progress.interrupt.check()?;
         return Err(error.into());
     }
@@ -130,18 +136,13 @@ pub fn restore(arguments: &RestoreArguments) -> anyhow::Result<()> {
     Ok(print(&format!("restored {replica} of {replicas} replicas in {path}: {backup}\n"))?)
 }
 
-fn read(file: &Path, progress: &Progress) -> anyhow::Result<(BackupHeader, StoredContents)> {
+fn verify(file: &Path, progress: &Progress) -> anyhow::Result<()> {
     let mut reader = BackupReader::open(large::open(file)?)?;
     progress.begin(format!("reading {}", file.display()), reader.header().items());
-    let mut contents = StoredContents::default();
-    while let Some(item) = reader.next_item()? {
-        match item {
-            BackupItem::Value(key, value) => contents.values.push((key, value)),
-            BackupItem::Writes(writes) => contents.writes.push(writes),
-        }
+    while reader.next_item()?.is_some() {
         progress.advance(1)?;
     }
-    Ok((reader.header(), contents))
+    Ok(())
 }
 
 fn describe(header: BackupHeader) -> String {

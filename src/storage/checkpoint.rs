@@ -14,6 +14,7 @@ use epaxos_protocol::durable::Durable;
 use epaxos_protocol::journal::{LogProgress, StoredContents};
 use epaxos_protocol::kv::Store;
 use epaxos_protocol::replica::{DurableStore, Options, StoredState};
+use epaxos_protocol::stored_writes::StoredWrites;
 
 /// Writes a checkpoint over the old contents of a file. Returns the number of its parts, which are
 /// then on the disk. Stops with an error if `is_cancelled` returns true.
@@ -49,12 +50,7 @@ pub(super) fn write_with(
         writer.add(&v1::CheckpointPart { instances, ..v1::CheckpointPart::default() })?;
     }
     add_values(&mut writer)?;
-    for record in store.writes() {
-        writer.add(&v1::CheckpointPart {
-            writes: vec![encode_writes(record)],
-            ..v1::CheckpointPart::default()
-        })?;
-    }
+    store.writes().into_iter().try_for_each(|record| writer.add_writes(record))?;
     writer.end_part()?;
     file.truncate(writer.position)?;
     Ok(writer.parts)
@@ -77,6 +73,14 @@ impl CheckpointWriter<'_> {
     pub fn add_value(&mut self, key: &Key, value: &Value) -> Result<(), StorageCause> {
         let values = vec![encode_value(key, value)];
         self.add(&v1::CheckpointPart { values, ..v1::CheckpointPart::default() })
+    }
+
+    /// Adds the next record of named writes.
+    pub fn add_writes(&mut self, record: StoredWrites) -> Result<(), StorageCause> {
+        self.add(&v1::CheckpointPart {
+            writes: vec![encode_writes(record)],
+            ..v1::CheckpointPart::default()
+        })
     }
 
     fn add(&mut self, piece: &v1::CheckpointPart) -> Result<(), StorageCause> {

@@ -81,17 +81,25 @@ impl CheckpointSource {
     /// `options` are the options of the replica. Stops with an error if `is_cancelled` returns
     /// true.
     pub fn write(
-        self,
+        mut self,
         options: &Options,
         is_cancelled: impl Fn() -> bool,
     ) -> Result<NewCheckpoint, StorageCause> {
+        let copy = self.copy.take();
+        self.write_with(|files, target| match copy {
+            Some(copy) => checkpoint::write(target, &copy, is_cancelled),
+            None => files.write_checkpoint(target, options, &is_cancelled),
+        })
+    }
+
+    /// Lets `write` fill the file of the checkpoint, and return the number of its parts.
+    pub(super) fn write_with(
+        self,
+        write: impl FnOnce(StateFiles, &RecordFile) -> Result<u64, StorageCause>,
+    ) -> Result<NewCheckpoint, StorageCause> {
         let (target, file) = self.target;
         let end = self.files.journal.end();
-        let target = target.of_generation(end);
-        let parts = match self.copy {
-            Some(copy) => checkpoint::write(&target, &copy, is_cancelled)?,
-            None => self.files.write_checkpoint(&target, options, &is_cancelled)?,
-        };
+        let parts = write(self.files, &target.of_generation(end))?;
         Ok(NewCheckpoint(v1::Checkpoint { file, parts, end }))
     }
 }

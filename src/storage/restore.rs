@@ -3,10 +3,12 @@
 //! The folder may be a mount point. The files therefore grow in a folder inside it, and move up when all
 //! are on the disk. No replica starts while that inner folder exists and a file is missing.
 
-use std::fs;
 use std::path::Path;
+use std::{fs, io};
 
+use crate::backup::file::BackupItem;
 use crate::net::handshake::history::Starts;
+use crate::storage::checkpoint::{self, CheckpointWriter};
 use crate::storage::error::{StorageCause, StorageError};
 use crate::storage::folder::{
     FILES, RESTORING, check_level, check_unused, lock_unused, replica_folder,
@@ -14,9 +16,7 @@ use crate::storage::folder::{
 use crate::storage::identity::StorageIdentity;
 use crate::storage::invalid_part::InvalidPart;
 use crate::storage::replica_storage::{ReplicaStorage, StorageChanges};
-use epaxos_protocol::journal::StoredContents;
-use epaxos_protocol::kv::Store;
-use epaxos_protocol::replica::{DurableStore, Options, StoredState};
+use epaxos_protocol::replica::StoredState;
 
 /// Creates the files of a replica in the data folder `folder`, unless one of them exists. `origin` is the ID
 /// of the backup. Calls `is_cancelled` for about each MiB, and stops with an error if it returns true.
@@ -24,19 +24,18 @@ pub fn restore(
     folder: &Path,
     identity: StorageIdentity,
     origin: u64,
-    contents: StoredContents,
+    items: impl Iterator<Item = io::Result<BackupItem>>,
     is_cancelled: impl Fn() -> bool,
 ) -> Result<(), StorageError> {
     let path = replica_folder(folder, identity.replica);
     let inner = path.join(RESTORING);
     let attempt = || {
-        let state = first_state(identity, contents)?;
         check_level(folder, &path)?;
         let locked = lock_unused(&path)?;
         if inner.try_exists()? {
             fs::remove_dir_all(&inner)?;
         }
-        let written = write(&inner, identity, origin, state, is_cancelled).map_err(|it| it.cause);
+        let written = write(&inner, identity, origin, items, is_cancelled).map_err(|it| it.cause);
         // A replica may have started just before the inner folder existed.
         if let Err(cause) = written.and_then(|()| check_unused(&path)) {
             fs::remove_dir_all(&inner).ok();
@@ -54,31 +53,40 @@ pub fn restore(
     })
 }
 
-fn first_state(
-    identity: StorageIdentity,
-    contents: StoredContents,
-) -> Result<StoredState<Store>, InvalidPart> {
-    let mut state = StoredState::new(identity.replica, identity.replicas);
-    let contents = StoredContents { executed: 0, ..contents };
-    let store = DurableStore::from_contents(identity.replica, contents);
-    state.store = store.ok_or(InvalidPart("a record of writes in the backup"))?;
-    // The log cannot rebuild this store, so it must survive every crash: see `Durable::keeps_store`.
-    state.durable.has_reported = true;
-    Ok(state)
-}
-
 fn write(
     folder: &Path,
     identity: StorageIdentity,
     origin: u64,
-    state: StoredState<Store>,
+    items: impl Iterator<Item = io::Result<BackupItem>>,
     is_cancelled: impl Fn() -> bool,
 ) -> Result<(), StorageError> {
     let mut storage = ReplicaStorage::open(folder, identity)?;
     let starts = Some(Starts { origin: Some(origin), ..Starts::default() });
     storage.write(&StorageChanges { starts, ..StorageChanges::default() })?;
-    let options = Options::new(identity.replica, identity.replicas);
-    let source = storage.begin_checkpoint()?.with_copy(Box::new(state));
-    let checkpoint = source.write(&options, is_cancelled).map_err(|cause| storage.error(cause))?;
+    let mut empty = StoredState::new(identity.replica, identity.replicas);
+    // The log cannot rebuild this store, so it must survive every crash: see `Durable::keeps_store`.
+    empty.durable.has_reported = true;
+    let written = storage.begin_checkpoint()?.write_with(|_, file| {
+        checkpoint::write_with(file, &empty, &is_cancelled, |writer| add_items(writer, items))
+    });
+    let checkpoint = written.map_err(|cause| storage.error(cause))?;
     storage.write(&StorageChanges { checkpoint: Some(checkpoint), ..StorageChanges::default() })
+}
+
+fn add_items(
+    writer: &mut CheckpointWriter,
+    items: impl Iterator<Item = io::Result<BackupItem>>,
+) -> Result<(), StorageCause> {
+    let mut last = None;
+    for item in items {
+        match item? {
+            // The next checkpoint relies on the order.
+            BackupItem::Value(key, value) if last.as_ref() < Some(&key) => {
+                writer.add_value(last.insert(key), &value)?
+            }
+            BackupItem::Writes(record) if record.is_valid() => writer.add_writes(record)?,
+            _ => return Err(InvalidPart("an item of the backup").into()),
+        }
+    }
+    Ok(())
 }

@@ -7,12 +7,12 @@ use epaxos_protocol::command::{Command, Listing, Operation, Payload, RequestId};
 use epaxos_protocol::host::Host;
 use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};
 use epaxos_protocol::instance::Path;
-use epaxos_protocol::journal::{JournalEntry, StoredContents};
+use epaxos_protocol::journal::JournalEntry;
 use epaxos_protocol::kv::Store;
 use epaxos_protocol::message::{Commit, Message, PreAccept};
 use epaxos_protocol::replica::{CopyOrder, Input, Options};
 use epaxos_protocol::time::Time;
-use epaxos_tui::backup::file::{BackupError, BackupReader};
+use epaxos_tui::backup::file::{BackupError, BackupItem, BackupReader};
 use epaxos_tui::net::handshake::admission::{PeerAdmission, RejectionReporter};
 use epaxos_tui::net::handshake::{Handshake, Hello, Incarnation};
 use epaxos_tui::storage::identity::StorageIdentity;
@@ -84,9 +84,7 @@ fn a_folder_gives_the_commits_whose_order_is_known_and_counts_the_rest() {
 #[test]
 fn a_merged_checkpoint_keeps_the_swaps_of_restored_values() {
     let (cluster, options) = (DurableCluster::stopped(3), Options::new(OWNER.replica, 3));
-    let values = ["a", "b", "c"].map(|key| (key.into(), b"old"[..].into())).to_vec();
-    let contents = StoredContents { values, ..StoredContents::default() };
-    restore(&cluster.data(), OWNER, 1, contents, || false).unwrap();
+    restore(&cluster.data(), OWNER, 1, old_values(["a", "b", "c"]), || false).unwrap();
     let (mut host, mut storage) = (host(), ReplicaStorage::open(&cluster.data(), OWNER).unwrap());
     host.load(storage.load(&options).unwrap());
     host.restart(Time(0), &mut Vec::new());
@@ -108,8 +106,28 @@ fn a_merged_checkpoint_keeps_the_swaps_of_restored_values() {
 #[test]
 fn a_cancelled_restore_leaves_no_file() {
     let cluster = DurableCluster::stopped(3);
-    assert!(restore(&cluster.data(), OWNER, 1, StoredContents::default(), || true).is_err());
+    assert!(restore(&cluster.data(), OWNER, 1, old_values([]), || true).is_err());
     assert!(files(&cluster.data()).is_empty());
+}
+
+#[test]
+fn a_restore_that_fails_midway_leaves_no_file() {
+    let cluster = DurableCluster::stopped(3);
+    let cut_short = old_values(["a"]).chain([Err(std::io::Error::other("cut short"))]);
+    assert!(
+        restore(&cluster.data(), OWNER, 1, cut_short, || false)
+            .unwrap_err()
+            .to_string()
+            .contains("cut short")
+    );
+    assert!(restore(&cluster.data(), OWNER, 1, old_values(["b", "a"]), || false).is_err());
+    assert!(files(&cluster.data()).is_empty());
+}
+
+fn old_values<const N: usize>(
+    keys: [&str; N],
+) -> impl Iterator<Item = std::io::Result<BackupItem>> {
+    keys.into_iter().map(|key| Ok(BackupItem::Value(key.into(), b"old"[..].into())))
 }
 
 fn verify(bytes: &[u8]) -> Result<(), BackupError> {
