@@ -103,7 +103,8 @@ impl SimulationSearch {
 
     /// Returns the plan of the run of a seed.
     pub fn plan(&self, seed: u64) -> Plan {
-        let mut plan = Plan::from_seed(seed, self.replicas);
+        let create = if self.changes { Plan::with_changes } else { Plan::from_seed };
+        let mut plan = create(seed, self.replicas);
         plan.config.options.rules = self.rules;
         if self.disks != DiskModel::Immediate {
             plan.disks = self.disks;
@@ -113,7 +114,7 @@ impl SimulationSearch {
         if self.topology.is_some() {
             plan.config.options.quorum_order = QuorumOrder::Nearest;
         }
-        if self.changes { plan.with_changes() } else { plan }
+        plan
     }
 
     /// Formats a report of this search as one JSON object, which [`merge`] can combine with others.

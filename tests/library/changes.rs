@@ -74,7 +74,7 @@ fn mutation(name: &str) -> &'static Rules {
 }
 
 fn violated(rules: &'static Rules, replicas: usize, seed: u64) -> Option<&'static str> {
-    let mut plan = Plan::from_seed(seed, Some(replicas)).with_changes();
+    let mut plan = Plan::with_changes(seed, Some(replicas));
     plan.config.options.rules = rules;
     check_random_run(&plan).finding.map(|finding| finding.property)
 }

@@ -113,8 +113,9 @@ fn every_trace_that_the_program_writes_is_accepted() {
         if missing.is_empty() {
             break;
         }
-        let text =
-            SimulationSearch::new(seed..seed + 1, None).recording(seed).expect("a recording");
+        let changes = missing.iter().all(|kind| kind.is_change());
+        let search = SimulationSearch { changes, ..SimulationSearch::new(seed..seed + 1, None) };
+        let text = search.recording(seed).expect("a recording");
         let mut recorded = Recorded::read(&text).expect("a recording");
         let cluster = recorded.run_tree.at(BranchId::MAIN, u64::MAX).expect("the run has an end");
         let trace = complete_trace(cluster.view());

@@ -23,6 +23,7 @@ use crate::sim::plan::limits::{
     random_thresholds,
 };
 use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::message::MessageKind;
 use epaxos_protocol::quorum::{CLUSTER_SIZES, ReplicaSet};
 use epaxos_protocol::replica::ReplyOn;
 
@@ -128,12 +129,22 @@ pub enum DiskModel {
 impl Plan {
     /// Creates the conditions of a run. `replicas` overrides the random cluster size.
     pub fn from_seed(seed: u64, replicas: Option<usize>) -> Self {
+        Self::with_kinds(seed, replicas, &MessageKind::ALL[..MessageKind::Seal.index()])
+    }
+
+    /// Creates the conditions of a run in which disks are lost and the members change, amid all other faults.
+    pub fn with_changes(seed: u64, replicas: Option<usize>) -> Self {
+        Self::with_kinds(seed, replicas, &MessageKind::ALL).changing()
+    }
+
+    /// Creates the conditions of a run with these kinds of messages.
+    fn with_kinds(seed: u64, replicas: Option<usize>, kinds: &[MessageKind]) -> Self {
         let mut rng = Rng::with_seed(seed ^ VARIATION);
         let basic = Self::basic(seed, replicas);
         let mut plan = match rng.u8(..100) {
             0..50 => basic,
-            50..97 => basic.with_rounds(1, &mut rng),
-            _ => basic.with_rounds(rng.usize(3..=10), &mut rng),
+            50..97 => basic.with_rounds(1, kinds, &mut rng),
+            _ => basic.with_rounds(rng.usize(3..=10), kinds, &mut rng),
         };
         if rng.u8(..4) != 0 {
             plan.config.options.thresholds = random_thresholds(&mut rng);
@@ -162,9 +173,8 @@ impl Plan {
         Self { suspicions: one_of(rng, [0, 2, 5, 15]), steady_load, ..self }
     }
 
-    /// Returns a variant in which disks are lost and the members change, amid all other faults.
-    #[must_use]
-    pub fn with_changes(self) -> Self {
+    /// Returns a variant with changes, and enough actions for them.
+    fn changing(self) -> Self {
         let mut rng = Rng::with_seed(self.seed.rotate_left(16) ^ VARIATION);
         let factor = if self.rounds.is_empty() { one_of(&mut rng, [1, 2, 4]) } else { 1 };
         Self {
@@ -188,7 +198,7 @@ impl Plan {
 
     /// Returns a variant with rounds, in which replicas truncate. Each round begins with a few
     /// conflicting commands, and with enough timers to recover them.
-    fn with_rounds(mut self, count: usize, rng: &mut Rng) -> Self {
+    fn with_rounds(mut self, count: usize, kinds: &[MessageKind], rng: &mut Rng) -> Self {
         let options = &mut self.config.options;
         let (quorums, replicas) = (options.quorums, options.quorums.replicas());
         options.retention = random_retention_in_bytes(rng);
@@ -204,7 +214,7 @@ impl Plan {
         // Further faults mostly end the attempts that the frozen messages belong to.
         let faults = u8::from(rng.u8(..3) == 0);
         Self {
-            rounds: (0..count).map(|_| LateRound::random(quorums, leaders, rng)).collect(),
+            rounds: (0..count).map(|_| LateRound::random(quorums, leaders, kinds, rng)).collect(),
             leaders,
             keys: one_of(rng, [1, 1, 1, 2]),
             proposals: one_of(rng, [2, 2, 2, 3, 5]),

@@ -47,10 +47,17 @@ pub struct Frozen {
 }
 
 impl LateRound {
-    /// Returns a random round for a cluster in which `leaders` receive the proposals.
-    pub(super) fn random(quorums: Quorums, leaders: ReplicaSet, rng: &mut Rng) -> Self {
+    /// Returns a random round for a cluster in which `leaders` receive the proposals. It may freeze one of
+    /// the `kinds`.
+    pub(super) fn random(
+        quorums: Quorums,
+        leaders: ReplicaSet,
+        kinds: &[MessageKind],
+        rng: &mut Rng,
+    ) -> Self {
         let count = one_of(rng, [1, 1, 1, 2]);
-        let frozen: Vec<_> = (0..count).map(|_| Frozen::random(quorums, leaders, rng)).collect();
+        let frozen: Vec<_> =
+            (0..count).map(|_| Frozen::random(quorums, leaders, kinds, rng)).collect();
         let candidates = one_of(rng, [frozen[0].to, ReplicaSet::all(quorums.replicas())]);
         Self {
             frozen,
@@ -68,7 +75,7 @@ impl LateRound {
 impl Frozen {
     /// Selects one instance, one link or one kind. An instance or a kind is frozen only on its way to a
     /// minority, so that the others can decide without these messages.
-    fn random(quorums: Quorums, leaders: ReplicaSet, rng: &mut Rng) -> Self {
+    fn random(quorums: Quorums, leaders: ReplicaSet, kinds: &[MessageKind], rng: &mut Rng) -> Self {
         let replicas = quorums.replicas();
         let leader = member(rng, leaders);
         let mut to: ReplicaSet = rng.bool().then_some(leader).into_iter().collect();
@@ -82,7 +89,7 @@ impl Frozen {
                 let [from, to] = [0; 2].map(|_| random_replica(rng, replicas));
                 Self { from: Some(from), to: ReplicaSet::from_iter([to]), ..all }
             }
-            1 => Self { kind: Some(one_of(rng, MessageKind::ALL)), ..all },
+            1 => Self { kind: Some(kinds[rng.usize(..kinds.len())]), ..all },
             _ => Self { leader: Some(leader), ..all },
         }
     }
