@@ -47,6 +47,7 @@ impl EmbeddedCluster {
         subscriber: Option<Subscriber>,
         runtime: &Handle,
     ) -> Result<EmbeddedCluster, StartError> {
+        options.endpoints.iter().flatten().try_for_each(|endpoint| check_address(endpoint))?;
         // Checks the size and the number of endpoints.
         options.config(
             options.endpoints.clone().unwrap_or_else(|| vec![String::new(); options.replicas]),
@@ -177,13 +178,17 @@ fn bind(options: &ClusterOptions, id: ReplicaId) -> Result<(TcpListener, String)
     Ok((listener, endpoint))
 }
 
+fn check_address(endpoint: &str) -> Result<(), StartError> {
+    match endpoint.rsplit_once(':') {
+        Some((host, port)) if !host.is_empty() && port.parse::<u16>().is_ok() => Ok(()),
+        _ => Err(StartError::Endpoint { endpoint: endpoint.to_owned() }),
+    }
+}
+
 /// Binds the port of a replica.
 pub(super) fn listen(replica: ReplicaId, endpoint: &str) -> Result<TcpListener, StartError> {
     let endpoint_name = || endpoint.to_owned();
-    match endpoint.rsplit_once(':') {
-        Some((host, port)) if !host.is_empty() && port.parse::<u16>().is_ok() => {}
-        _ => return Err(StartError::Endpoint { endpoint: endpoint_name() }),
-    }
+    check_address(endpoint)?;
     TcpListener::bind(endpoint).map_err(|error| listen_error(replica, endpoint_name(), error))
 }
 
