@@ -472,10 +472,10 @@ fn unknown_names_cause_an_error_message() {
             .stderr(contains(format!("export {format} FILE")));
     }
     program()
-        .args(["learn", "14"])
+        .args(["learn", "15"])
         .assert()
         .code(2)
-        .stderr(contains("unknown lesson 14; choose 1 to 13"));
+        .stderr(contains("unknown lesson 15; choose 1 to 14"));
 }
 
 #[test]

@@ -104,15 +104,21 @@ fn outputs() -> Vec<String> {
 }
 
 /// Returns the JSON of the commands that need a running cluster.
-fn client_outputs() -> [(&'static str, String); 2] {
+fn client_outputs() -> [(&'static str, String); 3] {
     let cluster = DurableCluster::start(3);
     cluster.command("propose put b").write_stdin([0xFF]).assert().success();
     let calls = ["txn put a 1 and get a and get b", "get a", "get b", "list"];
     let answer =
         |call: &str| cluster.answer(0, &call.split(' ').chain(["--json"]).collect::<Vec<_>>());
     let answers = calls.map(answer).concat();
-    let status = cluster.command("status --json").output().unwrap().stdout;
-    [("propose", answers), ("status", String::from_utf8(status).unwrap())]
+    let json = |name| {
+        (
+            name,
+            String::from_utf8(cluster.command(&format!("{name} --json")).output().unwrap().stdout)
+                .unwrap(),
+        )
+    };
+    [("propose", answers), json("status"), json("members")]
 }
 
 /// Returns whether the program accepts a name that it does not offer.
