@@ -107,6 +107,21 @@ fn a_start_counts_only_on_the_disk() {
 }
 
 #[test]
+fn a_gap_beyond_the_reach_is_fetched() {
+    assert_eq!(violated(&Rules::STANDARD, 3, 293_303), None);
+}
+
+#[test]
+fn a_stream_reaches_a_member_that_knows_no_living_peer() {
+    assert_eq!(violated(&Rules::STANDARD, 3, 307_432), None);
+}
+
+#[test]
+fn a_read_that_waits_twice_is_proposed_once() {
+    assert_eq!(violated(&Rules::STANDARD, 3, 316_880), None);
+}
+
+#[test]
 fn every_mutation_is_detected() {
     for &(name, replicas, seed, property) in DETECTED {
         assert_eq!(violated(&Rules::STANDARD, replicas, seed), None, "seed {seed}");

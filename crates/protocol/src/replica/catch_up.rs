@@ -44,7 +44,9 @@ impl<M: StateMachine> Replica<M> {
         let replicas = self.options.quorums.replicas();
         let decided = Dependencies::from_prefixes(|row| self.execution.committed(row), replicas);
         // The sum over all rows. With large commands, replicas may retain fewer instances per row.
-        let minimum = if lost { 1 } else { self.options.retention.fetch_after.max(1) };
+        // A replica ignores messages beyond its reach, so it must not wait for a larger gap.
+        let reach = self.options.thresholds[Threshold::SlotsAhead];
+        let minimum = if lost { 1 } else { self.options.retention.fetch_after.min(reach).max(1) };
         if known.slots_beyond(&decided) < minimum {
             return;
         }

@@ -1,6 +1,7 @@
 //! The beginning of an epoch. To its replica, all earlier epochs are a truncated prefix of the log.
 //! [`membership`](crate::membership) calls these methods.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use crate::command::{Command, StateMachine};
@@ -46,9 +47,14 @@ impl<M: StateMachine> Replica<M> {
     pub(crate) fn lead_deferred(
         &mut self,
         now: Time,
-        groups: Vec<Vec<Command>>,
+        mut groups: Vec<Vec<Command>>,
         out: &mut Vec<Output>,
     ) {
+        // A read waits twice if its client has repeated it after it was executed and forgotten.
+        let mut seen = BTreeSet::new();
+        for group in &mut groups {
+            group.retain(|command| seen.insert(command.clone()));
+        }
         for batch in self.end_hold(now, groups) {
             self.lead(now, batch.into(), None, out);
         }

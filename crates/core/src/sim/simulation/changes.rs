@@ -3,8 +3,6 @@
 //! The run may crash any minority, but destroys no more than f members of any list that is still needed.
 //! At its end it restarts only as many replicas as these lists need. Every change must then finish.
 
-use std::collections::BTreeMap;
-
 use crate::check::Property;
 use crate::control::members::{MemberChange, PlannedChange, fresh_incarnation};
 use crate::sim::simulation::{Checked, ChosenAction, LIVENESS, Simulation};
@@ -12,32 +10,8 @@ use epaxos_protocol::epoch::{Incarnation, Member};
 use epaxos_protocol::event::ChangeEvent;
 use epaxos_protocol::host::Host;
 use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::journal::StoredContents;
 use epaxos_protocol::kv::Store;
 use epaxos_protocol::quorum::{CLUSTER_SIZES, ReplicaSet};
-
-/// The changes of a run.
-#[derive(Debug)]
-pub(super) struct Changes {
-    /// The members of the last established epoch, and all that were requested for later ones.
-    lists: Vec<(u64, Vec<Member>)>,
-    /// The state with which each epoch begins.
-    states: BTreeMap<u64, StoredContents>,
-    /// The state with which each replica has started an epoch. A crash may still undo this step.
-    starts: BTreeMap<(ReplicaId, u64), StoredContents>,
-    requests: u8,
-}
-
-impl Changes {
-    pub fn new(founders: usize) -> Self {
-        Self {
-            lists: vec![(0, vec![Member::default(); founders])],
-            states: BTreeMap::new(),
-            starts: BTreeMap::new(),
-            requests: 0,
-        }
-    }
-}
 
 /// The fault phase.
 impl Simulation<'_> {
@@ -195,6 +169,17 @@ impl Simulation<'_> {
         if let Some(id) = self.open_change() {
             return Err(self.finding(LIVENESS, format!("the change never ends at {id}")));
         }
+        self.open_streams()
+    }
+
+    /// Whether a member has outlived all peers that it knows. Only a stream from a later member can reach it.
+    pub(super) fn has_orphan(&self) -> bool {
+        let works = |id: ReplicaId| self.is_up(id) && self.host(id).membership().is_member();
+        let is_alone = |id: ReplicaId| !id.successors(self.members_at(id).len()).any(works);
+        ReplicaId::all(self.replica_count()).any(|id| works(id) && is_alone(id))
+    }
+
+    pub(super) fn open_streams(&mut self) -> Checked {
         let all = ReplicaSet::all(self.replica_count());
         for id in all.iter() {
             if self.is_up(id) {

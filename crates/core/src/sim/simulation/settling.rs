@@ -96,6 +96,10 @@ impl Simulation<'_> {
                 down.into_iter().try_for_each(|id| self.restart(id))?;
                 self.settle(self.now)?;
             }
+            Err(finding) if finding.property == LIVENESS && self.has_orphan() => {
+                self.open_streams()?;
+                self.settle(self.now)?;
+            }
             settled => settled?,
         }
         self.end_changes()?;

@@ -6,24 +6,23 @@
 use std::hash::{Hash, Hasher};
 use std::sync::{Arc, OnceLock, Weak};
 
-use crate::command::{RequestId, StateMachine, Value};
+use crate::command::{Key, RequestId, StateMachine, Value};
 use crate::journal::StoredContents;
-use crate::keys::KeyMap;
 use crate::replica::requests::Requests;
 use crate::replica::requests::remembered::RequestOutcomes;
 
 /// The values and the records of named writes. Long keys and values share their memory with the store.
 #[derive(Debug)]
 pub struct StoreCopy {
-    values: KeyMap<Value>,
+    values: Vec<(Key, Value)>,
     remembered: RequestOutcomes,
 }
 
 impl StoreCopy {
     /// Sorts the contents, which takes much longer than the copy. They count no executed instances.
     pub fn contents(&self) -> StoredContents {
-        let values = self.values.sorted().into_iter();
-        let values = values.map(|(key, value)| (key.clone(), value.clone())).collect();
+        let mut values = self.values.clone();
+        values.sort_unstable_by(|one, other| one.0.cmp(&other.0));
         StoredContents { executed: 0, values, writes: self.remembered.stored_writes() }
     }
 }
