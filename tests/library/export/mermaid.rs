@@ -58,7 +58,7 @@ fn read(name: &str, view: &View) -> Vec<Statement> {
     while let Some(host) = lines.next_if(|line| line.starts_with("    participant ")) {
         assert!(hosts.insert(host["    participant ".len()..].to_owned()), "{name}: {host}");
     }
-    let replicas = (0..view.config.replicas()).map(|index| format!("R{index}"));
+    let replicas = (0..view.replicas.len()).map(|index| format!("R{index}"));
     assert_eq!(hosts, replicas.chain(["clients".to_owned()]).collect(), "{name}");
     let read = |line: &str| {
         statement(line, &hosts).unwrap_or_else(|| panic!("{name}: invalid line \"{line}\""))

@@ -68,7 +68,8 @@ fn check_messages(name: &str, view: &View, run: &Value) {
         let mut expected: Vec<_> = sent
             .map(|it| {
                 let (kind, instance) = (it.message.kind(), it.message.instance());
-                format!("{} {} {kind} {instance}", it.id.sender, it.to)
+                let instance = instance.real().map(|id| format!(" {id}")).unwrap_or_default();
+                format!("{} {} {kind}{instance}", it.id.sender, it.to)
             })
             .collect();
         found.sort();

@@ -81,7 +81,8 @@ fn statements(graph: &ast::Graph, cluster: Option<usize>, dot: &mut Dot) {
 
 /// Returns each instance as the replica with the latest phase knows it, preferably its leader.
 fn known(view: &View) -> BTreeMap<InstanceId, &InstanceView> {
-    let all = view.replicas.iter().flat_map(|replica| replica.instances.iter().map(|(id, _)| id));
+    let latest = view.replicas.iter().filter(|replica| replica.is_in(view.epoch_number()));
+    let all = latest.flat_map(|replica| replica.instances.iter().map(|(id, _)| id));
     let ids: BTreeSet<InstanceId> = all.collect();
     let best = |id: InstanceId| {
         let phase = view.instance(id).into_iter().flatten().map(|own| own.phase).max();

@@ -31,7 +31,7 @@ pub fn check(name: &str, view: &View) {
     let mut reader = csv::ReaderBuilder::new().flexible(false).from_reader(text.as_bytes());
     let header: Vec<String> =
         reader.headers().expect("a header").iter().map(str::to_owned).collect();
-    let replicas = view.config.replicas();
+    let replicas = view.replicas.len();
     let expected = (0..replicas).map(|index| format!("R{index}"));
     let expected = std::iter::once("counter".to_owned()).chain(expected);
     assert_eq!(header, expected.chain(["total".to_owned()]).collect::<Vec<_>>(), "{name}");
