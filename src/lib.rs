@@ -5,7 +5,7 @@
 //!
 //! * Live clusters: [`node`] runs them, and [`net`] is their gRPC transport. [`storage`] keeps the state
 //!   of a replica in files, [`security`] issues and checks certificates, and [`config`] reads the
-//!   addresses of the replicas. [`backup`] has the copies of a store.
+//!   addresses of the replicas.
 //! * [`tui`] runs the screens in a terminal.
 //! * [`grade`] tests other implementations of a replica, [`bench`](mod@bench) measures clusters under
 //!   load, and [`tools`] has the logic of the other subcommands.
@@ -17,7 +17,6 @@ pub use epaxos_core::{
     check, control, epaxos, explain, export, kv, lesson, observe, script, sim, timeline,
 };
 
-pub mod backup;
 pub mod bench;
 pub mod cli;
 pub mod config;

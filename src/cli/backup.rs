@@ -10,18 +10,18 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, anyhow, bail};
 
 use self::progress::Progress;
-use crate::backup::file::{BackupHeader, BackupReader, encode};
-use crate::backup::survivor::Survivor;
 use crate::cli::arguments::backup::{BackupArguments, RestoreArguments};
 use crate::cli::cluster_options::{check_listed, read_config};
 use crate::cli::error::UsageError;
 use crate::cli::files::write_error;
 use crate::cli::output::print;
 use crate::files::large::{self, NewFile};
+use crate::net::backup_file::{BackupHeader, BackupReader, encode};
 use crate::storage::error::StorageCause;
 use crate::storage::identity::StorageIdentity;
 use crate::storage::replica_storage::{has_data, replica_folder, replica_folders};
 use crate::storage::restore;
+use crate::storage::survivor::Survivor;
 use epaxos_protocol::epoch::Standing;
 use epaxos_protocol::id::ReplicaId;
 

@@ -8,6 +8,7 @@
 mod access;
 pub mod answer_size;
 pub mod backup;
+pub mod backup_file;
 pub(crate) mod batching;
 pub mod bounds;
 pub mod bytes;

@@ -6,6 +6,7 @@ mod backup;
 mod chunk;
 mod connections;
 mod kv;
+mod members;
 mod responder;
 mod watch;
 

@@ -34,4 +34,5 @@ pub mod replica_storage;
 pub mod restore;
 mod state_files;
 pub mod summary;
+pub mod survivor;
 mod v1;

@@ -6,7 +6,7 @@
 use std::path::Path;
 use std::{fs, io};
 
-use crate::backup::file::BackupItem;
+use crate::net::backup_file::BackupItem;
 use crate::net::handshake::history::Starts;
 use crate::storage::checkpoint::{self, CheckpointWriter};
 use crate::storage::error::{StorageCause, StorageError};
@@ -82,7 +82,7 @@ fn add_items(
         match item? {
             // The next checkpoint relies on the order.
             BackupItem::Value(key, value) if last.as_ref() < Some(&key) => {
-                writer.add_value(last.insert(key), &value)?
+                writer.add_value(last.insert(key), &value)?;
             }
             BackupItem::Writes(record) if record.is_valid() => writer.add_writes(record)?,
             _ => return Err(InvalidPart("an item of the backup").into()),

@@ -175,8 +175,8 @@ impl StateMachine for Store {
         self.iter().map(|(key, value)| (key.clone(), value.clone())).collect()
     }
 
-    fn copy_values(&self) -> KeyMap<Value> {
-        self.values.clone()
+    fn copy_values(&self) -> Vec<(Key, Value)> {
+        self.values.unordered().cloned().collect()
     }
 
     fn from_contents(contents: Vec<(Key, Value)>) -> Self {

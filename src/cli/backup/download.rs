@@ -8,12 +8,12 @@ use anyhow::bail;
 use futures::TryStreamExt;
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::backup::file::{BackupHeader, BackupReader};
 use crate::cli::arguments::backup::BackupArguments;
 use crate::cli::backup::progress::Progress;
 use crate::cli::cluster_options::read_config;
 use crate::cli::resources;
 use crate::net::backup::take_backup;
+use crate::net::backup_file::{BackupHeader, BackupReader};
 use crate::net::client::CallError;
 use crate::node::client::find_members_and_strangers;
 use crate::security::credentials::Credentials;

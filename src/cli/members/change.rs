@@ -8,7 +8,7 @@ use anyhow::{bail, ensure};
 use tokio::time::{Instant, sleep};
 
 use crate::cli::members::plan::{Goal, not_joining};
-use crate::cli::members::{silence, state};
+use crate::cli::members::words::{silence, state};
 use crate::net::client::CallError;
 use crate::net::handshake::history::Roster;
 use crate::net::members::{ANSWER_TIMEOUT, MemberState, MembersError, change};

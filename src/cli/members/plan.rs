@@ -1,6 +1,6 @@
 //! The members that an operator wants, and the next change toward them.
 
-use crate::cli::members::absence;
+use crate::cli::members::words::absence;
 use crate::net::members::MemberState;
 use crate::node::client::Survey;
 use epaxos_protocol::admission::Refusal;

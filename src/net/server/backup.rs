@@ -10,7 +10,7 @@ use tokio::task::JoinHandle;
 use tonic::{Request, Response, Status};
 use tracing::info;
 
-use crate::backup::file::{BackupHeader, encode};
+use crate::net::backup_file::{BackupHeader, encode};
 use crate::net::batching::Batching;
 use crate::net::convert::ClientRequest;
 use crate::net::server::{Service, admitted_call};

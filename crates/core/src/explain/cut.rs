@@ -2,7 +2,6 @@
 //! it is a no-op, whose name the next epoch may use again.
 
 use crate::explain::answer::{AnswerBuilder, ClauseLink};
-use crate::explain::change;
 use crate::explain::evidence::Evidence;
 use crate::explain::phrase::{have, names};
 use crate::observe::log::Entry;
@@ -10,38 +9,7 @@ use epaxos_protocol::epoch::Epoch;
 use epaxos_protocol::event::{Cause, Event, HeldFor};
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 
-/// Answers for an instance or an observer outside the latest epoch. Returns whether it is one.
-pub(super) fn explain_outside(builder: &mut AnswerBuilder<'_>, id: InstanceId) -> bool {
-    let (evidence, view) = (builder.evidence, builder.evidence.0);
-    let outsider = builder.requested_observer().filter(|at| !evidence.has(*at));
-    let started = || view.epochs().filter(|it| it.number <= evidence.epoch());
-    let held_before = |at: ReplicaId| {
-        let replica = view.replica(at);
-        replica.instance(id)?;
-        started().find(|next| next.number == replica.membership.number() + 1)
-    };
-    let ended = outsider.and_then(held_before);
-    let ended = ended.or_else(|| started().find(|next| next.earlier.contains(id)));
-    let ended = ended.or_else(|| {
-        let voided = started().rfind(|next| view.voided_at(next.number, id).is_some());
-        voided.or_else(|| view.ids().find_map(held_before)).filter(|_| !evidence.is_known(id))
-    });
-    match (ended, outsider) {
-        (Some(next), _) if id.replica.index() < next.previous_size && !next.cut().contains(id) => {
-            beyond(builder, id, next);
-        }
-        (Some(next), _) => inside(builder, id, next),
-        (None, Some(at)) => {
-            let text = format!("{at} takes no part in epoch {}.", evidence.epoch());
-            builder.add(text, ClauseLink::Replica(at));
-            change::explain(builder, at);
-        }
-        (None, None) => return false,
-    }
-    true
-}
-
-fn inside(builder: &mut AnswerBuilder<'_>, id: InstanceId, next: &Epoch) {
+pub(super) fn inside(builder: &mut AnswerBuilder<'_>, id: InstanceId, next: &Epoch) {
     let (view, number) = (builder.evidence.0, next.number);
     let text = format!(
         "{id} was executed before epoch {number}. That epoch began with the resulting store and an \
@@ -66,7 +34,7 @@ pub(super) fn explain_void(builder: &mut AnswerBuilder<'_>, id: InstanceId) -> b
     next.inspect(|next| beyond(builder, id, next)).is_some()
 }
 
-fn beyond(builder: &mut AnswerBuilder<'_>, id: InstanceId, next: &Epoch) {
+pub(super) fn beyond(builder: &mut AnswerBuilder<'_>, id: InstanceId, next: &Epoch) {
     let (evidence, view) = (builder.evidence, builder.evidence.0);
     let text = format!(
         "{id} lies beyond the cut {} that ends epoch {}. A majority has sealed without a vote in this \

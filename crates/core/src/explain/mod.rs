@@ -36,6 +36,7 @@ mod message;
 mod noop;
 mod open;
 mod order;
+mod outside;
 mod path;
 mod phrase;
 mod progress;
@@ -69,7 +70,7 @@ pub fn explain(view: &View, question: &Question) -> Answer {
         return builder.build(format!("What about {replica}?"));
     }
     if let Some(id) =
-        question.instances().into_iter().find(|id| cut::explain_outside(&mut builder, *id))
+        question.instances().into_iter().find(|id| outside::explain_outside(&mut builder, *id))
     {
         if question.instances().len() > 1 && view.epoch().is_some() {
             let text = "Every command of an epoch executes after those of all earlier ones.";

@@ -14,6 +14,7 @@ pub mod count;
 pub mod counters;
 pub mod edges;
 pub mod encoding;
+mod epoch_history;
 pub mod epochs;
 pub mod fields;
 pub mod filter;

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use crate::observe::cluster_event::{ClusterConfig, ClusterEvent, Step, StepInput};
 use crate::observe::counters::Counters;
-use crate::observe::epochs::EpochHistory;
+use crate::observe::epoch_history::EpochHistory;
 use crate::observe::fields::EventFields;
 use crate::observe::in_flight::InFlight;
 use crate::observe::load::LoadSettings;

@@ -5,7 +5,6 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use crate::command::{ANSWER_BYTES_MAX, Key, Listing, Page, Value};
-use crate::keys::KeyMap;
 
 /// An operation on the key-value store.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -402,12 +401,8 @@ pub trait StateMachine {
     fn contents(&self) -> Vec<(Key, Value)>;
 
     /// Returns all keys and their values without an order, which may take less time.
-    fn copy_values(&self) -> KeyMap<Value> {
-        let mut values = KeyMap::default();
-        for (key, value) in self.contents() {
-            values.insert(key, value);
-        }
-        values
+    fn copy_values(&self) -> Vec<(Key, Value)> {
+        self.contents()
     }
 
     /// Returns the state with the contents of a snapshot.

@@ -1,0 +1,42 @@
+//! Describes the answers of a survey.
+
+use crate::net::members::MemberState;
+use crate::node::client::{Survey, SurveyAnswer};
+use epaxos_protocol::id::ReplicaId;
+
+/// Returns the state of a member in one word, and the details.
+pub(super) fn state(survey: &Survey, id: ReplicaId) -> (&'static str, Option<String>) {
+    let waiting = format!("an empty replica waits; admit it with 'members replace {id}'");
+    let waiting = survey.newcomer(id).map(|_| waiting);
+    let Some((_, it)) = survey.member(id) else {
+        return ("unreachable", waiting.or(survey.of(id).next_back().map(absence)));
+    };
+    let seal = it.membership.seal.as_deref();
+    let word = match seal {
+        _ if it.trouble.is_some() => "excluded",
+        _ if it.is_lagging => "fetching",
+        _ if it.is_joining() => "joining",
+        Some(seal) if seal.decision.is_some() => "draining",
+        Some(seal) if seal.vote.is_some() => "voted",
+        Some(_) => "sealed",
+        None if it.epoch() < survey.latest().map_or(0, MemberState::epoch) => "behind",
+        None => "working",
+    };
+    let snapshot = it.snapshot.map(|(parts, all)| format!("{parts} of {all} parts of a snapshot"));
+    (word, it.trouble.clone().or(snapshot).or(waiting))
+}
+
+/// Says why an answer is not that of a member.
+pub(super) fn absence(answer: &SurveyAnswer) -> String {
+    match &answer.state {
+        Err(error) => error.to_string(),
+        Ok(it) if it.is_joining() => "it waits to join".to_owned(),
+        Ok(it) => it.trouble.clone().unwrap_or("the replica there has other data".to_owned()),
+    }
+}
+
+/// Says why a survey has found no member.
+pub(super) fn silence(survey: &Survey) -> String {
+    let reasons = survey.answers.iter().map(|it| format!("{}: {}", it.address, absence(it)));
+    format!("no member has answered: {}", reasons.collect::<Vec<_>>().join("; "))
+}

@@ -1,0 +1,55 @@
+//! The Members service.
+
+use tonic::{Request, Response, Status};
+
+use crate::net::convert::change::read_members;
+use crate::net::members::MembersError;
+use crate::net::monitor::MonitorService;
+use crate::net::wire;
+use crate::net::wire::members_server::Members;
+use epaxos_protocol::epoch::ChangeRequest;
+use epaxos_protocol::id::REPLICAS_MAX;
+
+#[tonic::async_trait]
+impl Members for MonitorService {
+    async fn describe(
+        &self,
+        _: Request<wire::DescribeRequest>,
+    ) -> Result<Response<wire::DescribeResponse>, Status> {
+        let state = self.host.describe_members().await.map_err(to_status)?;
+        let (received_parts, parts) = state.snapshot.unwrap_or_default();
+        Ok(Response::new(wire::DescribeResponse {
+            replica: state.replica.0.into(),
+            membership: Some((&*state.membership).into()),
+            latest: state.latest.as_deref().map(Into::into),
+            endpoints: state.endpoints,
+            founders: state.founders.words(REPLICAS_MAX),
+            lagging: state.is_lagging,
+            withholds: state.withholds,
+            received_parts,
+            parts,
+            trouble: state.trouble,
+            start: state.start,
+        }))
+    }
+
+    async fn change(
+        &self,
+        request: Request<wire::ChangeMembersRequest>,
+    ) -> Result<Response<wire::ChangeMembersResponse>, Status> {
+        let wire::ChangeMembersRequest { epoch, members } = request.into_inner();
+        let members =
+            read_members(members).map_err(|error| Status::invalid_argument(error.to_string()))?;
+        self.host.change_members(ChangeRequest { epoch, members }).await.map_err(to_status)?;
+        Ok(Response::new(wire::ChangeMembersResponse {}))
+    }
+}
+
+fn to_status(error: MembersError) -> Status {
+    match error {
+        MembersError::Refused(why) => Status::failed_precondition(why),
+        MembersError::Overtaken(why) => Status::aborted(why),
+        MembersError::Earlier => Status::unimplemented("this server has no members"),
+        MembersError::Call(why) => Status::unavailable(why.to_string()),
+    }
+}
