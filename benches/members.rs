@@ -1,7 +1,9 @@
-//! Replaces a replica of three, and then grows the cluster to five and shrinks it, while clients of the
-//! continuing members put. Prints their longest wait in each change. The replicas are processes with data folders.
+//! Replaces a replica of three, grows the cluster to five, shrinks it and takes a backup, while clients of the
+//! continuing members put. Prints their longest wait in each step. The replicas are processes with data folders.
 //!
-//! `cargo bench --bench members -- [KEYS [PROGRAM]]`
+//! `cargo bench --bench members -- [--named] [KEYS [PROGRAM]]`
+//!
+//! With `--named`, a named client fills the store, so that each key also has a record of its write.
 
 use std::fs;
 use std::net::TcpListener;
@@ -34,7 +36,7 @@ fn main() -> anyhow::Result<()> {
     let program = words.next().unwrap_or(env!("CARGO_BIN_EXE_epaxos-tui").to_owned());
     let mut cluster = Cluster::new(fs::canonicalize(&program).context(program)?, keys.max(1))?;
     (0..3).try_for_each(|id| cluster.start(id, "--replicas 3"))?;
-    cluster.fill()?;
+    cluster.fill(std::env::args().any(|word| word == "--named"))?;
     println!("| change | keys | duration | puts meanwhile | longest wait |");
     println!("|---|---:|---:|---:|---:|");
     cluster.measure("none", "members", 3)?;
@@ -44,7 +46,8 @@ fn main() -> anyhow::Result<()> {
     cluster.measure("replace", "members replace R2", 2)?;
     (3..5).try_for_each(|id| cluster.start(id, "--join"))?;
     cluster.measure("3 to 5", "members apply config.json", 3)?;
-    cluster.measure("5 to 3", "members apply config.json --replicas 3", 3)
+    cluster.measure("5 to 3", "members apply config.json --replicas 3", 3)?;
+    cluster.measure("backup", "backup store.backup --config config.json", 3)
 }
 
 struct Replica(Child);
@@ -101,8 +104,14 @@ impl Cluster {
             .try_for_each(|id| self.run(&format!("propose --at {id} --timeout 5m list --limit 1")))
     }
 
-    fn fill(&self) -> anyhow::Result<()> {
+    fn fill(&self, is_named: bool) -> anyhow::Result<()> {
         self.settle(3)?;
+        let put = |key: u32| match put(key) {
+            command if is_named => {
+                Command { request: RequestId::named("filler", key.into()), ..command }
+            }
+            command => command,
+        };
         for first in (0..self.keys).step_by(BATCH_MAX) {
             let batch: Vec<_> = (first..self.keys).take(BATCH_MAX).map(put).collect();
             self.runtime.block_on(self.connections[0].propose_batch(&batch))?;

@@ -36,6 +36,8 @@ const DETECTED: &[(&str, usize, u64, &str)] = &[
     ("drain-own-row", 5, 0, "epochs"),
     ("start-without-requests", 3, 39, "once"),
     ("restart-without-base", 3, 4, "once"),
+    ("snapshot-with-later-writes", 3, 337, "convergence"),
+    ("snapshot-with-later-sweep", 3, 12_329, "convergence"),
     ("propose-after-snapshot", 3, 1029, "once"),
     ("join-without-store", 3, 0, "answers"),
     ("start-again", 3, 0, "epochs"),

@@ -7,14 +7,14 @@
 //! The names of all fields and variants belong to the encoding of recordings. Never
 //! rename one, and give each new field a default.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
 use crate::attributes::{Attributes, Dependencies};
-use crate::command::{Command, Key, Outcome};
+use crate::command::{Command, Key, Outcome, Value};
 use crate::epoch::Epoch;
 use crate::event::{HeldFor, TimerKind};
 use crate::id::{Ballot, InstanceId, ReplicaId};
@@ -24,6 +24,7 @@ use crate::log_size::LogSize;
 use crate::message::{Commit, RecoverReply, SnapshotContent};
 use crate::quorum::ReplicaSet;
 use crate::rules::recovery::Validation;
+use crate::stored_writes::StoredWrites;
 use crate::time::Time;
 
 /// The state of a replica.
@@ -299,6 +300,9 @@ pub struct OutgoingImage {
     pub executed: Dependencies,
     /// The parts. None once the receivers have installed it.
     pub parts: Vec<SnapshotContent>,
+    /// What the parts still lack.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub draft: Option<DraftImage>,
     /// The replicas that have requested a part.
     pub receivers: ReplicaSet,
     /// The number of parts that have left.
@@ -307,6 +311,30 @@ pub struct OutgoingImage {
     /// Their approximate size.
     #[serde(default)]
     pub sent_bytes: u64,
+}
+
+/// The items of a snapshot that are in no part yet, in their order.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct DraftImage {
+    /// The number of items in the whole snapshot.
+    pub items: u64,
+    /// The values.
+    pub values: UnreadKeys<Value>,
+    /// What remains of the records that sweeps have dropped.
+    pub swept: VecDeque<StoredWrites>,
+    /// The records of named writes.
+    pub writes: UnreadKeys<StoredWrites>,
+    /// The executed instances of the log.
+    pub executed: VecDeque<Commit>,
+}
+
+/// The entries of a snapshot after some key, as their difference from the present store.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct UnreadKeys<T> {
+    /// The last key that was read.
+    pub after: Option<Key>,
+    /// The later keys that may have changed, each with its content at the time of the snapshot.
+    pub former: BTreeMap<Key, Option<T>>,
 }
 
 /// What a crash loses of a [change of the members](crate::membership).

@@ -175,6 +175,15 @@ impl StateMachine for Store {
         self.iter().map(|(key, value)| (key.clone(), value.clone())).collect()
     }
 
+    fn contents_from(&self, start: Bound<&Key>) -> impl Iterator<Item = (Key, Value)> {
+        let keys = self.order.range::<Key, _>((start, Bound::Unbounded));
+        keys.map(|key| (key.clone(), self.entry(key).1.clone()))
+    }
+
+    fn key_count(&self) -> usize {
+        self.len()
+    }
+
     fn copy_values(&self) -> Vec<(Key, Value)> {
         self.values.unordered().cloned().collect()
     }

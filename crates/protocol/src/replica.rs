@@ -33,6 +33,7 @@ mod accept;
 mod ballots;
 mod catch_up;
 mod commit;
+mod draft;
 mod draining;
 mod durable_store;
 mod extent;

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use epaxos_protocol::attributes::Dependencies;
+use epaxos_protocol::command::Command;
 use epaxos_protocol::durable::Durable;
 use epaxos_protocol::epoch::{Epoch, Membership};
 use epaxos_protocol::id::ReplicaId;
@@ -73,6 +74,8 @@ pub const OF_CHANGES: &[Rules] = &[
         keeps_store: |durable| durable.keeps_store() && durable.membership().epoch.is_none(),
         ..STANDARD
     },
+    mutation!("snapshot-with-later-writes", preserves_snapshot: Command::is_sweep),
+    mutation!("snapshot-with-later-sweep", preserves_snapshot: |command| !command.is_sweep()),
     mutation!("propose-after-snapshot", proposes_open: |_| true),
     Rules {
         name: "join-without-store",

@@ -1,5 +1,6 @@
 //! Operations, transactions of them, and their outcomes.
 
+use std::ops::{Bound, RangeBounds};
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
@@ -399,6 +400,19 @@ pub trait StateMachine {
 
     /// Returns the complete state for a snapshot: all keys and their values, in key order.
     fn contents(&self) -> Vec<(Key, Value)>;
+
+    /// Returns the [contents](Self::contents) from a key on. A snapshot calls this for each part, so a
+    /// large state should not copy more than is read.
+    fn contents_from(&self, start: Bound<&Key>) -> impl Iterator<Item = (Key, Value)> {
+        self.contents()
+            .into_iter()
+            .filter(move |(key, _)| (start.cloned(), Bound::Unbounded).contains(key))
+    }
+
+    /// Returns the number of keys.
+    fn key_count(&self) -> usize {
+        self.contents().len()
+    }
 
     /// Returns all keys and their values without an order, which may take less time.
     fn copy_values(&self) -> Vec<(Key, Value)> {

@@ -121,16 +121,9 @@ impl<V> KeyMap<V> {
 
     /// Returns all keys and values, in key order. Sorts them, which takes time and memory.
     pub fn sorted(&self) -> Vec<(&Key, &V)> {
-        // With its first bytes at hand, most comparisons need not load a key from the table.
-        let head = |key: &Key| {
-            u128::from_be_bytes(std::array::from_fn(|at| {
-                key.as_bytes().get(at).copied().unwrap_or(0)
-            }))
-        };
-        let mut all: Vec<_> =
-            self.entries.iter().map(|(key, value)| (head(key), key, value)).collect();
-        all.sort_unstable_by_key(|(head, key, _)| (*head, *key));
-        all.into_iter().map(|(_, key, value)| (key, value)).collect()
+        let mut all: Vec<_> = self.entries.iter().map(|(key, value)| (key, value)).collect();
+        all.sort_unstable_by_key(|(key, _)| *key);
+        all
     }
 
     /// Returns all keys and values. No result may depend on their order.

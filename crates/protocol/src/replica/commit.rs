@@ -131,6 +131,7 @@ impl<M: StateMachine> Replica<M> {
             self.truncation.record_execution(id, LogSize::of(instance));
             let payload = instance.payload.clone().expect("a committed instance has a payload");
 
+            self.preserve_snapshot(payload.commands());
             self.store.machine.prefetch(&payload.batch_keys());
             let apply = |command: &Command| {
                 let latency = self.store.requests.age(command, now);

@@ -2,6 +2,7 @@
 //! limit of their own, and the other parts grow only with the log.
 
 use crate::command::{Key, Value};
+use crate::image::DraftImage;
 use crate::instance::Instance;
 use crate::kv::Store;
 use crate::message::SnapshotContent;
@@ -46,6 +47,16 @@ impl Replica<Store> {
                 let SnapshotContent { executed, values, writes, .. } = content;
                 budget.take(1 + executed.len() + values.len() + writes.len(), 0)
                     && budget.take(0, content.bytes())
+            })
+            && self.snapshots.draft().is_none_or(|draft| {
+                let DraftImage { values, swept, writes, executed, .. } = draft;
+                let mut records = swept.iter().chain(writes.former.values().flatten());
+                values
+                    .former
+                    .iter()
+                    .all(|(key, it)| budget.take_value(key, &it.clone().unwrap_or_default()))
+                    && records.all(|it| budget.take(1, it.bytes()))
+                    && executed.iter().all(|it| budget.take(1, it.payload.bytes()))
             })
     }
 }

@@ -32,6 +32,12 @@ impl<M: StateMachine> Replica<M> {
         self.snapshots.progress()
     }
 
+    /// Whether a sender reads the parts only as they are needed, and so estimates their number. In epoch 0, the
+    /// receiver may run a release that relies on this number.
+    fn drafts_snapshots(&self) -> bool {
+        self.options.resumes_snapshots && self.durable.membership().number() > 0
+    }
+
     /// Whether this replica can expect the sender of its last snapshot to retain what it lacks.
     pub(super) fn follows_snapshot(&self) -> bool {
         self.options.resumes_snapshots && self.snapshots.follows_one()
@@ -90,7 +96,7 @@ impl<M: StateMachine> Replica<M> {
             // The link is slow, and the next part is behind this one.
             self.set_snapshot_timer(now);
         }
-        let Some(content) = self.snapshots.add_part(from, message)? else {
+        let Some(content) = self.snapshots.add_part(from, message, self.drafts_snapshots())? else {
             self.request_part(now, out);
             return Ok(());
         };

@@ -16,5 +16,5 @@ pub(super) use self::fetches::Fetches;
 pub(super) use self::held::Held;
 pub(super) use self::peers::Peers;
 pub(super) use self::recoveries::Recoveries;
-pub(super) use self::snapshots::{ITEM_BYTES, SnapshotStep, Snapshots};
+pub(super) use self::snapshots::{ITEM_BYTES, SnapshotStep, Snapshots, part_size};
 pub(super) use self::truncation::Truncation;

@@ -43,6 +43,8 @@ pub struct MembershipRules {
     pub is_new: fn(epoch: u64, own: u64, has_started: bool) -> bool,
     /// E5: only the incarnation that an epoch names starts it.
     pub is_named: fn(&Epoch, ReplicaId, Incarnation) -> bool,
+    /// E5: a snapshot lacks the effects of all commands that its sender executes between its parts.
+    pub preserves_snapshot: fn(&Command) -> bool,
     /// E6: after a snapshot, a replica cannot tell which open commands took effect, and proposes none.
     pub proposes_open: fn(&Command) -> bool,
     /// E8: a removed replica stops when a majority has started a later epoch.
@@ -71,6 +73,7 @@ impl MembershipRules {
         epoch_of: |_, sent_in, _| sent_in,
         is_new: |epoch, own, has_started| epoch > own && !has_started,
         is_named: Epoch::names,
+        preserves_snapshot: |_| true,
         proposes_open: |_| false,
         stops: Epoch::is_established,
     };

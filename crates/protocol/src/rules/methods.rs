@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use crate::attributes::{Attributes, Dependencies};
-use crate::command::{Outcome, Payload, TransactionResult};
+use crate::command::{Command, Outcome, Payload, TransactionResult};
 use crate::durable::Durable;
 use crate::epoch::{Epoch, Incarnation, Seal};
 use crate::event::Reason;
@@ -105,5 +105,6 @@ methods! { MembershipRules:
     epoch_of(kind: MessageKind, sent_in: u64, own: u64) -> u64;
     is_new(epoch: u64, own: u64, has_started: bool) -> bool;
     is_named(epoch: &Epoch, id: ReplicaId, incarnation: Incarnation) -> bool;
+    preserves_snapshot(command: &Command) -> bool;
     stops(epoch: &Epoch, started: ReplicaSet) -> bool;
 }

@@ -10,7 +10,9 @@ use epaxos_protocol::epoch::{Incarnation, Member};
 use epaxos_protocol::event::ChangeEvent;
 use epaxos_protocol::host::Host;
 use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::journal::StoredContents;
 use epaxos_protocol::kv::Store;
+use epaxos_protocol::message::SnapshotPart;
 use epaxos_protocol::quorum::{CLUSTER_SIZES, ReplicaSet};
 
 /// The fault phase.
@@ -113,8 +115,30 @@ impl Simulation<'_> {
 
     /// Copies the state with which a replica has just started an epoch.
     pub(super) fn copy_start(&mut self, id: ReplicaId, number: u64) {
-        let store = self.host(id).image().store.expect("the replica is up");
-        self.changes.starts.insert((id, number), store.contents);
+        self.changes.starts.insert((id, number), self.contents(id));
+    }
+
+    /// Checks that a part shows the store at the moment of its snapshot, although the sender reads it later.
+    pub(super) fn check_part(&mut self, id: ReplicaId, part: &SnapshotPart) -> Checked {
+        let (host, SnapshotPart { number, content, .. }) = (self.host(id), part);
+        if host.membership().number() > 0
+            && host.replica().is_some_and(|it| it.executed() == *number)
+        {
+            self.changes.snapshots.insert((id, *number), self.contents(id));
+        }
+        if let Some(StoredContents { values, writes, .. }) =
+            self.changes.snapshots.get(&(id, *number))
+            && !(content.values.iter().all(|it| values.contains(it))
+                && content.writes.iter().all(|it| writes.contains(it)))
+        {
+            let sentence = format!("{id} sends a later state in snapshot {number}");
+            return Err(self.finding(Property::Convergence.name(), sentence));
+        }
+        Ok(())
+    }
+
+    fn contents(&self, id: ReplicaId) -> StoredContents {
+        self.host(id).image().store.expect("the replica is up").contents
     }
 
     /// Follows an event that is on the disk of its replica. Checks that all replicas start an epoch with the

@@ -15,6 +15,8 @@ pub(super) struct Changes {
     pub states: BTreeMap<u64, StoredContents>,
     /// The state with which each replica has started an epoch. A crash may still undo this step.
     pub starts: BTreeMap<(ReplicaId, u64), StoredContents>,
+    /// The state of the sender of each snapshot after epoch 0, by its number.
+    pub snapshots: BTreeMap<(ReplicaId, u64), StoredContents>,
     pub requests: u8,
 }
 
@@ -24,6 +26,7 @@ impl Changes {
             lists: vec![(0, vec![Member::default(); founders])],
             states: BTreeMap::new(),
             starts: BTreeMap::new(),
+            snapshots: BTreeMap::new(),
             requests: 0,
         }
     }

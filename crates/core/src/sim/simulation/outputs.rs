@@ -182,6 +182,9 @@ impl Simulation<'_> {
                     let sentence = format!("{id} sends {message} without storing it");
                     return Err(self.finding(DURABILITY, sentence));
                 }
+                if let Message::SnapshotPart(part) = message {
+                    self.check_part(id, part)?;
+                }
             }
             Effect::Event(event) => {
                 self.count_event(id, event);

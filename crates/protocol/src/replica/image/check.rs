@@ -7,8 +7,9 @@ use crate::command::StateMachine;
 use crate::durable::Durable;
 use crate::event::TimerKind;
 use crate::id::{InstanceId, ReplicaId};
-use crate::image::{AttemptImage, ReplicaImage, RunningImage, StageImage};
+use crate::image::{AttemptImage, DraftImage, ReplicaImage, RunningImage, StageImage};
 use crate::message::RecoverReply;
+use crate::message::SnapshotContent;
 use crate::replica::{HOLD_AFTER_MAX, Options, Replica, Timeouts};
 use crate::validity::{COUNT_MAX, ClusterRange, InvalidState, ensure};
 
@@ -119,11 +120,23 @@ fn snapshots(image: &RunningImage, options: &Options) -> bool {
     let has_valid_outgoing = image.outgoing.iter().all(|it| {
         (options.resumes_snapshots || !it.parts.is_empty())
             && it.sent_bytes < COUNT_MAX
+            && it.draft.iter().all(|draft| !it.parts.is_empty() && is_valid_draft(draft, valid))
             && it.parts.iter().all(|part| valid.snapshot(part))
             && valid.replicas(it.receivers)
             && valid.prefixes(&it.executed)
     });
     has_valid_incoming && has_valid_outgoing
+}
+
+fn is_valid_draft(draft: &DraftImage, valid: ClusterRange) -> bool {
+    let writes =
+        draft.swept.iter().chain(draft.writes.former.values().flatten()).cloned().collect();
+    let rest = SnapshotContent {
+        writes,
+        executed: draft.executed.clone().into(),
+        ..SnapshotContent::default()
+    };
+    draft.items < COUNT_MAX && valid.snapshot(&rest)
 }
 
 fn attempt(image: &AttemptImage, durable: &Durable, options: &Options) -> bool {

@@ -1,6 +1,7 @@
 //! The outcomes of commands that a named client may repeat.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::ops::Bound;
 use std::sync::Arc;
 
 use crate::command::{Client, Command, Key, Outcome};
@@ -18,6 +19,8 @@ use crate::thresholds::{Threshold, Thresholds};
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(in crate::replica) struct RequestOutcomes {
     writes: KeyMap<Writes>,
+    /// The keys of `writes`, so that a snapshot can read them a few at a time.
+    order: BTreeSet<Key>,
     /// The number of records in `writes` that a sweep has marked.
     marked: usize,
     /// What remains of the records that sweeps have dropped.
@@ -59,7 +62,10 @@ impl RequestOutcomes {
         let Command { request, operation } = command;
         let Client::Named(client) = &request.client else { return };
         if operation.is_write() {
-            let writes = self.writes.get_or_insert_with(operation.key(), |_| Writes::default());
+            let writes = self.writes.get_or_insert_with(operation.key(), |_| {
+                self.order.insert(operation.key().clone());
+                Writes::default()
+            });
             self.marked -= usize::from(std::mem::take(&mut writes.is_marked));
             writes.insert(client, request.number, operation, outcome, thresholds);
         } else {
@@ -90,6 +96,9 @@ impl RequestOutcomes {
         for key in &unmarked {
             self.writes.get_mut(key).expect("the key has a record").is_marked = true;
         }
+        for key in &marked {
+            self.order.remove(key);
+        }
         let dropped = marked.iter().filter_map(|key| self.writes.remove(key));
         self.swept.add(dropped.filter(|_| rules.keeps_swept_numbers()), thresholds);
         self.writes.shrink();
@@ -115,7 +124,7 @@ impl RequestOutcomes {
 
     /// Returns the approximate size of the records of writes, in bytes.
     pub(super) fn written_bytes(&self) -> u64 {
-        let records = self.writes.sorted().into_iter();
+        let records = self.writes.unordered();
         records.map(|(key, writes)| (key.len() + writes.bytes()) as u64).sum()
     }
 
@@ -126,8 +135,8 @@ impl RequestOutcomes {
 
     /// Returns a copy without the reads.
     pub(super) fn without_reads(&self) -> Self {
-        let (writes, swept) = (self.writes.clone(), self.swept.clone());
-        Self { writes, marked: self.marked, swept, reads: Reads::default() }
+        let (writes, order, swept) = (self.writes.clone(), self.order.clone(), self.swept.clone());
+        Self { writes, order, marked: self.marked, swept, reads: Reads::default() }
     }
 
     /// Returns the number of keys with remembered writes.
@@ -137,13 +146,34 @@ impl RequestOutcomes {
 
     /// Returns the records of all written keys in their stored form, in key order.
     pub(super) fn stored_writes(&self) -> Vec<StoredWrites> {
-        let of_keys = self.writes.sorted().into_iter().map(|(key, writes)| writes.to_stored(key));
-        self.swept.to_stored().chain(of_keys).collect()
+        self.stored_swept().chain(self.stored_from(Bound::Unbounded).map(|(_, it)| it)).collect()
+    }
+
+    /// Returns what remains of the records that sweeps have dropped.
+    pub(in crate::replica) fn stored_swept(&self) -> impl Iterator<Item = StoredWrites> {
+        self.swept.to_stored()
+    }
+
+    /// Returns the records from a key on, in key order.
+    pub(in crate::replica) fn stored_from(
+        &self,
+        start: Bound<&Key>,
+    ) -> impl Iterator<Item = (Key, StoredWrites)> {
+        let keys = self.order.range::<Key, _>((start, Bound::Unbounded));
+        keys.map(|key| {
+            (key.clone(), self.stored_of(key).expect("each key in `order` has a record"))
+        })
+    }
+
+    /// Returns the record of a key.
+    pub(in crate::replica) fn stored_of(&self, key: &Key) -> Option<StoredWrites> {
+        self.writes.get(key).map(|writes| writes.to_stored(key))
     }
 
     /// Returns the outcomes with these writes and without reads. `None` if a record is invalid.
     pub(super) fn from_stored_writes(stored: Vec<StoredWrites>) -> Option<Self> {
         let (mut writes, mut swept) = (KeyMap::default(), Swept::default());
+        let order = stored.iter().filter(|it| !it.is_swept()).map(|it| it.key.clone()).collect();
         for stored in stored {
             if stored.is_swept() {
                 swept.restore(stored)?;
@@ -152,7 +182,7 @@ impl RequestOutcomes {
             }
         }
         let marked = writes.unordered().filter(|(_, writes)| writes.is_marked).count();
-        Some(Self { writes, marked, swept, reads: Reads::default() })
+        Some(Self { writes, order, marked, swept, reads: Reads::default() })
     }
 }
 

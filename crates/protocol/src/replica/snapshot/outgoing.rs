@@ -1,15 +1,16 @@
-//! The sender of a snapshot: it copies its state once, and sends the copy part by part.
+//! The sender of a snapshot: it sends its state of one moment part by part.
 //!
-//! While it has the copy, it retains all instances that it has executed since. The receiver can
+//! Meanwhile it retains all instances that it has executed since. The receiver can
 //! then fetch their decisions. This ends when the receivers have caught up, or when these instances
 //! become too many.
 
-use crate::command::StateMachine;
+use crate::command::{Command, StateMachine};
 use crate::event::Reason;
 use crate::id::ReplicaId;
+use crate::image::{DraftImage, OutgoingImage};
 use crate::instance::Phase;
 use crate::message::{FetchSnapshot, Message, SnapshotContent, SnapshotProgress};
-use crate::replica::state::ITEM_BYTES;
+use crate::replica::draft::Parts;
 use crate::replica::{Output, Replica, require};
 use crate::thresholds::Threshold;
 
@@ -34,33 +35,29 @@ impl<M: StateMachine> Replica<M> {
             }
             self.take_snapshot();
         }
+        // The receiver will request a window of further parts, unless it learns that they do not exist.
+        let window = self.options.thresholds[Threshold::SnapshotWindow];
+        let is_continued = self.snapshots.offered().is_some_and(|it| it.number == number);
+        let wanted = if is_continued { u64::from(part) } else { 0 } + window + 1;
+        let wanted = usize::try_from(wanted).ok().filter(|_| self.drafts_snapshots());
+        self.read_parts(wanted.unwrap_or(usize::MAX));
         let part = Box::new(self.snapshots.part_for(from, message));
         out.push(Output::Send { to: from, message: Message::SnapshotPart(part) });
         Ok(())
     }
 
-    /// Offers a copy of the state of this replica. Keys, values and commands share their memory with
+    /// Offers the present state of this replica. Keys, values and commands share their memory with
     /// the original.
     fn take_snapshot(&mut self) {
         // The receiver takes the executed prefixes for a progress report.
         self.durable.has_reported = true;
-        let part_bytes = self.options.thresholds[Threshold::SnapshotPartBytes];
-        let mut parts = Parts::new(self.options.retention.retain_bytes.min(part_bytes));
-        // The instances come last. If this replica restarts and creates the same snapshot again, it
-        // may have truncated some of them, but the parts before them are the same.
-        for (key, value) in self.store.machine.contents() {
-            parts.next((key.len() + value.len()) as u64).values.push((key, value));
-        }
-        for writes in self.store.writes() {
-            parts.next(writes.bytes()).writes.push(writes);
-        }
         let executed = self.durable.instances.iter().filter(|(_, it)| it.phase == Phase::Executed);
-        for (id, instance) in executed {
-            let decision = self.rules.decision(id, instance);
-            parts.next(instance.bytes()).executed.extend(decision);
-        }
-        let mut parts = parts.list;
-        if self.options.resumes_snapshots && parts.len() > 1 {
+        let executed = executed.filter_map(|(id, it)| self.rules.decision(id, it)).collect();
+        let mut draft = DraftImage::of(&self.store, executed);
+        let mut parts = vec![SnapshotContent::default()];
+        let first = Parts { list: &mut parts, limit: self.part_bytes(), wanted: 2 };
+        let has_several = draft.fill(first, &self.store);
+        if self.options.resumes_snapshots && has_several {
             // Even on a slow link, an empty first part soon shows the receiver who sends.
             parts.insert(0, SnapshotContent::default());
         }
@@ -68,31 +65,35 @@ impl<M: StateMachine> Replica<M> {
             truncated: self.durable.truncated,
             executed_by: self.durable.executed_by.clone(),
         });
-        self.snapshots.offer(self.executed(), self.executed_prefixes(), parts);
-    }
-}
-
-/// Distributes the content of a snapshot over parts of about the same size.
-struct Parts {
-    list: Vec<SnapshotContent>,
-    /// The size of the last part, in bytes.
-    bytes: u64,
-    limit: u64,
-}
-
-impl Parts {
-    fn new(limit: u64) -> Self {
-        Self { list: vec![SnapshotContent::default()], bytes: 0, limit }
+        self.snapshots.offer(self.executed(), self.executed_prefixes(), parts, draft);
     }
 
-    /// Returns the part for the next item, which has a size of `bytes`.
-    fn next(&mut self, bytes: u64) -> &mut SnapshotContent {
-        let bytes = bytes + ITEM_BYTES;
-        if self.bytes > 0 && self.bytes + bytes > self.limit {
-            self.list.push(SnapshotContent::default());
-            self.bytes = 0;
+    /// Continues the draft of the offered snapshot until it has the `wanted` number of parts, or all.
+    fn read_parts(&mut self, wanted: usize) {
+        let limit = self.part_bytes();
+        if let Some(OutgoingImage { parts, draft, .. }) = self.snapshots.offered() {
+            draft.take_if(|it| !it.fill(Parts { list: parts, limit, wanted }, &self.store));
         }
-        self.bytes += bytes;
-        self.list.last_mut().expect("there is always a part")
+    }
+
+    /// Keeps the effects of commands out of the offered snapshot. Call this before their execution.
+    pub(in crate::replica) fn preserve_snapshot(&mut self, commands: &[Command]) {
+        for command in commands {
+            let Some(OutgoingImage { draft: Some(draft), .. }) = self.snapshots.offered() else {
+                return;
+            };
+            match self.rules.membership.preserves_snapshot(command) {
+                true if command.is_sweep() => self.read_parts(usize::MAX),
+                true => draft.preserve(command, &mut self.store),
+                false => {}
+            }
+        }
+    }
+
+    fn part_bytes(&self) -> u64 {
+        self.options
+            .retention
+            .retain_bytes
+            .min(self.options.thresholds[Threshold::SnapshotPartBytes])
     }
 }

@@ -4,7 +4,7 @@ use crate::attributes::Dependencies;
 use crate::durable::Durable;
 use crate::event::{Reason, Timer, TimerKind};
 use crate::id::{InstanceId, ReplicaId};
-use crate::image::{IncomingImage, OutgoingImage, RunningImage};
+use crate::image::{DraftImage, IncomingImage, OutgoingImage, RunningImage};
 use crate::log_size::LogSize;
 use crate::message::{FetchSnapshot, SnapshotContent, SnapshotPart};
 use crate::quorum::ReplicaSet;
@@ -174,21 +174,23 @@ impl Snapshots {
         })
     }
 
-    /// Adds a part. Returns the content of the snapshot if it is complete.
+    /// Adds a part. Returns the content of the snapshot if it is complete. The number of parts of a
+    /// draft may change.
     pub fn add_part(
         &mut self,
         from: ReplicaId,
         message: SnapshotPart,
+        is_draft: bool,
     ) -> Result<Option<SnapshotContent>, Reason> {
-        let expected = self.incoming.as_mut().filter(|incoming| expects(incoming, from, &message));
+        let expected = self.incoming.as_mut().filter(|it| expects(it, from, &message, is_draft));
         let incoming = expected.ok_or(Reason::OtherSnapshot)?;
         let SnapshotPart { instance: _, number, part, parts, content } = message;
         if part == 0 {
-            (incoming.from, incoming.number, incoming.parts) = (from, number, parts);
+            (incoming.from, incoming.number) = (from, number);
             incoming.content = SnapshotContent::default();
             (incoming.is_requested, incoming.requested) = (true, 0);
         }
-        (incoming.received, incoming.resends) = (part + 1, 0);
+        (incoming.received, incoming.parts, incoming.resends) = (part + 1, parts, 0);
         let SnapshotContent { progress, executed, values, writes } = &mut incoming.content;
         *progress = progress.take().or(content.progress);
         executed.extend(content.executed);
@@ -233,10 +235,29 @@ impl Snapshots {
     }
 
     /// Offers a snapshot of `number` executed instances, with these prefixes, in place of an older one.
-    pub fn offer(&mut self, number: u64, executed: Dependencies, parts: Vec<SnapshotContent>) {
+    pub fn offer(
+        &mut self,
+        number: u64,
+        executed: Dependencies,
+        parts: Vec<SnapshotContent>,
+        draft: DraftImage,
+    ) {
         let (receivers, sent, sent_bytes) = Default::default();
-        let outgoing = OutgoingImage { number, executed, parts, receivers, sent, sent_bytes };
+        let outgoing = OutgoingImage {
+            number,
+            executed,
+            parts,
+            draft: Some(draft),
+            receivers,
+            sent,
+            sent_bytes,
+        };
         self.outgoing = Some(Box::new(outgoing));
+    }
+
+    /// Returns the offered snapshot, to continue its draft.
+    pub fn offered(&mut self) -> Option<&mut OutgoingImage> {
+        self.outgoing.as_deref_mut()
     }
 
     /// Returns the requested part of the offered snapshot, or its first part if the request is for
@@ -244,13 +265,14 @@ impl Snapshots {
     pub fn part_for(&mut self, to: ReplicaId, request: &FetchSnapshot) -> SnapshotPart {
         let outgoing = self.outgoing.as_mut().expect("the replica offers a snapshot");
         outgoing.receivers.insert(to);
-        let parts = u32::try_from(outgoing.parts.len()).expect("a snapshot has fewer parts");
-        let is_known = outgoing.number == request.number && request.part < parts;
+        let parts = u32::try_from(part_count(outgoing)).unwrap_or(u32::MAX);
+        let is_known =
+            outgoing.number == request.number && (request.part as usize) < outgoing.parts.len();
         let part = if is_known { request.part } else { 0 };
         let content = outgoing.parts[part as usize].clone();
         if part >= outgoing.sent {
             outgoing.sent = part + 1;
-            outgoing.sent_bytes += size(&content);
+            outgoing.sent_bytes += part_size(&content);
         }
         SnapshotPart { instance: request.instance, number: outgoing.number, part, parts, content }
     }
@@ -275,7 +297,7 @@ impl Snapshots {
         let LogSize { commands, bytes } = options.retention.lag_limit();
         let is_needed = if options.resumes_snapshots && outgoing.parts.len() != 1 {
             if is_installed {
-                (outgoing.executed, outgoing.parts) = (by_all, Vec::new());
+                (outgoing.executed, outgoing.parts, outgoing.draft) = (by_all, Vec::new(), None);
             }
             let half = LogSize { commands: commands / 2, bytes: bytes / 2 };
             let most = LogSize {
@@ -311,6 +333,11 @@ impl Snapshots {
         self.incoming.iter().map(|incoming| &incoming.content).chain(outgoing)
     }
 
+    /// Returns the draft of the offered snapshot.
+    pub fn draft(&self) -> Option<&DraftImage> {
+        self.outgoing.as_ref()?.draft.as_ref()
+    }
+
     pub fn restore(&mut self, image: &RunningImage) {
         self.incoming = image.incoming.clone().map(Box::new);
         self.outgoing = image.outgoing.clone().map(Box::new);
@@ -323,19 +350,35 @@ impl Snapshots {
 pub const ITEM_BYTES: u64 = 100;
 
 /// Returns the approximate size of a part, in bytes.
-fn size(part: &SnapshotContent) -> u64 {
-    let items = part.executed.len() + part.values.len() + part.writes.len();
-    part.bytes() + items as u64 * ITEM_BYTES
+pub fn part_size(part: &SnapshotContent) -> u64 {
+    part.bytes() + items(part) * ITEM_BYTES
+}
+
+fn items(part: &SnapshotContent) -> u64 {
+    (part.executed.len() + part.values.len() + part.writes.len()) as u64
+}
+
+/// Returns the number of parts. For a draft, it assumes that the further parts are like the last full one.
+fn part_count(OutgoingImage { parts, draft, .. }: &OutgoingImage) -> u64 {
+    let unread =
+        draft.as_ref().map_or(0, |it| it.items.saturating_sub(parts.iter().map(items).sum()));
+    parts.len() as u64 + unread / parts.iter().nth_back(1).map_or(0, items).max(1)
 }
 
 /// Whether a part continues the snapshot, or begins one that the replica can use.
-fn expects(incoming: &IncomingImage, from: ReplicaId, message: &SnapshotPart) -> bool {
+fn expects(
+    incoming: &IncomingImage,
+    from: ReplicaId,
+    message: &SnapshotPart,
+    is_draft: bool,
+) -> bool {
     let SnapshotPart { number, part, parts, .. } = *message;
     let begun = incoming.received > 0;
     if part > 0 {
         return begun
             && (from, number) == (incoming.from, incoming.number)
-            && (part, parts) == (incoming.received, incoming.parts);
+            && part == incoming.received
+            && (is_draft || parts == incoming.parts);
     }
     // The sender may have replaced its snapshot by a newer one. An earlier request to another
     // replica may be answered late.

@@ -398,6 +398,7 @@ impl PostcardCursor<'_> {
         Ok(OutgoingImage {
             sent: 0,
             sent_bytes: 0,
+            draft: None,
             number: self.plain()?,
             executed: self.prefixes()?,
             parts: self.list(Self::snapshot_content)?,
