@@ -4,7 +4,7 @@ mod download;
 mod progress;
 
 use std::fs::File;
-use std::io::{self, Write};
+use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, anyhow, bail};
@@ -16,7 +16,7 @@ use crate::cli::error::UsageError;
 use crate::cli::files::write_error;
 use crate::cli::output::print;
 use crate::files::large::{self, NewFile};
-use crate::net::backup_file::{BackupHeader, BackupReader, encode};
+use crate::net::backup_file::{BackupHeader, BackupItem, BackupReader, BackupWriter};
 use crate::storage::error::StorageCause;
 use crate::storage::identity::StorageIdentity;
 use crate::storage::replica_storage::{has_data, replica_folder, replica_folders};
@@ -45,7 +45,7 @@ pub fn backup(arguments: &BackupArguments) -> anyhow::Result<()> {
 
 fn from_folder(
     data: &Path,
-    mut file: &File,
+    file: &File,
     progress: &Progress,
 ) -> anyhow::Result<(BackupHeader, ReplicaId)> {
     let path = only_replica(data)?;
@@ -68,12 +68,14 @@ fn from_folder(
         )),
         Standing::Member => {}
     }
-    let header = BackupHeader::new(&contents)?;
+    let header = BackupHeader::new(contents.values.len() as u64, contents.writes.len() as u64)?;
     progress.begin("writing".to_owned(), header.items());
-    for (chunk, items) in encode(header, contents) {
-        progress.advance(items)?;
-        file.write_all(&chunk)?;
+    let mut writer = BackupWriter::begin(BufWriter::new(file), header)?;
+    for item in BackupItem::all(contents.values, contents.writes) {
+        progress.advance(1)?;
+        writer.add(item)?;
     }
+    writer.target.flush()?;
     progress
         .warn(&format!("answered writes are missing if their commit has not reached {replica}"));
     if blocked + undecided > 0 {

@@ -1,6 +1,6 @@
 //! The backup file. `docs/stability.md` describes its format.
 
-use std::io::{self, Read};
+use std::io::{self, Read, Write};
 use std::time::{Duration, SystemTime};
 
 use crc32fast::Hasher;
@@ -9,16 +9,12 @@ use prost::bytes::Buf;
 use crate::net::limits::MESSAGE_MAX;
 use crate::net::stored::{decode_value, decode_writes, encode_value, encode_writes};
 use epaxos_protocol::command::{Key, Value};
-use epaxos_protocol::journal::StoredContents;
 use epaxos_protocol::stored_writes::StoredWrites;
 
 /// The version of the format that this program writes.
 pub const VERSION: u32 = 1;
 
 const MAGIC: &[u8] = b"epaxos-backup\n";
-
-/// The least size of a chunk, except for the last one.
-const CHUNK_BYTES: usize = 256 << 10;
 
 /// The last second of the year 9999.
 const SECONDS_MAX: u64 = 253_402_300_799;
@@ -39,9 +35,8 @@ pub struct BackupHeader {
 impl BackupHeader {
     /// Returns the header of a new backup.
     #[expect(clippy::disallowed_methods, reason = "a backup says when it was taken")]
-    pub fn new(contents: &StoredContents) -> io::Result<Self> {
+    pub fn new(keys: u64, records: u64) -> io::Result<Self> {
         let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
-        let (keys, records) = (contents.values.len() as u64, contents.writes.len() as u64);
         Ok(Self { id: getrandom::u64()?, seconds: now.as_secs(), keys, records })
     }
 
@@ -78,34 +73,40 @@ pub enum BackupError {
     Io(#[from] io::Error),
 }
 
-/// Returns the bytes of a backup in chunks, each with the number of its items.
-pub fn encode(
-    header: BackupHeader,
-    contents: StoredContents,
-) -> impl Iterator<Item = (Vec<u8>, u64)> {
-    let mut checksum = Hasher::new();
-    let mut add_block = move |chunk: &mut Vec<u8>, block: &[u8]| {
-        checksum.update(block);
-        chunk.extend_from_slice(block);
-        chunk.extend_from_slice(&checksum.clone().finalize().to_le_bytes());
-    };
-    let (BackupHeader { id, seconds, keys, records }, mut chunk) = (header, Vec::new());
-    add_block(&mut chunk, &[MAGIC, &VERSION.to_le_bytes()].concat());
-    add_block(&mut chunk, [id, seconds, keys, records].map(u64::to_le_bytes).as_flattened());
-    let values = contents.values.into_iter().map(|(key, value)| encode_value(&key, &value));
-    let mut items = values.chain(contents.writes.into_iter().map(encode_writes));
-    std::iter::from_fn(move || {
-        let mut count = 0;
-        while chunk.len() < CHUNK_BYTES
-            && let Some(item) = items.next()
-        {
-            let length = u32::try_from(item.len()).expect("an item fits into a message");
-            add_block(&mut chunk, &length.to_le_bytes());
-            add_block(&mut chunk, &item);
-            count += 1;
-        }
-        (!chunk.is_empty()).then(|| (std::mem::take(&mut chunk), count))
-    })
+/// Writes a backup item by item.
+#[derive(Debug)]
+pub struct BackupWriter<W> {
+    /// Receives the bytes.
+    pub target: W,
+    checksum: Hasher,
+}
+
+impl<W: Write> BackupWriter<W> {
+    /// Writes the header.
+    pub fn begin(target: W, header: BackupHeader) -> io::Result<Self> {
+        let BackupHeader { id, seconds, keys, records } = header;
+        let mut writer = Self { target, checksum: Hasher::new() };
+        writer.add_block(&[MAGIC, &VERSION.to_le_bytes()].concat())?;
+        writer.add_block([id, seconds, keys, records].map(u64::to_le_bytes).as_flattened())?;
+        Ok(writer)
+    }
+
+    /// Writes the next item.
+    pub fn add(&mut self, item: BackupItem) -> io::Result<()> {
+        let bytes = match item {
+            BackupItem::Value(key, value) => encode_value(&key, &value),
+            BackupItem::Writes(record) => encode_writes(record),
+        };
+        let length = u32::try_from(bytes.len()).expect("an item fits into a message");
+        self.add_block(&length.to_le_bytes())?;
+        self.add_block(&bytes)
+    }
+
+    fn add_block(&mut self, block: &[u8]) -> io::Result<()> {
+        self.checksum.update(block);
+        self.target.write_all(block)?;
+        self.target.write_all(&self.checksum.clone().finalize().to_le_bytes())
+    }
 }
 
 /// A part of the store.
@@ -115,6 +116,14 @@ pub enum BackupItem {
     Value(Key, Value),
     /// A record of named writes.
     Writes(StoredWrites),
+}
+
+impl BackupItem {
+    /// Returns these values and records, in the order of a backup.
+    pub fn all(values: Vec<(Key, Value)>, writes: Vec<StoredWrites>) -> impl Iterator<Item = Self> {
+        let values = values.into_iter().map(|(key, value)| Self::Value(key, value));
+        values.chain(writes.into_iter().map(Self::Writes))
+    }
 }
 
 /// Reads and verifies a backup item by item.

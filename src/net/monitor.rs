@@ -27,6 +27,7 @@ use crate::net::wire::{self, AttachRequest, AttachResponse};
 use crate::security::credentials::Credentials;
 use epaxos_protocol::epoch::ChangeRequest;
 use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::message::SnapshotContent;
 use epaxos_protocol::replica::CopyOrder;
 
 /// The introduction of a monitor.
@@ -65,6 +66,11 @@ pub trait MonitorHost: fmt::Debug + Send + Sync {
     /// Passes an order to the replica, for the Backup service.
     fn order_copy(&self, _order: CopyOrder) -> BoxFuture<'_, ()> {
         Box::pin(std::future::ready(()))
+    }
+
+    /// Returns the next part of the ordered copy, unless the replica has dropped it.
+    fn read_copy(&self) -> BoxFuture<'_, Option<SnapshotContent>> {
+        Box::pin(std::future::ready(None))
     }
 
     /// Serves a monitor until it leaves.

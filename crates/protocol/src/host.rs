@@ -55,7 +55,7 @@ use crate::id::ReplicaId;
 use crate::image::ReplicaImage;
 use crate::journal::{JournalEntry, LogProgress};
 use crate::membership::Participant;
-use crate::message::Envelope;
+use crate::message::{Envelope, SnapshotContent};
 use crate::quorum::Quorums;
 use crate::replica::{CopyOrder, DurableStore, Input, Options, Output, Replica, StoredState};
 use crate::time::Time;
@@ -190,6 +190,11 @@ impl<M: StateMachine + Default + Clone> Host<M> {
         if let State::Up(up) = &mut self.state {
             up.replica.order_copy(order);
         }
+    }
+
+    /// See [`Replica::read_copy`].
+    pub fn read_copy(&mut self) -> Option<SnapshotContent> {
+        self.replicas_mut().next()?.read_copy()
     }
 
     /// Sets whether the replica emits events from now on.

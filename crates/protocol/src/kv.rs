@@ -184,10 +184,6 @@ impl StateMachine for Store {
         self.len()
     }
 
-    fn copy_values(&self) -> Vec<(Key, Value)> {
-        self.values.unordered().cloned().collect()
-    }
-
     fn from_contents(contents: Vec<(Key, Value)>) -> Self {
         let mut store = Self::default();
         for (key, value) in contents {

@@ -23,7 +23,8 @@
 //! | a decision is missing | `catch_up` | `Fetches` |
 //! | the log grows | `truncation`, `lagging`, `limits` | `Truncation` |
 //! | a list, or the records of deleted keys grow | `scans` | |
-//! | a replica lacks truncated instances | `snapshot` | `Snapshots` |
+//! | a replica lacks truncated instances | `snapshot`, `draft` | `Snapshots` |
+//! | an operator takes a backup | `copy`, `draft` | |
 //! | the members change | `draining`, `succession` | |
 //! | this replica has crashed | `restart`, `unstored`, `stored_state`, `durable_store` | |
 //!
@@ -33,6 +34,7 @@ mod accept;
 mod ballots;
 mod catch_up;
 mod commit;
+mod copy;
 mod draft;
 mod draining;
 mod durable_store;
@@ -61,11 +63,12 @@ mod unreachable;
 mod unstored;
 mod validation;
 
+pub use self::copy::{CopyOrder, CopySize};
 pub use self::durable_store::DurableStore;
 pub(crate) use self::extent::Budget;
 pub use self::limits::{AHEAD_MAX, BACKLOG_BYTES_MAX, LAGGING_BYTES_MAX};
 pub use self::options::{HOLD_AFTER, HOLD_AFTER_MAX, Options, ReplyOn, Timeouts};
-pub use self::requests::{CopyOrder, REMEMBERED_WRITES, StoreCopy};
+pub use self::requests::REMEMBERED_WRITES;
 pub use self::stored_state::{JournalError, StoredState};
 
 use crate::command::{Command, StateMachine};
@@ -76,6 +79,7 @@ use crate::id::{InstanceId, ReplicaId};
 use crate::instance::Instance;
 use crate::message::Message;
 use crate::quorum::ReplicaSet;
+use crate::replica::copy::OpenOrder;
 use crate::replica::state::{
     Attempts, Conflicts, Fetches, Held, Peers, Recoveries, Snapshots, Truncation,
 };
@@ -165,6 +169,7 @@ pub struct Replica<M> {
     unexecuted_bytes: u64,
     /// The changes that the host has not taken yet. `None` without [`Options::journaled`].
     unstored: Option<Box<Unstored>>,
+    copy: OpenOrder,
 }
 
 impl<M: StateMachine> Replica<M> {
@@ -316,11 +321,6 @@ impl<M: StateMachine> Replica<M> {
     /// Returns the state machine to which the replica applies commands.
     pub fn machine(&self) -> &M {
         &self.store.machine
-    }
-
-    /// Orders a copy of the store, in place of an earlier order. A restart or a snapshot drops the order.
-    pub fn order_copy(&mut self, order: CopyOrder) {
-        self.store.requests.order_copy(order);
     }
 
     pub(crate) fn machine_mut(&mut self) -> &mut M {

@@ -1,4 +1,4 @@
-//! The Backup service. The event loop only copies the store; another thread sorts and encodes the copy.
+//! The Backup service. It takes one part of the store at a time from the replica, as fast as its caller reads.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -6,23 +6,23 @@ use std::time::Duration;
 use futures::StreamExt;
 use futures::stream::{self, BoxStream};
 use tokio::sync::{Semaphore, mpsc};
-use tokio::task::JoinHandle;
 use tonic::{Request, Response, Status};
 use tracing::info;
 
-use crate::net::backup_file::{BackupHeader, encode};
+use crate::net::backup_file::{BackupHeader, BackupItem, BackupWriter};
 use crate::net::batching::Batching;
 use crate::net::convert::ClientRequest;
+use crate::net::monitor::MonitorHost;
 use crate::net::server::{Service, admitted_call};
 use crate::net::wire::backup_server::{Backup, BackupServer};
 use crate::net::wire::{TakeRequest, TakeResponse};
 use epaxos_protocol::command::{Listing, Operation, RequestId};
-use epaxos_protocol::replica::CopyOrder;
+use epaxos_protocol::replica::{CopyOrder, CopySize};
 
 /// The Backup service of one replica.
 pub(super) struct BackupService<C> {
     service: Service<C>,
-    /// Permits one copy in memory.
+    /// Permits one backup at a time, since the replica keeps only one order.
     turn: Arc<Semaphore>,
 }
 
@@ -41,35 +41,26 @@ impl<C: Send + 'static> Backup for BackupService<C> {
         request: Request<TakeRequest>,
     ) -> Result<Response<Self::TakeStream>, Status> {
         let (service, me) = (&self.service, self.service.codec.me);
-        let host = service.monitors.as_ref();
+        let host = service.monitors.clone();
         let host = host.ok_or_else(|| Status::unimplemented("this replica takes no backups"))?;
         let turn = self.turn.clone().try_acquire_owned();
         let turn = turn.map_err(|_| Status::unavailable(format!("{me} already sends a backup")))?;
         let number = getrandom::u64().map_err(|error| Status::unavailable(error.to_string()))?;
         let id = RequestId::named(&format!("backup-{number:x}"), 1);
-        let (order, copy) = CopyOrder::at(id.clone());
+        let (order, size) = CopyOrder::at(id.clone());
         host.order_copy(order).await;
         let operation = Operation::List(Listing { limit: 1, ..Listing::of("") }.into());
         let list = ClientRequest { id: Some(id), operation };
         service.propose_one(&admitted_call(&request), Ok(list), Batching::Refused).await?;
+        let CopySize { keys, records } = *size.get().ok_or_else(replaced)?;
+        let header = BackupHeader::new(keys, records)?;
 
         info!("{me} sends a backup");
-        let (sender, chunks) = mpsc::channel(1);
-        let sending = tokio::task::spawn_blocking(move || {
-            let _turn = turn;
-            let replaced = || Status::unavailable(format!("{me} has replaced its store meanwhile"));
-            let contents = copy.get().ok_or_else(replaced)?.contents();
-            drop(copy);
-            let header = BackupHeader::new(&contents)?;
-            let mut remaining = header.items();
-            encode(header, contents).try_for_each(|(chunk, items)| {
-                remaining -= items;
-                sender.blocking_send(TakeResponse { chunk, remaining }).map_err(|_| unread())
-            })
-        });
         let (responses, mut stream) = mpsc::channel(1);
         tokio::spawn(async move {
-            if let Err(status) = pass_on(chunks, sending, &responses).await {
+            let sent = send(header, &*host, &responses).await;
+            drop((size, turn));
+            if let Err(status) = sent {
                 responses.send(Err(status)).await.ok();
             }
         });
@@ -77,20 +68,30 @@ impl<C: Send + 'static> Backup for BackupService<C> {
     }
 }
 
-/// Passes the chunks of `sending` on. If the caller stops reading, closes their queue, which frees the copy.
-async fn pass_on(
-    mut chunks: mpsc::Receiver<TakeResponse>,
-    sending: JoinHandle<Result<(), Status>>,
+/// Sends the ordered copy, unless the caller stops reading.
+async fn send(
+    header: BackupHeader,
+    host: &dyn MonitorHost,
     responses: &mpsc::Sender<Result<TakeResponse, Status>>,
 ) -> Result<(), Status> {
-    while let Some(chunk) = chunks.recv().await {
-        responses.send_timeout(Ok(chunk), READ_TIMEOUT).await.map_err(|_| unread())?;
+    let (mut writer, mut remaining) = (BackupWriter::begin(Vec::new(), header)?, header.items());
+    loop {
+        let part = host.read_copy().await.ok_or_else(replaced)?;
+        for item in BackupItem::all(part.values, part.writes) {
+            writer.add(item)?;
+            remaining -= 1;
+        }
+        let response = TakeResponse { chunk: std::mem::take(&mut writer.target), remaining };
+        let sent = responses.send_timeout(Ok(response), READ_TIMEOUT).await;
+        sent.map_err(|_| Status::unavailable("the caller has stopped reading"))?;
+        if remaining == 0 {
+            return Ok(());
+        }
     }
-    sending.await.map_err(|panic| Status::unknown(panic.to_string()))?
 }
 
-fn unread() -> Status {
-    Status::unavailable("the caller has stopped reading")
+fn replaced() -> Status {
+    Status::unavailable("the replica has stopped, or has replaced its store meanwhile")
 }
 
 const READ_TIMEOUT: Duration = Duration::from_mins(1);

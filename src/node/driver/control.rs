@@ -28,6 +28,7 @@ impl Driver {
             }
             ControlOperation::PermitSweeps(is_permitted) => self.node.permit_sweeps(is_permitted),
             ControlOperation::OrderCopy(order) => self.node.order_copy(order),
+            ControlOperation::ReadCopy(sender) => drop(sender.send(self.node.read_copy())),
             ControlOperation::Subscribe(subscriber, resumes) => {
                 if let Some(behind) = self.subscribers.add(subscriber, resumes) {
                     self.show(behind);

@@ -16,6 +16,7 @@ use epaxos_core::observe::cluster_event::Step;
 use epaxos_core::observe::network::NetworkConditions;
 use epaxos_protocol::epoch::{ChangeRequest, Incarnation};
 use epaxos_protocol::id::MessageId;
+use epaxos_protocol::message::SnapshotContent;
 use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_protocol::replica::CopyOrder;
 use epaxos_protocol::time::Time;
@@ -47,6 +48,8 @@ pub enum ControlOperation {
     PermitSweeps(bool),
     /// Copy the store during a later list.
     OrderCopy(CopyOrder),
+    /// Send the next part of that copy, if there is one.
+    ReadCopy(mpsc::UnboundedSender<Option<SnapshotContent>>),
     /// Send the statistics.
     Stats(mpsc::UnboundedSender<ReplicaStats>),
     /// Send the state for health checks and metrics.

@@ -25,6 +25,7 @@ use epaxos_core::observe::encoding::decode;
 use epaxos_protocol::epoch::{ChangeRequest, Membership};
 use epaxos_protocol::event::Event;
 use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::message::SnapshotContent;
 use epaxos_protocol::replica::CopyOrder;
 
 /// Serves the monitors of one replica.
@@ -52,6 +53,14 @@ impl MonitorHost for MonitorSessions {
     fn order_copy(&self, order: CopyOrder) -> BoxFuture<'_, ()> {
         // A replica that has stopped also refuses the list.
         Box::pin(async { drop(self.replica.control(ControlOperation::OrderCopy(order)).await) })
+    }
+
+    fn read_copy(&self) -> BoxFuture<'_, Option<SnapshotContent>> {
+        Box::pin(async {
+            let (sender, mut part) = mpsc::unbounded_channel();
+            self.replica.control(ControlOperation::ReadCopy(sender)).await.ok()?;
+            part.try_recv().ok()?
+        })
     }
 
     fn diagnose(&self) -> BoxFuture<'_, Option<Diagnosis>> {

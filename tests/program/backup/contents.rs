@@ -7,10 +7,10 @@ use epaxos_protocol::command::{Command, Listing, Operation, Payload, RequestId};
 use epaxos_protocol::host::Host;
 use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};
 use epaxos_protocol::instance::Path;
-use epaxos_protocol::journal::{JournalEntry, StoredContents};
+use epaxos_protocol::journal::JournalEntry;
 use epaxos_protocol::kv::Store;
-use epaxos_protocol::message::{Commit, Message, PreAccept};
-use epaxos_protocol::replica::{CopyOrder, Input, Options};
+use epaxos_protocol::message::{Commit, Message, PreAccept, SnapshotContent};
+use epaxos_protocol::replica::{CopyOrder, CopySize, Input, Options};
 use epaxos_protocol::time::Time;
 use epaxos_tui::net::backup_file::{BackupError, BackupItem, BackupReader};
 use epaxos_tui::net::handshake::admission::{PeerAdmission, RejectionReporter};
@@ -60,9 +60,36 @@ fn the_copy_is_taken_at_its_list_and_not_after_the_step() {
         deliver(&mut host, slot, operation, true);
     }
     assert_eq!(host.replica().unwrap().machine().len(), 3);
-    let StoredContents { values, writes, .. } = copy.get().unwrap().contents();
+    assert_eq!(copy.get(), Some(&CopySize { keys: 2, records: 2 }));
+    let SnapshotContent { values, writes, .. } = host.read_copy().unwrap();
     assert_eq!(values.iter().map(|(key, _)| key.as_str()).collect::<Vec<_>>(), ["a", "b"]);
     assert_eq!(writes.iter().map(|it| it.key.as_str()).collect::<Vec<_>>(), ["a", "b"]);
+}
+
+#[test]
+fn writes_between_the_parts_of_a_copy_are_not_in_it() {
+    let (mut host, (order, _size)) = (host(), CopyOrder::at(RequestId::named("ann", 4)));
+    host.order_copy(order);
+    for (slot, key) in (0..).zip(["a", "b", "c", "d"]) {
+        deliver(&mut host, slot, Operation::put(key, &key.repeat(200_000)), true);
+    }
+    let expected = host.durable_store().unwrap().image().contents;
+    deliver(&mut host, 4, Operation::List(Listing::of("").into()), true);
+    let (mut values, mut writes) = (Vec::new(), Vec::new());
+    let later = [
+        Operation::delete("c"),
+        Operation::put("d", "1"),
+        Operation::put("e", "1"),
+        Operation::delete("a"),
+    ];
+    for (slot, operation) in (5..).zip(later) {
+        let part = host.read_copy().unwrap();
+        values.extend(part.values);
+        writes.extend(part.writes);
+        deliver(&mut host, slot, operation, true);
+    }
+    assert!(host.read_copy().is_none());
+    assert!((values, writes) == (expected.values, expected.writes));
 }
 
 #[test]

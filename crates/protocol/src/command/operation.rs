@@ -414,11 +414,6 @@ pub trait StateMachine {
         self.contents().len()
     }
 
-    /// Returns all keys and their values without an order, which may take less time.
-    fn copy_values(&self) -> Vec<(Key, Value)> {
-        self.contents()
-    }
-
     /// Returns the state with the contents of a snapshot.
     fn from_contents(contents: Vec<(Key, Value)>) -> Self;
 }

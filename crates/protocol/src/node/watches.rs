@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use crate::kv::ChangeLog;
+use crate::message::SnapshotContent;
 use crate::node::watch_queue::{
     BACKLOG_MAX, BACKLOGS_MAX, ResetReason, WATCHES_MAX, Watch, WatchId, WatchRefusal, WatchUpdate,
     Watches,
@@ -31,6 +32,11 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
     /// Orders a copy of the store. Request its list afterwards.
     pub fn order_copy(&mut self, order: CopyOrder) {
         self.stepper.host.order_copy(order);
+    }
+
+    /// Returns the next part of the ordered copy.
+    pub fn read_copy(&mut self) -> Option<SnapshotContent> {
+        self.stepper.host.read_copy()
     }
 
     /// Forgets a watch, also one that the node has ended.

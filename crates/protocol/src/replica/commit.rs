@@ -132,6 +132,7 @@ impl<M: StateMachine> Replica<M> {
             let payload = instance.payload.clone().expect("a committed instance has a payload");
 
             self.preserve_snapshot(payload.commands());
+            self.preserve_copy(payload.commands());
             self.store.machine.prefetch(&payload.batch_keys());
             let apply = |command: &Command| {
                 let latency = self.store.requests.age(command, now);

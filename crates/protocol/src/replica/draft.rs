@@ -1,4 +1,4 @@
-//! A snapshot whose parts are read from the store while that goes on changing.
+//! A snapshot or a backup whose parts are read from the store while that goes on changing.
 //!
 //! The draft reads the keys in order. Before a command changes a key that it has not reached, it keeps the
 //! former content. The parts are therefore the same as if all had been read at the first moment.
@@ -28,12 +28,18 @@ impl DraftImage {
         }
     }
 
-    /// Keeps what a command is about to change. It must not be a sweep, which cannot name its keys.
+    /// Keeps what a command is about to change. A sweep cannot name its keys, so it first completes the
+    /// `list` of parts, each of `limit` bytes.
     pub(super) fn preserve<M: StateMachine>(
         &mut self,
         command: &Command,
+        list: &mut Vec<SnapshotContent>,
+        limit: u64,
         store: &mut DurableStore<M>,
     ) {
+        if command.is_sweep() {
+            self.fill(Parts { list, limit, wanted: usize::MAX }, store);
+        }
         for (key, _) in command.operation.accesses().filter(|(_, is_write)| *is_write) {
             self.values.preserve(key, || match store.machine.apply(&Operation::Get(key.clone())) {
                 Outcome::Found(value) => Some(value),
@@ -137,27 +143,23 @@ mod tests {
     use crate::id::ReplicaId;
     use crate::kv::Store;
     use crate::rules::Rules;
-    use crate::thresholds::Thresholds;
+    use crate::thresholds::{Threshold, Thresholds};
 
     fn command() -> impl Strategy<Value = Command> {
-        (0..5, "[a-p]", "[a-p]", 0..1000_u64, any::<bool>()).prop_map(
-            |(kind, x, y, number, is_named)| {
-                let line = match kind {
-                    0 => format!("del {x}"),
-                    1 => {
-                        format!("txn if {x} exists then del {x} and put {y} {number} else del {y}")
-                    }
-                    _ => format!("put {x} {number}"),
-                };
-                let request = if is_named {
-                    RequestId::named("ann", number)
-                } else {
-                    RequestId::anonymous(ReplicaId(0), number)
-                };
-                let words: Vec<_> = line.split(' ').collect();
-                Command { request, operation: Operation::from_words(&words).unwrap() }
-            },
-        )
+        let command = |(kind, x, y, number): (u8, String, String, u64)| {
+            let named = RequestId::named("ann", number);
+            let anonymous = RequestId::anonymous(ReplicaId(0), number);
+            let line = format!("txn if {x} exists then del {x} and put {y}x {number} else del {y}");
+            let (request, operation) = match kind {
+                0 => (anonymous, Operation::delete("")),
+                1..5 => (anonymous, Operation::put(&x, &y)),
+                5..11 => (named, Operation::put(&x, &y)),
+                11..16 => (named, Operation::delete(&x)),
+                _ => (named, Operation::from_words(&line.split(' ').collect::<Vec<_>>()).unwrap()),
+            };
+            Command { request, operation }
+        };
+        (0..20_u8, "[a-p]", "[a-p]", 0..1000_u64).prop_map(command)
     }
 
     proptest! {
@@ -167,8 +169,10 @@ mod tests {
             between in vec(vec(command(), 0..5), 0..30),
             limit in 1..500_u64,
         ) {
+            let mut thresholds = Thresholds::default();
+            thresholds.set(Threshold::SweptRecords, 0).unwrap();
             let apply = |store: &mut DurableStore<Store>, command| {
-                store.apply(command, &Rules::STANDARD, &Thresholds::default());
+                store.apply(command, &Rules::STANDARD, &thresholds);
             };
             let mut store = DurableStore::new(ReplicaId(0), Store::default());
             for command in &before {
@@ -180,9 +184,10 @@ mod tests {
 
             for (wanted, commands) in (1..).zip(&between) {
                 draft.fill(Parts { list: &mut parts, limit, wanted }, &store);
-                prop_assert_eq!(parts.len(), wanted.min(at_once.len()));
+                let has_swept = between[..wanted - 1].iter().flatten().any(Command::is_sweep);
+                prop_assert_eq!(parts.len(), at_once.len().min(if has_swept { usize::MAX } else { wanted }));
                 for command in commands {
-                    draft.preserve(command, &mut store);
+                    draft.preserve(command, &mut parts, limit, &mut store);
                     apply(&mut store, command);
                 }
             }

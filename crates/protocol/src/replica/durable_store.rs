@@ -89,9 +89,6 @@ impl<M: StateMachine> DurableStore<M> {
             return (outcome, true);
         }
         let outcome = self.machine.apply(&command.operation);
-        if matches!(outcome, Outcome::Listed(_)) {
-            self.requests.copy_at(&command.request, &self.machine);
-        }
         if command.is_sweep() {
             let get = |key: &Key| self.machine.apply(&Operation::Get(key.clone()));
             self.requests.sweep(get, rules, thresholds);

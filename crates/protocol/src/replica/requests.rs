@@ -1,7 +1,6 @@
 //! Requests of clients: which clients wait for an answer, and the outcomes of requests that a
 //! client may repeat.
 
-mod copy;
 mod numbers;
 mod remembered;
 mod writes;
@@ -21,10 +20,8 @@ use crate::stored_writes::StoredWrites;
 use crate::thresholds::Thresholds;
 use crate::time::Time;
 
-use self::copy::OpenOrder;
 use self::remembered::RequestOutcomes;
 
-pub use self::copy::{CopyOrder, StoreCopy};
 pub use self::writes::REMEMBERED_WRITES;
 
 /// The open and the past requests that a replica knows.
@@ -43,7 +40,6 @@ pub(super) struct Requests {
     named: BTreeMap<Command, OpenRequest>,
     /// The commands of anonymous clients, by request number.
     anonymous: Row<(Operation, OpenRequest)>,
-    order: OpenOrder,
 }
 
 /// A command that arrived at this replica and is not executed.
@@ -75,13 +71,7 @@ impl Requests {
     /// Returns an empty record for the replica `me`.
     pub(super) fn new(me: ReplicaId) -> Self {
         let remembered = RequestOutcomes::default();
-        Self {
-            me,
-            remembered,
-            named: BTreeMap::new(),
-            anonymous: Row::default(),
-            order: OpenOrder::default(),
-        }
+        Self { me, remembered, named: BTreeMap::new(), anonymous: Row::default() }
     }
 
     /// Records that a new command has arrived here.

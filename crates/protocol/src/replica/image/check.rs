@@ -8,8 +8,7 @@ use crate::durable::Durable;
 use crate::event::TimerKind;
 use crate::id::{InstanceId, ReplicaId};
 use crate::image::{AttemptImage, DraftImage, ReplicaImage, RunningImage, StageImage};
-use crate::message::RecoverReply;
-use crate::message::SnapshotContent;
+use crate::message::{RecoverReply, SnapshotContent};
 use crate::replica::{HOLD_AFTER_MAX, Options, Replica, Timeouts};
 use crate::validity::{COUNT_MAX, ClusterRange, InvalidState, ensure};
 

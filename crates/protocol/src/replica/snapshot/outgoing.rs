@@ -78,14 +78,11 @@ impl<M: StateMachine> Replica<M> {
 
     /// Keeps the effects of commands out of the offered snapshot. Call this before their execution.
     pub(in crate::replica) fn preserve_snapshot(&mut self, commands: &[Command]) {
-        for command in commands {
-            let Some(OutgoingImage { draft: Some(draft), .. }) = self.snapshots.offered() else {
-                return;
-            };
-            match self.rules.membership.preserves_snapshot(command) {
-                true if command.is_sweep() => self.read_parts(usize::MAX),
-                true => draft.preserve(command, &mut self.store),
-                false => {}
+        let limit = self.part_bytes();
+        if let Some(OutgoingImage { parts, draft: Some(draft), .. }) = self.snapshots.offered() {
+            for command in commands.iter().filter(|it| self.rules.membership.preserves_snapshot(it))
+            {
+                draft.preserve(command, parts, limit, &mut self.store);
             }
         }
     }
