@@ -61,9 +61,18 @@ fn with_tls_only_an_operator_changes_the_members() {
         for other in client replica-0; do as $other members apply five.json && exit 1; done
         as client members
         as operator members apply five.json
-        as client propose --at R4 --timeout 2m list"#;
+        as client propose --at R4 --timeout 2m list
+        printf 'resize 3\nsettle\n' > shrink
+        as client run shrink --attach five.json && exit 1
+        as operator run shrink --attach five.json
+        until as client members | grep '^epoch 2'; do sleep 0.1; done"#;
     Assert::new(run_documented(block, cluster.hosts.folder.path()))
         .success()
         .stderr(contains("a change needs the certificate of an operator").count(2))
-        .stdout(contains("epoch 0").and(contains("epoch 1")).and(contains("x\tkept")));
+        .stdout(
+            contains("epoch 0")
+                .and(contains("epoch 1"))
+                .and(contains("epoch 2"))
+                .and(contains("x\tkept")),
+        );
 }
