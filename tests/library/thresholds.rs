@@ -39,6 +39,7 @@ const FIXED: &[(&str, &[&str])] = &[
         "it limits watches, which change no step",
         &["WATCHES_MAX", "BACKLOG_MAX", "BACKLOGS_MAX", "CHANGE_WEIGHT"],
     ),
+    ("it divides a backup, which changes no step; a property test varies it", &["PART_BYTES"]),
     ("it is retired", &["PREFETCHED"]),
     (
         "it chooses between searches for the same order, which an oracle compares",
