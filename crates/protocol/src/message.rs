@@ -252,7 +252,7 @@ pub struct SnapshotPart {
     pub number: u64,
     /// The position of this part, counted from 0.
     pub part: u32,
-    /// The number of parts. After epoch 0 it may be an estimate, except in the last parts.
+    /// The number of parts. After epoch 0 it may be an estimate, which is `part + 1` only in the last part.
     pub parts: u32,
     /// What this part contains.
     pub content: SnapshotContent,

@@ -55,7 +55,8 @@ impl Replica<Store> {
                     .former
                     .iter()
                     .all(|(key, it)| budget.take_value(key, &it.clone().unwrap_or_default()))
-                    && records.all(|it| budget.take(1, it.bytes()))
+                    && budget.take(swept.len() + writes.former.len(), 0)
+                    && records.all(|it| budget.take(0, it.bytes()))
                     && executed.iter().all(|it| budget.take(1, it.payload.bytes()))
             })
     }

@@ -87,10 +87,10 @@ impl<M: StateMachine> Replica<M> {
         }
     }
 
+    /// Returns the size of a part. That of a draft must not depend on an option: a transfer continues after a
+    /// restart of its sender, and the receiver would not notice a gap between two parts.
     fn part_bytes(&self) -> u64 {
-        self.options
-            .retention
-            .retain_bytes
-            .min(self.options.thresholds[Threshold::SnapshotPartBytes])
+        let most = self.options.thresholds[Threshold::SnapshotPartBytes];
+        if self.drafts_snapshots() { most } else { most.min(self.options.retention.retain_bytes) }
     }
 }
