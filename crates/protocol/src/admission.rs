@@ -15,7 +15,7 @@ pub struct MemberReport {
     pub membership: Arc<Membership>,
     /// Whether it needs a snapshot.
     pub is_lagging: bool,
-    /// Whether it takes no part in some recovery; see [`MayHideConflict`](crate::event::Reason::MayHideConflict).
+    /// Whether it would stay out of a recovery in a drain; see [`MayHideConflict`](crate::event::Reason::MayHideConflict).
     pub withholds: bool,
 }
 

@@ -272,6 +272,10 @@ pub struct IncomingImage {
     pub is_requested: bool,
     /// The number of the snapshot.
     pub number: u64,
+    /// For each replica whose snapshot was unusable, the number that its next one must exceed. Before the first
+    /// seal it is empty, and `number` applies to all.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub rejected: BTreeMap<ReplicaId, u64>,
     /// The number of its parts.
     pub parts: u32,
     /// The number of parts that have arrived.

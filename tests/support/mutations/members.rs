@@ -68,6 +68,10 @@ pub const OF_CHANGES: &[Rules] = &[
     mutation!("drain-own-row", is_complete: |own, executed, cut| {
         executed.prefix(own) >= cut.prefix(own)
     }),
+    mutation!("leader-withholds", may_withhold: |_, _, replicas| replicas > 3),
+    mutation!("one-of-three-withholds", may_withhold: |own, id, _| id.replica != own),
+    mutation!("nobody-withholds", may_withhold: |_, _, _| false),
+    mutation!("rejection-of-all-senders", rejects_by_sender: || false),
     mutation!("start-without-requests", keeps_records: || false),
     Rules {
         name: "restart-without-base",

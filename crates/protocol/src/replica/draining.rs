@@ -12,6 +12,7 @@ use crate::id::{InstanceId, ReplicaId};
 use crate::instance::Path;
 use crate::message::{Commit, MessageKind};
 use crate::replica::{Output, Replica};
+use crate::rules::membership::could_hide_conflict;
 use crate::thresholds::Threshold;
 use crate::time::Time;
 
@@ -44,9 +45,11 @@ impl<M: StateMachine> Replica<M> {
         }
     }
 
-    /// Whether this replica takes no part in the recovery of some instance.
+    /// Whether this replica would take no part in the recovery of some instance during a drain.
     pub(crate) fn withholds(&self) -> bool {
-        self.undecided().any(|id| self.may_hide_conflict(id))
+        let (own, replicas) = (self.id(), self.options.quorums.replicas());
+        self.undecided()
+            .any(|id| could_hide_conflict(own, id, replicas) && self.may_hide_conflict(id))
     }
 
     /// D3, D4: works on every undecided slot inside the cut, if the cut is known.

@@ -38,6 +38,11 @@ impl<M: StateMachine> Replica<M> {
         self.options.resumes_snapshots && self.durable.membership().number() > 0
     }
 
+    /// D7: whether only the sender of a rejected snapshot must exceed its number.
+    fn rejects_by_sender(&self) -> bool {
+        self.durable.membership.is_some() && self.rules.membership.rejects_by_sender()
+    }
+
     /// Whether this replica can expect the sender of its last snapshot to retain what it lacks.
     pub(super) fn follows_snapshot(&self) -> bool {
         self.options.resumes_snapshots && self.snapshots.follows_one()
@@ -68,7 +73,8 @@ impl<M: StateMachine> Replica<M> {
 
     /// Asks for a snapshot if no decisions arrive, or repeats the request if no part arrives.
     pub(super) fn on_snapshot_timer(&mut self, now: Time, out: &mut Vec<Output>) {
-        match self.snapshots.on_timer(self.executed(), self.unreachable(), &self.options) {
+        let (executed, by_sender) = (self.executed(), self.rejects_by_sender());
+        match self.snapshots.on_timer(executed, by_sender, self.unreachable(), &self.options) {
             SnapshotStep::Wait => self.set_snapshot_timer(now),
             SnapshotStep::Refetch => {
                 self.set_snapshot_timer(now);
@@ -107,6 +113,9 @@ impl<M: StateMachine> Replica<M> {
                 Unusable::Inconsistent => self.executed(),
             };
             self.snapshots.start_again(from, above);
+            if self.rejects_by_sender() {
+                self.snapshots.note_rejection(from, above);
+            }
             self.set_snapshot_timer(now);
         }
         Ok(())

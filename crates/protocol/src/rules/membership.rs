@@ -35,6 +35,10 @@ pub struct MembershipRules {
     pub is_void: fn(InstanceId, cut: &Dependencies) -> bool,
     /// D5: a replica has completed its epoch when it has executed the cut in every row.
     pub is_complete: fn(own: ReplicaId, executed: &Dependencies, cut: &Dependencies) -> bool,
+    /// D6: a replica withholds from a recovery only if it [could hide a conflict](could_hide_conflict).
+    pub may_withhold: fn(own: ReplicaId, InstanceId, replicas: usize) -> bool,
+    /// D7: only the sender of a rejected snapshot must exceed its number.
+    pub rejects_by_sender: fn() -> bool,
     /// E1: the records of named writes stay.
     pub keeps_records: fn() -> bool,
     /// E4: a message counts only in the epoch of its sender.
@@ -69,6 +73,8 @@ impl MembershipRules {
         final_limit: |_, cut| cut,
         is_void: |id, cut| !cut.contains(id),
         is_complete: |_, executed, cut| executed.covers(cut),
+        may_withhold: could_hide_conflict,
+        rejects_by_sender: || true,
         keeps_records: || true,
         epoch_of: |_, sent_in, _| sent_in,
         is_new: |epoch, own, has_started| epoch > own && !has_started,
@@ -86,4 +92,10 @@ fn limit(own: ReplicaId, durable: &Durable) -> Dependencies {
         None => durable.truncated.prefix(row),
     };
     Dependencies::from_prefixes(end, durable.instances.rows())
+}
+
+/// Whether a recovery of `id` may depend on the conflicts that `own` reports as a holder. The reply of the leader rules
+/// out a validation. Of three replicas, the leader and one holder are a majority, which no conflict can have bypassed.
+pub fn could_hide_conflict(own: ReplicaId, id: InstanceId, replicas: usize) -> bool {
+    id.replica != own && replicas > 3
 }

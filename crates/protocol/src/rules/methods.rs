@@ -101,6 +101,8 @@ methods! { MembershipRules:
     final_limit(limit: Dependencies, cut: Dependencies) -> Dependencies;
     is_void(id: InstanceId, cut: &Dependencies) -> bool;
     is_complete(own: ReplicaId, executed: &Dependencies, cut: &Dependencies) -> bool;
+    may_withhold(own: ReplicaId, id: InstanceId, replicas: usize) -> bool;
+    rejects_by_sender() -> bool;
     keeps_records() -> bool;
     epoch_of(kind: MessageKind, sent_in: u64, own: u64) -> u64;
     is_new(epoch: u64, own: u64, has_started: bool) -> bool;

@@ -113,7 +113,7 @@ fn snapshots(image: &RunningImage, options: &Options) -> bool {
             && valid.id(it.instance)
             && valid.prefixes(&it.missing)
             && valid.snapshot(&it.content)
-            && it.number < COUNT_MAX
+            && it.rejected.values().chain([&it.number]).all(|number| *number < COUNT_MAX)
             && it.resends.max(it.received).max(it.requested) < REPETITIONS_MAX
     });
     let has_valid_outgoing = image.outgoing.iter().all(|it| {

@@ -147,8 +147,10 @@ impl<M: StateMachine> Replica<M> {
     /// recovery could decide the proposal. That is harmless only if all replicas have executed the
     /// truncated instance: they then execute the recovered one after it.
     pub(in crate::replica) fn may_hide_conflict(&self, id: InstanceId) -> bool {
-        let Durable { instances, installed, .. } = &self.durable;
+        let Durable { instances, installed, membership, .. } = &self.durable;
+        let replicas = self.options.quorums.replicas();
         *installed != Dependencies::NONE
+            && (membership.is_none() || self.rules.membership.may_withhold(self.id(), id, replicas))
             && instances.get(id).is_some_and(|known| self.rules.may_hide_conflict(installed, known))
     }
 

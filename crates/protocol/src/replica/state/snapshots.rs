@@ -1,5 +1,7 @@
 //! The snapshot that a lagging replica fetches, and the one that a replica offers to others.
 
+use std::collections::BTreeMap;
+
 use crate::attributes::Dependencies;
 use crate::durable::Durable;
 use crate::event::{Reason, Timer, TimerKind};
@@ -60,6 +62,7 @@ impl Snapshots {
             from,
             is_requested: false,
             number: executed,
+            rejected: BTreeMap::new(),
             parts: 0,
             received: 0,
             requested: 0,
@@ -114,10 +117,12 @@ impl Snapshots {
         self.was_large = false;
     }
 
-    /// Returns what to do when the timer fires. The replica has `executed` instances.
+    /// Returns what to do when the timer fires. The replica has `executed` instances. With `by_sender`, a
+    /// rejected snapshot raises only the number that its own sender must exceed.
     pub fn on_timer(
         &mut self,
         executed: u64,
+        by_sender: bool,
         unreachable: ReplicaSet,
         options: &Options,
     ) -> SnapshotStep {
@@ -141,7 +146,8 @@ impl Snapshots {
         let mut others = from.successors(options.quorums.replicas()).filter(|it| *it != options.id);
         let next = others.find(|next| !unreachable.contains(*next)).unwrap_or(from);
         if received == 0 {
-            self.start_again(next, number);
+            let own = incoming.rejected.get(&next).copied().unwrap_or(executed);
+            self.start_again(next, if by_sender { own } else { number });
             return SnapshotStep::Skip(from);
         }
         // If only one message was lost, the parts that have arrived remain useful.
@@ -205,6 +211,12 @@ impl Snapshots {
         let incoming = self.incoming();
         (incoming.from, incoming.number, incoming.received) = (from, above, 0);
         incoming.content = SnapshotContent::default();
+    }
+
+    /// Records that only `from` must exceed this number. Another sender may have executed no more instances, but
+    /// the right ones.
+    pub fn note_rejection(&mut self, from: ReplicaId, above: u64) {
+        self.incoming().rejected.insert(from, above);
     }
 
     /// Returns the state after the installation of a snapshot: none is in transit.
@@ -346,7 +358,8 @@ impl Snapshots {
     }
 }
 
-/// The approximate size of an item of a snapshot without its keys and values, in bytes.
+/// The approximate size of an item of a snapshot without its keys and values, in bytes. It must stay the same, so
+/// that a sender splits a snapshot in the same way after an upgrade.
 pub const ITEM_BYTES: u64 = 100;
 
 /// Returns the approximate size of a part, in bytes.

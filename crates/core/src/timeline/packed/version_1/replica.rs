@@ -380,6 +380,7 @@ impl PostcardCursor<'_> {
         let (due, Timer { instance, .. }) = self.timer()?;
         Ok(IncomingImage {
             requested: 0,
+            rejected: BTreeMap::new(),
             missing,
             from,
             is_requested,
