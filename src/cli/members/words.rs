@@ -23,7 +23,9 @@ pub(super) fn state(survey: &Survey, id: ReplicaId) -> (&'static str, Option<Str
         None => "working",
     };
     let snapshot = it.snapshot.map(|(parts, all)| format!("{parts} of {all} parts of a snapshot"));
-    (word, it.trouble.clone().or(snapshot).or(waiting))
+    let withholding =
+        it.withholds.then(|| "it stays out of a recovery while another member lags".to_owned());
+    (word, it.trouble.clone().or(snapshot).or(waiting).or(withholding))
 }
 
 /// Says why an answer is not that of a member.
@@ -39,4 +41,34 @@ pub(super) fn absence(answer: &SurveyAnswer) -> String {
 pub(super) fn silence(survey: &Survey) -> String {
     let reasons = survey.answers.iter().map(|it| format!("{}: {}", it.address, absence(it)));
     format!("no member has answered: {}", reasons.collect::<Vec<_>>().join("; "))
+}
+
+#[cfg(test)]
+mod tests {
+    use epaxos_protocol::epoch::Membership;
+
+    use super::*;
+    use crate::net::handshake::Incarnation;
+    use crate::net::handshake::history::Roster;
+
+    #[test]
+    fn a_member_that_withholds_says_so() {
+        let (id, mut founders) = (ReplicaId(0), Roster::default());
+        founders.0[0] = Some(Incarnation(1));
+        let member = MemberState {
+            replica: id,
+            membership: Membership::FOUNDER.into(),
+            latest: None,
+            endpoints: ["a:1", "b:2", "c:3"].map(str::to_owned).into(),
+            founders,
+            is_lagging: false,
+            withholds: true,
+            snapshot: None,
+            trouble: None,
+            start: 0,
+        };
+        let answers = vec![SurveyAnswer { id, address: "a:1".to_owned(), state: Ok(member) }];
+        let reason = "it stays out of a recovery while another member lags".to_owned();
+        assert_eq!(state(&Survey { answers }, id), ("working", Some(reason)));
+    }
 }

@@ -12,10 +12,12 @@ use crate::explain::phrase::{have, names};
 use crate::observe::cluster_event::StepInput;
 use crate::observe::count::noun;
 use crate::observe::links::LinkId;
+use crate::observe::log::EntryId;
 use epaxos_protocol::attributes::Attributes;
-use epaxos_protocol::event::Event;
+use epaxos_protocol::event::{Event, Reason};
 use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};
 use epaxos_protocol::message::{Envelope, MessageKind};
+use epaxos_protocol::step::Effect;
 
 /// A stage of an attempt: a request and its replies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -62,6 +64,8 @@ struct Exchange<'a> {
     reply: Option<&'a Envelope>,
     /// The last message that was lost, if none has arrived since.
     lost: Option<(&'a Envelope, Undelivered)>,
+    /// The last step in which the other replica has withheld its reply.
+    withheld: Option<EntryId>,
 }
 
 /// The messages between a proposer and the other replicas in one stage.
@@ -99,6 +103,14 @@ impl BallotAttempt {
                 StepInput::Deliver(envelope) if self.peer(envelope).is_some() => {
                     let exchange = replies.exchanges.entry(self.peer(envelope)?).or_default();
                     exchange.lost = None;
+                    let withholds = |it: &Effect| {
+                        matches!(
+                            it.event(),
+                            Some(Event::Ignored { reason: Reason::MayHideConflict, .. })
+                        )
+                    };
+                    exchange.withheld =
+                        entry.step.effects.iter().any(withholds).then_some(entry.id);
                     if envelope.message.kind() == self.stage.reply {
                         exchange.reply = exchange.reply.or(Some(envelope));
                     }
@@ -150,9 +162,17 @@ impl BallotAttempt {
         replies.senders().next().is_none() && peers.all(|peer| self.is_in_flight(evidence, *peer))
     }
 
-    /// Adds the lost messages that no later message has made up for.
+    /// Adds the withheld replies, and the lost messages that no later message has made up for.
     pub(super) fn explain_losses(self, builder: &mut AnswerBuilder<'_>, replies: &Replies<'_>) {
         let (evidence, proposer) = (builder.evidence, self.proposer());
+        for (peer, exchange) in &replies.exchanges {
+            if let (Some(entry), None) = (exchange.withheld, exchange.reply) {
+                let text = format!(
+                    "{peer} must not reply while another replica lags: it has installed a snapshot, which may hide a conflict."
+                );
+                builder.add(text, ClauseLink::Entry(entry));
+            }
+        }
         let reachability = Reachability::of(evidence, proposer);
         let lost = replies.exchanges.iter().filter_map(|(peer, exchange)| {
             let (envelope, fate) = exchange.lost.filter(|_| exchange.reply.is_none())?;
