@@ -34,10 +34,13 @@ const DETECTED: &[(&str, usize, u64, &str)] = &[
     ("cut-of-one", 3, 5, "epochs"),
     ("commit-of-any-epoch", 5, 350, "epochs"),
     ("drain-own-row", 5, 0, "epochs"),
+    ("leader-withholds", 5, 92_693, "liveness"),
+    ("nobody-withholds", 5, 84_987, "visibility"),
+    ("rejection-of-all-senders", 5, 74_008, "liveness"),
     ("start-without-requests", 3, 39, "once"),
     ("restart-without-base", 3, 4, "once"),
-    ("snapshot-with-later-writes", 3, 337, "convergence"),
-    ("snapshot-with-later-sweep", 3, 12_329, "convergence"),
+    ("snapshot-with-later-writes", 3, 677, "convergence"),
+    ("snapshot-with-later-sweep", 3, 71_981, "convergence"),
     ("propose-after-snapshot", 3, 1029, "once"),
     ("join-without-store", 3, 0, "answers"),
     ("start-again", 3, 0, "epochs"),
@@ -71,6 +74,13 @@ const DETECTED_BY_SCENARIOS: &[(&str, &str, &str)] = &[
     ),
 ];
 
+/// Scenarios whose change never ends with a mutation.
+const STALLED: &[(&str, &str)] = &[
+    ("leader-withholds", include_str!("../scenarios/members/leader_does_not_withhold")),
+    ("one-of-three-withholds", include_str!("../scenarios/members/one_of_three_does_not_withhold")),
+    ("rejection-of-all-senders", include_str!("../scenarios/members/rejection_before_the_seal")),
+];
+
 fn mutation(name: &str) -> &'static Rules {
     OF_CHANGES.iter().find(|rules| rules.name == name).expect("a mutation")
 }
@@ -90,6 +100,8 @@ fn random_runs_with_changes_are_sound() {
         assert_eq!(report.failure.map(|it| (it.command(), it.finding)), None);
         let covered = report.coverage;
         assert!(covered.changed > runs * 9 / 10 && covered.epochs > covered.changed, "{covered:?}");
+        assert!((runs / 8..runs / 2).contains(&covered.changed_with_late_disks), "{covered:?}");
+        assert!(covered.withheld.is_empty(), "{covered:?}");
         assert!(covered.voided > 0 && covered.entered > 0 && covered.lagging > 0, "{covered:?}");
     }
 }
@@ -133,7 +145,12 @@ fn every_mutation_is_detected() {
         let panic = catch_unwind(|| play(scenario, mutation(name))).expect_err(name);
         assert!(panic_text(&*panic).is_some_and(|text| text.starts_with(expected)), "{name}");
     }
+    for (name, scenario) in STALLED {
+        assert!(play(scenario, &Rules::STANDARD).contains("R0 epoch=1"), "{name}");
+        assert!(!play(scenario, mutation(name)).contains("epoch=1"), "{name}");
+    }
     let listed = DETECTED.iter().map(|it| it.0).chain(DETECTED_BY_SCENARIOS.iter().map(|it| it.0));
+    let listed = listed.chain(STALLED.iter().map(|it| it.0));
     assert_eq!(listed.collect::<BTreeSet<_>>(), OF_CHANGES.iter().map(|it| it.name).collect());
 }
 

@@ -57,6 +57,9 @@ impl SearchReport {
         if !missing.is_empty() {
             writeln!(text, "not covered: {}", missing.join(", ")).expect("infallible");
         }
+        for seed in &self.coverage.withheld {
+            writeln!(text, "withheld change with seed {seed}").expect("infallible");
+        }
         text.push_str(&pair_table(&self.coverage));
         for ViolationKind { property, rule, runs, seed } in &self.kinds {
             let rule = rule.as_ref().map(|rule| format!(" after rule {rule}")).unwrap_or_default();
@@ -151,11 +154,12 @@ fn rows(coverage: &Coverage) -> Vec<(String, u64)> {
         ("unreachable reported", coverage.suspicions),
         ("steady loads", coverage.steady_loads),
         ("runs with a change", coverage.changed),
+        ("changed with late disks", coverage.changed_with_late_disks),
         ("established epochs", coverage.epochs),
         ("lost disks", coverage.wipes),
         ("no-ops beyond a cut", coverage.voided),
         ("starts from a snapshot", coverage.entered),
-        ("withheld changes", coverage.withheld),
+        ("withheld changes", coverage.withheld.len() as u64),
         ("histories undecided", coverage.undecided),
         ("longest settling, ms", coverage.longest_settling_us / 1000),
     ];

@@ -1,5 +1,7 @@
 //! Counts what simulated runs have covered. Runs that never apply a rule do not test it.
 
+use std::collections::BTreeSet;
+
 use crate::sim::pairs::PairCounts;
 use epaxos_protocol::command::Payload;
 use epaxos_protocol::event::{Cause, ChangeEvent, Event, Rule};
@@ -65,6 +67,8 @@ pub struct Coverage {
     pub steady_loads: u64,
     /// Runs that have established a new epoch.
     pub changed: u64,
+    /// Those of them whose disks store changes late, and lose the rest in a crash.
+    pub changed_with_late_disks: u64,
     /// Established epochs after the first one of a run.
     pub epochs: u64,
     /// Lost disks.
@@ -73,8 +77,8 @@ pub struct Coverage {
     pub voided: u64,
     /// Starts of an epoch with a snapshot.
     pub entered: u64,
-    /// Changes that cannot end, because more than f members have lost their disks or withhold from a recovery.
-    pub withheld: u64,
+    /// The seeds of runs whose change cannot end, because more than f members have lost their disks or withhold from a recovery.
+    pub withheld: BTreeSet<u64>,
     /// Histories of a key for which the linearizability check reached no verdict.
     pub undecided: u64,
     /// The longest time from the end of the faults until a cluster was idle, in microseconds.
@@ -150,11 +154,12 @@ impl Coverage {
         self.suspicions += other.suspicions;
         self.steady_loads += other.steady_loads;
         self.changed += other.changed;
+        self.changed_with_late_disks += other.changed_with_late_disks;
         self.epochs += other.epochs;
         self.wipes += other.wipes;
         self.voided += other.voided;
         self.entered += other.entered;
-        self.withheld += other.withheld;
+        self.withheld.extend(&other.withheld);
         self.undecided += other.undecided;
         self.longest_settling_us = self.longest_settling_us.max(other.longest_settling_us);
     }

@@ -159,6 +159,8 @@ impl Simulation<'_> {
             if epoch.number > self.coverage.epochs {
                 self.changes.lists.retain(is_needed);
                 (self.coverage.epochs, self.coverage.changed) = (epoch.number, 1);
+                self.coverage.changed_with_late_disks =
+                    u64::from(self.machines[id.index()].disk.is_some());
             }
         }
         Ok(())
@@ -229,7 +231,15 @@ impl Simulation<'_> {
 
     /// Whether a list lacks a majority only because members withhold from a recovery.
     pub(super) fn is_withheld(&self) -> bool {
-        let is_absent = |id| self.host(id).report().is_none_or(|it| it.withholds);
+        let is_absent = |id| {
+            // The report assumes rule D6, which holds only from the first seal on.
+            let durable = self.host(id).durable();
+            let hides = |(_, it)| {
+                (self.plan.config.options.rules.may_hide_conflict)(&durable.installed, it)
+            };
+            self.host(id).report().is_none_or(|it| it.withholds)
+                || durable.membership.is_none() && durable.instances.iter().any(hides)
+        };
         self.changes.lists.iter().any(|(_, list)| {
             let most = list.len() / 2;
             self.failed(list, |id| !self.is_up(id)).len() <= most

@@ -13,6 +13,7 @@ use epaxos_protocol::instance::Phase;
 use epaxos_protocol::kv::Store;
 use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_protocol::replica::Replica;
+use epaxos_protocol::rules::membership::could_hide_conflict;
 use epaxos_protocol::time::Time;
 
 impl Simulation<'_> {
@@ -43,7 +44,7 @@ impl Simulation<'_> {
         if let Err(finding) = settled {
             // If too many replicas are down, the cluster need not finish its work.
             return if finding.property == LIVENESS && !self.has_quorum() {
-                self.coverage.withheld += u64::from(self.open_change().is_some());
+                self.coverage.withheld.extend(self.open_change().map(|_| self.plan.seed));
                 Ok(())
             } else {
                 Err(finding)
@@ -199,9 +200,10 @@ impl Simulation<'_> {
     /// replica that is down has not executed the same instances. If any command depends on the
     /// instance, the other replicas learn about it and recover it.
     fn is_left_to_others(&self, id: ReplicaId, timer: Timer) -> bool {
-        let Durable { instances, installed, .. } = self.host(id).durable();
+        let Durable { instances, installed, membership, executed_by, .. } = self.host(id).durable();
         let may_hide_conflict = self.plan.config.options.rules.may_hide_conflict;
         timer.kind == TimerKind::Recover
+            && (membership.is_none() || could_hide_conflict(id, timer.instance, executed_by.len()))
             && *installed != Dependencies::NONE
             && instances
                 .get(timer.instance)
