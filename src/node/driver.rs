@@ -243,11 +243,11 @@ impl Driver {
     /// Passes an input to the node. Returns the charge for its memory, to keep until it is processed.
     fn on_incoming(&mut self, incoming: Incoming<ControlRequest>) -> Option<Charge> {
         match incoming {
-            Incoming::Peer(envelopes, charge) => {
+            Incoming::Peer(mut envelopes, charge) => {
                 if let Some(contact) = envelopes.first().and_then(|it| self.contact(it.id.sender)) {
                     contact.record_message();
                 }
-                self.enroll(&envelopes);
+                self.enroll(&mut envelopes);
                 for envelope in envelopes {
                     self.node.receive(envelope);
                 }

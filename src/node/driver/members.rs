@@ -160,16 +160,22 @@ impl Driver {
     }
 
     /// Enrolls a joining replica in the cluster that names it, before it can store anything of that cluster.
-    pub(super) fn enroll(&mut self, envelopes: &[Envelope]) {
+    /// Removes the reports of that epoch if their stream does not show the cluster. The replica asks again
+    /// when the next stream begins.
+    pub(super) fn enroll(&mut self, envelopes: &mut Vec<Envelope>) {
         let (id, own) = (self.id(), self.node.host().membership());
-        let names = |it: &&Envelope| match it.message.change() {
+        let names = |it: &Envelope| match it.message.change() {
             Some(ChangeMessage::Started { epoch, .. }) => epoch.names(id, own.incarnation),
             _ => false,
         };
         if own.standing == Standing::Joining
-            && let (Some(linker), Some(started)) = (&self.linker, envelopes.iter().find(names))
+            && let Some(linker) = &self.linker
+            && let Some(started) = envelopes.iter().find(|it| names(it))
         {
-            self.reopen(linker.admission.enroll(started.id.sender));
+            match linker.admission.enroll(started.id.sender) {
+                Some(foreign) => self.reopen(foreign),
+                None => envelopes.extract_if(.., |it| names(it)).for_each(|it| self.lose(&it)),
+            }
         }
     }
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use tokio::sync::watch;
 
 use crate::net::handshake::admission::PeerAdmission;
-use crate::net::handshake::admission::peers::{Peer, Peers};
+use crate::net::handshake::admission::peers::{Peer, Peers, Stream};
 use crate::net::handshake::history::{MEMBERS, Roster};
 use epaxos_protocol::epoch::Membership;
 use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
@@ -48,11 +48,21 @@ impl PeerAdmission {
 
     /// Lets a joining replica take over the identity of the cluster of `by`, which has named it in an epoch.
     /// Returns the peers that turn out not to belong to it. Their links must close.
-    pub(crate) fn enroll(&self, by: ReplicaId) -> ReplicaSet {
+    ///
+    /// `None` if no stream shows that identity, as when `by` has called before its own enrollment. The
+    /// streams of `by` then end, so that it introduces itself again.
+    pub(crate) fn enroll(&self, by: ReplicaId) -> Option<ReplicaSet> {
         let (me, mut peers) = (self.identity(), self.peers());
-        let member = peers.callers(by).filter(|it| !it.history.roster.is_empty()).last().cloned();
-        let Some(member) = member.filter(|_| peers.roster(me).is_empty()) else {
-            return ReplicaSet::NONE;
+        if !peers.roster(me).is_empty() {
+            return Some(ReplicaSet::NONE);
+        }
+        let is_sender = |it: &&Stream| it.caller.hello.replica == by;
+        // One process contains no strangers.
+        let mut trusted = peers.streams.iter().filter(|it| peers.is_embedded || is_sender(it));
+        let member = trusted.rfind(|it| !it.caller.history.roster.is_empty());
+        let Some(member) = member.map(|it| it.caller.clone()) else {
+            peers.streams.iter().filter(is_sender).for_each(|it| it.end.cancel());
+            return None;
         };
         self.set_origin(&mut peers, member.history.origin);
         self.learn_roster(&mut peers, &member);
@@ -65,7 +75,7 @@ impl PeerAdmission {
         let is_foreign = |id: &ReplicaId| {
             peers.all[id.index()].answered.iter().any(|them| peers.check(me, them).is_err())
         };
-        ReplicaId::all(REPLICAS_MAX).filter(is_foreign).collect()
+        Some(ReplicaId::all(REPLICAS_MAX).filter(is_foreign).collect())
     }
 
     /// Forgets what the process at the end of a closed link has said.

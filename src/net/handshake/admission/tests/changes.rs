@@ -53,10 +53,31 @@ async fn an_enrolled_replica_drops_strangers_and_empty_founders() {
         streams.push(call(peer, &new).await.unwrap());
         call(&new, peer).await.unwrap();
     }
-    assert_eq!(new.enroll(ReplicaId(0)), [1, 2].map(ReplicaId).into_iter().collect());
+    assert_eq!(new.enroll(ReplicaId(0)), Some([1, 2].map(ReplicaId).into_iter().collect()));
     assert_eq!(streams.iter_mut().map(has_ended).collect::<Vec<_>>(), [true, false, true]);
     assert_eq!(new.roster(), zero.roster());
     assert!(call(&stranger, &new).await.is_none() && is_member(&stranger));
+}
+
+#[tokio::test]
+async fn a_new_member_enrolls_another_one_only_after_it_has_called_again() {
+    for is_embedded in [false, true] {
+        let [zero, ..] = cluster(1).await;
+        let [late, early] = [3, 4].map(|id| joining(replica(id, 9).0, id.into()));
+        let mut before = call(&early, &late).await.unwrap();
+        let _streams = (call(&zero, &early).await, call(&zero, &late).await);
+        early.enroll(ReplicaId(0)).unwrap();
+        if is_embedded {
+            late.set_embedded();
+        } else {
+            assert_eq!(late.enroll(ReplicaId(4)), None);
+            assert!(late.roster().is_empty());
+        }
+        assert_eq!(has_ended(&mut before), !is_embedded);
+        let _again = if is_embedded { None } else { call(&early, &late).await };
+        assert_eq!(late.enroll(ReplicaId(4)), Some(ReplicaSet::NONE));
+        assert_eq!(late.roster(), zero.roster());
+    }
 }
 
 #[tokio::test]
