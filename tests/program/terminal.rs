@@ -344,13 +344,15 @@ fn a_key_cuts_and_heals_a_link() {
 
 #[test]
 fn a_replica_that_panics_is_shown_and_can_restart() {
-    // The window is tall enough for the whole trace: replicas that wait for R2 soon ask others.
     let mut terminal = Terminal::with_monitor(120, 80, "--replicas 5 --panic-at R2=boom");
     terminal.command("put x 1");
     terminal.wait("put x 1 = ok");
     terminal.command("put boom 1");
-    terminal.wait("R2 fails: injected panic at key boom");
     terminal.wait("R2 DOWN");
+    terminal.wait("put boom 1 = ok");
+    // R0 has asked other replicas meanwhile, so the line of the failure has left the pane.
+    terminal.keys("/fails\r");
+    terminal.wait("R2 fails: injected panic at key boom");
     // The screen is intact, and the other replicas continue.
     terminal.command("put y 2 @R3");
     terminal.wait("put y 2 = ok");
