@@ -93,16 +93,16 @@ async fn the_load_does_not_wait_for_commands_due_after_its_end() {
     join_all(loads).await;
 }
 
-/// Pauses a cluster for 400 ms during a load.
+/// Pauses a cluster for 700 ms during a load.
 async fn sample_with_a_pause(pace: Pace) -> Sample {
     let cluster =
         EmbeddedCluster::start(&ClusterOptions::new(3), None, &Handle::current()).expect("ports");
     let endpoints = cluster.config().endpoints.clone();
-    let load = load(CallMode::Stream, pace, Limit::Time(Duration::from_millis(1_500)));
+    let load = load(CallMode::Stream, pace, Limit::Time(Duration::from_secs(2)));
     let progress = Arc::new(Progress::default());
     let pause = async {
-        for paused in [true, false] {
-            tokio::time::sleep(Duration::from_millis(400)).await;
+        for (after, paused) in [(400, true), (700, false)] {
+            tokio::time::sleep(Duration::from_millis(after)).await;
             for replica in ReplicaId::all(3) {
                 let conditions = NetworkConditions { paused, ..NetworkConditions::default() };
                 cluster
@@ -120,10 +120,11 @@ async fn sample_with_a_pause(pace: Pace) -> Sample {
 
 #[test]
 fn an_open_loop_counts_waiting_commands_during_a_pause() {
-    let late = |sample: &Sample| sample.answered() - sample.latency.count_between(0, 100_000_000);
+    // On a busy host, a command takes 100 ms without any pause.
+    let late = |sample: &Sample| sample.answered() - sample.latency.count_between(0, 400_000_000);
     let runtime = Runtime::new().expect("a runtime");
     retry_if_host_stalled(|| {
-        // During the pause, 400 commands are due. 300 of them wait for more than 100 ms.
+        // During the pause, 700 commands are due. 300 of them wait for more than 400 ms.
         let open = runtime.block_on(sample_with_a_pause(Pace::Rate(1_000.0)));
         assert!(late(&open) >= 200, "only {} of {} were late", late(&open), open.answered());
         // A closed loop sends no commands beyond those in flight.
