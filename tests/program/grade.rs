@@ -59,10 +59,13 @@ fn report_of(scenario: &str, replicas: usize, start: &str) -> Value {
     serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{}", text(&output.stderr)))
 }
 
-fn passes(scenario: &str) {
+/// No recovery may begin during a pause, and some scenarios pause for longer than the default of 3 s.
+const PATIENT: &str = "--recover-after 1m";
+
+fn passes(scenario: &str, flags: &str) {
     let folder = TempDir::new().unwrap();
     let logs = folder.path().join("logs");
-    let more = ["--logs", logs.to_str().unwrap(), "--start", &start("-d 1")];
+    let more = ["--logs", logs.to_str().unwrap(), "--start", &start(&format!("-d 1 {flags}"))];
     let file = Path::new("assets/grading").join(scenario);
     let (_ports, config) = config(&folder, 5);
     let output = grade(&[&file], &config, &more);
@@ -91,56 +94,48 @@ fn the_simulator_meets_the_expectations_of_all_scenarios() {
 
 #[test]
 fn our_replicas_take_the_fast_path() {
-    retry_if_host_stalled(|| passes("1-fast-path.lesson"));
+    retry_if_host_stalled(|| passes("1-fast-path.lesson", PATIENT));
 }
 
 #[test]
 fn our_replicas_take_the_slow_path_after_a_conflict() {
-    retry_if_host_stalled(|| passes("2-conflict.lesson"));
+    retry_if_host_stalled(|| passes("2-conflict.lesson", PATIENT));
 }
 
 #[test]
 fn our_replicas_tolerate_loss_and_duplicates() {
-    retry_if_host_stalled(|| passes("3-losses.lesson"));
+    retry_if_host_stalled(|| passes("3-losses.lesson", ""));
 }
 
 #[test]
 fn our_replicas_complete_the_instance_of_a_crashed_leader() {
-    retry_if_host_stalled(|| passes("4-crash.lesson"));
+    retry_if_host_stalled(|| passes("4-crash.lesson", ""));
 }
 
 #[test]
 fn paths_may_have_spaces_and_quotes() {
-    retry_if_host_stalled(|| {
-        let folder = TempDir::new().unwrap();
-        let own = folder.path().join("it's a \"folder\" of  Zoë");
-        fs::create_dir_all(own.join("tmp")).unwrap();
-        let scenario = own.join("1 fast path.lesson");
-        fs::copy("assets/grading/1-fast-path.lesson", &scenario).unwrap();
-        let check = |name: &str, placeholder: &str| {
-            let (first, moved) = (TempDir::new().unwrap(), own.join(name));
-            let (_ports, config) = config(&first, 5);
+    // The placeholder works with and without quotes.
+    for placeholder in ["{config}", "\"{config}\"", "'{config}'"] {
+        retry_if_host_stalled(|| {
+            let folder = TempDir::new().unwrap();
+            let own = folder.path().join("it's a \"folder\" of  Zoë");
+            let temporary = own.join("tmp");
+            fs::create_dir_all(&temporary).unwrap();
+            let (scenario, moved) = (own.join("1 fast path.lesson"), own.join("config.json"));
+            fs::copy("assets/grading/1-fast-path.lesson", &scenario).unwrap();
+            let (_ports, config) = config(&folder, 5);
             fs::rename(config, &moved).unwrap();
             let mut command = Command::new(PROGRAM);
-            command.env("TMPDIR", own.join("tmp")).arg("grade").arg(&scenario);
+            command.env("TMPDIR", &temporary).arg("grade").arg(&scenario);
             command.arg("--config").arg(&moved).args(["--idle-timeout", "500ms", "--start"]);
-            command.arg(start("").replace("{config}", placeholder));
+            command.arg(start(PATIENT).replace("{config}", placeholder));
             let output = command.output().unwrap();
             let (out, errors) = (text(&output.stdout), text(&output.stderr));
             assert!(output.status.success(), "{placeholder}: {out}{errors}");
-        };
-        // The placeholder works with and without quotes.
-        std::thread::scope(|scope| {
-            scope.spawn(|| check("bare.json", "{config}"));
-            scope.spawn(|| check("double.json", "\"{config}\""));
-            scope.spawn(|| check("single.json", "'{config}'"));
+            let left = fs::read_dir(temporary).unwrap().count();
+            assert_eq!(left, 0, "grade deletes its temporary files");
         });
-        assert_eq!(
-            fs::read_dir(own.join("tmp")).unwrap().count(),
-            0,
-            "grade deletes its temporary files"
-        );
-    });
+    }
 }
 
 /// Returns the verdict on the expectation in this line.
