@@ -25,7 +25,8 @@ pub fn retry_if_host_stalled(test: impl Fn()) {
     test();
 }
 
-/// A thread that sleeps for short intervals and measures how much longer each one takes.
+/// A thread that sleeps for short intervals and measures how much longer each one takes. It also works
+/// now and then, because a busy host still wakes a sleeping thread on time.
 struct StallDetector {
     stopped: Arc<AtomicBool>,
     worker: JoinHandle<Duration>,
@@ -37,8 +38,12 @@ impl StallDetector {
         let is_stopped = stopped.clone();
         let worker = thread::spawn(move || {
             let (mut longest, mut last) = (Duration::ZERO, Instant::now());
-            while !is_stopped.load(Ordering::Relaxed) {
-                thread::sleep(INTERVAL);
+            for round in (0_u64..).take_while(|_| !is_stopped.load(Ordering::Relaxed)) {
+                if round.is_multiple_of(WORK_EVERY) {
+                    work(INTERVAL);
+                } else {
+                    thread::sleep(INTERVAL);
+                }
                 longest = longest.max(last.elapsed().saturating_sub(INTERVAL));
                 last = Instant::now();
             }
@@ -54,7 +59,20 @@ impl StallDetector {
     }
 }
 
-const INTERVAL: Duration = Duration::from_millis(5);
+/// Uses a processor for this time. A gap between two looks at the clock belongs to other threads.
+fn work(mut left: Duration) {
+    let mut last = Instant::now();
+    while !left.is_zero() {
+        let now = Instant::now();
+        left = left.saturating_sub((now - last).min(Duration::from_micros(10)));
+        last = now;
+    }
+}
+
+const INTERVAL: Duration = Duration::from_millis(10);
+
+/// The detector works in one of this many intervals.
+const WORK_EVERY: u64 = 20;
 
 /// The shortest delay that counts as a stall: half of the shortest time on which a test here
 /// depends.
