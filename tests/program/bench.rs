@@ -18,6 +18,7 @@ use predicates::str::contains;
 use serde_json::Value;
 use tokio::runtime::{Handle, Runtime};
 
+use crate::support::processes::TIMEOUT;
 use crate::support::retry::retry_if_host_stalled;
 
 fn load(call: CallMode, pace: Pace, limit: Limit) -> Load {
@@ -93,27 +94,37 @@ async fn the_load_does_not_wait_for_commands_due_after_its_end() {
     join_all(loads).await;
 }
 
-/// Pauses a cluster for 700 ms during a load.
-async fn sample_with_a_pause(pace: Pace) -> Sample {
+/// Pauses a cluster for 700 ms during a load. The load ends after this many further answers.
+async fn sample_with_a_pause(pace: Pace, answers: u64) -> Sample {
     let cluster =
         EmbeddedCluster::start(&ClusterOptions::new(3), None, &Handle::current()).expect("ports");
     let endpoints = cluster.config().endpoints.clone();
-    let load = load(CallMode::Stream, pace, Limit::Time(Duration::from_secs(2)));
+    let load = load(CallMode::Stream, pace, Limit::Time(TIMEOUT));
     let progress = Arc::new(Progress::default());
-    let pause = async {
-        for (after, paused) in [(400, true), (700, false)] {
-            tokio::time::sleep(Duration::from_millis(after)).await;
-            for replica in ReplicaId::all(3) {
-                let conditions = NetworkConditions { paused, ..NetworkConditions::default() };
-                cluster
-                    .control(replica, UserOperation::SetConditions(conditions.into()))
-                    .await
-                    .expect("it is up");
-            }
+    let await_answers = async |count: u64| {
+        let goal = progress.answered() + count;
+        while progress.answered() < goal {
+            tokio::time::sleep(Duration::from_millis(5)).await;
         }
     };
+    let set_paused = async |paused: bool| {
+        for replica in ReplicaId::all(3) {
+            let conditions = NetworkConditions { paused, ..NetworkConditions::default() };
+            let operation = UserOperation::SetConditions(conditions.into());
+            cluster.control(replica, operation).await.expect("it is up");
+        }
+    };
+    let pause = tokio::time::timeout(TIMEOUT, async {
+        await_answers(30).await;
+        set_paused(true).await;
+        tokio::time::sleep(Duration::from_millis(700)).await;
+        set_paused(false).await;
+        await_answers(answers).await;
+        progress.stop();
+    });
     let loaded = load.run(&endpoints, &progress, async {});
-    let (sample, ()) = tokio::join!(loaded, pause);
+    let (sample, paused) = tokio::join!(loaded, pause);
+    paused.expect("the answers arrive");
     cluster.shutdown().await;
     sample.expect("the run succeeds")
 }
@@ -125,10 +136,10 @@ fn an_open_loop_counts_waiting_commands_during_a_pause() {
     let runtime = Runtime::new().expect("a runtime");
     retry_if_host_stalled(|| {
         // During the pause, 700 commands are due. 300 of them wait for more than 400 ms.
-        let open = runtime.block_on(sample_with_a_pause(Pace::Rate(1_000.0)));
+        let open = runtime.block_on(sample_with_a_pause(Pace::Rate(1_000.0), 400));
         assert!(late(&open) >= 200, "only {} of {} were late", late(&open), open.answered());
         // A closed loop sends no commands beyond those in flight.
-        let closed = runtime.block_on(sample_with_a_pause(closed(6)));
+        let closed = runtime.block_on(sample_with_a_pause(closed(6), 60));
         assert!(late(&closed) <= 12, "{} of {} were late", late(&closed), closed.answered());
     });
 }
