@@ -64,8 +64,19 @@ struct Exchange<'a> {
     reply: Option<&'a Envelope>,
     /// The last message that was lost, if none has arrived since.
     lost: Option<(&'a Envelope, Undelivered)>,
+    /// The last reply that was lost.
+    lost_reply: Option<(&'a Envelope, Undelivered)>,
     /// The last step in which the other replica has withheld its reply.
     withheld: Option<EntryId>,
+}
+
+impl<'a> Exchange<'a> {
+    fn lose(&mut self, envelope: &'a Envelope, fate: Undelivered, stage: BallotStage) {
+        self.lost = Some((envelope, fate));
+        if envelope.message.kind() == stage.reply {
+            self.lost_reply = self.lost;
+        }
+    }
 }
 
 /// The messages between a proposer and the other replicas in one stage.
@@ -112,16 +123,17 @@ impl BallotAttempt {
                     exchange.withheld =
                         entry.step.effects.iter().any(withholds).then_some(entry.id);
                     if envelope.message.kind() == self.stage.reply {
+                        exchange.lost_reply = None;
                         exchange.reply = exchange.reply.or(Some(envelope));
                     }
                 }
                 StepInput::Drop(envelope) if self.peer(envelope).is_some() => {
                     let exchange = replies.exchanges.entry(self.peer(envelope)?).or_default();
-                    exchange.lost = Some((envelope, Undelivered::Dropped(entry.id)));
+                    exchange.lose(envelope, Undelivered::Dropped(entry.id), self.stage);
                 }
                 StepInput::Lose(envelope) if self.peer(envelope).is_some() => {
                     let exchange = replies.exchanges.entry(self.peer(envelope)?).or_default();
-                    exchange.lost = Some((envelope, Undelivered::Lost(entry.id)));
+                    exchange.lose(envelope, Undelivered::Lost(entry.id), self.stage);
                 }
                 _ => {}
             }
@@ -162,7 +174,7 @@ impl BallotAttempt {
         replies.senders().next().is_none() && peers.all(|peer| self.is_in_flight(evidence, *peer))
     }
 
-    /// Adds the withheld replies, and the lost messages that no later message has made up for.
+    /// Adds the withheld and the lost replies, and the lost requests that no later one has made up for.
     pub(super) fn explain_losses(self, builder: &mut AnswerBuilder<'_>, replies: &Replies<'_>) {
         let (evidence, proposer) = (builder.evidence, self.proposer());
         for (peer, exchange) in &replies.exchanges {
@@ -175,12 +187,36 @@ impl BallotAttempt {
         }
         let reachability = Reachability::of(evidence, proposer);
         let lost = replies.exchanges.iter().filter_map(|(peer, exchange)| {
-            let (envelope, fate) = exchange.lost.filter(|_| exchange.reply.is_none())?;
             // An earlier clause has explained why these replicas are unreachable.
             let explained = !reachability.is_enough(evidence) && !reachability.up.contains(peer);
-            (!explained && !self.is_in_flight(evidence, *peer)).then_some((*peer, envelope, fate))
+            let last = exchange.lost.filter(|_| !explained && !self.is_in_flight(evidence, *peer));
+            // A replica whose reply was lost counts as a holder, which needs a reason in any case.
+            let (envelope, fate) =
+                exchange.lost_reply.or(last).filter(|_| exchange.reply.is_none())?;
+            Some((*peer, envelope, fate))
         });
-        let lost: Vec<_> = lost.collect();
+        self.list_lost(builder, &lost.collect::<Vec<_>>());
+    }
+
+    /// Adds the replies that were lost.
+    pub(super) fn explain_lost_replies(
+        self,
+        builder: &mut AnswerBuilder<'_>,
+        replies: &Replies<'_>,
+    ) {
+        let lost = replies.exchanges.iter().filter_map(|(peer, exchange)| {
+            let (envelope, fate) = exchange.lost_reply.filter(|_| exchange.reply.is_none())?;
+            Some((*peer, envelope, fate))
+        });
+        self.list_lost(builder, &lost.collect::<Vec<_>>());
+    }
+
+    fn list_lost(
+        self,
+        builder: &mut AnswerBuilder<'_>,
+        lost: &[(ReplicaId, &Envelope, Undelivered)],
+    ) {
+        let evidence = builder.evidence;
         for (peer, envelope, fate) in lost.iter().take(MESSAGES_LISTED) {
             let message = if envelope.message.kind() == self.stage.reply {
                 format!("{peer}'s {}", self.stage.noun)

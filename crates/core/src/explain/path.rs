@@ -70,8 +70,9 @@ fn fast(builder: &mut AnswerBuilder<'_>, id: InstanceId) {
     let text = format!("{} knew no other interfering instance.", names(others.iter()));
     let answered = others.iter().find_map(|at| evidence.change(at, id, is_pre_accept));
     builder.add(text, answered.map(|answered| ClauseLink::Entry(answered.id())));
-    let truncated = evidence.replica(leader).truncated;
-    if count.fact.after.deps.iter().any(|last| truncated.contains(last)) {
+    let own = evidence.replica(leader);
+    let is_truncated = |id| own.truncated.contains(id) && !own.membership.base().contains(id);
+    if count.fact.after.deps.iter().any(is_truncated) {
         let text = "A proposal lists the instances that its leader has truncated, even if they do \
                     not interfere.";
         builder.add(text.to_owned(), None);

@@ -141,6 +141,10 @@ pub(super) fn explain_undecided(builder: &mut AnswerBuilder<'_>, id: InstanceId)
         return explain_takeover(builder, id, proposer);
     }
     if !evidence.replica(proposer).up {
+        let attempt = stage.map(|stage| BallotAttempt { id, ballot, stage });
+        if let Some((attempt, replies)) = attempt.and_then(|it| Some((it, it.replies(evidence)?))) {
+            attempt.explain_lost_replies(builder, &replies);
+        }
         builder.add(format!("{proposer} is down."), ClauseLink::Replica(proposer));
         return explain_takeover(builder, id, proposer);
     }
@@ -198,11 +202,19 @@ fn explain_count(
     let link = ClauseLink::Instance(id, Some(proposer));
     // A proposer that is down has no count, and its successor starts a new one.
     let replies = evidence.replica(proposer).up.then(|| attempt.replies(evidence)).flatten();
+    let is_unknown = evidence.replica(proposer).up && replies.is_none();
     let others: Vec<_> = holders.iter().copied().filter(|at| *at != proposer).collect();
     let counted = replies.filter(|replies| !attempt.awaits_only(evidence, replies, &others));
     let Some(replies) = counted else {
         let text = format!("{needs}; so far {} {done}.", have(holders));
-        return builder.add(text, link);
+        builder.add(text, link);
+        if is_unknown && !others.is_empty() {
+            let text = format!(
+                "Only replies that have reached {proposer} count. The log no longer shows which were lost."
+            );
+            builder.add(text, None);
+        }
+        return;
     };
     let since = if replies.restarted { "since its restart" } else { "so far" };
     let text = format!("{needs}; {since} {proposer} has received {}.", replies.received(stage));
