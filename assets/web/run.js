@@ -27,14 +27,14 @@ const DIAGRAM_ROWS = 12;
 
 // Adds up the changes of the steps, from the previous call on if it can. The instances and keys that changed last come last.
 function stateAfter(run, count) {
-  if (!run.state || run.state.count > count) run.state = { count: 0, i: new Map(), s: new Map(), w: new Map(), g: [], c: [], down: new Set() };
+  if (!run.state || run.state.count > count) run.state = { count: 0, i: new Map(), s: new Map(), w: new Map(), g: [], c: [], f: [], e: [], down: new Set() };
   const state = run.state;
   for (const step of run.steps.slice(state.count, count)) {
     if (step.kind === "crash" || step.kind === "panic") state.down.add(step.at);
     if (step.kind === "restart") state.down.delete(step.at);
     for (const [key, value] of Object.entries(step.set)) {
       const [kind, second, ...rest] = key.split(" ");
-      if (kind === "g" || kind === "c") state[kind] = value;
+      if ("gcfe".includes(kind)) state[kind] = value;
       else if (kind === "w") state.w.set(second, { answers: value, since: step.id });
       else {
         const name = rest.join(" ");
@@ -120,9 +120,16 @@ function flightList(flights) {
 function graph(run, state, selected) {
   const components = state.g.map((members) => members.map((node) => node.map((index) => run.texts[index])));
   const nodes = components.flat();
-  const y = (name) => ROW * (nodes.findIndex((node) => node[0] === name) + 0.5);
-  const frames = components.filter((members) => members.length > 1).map((members) =>
+  // The caption of a component and the start of an epoch take a row each.
+  const starts = (index) => state.e.filter(([before]) => before === index).map(([, text]) => ({ note: run.texts[text], isStart: true }));
+  const rows = components.flatMap((members, index) =>
+    [...starts(index), ...(state.f[index] === null ? [] : [{ note: run.texts[state.f[index]] }]), ...members.map(([name]) => ({ name }))])
+    .concat(starts(components.length));
+  const y = (name) => ROW * (rows.findIndex((row) => row.name === name) + 0.5);
+  const frames = components.filter((_, index) => state.f[index] !== null).map((members) =>
     svg("rect", { class: "component", x: 68, y: y(members[0][0]) - 13, width: 24, height: ROW * members.length - 4, rx: 12 }));
+  const boundaries = rows.flatMap(({ isStart }, row) =>
+    isStart ? svg("line", { class: "epoch", x1: 0, y1: ROW * (row + 0.5), x2: 124, y2: ROW * (row + 0.5) }) : []);
   const edges = nodes.flatMap(([from, ...dependencies]) => dependencies.map((to) => {
     const [side, rows] = [Math.sign(y(to) - y(from)), Math.abs(y(to) - y(from)) / ROW];
     const [base, bend] = [80 + 6 * side, 80 + side * Math.min(side < 0 ? 100 : 60, 20 + 10 * rows)];
@@ -136,7 +143,9 @@ function graph(run, state, selected) {
   const labels = nodes.map(([name], row) => html("li", marks(name), html("span", {}, `${name} ${run.texts[state.i.get(name)?.find(Boolean)[2]] ?? "unknown"}`,
     html("small", {}, reasons[row].map((reason) => ` → ${reason}`).join("")))));
   const label = nodes.map(([name], row) => `${name} depends on ${reasons[row].join(", ") || "none of these"}`).join("; ");
-  return [svg("svg", { height: ROW * nodes.length, role: "img", "aria-label": label || "No instances" }, frames, dots, edges), html("ol", {}, labels)];
+  const list = rows.map(({ name, note }) =>
+    note ? html("li", { class: "caption", title: note }, html("span", {}, html("small", {}, note))) : labels[nodes.findIndex((node) => node[0] === name)]);
+  return [svg("svg", { height: ROW * rows.length, role: "img", "aria-label": label || "No instances" }, boundaries, frames, dots, edges), html("ol", {}, list)];
 }
 
 const collator = new Intl.Collator("en", { numeric: true });

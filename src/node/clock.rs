@@ -3,32 +3,46 @@
 
 use std::time::{Duration, Instant};
 
+use epaxos_core::observe::slow_motion::SlowMotion;
 use epaxos_protocol::time::Time;
 
-/// A clock that can be stopped and set forward.
+/// A clock that can be stopped, slowed and set forward.
 #[derive(Clone, Debug)]
 pub struct Clock {
     /// The time at `since`, or the current time of a stopped clock.
     base: Time,
     /// The moment when the clock showed `base`. `None` while the clock is stopped.
     since: Option<Instant>,
+    slow: SlowMotion,
 }
 
 impl Clock {
     /// Creates a clock that shows the time since `start`, or a stopped clock at 0 if it is
     /// `frozen`.
     pub fn new(start: Instant, frozen: bool) -> Self {
-        Self { base: Time::default(), since: (!frozen).then_some(start) }
+        Self {
+            base: Time::default(),
+            since: (!frozen).then_some(start),
+            slow: SlowMotion::default(),
+        }
     }
 
     /// Returns the current time.
     pub fn now(&self) -> Time {
-        self.since.map_or(self.base, |since| self.base + since.elapsed())
+        self.since.map_or(self.base, |since| self.base + self.slow.on_clocks(since.elapsed()))
     }
 
     /// Stops the clock.
     pub fn freeze(&mut self) {
-        *self = Self { base: self.now(), since: None };
+        (self.base, self.since) = (self.now(), None);
+    }
+
+    /// Sets the speed of the clock from now on.
+    pub(super) fn set_slow(&mut self, slow: SlowMotion) {
+        if slow != self.slow {
+            (self.base, self.since) = (self.now(), self.since.map(|_| Instant::now()));
+            self.slow = slow;
+        }
     }
 
     /// Starts a stopped clock again, from its current time.
@@ -45,7 +59,7 @@ impl Clock {
     /// Returns the moment when the clock will show `time`, or `None` while the clock is stopped.
     pub fn instant_of(&self, time: Time) -> Option<Instant> {
         // Distant times are limited to one year ahead, which prevents an overflow.
-        self.since?.checked_add(time.since(self.base).min(FAR))
+        self.since?.checked_add(self.slow.in_real_time(time.since(self.base)).min(FAR))
     }
 }
 
@@ -73,6 +87,16 @@ mod tests {
         assert!(clock.instant_of(Time(2_000_000)).is_some());
         clock.freeze();
         assert_eq!(clock.now(), clock.now());
+    }
+
+    #[test]
+    fn a_slow_clock_keeps_its_time_and_reaches_a_later_one_later() {
+        let mut clock =
+            Clock::new(Instant::now().checked_sub(Duration::from_secs(8)).unwrap(), false);
+        clock.set_slow(SlowMotion::USUAL);
+        assert!(clock.now() >= Time(8_000_000));
+        let [first, second] = [20, 21].map(|it| clock.instant_of(Time(it * 1_000_000)).unwrap());
+        assert_eq!(second - first, Duration::from_secs(4));
     }
 
     #[test]

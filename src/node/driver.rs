@@ -128,6 +128,7 @@ impl Driver {
     pub fn new(mut config: DriverConfig) -> Self {
         let (observed, journaled) = (config.subscriber.is_some(), config.storage.is_some());
         let options = Options { observed, journaled, ..config.options };
+        config.clock.set_slow(config.conditions.slow);
         let monitors = Monitors::new(&config.conditions);
         let gate = NodeGate::new(config.conditions, options.rules);
         let host = match config.storage.as_mut().and_then(|storage| storage.state.take()) {

@@ -24,6 +24,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::net::batching::Batching;
 use crate::net::client::Connection;
+use crate::node::clock::Clock;
 use crate::node::driver::UserOperation;
 use crate::node::live::lockstep::Lockstep;
 use crate::node::live::quiescence::Quiescence;
@@ -78,8 +79,7 @@ pub struct LiveCluster {
     /// Whether our proposals may share an instance.
     batching: Batching,
     load: LoadGenerator,
-    /// The start of the clock of the load.
-    began: Instant,
+    load_clock: Clock,
     lockstep: Option<Lockstep>,
     subscribers: LiveSubscribers,
 }
@@ -143,6 +143,7 @@ impl LiveCluster {
                 let step =
                     if let ClusterEvent::Step(step) = &event { Some(step.clone()) } else { None };
                 let lines = self.view.apply(event);
+                self.load_clock.set_slow(self.view.conditions.slow);
                 if let (Some(show), Some(event)) = (&mut self.subscribers.events, copy) {
                     show(&event, &self.view);
                 }
@@ -322,7 +323,8 @@ impl LiveCluster {
     /// Waits until no activity remains.
     fn wait_until_quiet(&mut self) -> Result<(), ControlError> {
         let paused = self.effective_conditions().paused;
-        let deadline = Instant::now() + SETTLE_TIMEOUT;
+        let limit = self.view.conditions.slow.in_real_time(SETTLE_TIMEOUT).min(SLOW_SETTLE_TIMEOUT);
+        let deadline = Instant::now() + limit;
         let last_hit = self.view.breakpoint_hit.clone();
         loop {
             let left = deadline.saturating_duration_since(Instant::now());
@@ -331,7 +333,7 @@ impl LiveCluster {
                     || cluster.view.breakpoint_hit != last_hit
             };
             if !self.wait_until(left, done) {
-                return Err(self.activity_error(SETTLE_TIMEOUT));
+                return Err(self.activity_error(limit));
             }
             if self.view.breakpoint_hit != last_hit {
                 return Ok(());
@@ -554,6 +556,9 @@ const BURST_BACKLOG: u64 = 20_000;
 
 /// The time limit for a cluster to settle.
 const SETTLE_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// The most to which slow motion stretches this limit.
+const SLOW_SETTLE_TIMEOUT: Duration = Duration::from_mins(5);
 
 /// If no report arrives for this time, a cluster with other clients counts as quiet.
 const QUIET_TIME: Duration = Duration::from_millis(3);

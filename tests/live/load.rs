@@ -130,3 +130,28 @@ fn only_the_commands_of_monitors_get_an_instance_each() {
     perform(&mut owner, "settle").expect("the cluster settles");
     assert!(owner.view().total().aggregated > 0);
 }
+
+#[test]
+#[expect(clippy::disallowed_methods, reason = "compares the replicas' clocks with the real one")]
+fn slow_motion_repeats_no_request_and_slows_a_replica_that_joins() {
+    let mut cluster = LiveCluster::start(&ClusterOptions::new(3), false).expect("a cluster");
+    let start = std::time::Instant::now();
+    let answers = perform(&mut cluster, "slow 1s\nput x 1\nsettle").unwrap();
+    assert_eq!(answers, ["put x 1 = ok"]);
+    // A PreAccept, its reply and a Commit.
+    assert!(start.elapsed() >= Duration::from_secs(3));
+    let sent: Vec<_> = cluster
+        .view()
+        .trace
+        .iter()
+        .map(ToString::to_string)
+        .filter(|it| it.contains('→'))
+        .collect();
+    assert_eq!(sent.len(), 4, "{sent:#?}");
+    assert!(cluster.view().replicas.iter().all(|it| it.silent.is_empty()));
+
+    perform(&mut cluster, "wipe R3").unwrap();
+    let (before, start) = (cluster.view().replicas[3].now, std::time::Instant::now());
+    perform(&mut cluster, "sleep 1s\ncrash R3").unwrap();
+    assert!(2 * cluster.view().replicas[3].now.since(before) < start.elapsed());
+}

@@ -212,5 +212,6 @@ fn common(kept: &NetworkConditions, new: &NetworkConditions) -> NetworkCondition
         topology: same(&kept.topology, &new.topology),
         breakpoints: both(&kept.breakpoints, &new.breakpoints),
         seed: new.seed,
+        slow: same(&kept.slow, &new.slow),
     }
 }

@@ -77,6 +77,7 @@ impl Driver {
     }
 
     pub(super) fn apply_conditions(&mut self, conditions: NetworkConditions) {
+        self.clock.set_slow(conditions.slow);
         if conditions.paused {
             self.clock.freeze();
         } else {

@@ -12,7 +12,7 @@ use epaxos_protocol::time::Time;
 impl LiveCluster {
     /// Returns the time on the clock of the load.
     pub(super) fn load_time(&self) -> Time {
-        if self.lockstep.is_some() { self.now() } else { Time::default() + self.began.elapsed() }
+        if self.lockstep.is_some() { self.now() } else { self.load_clock.now() }
     }
 
     /// Returns when the next command of the load is due in real time. `None` if the cluster stands
@@ -20,7 +20,7 @@ impl LiveCluster {
     pub(super) fn load_deadline(&self) -> Option<Instant> {
         let due = self.load.due(&self.view)?;
         let runs = self.lockstep.is_none() && !self.replicas.is_stopped();
-        runs.then(|| self.began + due.since(Time::default()))
+        self.load_clock.instant_of(due).filter(|_| runs).map(Instant::from_std)
     }
 
     /// Proposes the commands that are due, without waiting.

@@ -5,10 +5,10 @@ use std::time::SystemTime;
 
 use tokio::runtime::Runtime;
 use tokio::sync::mpsc;
-use tokio::time::Instant;
 
 use crate::net::batching::Batching;
 use crate::net::members::is_dialable;
+use crate::node::clock::{self, Clock};
 use crate::node::cluster::{ClusterOptions, EmbeddedCluster, StartError};
 use crate::node::event_throttle::Subscriber;
 use crate::node::live::lockstep::Lockstep;
@@ -102,7 +102,7 @@ impl LiveCluster {
             proposer,
             batching: Batching::Refused,
             load,
-            began: Instant::now(),
+            load_clock: Clock::new(clock::start(), false),
             lockstep: None,
             subscribers: LiveSubscribers::default(),
         };

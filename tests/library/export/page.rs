@@ -10,11 +10,48 @@ use serde_json::Value;
 
 /// Checks the messages in flight after each step, and the tables after the last one.
 pub fn check(name: &str, view: &View) {
+    let run = run_of(view);
+    check_tables(name, view, &run);
+    check_messages(name, view, &run);
+}
+
+fn run_of(view: &View) -> Value {
     let page = export(Format::Html, view);
     let data = page.split("id=\"data\">").nth(1).and_then(|rest| rest.split("</script>").next());
-    let data: Value = serde_json::from_str(data.expect(name)).expect(name);
-    check_tables(name, view, &data["runs"][0]);
-    check_messages(name, view, &data["runs"][0]);
+    serde_json::from_str::<Value>(data.expect("data")).expect("JSON")["runs"][0].take()
+}
+
+/// Returns the value of a key after the last step.
+fn last<'a>(run: &'a Value, key: &str) -> &'a [Value] {
+    list(list(&run["steps"]).iter().rev().find_map(|step| step["set"].get(key)).expect(key))
+}
+
+#[test]
+fn a_frame_holds_all_shown_members_of_a_component_and_counts_the_others() {
+    let waiting = ["hold kind=Accept", "burst 40 conflict=100", "settle"];
+    for lines in [&["burst 40 conflict=100", "settle"][..], &waiting] {
+        let view = super::runs::after(5, lines);
+        let run = run_of(&view);
+        let names = |members| list(members).iter().map(|it| text_at(&run, &it[0]).parse().unwrap());
+        let shown: Vec<_> = last(&run, "g").iter().flat_map(names).collect();
+        let parts = super::pictures::parts(&view, |id| shown.contains(&id));
+        assert!(parts.values().any(|size| *size > shown.len()), "{parts:?}");
+        for (members, caption) in last(&run, "g").iter().zip(last(&run, "f")) {
+            let expected = parts.get(&names(members).collect());
+            let expected =
+                expected.map(|it| format!("component of {it}, {} shown", list(members).len()));
+            assert_eq!(caption.is_number().then(|| text_at(&run, caption)), expected.as_deref());
+        }
+    }
+}
+
+#[test]
+fn the_graph_orders_by_epoch_and_has_the_boundary() {
+    let run = run_of(&super::runs::after(5, &super::runs::ACROSS_EPOCHS));
+    let names: Vec<_> = last(&run, "g").iter().map(|it| text_at(&run, &it[0][0])).collect();
+    assert_eq!(names, ["R4.0", "R0.1"]);
+    let [start] = last(&run, "e") else { panic!("one epoch starts") };
+    assert!(start[0] == 1 && text_at(&run, &start[1]).starts_with("epoch 1 began"));
 }
 
 fn list(value: &Value) -> &[Value] {

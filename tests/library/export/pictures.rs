@@ -123,6 +123,26 @@ fn components(edges: &Edges) -> BTreeSet<BTreeSet<InstanceId>> {
     components.collect()
 }
 
+/// Returns the shown members of each component that has several, with the number of all. A cycle may
+/// lead through truncated instances, so an executed component is the one that a replica has reported.
+pub fn parts(
+    view: &View,
+    is_shown: impl Fn(InstanceId) -> bool,
+) -> BTreeMap<BTreeSet<InstanceId>, usize> {
+    let known = known(view);
+    let reported = known.keys().filter_map(|id| {
+        view.instance(*id).into_iter().flatten().find_map(|it| it.component.clone())
+    });
+    let reported: BTreeSet<BTreeSet<_>> = reported.map(|it| it.iter().copied().collect()).collect();
+    let is_open = |members: &BTreeSet<_>| reported.iter().all(|it| it.is_disjoint(members));
+    let open = components(&dependencies(view)).into_iter().filter(is_open).collect();
+    let part = |all: &BTreeSet<InstanceId>| {
+        let shown: BTreeSet<_> = all.iter().copied().filter(|id| is_shown(*id)).collect();
+        (all.len() > 1 && !shown.is_empty()).then_some((shown, all.len()))
+    };
+    reported.union(&open).filter_map(part).collect()
+}
+
 fn key(id: InstanceId) -> (u8, u64) {
     (id.replica.0, id.slot)
 }
@@ -187,11 +207,31 @@ pub fn check(name: &str, view: &View) {
         assert_eq!(cause.is_empty(), !known.contains_key(to), "{name}: {from} -> {to}");
     }
     let clusters = dot.clusters.iter().map(|(_, members)| members.clone()).collect();
-    assert_eq!(components(&dot.edges), clusters, "{name}");
+    let true_parts = parts(view, |id| dot.labels.contains_key(&id));
+    assert_eq!(true_parts.keys().cloned().collect::<BTreeSet<_>>(), clusters, "{name}");
     for (label, members) in &dot.clusters {
-        assert!(label.contains(&format!("component of {}", members.len())), "{name}: {label}");
+        let (size, shown) = (true_parts[members], members.len());
+        assert!(label.contains(&format!("component of {size}")), "{name}: {label}");
+        assert_eq!(label.contains(&format!(", {shown} shown")), shown < size, "{name}: {label}");
     }
     check_picture(name, view, &dot);
+}
+
+#[test]
+fn a_picture_counts_the_members_that_it_leaves_out() {
+    let view = super::runs::after(5, &["burst 80 conflict=100", "settle"]);
+    check("large component", &view);
+    assert!(export(Format::Svg, &view).contains("is in a component of 80, 60 shown"));
+}
+
+#[test]
+fn the_start_of_an_epoch_is_no_truncation() {
+    let view = super::runs::after(5, &super::runs::ACROSS_EPOCHS);
+    for format in [Format::Dot, Format::Svg] {
+        let text = export(format, &view);
+        assert!(text.contains("epoch 1 began after the cut {R4.0}, in the slots {R0.0 R1.0 R2.0}"));
+        assert!(!text.contains("truncated"), "{text}");
+    }
 }
 
 #[test]
@@ -243,11 +283,12 @@ fn check_picture(name: &str, view: &View, dot: &Dot) {
     let frames =
         with("component").map(|frame| frame.children().filter(|it| it.has_tag_name("rect")));
     let count: usize = frames.map(Iterator::count).sum();
-    assert_eq!(
-        count,
-        components(&expected_edges).iter().map(BTreeSet::len).sum::<usize>(),
-        "{name}: frames"
-    );
+    let parts = parts(view, |id| boxes.contains_key(&id));
+    assert_eq!(count, parts.keys().map(BTreeSet::len).sum::<usize>(), "{name}: frames");
+    for (members, size) in parts.iter().filter(|(members, size)| members.len() < **size) {
+        let note = format!("component of {size}, {} shown", members.len());
+        assert!(with("about").any(|it| it.text().is_some_and(|it| it.ends_with(&note))), "{name}");
+    }
 }
 
 /// Checks that no box overlaps another one or the border of the picture.

@@ -47,6 +47,17 @@ pub fn run(cluster: &mut impl Cluster, lines: &[&str]) {
     }
 }
 
+/// Returns the view after some commands.
+pub fn after(replicas: usize, lines: &[&str]) -> View {
+    let mut cluster = SimulatedCluster::new(ClusterConfig::new(replicas));
+    run(&mut cluster, lines);
+    cluster.view().clone()
+}
+
+/// A write by a replica that is then removed, and a read in the next epoch.
+pub const ACROSS_EPOCHS: [&str; 6] =
+    ["put x 9 @R4", "settle", "resize 3", "settle", "get x", "settle"];
+
 /// Strings with a special meaning for at least one reader.
 const SPECIAL: [&str; 24] = [
     ";",

@@ -94,7 +94,9 @@ impl LoadGenerator {
         self.arrivals += 1;
         let (seed, arrival) = (view.conditions.seed, self.arrivals);
         let random = |choice: LoadChoice| random_number(seed, [STREAM, arrival, choice as u64]);
+        // The rate is that which the user sees.
         let gap = gap(load, random(LoadChoice::Gap));
+        let gap = view.conditions.slow.on_clocks(gap).max(Duration::from_micros(1));
         // The commands of a pause, or of a long `settle`, must not all arrive at its end.
         if now.since(due) > LATE_MAX {
             self.due = now + gap;
@@ -174,7 +176,7 @@ fn gap(load: LoadSettings, random: u64) -> Duration {
     let bits = u32::try_from(random >> 32).expect("the upper half fits");
     let uniform = (f64::from(bits) + 0.5) / (f64::from(u32::MAX) + 1.0);
     let seconds = -uniform.ln() * 1000.0 / f64::from(load.rate.thousandths.max(1));
-    Duration::from_secs_f64(seconds).max(Duration::from_micros(1))
+    Duration::from_secs_f64(seconds)
 }
 
 /// The client name of a load.

@@ -79,13 +79,13 @@ pub trait Stepwise: Cluster + Sized {
         }
     }
 
-    /// Advances the time by `duration`, with all messages, timers and commands of the load in order.
+    /// Lets `duration` pass for the user, with all messages, timers and commands of the load in order.
     /// Does nothing while the cluster is paused.
     fn pass_time(&mut self, duration: Duration) -> Result<(), ControlError> {
         if self.view().conditions.paused {
             return Ok(());
         }
-        let until = self.now() + duration;
+        let until = self.now() + self.view().conditions.slow.on_clocks(duration);
         let broke = self.view().breakpoint_hit.clone();
         self.deliver_undelayed()?;
         while self.view().breakpoint_hit == broke

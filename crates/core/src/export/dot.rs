@@ -21,14 +21,14 @@ fn write(text: &mut String, graph: &DependencyGraph) -> std::fmt::Result {
     writeln!(text, "digraph dependencies {{")?;
     writeln!(text, "  graph [label={}, labelloc=\"t\", rankdir=\"BT\"];", quoted(&about))?;
     writeln!(text, "  node [shape=\"box\", style=\"filled\", fontname=\"monospace\"];")?;
-    for (index, members) in graph.components.iter().enumerate() {
-        if let [id] = members.as_slice() {
+    for (index, component) in graph.components.iter().enumerate() {
+        if let ([id], 1) = (component.members.as_slice(), component.size) {
             node(text, "  ", graph, *id)?;
             continue;
         }
         writeln!(text, "  subgraph \"cluster_{index}\" {{")?;
-        writeln!(text, "    graph [label={}];", quoted(&[graph.caption(members)]))?;
-        for id in members {
+        writeln!(text, "    graph [label={}];", quoted(&[graph.caption(component)]))?;
+        for id in &component.members {
             node(text, "    ", graph, *id)?;
         }
         writeln!(text, "  }}")?;

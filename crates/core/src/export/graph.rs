@@ -6,15 +6,16 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
+use crate::export::components::{self, Component, Nodes, strongly_connected};
 use crate::export::text;
 use crate::observe::count::counted;
 use crate::observe::interference::AccessedKeys;
-use crate::observe::view::{InstanceView, ReplicaView, View};
-use epaxos_protocol::attributes::{Attributes, Dependencies};
+use crate::observe::view::{InstanceView, View};
+use epaxos_protocol::attributes::Dependencies;
 use epaxos_protocol::command::Key;
-use epaxos_protocol::execution::Execution;
-use epaxos_protocol::id::{InstanceId, REPLICAS_MAX, ReplicaId};
-use epaxos_protocol::keys::Keys;
+use epaxos_protocol::epoch::Epoch;
+use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::instance::Phase;
 
 /// The outgoing edges of each instance.
 pub type Edges = BTreeMap<InstanceId, BTreeSet<InstanceId>>;
@@ -23,11 +24,11 @@ pub type Edges = BTreeMap<InstanceId, BTreeSet<InstanceId>>;
 pub struct DependencyGraph<'a> {
     /// The instances with their best known state. The state is `None` if no replica knows the
     /// instance and another instance depends on it.
-    pub nodes: BTreeMap<InstanceId, Option<&'a InstanceView>>,
+    pub nodes: Nodes<'a>,
     /// The dependencies of each instance.
     pub edges: Edges,
-    /// The components, in order of execution if they were executed.
-    pub components: Vec<Vec<InstanceId>>,
+    /// The components, epoch by epoch, and in order of execution if they were executed.
+    pub components: Vec<Component>,
     /// The replica whose order of execution the export shows.
     pub observer: ReplicaId,
     /// The position of each instance in that order, from 1.
@@ -43,12 +44,17 @@ impl<'a> DependencyGraph<'a> {
     pub fn of(view: &'a View, most: usize) -> Self {
         let known = known(view);
         let missing = missing(view, known.len().saturating_sub(most));
-        Self { missing, ..Self::among(view, latest(known, most)) }
+        Self { missing, ..Self::among(view, latest(known, most), usize::MAX) }
     }
 
-    /// Returns the graph of some instances, without naming the missing parts. The time does not
-    /// depend on the length of the run.
-    pub fn among(view: &'a View, kept: BTreeMap<InstanceId, &'a InstanceView>) -> Self {
+    /// Returns the graph of some instances, without naming the missing parts. Its components take
+    /// `searched` unexecuted instances of each replica into account. The time does not depend on the length
+    /// of the run.
+    pub fn among(
+        view: &'a View,
+        kept: BTreeMap<InstanceId, &'a InstanceView>,
+        searched: usize,
+    ) -> Self {
         let observer = view.furthest();
         let edges = edges(view, &kept);
         let mut nodes: BTreeMap<_, _> = kept.into_iter().map(|(id, own)| (id, Some(own))).collect();
@@ -56,12 +62,12 @@ impl<'a> DependencyGraph<'a> {
             nodes.entry(*unknown).or_insert(None);
         }
         let order = order(view, observer, &nodes);
-        let mut components = components(&nodes);
+        let mut components = components::of(view, &nodes, searched);
         // Independent components can be in any order, so sort them by execution. Executed
         // components come first; they depend on no unexecuted one.
-        components.sort_by_key(|members| {
+        components.sort_by_cached_key(|Component { members, epoch, .. }| {
             let last = members.iter().map(|id| order.get(id).copied());
-            last.map(|place| place.unwrap_or(u64::MAX)).max()
+            (*epoch, last.map(|place| place.unwrap_or(u64::MAX)).max())
         });
         let is_inferred = view.config.external;
         Self { nodes, edges, components, observer, order, is_inferred, missing: Vec::new() }
@@ -72,7 +78,7 @@ impl<'a> DependencyGraph<'a> {
     /// for all its members to reach each other.
     pub fn reduced(&self) -> Edges {
         // Each component follows all its dependencies.
-        let components = components(&self.nodes);
+        let components = strongly_connected(&self.nodes);
         let mut part = BTreeMap::new();
         for (index, members) in components.iter().enumerate() {
             part.extend(members.iter().map(|id| (*id, index)));
@@ -145,16 +151,17 @@ impl<'a> DependencyGraph<'a> {
     }
 
     /// Returns the description of a component with several members.
-    pub fn caption(&self, members: &[InstanceId]) -> String {
+    pub fn caption(&self, component: &Component) -> String {
+        let (members, caption) = (&component.members, component.caption());
         let places: Vec<u64> =
             members.iter().filter_map(|id| self.order.get(id).copied()).collect();
-        let count = members.len();
+        let is_executed = |id| self.nodes[id].is_some_and(|own| own.phase == Phase::Executed);
         match (places.iter().min(), places.iter().max()) {
-            (Some(first), Some(last)) if places.len() == count => {
-                format!("component of {count}, executed at positions {first} to {last}")
+            (Some(first), Some(last)) if places.len() == members.len() => {
+                format!("{caption}, executed at positions {first} to {last}")
             }
-            _ if self.is_inferred => format!("component of {count}"),
-            _ => format!("component of {count}, not executed"),
+            _ if self.is_inferred || members.iter().any(is_executed) => caption,
+            _ => format!("{caption}, not executed"),
         }
     }
 
@@ -166,42 +173,14 @@ impl<'a> DependencyGraph<'a> {
             about[0] += &self.observer.to_string();
         }
         about.extend(self.missing.iter().cloned());
+        about.extend(
+            self.components
+                .iter()
+                .filter(|it| it.is_partial())
+                .map(|it| format!("{} is in a {}", it.members[0], it.caption())),
+        );
         about
     }
-}
-
-/// Returns the components, dependencies first. The members of each are sorted.
-///
-/// The execution of a replica finds them. It needs rows without gaps, so each known instance takes
-/// its position among those of its row as its slot. An unknown instance has no edges.
-fn components(nodes: &BTreeMap<InstanceId, Option<&InstanceView>>) -> Vec<Vec<InstanceId>> {
-    let (mut components, mut rows) = (Vec::new(), vec![Vec::new(); REPLICAS_MAX]);
-    for (id, own) in nodes {
-        match own {
-            Some(own) => rows[id.replica.index()].push((*id, *own)),
-            None => components.push(vec![*id]),
-        }
-    }
-    let (mut keys, mut execution) = (Keys::default(), Execution::new(REPLICAS_MAX));
-    for (slot, (id, own)) in rows.iter().flat_map(|row| (0..).zip(row)) {
-        let Attributes { seq, deps } = own.attributes;
-        let prefix =
-            |row: ReplicaId| rows[row.index()].partition_point(|(id, _)| deps.contains(*id)) as u64;
-        let attributes =
-            Attributes { seq, deps: Dependencies::from_prefixes(prefix, REPLICAS_MAX) };
-        execution.commit(
-            InstanceId::new(id.replica, slot),
-            attributes,
-            keys.accesses(&own.payload),
-        );
-    }
-    let original = |id: &InstanceId| {
-        rows[id.replica.index()][usize::try_from(id.slot).expect("it is a position")].0
-    };
-    components.extend(execution.advance().components.iter().map(|members| {
-        members.iter().map(original).collect::<BTreeSet<_>>().into_iter().collect()
-    }));
-    components
 }
 
 /// Returns the edges of a spanning tree of all instances that `root` reaches.
@@ -248,12 +227,15 @@ fn edges(view: &View, kept: &BTreeMap<InstanceId, &InstanceView>) -> Edges {
     let has_scans = kept.values().any(|own| own.payload.has_scan());
     let known_to_any =
         |id: InstanceId| view.replicas.iter().any(|replica| replica.instances.get(id).is_some());
+    // No edge crosses the start of an epoch, which orders all instances on its two sides.
+    let epochs: BTreeMap<_, _> = kept.keys().map(|id| (*id, view.epoch_of(*id))).collect();
     let mut edges: Edges = kept.keys().map(|id| (*id, BTreeSet::new())).collect();
     for (id, own) in kept {
         let mut found = BTreeSet::new();
         for last in own.attributes.deps.iter() {
             let first = InstanceId::new(last.replica, 0);
-            let members = accessed.range(first..=last).filter(|(other, _)| *other != id);
+            let members = accessed.range(first..=last);
+            let members = members.filter(|(other, _)| *other != id && epochs[*other] == epochs[id]);
             let met = members.filter(|(other, theirs)| {
                 interfere(&accessed[id], theirs)
                     || has_scans && own.payload.interferes_by_scan(&kept[*other].payload)
@@ -298,8 +280,21 @@ fn order(
     nodes.keys().filter_map(place).collect()
 }
 
+/// Describes the start of an epoch. Dependencies name its slots, although no log has an instance there.
+pub fn epoch_start(epoch: &Epoch) -> String {
+    format!(
+        "epoch {} began after the cut {}, in the slots {}",
+        epoch.number,
+        epoch.cut(),
+        epoch.base()
+    )
+}
+
 fn missing(view: &View, left_out: usize) -> Vec<String> {
-    let truncated = view.replicas.iter().map(ReplicaView::instances_truncated).max().unwrap_or(0);
+    let members = view.replicas_in(view.epoch_number()).map(|at| view.replica(at));
+    let truncated = members.map(|it| it.truncated.slots_beyond(&it.membership.base())).max();
+    let truncated = truncated.unwrap_or(0);
+    let epoch = view.epoch().map(|it| format!("{}; earlier epochs are not shown", epoch_start(it)));
     let truncated = (truncated > 0).then(|| {
         let (instances, are) = (counted(truncated, "instance"), text::are(truncated));
         format!("{instances} {are} truncated and not shown, with their edges")
@@ -309,7 +304,7 @@ fn missing(view: &View, left_out: usize) -> Vec<String> {
         format!("{instances} {are} left out, with their edges")
     });
     let log = text::forgotten(view).into_iter().chain(text::skipped(view));
-    log.chain(truncated).chain(left_out).collect()
+    log.chain(epoch).chain(truncated).chain(left_out).collect()
 }
 
 /// The largest component that keeps all its edges, in instances.

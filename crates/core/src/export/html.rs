@@ -10,6 +10,8 @@
 //! | `w INSTANCE` | questions with their answers |
 //! | `g` | the dependency graph of the latest instances, component by component |
 //! | `c` | for each of these instances, the causes of its edges |
+//! | `f` | for each component, the caption of its frame, or null if it has one member |
+//! | `e` | each start of an epoch in the graph: the number of components before it, and its description |
 //!
 //! Most texts occur many times, so a value has their indices in one list.
 //!
@@ -22,7 +24,7 @@ use serde_json::{Map, Value, json};
 
 use crate::explain::question::Question;
 use crate::explain::{explain, sentence};
-use crate::export::graph::DependencyGraph;
+use crate::export::graph::{DependencyGraph, epoch_start};
 use crate::export::text::{self, one_line};
 use crate::observe::cluster_event::{ClusterEvent, Effect, StepInput};
 use crate::observe::log::{Entry, EntryId, instance_of};
@@ -153,7 +155,7 @@ impl PageData {
         let entry = view.log.get(id).expect("the view has the entry");
         let lines = TraceLine::of(entry, 0);
         let mut trace: Vec<_> =
-            lines.iter().take(LINES_MAX).map(|it| one_line(&it.to_string(), 200)).collect();
+            lines.iter().take(LINES_MAX).map(|it| one_line(&format!("{it:#}"), 200)).collect();
         trace.extend(
             (lines.len() > LINES_MAX).then(|| format!("and {} more", lines.len() - LINES_MAX)),
         );
@@ -297,7 +299,7 @@ impl PageData {
     fn update_graph(&mut self, view: &View) {
         let latest = self.by_change.iter().rev().take(GRAPH_MAX);
         let latest = latest.filter_map(|(_, id)| Some((*id, view.best_known(*id)?)));
-        let graph = DependencyGraph::among(view, latest.collect());
+        let graph = DependencyGraph::among(view, latest.collect(), SEARCHED_MAX);
         let edges = graph.reduced();
         // A node is its name, followed by those of its dependencies.
         let mut node = |id: &InstanceId| -> Value {
@@ -307,15 +309,27 @@ impl PageData {
                 .collect()
         };
         let components =
-            graph.components.iter().map(|it| it.iter().map(&mut node).collect::<Value>());
+            graph.components.iter().map(|it| it.members.iter().map(&mut node).collect::<Value>());
         let components = components.collect();
         self.set("g".to_owned(), components);
-        let causes = graph.components.iter().flatten().map(|id| -> Value {
+        let causes = graph.components.iter().flat_map(|it| &it.members).map(|id| -> Value {
             let cause = graph.causes(*id);
             edges.get(id).into_iter().flatten().map(|to| self.text(&cause(*to))).collect()
         });
         let causes = causes.collect();
         self.set("c".to_owned(), causes);
+        let frames =
+            graph.components.iter().map(|it| (it.size > 1).then(|| self.text(&it.caption())));
+        let frames = frames.collect();
+        self.set("f".to_owned(), frames);
+        let first = graph.components.first().map_or(view.epoch_number(), |it| it.epoch);
+        let shown = (first + 1).min(view.epoch_number())..=view.epoch_number();
+        let starts = view.epochs().filter(|it| shown.contains(&it.number)).map(|epoch| {
+            let before = graph.components.partition_point(|it| it.epoch < epoch.number);
+            json!([before, self.text(&epoch_start(epoch))])
+        });
+        let starts = starts.collect();
+        self.set("e".to_owned(), starts);
     }
 }
 
@@ -336,6 +350,9 @@ const TAIL_STEPS: usize = 1_000;
 
 /// The number of instances in the graph.
 const GRAPH_MAX: usize = 12;
+
+/// The number of unexecuted instances of each replica among which the graph searches for components.
+const SEARCHED_MAX: usize = 64;
 
 /// The number of trace lines for one step.
 const LINES_MAX: usize = 20;

@@ -14,6 +14,7 @@
 //! longer keeps and what exceeds the limits of the reading program. Each format states how much is
 //! missing.
 
+mod components;
 mod csv;
 mod dot;
 mod figure;

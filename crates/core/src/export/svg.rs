@@ -130,13 +130,13 @@ impl Picture<'_> {
         sheet: &Sheet,
         ids: &[InstanceId],
     ) -> fmt::Result {
-        let several = self.graph.components.iter().filter(|members| members.len() > 1);
-        for (index, members) in several.enumerate() {
+        let several = self.graph.components.iter().filter(|component| component.size > 1);
+        for (index, component) in several.enumerate() {
             let colour = FRAMES[index % FRAMES.len()];
-            let caption = escape(&self.graph.caption(members));
+            let caption = escape(&self.graph.caption(component));
             writeln!(out, r#"<g class="component"><title>{caption}</title>"#)?;
             for node in layout.nodes() {
-                if !ids.get(node.id).is_some_and(|id| members.contains(id)) {
+                if !ids.get(node.id).is_some_and(|id| component.members.contains(id)) {
                     continue;
                 }
                 let (x, y) = (left(node.x) - FRAME, sheet.top(node.y) - FRAME);

@@ -10,7 +10,7 @@ use serde_json::{Map, Value, json};
 use crate::observe::cluster_event::{Effect, Step, StepInput};
 use epaxos_protocol::attributes::Dependencies;
 use epaxos_protocol::command::Payload;
-use epaxos_protocol::event::{Cause, Event, Reason, Rule};
+use epaxos_protocol::event::{Cause, Event, Reason, Reply, Rule};
 use epaxos_protocol::instance::Path;
 use epaxos_protocol::message::MessageKind;
 use epaxos_protocol::quorum::ReplicaSet;
@@ -146,7 +146,7 @@ impl Counters {
             match effect {
                 Effect::Send(envelope) => self.sends[envelope.message.kind().index()] += 1,
                 Effect::Reply(reply) => {
-                    let latency = measured(reply.commit_latency, step.now, paused_at);
+                    let latency = commit_sample(reply, step.now, paused_at);
                     add_latency(&mut self.commit_latency, latency);
                     if let Some(path) = reply.path {
                         add_latency(&mut self.commit_latency_by_path[path as usize], latency);
@@ -369,6 +369,13 @@ impl Counters {
 /// that stands still, as during a pause, measures nothing.
 pub fn measured(took: Option<Duration>, now: Time, paused_at: Option<Time>) -> Option<Duration> {
     took.filter(|took| !took.is_zero() && paused_at.is_none_or(|paused| now.since(paused) > *took))
+}
+
+/// Returns the commit latency of an answer at `now`, if the clock has run since its proposal. A read is
+/// answered some time after its commit.
+pub(super) fn commit_sample(reply: &Reply, now: Time, paused_at: Option<Time>) -> Option<Duration> {
+    measured(reply.execute_latency.max(reply.commit_latency), now, paused_at)?;
+    reply.commit_latency.filter(|took| !took.is_zero())
 }
 
 fn add_latency(histogram: &mut Histogram<u64>, latency: Option<Duration>) {

@@ -15,6 +15,7 @@ use serde::{Deserialize, Serialize};
 use crate::observe::filter::Filter;
 use crate::observe::links::{Delay, Fault, LinkId, PerLink, happens, sample};
 use crate::observe::query::Query;
+use crate::observe::slow_motion::SlowMotion;
 use crate::observe::topology::Topology;
 use epaxos_protocol::id::MessageId;
 use epaxos_protocol::message::Envelope;
@@ -66,6 +67,9 @@ pub struct NetworkConditions {
     pub breakpoints: Vec<Query>,
     /// The random seed for loss, duplicates and delays.
     pub seed: u64,
+    /// The slow motion of messages and clocks. It is no fault.
+    #[serde(default, skip_serializing_if = "SlowMotion::is_off")]
+    pub slow: SlowMotion,
 }
 
 impl NetworkConditions {
@@ -81,21 +85,33 @@ impl NetworkConditions {
 
     /// Whether some messages are delayed.
     pub fn delays_any(&self) -> bool {
-        !self.delays.is_empty() || !self.link_delays.is_default() || self.topology.is_some()
+        !self.delays.is_empty()
+            || !self.link_delays.is_default()
+            || self.topology.is_some()
+            || !self.slow.is_off()
     }
 
-    /// Returns the delay of a message: that of the first filter that it matches, or else that of
-    /// its link, plus the distance of its sites. None if the message is not delayed.
+    /// Returns the delay of a message on the clock of its receiver: that of the first filter that it
+    /// matches, or else that of its link, plus the distance of its sites. Without sites, slow motion
+    /// provides the distance. None if the message is not delayed.
     pub fn delay_of(&self, envelope: &Envelope) -> Option<Duration> {
-        let met = self.delays.iter().find(|(filter, _)| filter.matches(envelope));
-        let of_link = || self.link_delays.of(LinkId::of(envelope));
-        let delay = met.map_or_else(of_link, |(_, delay)| *delay);
+        let delay = self.fault_delay(envelope);
         let distance = self.topology.as_ref().map(|sites| sites.delay(LinkId::of(envelope)));
-        let distance = distance.unwrap_or_default();
+        let distance = distance.unwrap_or_else(|| Delay::fixed(self.slow.delay()));
         (!delay.is_none() || !distance.is_none()).then(|| {
             let random = sample(self.seed, Fault::Delay, envelope.id);
             delay.sample(random).saturating_add(distance.sample(random))
         })
+    }
+
+    fn fault_delay(&self, envelope: &Envelope) -> Delay {
+        let met = self.delays.iter().find(|(filter, _)| filter.matches(envelope));
+        met.map_or_else(|| self.link_delays.of(LinkId::of(envelope)), |(_, delay)| *delay)
+    }
+
+    /// Whether a message has no delay but that of slow motion.
+    pub fn is_only_slowed(&self, envelope: &Envelope) -> bool {
+        !self.slow.is_off() && self.topology.is_none() && self.fault_delay(envelope).is_none()
     }
 
     /// Returns why the gate of the receiver holds a message whose delay, if any, ends at `due`. None

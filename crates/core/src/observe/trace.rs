@@ -146,6 +146,7 @@ impl TraceLine {
     }
 }
 
+/// With `{:#}`, every arrow points from the sender to the receiver. Files keep the plain form.
 impl fmt::Display for TraceLine {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let replica = self.replica();
@@ -213,13 +214,15 @@ fn fmt_input(f: &mut fmt::Formatter<'_>, replica: ReplicaId, input: &StepInput) 
         }
         StepInput::Load(_) => write!(f, "{replica} loads its stored state"),
         StepInput::Drop(Envelope { id, message, .. }) => {
-            write!(f, "{replica} ⇥ {} {message} [{id}] dropped", id.sender)
+            let arrow = if f.alternate() { '⇤' } else { '⇥' };
+            write!(f, "{replica} {arrow} {} {message} [{id}] dropped", id.sender)
         }
         StepInput::Lose(Envelope { id, to, message, .. }) => {
             write!(f, "{replica} ⇥ {to} {message} [{id}] lost")
         }
         StepInput::Duplicate(Envelope { id, message, .. }, copy) => {
-            write!(f, "{replica} ⇉ {} {message} [{id}] duplicated as [{copy}]", id.sender)
+            let arrow = if f.alternate() { '⇇' } else { '⇉' };
+            write!(f, "{replica} {arrow} {} {message} [{id}] duplicated as [{copy}]", id.sender)
         }
     }
 }

@@ -15,6 +15,7 @@ use crate::observe::members::width;
 use crate::observe::message_index::MessageIndex;
 use crate::observe::network::NetworkConditions;
 use crate::observe::past_conditions::PastConditions;
+use crate::observe::series::Series;
 use crate::observe::trace::TraceLine;
 use epaxos_protocol::command::Payload;
 use epaxos_protocol::event::{Cause, Event, StatusChange};
@@ -48,6 +49,8 @@ pub struct View {
     armed: bool,
     /// The number of instances that a recovery was the first to decide.
     pub recovered: u64,
+    /// The values of the charts.
+    pub series: Series,
     /// The log of steps.
     pub log: Log,
     /// The trace, one line per event, the oldest first.
@@ -81,6 +84,7 @@ impl View {
             breakpoint_hit: None,
             armed: true,
             recovered: 0,
+            series: Series::default(),
             log: Log::new(entries).inferred(config.external),
             trace: VecDeque::new(),
             trace_len: 0,
@@ -200,6 +204,9 @@ impl View {
         if self.conditions.paused {
             replica.paused_at = Some(entry.step.now);
         }
+        // The clock of a new process begins again.
+        replica.paused_at = replica.paused_at.filter(|paused| *paused <= entry.step.now);
+        self.series.add(&entry.step, replica.paused_at);
         let epoch = replica.membership.number();
         replica.apply(&entry);
         self.epoch_history.record(&entry, epoch, &replica.membership);

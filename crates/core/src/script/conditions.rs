@@ -27,6 +27,7 @@ pub fn to_commands(conditions: &NetworkConditions) -> Vec<String> {
     lines.extend(
         conditions.topology.iter().map(|it| format!("topology {}", topology::to_words(it))),
     );
+    lines.extend(conditions.slow.hop().map(|_| format!("slow {}", conditions.slow)));
     if conditions.paused {
         lines.push("pause".to_owned());
     }
@@ -68,6 +69,7 @@ pub fn from_commands<T: AsRef<str>>(
             | ScriptCommand::Dup { .. }
             | ScriptCommand::Delay { .. }
             | ScriptCommand::Topology { .. }
+            | ScriptCommand::Slow { .. }
             | ScriptCommand::Seed { .. }) => {
                 let is_unknown = |id: &ReplicaId| id.index() >= replicas;
                 if let Some(id) = faults::named(&command).into_iter().find(is_unknown) {
@@ -103,6 +105,7 @@ mod tests {
             "delay 1s R2 R0",
             "delay 10s kind=Commit",
             "topology A-B=10ms A-C=20ms500us B-C=1s jitter=2ms",
+            "slow 1s500ms",
             "pause",
         ];
         let conditions = from_commands(&lines, 3).expect("valid conditions");

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::observe::links::{Delay, LinkId};
 use crate::observe::network::NetworkConditions;
+use crate::observe::slow_motion::SlowMotion;
 use crate::script::grammar::ScriptCommand;
 use crate::script::topology;
 use crate::script::words::{Duplication, PartitionWord, Scope, link};
@@ -39,6 +40,7 @@ pub(super) fn changed(
         ScriptCommand::Topology { sites } => {
             conditions.topology = topology::from_words(sites)?.map(Into::into);
         }
+        ScriptCommand::Slow { duration } => conditions.slow = duration.unwrap_or(SlowMotion::USUAL),
         ScriptCommand::Seed { seed } => conditions.seed = *seed,
         _ => {}
     }

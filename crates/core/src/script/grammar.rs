@@ -13,6 +13,7 @@ use clap::{CommandFactory, Parser, Subcommand};
 use crate::control::cluster::ProposedOperation;
 use crate::control::pending_input::PendingInput;
 use crate::observe::links::Delay;
+use crate::observe::slow_motion::SlowMotion;
 use crate::script::load::{ConflictWord, LoadWord};
 use crate::script::members::ReplaceWord;
 use crate::script::operations;
@@ -110,6 +111,12 @@ pub enum ScriptCommand {
         /// Percentage of the commands on one shared key [default: 0]
         #[arg(value_name = "conflict=P")]
         conflict: Option<ConflictWord>,
+    },
+    /// Run in slow motion: every message takes a visible time, and all timers stretch with it
+    Slow {
+        /// Time of a message, from 1ms to 10s; off returns to full speed [default: 400ms]
+        #[arg(value_name = "DURATION|off")]
+        duration: Option<SlowMotion>,
     },
     /// Hold every message and stop the replicas' clocks
     Pause,

@@ -4,6 +4,7 @@
 //!   [`typed`] repairs a line or warns about it, and [`mod@file`] parses a whole script.
 //! * [`session`] executes commands on any cluster with a control interface (`control`).
 //! * [`load`] has the arguments and the output of the command `load`, and [`watch`] those of `watch`.
+//! * [`stepping`] has the order in which `step` delivers messages.
 //! * [`conditions`] converts network conditions to commands and back.
 //!
 //! This module has no clock and no I/O; the cluster provides both.
@@ -15,6 +16,8 @@ pub mod load;
 pub mod members;
 mod replicas;
 pub mod session;
+mod slow;
+pub mod stepping;
 pub mod topology;
 pub mod typed;
 pub mod watch;

@@ -6,13 +6,11 @@ use crate::control::cluster::{Cluster, ProposedOperation};
 use crate::control::error::ControlError;
 use crate::control::pending_input::PendingInput;
 use crate::control::request::{Request, ScriptResult};
-use crate::control::stepwise::{deliver_with_faults, next_to_deliver};
 use crate::explain::question::Question;
 use crate::explain::{explain, is_known, sentence, waits_for};
 use crate::observe::filter::Filter;
-use crate::observe::in_flight::Flight;
 use crate::observe::log::Log;
-use crate::observe::network::{HeldBy, NetworkConditions};
+use crate::observe::network::NetworkConditions;
 use crate::observe::trace::TraceLine;
 use crate::observe::view::{BreakpointHit, View};
 use crate::script::faults::{self, check_rule_count};
@@ -20,11 +18,12 @@ use crate::script::grammar::{BatchWord, ScriptCommand};
 use crate::script::load;
 use crate::script::members;
 use crate::script::replicas::check_exists;
+use crate::script::stepping;
 use crate::script::topology;
 use crate::script::typed::unknown_command;
 use crate::script::watch::{Watch, WatchRequest};
 use crate::script::words::{
-    BreakpointTerm, BurstOption, Duplication, MessageSelector, MessageTerm, StepCount,
+    BreakpointTerm, BurstOption, Duplication, MessageSelector, MessageTerm,
 };
 use epaxos_protocol::command::{self as epaxos, Operation, RequestId, text};
 use epaxos_protocol::id::{InstanceId, MessageId, ReplicaId};
@@ -76,8 +75,8 @@ impl Session {
             ScriptCommand::Load { rate, conflict } => load::perform(cluster, *rate, *conflict),
             ScriptCommand::Pause => Self::set_paused(cluster, true),
             ScriptCommand::Run => Self::set_paused(cluster, false),
-            ScriptCommand::Step { count } => Self::step(cluster, *count),
-            ScriptCommand::Round => Self::round(cluster),
+            ScriptCommand::Step { count } => stepping::step(cluster, *count),
+            ScriptCommand::Round => stepping::round(cluster),
             ScriptCommand::Preview { next } => preview(cluster, *next),
             ScriptCommand::Break { terms } => Self::set_breakpoint(cluster, terms),
             ScriptCommand::Unbreak { terms } => Self::remove_breakpoint(cluster, terms),
@@ -96,7 +95,12 @@ impl Session {
             ScriptCommand::Topology { sites } if sites.is_empty() => {
                 Ok(topology::table(cluster.view()))
             }
+            ScriptCommand::Slow { .. } if cluster.view().config.external => {
+                Err("the timers of another implementation cannot be stretched; use pause and step"
+                    .to_owned())
+            }
             ScriptCommand::Topology { .. }
+            | ScriptCommand::Slow { .. }
             | ScriptCommand::Partition { .. }
             | ScriptCommand::Cut { .. }
             | ScriptCommand::Uncut { .. }
@@ -293,46 +297,6 @@ impl Session {
         })
     }
 
-    /// Delivers the oldest messages that no rule holds. Each message takes full effect before the
-    /// next one moves.
-    fn step(cluster: &mut impl Cluster, count: StepCount) -> ScriptResult {
-        let mut left = match count {
-            StepCount::Some(count) => u64::from(count),
-            StepCount::All => u64::MAX,
-        };
-        let mut delivered = 0;
-        let broke = cluster.view().breakpoint_hit.clone();
-        while left > 0
-            && cluster.view().breakpoint_hit == broke
-            && let Some(id) = next_to_deliver(cluster)
-        {
-            deliver_with_faults(cluster, id)?;
-            delivered += 1;
-            left -= 1;
-        }
-        match (delivered, count) {
-            (0, StepCount::Some(1..)) => Err(nothing_to_deliver(cluster)),
-            _ => Ok(vec![]),
-        }
-    }
-
-    /// Delivers every message that is held now and not held by a rule. Later messages stay held.
-    fn round(cluster: &mut impl Cluster) -> ScriptResult {
-        let held = |flight: &&Flight| flight.held == Some(HeldBy::Pause);
-        let ids: Vec<_> =
-            cluster.in_flight().held().filter(held).map(|flight| flight.envelope.id).collect();
-        if ids.is_empty() {
-            return Err(nothing_to_deliver(cluster));
-        }
-        let broke = cluster.view().breakpoint_hit.clone();
-        for id in ids {
-            if cluster.view().breakpoint_hit == broke {
-                deliver_with_faults(cluster, id)?;
-            }
-        }
-        Ok(vec![])
-    }
-
     /// Adds a breakpoint. Without terms, lists the breakpoints.
     fn set_breakpoint(cluster: &mut impl Cluster, terms: &[BreakpointTerm]) -> ScriptResult {
         let query = BreakpointTerm::together(terms);
@@ -437,16 +401,6 @@ fn preview(cluster: &mut impl Cluster, next: PendingInput) -> ScriptResult {
 /// The maximum number of instances for a preview. It copies the replica, which takes too long
 /// beyond this.
 const PREVIEW_INSTANCES_MAX: usize = 50_000;
-
-fn nothing_to_deliver(cluster: &impl Cluster) -> String {
-    if cluster.in_flight().delayed() > 0 {
-        "the remaining messages are delayed; deliver one by name, or run the cluster".to_owned()
-    } else if cluster.in_flight().held().next().is_some() {
-        "rules hold all remaining messages; deliver one by name, or release the rule".to_owned()
-    } else {
-        "no message is held; pause first, then propose".to_owned()
-    }
-}
 
 /// Applies an action to each matching held message, oldest first.
 fn for_each<W: Cluster>(

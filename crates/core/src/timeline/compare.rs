@@ -76,7 +76,7 @@ fn sentences(runs: [&View; 2], at: EntryId) -> [Option<String>; 2] {
     if sentences[0].is_some() && sentences[0] == sentences[1] {
         let lines = runs.map(|view| {
             let lines = view.log.get(at).map(|entry| TraceLine::of(entry, 0)).unwrap_or_default();
-            lines.iter().map(ToString::to_string).collect::<Vec<_>>()
+            lines.iter().map(|line| format!("{line:#}")).collect::<Vec<_>>()
         });
         let len = lines[0].len().max(lines[1].len());
         let differs = (0..len).find(|index| lines[0].get(*index) != lines[1].get(*index));
@@ -93,7 +93,7 @@ fn sentences(runs: [&View; 2], at: EntryId) -> [Option<String>; 2] {
 fn first_line(view: &View, id: EntryId) -> Option<String> {
     let entry = view.log.get(id)?;
     // A timer that fires without any effect has no line.
-    let line = TraceLine::of(entry, 0).first().map(ToString::to_string);
+    let line = TraceLine::of(entry, 0).first().map(|line| format!("{line:#}"));
     Some(line.unwrap_or_else(|| format!("{} {}", entry.step.replica, entry.step.input.name())))
 }
 

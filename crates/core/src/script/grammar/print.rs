@@ -49,6 +49,7 @@ impl ScriptCommand {
             Self::Load { rate, conflict } => {
                 ("load", [strings(rate.as_slice()), strings(conflict.as_slice())].concat())
             }
+            Self::Slow { duration } => ("slow", strings(duration.as_slice())),
             Self::Pause => ("pause", vec![]),
             Self::Run => ("run", vec![]),
             Self::Step { count: StepCount::All } => ("step", vec!["all".to_owned()]),

@@ -1,0 +1,126 @@
+//! The values of the charts that the counters do not have: those over time, and those for each instance.
+//! Its latencies are the samples of the counters, so a chart and a table always agree.
+
+use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
+use std::time::Duration;
+
+use crate::observe::cluster_event::{Effect, Step, StepInput};
+use crate::observe::counters::{commit_sample, measured};
+use epaxos_protocol::event::{Cause, Event};
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::instance::Path;
+use epaxos_protocol::time::Time;
+
+/// The values of the steps so far.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Series {
+    /// Each second of the [period](Self::period) in which a leader answered or executed a command.
+    pub seconds: BTreeMap<u64, Second>,
+    /// The number of instances for each number of commands.
+    pub batches: BTreeMap<u64, u64>,
+    /// The number of commands that their leaders have committed on the fast path.
+    pub fast_commands: u64,
+    /// The same for the slow path.
+    pub slow_commands: u64,
+    /// The number of answers without a commit latency, because the clocks stood still.
+    pub untimed: u64,
+    /// The latest time, in microseconds.
+    now: u64,
+    /// How far the clock of a replica in another process is from that time, modulo 2^64.
+    offsets: BTreeMap<ReplicaId, u64>,
+}
+
+/// What happened within one second.
+#[derive(Clone, Copy, Debug, Default)]
+#[non_exhaustive]
+pub struct Second {
+    /// The number of answers, with or without a latency.
+    pub answers: u32,
+    /// The commit latencies of the answers.
+    pub commit: MeanLatency,
+    /// The latencies of the executions at the leaders.
+    pub execute: MeanLatency,
+}
+
+/// The sum and the number of latencies.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct MeanLatency(Duration, u32);
+
+impl MeanLatency {
+    fn add(&mut self, latency: Duration) {
+        *self = Self(self.0.saturating_add(latency), self.1.saturating_add(1));
+    }
+
+    /// Returns the mean in microseconds, if there is a latency.
+    pub fn micros(self) -> Option<u64> {
+        self.0.checked_div(self.1)?.as_micros().try_into().ok()
+    }
+}
+
+impl Series {
+    /// Adds a step. `paused_at` is the latest time at which the clock of its replica stood still.
+    pub(super) fn add(&mut self, step: &Step, paused_at: Option<Time>) {
+        if matches!(step.input, StepInput::Show(_) | StepInput::Load(_)) {
+            self.offsets.insert(step.replica, self.now.wrapping_sub(step.now.0));
+        }
+        let offset = self.offsets.get(&step.replica).copied().unwrap_or(0);
+        self.now = self.now.max(step.now.0.wrapping_add(offset));
+        for effect in &step.effects {
+            match effect {
+                Effect::Event(event) => self.add_event(event, step.now, paused_at),
+                Effect::Reply(reply) => {
+                    let sample = commit_sample(reply, step.now, paused_at);
+                    self.untimed += u64::from(reply.commit_latency.is_some() && sample.is_none());
+                    let second = self.second();
+                    second.answers = second.answers.saturating_add(1);
+                    if let Some(latency) = sample {
+                        second.commit.add(latency);
+                    }
+                }
+                Effect::Send(_) => {}
+            }
+        }
+    }
+
+    fn add_event(&mut self, event: &Event, now: Time, paused_at: Option<Time>) {
+        match event {
+            Event::Proposed { commands, .. } => {
+                *self.batches.entry(commands.len() as u64).or_default() += 1;
+            }
+            Event::Status(change) if !matches!(change.cause, Cause::Committed { .. }) => {
+                let commands = change.payload.commands().len() as u64;
+                match change.path() {
+                    Some(Path::Fast) => self.fast_commands += commands,
+                    Some(Path::Slow) => self.slow_commands += commands,
+                    Some(Path::Recovery) | None => {}
+                }
+            }
+            Event::Executed { results, .. } => {
+                for latency in results.iter().filter_map(|it| measured(it.latency, now, paused_at))
+                {
+                    self.second().execute.add(latency);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Returns the present second, and forgets those that it pushes out of the period.
+    fn second(&mut self) -> &mut Second {
+        let now = self.now / 1_000_000;
+        while let Some(old) = self.seconds.first_entry().filter(|it| it.key() + SECONDS < now) {
+            old.remove();
+        }
+        self.seconds.entry(now).or_default()
+    }
+
+    /// Returns the seconds of the replicas' clocks that the charts show.
+    pub fn period(&self) -> RangeInclusive<u64> {
+        let last = self.seconds.keys().next_back().copied().unwrap_or(0).max(10);
+        last.saturating_sub(SECONDS)..=last
+    }
+}
+
+const SECONDS: u64 = 60;

@@ -1,0 +1,69 @@
+//! The commands `step` and `round`, which deliver held messages in their order.
+
+use crate::control::cluster::Cluster;
+use crate::control::request::ScriptResult;
+use crate::control::stepwise::deliver_with_faults;
+use crate::observe::in_flight::Flight;
+use crate::observe::network::HeldBy;
+use crate::observe::view::View;
+use crate::script::words::StepCount;
+
+/// Returns the messages that `step` delivers, in its order. Rules and delays hold the others. Slow
+/// motion holds none: a user who steps sets the pace.
+pub fn steppable(view: &View) -> impl Iterator<Item = &Flight> {
+    view.in_flight.held().filter(|flight| match flight.held {
+        Some(HeldBy::Pause) => true,
+        Some(HeldBy::Delay(_)) => view.conditions.is_only_slowed(&flight.envelope),
+        Some(HeldBy::Rule) | None => false,
+    })
+}
+
+/// Delivers the oldest messages that no rule holds. Each message takes full effect before the
+/// next one moves.
+pub(super) fn step(cluster: &mut impl Cluster, count: StepCount) -> ScriptResult {
+    let mut left = match count {
+        StepCount::Some(count) => u64::from(count),
+        StepCount::All => u64::MAX,
+    };
+    let mut delivered = 0;
+    let broke = cluster.view().breakpoint_hit.clone();
+    let next = |view: &View| steppable(view).next().map(|flight| flight.envelope.id);
+    while left > 0
+        && cluster.view().breakpoint_hit == broke
+        && let Some(id) = next(cluster.view())
+    {
+        deliver_with_faults(cluster, id)?;
+        delivered += 1;
+        left -= 1;
+    }
+    match (delivered, count) {
+        (0, StepCount::Some(1..)) => Err(nothing_to_deliver(cluster)),
+        _ => Ok(vec![]),
+    }
+}
+
+/// Delivers every message that is held now and not held by a rule. Later messages stay held.
+pub(super) fn round(cluster: &mut impl Cluster) -> ScriptResult {
+    let ids: Vec<_> = steppable(cluster.view()).map(|flight| flight.envelope.id).collect();
+    if ids.is_empty() {
+        return Err(nothing_to_deliver(cluster));
+    }
+    let broke = cluster.view().breakpoint_hit.clone();
+    for id in ids {
+        // In slow motion, a message may have arrived by itself meanwhile.
+        if cluster.view().breakpoint_hit == broke && cluster.in_flight().get(id).is_some() {
+            deliver_with_faults(cluster, id)?;
+        }
+    }
+    Ok(vec![])
+}
+
+fn nothing_to_deliver(cluster: &impl Cluster) -> String {
+    if cluster.in_flight().delayed() > 0 {
+        "the remaining messages are delayed; deliver one by name, or run the cluster".to_owned()
+    } else if cluster.in_flight().held().next().is_some() {
+        "rules hold all remaining messages; deliver one by name, or release the rule".to_owned()
+    } else {
+        "no message is held; pause first, then propose".to_owned()
+    }
+}
