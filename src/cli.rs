@@ -3,6 +3,7 @@
 mod arguments;
 // Opens the monitor of a cluster in other processes.
 mod attach;
+mod audiences;
 mod background_writer;
 mod backup;
 mod bench;
@@ -18,6 +19,7 @@ mod files;
 mod film;
 // Tests another implementation of a replica with scenarios.
 mod grade;
+mod host;
 mod install;
 mod interrupt;
 mod learn;
@@ -47,6 +49,7 @@ use std::process::ExitCode;
 use clap::{Arg, Command, CommandFactory, FromArgMatches};
 
 use crate::cli::arguments::{Arguments, CliCommand, SimArguments};
+use crate::cli::audiences::with_audiences;
 use crate::cli::cluster_options::{cluster_size, read_topology};
 use crate::cli::error::{UsageError, error_message};
 use crate::cli::interrupt::Interrupted;
@@ -61,7 +64,7 @@ use epaxos_protocol::rules::Rules;
 /// Runs the program with the arguments of the process, and returns its exit status.
 pub fn main() -> ExitCode {
     let words = with_literal_value(std::env::args_os().collect());
-    let matches = with_former_flags(Arguments::command()).get_matches_from(words);
+    let matches = with_audiences(with_former_flags(Arguments::command())).get_matches_from(words);
     let arguments = Arguments::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     ExitCode::from(exit_status(dispatch(arguments)))
 }

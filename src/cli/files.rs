@@ -102,6 +102,12 @@ impl OutputFiles {
         Ok(Self { trace: trace.map(printer), record, recording: None, metrics, exports })
     }
 
+    /// Whether the arguments have named a file.
+    pub(super) fn has_any(&self) -> bool {
+        let records = self.record.is_some() || self.recording.is_some();
+        records || self.trace.is_some() || self.metrics.is_some() || !self.exports.is_empty()
+    }
+
     /// Starts the recording of a new cluster, if the arguments request one.
     pub fn record(&mut self, cluster: &mut LiveCluster) {
         if let Some(recorder) = self.recorder(&cluster.view().config) {

@@ -189,8 +189,7 @@ fn animation(frames: &[(Duration, Buffer)], theme: Theme) -> anyhow::Result<Stri
 /// Plays the script, and writes the animation.
 pub fn run(arguments: &FilmArguments) -> anyhow::Result<()> {
     let script = read_text(&arguments.script, FileKind::Script)?;
-    let mut options = script_options(&arguments.cluster)?;
-    options.adaptive_timeouts |= arguments.demo;
+    let options = script_options(&arguments.cluster)?;
     resources::require(resources::cluster_files(options.replicas), resources::processors())?;
     let output = open_output("--output", &arguments.output)?;
     let mut files = OutputFiles::create(&arguments.cluster.outputs, options.replicas)?;

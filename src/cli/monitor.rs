@@ -3,12 +3,10 @@
 use std::io;
 use std::mem::ManuallyDrop;
 use std::path::Path;
-use std::sync::Arc;
 
-use anyhow::{Context, anyhow};
+use anyhow::anyhow;
 use rustix::io::Errno;
 use tokio::signal::unix::SignalKind;
-use tokio_util::sync::CancellationToken;
 use tracing_subscriber::layer::SubscriberExt;
 use tracing_subscriber::util::SubscriberInitExt;
 
@@ -18,6 +16,7 @@ use crate::cli::arguments::screen::ScreenArguments;
 use crate::cli::cluster_options::embedded_options;
 use crate::cli::error::UsageError;
 use crate::cli::files::{OutputFiles, write_error};
+use crate::cli::host::Host;
 use crate::cli::interrupt::{Interrupt, Interrupted};
 use crate::cli::output::print;
 use crate::cli::preferences::Preferences;
@@ -26,11 +25,10 @@ use crate::cli::{plain, resources, terminal};
 use crate::files::output::{Claim, IfExists};
 use crate::files::{FileKind, read_text};
 use crate::grade::external_cluster::ExternalCluster;
-use crate::node::live::{self, ClusterHandle, LiveCluster};
+use crate::node::live::LiveCluster;
 use crate::security::credentials::AccessPolicy;
 use crate::tui;
-use epaxos_core::control::backlog::Backlog;
-use epaxos_core::control::cluster::Cluster;
+use crate::tui::clusters::ClusterLink;
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_screens::app::App;
 use epaxos_screens::context::MonitorSettings;
@@ -48,9 +46,7 @@ pub fn demo(cluster: &ClusterArguments, screen: &ScreenArguments) -> anyhow::Res
 }
 
 fn open(cluster: &ClusterArguments, screen: &ScreenArguments, is_demo: bool) -> anyhow::Result<()> {
-    let mut options = embedded_options(cluster)?;
-    // The demo slows messages down, and the timers must allow for that.
-    options.adaptive_timeouts |= is_demo;
+    let options = embedded_options(cluster)?;
     let Some(mut monitor) = MonitorSetup::prepare(screen, &cluster.outputs, options.replicas)?
     else {
         return Ok(());
@@ -62,7 +58,9 @@ fn open(cluster: &ClusterArguments, screen: &ScreenArguments, is_demo: bool) -> 
     }
     monitor.screen.insecure = options.access == AccessPolicy::Everyone;
     monitor.screen.has_data = options.data.is_some();
-    monitor.show(LiveCluster::start(&options, false)?)
+    let cluster = LiveCluster::start(&options, false)?;
+    monitor.host.options = Some(options);
+    monitor.show(cluster)
 }
 
 /// The monitor before it has a cluster.
@@ -70,7 +68,7 @@ pub(super) struct MonitorSetup {
     pub screen: tui::MonitorOptions,
     is_plain: bool,
     interrupt: Interrupt,
-    files: OutputFiles,
+    host: Host,
 }
 
 impl MonitorSetup {
@@ -83,57 +81,40 @@ impl MonitorSetup {
         let Some((screen, is_plain)) = prepare(screen)? else { return Ok(None) };
         let interrupt = Interrupt::listen_and(tui::terminal::restore)?;
         let screen = tui::MonitorOptions { ended: interrupt.token(), ..screen };
-        let files = OutputFiles::create(outputs, replicas)?;
-        Ok(Some(Self { screen, is_plain, interrupt, files }))
+        let mut host = Host::default();
+        host.files = Some(OutputFiles::create(outputs, replicas)?);
+        Ok(Some(Self { screen, is_plain, interrupt, host }))
     }
 
     /// Shows a cluster until the user quits.
-    pub fn show(mut self, mut cluster: LiveCluster) -> anyhow::Result<()> {
-        cluster.on_lines(self.files.tracer());
-        self.files.record(&mut cluster);
-        let (config, backlog) = (cluster.view().config.clone(), cluster.backlog());
-        let lost = CancellationToken::new();
-        cluster.cancel_waits_with(lost.clone());
-        let cluster = live::spawn(cluster).context("cannot start a thread")?;
-        self.show_served(config, cluster, backlog, lost)
+    pub fn show(mut self, cluster: LiveCluster) -> anyhow::Result<()> {
+        let link = self.host.serve(cluster)?;
+        self.show_served(link)
     }
 
     /// Shows replicas of another implementation until the user quits.
-    pub fn show_external(self, cluster: ExternalCluster) -> anyhow::Result<()> {
-        let config = cluster.view().config.clone();
-        let cluster = cluster.spawn().context("cannot start a thread")?;
-        self.show_served(config, cluster, Arc::default(), CancellationToken::new())
+    pub fn show_external(mut self, cluster: ExternalCluster) -> anyhow::Result<()> {
+        let link = self.host.serve_external(cluster)?;
+        self.show_served(link)
     }
 
-    /// Cancels `lost` before the cluster ends, unless the user has quit.
-    fn show_served(
-        self,
-        config: ClusterConfig,
-        ClusterHandle { requests, reports, thread }: ClusterHandle,
-        backlog: Arc<Backlog>,
-        lost: CancellationToken,
-    ) -> anyhow::Result<()> {
-        let last_sender = requests.clone();
-        let lost = lost.drop_guard();
+    fn show_served(mut self, link: ClusterLink) -> anyhow::Result<()> {
         let runtime = resources::screen_runtime()?;
         let seen = if self.is_plain {
+            let ClusterLink { config, requests, reports, backlog } = link;
             runtime.block_on(plain::monitor(&self.screen, config, requests, reports, &backlog))
         } else {
+            let has_outputs = self.host.files.as_ref().is_some_and(OutputFiles::has_any);
+            let setup = |mut app: App| {
+                app.context.settings.has_outputs = has_outputs;
+                app
+            };
             let _runtime = runtime.enter();
-            tui::run(self.screen, config, requests, reports, backlog)
+            tui::show(self.screen, link, setup, Some(&mut self.host))
         };
-        if seen.is_ok() && self.interrupt.check().is_ok() {
-            lost.disarm();
-        } else {
-            drop(lost);
-        }
-        // Without a sender of requests, the cluster's thread ends.
-        drop(last_sender);
-        let served = thread.join().map_err(|_| anyhow!("the cluster's thread ended in a panic"))?;
         // The process exits soon. Freeing the whole view first would delay the shell prompt.
-        let (seen, served) = (ManuallyDrop::new(seen), ManuallyDrop::new(served));
-        // The cluster's own view is complete, even if the screen has failed.
-        self.files.finish(&served.view)?;
+        let seen = ManuallyDrop::new(seen);
+        self.host.end(seen.is_ok() && self.interrupt.check().is_ok())?;
         end(seen.as_ref().err(), &self.interrupt)
     }
 }
@@ -172,9 +153,15 @@ pub(super) fn look_at(
     let opening = tui::Opening::Panes;
     let options = tui::MonitorOptions { ended: interrupt.token(), opening, ..options };
     let runtime = resources::screen_runtime()?;
-    let _runtime = runtime.enter();
+    // No cluster starts until the user asks for one.
+    let mut host = Host::default();
+    let seen = {
+        let _runtime = runtime.enter();
+        tui::show(options, ClusterLink::closed(config), setup, Some(&mut host))
+    };
     // The process exits soon. Freeing the whole view first would delay the shell prompt.
-    let seen = ManuallyDrop::new(tui::run_offline(options, config, setup));
+    let seen = ManuallyDrop::new(seen);
+    host.end(false)?;
     end(seen.as_ref().err(), &interrupt)
 }
 

@@ -41,6 +41,10 @@ pub(super) async fn monitor(
             () = options.ended.cancelled() => break,
             line = lines.recv(), if !is_busy => {
                 let line = line.transpose()?.filter(|line| !is_quit(line));
+                if let Some(advice) = line.as_deref().and_then(without_screen) {
+                    say(&format!("Error: this command needs the screen; {advice}"))?;
+                    continue;
+                }
                 match line.map(|line| TypedLine::parse(&line)) {
                     None => break,
                     Some(Ok(None)) => {}
@@ -74,7 +78,17 @@ pub(super) async fn monitor(
 }
 
 fn is_quit(line: &str) -> bool {
-    ["quit", "q"].iter().any(|word| line.trim().eq_ignore_ascii_case(word))
+    ["quit", "q", "exit"].iter().any(|word| line.trim().eq_ignore_ascii_case(word))
+}
+
+/// Returns what replaces a command that changes to another cluster.
+fn without_screen(line: &str) -> Option<&'static str> {
+    match line.split_whitespace().next()?.to_ascii_lowercase().as_str() {
+        "learn" => Some("quit, and run epaxos-tui learn 1 --plain"),
+        "demo" => Some("quit, and run epaxos-tui --demo"),
+        "reset" => Some("quit, and start the program again"),
+        _ => None,
+    }
 }
 
 /// Applies an event, and returns its description.

@@ -8,7 +8,9 @@ use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 use tokio::sync::mpsc::UnboundedReceiver;
 
-use crate::tui::{BACKLOG_MAX, FRAME, TICK, drain, weight};
+use crate::tui::clusters::{drain, weight};
+use crate::tui::pacing::FRAME;
+use crate::tui::{BACKLOG_MAX, TICK};
 use epaxos_core::control::backlog::Backlog;
 use epaxos_core::control::request::Report;
 use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent, StepInput};

@@ -10,8 +10,9 @@
 //! ```
 //!
 //! [`input::Inputs`] reads the terminal and separates user input from reports of the terminal.
-//! The monitor draws a frame only after a change, and at most 60 times a second, regardless of the
-//! number of reports. [`canvas::Canvas`] keeps the terminal identical to the drawn frame.
+//! The monitor draws a frame only after a change, and regardless of the number of reports: at most 60
+//! times a second after an input, and else 10 to 25 times.
+//! [`canvas::Canvas`] keeps the terminal identical to the drawn frame.
 
 #![expect(clippy::disallowed_methods, reason = "the screen shows rates and elapsed time")]
 
@@ -22,9 +23,13 @@ pub mod input;
 pub mod state_folder;
 pub mod terminal;
 
+pub(crate) mod clusters;
+
 mod asciicast;
+mod demo;
 mod log;
 mod options;
+mod pacing;
 mod suspend;
 mod workers;
 
@@ -35,12 +40,16 @@ use std::time::{Duration, Instant};
 
 use ratatui::crossterm::event::Event;
 use rustix::io::Errno;
-use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
+use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender};
 use tokio_util::sync::CancellationToken;
 
 use crate::tui::asciicast::Asciicast;
+use crate::tui::clusters::{ClusterHost, ClusterLink, weight};
+use crate::tui::demo::SeparateDemo;
 use crate::tui::input::Inputs;
 use crate::tui::input::parser::TerminalInput;
+use crate::tui::pacing::{MOVEMENT, Pacing};
+use crate::tui::state_folder::StateFolder;
 use crate::tui::suspend::{JobSignal, Signals};
 use crate::tui::terminal::TerminalScreen;
 use crate::tui::workers::{WorkerResult, Workers};
@@ -79,7 +88,7 @@ pub fn run(
     reports: UnboundedReceiver<Report>,
     backlog: Arc<Backlog>,
 ) -> io::Result<View> {
-    show(options, config, |app| app, requests, reports, backlog)
+    show(options, ClusterLink { config, requests, reports, backlog }, |app| app, None)
 }
 
 /// Runs the monitor without a live cluster, for example on a recording. `setup` prepares the first
@@ -91,19 +100,15 @@ pub fn run_offline(
     config: ClusterConfig,
     setup: impl FnOnce(App) -> App,
 ) -> io::Result<View> {
-    let (requests, _receiver) = unbounded_channel();
-    // The sender stays alive, because the end of the channel would mean the end of the cluster.
-    let (_sender, reports) = unbounded_channel();
-    show(options, config, setup, requests, reports, Arc::default())
+    show(options, ClusterLink::closed(config), setup, None)
 }
 
-fn show(
+/// Runs the monitor on a link. With a `host`, the user can start further clusters.
+pub(crate) fn show(
     options: MonitorOptions,
-    config: ClusterConfig,
+    link: ClusterLink,
     setup: impl FnOnce(App) -> App,
-    requests: UnboundedSender<ScriptRequest>,
-    reports: UnboundedReceiver<Report>,
-    backlog: Arc<Backlog>,
+    host: Option<&mut dyn ClusterHost>,
 ) -> io::Result<View> {
     let runtime = tokio::runtime::Handle::current();
     // The end of the monitor reports a file that it cannot read.
@@ -115,13 +120,14 @@ fn show(
         mouse: options.mouse,
         insecure: options.insecure,
         has_data: options.has_data,
+        starts_clusters: host.is_some(),
         cluster: options.cluster,
         lessons: state.lessons.clone(),
         saves_runs: options.state.as_ref().is_some_and(|folder| folder.saved_runs > 0),
         guards_keys: true,
         ..MonitorSettings::new(theme.unwrap_or_default(), options.keys)
     };
-    let mut app = App::new(config, settings);
+    let mut app = App::new(link.config.clone(), settings);
     app.screens.panes.log = log_pane();
     app.context.feedback.output = options.window;
     app.mode = if options.opening == Opening::Panes { Mode::Normal } else { Mode::Prompt };
@@ -138,7 +144,7 @@ fn show(
         screen.query_background()?;
     }
     let workers = Workers::new();
-    backlog.set_limit(BACKLOG_MAX);
+    link.backlog.set_limit(BACKLOG_MAX);
     let start = Instant::now();
     let MonitorOptions { rerun, ended, .. } = options;
     let theme_is_guess = theme.is_none();
@@ -149,17 +155,20 @@ fn show(
         app,
         screen,
         theme_is_guess,
-        requests,
-        backlog,
+        link,
+        host,
+        demo: None,
+        state: options.state,
         signals,
         ended,
         workers,
         start,
         rerun,
     };
-    let ended = runtime.block_on(monitor.run(reports));
+    let ended = runtime.block_on(monitor.run());
+    monitor.app.leave_lessons();
     let chosen = Some(monitor.app.context.theme()).filter(|theme| *theme != monitor.first_theme);
-    if let Some(Err(error)) = options.state.map(|folder| folder.save(&monitor.app, &state, chosen))
+    if let Some(Err(error)) = monitor.state.map(|folder| folder.save(&monitor.app, &state, chosen))
     {
         // The terminal may have closed.
         writeln!(io::stderr(), "epaxos-tui: {error:#}").ok();
@@ -167,16 +176,19 @@ fn show(
     ended.map(|()| monitor.app.context.view)
 }
 
-struct Monitor {
+struct Monitor<'a> {
     app: App,
+    /// The demo that covers the app, if any.
+    demo: Option<SeparateDemo>,
     screen: TerminalScreen,
     /// Whether the theme is a guess, because the terminal has not reported its background yet.
     theme_is_guess: bool,
     /// The theme before the user's first choice.
     first_theme: Theme,
     cast: Option<Asciicast>,
-    requests: UnboundedSender<ScriptRequest>,
-    backlog: Arc<Backlog>,
+    link: ClusterLink,
+    host: Option<&'a mut dyn ClusterHost>,
+    state: Option<StateFolder>,
     signals: Signals,
     ended: CancellationToken,
     workers: Workers,
@@ -184,49 +196,56 @@ struct Monitor {
     rerun: RerunFn,
 }
 
-impl Monitor {
+impl Monitor<'_> {
     /// Runs the event loop, and restores the terminal.
-    async fn run(&mut self, mut reports: UnboundedReceiver<Report>) -> io::Result<()> {
-        let ended = self.event_loop(&mut reports).await;
+    async fn run(&mut self) -> io::Result<()> {
+        let ended = self.event_loop().await;
         self.screen.release();
-        reports.close();
-        // Many reports can be unread. Another thread frees them, so that the monitor exits at once.
-        std::thread::spawn(move || drop(reports));
+        self.link.close();
+        self.demo = None;
         ended
     }
 
+    /// Returns the app on the screen.
+    fn shown(&self) -> &App {
+        self.demo.as_ref().map_or(&self.app, |demo| &demo.app)
+    }
+
     fn draw(&mut self) -> io::Result<()> {
-        if let Some(cast) = &mut self.cast
-            && let Err(error) = cast.record(self.start.elapsed(), picture::of(&self.app))
+        let picture = self.cast.is_some().then(|| picture::of(self.shown()));
+        if let Some((cast, picture)) = self.cast.as_mut().zip(picture)
+            && let Err(error) = cast.record(self.start.elapsed(), picture)
         {
             self.app.context.notify(format!("--record-screen has stopped: {error}"), Severity::Bad);
             self.cast = None;
         }
-        self.screen.draw(&self.app)
+        self.screen.draw(self.demo.as_ref().map_or(&self.app, |demo| &demo.app))
     }
 
     /// Draws the screen, and processes input and reports, until the user quits.
-    async fn event_loop(&mut self, reports: &mut UnboundedReceiver<Report>) -> io::Result<()> {
+    async fn event_loop(&mut self) -> io::Result<()> {
         let (width, height) = self.screen.size();
         self.app.update(ScreenEvent::Resize(width, height));
         let mut input = Inputs::new()?;
         let mut ticks = ticks();
         let mut drawn = None;
-        let mut next_frame = tokio::time::Instant::now();
-        let (mut next_play_tick, mut next_movement) = (next_frame, next_frame);
-        let background_deadline = next_frame + BACKGROUND_TIMEOUT;
-        let mut open = true;
+        let now = tokio::time::Instant::now;
+        let (mut pacing, mut next_play_tick, mut next_movement) =
+            (Pacing::new(now()), now(), now());
+        let background_deadline = now() + BACKGROUND_TIMEOUT;
         loop {
-            let stale = drawn != Some(self.app.context.version());
+            let stale = drawn != Some(self.shown().context.version());
+            let is_moving = self.shown().is_moving();
+            let frame_at = pacing.frame_at;
             let frame_at =
-                if self.theme_is_guess { next_frame.max(background_deadline) } else { next_frame };
+                if self.theme_is_guess { frame_at.max(background_deadline) } else { frame_at };
             let event = tokio::select! {
                 biased;
-                input = input.next() => match input? {
-                    Some(input) => self.receive(input)?,
-                    // The terminal has closed.
-                    None => return Err(Errno::IO.into()),
-                },
+                input = input.next() => {
+                    pacing.on_input(now());
+                    // Without an input, the terminal has closed.
+                    self.receive(input?.ok_or(Errno::IO)?)?
+                }
                 () = self.ended.cancelled() => return Ok(()),
                 signal = self.signals.next() => {
                     self.suspend(signal).await?;
@@ -240,23 +259,26 @@ impl Monitor {
                 }
                 () = tokio::time::sleep_until(frame_at), if stale => {
                     self.draw()?;
-                    drawn = Some(self.app.context.version());
-                    next_frame = tokio::time::Instant::now() + FRAME;
+                    drawn = Some(self.shown().context.version());
+                    pacing.on_frame(now());
                     None
                 }
                 _ = ticks.tick() => Some(ScreenEvent::Tick(self.start.elapsed())),
-                () = tokio::time::sleep_until(next_movement), if self.app.is_moving() => {
-                    next_movement = tokio::time::Instant::now() + MOVEMENT;
+                () = tokio::time::sleep_until(next_movement), if is_moving => {
+                    next_movement = now() + MOVEMENT;
                     Some(ScreenEvent::Frame)
                 }
-                report = reports.recv(), if open => {
-                    open = report.is_some();
-                    report.map(|report| ScreenEvent::Reports(drain(report, reports)))
+                reports = SeparateDemo::next(self.demo.as_mut()) => {
+                    self.update_demo(reports);
+                    None
+                }
+                reports = self.link.next_from(pacing.reports_at) => {
+                    pacing.on_reports(now(), reports.len());
+                    Some(ScreenEvent::Reports(reports))
                 }
                 // In play mode, the app needs ticks at the rate of the steps.
                 () = tokio::time::sleep_until(next_play_tick), if self.app.context.pace().is_some() => {
-                    let pace = self.app.context.pace().unwrap_or(TICK);
-                    next_play_tick = tokio::time::Instant::now() + pace;
+                    next_play_tick = now() + self.app.context.pace().unwrap_or(TICK);
                     Some(ScreenEvent::Tick(self.start.elapsed()))
                 }
                 // A background job of the app has the lowest priority.
@@ -288,8 +310,11 @@ impl Monitor {
         }
         let processed = weight(&event);
         self.app.context.clock = Some(self.start.elapsed());
+        let Some(event) = self.pass_demo(event, drawn) else {
+            return Ok(ControlFlow::Continue(()));
+        };
         let effects = self.app.update(event);
-        self.backlog.acknowledge(processed);
+        self.link.backlog.acknowledge(processed);
         for effect in effects {
             match effect {
                 UiEffect::Quit => return Ok(ControlFlow::Break(())),
@@ -297,10 +322,77 @@ impl Monitor {
                     self.screen.invalidate();
                     *drawn = None;
                 }
+                UiEffect::Reset | UiEffect::Demo => {
+                    let is_demo = effect == UiEffect::Demo;
+                    if let Err(error) = if is_demo { self.start_demo() } else { self.reset() } {
+                        let sentence = format!("cannot start a cluster: {error:#}");
+                        self.app.context.notify(sentence, Severity::Bad);
+                    }
+                    *drawn = None;
+                    // Pasted commands may have waited for the cluster.
+                    if self.process(ScreenEvent::Frame, drawn)?.is_break() {
+                        return Ok(ControlFlow::Break(()));
+                    }
+                }
                 effect => self.execute(effect)?,
             }
         }
         Ok(ControlFlow::Continue(()))
+    }
+
+    /// Replaces the live cluster by an empty one. Its run ends as it would with the monitor.
+    fn reset(&mut self) -> anyhow::Result<()> {
+        // The new cluster may need the ports of the old one.
+        self.link.close();
+        let files = clusters::ask(self.host.as_deref_mut(), |host| Ok(host.stop()))?;
+        self.app.context.settings.has_outputs = false;
+        let started = clusters::ask(self.host.as_deref_mut(), |host| host.start());
+        self.link = started.map_err(|error| anyhow::anyhow!("{error}; reset tries again"))?;
+        self.link.backlog.set_limit(BACKLOG_MAX);
+        let saved = match self.state.as_ref().map(|folder| folder.save_run_of(&self.app)) {
+            Some(Ok(true)) => {
+                Some("epaxos-tui resume opens the previous run until the next is saved".to_owned())
+            }
+            Some(Err(error)) => Some(format!("{error:#}")),
+            Some(Ok(false)) | None => None,
+        };
+        self.app.open_cluster(self.link.config.clone(), saved.into_iter().chain(files).collect());
+        Ok(())
+    }
+
+    fn start_demo(&mut self) -> anyhow::Result<()> {
+        let link = clusters::ask(self.host.as_deref_mut(), |host| host.start_demo())?;
+        self.demo = Some(SeparateDemo::new(&self.app, link));
+        Ok(())
+    }
+
+    fn update_demo(&mut self, event: ScreenEvent) {
+        self.app.context.clock = Some(self.start.elapsed());
+        if let Some(demo) = &mut self.demo {
+            demo.update(event, &self.app);
+        }
+    }
+
+    /// Gives an event to the demo that covers the app, or ends the demo at an input. Returns the event if
+    /// the app needs it too.
+    fn pass_demo(
+        &mut self,
+        event: ScreenEvent,
+        drawn: &mut Option<(u64, u64)>,
+    ) -> Option<ScreenEvent> {
+        match event {
+            _ if self.demo.is_none() => {}
+            _ if event.is_input() => {
+                (self.demo, *drawn) = (None, None);
+                return self.app.return_from_demo(event);
+            }
+            ScreenEvent::Mouse(_) => return None,
+            ScreenEvent::Tick(_) | ScreenEvent::Frame | ScreenEvent::Resize(..) => {
+                self.update_demo(event.clone());
+            }
+            _ => {}
+        }
+        Some(event)
     }
 
     /// Processes a report of the terminal, or returns the user's input.
@@ -331,7 +423,8 @@ impl Monitor {
     fn execute(&mut self, effect: UiEffect) -> io::Result<()> {
         match effect {
             // The signal stops the whole job, which includes this process.
-            UiEffect::Suspend => suspend::stop_job(),
+            UiEffect::Suspend => suspend::stop_job()
+                .unwrap_or_else(|sentence| self.app.context.notify(sentence, Severity::Bad)),
             UiEffect::CaptureMouse(capture) => self.screen.capture_mouse(capture)?,
             UiEffect::Request(request) => self.send(request),
             UiEffect::Copy(text) => self.workers.copy(text),
@@ -369,7 +462,7 @@ impl Monitor {
                 Err(sentence) => self.app.context.notify(sentence, Severity::Bad),
             },
             UiEffect::RunLive => self.workers.rerun(self.rerun, self.branch()),
-            UiEffect::Quit | UiEffect::Redraw => {}
+            UiEffect::Quit | UiEffect::Redraw | UiEffect::Reset | UiEffect::Demo => {}
         }
         Ok(())
     }
@@ -399,7 +492,7 @@ impl Monitor {
     }
 
     fn send(&mut self, request: ScriptRequest) {
-        if self.requests.send(request).is_err() {
+        if self.link.requests.send(request).is_err() {
             self.app.context.notify("the cluster has ended", Severity::Bad);
         }
     }
@@ -446,14 +539,6 @@ fn screen_event(event: Event) -> Option<ScreenEvent> {
     }
 }
 
-/// Returns the total weight of the cluster events in an event of the screen. See [`Backlog`].
-fn weight(event: &ScreenEvent) -> u64 {
-    let ScreenEvent::Reports(reports) = event else { return 0 };
-    let of_report =
-        |report: &Report| if let Report::Event(event) = report { event.weight() } else { 0 };
-    reports.iter().map(of_report).sum()
-}
-
 /// Returns the regular ticks of the screen. After a late tick, the next one is a full interval later.
 fn ticks() -> tokio::time::Interval {
     let mut ticks = tokio::time::interval(TICK);
@@ -461,26 +546,9 @@ fn ticks() -> tokio::time::Interval {
     ticks
 }
 
-/// Returns `first` and the available reports after it, at most [`REPORTS_AT_ONCE`].
-fn drain(first: Report, reports: &mut UnboundedReceiver<Report>) -> Vec<Report> {
-    let mut drained = vec![first];
-    while drained.len() < REPORTS_AT_ONCE
-        && let Ok(report) = reports.try_recv()
-    {
-        drained.push(report);
-    }
-    drained
-}
-
 /// The maximum delay of the first frame while the terminal has not reported its background. A later
 /// report still sets the theme.
 const BACKGROUND_TIMEOUT: Duration = Duration::from_millis(100);
-
-/// The minimum time between two frames.
-const FRAME: Duration = Duration::from_micros(16_667);
-
-/// The time between two pictures of a movement.
-const MOVEMENT: Duration = Duration::from_millis(40);
 
 /// The maximum weight of unprocessed reports. It corresponds to some hundred megabytes, or to a
 /// burst of 20,000 commands.
@@ -488,6 +556,3 @@ const BACKLOG_MAX: u64 = 1_000_000;
 
 /// The interval of [`ScreenEvent::Tick`].
 pub(crate) const TICK: Duration = Duration::from_millis(500);
-
-/// The maximum number of reports to process before the next check for input.
-const REPORTS_AT_ONCE: usize = 2_048;

@@ -52,18 +52,24 @@ impl StateFolder {
     /// Saves the run of a monitor, and what the user has changed since `start`. Keeps the changes of
     /// other monitors in the meantime, and a file that it cannot read.
     pub fn save(&self, app: &App, start: &UserState, theme: Option<Theme>) -> anyhow::Result<()> {
+        self.save_run_of(app)?;
+        let mut state = self.load()?;
+        state.history.retain(|line| !start.history.contains(line));
+        state.history.splice(0..0, app.prompt.history().cloned());
+        state.theme = theme.or(state.theme);
+        let lessons = app.context.settings.lessons.clone().into_iter();
+        state.lessons.extend(lessons.filter(|(title, now)| start.lessons.get(title) != Some(now)));
+        write(&self.path, "state.json", &state)
+    }
+
+    /// Saves the run of a monitor. Returns false if it is not a run to save.
+    pub(crate) fn save_run_of(&self, app: &App) -> anyhow::Result<bool> {
         let cx = &app.context;
         if cx.is_run_saved() {
             let run = SavedRun::new(&cx.timeline.run_tree, &cx.timeline.bookmarks);
             self.save_run(&run.map_err(anyhow::Error::msg).context("cannot save the run")?)?;
         }
-        let mut state = self.load()?;
-        state.history.retain(|line| !start.history.contains(line));
-        state.history.splice(0..0, app.prompt.history().cloned());
-        state.theme = theme.or(state.theme);
-        let lessons = cx.settings.lessons.clone().into_iter();
-        state.lessons.extend(lessons.filter(|(title, now)| start.lessons.get(title) != Some(now)));
-        write(&self.path, "state.json", &state)
+        Ok(cx.is_run_saved())
     }
 
     fn save_run(&self, run: &SavedRun) -> anyhow::Result<()> {

@@ -1,15 +1,19 @@
 //! Job control: suspends the monitor on Ctrl-Z, and resumes it on `fg`.
 //!
-//! In raw mode, Ctrl-Z is an ordinary key. The monitor sends `SIGTSTP` to the whole job, as the
-//! terminal would otherwise do. On `SIGTSTP` from any sender, the monitor restores the terminal and
-//! then stops itself with `SIGSTOP`.
+//! In raw mode, Ctrl-Z is an ordinary key. The monitor restores the terminal, and then stops the whole
+//! job with one signal. The order matters if a script has started the monitor: the shell takes the
+//! terminal back as soon as the script stops, and may continue the job at any time from then on.
+//!
+//! On `SIGTSTP` from another process, the monitor restores the terminal and stops only itself.
 
 use std::io;
 use std::time::Duration;
 
 use rustix::process::Signal as ProcessSignal;
-use rustix::process::{getpid, kill_current_process_group, kill_process};
+use rustix::process::{getpgrp, getpid, getsid, kill_current_process_group, kill_process};
 use tokio::signal::unix::{Signal, SignalKind, signal};
+
+use crate::tui::terminal;
 
 /// A signal of job control.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -40,6 +44,7 @@ impl Signals {
     pub async fn next(&mut self) -> JobSignal {
         // The streams end only when the runtime shuts down.
         tokio::select! {
+            biased;
             Some(()) = self.stop.recv() => JobSignal::Stop,
             Some(()) = self.resume.recv() => JobSignal::Continue,
             else => std::future::pending().await,
@@ -48,6 +53,11 @@ impl Signals {
 
     /// Stops the process, and returns after `SIGCONT`.
     pub async fn stop(&mut self) {
+        // If the shell took the terminal before the monitor had restored it, the system has stopped
+        // the monitor there, and `fg` is already over. Nothing would end a second stop.
+        if tokio::time::timeout(SIGNAL_DELAY, self.resume.recv()).await.is_ok() {
+            return;
+        }
         if kill_process(getpid(), ProcessSignal::STOP).is_ok() {
             // `kill` can return before all threads have stopped. Only `SIGCONT` proves that the
             // stop is over.
@@ -56,12 +66,22 @@ impl Signals {
     }
 }
 
-/// Sends `SIGTSTP` to every process of the job.
-pub fn stop_job() {
-    if let Err(error) = kill_current_process_group(ProcessSignal::TSTP) {
-        tracing::warn!("cannot suspend the monitor: {error}");
+/// Restores the terminal, and stops every process of the job. [`JobSignal::Continue`] follows when the
+/// job continues. The error is a sentence for the user.
+pub fn stop_job() -> Result<(), String> {
+    // A shell with job control gives each job a group of its own, apart from that of the session.
+    if getsid(None).is_ok_and(|session| session == getpgrp()) {
+        return Err("cannot suspend: no shell could continue the monitor".to_owned());
     }
+    terminal::restore();
+    kill_current_process_group(ProcessSignal::STOP).map_err(|error| {
+        kill_process(getpid(), ProcessSignal::CONT).ok();
+        format!("cannot suspend: {error}")
+    })
 }
+
+/// The time that a signal may take from its handler to its stream.
+const SIGNAL_DELAY: Duration = Duration::from_millis(50);
 
 /// The time limit for the arrival of `SIGCONT`. The time while the process is stopped does not
 /// count.

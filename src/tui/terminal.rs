@@ -137,8 +137,11 @@ impl TerminalScreen {
         self.invalidate();
     }
 
-    /// Draws one frame. The terminal shows it as a whole.
+    /// Draws one frame. The terminal shows it as a whole. Draws nothing on a restored terminal.
     pub fn draw(&mut self, app: &App) -> io::Result<()> {
+        if OWNER.lock().unwrap_or_else(PoisonError::into_inner).is_none() {
+            return Ok(());
+        }
         execute!(io::stdout(), BeginSynchronizedUpdate)?;
         if std::mem::take(&mut self.invalid) {
             self.canvas.resize(self.size)?;

@@ -120,6 +120,24 @@ fn run_exports_every_format() {
 }
 
 #[test]
+fn help_groups_the_commands_by_audience() {
+    for word in ["--help", "-h", "help"] {
+        let help = String::from_utf8(program().arg(word).output().unwrap().stdout).unwrap();
+        assert_eq!(help.matches("Commands:").count(), 1, "{help}");
+        assert!(help.contains("Commands:\n For learners\n  learn "), "{help}");
+        assert!(help.contains("\n For operators\n  replica "), "{help}");
+    }
+}
+
+#[test]
+fn the_plain_monitor_exits_and_names_the_way_to_a_lesson() {
+    let ended =
+        program().arg("--plain").write_stdin("learn 2\nexit\nnonsense\n").assert().success();
+    let text = String::from_utf8_lossy(&ended.get_output().stdout);
+    assert!(text.contains("epaxos-tui learn 1 --plain") && !text.contains("unknown"), "{text}");
+}
+
+#[test]
 fn help_contains_examples_and_version_prints_the_version() {
     program().arg("--help").assert().success().stdout(contains("Examples:\n  epaxos-tui  "));
     program().args(["run", "--help"]).assert().success().stdout(contains("epaxos-tui run -"));

@@ -14,6 +14,7 @@ mod first;
 mod itself;
 mod remembered;
 mod stored;
+mod switching;
 mod tour;
 
 use portable_pty::{Child, CommandBuilder, MasterPty, PtySize, native_pty_system};

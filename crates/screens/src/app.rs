@@ -5,14 +5,17 @@
 //! a key or a click to the open window first, then to the text field, the panes, and the shared state.
 
 mod guard;
+mod side;
+mod switching;
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
 use crate::app::guard::Guard;
+use crate::app::side::Side;
 use crate::command::UiCommand;
 use crate::completion::KnownNames;
-use crate::context::{Context, MonitorSettings, Navigation, Severity};
+use crate::context::{Context, MonitorSettings, Navigation, Severity, WayBack};
 use crate::effect::UiEffect;
 use crate::glossary;
 use crate::keys::KeyContext;
@@ -24,6 +27,7 @@ use crate::prompt_command::{self, PromptLine, ScreenCommand};
 use crate::saving::Save;
 use crate::screens::Screens;
 use crate::screens::layout::PaneId;
+use crate::timeline_command::{Destination, TimelineCommand};
 use epaxos_core::lesson::Lesson;
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::script::grammar::ScriptCommand;
@@ -57,6 +61,10 @@ pub struct App {
     /// The item of the last click. A second click opens it.
     pub(crate) clicked: Option<(PaneId, usize)>,
     pub(crate) guard: Guard,
+    /// The cluster while the screen shows lessons, and the lessons afterwards.
+    pub(crate) hidden: Option<Box<Side>>,
+    /// The pasted lines that wait for a new cluster.
+    after_reset: Vec<PromptLine>,
 }
 
 impl App {
@@ -70,6 +78,8 @@ impl App {
             prompt: Prompt::default(),
             clicked: None,
             guard: Guard::default(),
+            hidden: None,
+            after_reset: Vec::new(),
         }
     }
 
@@ -85,6 +95,7 @@ impl App {
     /// the list.
     #[must_use]
     pub fn with_lessons(mut self, lessons: Vec<(String, Lesson)>, chosen: Option<usize>) -> Self {
+        self.context.way_back = self.context.settings.starts_clusters.then_some(WayBack::Live);
         self.screens.open_lessons(lessons, chosen, &mut self.context);
         self.settle();
         self
@@ -158,7 +169,18 @@ impl App {
     /// Executes a command of a key, a click or the palette.
     pub(crate) fn execute(&mut self, command: UiCommand) {
         let is_typed = command == UiCommand::Enter && self.mode == Mode::Prompt;
-        let is_typed_quit = is_typed && ["q", "quit"].contains(&self.prompt.text().trim());
+        let quit = Some(PromptLine::Screen(ScreenCommand::Ui(UiCommand::Quit)));
+        let is_typed_quit = is_typed && prompt_command::parse(self.prompt.text()) == Ok(quit);
+        self.guard.asked_to_reset &= command.leads_to_a_line();
+        match command {
+            // The question before the end concerns the cluster, and not the lesson.
+            UiCommand::Quit => self.leave_lessons(),
+            UiCommand::Now if self.context.way_back.is_some() => return self.go_home(),
+            UiCommand::Lesson | UiCommand::Lessons if !self.return_to_lessons() => {
+                return self.learn(None);
+            }
+            _ => {}
+        }
         let cx = &mut self.context;
         cx.feedback.asked_to_leave &= command == UiCommand::Quit || is_typed_quit;
         match (command, &mut self.overlay) {
@@ -174,7 +196,10 @@ impl App {
             (UiCommand::OpenFilter, _) => self.open_filter(),
             (UiCommand::OpenPalette, Some(Overlay::Palette(_))) => {}
             (UiCommand::OpenPalette, _) => {
-                let contexts = self.key_contexts_below().into_iter().chain([KeyContext::Always]);
+                // The commands of the panes work at the prompt too.
+                let panes = (self.mode == Mode::Prompt).then(|| self.screens.key_contexts(cx));
+                let contexts = panes.into_iter().flatten().chain(self.key_contexts_below());
+                let contexts = contexts.chain([KeyContext::Always]);
                 let can_execute = |command| self.can_execute(command);
                 let palette = Palette::new(&self.context, contexts, can_execute);
                 self.overlay = Some(Overlay::Palette(Box::new(palette)));
@@ -205,6 +230,9 @@ impl App {
         let cx = &self.context;
         if command == UiCommand::Copy {
             return self.text_to_copy().is_some();
+        }
+        if matches!(command, UiCommand::Lesson | UiCommand::Lessons) && !cx.settings.has_lessons {
+            return true;
         }
         let delivers = cx.selection.focused.previews && cx.selection.input.is_some()
             || cx.selection.flight(&cx.view).is_some();
@@ -244,8 +272,16 @@ impl App {
             self.overlay = None;
             return match choice {
                 Some(PaletteChoice::Ui(command)) => self.execute(command),
-                Some(PaletteChoice::Typed(name)) => match ScriptCommand::parse(&name) {
-                    Ok(Some(command)) => self.context.submit(command),
+                Some(PaletteChoice::Typed(name)) => match prompt_command::parse(&name) {
+                    Ok(Some(PromptLine::Cluster(command))) => self.context.submit(command),
+                    Ok(Some(
+                        line @ PromptLine::Screen(
+                            ScreenCommand::Demo
+                            | ScreenCommand::Learn(_)
+                            | ScreenCommand::Reset
+                            | ScreenCommand::Ui(UiCommand::Quit),
+                        ),
+                    )) => self.execute_lines(vec![line]),
                     // The user adds the arguments.
                     _ => self.context.navigate(Navigation::Prompt(Some(format!("{name} ")))),
                 },
@@ -254,7 +290,9 @@ impl App {
         }
         match self.mode {
             Mode::Prompt if self.is_at_empty_prompt() => {
-                if self.can_execute(UiCommand::Step) {
+                if let Some(input) = self.context.chosen_input() {
+                    self.context.trigger(input);
+                } else if self.can_execute(UiCommand::Step) {
                     self.execute(UiCommand::Step);
                 }
             }
@@ -341,8 +379,22 @@ impl App {
     /// characters do not count as keys. It closes when the user leaves it, or if the command needs the
     /// keys itself.
     pub(crate) fn execute_line(&mut self, line: PromptLine) -> Result<(), String> {
+        let is_confirmed = std::mem::take(&mut self.guard.asked_to_reset);
         match line {
             PromptLine::Cluster(command) => self.context.execute_typed(command),
+            PromptLine::Screen(ScreenCommand::Reset) => self.reset(is_confirmed),
+            PromptLine::Screen(ScreenCommand::Demo) => self.demo(),
+            PromptLine::Screen(ScreenCommand::Learn(chosen)) => {
+                self.learn(chosen);
+                Ok(())
+            }
+            PromptLine::Screen(
+                ScreenCommand::Ui(UiCommand::Now)
+                | ScreenCommand::Time(TimelineCommand::GoTo(Destination::Now)),
+            ) if self.context.way_back.is_some() => {
+                self.go_home();
+                Ok(())
+            }
             PromptLine::Screen(ScreenCommand::Ui(command)) if self.can_execute(command) => {
                 self.context.feedback.message = None;
                 let mode = std::mem::take(&mut self.mode);
@@ -374,6 +426,20 @@ impl App {
         }
     }
 
+    /// Executes several commands, and shows their errors. Those after `reset` wait for the new cluster.
+    pub(crate) fn execute_lines(&mut self, lines: Vec<PromptLine>) {
+        let mut lines = lines.into_iter();
+        while let Some(line) = lines.next() {
+            let is_reset = line == PromptLine::Screen(ScreenCommand::Reset);
+            let result = self.execute_line(line);
+            self.context.notify_error(result);
+            self.settle();
+            if is_reset {
+                self.after_reset.extend(lines.by_ref());
+            }
+        }
+    }
+
     /// Processes the result of a schedule search. Does not switch to the result while the user types,
     /// or while a window is open.
     pub fn finish_search(
@@ -388,6 +454,9 @@ impl App {
         };
         let is_typing = line.is_some_and(|line| !line.text().is_empty());
         let is_user_busy = is_typing || self.overlay.is_some();
+        if let Some(side) = &mut self.hidden {
+            side.context.finish_search(cancelled, outcome.clone(), true);
+        }
         self.context.finish_search(cancelled, outcome, is_user_busy);
         self.settle();
     }

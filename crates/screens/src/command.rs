@@ -171,6 +171,22 @@ impl UiCommand {
         )
     }
 
+    /// Whether the user may press the key on the way to a command at the prompt or in the palette.
+    pub(crate) fn leads_to_a_line(self) -> bool {
+        matches!(
+            self,
+            Self::OpenPrompt
+                | Self::OpenPalette
+                | Self::Go(_)
+                | Self::Complete
+                | Self::CompleteBack
+                | Self::HistoryBack
+                | Self::HistoryForward
+                | Self::Enter
+                | Self::Back
+        )
+    }
+
     /// Whether the command acts on the displayed cluster.
     pub(crate) fn changes_cluster(self) -> bool {
         matches!(

@@ -5,6 +5,7 @@ use crate::exporting::ExportFormat;
 use crate::ids::Screen;
 use crate::prompt_command;
 use crate::theme::Theme;
+use epaxos_core::lesson::LESSONS;
 use epaxos_core::observe::view::View;
 use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::script::topology;
@@ -92,6 +93,9 @@ fn command_names() -> Vec<String> {
 /// start of the argument.
 fn arguments(command: &str, given: &[&str], word: &str, known: &KnownNames) -> Vec<String> {
     let index = given.len();
+    if let Some(words) = fixed_words(command, index) {
+        return words.iter().copied().map(str::to_owned).collect();
+    }
     let has_condition = given.iter().any(|word| word.contains('='));
     let has_percent =
         given.first().is_some_and(|word| word.starts_with(|c: char| c.is_ascii_digit()));
@@ -105,19 +109,13 @@ fn arguments(command: &str, given: &[&str], word: &str, known: &KnownNames) -> V
         ("put" | "get" | "del", 0) => known.keys.clone(),
         ("put", 2) | ("get" | "del", 1) => replicas("@"),
         ("cas" | "txn" | "list" | "watch", _) => operation_words(command, given, known),
-        ("burst", 1..) => vec!["keys=".to_owned(), "conflict=".to_owned()],
-        ("load", 0) => ["5/s", "1/s", "0.5/s", "off"].map(str::to_owned).to_vec(),
         ("load", 1) if given[0] != "off" => vec!["conflict=".to_owned()],
         ("topology", 0) => topology::NAMES.into_iter().chain(["none"]).map(str::to_owned).collect(),
         ("resize", 0) => CLUSTER_SIZES.iter().map(ToString::to_string).collect(),
-        ("step", 0) => vec!["all".to_owned()],
-        ("sleep", 0) => vec!["100ms".to_owned(), "1s".to_owned()],
         ("wake" | "clock" | "crash" | "restart" | "wipe" | "replace", 0)
         | ("cut" | "uncut" | "heal", 0 | 1)
         | ("loss", 1 | 2)
         | ("partition", _) => replicas(""),
-        ("loss", 0) => vec!["10".to_owned(), "50".to_owned(), "0".to_owned()],
-        ("delay", 0) => vec!["20ms".to_owned(), "5ms..40ms".to_owned(), "0ms".to_owned()],
         ("delay", 1) if !word.contains('=') => {
             replicas("").into_iter().chain(conditions(word, known)).collect()
         }
@@ -135,10 +133,6 @@ fn arguments(command: &str, given: &[&str], word: &str, known: &KnownNames) -> V
             let others = ["violation", "noop", "phase(R0.0)=noop"].map(str::to_owned);
             event_terms(word, known).into_iter().chain(others).collect()
         }
-        ("goto", 0) => ["start", "end", "now"].map(str::to_owned).to_vec(),
-        ("what-if", _) => ["drop", "duplicate", "delay", "swap", "crash", "change", "add"]
-            .map(str::to_owned)
-            .to_vec(),
         ("screen" | "show", 0) => Screen::ALL.map(|screen| screen.name().to_lowercase()).to_vec(),
         ("observer", 0) => replicas("").into_iter().chain(["all".to_owned()]).collect(),
         ("export" | "export!", 0) => ExportFormat::names(),
@@ -146,9 +140,10 @@ fn arguments(command: &str, given: &[&str], word: &str, known: &KnownNames) -> V
         ("speed", 0) => {
             ["faster", "slower"].into_iter().chain(rates()).map(str::to_owned).collect()
         }
-        ("filter", _) => ["key:", "leader:", "kind:", "path:", "replica:", "instance:", "event:"]
-            .map(str::to_owned)
-            .to_vec(),
+        ("learn", 0) => {
+            let numbers = (1..=LESSONS.len()).map(|number| number.to_string());
+            LESSONS.iter().map(|lesson| lesson.name.to_owned()).chain(numbers).collect()
+        }
         ("help", 0) => command_names(),
         ("deliver" | "drop" | "dup", 0) if !word.contains('=') => {
             conditions(word, known).into_iter().chain(known.messages.iter().cloned()).collect()
@@ -157,6 +152,23 @@ fn arguments(command: &str, given: &[&str], word: &str, known: &KnownNames) -> V
         ("deliver" | "drop" | "dup" | "hold" | "release" | "delay", _) => conditions(word, known),
         _ => Vec::new(),
     }
+}
+
+/// Returns the suggestions for an argument, if they are the same in every cluster.
+fn fixed_words(command: &str, index: usize) -> Option<&'static [&'static str]> {
+    Some(match (command, index) {
+        ("burst", 1..) => &["keys=", "conflict="],
+        ("slow", 0) => &["400ms", "1s", "off"],
+        ("load", 0) => &["5/s", "1/s", "0.5/s", "off"],
+        ("step", 0) => &["all"],
+        ("sleep", 0) => &["100ms", "1s"],
+        ("loss", 0) => &["10", "50", "0"],
+        ("delay", 0) => &["20ms", "5ms..40ms", "0ms"],
+        ("goto", 0) => &["start", "end", "now"],
+        ("what-if", _) => &["drop", "duplicate", "delay", "swap", "crash", "change", "add"],
+        ("filter", _) => &["key:", "leader:", "kind:", "path:", "replica:", "instance:", "event:"],
+        _ => return None,
+    })
 }
 
 /// Returns the keys and the keywords that can follow in a `cas`, `txn`, `list` or `watch`.
@@ -313,6 +325,8 @@ mod tests {
         assert_eq!(offered("export s"), ["shiviz", "svg", "space-time", "script"]);
         assert_eq!(offered("theme c"), ["contrast"]);
         assert_eq!(offered("screen s"), ["space-time", "store"]);
+        assert_eq!(offered("lea"), ["learn"]);
+        assert_eq!(offered("learn cy"), ["cycle"]);
         assert_eq!(offered("nonsense "), Vec::<String>::new());
     }
 

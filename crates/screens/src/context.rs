@@ -27,6 +27,7 @@ pub(crate) mod actions;
 mod demo;
 mod feedback;
 mod outage;
+pub(crate) mod reach;
 mod settings;
 mod watching;
 
@@ -93,6 +94,8 @@ pub struct Context {
     pub clock: Option<Duration>,
     /// The demo, while it runs.
     pub(crate) demo: Option<Demo>,
+    /// Where the user returns to from a lesson, or from a demo on a cluster of its own.
+    pub(crate) way_back: Option<WayBack>,
     /// The watch of a prefix.
     pub(crate) watching: Watching,
 }
@@ -117,6 +120,7 @@ impl Context {
             area: Rect::ZERO,
             clock: None,
             demo: None,
+            way_back: None,
             watching: Watching::default(),
         }
     }
@@ -227,6 +231,24 @@ impl Context {
     /// Updates the digests of the stores. This takes as long as a frame, so only a visible pane asks for it.
     pub(crate) fn sync_digests(&mut self) {
         self.digests.sync(&self.view, self.timeline.switches);
+    }
+}
+
+/// What waits behind a lesson or a demo.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum WayBack {
+    Live,
+    Recording,
+    Lesson,
+}
+
+impl WayBack {
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Self::Live => "your live cluster",
+            Self::Recording => "your recording",
+            Self::Lesson => "your lesson",
+        }
     }
 }
 

@@ -7,6 +7,8 @@ pub(crate) mod legend;
 pub(crate) mod members;
 pub mod phases;
 pub mod reason;
+pub(crate) mod situation;
+pub(crate) mod welcome;
 
 use ratatui::Frame;
 use ratatui::layout::{Alignment, Rect};

@@ -26,6 +26,12 @@ pub enum UiEffect {
     /// Search for a schedule of messages that reaches a condition, with the search of
     /// [`Context::prepare_search`](crate::context::Context::prepare_search).
     Find,
+    /// End the live cluster, if there is one, start an empty one with the same options, and pass it to
+    /// [`App::open_cluster`](crate::app::App::open_cluster).
+    Reset,
+    /// Start a further cluster, and show [`App::demo_beside`](crate::app::App::demo_beside) on it until
+    /// the next input.
+    Demo,
     /// Redraw the whole screen.
     Redraw,
     /// Suspend the program and return to the shell.

@@ -18,13 +18,18 @@ impl App {
     /// Processes an event, and returns the actions to perform outside the screen.
     pub fn update(&mut self, event: ScreenEvent) -> Vec<UiEffect> {
         let before = self.context.feedback.revision;
-        match event {
-            ScreenEvent::Tick(now) => {
+        let mut hidden = self.hidden.as_deref_mut().filter(|side| side.is_home());
+        match (event, &mut hidden) {
+            (ScreenEvent::Reports(reports), Some(cluster)) => cluster.on_reports(reports),
+            (ScreenEvent::Tick(now), _) => {
+                if let Some(cluster) = hidden {
+                    cluster.tick(now);
+                }
                 let ticked = self.context.tick(now);
                 let changed = self.screens.changes_with(ticked, &self.context);
                 self.context.feedback.revision += u64::from(changed);
             }
-            event => {
+            (event, _) => {
                 self.process(event);
                 self.context.feedback.revision += 1;
             }
@@ -33,7 +38,9 @@ impl App {
             self.settle();
         }
         self.context.request_preview();
-        std::mem::take(&mut self.context.feedback.effects)
+        let hidden = self.hidden.iter_mut().map(|side| &mut side.context);
+        let contexts = hidden.chain([&mut self.context]);
+        contexts.flat_map(|cx| std::mem::take(&mut cx.feedback.effects)).collect()
     }
 
     fn process(&mut self, event: ScreenEvent) {
@@ -102,11 +109,6 @@ impl App {
         }
         self.context.notify(counted(commands.len(), "pasted command"), Severity::Plain);
         self.context.feedback.warning = lines.iter().find_map(|line| prompt_command::warning(line));
-        for command in commands {
-            if let Err(sentence) = self.execute_line(command) {
-                self.context.notify(sentence, Severity::Bad);
-            }
-            self.settle();
-        }
+        self.execute_lines(commands);
     }
 }

@@ -4,6 +4,7 @@
 //! | Step | Files |
 //! |---|---|
 //! | order the instances, and find their dependencies | `order`, `relation` |
+//! | find what belongs to the selected instance | `surroundings` |
 //! | choose the instances that fit, and place their labels | `window`, `label`, `layout` |
 //! | find a line for each edge | `route`, `detour`, `grid`, `geometry` |
 //! | connect these steps | `picture` |
@@ -13,6 +14,7 @@ pub mod geometry;
 pub mod order;
 pub mod paint;
 pub mod picture;
+pub mod surroundings;
 pub mod window;
 
 mod detour;

@@ -22,7 +22,7 @@ pub enum Screen {
     Faults,
     /// The safety properties, and whether the run violates them.
     Checks,
-    /// A lesson, or the list of lessons. Only `epaxos-tui learn` has this screen.
+    /// A lesson, or the list of lessons.
     Lesson,
 }
 

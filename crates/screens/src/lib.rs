@@ -37,7 +37,7 @@
 //! The modules in reading order:
 //!
 //! * What the user can say: [`command`], [`keys`], [`prompt_command`], [`timeline_command`],
-//!   [`exporting`], [`saving`], and their `usage`.
+//!   [`exporting`], [`saving`], their `usage`, and the `tasks` that group them.
 //! * What enters and leaves: [`screen_event`], [`effect`].
 //! * The parts of a picture: [`theme`], [`glyphs`], [`text`], [`area`], [`list`], `graph`, [`draw`].
 //! * What all panes share: [`context`] has the displayed cluster, the run with its branches, and the
@@ -79,5 +79,6 @@ mod events;
 mod graph;
 mod ids;
 mod retired;
+mod tasks;
 mod typing;
 mod usage;

@@ -152,7 +152,8 @@ fn render_palette(frame: &mut Frame, area: Rect, cx: &Context, palette: &Palette
     let lines = seen.flat_map(|(index, entry)| {
         let selected = index == palette.place.selected;
         let about = columns.about(entry).into_iter().enumerate();
-        about.map(move |(row, about)| {
+        let heading = palette.heading(index).map(|heading| Line::styled(heading, theme.strong()));
+        heading.into_iter().chain(about.map(move |(row, about)| {
             let first = |text: &str| if row == 0 { text.to_owned() } else { String::new() };
             let mark = if selected { glyphs::SELECTED } else { " " };
             let spans = vec![
@@ -162,7 +163,7 @@ fn render_palette(frame: &mut Frame, area: Rect, cx: &Context, palette: &Palette
                 whole(&about, columns.about, theme.text()),
             ];
             row_of(theme, spans, selected)
-        })
+        }))
     });
     draw_lines(frame, rows, lines.take(usize::from(rows.height)).collect());
 }

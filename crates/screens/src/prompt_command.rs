@@ -4,11 +4,13 @@
 use crate::command::UiCommand;
 use crate::exporting::Export;
 use crate::ids::Screen;
-use crate::keys::KeyBindings;
+use crate::keys::{KeyBindings, KeyContext};
 use crate::saving::Save;
+use crate::tasks::Place;
 use crate::theme::Theme;
 use crate::timeline_command;
 use crate::timeline_command::TimelineCommand;
+use epaxos_core::lesson::{LESSONS, find_lesson};
 use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::script::typed::TypedLine;
 use epaxos_protocol::id::{ParseIdError, ReplicaId};
@@ -45,10 +47,20 @@ pub enum ScreenCommand {
     Export(Export),
     /// Explain this word.
     Glossary(String),
+    /// Play the demo.
+    Demo,
+    /// Take the built-in lesson with this index, or list the lessons.
+    Learn(Option<usize>),
+    /// Replace the live cluster by an empty one.
+    Reset,
 }
 
 /// The commands with arguments, except those of [`timeline_command`].
-const USAGES: [CommandUsage; 10] = [
+const USAGES: [CommandUsage; 14] = [
+    CommandUsage { name: "learn", arguments: "[N]", about: "List the lessons, or take one" },
+    CommandUsage { name: "demo", arguments: "", about: "Watch a conflict, a crash and a recovery" },
+    CommandUsage { name: "reset", arguments: "", about: "Start again with a new, empty cluster" },
+    CommandUsage { name: "exit", arguments: "", about: "Quit the monitor, as quit does" },
     CommandUsage { name: "screen", arguments: "NAME", about: "Go to a screen, such as graph" },
     CommandUsage {
         name: "observer",
@@ -123,7 +135,12 @@ pub(crate) fn warning(line: &str) -> Option<String> {
 /// unknown name.
 fn screen_command(name: &str, rest: &str) -> Option<Result<ScreenCommand, String>> {
     let parsed = match (name, rest) {
-        ("q", "") => Ok(ScreenCommand::Ui(UiCommand::Quit)),
+        ("q" | "exit", "") => Ok(ScreenCommand::Ui(UiCommand::Quit)),
+        ("demo", "") => Ok(ScreenCommand::Demo),
+        ("reset", "") => Ok(ScreenCommand::Reset),
+        ("exit" | "demo" | "reset", rest) => Err(no_arguments(name, rest)),
+        ("learn", "") => Ok(ScreenCommand::Learn(None)),
+        ("learn", word) => parse_lesson(word).map(|index| ScreenCommand::Learn(Some(index))),
         ("screen" | "show", screen) => {
             parse_screen(screen).map(UiCommand::Show).map(ScreenCommand::Ui)
         }
@@ -157,11 +174,21 @@ fn screen_command(name: &str, rest: &str) -> Option<Result<ScreenCommand, String
             if rest.is_empty() {
                 Ok(ScreenCommand::Ui(command))
             } else {
-                Err(format!("{name} takes no arguments; remove \"{rest}\""))
+                Err(no_arguments(name, rest))
             }
         }
     };
     Some(parsed)
+}
+
+fn no_arguments(name: &str, rest: &str) -> String {
+    format!("{name} takes no arguments; remove \"{rest}\"")
+}
+
+fn parse_lesson(word: &str) -> Result<usize, String> {
+    let last = LESSONS.len();
+    let unknown = || format!("unknown lesson \"{word}\"; choose 1 to {last}; learn lists them");
+    find_lesson(&word.to_ascii_lowercase()).ok_or_else(unknown)
 }
 
 fn parse_screen(name: &str) -> Result<Screen, String> {
@@ -198,12 +225,32 @@ pub fn names() -> Vec<&'static str> {
     usages().map(|usage| usage.name).chain(commands).collect()
 }
 
-/// Lists the commands of the screen with their descriptions, one line each.
+/// Lists the commands of scripts and of the screen under the headings of their tasks, one line each.
 pub fn help(keys: &KeyBindings) -> Vec<String> {
-    let usages = usages().map(|usage| format!("{:16} {}", usage.line(), usage.about));
-    let commands =
-        UiCommand::all().map(|command| format!("{:16} {}", command.name(), keys.about(command)));
-    usages.chain(commands).collect()
+    let script = ScriptCommand::list().into_iter().map(|(name, about)| (name.clone(), name, about));
+    let usages = usages().map(|it| (it.name.to_owned(), it.line(), it.about.to_owned()));
+    let of_keys = UiCommand::all()
+        .map(|it| (it.name().to_owned(), it.name().to_owned(), keys.about(it).to_owned()));
+    let mut commands: Vec<_> = script.chain(usages).chain(of_keys).collect();
+    commands.sort_by_cached_key(|(name, ..)| Place::of(name));
+    commands.dedup_by(|(name, ..), (other, ..)| name == other);
+    let mut lines =
+        vec!["help NAME explains a command. Its key in the panes is in brackets.".into()];
+    let mut heading = "";
+    for (name, line, about) in commands {
+        let place = Place::of(&name);
+        if std::mem::replace(&mut heading, place.heading()) != place.heading() {
+            lines.extend([String::new(), heading.to_uppercase()]);
+        }
+        let command = match name.as_str() {
+            "pause" | "run" => Some(UiCommand::PauseOrRun),
+            name => UiCommand::parse(name),
+        };
+        let key = command.map(|it| keys.key(KeyContext::Normal, it)).filter(|key| !key.is_empty());
+        let key = key.map(|key| format!(" [{key}]")).unwrap_or_default();
+        lines.push(format!("{line:16} {about}{key}"));
+    }
+    lines
 }
 
 /// Explains a command of the screen. Returns `None` for an unknown name.

@@ -32,7 +32,7 @@ pub enum ScreenEvent {
 
 impl ScreenEvent {
     /// Whether the user has pressed a key or a button, or has pasted text.
-    pub(crate) fn is_input(&self) -> bool {
+    pub fn is_input(&self) -> bool {
         match self {
             Self::Key(key) => key.kind != KeyEventKind::Release,
             Self::Mouse(mouse) => matches!(mouse.kind, MouseEventKind::Down(_)),

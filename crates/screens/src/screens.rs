@@ -256,6 +256,12 @@ impl Screens {
         self.focuses.insert(self.shown, pane);
     }
 
+    /// Shows all panes of the overview.
+    pub(crate) fn show_overview(&mut self) {
+        (self.shown, self.zoomed) = (Screen::Overview, false);
+        self.focuses.remove(&Screen::Overview);
+    }
+
     /// Shows another screen, with the focus on a pane.
     fn show(&mut self, screen: Screen, pane: PaneId) {
         self.shown = screen;
@@ -307,6 +313,8 @@ impl Screens {
         }
         // Only the panes of this screen publish their selection.
         (cx.selection.event, cx.selection.input) = (None, None);
+        // Only the list of held messages selects one by itself.
+        cx.selection.is_input_chosen = true;
         for id in layout.order {
             self.panes.get_mut(*id).sync(layout.place(*id, focus), cx);
         }
@@ -436,6 +444,7 @@ impl Screens {
         match to {
             Navigation::InstanceDetails => self.focus_on(PaneId::Detail),
             Navigation::EventDetails => self.focus_on(PaneId::Event),
+            Navigation::Deliverable(_) => self.focus_on(PaneId::Messages),
             Navigation::Link(link) => self.follow(*link, cx),
             Navigation::Violation => self.show(Screen::Overview, PaneId::Detail),
             Navigation::Checks(_) => self.shown = Screen::Checks,

@@ -31,7 +31,7 @@ fn start(columns: u16, rows: u16, arguments: &str) -> Terminal {
 fn a_new_user_types_at_once_and_sees_logs_graph_counters_and_trace() {
     for (columns, rows) in [(120, 40), (80, 24)] {
         let mut terminal = start(columns, rows, "--replicas 5");
-        terminal.wait("epaxos-tui --demo");
+        terminal.wait("take a lesson");
         terminal.keys("put queue 1\r");
         terminal.wait("put queue 1 = ok");
         terminal.wait_until("five executions", |screen| {
@@ -55,7 +55,7 @@ fn a_new_user_types_at_once_and_sees_logs_graph_counters_and_trace() {
 
 #[test]
 fn the_prompt_quits_on_a_word() {
-    for line in ["q\r", "quit\r"] {
+    for line in ["q\r", "quit\r", "exit\r"] {
         let mut terminal = start(80, 24, "--replicas 3");
         terminal.keys(line);
         terminal.check_restored();
@@ -87,4 +87,25 @@ fn the_demo_runs_until_a_key_takes_over() {
     terminal.wait_gone("load 1/s");
     terminal.keys("\x04");
     terminal.check_restored();
+}
+
+#[test]
+fn a_monitor_that_a_script_has_started_continues_after_a_suspension() {
+    let mut terminal = Terminal::without_settings(120, 40);
+    let script = terminal.home.path().join("start.sh");
+    let text = format!("{} --replicas 3 --theme dark\nexit $?\n", env!("CARGO_BIN_EXE_epaxos-tui"));
+    std::fs::write(&script, text).unwrap();
+    terminal.keys(&format!("sh {}\r", script.display()));
+    terminal.wait("R0>");
+    for value in 1..=3 {
+        terminal.keys("\x1a");
+        terminal.wait("Stopped");
+        terminal.check_restored();
+        terminal.keys("clear; fg\r");
+        terminal.wait("R0>");
+        terminal.keys(&format!("put x {value}\r"));
+        terminal.wait(&format!("put x {value} = ok"));
+    }
+    terminal.keys("\x03");
+    terminal.wait_for_shell();
 }

@@ -34,6 +34,8 @@ fn messages_of_the_terminal_are_not_keys() {
     // Switches to another screen and back, so that only the messages below can change the screen.
     terminal.keys("5");
     terminal.wait("stores");
+    // A frame arrives in pieces, and its last line last.
+    terminal.wait_gone("Enter deliver");
     terminal.keys("1");
     terminal.wait("Deliverable");
     terminal.wait("Press : to type a command");

@@ -45,6 +45,7 @@ fn a_new_user_can_follow_the_tour() {
         assert!(!typed.is_empty() && !expected.is_empty(), "step {index}: {typed:?} {expected:?}");
         for part in typed {
             let keys = match part.as_str() {
+                "F5" => "\x1b[15~".to_owned(),
                 "Space" => " ".to_owned(),
                 "Enter" => "\r".to_owned(),
                 "Esc" => "\x1b".to_owned(),

@@ -3,6 +3,7 @@
 use crate::effect::UiEffect;
 use epaxos_core::explain::answer::ClauseLink;
 use epaxos_core::observe::log::EntryId;
+use epaxos_protocol::id::MessageId;
 
 /// The severity of a message, which determines its colour.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -58,6 +59,8 @@ pub enum Navigation {
     Checks(epaxos_core::check::Property),
     /// Select an event in every list of events, until the cluster continues.
     Event(EntryId),
+    /// Select a message in the list of held ones, and focus the list.
+    Deliverable(MessageId),
     /// Go to the end of every list of events: the last step is there.
     LastStep,
     /// The cluster continues, so lists follow again if only the program stopped them.

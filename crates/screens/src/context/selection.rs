@@ -29,6 +29,8 @@ pub struct Selection {
     pub event: Option<SelectedEvent>,
     /// The selected message or timer that the user can trigger.
     pub input: Option<PendingInput>,
+    /// Whether the user has chosen it in place of the next message.
+    pub(crate) is_input_chosen: bool,
     /// The items that the focused pane selects.
     pub focused: FocusedItem,
 }
@@ -64,6 +66,7 @@ impl Default for Selection {
             target: ReplicaId(0),
             event: None,
             input: None,
+            is_input_chosen: false,
             focused: FocusedItem::default(),
         }
     }

@@ -26,6 +26,10 @@ pub struct MonitorSettings {
     pub insecure: bool,
     /// Whether the replicas of this process store their state in a data folder.
     pub has_data: bool,
+    /// Whether options such as `--record` write the run of the live cluster to files.
+    pub has_outputs: bool,
+    /// Whether the front end performs the effects that start a cluster.
+    pub starts_clusters: bool,
     /// The cluster on the screen.
     pub cluster: ShownCluster,
     /// Whether the monitor is in presentation mode.
@@ -78,6 +82,8 @@ impl MonitorSettings {
             mouse: true,
             insecure: false,
             has_data: false,
+            has_outputs: false,
+            starts_clusters: false,
             cluster: ShownCluster::default(),
             presenting: false,
             has_lessons: false,
@@ -85,6 +91,19 @@ impl MonitorSettings {
             saves_runs: false,
             guards_keys: false,
         }
+    }
+
+    /// Returns the settings for another cluster in this process, without those that describe this one.
+    pub(crate) fn for_other_cluster(&self) -> Self {
+        let (insecure, has_data, has_outputs, has_lessons) = Default::default();
+        let cluster = ShownCluster::Own;
+        Self { insecure, has_data, has_outputs, cluster, has_lessons, ..self.clone() }
+    }
+
+    /// Takes over the choices of the user, and keeps what describes this cluster.
+    pub(crate) fn adopt(&mut self, other: &Self) {
+        let Self { insecure, has_data, has_outputs, cluster, has_lessons, .. } = *self;
+        *self = Self { insecure, has_data, has_outputs, cluster, has_lessons, ..other.clone() };
     }
 
     /// Returns the command of a key in the first of `contexts` that binds it. On a keyboard with

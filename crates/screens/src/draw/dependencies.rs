@@ -6,19 +6,24 @@ use crate::context::Context;
 use crate::context::neighbourhood::observer;
 use crate::graph::paint::as_text;
 use crate::graph::picture::SIZE_MAX;
+use crate::graph::relation::named;
 use crate::text;
 use epaxos_core::observe::view::View;
 use epaxos_protocol::attributes::Dependencies;
-use epaxos_protocol::id::InstanceId;
+use epaxos_protocol::id::{InstanceId, ReplicaId};
 
-/// Formats dependencies for a table. One word replaces the rows that end with an instance that all
-/// running replicas have truncated: every new instance has such rows, and they would hide its conflicts.
-pub(crate) fn listed(view: &View, deps: &Dependencies) -> String {
-    let replicas = view.replicas.iter().filter(|it| it.is_in(view.epoch_number()));
-    let running = replicas.filter(|replica| replica.up).map(|replica| replica.truncated);
-    let truncated = running.reduce(|one, other| one.intersection(&other)).unwrap_or_default();
-    let retained: Dependencies = deps.iter().filter(|last| !truncated.contains(*last)).collect();
-    if retained == *deps { deps.to_string() } else { format!("{retained} +truncated") }
+/// Formats the dependencies that the replica `at` has, for a table. A word replaces the rows that end
+/// with a truncated instance, or with the start of the epoch.
+pub(crate) fn listed(view: &View, at: ReplicaId, deps: &Dependencies) -> String {
+    let (named, membership) = (named(view, at, deps), &view.replica(at).membership);
+    let mut others = deps.iter().filter(|last| named.last(last.replica).is_none());
+    if named == *deps {
+        deps.to_string()
+    } else if others.all(|last| membership.base().contains(last)) {
+        format!("{named} +epoch {}", membership.number().saturating_sub(1))
+    } else {
+        format!("{named} +truncated")
+    }
 }
 
 /// Returns the picture of the dependency graph around an instance, as text below a heading. Empty if the

@@ -104,13 +104,15 @@ fn is_for_panes(app: &App, event: &KeyEvent) -> bool {
     if !app.is_at_empty_prompt() {
         return app.mode == Mode::Normal && app.overlay.is_none();
     }
+    let key = KeyPress::pressed(event);
+    let command = |contexts: &[KeyContext]| app.context.settings.command(key?, contexts);
     let begins_line = match event.code {
+        // The first screen offers this key, and no command begins with it.
+        KeyCode::Char('V') if command(&[KeyContext::Normal]) == Some(UiCommand::Present) => false,
         KeyCode::Char(typed) => typed.is_alphabetic() || ['@', '#'].contains(&typed),
         _ => false,
     };
-    let key = KeyPress::pressed(event);
-    let own = key.and_then(|key| app.context.settings.command(key, &app.key_contexts()));
-    !begins_line && own.is_none()
+    !begins_line && command(&app.key_contexts()).is_none()
 }
 
 /// Returns the command of a key.
@@ -147,6 +149,9 @@ fn risk(app: &App, command: UiCommand) -> Risk {
 fn follow(app: &mut App, verdicts: Vec<StrokeVerdict>) {
     for verdict in verdicts {
         let asked = app.guard.asked.take();
+        if verdict == StrokeVerdict::Execute(UiCommand::Quit) {
+            app.leave_lessons();
+        }
         match verdict {
             StrokeVerdict::Execute(UiCommand::Quit) if app.context.is_elsewhere() => {
                 app.context.leave_after_question();

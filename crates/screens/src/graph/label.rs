@@ -15,18 +15,23 @@ pub enum LabelForm {
     Whole,
     /// The same, but a long command is cut.
     Command,
-    /// `R0.1 x` for a write of the key, and `R0.1 x?` for a read.
+    /// `R0.1 x` for a put, and for other commands the verb too: `R0.1 get x`.
     Key,
     /// `R0.1`
     Name,
 }
 
 /// Returns the labels of an instance, in the order of [`LabelForm`], for a picture with room for `columns`.
-/// An instance that is not executed has the letter of its phase.
-pub fn labels(instance: KnownInstance, columns: usize) -> [String; LabelForm::COUNT] {
+/// An instance that is not executed has the letter of its phase. One without a state is unknown if it
+/// `is_waiting`, and truncated otherwise.
+pub fn labels(
+    instance: KnownInstance,
+    is_waiting: bool,
+    columns: usize,
+) -> [String; LabelForm::COUNT] {
     let name = instance.id.to_string();
     let Some((_, known)) = instance.known else {
-        let unknown = format!("{name} ?");
+        let unknown = format!("{name} {}", if is_waiting { '?' } else { '~' });
         return [unknown.clone(), unknown.clone(), unknown, name];
     };
     let commands = known.payload.commands();
@@ -41,7 +46,12 @@ pub fn labels(instance: KnownInstance, columns: usize) -> [String; LabelForm::CO
     let label = |words: &str, most| format!("{head} {}{more}", text::cut(words, most));
     let room = columns.saturating_sub(head.len() + 1 + more.len());
     let short = room.min(COMMAND_COLUMNS.max(columns / 4));
-    [label(&command, room), label(&command, short), label(&key, KEY_COLUMNS), name]
+    [
+        label(&command, room),
+        label(&command, short),
+        label(&key, room.min(VERB_COLUMNS + KEY_COLUMNS)),
+        name,
+    ]
 }
 
 /// Formats an operation without the end of a long key, and without a long value.
@@ -62,18 +72,14 @@ fn brief(operation: &Operation) -> String {
     }
 }
 
-/// Returns the key of an operation. A read has a mark, since two reads do not conflict. So have a
-/// prefix, and the first of several keys.
+/// Returns the first key of an operation or its prefix, after its verb unless that is `put`.
 fn access(operation: &Operation) -> String {
+    if let Operation::Put(key, _) = operation {
+        return text::cut(start(key), KEY_COLUMNS);
+    }
+    let words = format!("{} {}", text::verb(operation), start(operation.key()));
     let has_more = operation.accesses().any(|(key, _)| key != operation.key());
-    let mark = match (operation.is_write(), has_more) {
-        _ if operation.is_list() => "*",
-        (true, false) => "",
-        (true, true) => "+",
-        (false, false) => "?",
-        (false, true) => "?+",
-    };
-    text::cut(start(operation.key()), KEY_COLUMNS - mark.len()) + mark
+    if has_more { format!("{words},{}", glyphs::CUT) } else { words.trim_end().to_owned() }
 }
 
 fn start(key: &str) -> &str {
@@ -82,6 +88,8 @@ fn start(key: &str) -> &str {
 
 /// The width of a cut command in a narrow picture.
 const COMMAND_COLUMNS: usize = 18;
+
+const VERB_COLUMNS: usize = 4;
 
 const KEY_COLUMNS: usize = 6;
 

@@ -16,6 +16,8 @@ pub struct NodeOutline {
     pub widths: [i64; LabelForm::COUNT],
     /// The first member of its component, if that has several.
     pub component: Option<InstanceId>,
+    /// Whether it stands before the start of the epoch.
+    pub is_previous: bool,
 }
 
 /// How close the nodes are.
@@ -60,9 +62,11 @@ pub fn lanes(
         let track = first_track(lane) + usize::try_from(within).unwrap_or(0);
         let y = rows[track];
         let is_border = index > 0 && nodes[index - 1].component != node.component;
+        let starts_epoch = index > 0 && nodes[index - 1].is_previous && !node.is_previous;
         let mut x = areas.last().map_or(margin(size), |last| last.x + spacing.step);
         for (row, end) in rows.iter().zip(&ends) {
             let gap = match (row - y).abs() {
+                _ if starts_epoch => 4,
                 0 => spacing.step.clamp(3, 8),
                 _ if is_border => spacing.step.min(3),
                 1 => 1,
@@ -71,7 +75,8 @@ pub fn lanes(
             x = x.max(end.map_or(0, |end| end + gap));
         }
         let area = LabelArea { x, y, width: node.widths[spacing.form as usize] };
-        if area.end() >= size.x {
+        // The line at the start of the epoch needs a column.
+        if area.end() + i64::from(node.is_previous) >= size.x {
             return None;
         }
         ends[track] = Some(area.end());

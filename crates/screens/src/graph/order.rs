@@ -1,11 +1,34 @@
-//! The order of the instances from left to right: the executed ones as one replica has executed them,
-//! then the waiting ones as their present attributes would order them.
+//! The order of the instances from left to right: the last ones of the previous epoch, the executed ones
+//! as one replica has executed them, then the waiting ones as their present attributes would order them.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::BTreeSet;
+use std::ops::Range;
 
 use crate::graph::relation::{KnownInstance, Successors};
-use epaxos_core::observe::view::{ReplicaView, View};
+use epaxos_core::observe::view::{InstanceView, ReplicaView, View};
+use epaxos_protocol::attributes::Dependencies;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::instance::Phase;
+
+/// The number of members of a component.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ComponentSize {
+    pub count: usize,
+    /// False if waiting instances that the order lacks may be members too.
+    pub is_exact: bool,
+}
+
+impl ComponentSize {
+    /// Returns the size as text: `40`, or `48+` if it is not exact.
+    pub fn text(self) -> String {
+        format!("{}{}", self.count, if self.is_exact { "" } else { "+" })
+    }
+
+    /// Whether so many members are certainly all.
+    pub fn is_reached_by(self, shown: usize) -> bool {
+        self.is_exact && shown >= self.count
+    }
+}
 
 /// The instances of a cluster in order. Of many waiting ones, it has those near the selected one.
 pub struct InstanceOrder<'a> {
@@ -14,6 +37,11 @@ pub struct InstanceOrder<'a> {
     observer: Option<ReplicaId>,
     /// The replica whose execution order counts.
     executor: &'a ReplicaView,
+    executor_id: ReplicaId,
+    /// The last instances that it has executed in the previous epoch.
+    previous: Vec<&'a (InstanceId, InstanceView)>,
+    /// The selected instance, if the replica has executed it before all whose order the monitor has seen.
+    unordered: Option<InstanceId>,
     /// The waiting instances, each with the first member of its component if that has several.
     waiting: Vec<(InstanceId, Option<InstanceId>)>,
     /// The number of waiting instances, including those that `waiting` lacks.
@@ -28,78 +56,149 @@ impl<'a> InstanceOrder<'a> {
         executor: ReplicaId,
         selected: Option<InstanceId>,
     ) -> Self {
-        let executor = view.replica(executor);
-        // A replica of another implementation does not reveal all that it knows.
-        let observer = observer.filter(|_| !view.config.external);
-        let mut order = Self { view, observer, executor, waiting: Vec::new(), waiting_total: 0 };
+        let (executor_id, executor) = (executor, view.replica(executor));
+        // A name beyond the cut can return in this epoch.
+        let cut = executor.membership.epoch.as_ref().map(|it| it.cut()).unwrap_or_default();
+        let is_unordered = |id: &InstanceId| {
+            executor
+                .instance(*id)
+                .is_some_and(|it| it.phase == Phase::Executed && it.order.is_none())
+        };
+        let mut order = Self {
+            view,
+            // A replica of another implementation does not reveal all that it knows.
+            observer: observer.filter(|_| !view.config.external),
+            executor,
+            executor_id,
+            previous: executor.before_cut.iter().filter(|(id, _)| cut.contains(*id)).collect(),
+            unordered: selected.filter(is_unordered),
+            waiting: Vec::new(),
+            waiting_total: 0,
+        };
         let waiting = order.find_waiting(selected.filter(|id| order.is_waiting(*id)));
         order.waiting = sorted(view, &waiting);
         order
     }
 
-    /// Returns the executed instances.
-    pub fn executed(&self) -> &VecDeque<InstanceId> {
-        &self.executor.executed
+    /// Returns the epoch of the order.
+    pub fn epoch(&self) -> u64 {
+        self.executor.membership.number()
     }
 
-    /// Returns the number of executed instances before the first one.
+    /// Returns the positions of the executed instances of this epoch.
+    pub fn executed(&self) -> Range<usize> {
+        self.previous.len()..self.first_ordered() + self.executor.executed.len()
+    }
+
+    fn first_ordered(&self) -> usize {
+        self.previous.len() + usize::from(self.unordered.is_some())
+    }
+
+    /// Returns the number of executed instances of this epoch before the first one.
     pub fn truncated(&self) -> u64 {
-        self.executor.executed_truncated
+        let base = self.executor.membership.base().slots_beyond(&Dependencies::NONE);
+        self.executor.executed_truncated.saturating_sub(base + u64::from(self.unordered.is_some()))
     }
 
     /// Returns the number of instances.
     pub fn count(&self) -> usize {
-        self.executed().len() + self.waiting.len()
+        self.executed().end + self.waiting.len()
+    }
+
+    /// Whether the order has all waiting instances.
+    pub fn has_all(&self) -> bool {
+        self.waiting.len() as u64 >= self.waiting_total
     }
 
     /// Returns the instance at a position below [`Self::count`].
     pub fn id(&self, position: usize) -> InstanceId {
-        let waiting = || self.waiting[position - self.executed().len()].0;
-        self.executed().get(position).copied().unwrap_or_else(waiting)
+        let executed = self.executed();
+        match self.unordered {
+            _ if position < executed.start => self.previous[position].0,
+            _ if position >= executed.end => self.waiting[position - executed.end].0,
+            Some(id) if position == executed.start => id,
+            _ => self.executor.executed[position - self.first_ordered()],
+        }
     }
 
     /// Returns the state of the instance at a position.
     pub fn instance(&self, position: usize) -> KnownInstance<'a> {
-        KnownInstance::of(self.view, self.observer, self.id(position))
+        match self.previous.get(position) {
+            Some((id, known)) => {
+                KnownInstance { id: *id, known: Some((self.executor_id, known)), is_previous: true }
+            }
+            None => self.state(self.id(position)),
+        }
+    }
+
+    /// Returns an instance of this epoch as the observer has it, or else the replica that knows most about it.
+    pub fn state(&self, id: InstanceId) -> KnownInstance<'a> {
+        let view = self.view;
+        let at = self.observer.or_else(|| view.best_informed(id));
+        let at = at.filter(|at| view.replica(*at).membership.number() == self.epoch());
+        let known = at.and_then(|at| Some((at, view.replica(at).instance(id)?)));
+        KnownInstance { id, known, is_previous: false }
+    }
+
+    /// Returns the members of the component of an executed instance.
+    fn executed_with(&self, position: usize) -> Option<&'a [InstanceId]> {
+        let previous = self.previous.get(position).map(|(_, known)| known);
+        previous.or_else(|| self.executor.instance(self.id(position)))?.component.as_deref()
     }
 
     /// Returns the first member of the component at a position, if the component has several.
     pub fn component(&self, position: usize) -> Option<InstanceId> {
-        let Some(id) = self.executed().get(position) else {
-            return self.waiting[position - self.executed().len()].1;
-        };
-        let members = self.executor.instance(*id)?.component.as_deref()?;
-        (members.len() > 1).then(|| members[0])
+        match position.checked_sub(self.executed().end) {
+            Some(index) => self.waiting[index].1,
+            None => self.executed_with(position).filter(|it| it.len() > 1).map(|it| it[0]),
+        }
     }
 
-    /// Returns the number of members of the component at a position.
-    pub fn members(&self, position: usize) -> usize {
-        let Some(id) = self.executed().get(position) else {
-            let own = self.component(position);
-            return self.waiting.iter().filter(|it| own.is_some() && it.1 == own).count().max(1);
-        };
-        self.executor.instance(*id).and_then(|it| it.component.as_deref()).map_or(1, <[_]>::len)
+    /// Returns the size of the component at a position.
+    pub fn members(&self, position: usize) -> ComponentSize {
+        if position < self.executed().end {
+            let count = self.executed_with(position).map_or(1, <[_]>::len);
+            return ComponentSize { count, is_exact: true };
+        }
+        let own = self.component(position);
+        let count = self.waiting.iter().filter(|it| own.is_some() && it.1 == own).count().max(1);
+        ComponentSize { count, is_exact: self.has_all() }
+    }
+
+    /// Returns the positions of at most `most` other members of a component, the nearest first.
+    pub fn members_near(&self, position: usize, most: usize) -> Vec<usize> {
+        let Some(own) = self.component(position) else { return Vec::new() };
+        let around = (1..=most).flat_map(|apart| [position.wrapping_sub(apart), position + apart]);
+        around
+            .filter(|at| *at < self.count() && self.component(*at) == Some(own))
+            .take(most)
+            .collect()
     }
 
     /// Returns the position of an instance.
     pub fn position(&self, id: InstanceId) -> Option<usize> {
         let Some(order) = self.executor.instance(id).and_then(|known| known.order) else {
-            return Some(self.executed().len() + self.waiting.iter().position(|it| it.0 == id)?);
+            let waiting = self.waiting.iter().position(|it| it.0 == id);
+            let unordered = (self.unordered == Some(id)).then_some(self.previous.len());
+            let previous = || self.previous.iter().position(|it| it.0 == id);
+            return waiting.map(|at| self.executed().end + at).or(unordered).or_else(previous);
         };
-        let position = usize::try_from(order.checked_sub(self.truncated())?).ok()?;
-        (self.executed().get(position) == Some(&id)).then_some(position)
+        let index = usize::try_from(order.checked_sub(self.executor.executed_truncated)?).ok()?;
+        (self.executor.executed.get(index) == Some(&id)).then_some(self.first_ordered() + index)
     }
 
     fn is_waiting(&self, id: InstanceId) -> bool {
-        id.replica.index() < self.view.replicas.len()
-            && !self.executor.truncated.contains(id)
-            && self.executor.instance(id).is_none_or(|known| known.order.is_none())
+        let epoch = self.executor.membership.epoch.as_ref();
+        id.replica.index() < epoch.map_or(self.view.replicas.len(), |it| it.members.len())
+            && !self.executor.has_executed(id)
     }
 
-    /// Returns the replicas whose knowledge counts.
-    fn sources(&self) -> &'a [ReplicaView] {
-        let view = self.view;
-        self.observer.map_or(&view.replicas, |at| std::slice::from_ref(view.replica(at)))
+    /// Returns the replicas whose knowledge counts. Those in another epoch have other instances.
+    fn sources(&self) -> impl Iterator<Item = &'a ReplicaView> + use<'a> {
+        let (view, epoch) = (self.view, self.epoch());
+        let all =
+            self.observer.map_or(&view.replicas[..], |at| std::slice::from_ref(view.replica(at)));
+        all.iter().filter(move |it| it.membership.number() == epoch)
     }
 
     /// Returns the waiting instances near the selected one, and counts all.
@@ -111,7 +210,7 @@ impl<'a> InstanceOrder<'a> {
             found.extend(replica.executed.iter().rev().take(EXECUTED_ELSEWHERE_MAX));
         }
         found.retain(|id| self.is_waiting(*id));
-        let state = |id| KnownInstance::of(self.view, self.observer, id);
+        let state = |id| self.state(id);
         let known = found.iter().take(WAITING_MAX).filter_map(|id| state(*id).known);
         let awaited = known.flat_map(|(_, known)| known.attributes.deps.iter());
         let unknown = |id: &InstanceId| self.is_waiting(*id) && state(*id).known.is_none();
@@ -124,7 +223,7 @@ impl<'a> InstanceOrder<'a> {
             weight <= COMMANDS_MAX
         };
         let kept = found.iter().take(WAITING_MAX).map(|id| state(*id)).take_while(fits).collect();
-        let is_all = self.sources().iter().all(|replica| replica.open.len() <= WAITING_MAX);
+        let is_all = self.sources().all(|replica| replica.open.len() <= WAITING_MAX);
         self.waiting_total = (found.len() as u64).max(if is_all { 0 } else { self.unexecuted() });
         kept
     }
@@ -136,7 +235,7 @@ impl<'a> InstanceOrder<'a> {
                 let last = replica.instances.row(row).next_back();
                 last.map_or(replica.truncated.prefix(row), |(slot, _)| slot + 1)
             };
-            self.sources().iter().map(end).max()
+            self.sources().map(end).max()
         });
         slots.fold(0, u64::saturating_add).saturating_sub(self.executor.executed_total())
     }

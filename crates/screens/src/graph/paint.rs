@@ -12,8 +12,15 @@ use crate::graph::route::Arrowhead;
 use crate::text;
 use crate::theme::Theme;
 
-/// Paints a picture into an area of its size.
-pub fn paint(picture: &GraphPicture, buffer: &mut Buffer, area: Rect, theme: Theme, ascii: bool) {
+/// Paints a picture into an area of its size. Returns false if it found no room to say that members of
+/// the selected component are missing.
+pub fn paint(
+    picture: &GraphPicture,
+    buffer: &mut Buffer,
+    area: Rect,
+    theme: Theme,
+    ascii: bool,
+) -> bool {
     let mut painter = GraphPainter { buffer, area, theme, ascii };
     for (lane, row) in &picture.lanes {
         painter.text(point(0, *row), &lane.to_string(), theme.dim());
@@ -25,10 +32,16 @@ pub fn paint(picture: &GraphPicture, buffer: &mut Buffer, area: Rect, theme: The
         painter.text(point(node.area.x, node.area.y), &node.label, style);
     }
     painter.edges(picture);
+    let selected = picture.selected_node().and_then(|node| node.component);
+    let mut is_told = true;
     let components = picture.nodes.chunk_by(|one, next| one.component == next.component);
     for members in components.filter(|members| members[0].component.is_some() && !picture.is_ring) {
-        painter.component(members);
+        is_told &= painter.component(members, members[0].component == selected);
     }
+    if let Some(column) = picture.boundary {
+        painter.boundary(column, picture.epoch);
+    }
+    is_told
 }
 
 /// Returns a picture as lines of text.
@@ -104,32 +117,38 @@ impl GraphPainter<'_> {
     fn edges(&mut self, picture: &GraphPicture) {
         // A cell has one colour, so it shows only the lines with the highest role.
         let mut marks: BTreeMap<Point, (EdgeRole, char)> = BTreeMap::new();
-        let mut heads: BTreeMap<Point, (EdgeRole, char)> = BTreeMap::new();
+        let mut heads: BTreeMap<Point, (EdgeRole, bool, char)> = BTreeMap::new();
         for edge in &picture.edges {
             let roles = EdgeRole::of(edge, picture.selected);
             let line =
                 if self.ascii { strokes(&edge.route.dots) } else { braille(&edge.route.dots) };
             for (index, (cell, sign)) in line.iter().enumerate() {
-                let role = roles[2 * index / line.len()];
-                let mark = marks.entry(*cell).or_insert((role, *sign));
+                let half = 2 * index / line.len();
+                let role = roles[half];
+                let sign = if edge.is_listed[half] { *sign } else { dotted(*sign) };
+                let mark = marks.entry(*cell).or_insert((role, sign));
                 if role > mark.0 {
-                    *mark = (role, *sign);
+                    *mark = (role, sign);
                 } else if role == mark.0 && !self.ascii {
-                    mark.1 = char::from_u32(u32::from(mark.1) | u32::from(*sign)).unwrap_or(*sign);
+                    mark.1 = char::from_u32(u32::from(mark.1) | u32::from(sign)).unwrap_or(sign);
                 }
             }
-            for (head, role) in [edge.route.back, Some(edge.route.head)].into_iter().zip(roles) {
+            for (half, head) in [edge.route.back, Some(edge.route.head)].into_iter().enumerate() {
                 let Some(head) = head else { continue };
-                let own = (role, arrow(head, self.ascii));
+                let own = (roles[half], edge.is_listed[half], arrow(head, self.ascii));
                 heads.entry(head.cell).and_modify(|other| *other = own.max(*other)).or_insert(own);
             }
         }
         marks.retain(|cell, _| !heads.contains_key(cell));
         let theme = self.theme;
         let lines = marks.into_iter().map(|(at, (role, sign))| (at, sign, role.style(theme)));
-        let heads = heads.into_iter().map(|(at, (role, sign))| match role {
-            EdgeRole::Other => (at, sign, theme.dim()),
-            _ => (at, sign, role.style(theme).patch(theme.strong())),
+        let heads = heads.into_iter().map(|(at, (role, is_listed, sign))| {
+            let is_strong = is_listed && role != EdgeRole::Other;
+            (
+                at,
+                sign,
+                role.style(theme).patch(if is_strong { theme.strong() } else { theme.text() }),
+            )
         });
         for (at, sign, style) in lines.chain(heads) {
             if let Some(cell) = self.cell(at) {
@@ -139,17 +158,28 @@ impl GraphPainter<'_> {
     }
 
     /// Gives the members of a component a background, and brackets in the cells that are still empty.
-    fn component(&mut self, members: &[PlacedNode]) {
+    /// Returns false if the frame of the selected one lacks the number of its members.
+    fn component(&mut self, members: &[PlacedNode], is_selected: bool) -> bool {
         let areas = || members.iter().map(|node| node.area);
         let (left, right) = (members[0].area.x - 1, areas().map(LabelArea::end).fold(0, i64::max));
         let top = (areas().map(|it| it.y).fold(i64::MAX, i64::min) - 1).max(0);
         let bottom =
             areas().map(|it| it.y + 1).fold(0, i64::max).min(i64::from(self.area.height) - 1);
         let (theme, ascii) = (self.theme, self.ascii);
-        let total = Some(members[0].members).filter(|total| *total > members.len());
-        let captions = total.map(|total| format!("{CAPTION} of {total}"));
-        let mut captions = captions.as_deref().into_iter().chain([CAPTION]);
-        captions.any(|text| self.caption(text, [left, right], [top, bottom]));
+        let (shown, size) = (members.len(), members[0].members);
+        let (is_whole, total) = (size.is_reached_by(shown), size.text());
+        let captions = if is_whole {
+            vec![CAPTION.to_owned()]
+        } else {
+            let part = format!("{shown} of {total}");
+            vec![format!("{CAPTION}, {part}"), part, format!("{shown}:{total}")]
+        };
+        let has_caption = captions.iter().any(|it| self.caption(it, [left, right], [top, bottom]));
+        let is_true = is_whole || has_caption;
+        // A bare frame would claim that these are all members.
+        if !is_true && !is_selected {
+            return true;
+        }
         for at in (top..=bottom).flat_map(|y| (left..=right).map(move |x| point(x, y))) {
             let sign = match (at.x == left, at.x == right, at.y == top, at.y == bottom) {
                 (true, _, true, _) => Some('╭'),
@@ -165,18 +195,49 @@ impl GraphPainter<'_> {
                 cell.set_char(sign).set_style(theme.faint());
             }
         }
+        is_true
     }
 
-    /// Writes a text into an empty corner of a component. Returns whether one has room.
-    fn caption(&mut self, text: &str, [left, right]: [i64; 2], rows: [i64; 2]) -> bool {
+    /// Writes a text into empty cells of a component, in a corner if possible. Returns whether it has room.
+    fn caption(&mut self, text: &str, [left, right]: [i64; 2], [top, bottom]: [i64; 2]) -> bool {
         let width = signed(text.len());
         let columns =
             [right - width - 1, left + 2].into_iter().filter(|_| right - left > width + 2);
-        let mut corners = rows.into_iter().flat_map(|y| columns.clone().map(move |x| point(x, y)));
-        let mut is_empty = |cell| self.cell(cell).is_some_and(|cell| cell.symbol() == " ");
-        let corner = corners.find(|at| (-1..=width).all(|x| is_empty(*at + point(x, 0))));
-        corner.inspect(|at| self.text(*at, text, self.theme.dim())).is_some()
+        let row = |y| columns.clone().map(move |x| point(x, y));
+        let others =
+            (top..=bottom).flat_map(|y| (left + 1..=right - width).map(move |x| point(x, y)));
+        let mut places = row(top).chain(row(bottom)).chain(others);
+        let place = places.find(|at| (-1..=width).all(|x| self.is_empty(*at + point(x, 0))));
+        place.inspect(|at| self.text(*at, text, self.theme.dim())).is_some()
     }
+
+    /// Draws the line at the start of an epoch, and the number of the epoch to its right.
+    fn boundary(&mut self, column: i64, epoch: u64) {
+        let (style, rows) = (self.theme.membership(), 0..i64::from(self.area.height));
+        for at in rows.clone().map(|y| point(column, y)) {
+            if self.is_empty(at) {
+                self.text(at, "┃", style);
+            }
+        }
+        for text in [format!("epoch {epoch}"), format!("e{epoch}")] {
+            let mut places = rows.clone().map(|y| point(column + 1, y));
+            let is_free =
+                |at: &Point| (0..=signed(text.len())).all(|x| self.is_empty(*at + point(x, 0)));
+            if let Some(at) = places.find(is_free) {
+                return self.text(at, &text, style);
+            }
+        }
+    }
+
+    fn is_empty(&mut self, cell: Point) -> bool {
+        self.cell(cell).is_some_and(|cell| cell.symbol() == " ")
+    }
+}
+
+/// Returns the sign of a line with only one of its dots.
+fn dotted(sign: char) -> char {
+    let Some(dots) = u32::from(sign).checked_sub(0x2800) else { return '.' };
+    char::from_u32(0x2800 | dots & dots.wrapping_neg()).unwrap_or(sign)
 }
 
 /// Returns the cells of a line with their Braille patterns.

@@ -1,13 +1,13 @@
 //! A part of the dependency graph with the places of its nodes and the lines of its edges.
 
-use std::collections::BTreeSet;
-
 use crate::graph::geometry::{LabelArea, Point, point};
-use crate::graph::order::InstanceOrder;
-use crate::graph::relation::Successors;
+use crate::graph::order::{ComponentSize, InstanceOrder};
+use crate::graph::relation::{KnownInstance, Successors};
 use crate::graph::route::{EdgeNeed, EdgeRouter, Route};
+use crate::graph::surroundings::{Stub, Surroundings, stubs};
 use crate::graph::window::GraphWindow;
 use epaxos_core::observe::view::View;
+use epaxos_protocol::command::Payload;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_protocol::instance::Phase;
 
@@ -42,6 +42,12 @@ pub struct GraphPicture {
     pub lanes: Vec<(ReplicaId, i64)>,
     /// The index of the selected node.
     pub selected: Option<usize>,
+    /// The dependencies that the selected instance lists, and that have no arrow.
+    pub stubs: Vec<Stub>,
+    /// The epoch of the order. The numbers in `omitted` count its instances.
+    pub epoch: u64,
+    /// The column of the line at its start, if the picture has instances of the previous one.
+    pub boundary: Option<i64>,
     /// Whether the selected instance certainly has no edge, in the picture or outside.
     pub is_alone: bool,
     /// Whether the nodes are members of one component, on a ring.
@@ -82,10 +88,12 @@ pub struct PlacedNode {
     pub area: LabelArea,
     /// None if the instance is only known as a dependency.
     pub phase: Option<Phase>,
+    /// The replica whose state of the instance the picture shows, and its commands there.
+    pub source: Option<(ReplicaId, Payload)>,
     /// The first member of its component, if that has several.
     pub component: Option<InstanceId>,
-    /// The number of members of its component, including those outside the picture.
-    pub members: usize,
+    /// The size of its component, including the members outside the picture.
+    pub members: ComponentSize,
 }
 
 /// An edge in a picture: the node with the index `from` depends on the node `to`.
@@ -94,6 +102,9 @@ pub struct RoutedEdge {
     pub from: usize,
     pub to: usize,
     pub route: Route,
+    /// For the arrowheads at `from` and at `to`: whether the dependencies at the other end name this node.
+    /// Otherwise they include it only as an earlier instance of its row.
+    pub is_listed: [bool; 2],
 }
 
 impl GraphPicture {
@@ -104,27 +115,33 @@ impl GraphPicture {
         let size =
             point(request.size.0.min(SIZE_MAX.0).into(), request.size.1.min(SIZE_MAX.1).into());
         let selected = request.selected.and_then(|id| order.position(id));
-        let Some(last) = order.count().checked_sub(1) else { return Self::default() };
-        let (pinned, is_alone) = selected.map(|at| neighbours(&order, at)).unwrap_or_default();
+        let empty = |last| Self {
+            epoch: order.epoch(),
+            omitted: outside(&order, &[], last),
+            ..Self::default()
+        };
+        let Some(last) = order.count().checked_sub(1) else { return empty(0) };
+        let surroundings = selected.map(|at| Surroundings::of(&order, at)).unwrap_or_default();
         let opened = request.ring.and_then(|id| order.component(order.position(id)?));
         let is_opened =
             opened.is_some() && selected.is_some_and(|at| order.component(at) == opened);
         let first = anchor.first.and_then(|id| order.position(id));
         let around = |focus| {
-            let window = GraphWindow::new(&order, size, focus, &pinned);
+            let window = GraphWindow::new(&order, size, focus, &surroundings);
             let ring = is_opened.then(|| window.ring()).flatten();
             let is_ring = ring.is_some();
             let shown = ring.or_else(|| window.whole(request.zoom)).map(|shown| (shown, false));
             let (shown, is_short) =
                 shown.or_else(|| window.part(request.zoom, first, anchor.is_short))?;
-            let has_selected = selected.is_none_or(|selected| shown.0.contains(&selected));
-            has_selected.then_some((focus, window, shown, is_ring, is_short))
+            let has_needed = surroundings.needed.iter().all(|it| shown.0.contains(it));
+            (has_needed || selected == Some(focus))
+                .then_some((focus, window, shown, is_ring, is_short))
         };
         // The latest proposal may be executed long before others, which a following picture also shows.
         let latest = (request.follows && !is_opened).then(|| around(last)).flatten();
         let found = latest.or_else(|| around(selected.unwrap_or(last)));
         let Some((focus, window, (positions, arrangement), is_ring, is_short)) = found else {
-            return Self { omitted: outside(&order, &[], last), ..Self::default() };
+            return empty(last);
         };
         let instances: Vec<_> =
             positions.iter().map(|position| order.instance(*position)).collect();
@@ -134,23 +151,43 @@ impl GraphPicture {
             label: window.label(*position, arrangement.form),
             area: *area,
             phase: instance.known.map(|(_, known)| known.phase),
+            source: instance.known.map(|(at, known)| (at, known.payload.clone())),
             component: order.component(*position),
             members: order.members(*position),
         });
         let mut runs = positions.chunk_by(|one, next| one + 1 == *next);
         let first = runs.find(|run| run.contains(&focus)).map(|run| order.id(run[0]));
+        let previous = instances.iter().zip(&arrangement.areas).filter(|(it, _)| it.is_previous);
         let mut picture = Self {
             nodes: nodes.collect(),
             edges: Vec::new(),
             lanes: arrangement.lanes,
             selected: positions.iter().position(|position| Some(*position) == selected),
-            is_alone,
+            stubs: Vec::new(),
+            epoch: order.epoch(),
+            boundary: previous.map(|(_, area)| area.end() + 1).max().filter(|_| !is_ring),
+            is_alone: surroundings.is_alone,
             is_ring,
             anchor: if is_ring { anchor } else { PictureAnchor { first, is_short } },
             omitted: outside(&order, &positions, focus),
         };
-        picture.connect(&Successors::among(view, &instances), size);
+        picture.connect(&Successors::among(view, &instances), &instances, size);
+        let has_arrow = |id| picture.dependencies().any(|to| picture.nodes[to].id == id);
+        picture.stubs = selected.map(|at| stubs(&order, at, has_arrow)).unwrap_or_default();
         picture
+    }
+
+    /// Returns the nodes to which an arrow leads from the selected one.
+    pub fn dependencies(&self) -> impl Iterator<Item = usize> {
+        self.edges.iter().filter_map(|edge| match self.selected? {
+            own if own == edge.from => Some(edge.to),
+            own => edge.route.back.filter(|_| own == edge.to).map(|_| edge.from),
+        })
+    }
+
+    /// Whether an edge leads to an instance that the dependencies include without naming it.
+    pub fn has_unlisted_edge(&self) -> bool {
+        self.edges.iter().any(|edge| edge.is_listed != [true; 2])
     }
 
     /// Returns the selected node.
@@ -159,9 +196,9 @@ impl GraphPicture {
     }
 
     /// Adds the edges.
-    fn connect(&mut self, graph: &Successors, size: Point) {
+    fn connect(&mut self, graph: &Successors, instances: &[KnownInstance], size: Point) {
         let areas: Vec<LabelArea> = self.nodes.iter().map(|node| node.area).collect();
-        let (mut wanted, implied) = self.wanted_edges(graph);
+        let (mut wanted, implied) = self.wanted_edges(graph, instances);
         let mut router = EdgeRouter::new(size, &areas);
         for attempt in 1..=ATTEMPTS {
             let mut failed = Vec::new();
@@ -173,7 +210,14 @@ impl GraphPicture {
                     EdgeNeed::Essential => failed.extend(route.is_none().then_some((one, other))),
                     EdgeNeed::Implied(_) => self.omitted.implied -= usize::from(route.is_some()),
                 }
-                self.edges.extend(route.map(|route| RoutedEdge { from, to, route }));
+                let forward = instances[from].lists(instances[to].id);
+                let back = if graph.has(to, from) {
+                    instances[to].lists(instances[from].id)
+                } else {
+                    forward
+                };
+                let is_listed = [back, forward];
+                self.edges.extend(route.map(|route| RoutedEdge { from, to, route, is_listed }));
             }
             self.omitted.unrouted = failed.len();
             if failed.is_empty() || attempt == ATTEMPTS || !router.restart(size, &areas) {
@@ -187,7 +231,11 @@ impl GraphPicture {
     /// Returns the pairs of nodes that should have a line, in the order of routing, and the number of all
     /// implied ones. Those that only the selected node shows come last, so the others stay in place when
     /// the selection moves.
-    fn wanted_edges(&self, graph: &Successors) -> (Vec<(NodePair, EdgeNeed)>, usize) {
+    fn wanted_edges(
+        &self,
+        graph: &Successors,
+        instances: &[KnownInstance],
+    ) -> (Vec<(NodePair, EdgeNeed)>, usize) {
         let reduced = graph.reduced();
         let is_essential =
             |(one, other): &_| reduced.has(*one, *other) || reduced.has(*other, *one);
@@ -195,7 +243,7 @@ impl GraphPicture {
             graph.pairs().into_iter().partition(is_essential);
         let is_shown =
             |(one, other): &&_| implied.len() <= IMPLIED_FEW || self.shows_all_edges(*one, *other);
-        let (inner, outer): (Vec<_>, Vec<_>) = implied.iter().partition(is_shown);
+        let (inner, outer): (Vec<NodePair>, Vec<NodePair>) = implied.iter().partition(is_shown);
         let tolerance = EdgeNeed::Implied(if self.is_ring { 4 * CLUTTER } else { CLUTTER });
         let mut wanted: Vec<_> =
             essential.into_iter().map(|it| (it, EdgeNeed::Essential)).collect();
@@ -208,7 +256,18 @@ impl GraphPicture {
             // The edges of a new node come after those that the previous picture had.
             wanted.sort_by_key(|((_, later), need)| (*need != EdgeNeed::Essential, *later));
         }
-        wanted.extend(self.own_edges(graph, &outer).into_iter().map(|pair| (pair, tolerance)));
+        // A ring shows all edges of the selected node, and lanes those that its dependencies name.
+        let is_own = |from: usize, to: usize| {
+            let is_listed = graph.has(from, to) && instances[from].lists(instances[to].id);
+            self.selected == Some(from) && (self.is_ring || is_listed)
+        };
+        let is_own = |(one, other): NodePair| is_own(one, other) || is_own(other, one);
+        wanted.extend(outer.into_iter().filter(|pair| is_own(*pair)).map(|pair| (pair, tolerance)));
+        for (pair, need) in &mut wanted {
+            if *need != EdgeNeed::Essential && is_own(*pair) {
+                *need = EdgeNeed::Implied(4 * CLUTTER);
+            }
+        }
         (wanted, implied.len())
     }
 
@@ -220,61 +279,19 @@ impl GraphPicture {
             && self.nodes[other].component == component
             && members() <= if self.is_ring { COMPLETE_RING_MAX } else { COMPLETE_MAX }
     }
-
-    /// Returns the pairs of the selected node that its dependencies name: on each side, the nearest
-    /// one of each leader. A ring shows all its pairs.
-    fn own_edges(&self, graph: &Successors, pairs: &[NodePair]) -> Vec<NodePair> {
-        let mut seen = BTreeSet::new();
-        let mut is_nearest = |(one, other): &(usize, usize)| {
-            let far = if self.selected == Some(*one) { *other } else { *one };
-            seen.insert((self.nodes[far].id.replica, far == *one)) || self.is_ring
-        };
-        let is_own = |(one, other): &_| [Some(*one), Some(*other)].contains(&self.selected);
-        let own = graph.pairs().into_iter().filter(is_own);
-        own.filter(|pair| is_nearest(pair) && pairs.contains(pair)).collect()
-    }
 }
 
-/// Returns a position between those of the nearest instances that have an edge to it, and whether it
-/// certainly has no edge.
-fn neighbours(order: &InstanceOrder, position: usize) -> (Vec<usize>, bool) {
-    let own = order.instance(position);
-    let conflicts = own.conflict_test();
-    let listed = order.count() - order.executed().len();
-    let mut is_complete = own.known.is_some() && listed as u64 == order.waiting_total;
-    let mut nearest = |positions: &mut dyn Iterator<Item = usize>| {
-        let mut comparisons = 0;
-        for position in positions {
-            let other = order.instance(position);
-            comparisons += LOOK_UP + other.weight();
-            if comparisons > COMPARISONS_MAX {
-                is_complete = false;
-                break;
-            }
-            if conflicts(other)
-                && (own.depends_on(order.view, other) || other.depends_on(order.view, own))
-            {
-                return Some(position);
-            }
-        }
-        None
-    };
-    let before = nearest(&mut (0..position).rev());
-    let after = nearest(&mut (position + 1..order.count()));
-    let is_alone = is_complete && before.or(after).is_none();
-    (before.into_iter().chain([position]).chain(after).collect(), is_alone)
-}
-
-/// Counts the instances that are not at the shown positions.
+/// Counts the instances of the epoch that are not at the shown positions.
 fn outside(order: &InstanceOrder, shown: &[usize], focus: usize) -> Omissions {
-    let executed = order.executed().len();
+    let executed = order.executed();
+    let focus = focus.clamp(executed.start, executed.end);
     let hidden = |from: usize, to: usize| {
         (to - from - shown.iter().filter(|position| (from..to).contains(*position)).count()) as u64
     };
-    let waiting = shown.iter().filter(|position| **position >= executed).count() as u64;
+    let waiting = shown.iter().filter(|position| **position >= executed.end).count() as u64;
     Omissions {
-        earlier: order.truncated() + hidden(0, focus.min(executed)),
-        later: hidden(focus.min(executed), executed),
+        earlier: order.truncated() + hidden(executed.start, focus),
+        later: hidden(focus, executed.end),
         waiting: order.waiting_total.saturating_sub(waiting),
         ..Omissions::default()
     }
@@ -290,16 +307,10 @@ const ATTEMPTS: usize = 3;
 const IMPLIED_FEW: usize = 2;
 
 /// The largest component in lanes that shows its implied edges.
-const COMPLETE_MAX: usize = 5;
+const COMPLETE_MAX: usize = 3;
 
 /// The same on a ring.
 const COMPLETE_RING_MAX: usize = 7;
 
 /// How much more than a free line an implied edge may cost.
 const CLUTTER: i64 = 70;
-
-/// The number of comparisons of commands in the search for a neighbour, on each side.
-const COMPARISONS_MAX: usize = 4_000;
-
-/// The cost of finding an instance, in comparisons.
-const LOOK_UP: usize = 7;

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use epaxos_core::observe::edges::depends;
 use epaxos_core::observe::view::{InstanceView, View};
+use epaxos_protocol::attributes::Dependencies;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 
 /// An instance, as one replica has it.
@@ -12,28 +12,34 @@ pub struct KnownInstance<'a> {
     pub id: InstanceId,
     /// The replica, and its state of the instance. None if the instance is only known as a dependency.
     pub known: Option<(ReplicaId, &'a InstanceView)>,
+    /// Whether it belongs to the epoch before that of the picture.
+    pub is_previous: bool,
 }
 
-impl<'a> KnownInstance<'a> {
-    /// Returns an instance as `observer` has it, or by default the replica that knows most about it.
-    pub fn of(view: &'a View, observer: Option<ReplicaId>, id: InstanceId) -> Self {
-        let at = observer.or_else(|| view.best_informed(id));
-        Self { id, known: at.and_then(|at| Some((at, view.replica(at).instance(id)?))) }
-    }
-
+impl KnownInstance<'_> {
     /// Returns the number of commands, and at least 1.
     pub fn weight(self) -> usize {
         self.known.map_or(1, |(_, known)| known.payload.commands().len().max(1))
     }
 
-    /// Whether it depends on another instance that conflicts with it, or whose commands are unknown.
-    pub fn depends_on(self, view: &View, other: Self) -> bool {
+    /// Whether it depends on another instance, provided that the two conflict. No edge crosses the start
+    /// of an epoch, which orders all instances on its two sides.
+    pub fn covers(self, view: &View, other: Self) -> bool {
         let Some((at, own)) = self.known else { return false };
-        // `depends` would compare every two commands again.
-        let is_costly = other.known.is_some() && self.weight() * other.weight() > COMPARISONS_MAX;
+        let may_interfere = || match other.known {
+            Some(_) => true,
+            None if view.config.external => self.lists(other.id),
+            None => !view.replica(at).truncated.contains(other.id),
+        };
         self.id != other.id
+            && self.is_previous == other.is_previous
             && own.attributes.deps.contains(other.id)
-            && (is_costly || depends(view, at, self.id, other.id))
+            && may_interfere()
+    }
+
+    /// Whether its dependencies name an instance, and do not just include it as an earlier one of its row.
+    pub fn lists(self, id: InstanceId) -> bool {
+        self.known.is_some_and(|(_, own)| own.attributes.deps.last(id.replica) == Some(id.slot))
     }
 
     /// Returns a test for instances that conflict with this one, or whose commands are unknown.
@@ -52,6 +58,17 @@ impl<'a> KnownInstance<'a> {
     }
 }
 
+/// Returns the dependencies that the panes name, of an instance as the replica `at` has it. They leave out
+/// the rows that end with an instance that all running replicas of its epoch have truncated: every new
+/// instance has such rows, and they would hide its conflicts.
+pub fn named(view: &View, at: ReplicaId, deps: &Dependencies) -> Dependencies {
+    let own = view.replica(at);
+    let running = view.replicas.iter().filter(|it| it.up && it.is_in(own.membership.number()));
+    let truncated = running.map(|it| it.truncated).reduce(|one, other| one.intersection(&other));
+    let truncated = truncated.unwrap_or(own.truncated);
+    deps.iter().filter(|last| !truncated.contains(*last)).collect()
+}
+
 /// A directed graph. For each node, it has the set of its successors, with one bit for each node.
 #[derive(Clone, Debug)]
 pub struct Successors(Vec<u64>);
@@ -61,7 +78,7 @@ impl Successors {
     pub fn among(view: &View, instances: &[KnownInstance]) -> Self {
         let conflicts = conflicts(instances);
         let of = |(from, conflicts): (&KnownInstance, u64)| {
-            let is_edge = |to: &usize| from.depends_on(view, instances[*to]);
+            let is_edge = |to: &usize| from.covers(view, instances[*to]);
             members(conflicts).filter(is_edge).fold(0, |set, to| set | 1 << to)
         };
         Self(instances.iter().zip(conflicts).map(of).collect())
@@ -147,6 +164,3 @@ fn conflicts(instances: &[KnownInstance]) -> Vec<u64> {
     }
     conflicts
 }
-
-/// The number of pairs of commands from which two batches are not compared directly.
-const COMPARISONS_MAX: usize = 16;

@@ -170,7 +170,7 @@ impl Painted {
 }
 
 fn is_line(sign: char) -> bool {
-    matches!(sign, '\u{2801}'..='\u{28FF}' | '-' | '|' | '/' | '\\')
+    matches!(sign, '\u{2801}'..='\u{28FF}' | '.' | '-' | '|' | '/' | '\\')
 }
 
 fn direction(sign: char) -> Option<Point> {

@@ -10,6 +10,7 @@ use crate::graph::label::LabelForm::{self, Command, Key, Name, Whole};
 use crate::graph::label::labels;
 use crate::graph::layout::{self, Arrangement, NodeOutline, NodeSpacing};
 use crate::graph::order::{COMMANDS_MAX, InstanceOrder};
+use crate::graph::surroundings::Surroundings;
 use crate::text;
 
 /// The positions of the shown instances in their order, and the places of their labels.
@@ -23,8 +24,8 @@ pub struct GraphWindow<'a> {
     focus: usize,
     /// The positions around it that the picture may show.
     near: Range<usize>,
-    /// The positions that the picture shows at any distance, if it has room.
-    pinned: &'a [usize],
+    /// The positions that the picture shows first, at any distance.
+    surroundings: &'a Surroundings,
     nodes: BTreeMap<usize, (NodeOutline, [String; LabelForm::COUNT])>,
 }
 
@@ -34,7 +35,7 @@ impl<'a> GraphWindow<'a> {
         order: &'a InstanceOrder<'a>,
         size: Point,
         focus: usize,
-        pinned: &'a [usize],
+        surroundings: &'a Surroundings,
     ) -> Self {
         let most = usize::try_from(size.x / 3).unwrap_or(0).clamp(1, NODES_MAX);
         let (mut near, mut weight) = (focus..focus + 1, order.instance(focus).weight());
@@ -49,13 +50,19 @@ impl<'a> GraphWindow<'a> {
         }
         let room = usize::try_from(size.x - layout::margin(size) - 1).unwrap_or(0);
         let node = |position| {
-            let labels = labels(order.instance(position), room);
+            let instance = order.instance(position);
+            let labels = labels(instance, position >= order.executed().end, room);
             let widths = labels.each_ref().map(|label| signed(text::width(label)));
             let (id, component) = (order.id(position), order.component(position));
-            (position, (NodeOutline { id, widths, component }, labels))
+            (
+                position,
+                (NodeOutline { id, widths, component, is_previous: instance.is_previous }, labels),
+            )
         };
-        let nodes = near.clone().chain(pinned.iter().copied()).map(node).collect();
-        Self { order, size, focus, near, pinned, nodes }
+        let far = surroundings.needed.iter().chain(&surroundings.connected).copied();
+        let nodes =
+            near.clone().chain(far).collect::<BTreeSet<_>>().into_iter().map(node).collect();
+        Self { order, size, focus, near, surroundings, nodes }
     }
 
     /// Returns the label of a shown instance.
@@ -86,54 +93,96 @@ impl<'a> GraphWindow<'a> {
         first: Option<usize>,
         was_short: bool,
     ) -> Option<(Shown, bool)> {
-        let long = self.part_at(zoom, first)?;
+        let long = self.part_at(self.level(zoom), zoom >= ZOOM, first)?;
         let least = usize::try_from(self.size.x / COLUMNS_PER_NODE).unwrap_or(0);
         let least = (least + if was_short { 2 } else { 0 }).min(self.near.len());
         let is_sparse = zoom == ZOOM && !self.is_small() && long.0.len() < least;
-        let short = is_sparse.then(|| self.part_at(zoom + 1, first)).flatten();
+        let short = is_sparse.then(|| self.part_at(SHORT_LEVEL, true, first)).flatten();
         Some(short.map_or((long, false), |short| (short, true)))
     }
 
-    fn part_at(&self, zoom: usize, first: Option<usize>) -> Option<Shown> {
+    /// Fills the picture in three rounds: with what the selection needs, with its other neighbours, and
+    /// with the instances around the focus.
+    fn part_at(&self, level: usize, may_shrink: bool, first: Option<usize>) -> Option<Shown> {
+        let (spacing, needed) = self.spacing_for_needed(level, may_shrink)?;
+        let mut connected = self.surroundings.connected.clone();
+        connected.push(self.focus);
+        connected.sort_unstable();
+        connected.dedup();
+        let (shown, arrangement) = self.slide(&connected, first, &needed, spacing)?;
+        if connected.iter().any(|position| !shown.contains(position)) {
+            return Some((shown, arrangement));
+        }
+        self.slide(&self.near.clone().collect::<Vec<_>>(), first, &shown, spacing)
+    }
+
+    /// Returns the widest spacing with room for the most needed instances, and these instances. For their
+    /// sake, a picture that `may_shrink` is closer than `level` asks, as long as its edges stay legible.
+    fn spacing_for_needed(
+        &self,
+        level: usize,
+        may_shrink: bool,
+    ) -> Option<(NodeSpacing, Vec<usize>)> {
         let leaders = self.near.clone().map(|position| self.nodes[&position].0.id.replica);
         let is_staggered =
             2 * leaders.collect::<BTreeSet<_>>().len() <= self.order.view.replicas.len();
-        let spacings = SPACINGS[self.level(zoom)..].iter();
-        let mut tries = spacings.flat_map(|spacing| [(spacing, self.pinned), (spacing, &[])]);
-        tries.find_map(|(spacing, pinned)| {
+        let closest = if may_shrink { level.max(CLOSEST_FOR_NEEDED) } else { level };
+        let needed = &self.surroundings.needed;
+        let mut best: Option<(NodeSpacing, Vec<usize>)> = None;
+        for (index, spacing) in SPACINGS.iter().enumerate().skip(level) {
+            if index > closest && best.is_some() {
+                break;
+            }
             let spacing = NodeSpacing { is_staggered, ..*spacing };
-            self.slide(first, |range| {
-                let (start, end) = (range.start, range.end);
-                let before = pinned.iter().copied().filter(|position| *position < start);
-                let after = pinned.iter().copied().filter(|position| *position >= end);
-                let positions: Vec<usize> = before.chain(range).chain(after).collect();
-                self.arrange(&positions, spacing).map(|arrangement| (positions, arrangement))
-            })
-        })
+            let Some((mut kept, _)) = self.show(&[], &[self.focus], spacing) else { continue };
+            if let Some((all, _)) = self.show(&kept, needed, spacing) {
+                return Some((spacing, all));
+            }
+            for position in needed {
+                kept = self.show(&kept, &[*position], spacing).map_or(kept, |(more, _)| more);
+            }
+            if best.as_ref().is_none_or(|(_, most)| kept.len() > most.len()) {
+                best = Some((spacing, kept));
+            }
+        }
+        let mut bare = BARE_STEPS.into_iter().map(|step| spacing(Name, step, is_staggered));
+        let all = |spacing| Some((spacing, self.show(&[self.focus], needed, spacing)?.0));
+        may_shrink.then(|| bare.find_map(all)).flatten().or(best)
     }
 
-    /// Begins at `first`, or as near to it as the focus allows.
+    /// Shows `pinned` and a part of `candidates` that contains the focus. The part begins at `first`, or as
+    /// near to it as the focus allows.
     fn slide(
         &self,
+        candidates: &[usize],
         first: Option<usize>,
-        show: impl Fn(Range<usize>) -> Option<Shown>,
+        pinned: &[usize],
+        spacing: NodeSpacing,
     ) -> Option<Shown> {
-        let (focus, near) = (self.focus, &self.near);
-        let start = first.unwrap_or(0).clamp(near.start, focus);
+        let show = |range: Range<usize>| self.show(pinned, &candidates[range], spacing);
+        let focus = candidates.binary_search(&self.focus).ok()?;
+        let start = candidates.partition_point(|it| *it < first.unwrap_or(0)).min(focus);
         let mut ranges = (start..=focus).map(|start| start..focus + 1);
         let (mut range, mut shown) = ranges.find_map(|it| Some((it.clone(), show(it)?)))?;
-        while range.end < near.end
+        while range.end < candidates.len()
             && let Some(more) = show(range.start..range.end + 1)
         {
             (range.end, shown) = (range.end + 1, more);
         }
-        while range.start > near.start
-            && range.end == near.end
+        while range.start > 0
             && let Some(more) = show(range.start - 1..range.end)
         {
             (range.start, shown) = (range.start - 1, more);
         }
         Some(shown)
+    }
+
+    /// Shows the union of two sets of positions, if it fits.
+    fn show(&self, some: &[usize], more: &[usize], spacing: NodeSpacing) -> Option<Shown> {
+        let mut positions = [some, more].concat();
+        positions.sort_unstable();
+        positions.dedup();
+        self.arrange(&positions, spacing).map(|arrangement| (positions, arrangement))
     }
 
     /// Shows the component of the focus as a ring, or as many of its members as fit.
@@ -195,6 +244,15 @@ const SPACINGS: [NodeSpacing; 15] = [
     spacing(Name, 2, true),
 ];
 
+/// The index of the closest spacing that a picture takes for the sake of the selection.
+const CLOSEST_FOR_NEEDED: usize = 11;
+
+/// The steps with which a picture shows only names, if all that the selection needs fits no other way.
+const BARE_STEPS: [i64; 3] = [8, 6, 4];
+
+/// The index of the spacing for a picture in which the default zoom shows too few instances.
+const SHORT_LEVEL: usize = 11;
+
 /// For each zoom, the index of its spacing.
 const LEVELS: [usize; ZOOM_MAX + 1] = [4, 5, 7, 12, 13];
 
@@ -217,4 +275,4 @@ const FEW_IN_SMALL: usize = 5;
 const NODES_MAX: usize = 40;
 
 /// A picture with more columns than this for each instance takes shorter labels.
-const COLUMNS_PER_NODE: i64 = 14;
+const COLUMNS_PER_NODE: i64 = 8;

@@ -1,4 +1,4 @@
-//! The palette: a searchable list of the available commands with their keys.
+//! The palette: a searchable list of the available commands with their keys, by task.
 
 use std::fmt;
 
@@ -10,6 +10,7 @@ use crate::keys::KeyContext;
 use crate::list::ListState;
 use crate::prompt::Prompt;
 use crate::prompt_command::usages;
+use crate::tasks::Place;
 use crate::text;
 use epaxos_core::script::grammar::ScriptCommand;
 
@@ -19,6 +20,10 @@ pub struct Palette {
     /// The search text.
     pub query: Prompt,
     entries: Vec<PaletteEntry>,
+    /// The heading above each entry.
+    headings: Vec<&'static str>,
+    /// The key that the keys of the panes need first, while the prompt has the keys.
+    to_panes: Option<String>,
     /// The indices of the entries that match the query.
     matches: Vec<usize>,
     /// The selection and the scroll position among the matches.
@@ -104,8 +109,8 @@ impl PaletteEntry {
 }
 
 impl Palette {
-    /// Lists the commands with keys in these contexts, in this order, and all others, as far as
-    /// `can_execute` accepts them.
+    /// Lists the commands with keys in these contexts, and all others, as far as `can_execute` accepts
+    /// them. The first context with a command provides its keys.
     pub fn new(
         cx: &Context,
         contexts: impl IntoIterator<Item = KeyContext>,
@@ -113,6 +118,10 @@ impl Palette {
     ) -> Self {
         let mut commands = ScriptCommand::list();
         let mut entries: Vec<PaletteEntry> = Vec::new();
+        let mut places = Vec::new();
+        let contexts: Vec<_> = contexts.into_iter().collect();
+        let to_panes = cx.key(KeyContext::Prompt, UiCommand::Back);
+        let to_panes = contexts.contains(&KeyContext::Prompt).then_some(to_panes);
         let bindings = contexts.into_iter().flat_map(|context| cx.settings.keys.of(context));
         for binding in bindings.filter(|binding| can_execute(binding.command)) {
             let choice = PaletteChoice::Ui(binding.command);
@@ -134,6 +143,12 @@ impl Palette {
             let command =
                 script.map_or_else(|| binding.command.name().to_owned(), |(name, _)| name);
             let keys = keys.join(" ");
+            places.push(match (binding.command, binding.context, Place::of(&command)) {
+                (UiCommand::PauseOrRun, ..) => Place::of("pause"),
+                (UiCommand::Go(_), _, place) => place,
+                (_, KeyContext::Pane(_), place) if !place.is_essential() => Place::PANE,
+                (.., place) => place,
+            });
             entries.push(PaletteEntry { keys, command, arguments: "", about, choice });
         }
         let commands = commands.into_iter().filter(|(name, _)| cx.can_run_script(name));
@@ -144,23 +159,39 @@ impl Palette {
             about,
             choice: PaletteChoice::Typed(name),
         }));
-        entries.extend(usages().map(|usage| PaletteEntry {
-            keys: String::new(),
-            command: usage.name.to_owned(),
-            arguments: usage.arguments,
-            about: usage.about.to_owned(),
-            choice: PaletteChoice::Typed(usage.name.to_owned()),
+        let can_reset = cx.settings.has_lessons || cx.check_reset().is_ok();
+        entries.extend(usages().filter(|usage| usage.name != "reset" || can_reset).map(|usage| {
+            PaletteEntry {
+                keys: String::new(),
+                command: usage.name.to_owned(),
+                arguments: usage.arguments,
+                about: usage.about.to_owned(),
+                choice: PaletteChoice::Typed(usage.name.to_owned()),
+            }
         }));
-        // The legend of the pane comes first. Movement comes last, because users who need help usually
-        // know how to move.
-        entries.sort_by_key(|entry| match entry.choice {
-            PaletteChoice::Ui(UiCommand::ExplainPane) => 0,
-            PaletteChoice::Ui(UiCommand::Go(_)) => 2,
-            _ => 1,
-        });
-        let matches = (0..entries.len()).collect();
+        let (of_keys, typed) = entries.split_at(places.len());
+        places.extend(typed.iter().map(|PaletteEntry { command, .. }| {
+            let has_key = of_keys.iter().any(|other| other.command == *command);
+            if has_key { Place::second(command) } else { Place::of(command) }
+        }));
+        let mut sorted: Vec<_> = places.into_iter().zip(entries).collect();
+        sorted.sort_by_key(|(place, _)| *place);
+        let matches = (0..sorted.len()).collect();
+        let (headings, entries) = sorted.into_iter().map(|(at, it)| (at.heading(), it)).unzip();
         let (query, place) = (Prompt::default(), ListState::default());
-        Self { query, entries, matches, place, size: (0, 0) }
+        Self { query, entries, headings, to_panes, matches, place, size: (0, 0) }
+    }
+
+    /// Returns the heading above a match that begins a task. The results of a search have none.
+    pub(crate) fn heading(&self, index: usize) -> Option<String> {
+        let heading = self.headings.get(index).filter(|_| self.query.text().trim().is_empty())?;
+        match (index.checked_sub(1), &self.to_panes) {
+            (Some(before), _) if self.headings[before] == *heading => None,
+            (None, Some(key)) => {
+                Some(format!("{heading} (at the prompt, a letter needs {key} first)"))
+            }
+            _ => Some((*heading).to_owned()),
+        }
     }
 
     /// Processes a key that edits the query.
@@ -204,10 +235,15 @@ impl Palette {
         PaletteColumns { keys, name, about: width.saturating_sub(MARK + keys + name) }
     }
 
-    /// Returns the number of rows of each match, starting with the match `from`.
+    /// Returns the number of rows of each match with its heading, starting with the match `from`.
     fn heights(&self, from: usize) -> impl Iterator<Item = usize> {
         let columns = self.columns(self.size.0);
-        (from..).map_while(move |index| Some(columns.about(self.entry(index)?).len()))
+        (from..).map_while(move |index| {
+            Some(
+                columns.about(self.entry(index)?).len()
+                    + usize::from(self.heading(index).is_some()),
+            )
+        })
     }
 
     /// Returns the number of matches.
@@ -244,16 +280,18 @@ impl Palette {
 
     /// Selects the entry at a row of the window. Returns whether the row has an entry.
     pub fn select_row(&mut self, row: usize) -> bool {
-        let mut end = 0;
-        let above = self.heights(self.place.offset).take_while(|height| {
-            end += height;
-            end <= row
-        });
-        let index = self.place.offset + above.count();
-        if index < self.matches.len() {
+        let (mut index, mut top) = (self.place.offset, 0);
+        for height in self.heights(index) {
+            if top + height > row {
+                break;
+            }
+            (index, top) = (index + 1, top + height);
+        }
+        let is_entry = index < self.matches.len() && (row > top || self.heading(index).is_none());
+        if is_entry {
             self.place.selected = index;
         }
-        index < self.matches.len()
+        is_entry
     }
 
     /// Sets the size of the list in columns and rows, and keeps the selection visible.

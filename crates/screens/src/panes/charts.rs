@@ -1,7 +1,5 @@
 //! The metrics as charts. Each chart has one series, so none needs colour.
 
-mod series;
-
 use std::collections::BTreeMap;
 
 use hdrhistogram::Histogram;
@@ -14,21 +12,19 @@ use ratatui::widgets::{Axis, Bar, BarChart, Chart, Dataset, GraphType};
 
 use crate::area::take_top;
 use crate::command::UiCommand;
-use crate::context::{Context, ShownCluster};
+use crate::context::Context;
 use crate::draw::framed;
 use crate::keys::KeyContext;
 use crate::pane::{Pane, Placement};
-use crate::panes::charts::series::{Second, Series};
 use crate::text;
+use epaxos_core::observe::count::counted;
+use epaxos_core::observe::counters::Counters;
+use epaxos_core::observe::series::Second;
 use epaxos_protocol::instance::Path;
 
 /// The pane.
 #[derive(Clone, Debug, Default)]
-pub struct ChartsPane {
-    series: Series,
-    /// How often the displayed cluster had been replaced when the series began.
-    switches: u64,
-}
+pub struct ChartsPane {}
 
 /// The content of one chart.
 enum Plot {
@@ -42,24 +38,18 @@ impl Pane for ChartsPane {
         &["Charts"]
     }
 
-    fn sync(&mut self, place: Placement, cx: &mut Context) {
-        if std::mem::replace(&mut self.switches, cx.timeline.switches) != self.switches {
-            self.series = Series::default();
-        }
-        // The log of a live cluster loses old entries. A replay can wait until the pane is visible.
-        if !place.area.is_empty() || cx.timeline.replay.is_none() {
-            self.series.update(&cx.view.log, cx.settings.cluster == ShownCluster::Own);
-        }
-    }
-
     fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
-        let (theme, plots, inner) = (cx.theme(), self.plots(cx), place.rows(0));
+        let (theme, plots, inner) = (cx.theme(), Self::plots(cx), place.rows(0));
         let columns = usize::from((inner.width + 2) / 25).clamp(1, 3);
         let rows = usize::from(inner.height / 5).clamp(1, plots.len().div_ceil(columns));
         let remark = match plots.len().saturating_sub(rows * columns) {
             _ if cx.view.replicas.iter().any(|it| it.counters.skipped > 0) => {
                 "without skipped steps".to_owned()
             }
+            _ if cx.view.series.untimed > 0 => format!(
+                "{} untimed: the clocks stood still",
+                counted(cx.view.series.untimed, "command")
+            ),
             0 if place.focused => {
                 format!("{} shows numbers", cx.key(KeyContext::Normal, UiCommand::FocusNext))
             }
@@ -74,7 +64,7 @@ impl Pane for ChartsPane {
         for ((title, style, plot), mut area) in plots.into_iter().zip(areas) {
             frame.render_widget(Line::styled(title, theme.strong()), take_top(&mut area, 1));
             let drawn = match plot {
-                Plot::OverTime(measure) => self.over_time(frame, area, measure, style, cx),
+                Plot::OverTime(measure) => Self::over_time(frame, area, measure, style, cx),
                 Plot::Counts(counts) => bars(frame, area, &counts, style, cx),
             };
             if drawn.is_none() {
@@ -89,23 +79,26 @@ impl Pane for ChartsPane {
 type Measure = (fn(&Second) -> Option<u64>, fn(u64) -> String);
 
 impl ChartsPane {
-    fn plots(&self, cx: &Context) -> [(&'static str, Style, Plot); 9] {
+    fn plots(cx: &Context) -> [(&'static str, Style, Plot); 9] {
         let (theme, total) = (cx.theme(), cx.view.total());
         let plain = theme.accent();
         // Both paths have the same classes, so that a reader can compare them.
         let limits = latency_limits(&total.commit_latency);
-        let latencies =
-            |path| classes(values(&total.commit_latency_by_path[path as usize]), &limits);
+        let latencies = |path, committed: u64| {
+            let timed = &total.commit_latency_by_path[path as usize];
+            let mut counts = classes(values(timed), &limits);
+            let rest = committed.saturating_sub(timed.len());
+            counts.extend(
+                (rest > 0 && !cx.view.config.external).then(|| ("untimed".to_owned(), rest)),
+            );
+            Plot::Counts(counts)
+        };
         let by_size = |counts: &BTreeMap<u64, u64>, one| {
             let sizes = [(1, one), (3, "2-3"), (15, "4-15"), (u64::MAX, "16+")];
             let sizes = sizes.map(|(max, label)| (max, label.to_owned()));
-            classes(counts.iter().map(|(size, count)| (*size, *count)), &sizes)
+            Plot::Counts(classes(counts.iter().map(|(size, count)| (*size, *count)), &sizes))
         };
         let components = &cx.view.replica(cx.view.furthest_replica()).counters.components;
-        let share = |name, count: u64| {
-            let all = (total.fasts + total.slows).max(1);
-            (format!("{name} {}%", (100 * count + all / 2) / all), count)
-        };
         let load = cx.view.replicas.iter().enumerate().map(|(id, replica)| {
             (format!("R{id}"), replica.counters.sends_total() + replica.counters.receives_total())
         });
@@ -121,34 +114,37 @@ impl ChartsPane {
                 plain,
                 Plot::OverTime((|it| it.execute.micros(), text::micros)),
             ),
+            ("instances by path", plain, paths(&total, cx.view.recovered)),
             (
-                "instances by path",
-                plain,
-                Plot::Counts(vec![share("fast", total.fasts), share("slow", total.slows)]),
+                "fast commands by latency",
+                theme.path(Path::Fast),
+                latencies(Path::Fast, cx.view.series.fast_commands),
             ),
-            ("fast commands by latency", theme.path(Path::Fast), latencies(Path::Fast)),
-            ("slow commands by latency", theme.path(Path::Slow), latencies(Path::Slow)),
+            (
+                "slow commands by latency",
+                theme.path(Path::Slow),
+                latencies(Path::Slow, cx.view.series.slow_commands),
+            ),
             ("messages sent+received", plain, Plot::Counts(load.collect())),
-            ("instances by size", plain, by_size(&self.series.batches, "1 command")),
+            ("instances by size", plain, by_size(&cx.view.series.batches, "1 command")),
             ("components by size", plain, by_size(components, "1 instance")),
         ]
     }
 
     #[expect(clippy::cast_precision_loss, reason = "a chart has few rows and columns")]
     fn over_time(
-        &self,
         frame: &mut Frame,
         area: Rect,
         (value, notation): Measure,
         style: Style,
         cx: &Context,
     ) -> Option<()> {
-        let values = self.series.seconds.iter().filter_map(|(at, it)| Some((*at, value(it)?)));
+        let values = cx.view.series.seconds.iter().filter_map(|(at, it)| Some((*at, value(it)?)));
         let top = values.clone().map(|(_, value)| value).max()?;
         let points: Vec<_> = values.map(|(at, value)| (at as f64, value as f64)).collect();
         let marker = if cx.settings.ascii { Marker::Block } else { Marker::HalfBlock };
         let bars = Dataset::default().data(&points).graph_type(GraphType::Bar).marker(marker);
-        let period = <[u64; 2]>::from(self.series.period().into_inner());
+        let period = <[u64; 2]>::from(cx.view.series.period().into_inner());
         let axis = Axis::default().style(cx.theme().dim());
         let time = axis
             .clone()
@@ -194,19 +190,31 @@ fn bars(
     Some(())
 }
 
+/// Returns the number and the share of the instances on each path.
+fn paths(total: &Counters, recovered: u64) -> Plot {
+    let all = (total.fasts + total.slows + recovered).max(1);
+    let share = |name, count: u64| (format!("{name} {}%", (100 * count + all / 2) / all), count);
+    let mut counts = vec![share("fast", total.fasts), share("slow", total.slows)];
+    counts.extend((recovered > 0).then(|| share("recovered", recovered)));
+    Plot::Counts(counts)
+}
+
 fn values(histogram: &Histogram<u64>) -> impl Iterator<Item = (u64, u64)> {
     let recorded = histogram.iter_recorded();
     recorded.map(|it| (histogram.lowest_equivalent(it.value_iterated_to()), it.count_at_value()))
 }
 
 /// Adds the count of each value to the first class whose limit includes it.
-fn classes(values: impl Iterator<Item = (u64, u64)>, limits: &[(u64, String)]) -> Plot {
+fn classes(
+    values: impl Iterator<Item = (u64, u64)>,
+    limits: &[(u64, String)],
+) -> Vec<(String, u64)> {
     let mut counts: Vec<_> = limits.iter().map(|(_, label)| (label.clone(), 0)).collect();
     for (value, count) in values {
         let class = limits.partition_point(|(limit, _)| *limit < value);
         counts[class.min(limits.len() - 1)].1 += count;
     }
-    Plot::Counts(counts)
+    counts
 }
 
 /// Returns four round limits that cover the latencies, in microseconds.

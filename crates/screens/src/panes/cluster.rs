@@ -1,21 +1,26 @@
-//! A picture of the cluster: the replicas, their links, and the messages on them.
+//! A picture of the cluster: the replicas, their links, and the messages on them. Its detail grows with
+//! its room: signs, then the names of the messages, then a box for each replica.
 
+mod attempts;
+mod border;
+mod card;
+mod labels;
+mod links;
+mod map;
 mod places;
+mod timers;
 mod traffic;
 
 use std::sync::Arc;
 
 use ratatui::Frame;
-use ratatui::layout::{Position, Rect};
-use ratatui::style::{Color, Style};
-use ratatui::symbols;
+use ratatui::layout::Position;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Clear;
-use ratatui::widgets::canvas::{self, Canvas};
 
 use crate::command::UiCommand;
-use crate::context::Context;
 use crate::context::selection::FocusedItem;
+use crate::context::{Context, Ticked, reach};
 use crate::draw::members;
 use crate::draw::phases::kind_style;
 use crate::draw::{framed, legend};
@@ -23,13 +28,18 @@ use crate::glyphs;
 use crate::keys::KeyContext;
 use crate::keys::table::{ENTER, TableRow, bind};
 use crate::pane::{Handled, Pane, Placement};
-use crate::panes::cluster::places::{Point, between};
-use crate::panes::cluster::traffic::{CUT, Marker, MovingMessages};
+use crate::panes::cluster::attempts::Attempts;
+use crate::panes::cluster::border::Border;
+use crate::panes::cluster::card::Card;
+use crate::panes::cluster::labels::Label;
+use crate::panes::cluster::map::Map;
+use crate::panes::cluster::places::Point;
+use crate::panes::cluster::timers::Timers;
+use crate::panes::cluster::traffic::{Marker, MovingMessages};
 use crate::text;
-use epaxos_core::observe::links::LinkId;
+use epaxos_core::control::pending_input::PendingInput;
 use epaxos_core::observe::topology::Topology;
 use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::message::MessageKind;
 
 const CONTEXT: KeyContext = KeyContext::Pane("cluster");
 
@@ -50,6 +60,11 @@ pub struct ClusterPane {
     places: Vec<Point>,
     topology: Option<Arc<Topology>>,
     traffic: MovingMessages,
+    border: Border,
+    attempts: Attempts,
+    timers: Timers,
+    /// Whether the replicas have boxes.
+    has_cards: bool,
 }
 
 impl Pane for ClusterPane {
@@ -69,6 +84,17 @@ impl Pane for ClusterPane {
         }
         self.selected = self.selected.min(cx.replicas() - 1);
         self.traffic.sync(cx.clock.filter(|_| !place.area.is_empty()), cx);
+        self.timers.sync(cx);
+        let map = Map::of(&self.places, place.rows(0), cx);
+        self.border.sync(reach::sides(&cx.view), &map);
+        self.has_cards = map.card.is_some();
+        if self.has_cards {
+            self.attempts.sync(&cx.view, cx.timeline.switches);
+        }
+    }
+
+    fn changes_with(&mut self, _ticked: Ticked, _cx: &Context) -> bool {
+        self.has_cards && self.timers.is_running()
     }
 
     fn is_moving(&self) -> bool {
@@ -97,7 +123,13 @@ impl Pane for ClusterPane {
 
     fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<usize> {
         let map = Map::of(&self.places, place.rows(0), cx);
-        self.selected = (0..self.places.len()).find(|index| map.label(*index).contains(at))?;
+        let markers = self.markers(&map, cx);
+        let labels = labels::of(&map, &markers, &self.border, cx);
+        if let Some(label) = labels.iter().rev().find(|label| label.cells.contains(at)) {
+            cx.pick_message(label.marker.id);
+            return None;
+        }
+        self.selected = map.replicas().position(|cells| cells.contains(at))?;
         Some(self.selected)
     }
 
@@ -110,139 +142,100 @@ impl Pane for ClusterPane {
 
     fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
         let theme = cx.theme();
-        let remark = match cx.view.in_flight.len() {
-            0 => String::new(),
-            count => format!("{} in flight", text::brief(count as u64, 5)),
-        };
-        let area = framed(frame, place, theme, "Cluster", &remark);
+        let area = framed(frame, place, theme, "Cluster", &self.remark(cx));
         if area.is_empty() || self.places.len() != cx.replicas() {
             return;
         }
-        legend::render(frame, place.area, Line::styled(" ● request  ○ reply ", theme.dim()));
         let map = Map::of(&self.places, area, cx);
+        legend::render(frame, place.area, self.legend(place, cx));
+        let markers = self.markers(&map, cx);
+        links::render(frame, &map, &markers, cx);
+        self.border.render(frame, theme.bad());
+        for Label { marker, text, cells } in labels::of(&map, &markers, &self.border, cx) {
+            let is_next =
+                cx.stands_still() && cx.selection.input == Some(PendingInput::Deliver(marker.id));
+            let style = kind_style(theme, marker.kind).patch(theme.strong());
+            let style =
+                if is_next && self.has_cards { style.patch(theme.selection()) } else { style };
+            frame.render_widget(Clear, cells);
+            frame.render_widget(Line::styled(text, style), cells);
+        }
+        self.render_replicas(frame, &map, place, cx);
+    }
+}
+
+impl ClusterPane {
+    fn markers(&self, map: &Map, cx: &Context) -> Vec<Marker> {
         let mut markers = self.traffic.markers(cx);
         markers.retain(|marker| map.has(marker.link));
-        map.render_links(frame, &markers, cx);
-        for cut in cx.view.conditions.cuts.iter().filter(|cut| map.has(**cut)) {
-            map.put(frame, map.on(*cut, CUT), Line::styled("✗", theme.bad()));
+        // A cut stops a message in the middle of its link, unless the border comes first.
+        for Marker { link, along, .. } in &mut markers {
+            if cx.view.conditions.cuts.contains(link) {
+                *along *= self
+                    .border
+                    .crossing(map, map.on(*link, 0.0), map.on(*link, 0.5))
+                    .unwrap_or(1.0);
+            }
         }
-        for Marker { link, kind, along } in markers {
-            let style = kind_style(theme, kind).patch(theme.strong());
-            map.put(frame, map.on(link, along), Line::styled(sign(kind), style));
+        markers
+    }
+
+    fn remark(&self, cx: &Context) -> String {
+        match cx.view.in_flight.len() {
+            // The boxes show the present, and would seem to be ahead of the messages.
+            _ if self.has_cards && !cx.stands_still() && !cx.view.conditions.delays_any() => {
+                "messages are replayed; type slow to see them live".to_owned()
+            }
+            0 => String::new(),
+            count => format!("{} in flight", text::brief(count as u64, 5)),
         }
-        for id in cx.view.ids() {
+    }
+
+    /// Returns the meaning of the signs, or the keys for the selected replica.
+    fn legend(&self, place: Placement, cx: &Context) -> Line<'static> {
+        let (theme, id) = (cx.theme(), ReplicaId::from_index(self.selected));
+        if !self.has_cards {
+            return Line::styled(" ● request  ○ reply ", theme.dim());
+        }
+        if !place.framed || cx.is_read_only() {
+            return Line::styled(" ■ vote  ≠ differing reply  □ missing ", theme.dim());
+        }
+        let replica = cx.view.replica(id);
+        let offers = [
+            replica.up.then_some((CONTEXT, UiCommand::Open, "propose")),
+            Some((
+                KeyContext::Normal,
+                UiCommand::CrashOrRestart,
+                if replica.up { "crash" } else { "restart" },
+            )),
+            replica.timer.map(|_| (KeyContext::Normal, UiCommand::Wake, "fire the timer")),
+        ];
+        let mut line = Line::styled(format!(" {id}:"), theme.text());
+        for (context, command, words) in offers.into_iter().flatten() {
+            line.push_span(Span::styled(format!(" {}", cx.key(context, command)), theme.accent()));
+            line.push_span(format!(" {words} "));
+        }
+        line
+    }
+
+    fn render_replicas(&self, frame: &mut Frame, map: &Map, place: Placement, cx: &Context) {
+        for id in cx.view.ids().filter(|_| map.card.is_none()) {
             let Some(state) = cx.view.member_state(id) else { continue };
             // The word stands above the name. In the top row it stands beside it, clear of the links.
-            let [x, y] = map.points[id.index()];
+            let [x, y] = map.point(id);
             let aside = if x > f64::from(map.area.width) * 0.6 { -8.0 } else { 8.0 };
             let point = if y < 1.0 { [x + aside, y] } else { [x, y - 1.0] };
             map.put(frame, point, Line::styled(state.to_string(), members::style(cx, state)));
         }
-        for id in ReplicaId::all(cx.replicas()) {
-            let is_selected = place.framed && id.index() == self.selected;
-            map.put(frame, map.points[id.index()], label(cx, id, is_selected, map.site));
+        for (id, cells) in cx.view.ids().zip(map.replicas()) {
+            let name = label(cx, id, place.framed && id.index() == self.selected, map.site);
+            match map.card {
+                Some(_) => Card { id, attempts: &self.attempts, timers: &self.timers, cx }
+                    .render(frame, cells, name),
+                None => map.put(frame, map.point(id), name),
+            }
         }
     }
-}
-
-/// The picture in an area. Its unit is a cell.
-struct Map {
-    area: Rect,
-    /// The centre of each replica.
-    points: Vec<Point>,
-    /// The width of the name of a site.
-    site: usize,
-}
-
-impl Map {
-    fn of(places: &[Point], area: Rect, cx: &Context) -> Self {
-        // A cell is twice as high as wide, and a ring should not look flat.
-        let width = area.width.min(area.height.saturating_mul(4));
-        let area = Rect { x: area.x + (area.width - width) / 2, width, ..area };
-        let site =
-            cx.view.conditions.topology.as_ref().map_or(0, |_| usize::from(width / 10).max(2));
-        let margin = if site > 0 { 4.0 } else { 3.0 };
-        let (width, height) = (f64::from(area.width), f64::from(area.height));
-        let point = |[x, y]: &Point| {
-            [(margin + x * (width - 2.0 * margin)).round(), (y * (height - 1.0)).round() + 0.5]
-        };
-        Self { area, points: places.iter().map(point).collect(), site }
-    }
-
-    fn has(&self, link: LinkId) -> bool {
-        link.from.max(link.to).index() < self.points.len()
-    }
-
-    fn on(&self, link: LinkId, along: f64) -> Point {
-        between(self.points[link.from.index()], self.points[link.to.index()], along)
-    }
-
-    /// Returns the cells of a text of this width around a point.
-    #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "casts saturate")]
-    fn cells(&self, [x, y]: Point, width: u16) -> Rect {
-        let (x, y) = ((x - f64::from(width) / 2.0).round() as u16, y as u16);
-        Rect::new(self.area.x.saturating_add(x), self.area.y.saturating_add(y), width, 1)
-            .clamp(self.area)
-    }
-
-    fn label(&self, index: usize) -> Rect {
-        self.cells(self.points[index], 6)
-    }
-
-    fn put(&self, frame: &mut Frame, point: Point, line: Line) {
-        let cells = self.cells(point, u16::try_from(line.width()).unwrap_or(u16::MAX));
-        frame.render_widget(Clear, cells);
-        frame.render_widget(line, cells);
-    }
-
-    /// Draws the links that work, and the trail of each message. Of many replicas, only neighbours
-    /// have a line while their link is idle.
-    fn render_links(&self, frame: &mut Frame, markers: &[Marker], cx: &Context) {
-        let (replicas, cuts) = (cx.replicas(), &cx.view.conditions.cuts);
-        let (width, height) = (f64::from(self.area.width), f64::from(self.area.height));
-        let line = |link, from: f64, to, style: Style| {
-            let ([x1, y1], [x2, y2]) = (self.on(link, from.max(0.0)), self.on(link, to));
-            canvas::Line::new(x1, height - y1, x2, height - y2, style.fg.unwrap_or(Color::Reset))
-        };
-        let is_drawn = |link: &LinkId| {
-            let is_neighbour =
-                [1, replicas - 1].contains(&link.from.index().abs_diff(link.to.index()));
-            let is_used = [link.from, link.to].iter().all(|id| !cx.view.replica(*id).is_removed());
-            is_used
-                && (cx.view.quorums().replicas() <= MESH_MAX || is_neighbour || cuts.contains(link))
-        };
-        let canvas = Canvas::default()
-            .marker(symbols::Marker::Braille)
-            .x_bounds([0.0, width])
-            .y_bounds([0.0, height])
-            .paint(|context| {
-                // Each replica draws its half of a link.
-                for link in LinkId::all(replicas).filter(is_drawn) {
-                    let is_cut = cuts.contains(&link) || cuts.contains(&link.reversed());
-                    if cx.view.replica(link.from).up {
-                        let is_broken = is_cut || !cx.view.replica(link.to).up;
-                        let end = if is_broken { STUB } else { 0.5 };
-                        context.draw(&line(link, 0.0, end, cx.theme().faint()));
-                    }
-                }
-                context.layer();
-                for Marker { link, kind, along } in markers {
-                    context.draw(&line(
-                        *link,
-                        along - TRAIL,
-                        *along,
-                        kind_style(cx.theme(), *kind),
-                    ));
-                }
-            });
-        frame.render_widget(canvas, self.area);
-    }
-}
-
-/// Returns the sign of a message: a dot for a request or a circle for a reply, and its first letter.
-fn sign(kind: MessageKind) -> String {
-    let name = kind.name();
-    format!("{}{}", if name.ends_with("Reply") { '○' } else { '●' }, &name[..1])
 }
 
 fn label(cx: &Context, id: ReplicaId, is_selected: bool, site: usize) -> Line<'static> {
@@ -262,12 +255,3 @@ fn label(cx: &Context, id: ReplicaId, is_selected: bool, site: usize) -> Line<'s
     let name = Span::styled(format!("{fault}{id}{name}"), style);
     Line::from(vec![Span::styled(mark, theme.accent()), name, Span::raw(end)])
 }
-
-/// The most replicas whose links are all drawn.
-const MESH_MAX: usize = 5;
-
-/// The share of a broken link that remains at each end.
-const STUB: f64 = 0.28;
-
-/// The share of a link that the trail of a message covers.
-const TRAIL: f64 = 0.4;

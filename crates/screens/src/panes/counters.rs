@@ -198,7 +198,7 @@ fn total(cx: &Context, counter: fn(&Counters) -> &ByKind) -> ByKind {
     std::array::from_fn(|kind| replicas.iter().map(|it| counter(&it.counters)[kind]).sum())
 }
 
-fn reply_to(request: MessageKind) -> Option<MessageKind> {
+pub(super) fn reply_to(request: MessageKind) -> Option<MessageKind> {
     match request {
         MessageKind::PreAccept => Some(MessageKind::PreAcceptReply),
         MessageKind::Accept => Some(MessageKind::AcceptReply),

@@ -47,7 +47,8 @@ impl Pane for DetailPane {
         }
         (self.shown, self.followed) = (selected, follow);
         let area = place.rows(0);
-        if !area.is_empty() {
+        // Reports arrive far more often than frames, and the description is costly.
+        if !area.is_empty() && self.place.offset > 0 {
             let lines = lines(cx, place, usize::from(area.width)).len();
             self.place.clamp_offset(lines, usize::from(area.height));
         }
@@ -235,7 +236,7 @@ impl ReplicaTable {
         let style = if changed { theme.changed(theme.text()) } else { theme.dim() };
         let since = format!("{}#{}", if changed { "*" } else { "" }, known.since);
         let space = self.since.saturating_sub(text::width(&since));
-        let deps = dependencies::listed(&cx.view, &known.attributes.deps);
+        let deps = dependencies::listed(&cx.view, replica, &known.attributes.deps);
         let mut deps = text::wrap(&deps, self.deps).into_iter();
         spans.extend([
             whole(&phase, PHASE, theme.phase(known.phase)),

@@ -235,7 +235,13 @@ fn times(cx: &Context, entry: &Entry) -> Vec<String> {
     let mut facts = Vec::new();
     if let Some(cause) = entry.cause {
         facts.push(format!("sent #{cause}"));
-        facts.push(format!("received #{}", entry.id));
+        let fate = match entry.step.input {
+            StepInput::Drop(_) => "dropped",
+            StepInput::Lose(_) => "lost",
+            StepInput::Duplicate(..) => "duplicated",
+            _ => "received",
+        };
+        facts.push(format!("{fate} #{}", entry.id));
         let steps = entry.id - cause - 1;
         facts.push(format!("{} in flight", counted(steps, "step")));
         let sent = cx.view.log.get(cause).map(|sent| sent.step.now);

@@ -13,7 +13,7 @@ mod lanes;
 mod list;
 
 use ratatui::Frame;
-use ratatui::layout::Position;
+use ratatui::layout::{Position, Rect};
 use ratatui::text::{Line, Span};
 
 use crate::area::{take_bottom, take_top};
@@ -33,7 +33,7 @@ use crate::text;
 use crate::text::{cell, column, number, whole};
 use epaxos_core::check::Property;
 use epaxos_core::observe::count::counted;
-use epaxos_core::observe::view::View;
+use epaxos_core::observe::view::{InstanceView, View};
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_protocol::instance::Phase;
 
@@ -83,7 +83,9 @@ impl Pane for ExecutionPane {
     }
 
     fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<usize> {
-        let index = self.list.place.offset + place.row_at(at, HEADINGS)?;
+        let height = place.rows(HEADINGS).height;
+        let above = self.rows_above(cx, height - footer_height(height));
+        let index = self.list.place.offset + place.row_at(at, HEADINGS + above)?;
         let id = *self.list.listed(&cx.view, index, 1).first()?;
         cx.selection.select(id);
         Some(index)
@@ -119,7 +121,9 @@ impl Pane for ExecutionPane {
         let (title, remark) = if view.config.external {
             ("Execution order unknown".to_owned(), counted(count, "instance"))
         } else {
-            let remark = format!("{executed} executed, {} waiting", count - executed);
+            let epoch = view.replica(observer).membership.number();
+            let epoch = if epoch > 0 { format!("epoch {epoch}: ") } else { String::new() };
+            let remark = format!("{epoch}{executed} executed, {} waiting", count - executed);
             (format!("Execution order at {observer}{chosen}"), remark)
         };
         let title = list.filter.title(&title);
@@ -128,12 +132,15 @@ impl Pane for ExecutionPane {
         let below = footer_height(rows.height);
         let footer = take_bottom(&mut rows, below);
         draw_lines(frame, footer, summary(cx, usize::from(footer.width), usize::from(below)));
+        let above = self.rows_above(cx, rows.height);
+        let previous = take_top(&mut rows, above);
         let seen = list.listed(view, list.place.offset, usize::from(rows.height));
         // The lanes must leave room for the other columns.
         let most = usize::from(rows.width) / 16;
         let lanes = DependencyLanes::of(view, observer, &seen, most);
         let columns = ExecutionColumns::of(cx, usize::from(rows.width), lanes.width(), &seen);
         draw_lines(frame, heading, vec![columns.heading(cx)]);
+        draw_lines(frame, previous, columns.previous_epoch(cx, previous));
         if seen.is_empty() {
             let hint = "  No instance is known here yet. Propose a command.";
             return draw_lines(frame, rows, vec![Line::styled(hint, cx.theme().dim())]);
@@ -145,6 +152,17 @@ impl Pane for ExecutionPane {
 }
 
 impl ExecutionPane {
+    /// Returns how many of these rows the list leaves to the start of the epoch, and to the last instances
+    /// before it.
+    fn rows_above(&self, cx: &Context, rows: u16) -> u16 {
+        let replica = cx.view.replica(cx.selection.order_observer());
+        if replica.membership.epoch.is_none() || self.list.filter.is_active() {
+            return 0;
+        }
+        let free = usize::from(rows).saturating_sub(self.list.len(&cx.view).max(1));
+        u16::try_from(free.min(1 + replica.before_cut.len())).unwrap_or(0)
+    }
+
     /// Moves in the list, and selects the instance there. At its end, the selection follows new
     /// instances.
     fn move_by(&mut self, by: isize, cx: &mut Context) {
@@ -210,7 +228,8 @@ impl ExecutionColumns {
         let seq = column(known().map(|known| known.attributes.seq.to_string()), SEQ);
         let instance = column(seen.iter().map(ToString::to_string), INSTANCE);
         let command = column(known().map(|known| known.payload.to_string()), 0);
-        let deps = column(known().map(|known| listed(&cx.view, &known.attributes.deps)), 0);
+        let deps =
+            column(known().map(|known| listed(&cx.view, observer, &known.attributes.deps)), 0);
         let free = width.saturating_sub(1 + order + 1 + lanes + 2 + instance + seq + 1 + PATH);
         let is_tight = free < 3 * replicas + 2 * command.min(COMMAND);
         let (letter, letters) = if is_tight { (1, 1 + replicas) } else { (3, 3 * replicas) };
@@ -247,6 +266,28 @@ impl ExecutionColumns {
         Line::from(spans)
     }
 
+    /// Returns the last instances of the previous epoch that fit into an area, and the line below them.
+    fn previous_epoch(&self, cx: &Context, area: Rect) -> Vec<Line<'static>> {
+        let (theme, replica) = (cx.theme(), cx.view.replica(cx.selection.order_observer()));
+        let Some(rows) = area.height.checked_sub(1) else { return Vec::new() };
+        let row = |(id, known): &(InstanceId, InstanceView)| {
+            Line::from(vec![
+                cell("", 1 + self.order + 1 + self.lanes, theme.dim()),
+                cell(bracket(known.component.as_deref(), *id), 2, theme.dim()),
+                cell(&id.to_string(), self.instance, theme.dim()),
+                Span::styled(
+                    text::cut(&known.payload.to_string(), usize::from(area.width)),
+                    theme.dim(),
+                ),
+            ])
+        };
+        let (number, base) = (replica.membership.number(), replica.membership.base());
+        let words = format!("── epoch {number}, whose start took the slots {base} ");
+        let rule = format!("{words:─<0$}", usize::from(area.width));
+        let last = replica.before_cut.iter().rev().take(rows.into()).rev();
+        last.map(row).chain([Line::styled(rule, theme.membership())]).collect()
+    }
+
     /// Returns the row of an instance. A selected one is highlighted if the pane has the focus.
     fn row(&self, cx: &Context, id: InstanceId, focused: bool, lanes: &str) -> Line<'static> {
         let theme = cx.theme();
@@ -254,8 +295,8 @@ impl ExecutionColumns {
         let observer = cx.selection.order_observer();
         // An instance that the observer does not know appears as another replica knows it.
         let here = cx.view.known_at(observer, id);
-        let known = here.or_else(|| cx.view.instance(id).into_iter().flatten().next());
-        let Some(known) = known else {
+        let at = here.map(|_| observer).or_else(|| cx.view.best_informed(id));
+        let Some((at, known)) = at.and_then(|at| Some((at, cx.view.known_at(at, id)?))) else {
             return Line::styled(format!(" {observer} does not know {id}"), theme.dim());
         };
         let unexecuted = if cx.view.config.external { "?" } else { "-" };
@@ -272,7 +313,7 @@ impl ExecutionColumns {
             whole(&known.payload.to_string(), self.command, theme.text()),
             number(&known.attributes.seq.to_string(), self.seq, theme.text()),
             Span::raw(" "),
-            whole(&listed(&cx.view, &known.attributes.deps), self.deps, theme.text()),
+            whole(&listed(&cx.view, at, &known.attributes.deps), self.deps, theme.text()),
             self.gap(),
         ];
         let epoch = here

@@ -1,6 +1,7 @@
 //! The dependency graph in four views: a picture, a matrix, the blocked instances, and the search
 //! for components, move by move.
 
+mod border;
 mod diagram;
 mod state;
 
@@ -12,6 +13,7 @@ use crate::command::{Movement, UiCommand};
 use crate::context::Context;
 use crate::context::selection::FocusedItem;
 use crate::draw::{COPIED_COLUMNS, COPIED_ROWS, draw_lines, framed, plain};
+use crate::graph::order::InstanceOrder;
 use crate::keys::KeyContext;
 use crate::keys::table::{ENTER, LEFT, RIGHT, TableRow, bind, char};
 use crate::pane::{Handled, Pane, Placement};
@@ -19,7 +21,6 @@ use crate::panes::graph::diagram::GraphDiagram;
 use crate::panes::graph::state::{GraphState, GraphView};
 use crate::text;
 use crate::text::{cell, number, whole};
-use epaxos_core::observe::component_search::ComponentSearch;
 use epaxos_core::observe::edges::depends;
 use epaxos_core::observe::network::HeldBy;
 use epaxos_core::observe::view::View;
@@ -200,7 +201,14 @@ impl GraphPane {
         let Some(id) = cx.selection.instance else {
             return vec![Line::styled("Select an instance, or propose a command.", dim)];
         };
-        if self.state.shown == GraphView::Matrix {
+        let observer = cx.selection.order_observer();
+        let replica = cx.view.replica(observer);
+        let is_earlier =
+            replica.membership.epoch.as_ref().is_some_and(|it| it.earlier.contains(id));
+        if is_earlier || replica.truncated.contains(id) {
+            let fate = if is_earlier { "belongs to an earlier epoch" } else { "is truncated" };
+            vec![Line::styled(format!("{id} {fate} at {observer}."), dim)]
+        } else if self.state.shown == GraphView::Matrix {
             matrix(cx, id, columns)
         } else {
             walk(cx, &self.state, columns, rows)
@@ -214,9 +222,13 @@ fn component(view: &View, observer: ReplicaId, id: InstanceId) -> Vec<InstanceId
     if let Some(component) = known.and_then(|known| known.component.as_ref()) {
         return component.to_vec();
     }
-    let walk = ComponentSearch::from(view, observer, id);
-    let found = walk.moves.last().map(|last| last.found.clone()).unwrap_or_default();
-    found.into_iter().find(|members| members.contains(&id)).unwrap_or_else(|| vec![id])
+    // The animated search stops at the first undecided instance, and would miss a cycle that waits.
+    let order = InstanceOrder::new(view, Some(observer), observer, Some(id));
+    let Some(own) = order.position(id) else { return vec![id] };
+    let mut members = order.members_near(own, order.members(own).count);
+    members.push(own);
+    members.sort_unstable();
+    members.into_iter().map(|position| order.id(position)).collect()
 }
 
 fn matrix(cx: &Context, id: InstanceId, columns: usize) -> Vec<Line<'static>> {

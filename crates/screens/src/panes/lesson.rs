@@ -18,7 +18,7 @@ use crate::pane::{Handled, Pane, Placement};
 use crate::panes::lesson::active::ActiveLesson;
 use crate::panes::lesson::list::{CONTEXT, LessonEntry, Lessons};
 use epaxos_core::lesson::side_pane::SidePane;
-use epaxos_core::lesson::{Lesson, LessonError, LessonQuestion};
+use epaxos_core::lesson::{LESSONS, Lesson, LessonError, LessonQuestion};
 use epaxos_core::observe::cluster_event::ClusterConfig;
 
 /// The keys of the pane.
@@ -62,10 +62,7 @@ impl LessonPane {
         chosen: Option<usize>,
         cx: &mut Context,
     ) {
-        let entry = |(name, lesson): (_, Lesson)| {
-            let score = cx.settings.lessons.get(&lesson.title).and_then(|progress| progress.score);
-            LessonEntry { name, lesson, score }
-        };
+        let entry = |(name, lesson)| LessonEntry::new(name, lesson, &cx.settings);
         self.lessons = Some(Lessons {
             entries: lessons.into_iter().map(entry).collect(),
             place: ListState::new(chosen.unwrap_or(0), 0),
@@ -77,6 +74,24 @@ impl LessonPane {
         cx.open_cluster(ClusterConfig::new(cx.view.config.replicas()));
         if let Some(index) = chosen {
             self.start_lesson(index, cx);
+        }
+    }
+
+    /// Opens the built-in lesson with this index, or the list. A lesson from a file follows the built-in
+    /// ones there.
+    pub(crate) fn choose_built_in(&mut self, chosen: Option<usize>, cx: &mut Context) {
+        let entries = self.lessons.as_ref().map_or(&[][..], |lessons| &lessons.entries);
+        if entries.len() < LESSONS.len() {
+            let built_in = LESSONS.iter().map(|source| {
+                (source.name.to_owned(), Lesson::parse(source.text).expect("a test parses each"))
+            });
+            let others = entries.iter().map(|entry| (entry.name.clone(), entry.lesson.clone()));
+            return self.start(built_in.chain(others).collect(), chosen, cx);
+        }
+        self.list_lessons(cx);
+        if let (Some(index), Some(lessons)) = (chosen, &mut self.lessons) {
+            lessons.place = ListState::new(index, 0);
+            self.open_selected_lesson(cx);
         }
     }
 
@@ -153,9 +168,6 @@ impl LessonPane {
 
     /// Returns to the current page of the lesson, and to its position in the run.
     fn return_to_lesson(&mut self, cx: &mut Context) {
-        if self.lessons.is_none() {
-            return cx.notify("epaxos-tui learn starts the lessons", Severity::Plain);
-        }
         cx.navigate(Navigation::Lesson);
         if let Some(page) = self.shown_lesson().map(|active| active.page)
             && !cx.timeline.is_in_lesson()
@@ -166,7 +178,7 @@ impl LessonPane {
 
     /// Shows the list of lessons.
     fn list_lessons(&mut self, cx: &mut Context) {
-        let Some(lessons) = &mut self.lessons else { return self.return_to_lesson(cx) };
+        let Some(lessons) = &mut self.lessons else { return };
         (lessons.listing, lessons.scroll) = (true, ListState::default());
         cx.navigate(Navigation::Lesson);
     }

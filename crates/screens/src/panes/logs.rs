@@ -3,6 +3,7 @@
 
 mod bounds;
 mod column;
+mod conflicts;
 mod entry;
 
 use ratatui::Frame;
@@ -14,14 +15,14 @@ use crate::command::{Movement, UiCommand};
 use crate::context::selection::FocusedItem;
 use crate::context::{Context, Navigation};
 use crate::draw::members;
-use crate::draw::{draw_lines, framed, instance, legend};
-use crate::glyphs;
+use crate::draw::{draw_lines, framed, instance, legend, welcome};
 use crate::keys::KeyContext;
 use crate::keys::table::{ENTER, RIGHT, TableRow, bind};
 use crate::pane::{Handled, Pane, Placement};
 use crate::panes::logs::column::{Column, tops};
+use crate::panes::logs::conflicts::Conflicts;
 use crate::panes::logs::entry::Form;
-use crate::text::{self, cell};
+use crate::text;
 use epaxos_core::observe::view::{InstanceView, ReplicaView};
 use epaxos_protocol::attributes::Dependencies;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
@@ -73,11 +74,16 @@ impl Pane for LogsPane {
     }
 
     fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<usize> {
-        let headings = HEADINGS + bounds::rows_above(&cx.view, place.rows(HEADINGS).height);
-        let row = place.row_at(at, headings)?;
-        let rows = place.rows(headings);
-        let index = (0..cx.replicas()).find(|index| share(rows, *index, cx).contains(at))?;
-        let id = *visible(cx, rows.height)[index].instances.get(row)?;
+        let above = bounds::rows_above(&cx.view, place.rows(HEADINGS).height);
+        let index =
+            (0..cx.replicas()).find(|it| share(place.rows(HEADINGS), *it, cx).contains(at))?;
+        let ended = bounds::ended(cx, &cx.view.replicas[index], above.saturating_sub(1));
+        let id = if let Some(entries) = ended {
+            entries.get(place.row_at(at, HEADINGS)?)?.0
+        } else {
+            let (row, rows) = (place.row_at(at, HEADINGS + above)?, place.rows(HEADINGS + above));
+            *visible(cx, rows.height)[index].instances.get(row)?
+        };
         self.chosen = Some(ReplicaId::from_index(index));
         cx.selection.select(id);
         Some(usize::try_from(id.slot).ok()?.wrapping_mul(cx.replicas()) + id.replica.index())
@@ -93,7 +99,11 @@ impl Pane for LogsPane {
 
     fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
         let room = usize::from(place.area.width).saturating_sub("┌ Logs ─  ─┐".chars().count());
-        let mut rows = framed(frame, place, cx.theme(), "Logs", &text::cut(&remark(cx), room));
+        let draw_frame = |frame: &mut Frame, conflicts: &Conflicts| {
+            let remark = text::cut(&remark(cx, conflicts, room), room);
+            framed(frame, place, cx.theme(), "Logs", &remark);
+        };
+        let mut rows = place.rows(0);
         let headings = take_top(&mut rows, HEADINGS);
         for id in ReplicaId::all(cx.replicas()) {
             let area = share(headings, id.index(), cx);
@@ -107,34 +117,41 @@ impl Pane for LogsPane {
             it.progress() == (0, 0) && it.instances.is_empty() && it.limit().is_none()
         };
         if cx.view.replicas.iter().all(is_new) {
-            return render_welcome(frame, rows, cx);
+            draw_frame(frame, &Conflicts::default());
+            return welcome::render(frame, rows, cx);
         }
-        legend::render(frame, place.area, legend::phases(cx.theme()));
         let columns = visible(cx, rows.height);
-        let known: Vec<_> = columns
-            .iter()
-            .flat_map(Visible::entries)
-            .chain(cx.view.replicas.iter().flat_map(|it| bounds::previous(it, earlier.height)))
-            .collect();
-        let form = Form::of(&known, usize::from(rows.width) / cx.replicas());
-        for (index, column) in columns.iter().enumerate() {
+        let ended: Vec<_> =
+            cx.view.replicas.iter().map(|it| bounds::ended(cx, it, earlier.height)).collect();
+        let mut known = Vec::new();
+        for (column, ended) in columns.iter().zip(&ended) {
+            match ended {
+                Some(entries) => known.extend(entries),
+                None => known.extend(
+                    bounds::previous(column.replica, earlier.height).chain(column.entries()),
+                ),
+            }
+        }
+        let form = Form::of(&known, usize::from(rows.width) / cx.replicas(), cx);
+        draw_frame(frame, &form.conflicts);
+        legend::render(frame, place.area, legend::phases(cx.theme()));
+        for (index, (column, ended)) in columns.iter().zip(ended).enumerate() {
             let epoch = column.replica.membership.number();
+            let [earlier, start, area] = [earlier, starts, rows].map(|it| share(it, index, cx));
+            let end = bounds::end(cx, column.replica, area.width);
+            if let Some(entries) = ended {
+                let lines = entries.into_iter().map(|(id, it)| form.line(cx, epoch, id, it));
+                draw_lines(frame, earlier, lines.collect());
+                draw_lines(frame, start, end.into_iter().collect());
+                continue;
+            }
             let previous = bounds::previous(column.replica, earlier.height);
-            draw_lines(
-                frame,
-                share(earlier, index, cx),
-                previous.map(|(id, it)| form.line(cx, epoch - 1, id, it)).collect(),
-            );
-            let area = share(rows, index, cx);
-            let mut lines: Vec<_> =
-                column.entries().map(|(id, it)| form.line(cx, epoch, id, it)).collect();
-            lines.extend(column.note(area.width).map(|it| Line::styled(it, cx.theme().dim())));
-            lines.extend(bounds::end(cx, column.replica, area.width));
-            frame.render_widget(
-                bounds::start(cx, column.replica, area.width),
-                share(starts, index, cx),
-            );
-            draw_lines(frame, area, lines);
+            let previous = previous.map(|(id, it)| form.line(cx, epoch - 1, id, it));
+            draw_lines(frame, earlier, previous.collect());
+            frame.render_widget(bounds::start(cx, column.replica, area.width), start);
+            let lines = column.entries().map(|(id, it)| form.line(cx, epoch, id, it));
+            let note = column.note(area.width).map(|it| Line::styled(it, cx.theme().dim()));
+            draw_lines(frame, area, lines.chain(note).chain(end).collect());
         }
     }
 }
@@ -211,7 +228,7 @@ fn share(area: Rect, index: usize, cx: &Context) -> Rect {
 }
 
 /// Returns the first problem that explains why a log is behind, or else the order of the entries.
-fn remark(cx: &Context) -> String {
+fn remark(cx: &Context, conflicts: &Conflicts, columns: usize) -> String {
     let replicas = || cx.view.ids().zip(&cx.view.replicas).filter(|(_, it)| !it.is_removed());
     let unreachable = replicas()
         .find_map(|(id, it)| Some(format!("{id} is unreachable: {}", it.unreachable.as_ref()?)));
@@ -225,7 +242,13 @@ fn remark(cx: &Context) -> String {
     } else {
         "executed in order, then waiting"
     };
-    unreachable.or(silent).or_else(|| bounds::remark(&cx.view)).unwrap_or_else(|| order.to_owned())
+    let conflicts = || conflicts.remark(cx).filter(|_| !cx.view.config.external);
+    let epoch = || bounds::remark(&cx.view, columns);
+    // The start of an epoch matters most to its first instances, whose dependencies name it.
+    let is_near = cx.view.next_epoch().is_some()
+        || cx.view.replica(cx.view.furthest()).executed.len() < EPOCH_START_NEAR;
+    let usual = || if is_near { epoch().or_else(conflicts) } else { conflicts().or_else(epoch) };
+    unreachable.or(silent).or_else(usual).unwrap_or_else(|| order.to_owned())
 }
 
 fn heading(cx: &Context, id: ReplicaId, is_current: bool, columns: usize) -> Line<'static> {
@@ -238,6 +261,7 @@ fn heading(cx: &Context, id: ReplicaId, is_current: bool, columns: usize) -> Lin
     let fault = fault.filter(|_| !replica.is_removed()).map(|it| (it.to_owned(), theme.bad()));
     let (words, style) = match fault.or_else(|| members::state(cx, id)) {
         Some((state, style)) => (format!("{id} {state}"), style),
+        None if columns <= "at R0".len() => (id.to_string(), theme.title(is_current)),
         None => (format!("at {id}"), theme.title(is_current)),
     };
     let style = if is_current { theme.changed(style) } else { style };
@@ -247,32 +271,8 @@ fn heading(cx: &Context, id: ReplicaId, is_current: bool, columns: usize) -> Lin
     ])
 }
 
-/// Draws what a person can do with a new cluster.
-fn render_welcome(frame: &mut Frame, mut area: Rect, cx: &Context) {
-    let theme = cx.theme();
-    if cx.timeline.replay.is_some() || cx.is_read_only() {
-        return draw_lines(frame, area, vec![Line::styled(" No instances yet.", theme.dim())]);
-    }
-    let mut lines = Vec::new();
-    if usize::from(area.height) > SUGGESTIONS.len() + 1 {
-        take_top(&mut area, 1);
-        lines.push(Line::from(" The logs are empty. Type a command, and press Enter:"));
-    }
-    let width = text::column(SUGGESTIONS.map(|(line, _)| line), 0) + 1;
-    lines.extend(SUGGESTIONS.map(|(line, about)| {
-        let mark = Span::styled(format!(" {} ", glyphs::TO), theme.dim());
-        Line::from(vec![mark, cell(line, width, theme.accent()), Span::raw(about)])
-    }));
-    draw_lines(frame, area, lines);
-}
-
-/// First things to do, the most important first.
-const SUGGESTIONS: [(&str, &str); 4] = [
-    ("put x 1", "write a value"),
-    ("load 5/s conflict=20", "keep proposing, until 'load off'"),
-    ("epaxos-tui --demo", "in a shell: watch it run"),
-    ("burst 20 conflict=30", "propose 20 commands at once"),
-];
+/// The number of executed instances from which conflicts matter more than the start of the epoch.
+const EPOCH_START_NEAR: usize = 4;
 
 /// The number of rows with the names of the replicas.
 const HEADINGS: u16 = 1;

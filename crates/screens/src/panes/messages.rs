@@ -10,7 +10,7 @@ use ratatui::text::{Line, Span};
 use crate::area::{SizeClass, take_top};
 use crate::command::UiCommand;
 use crate::context::selection::FocusedItem;
-use crate::context::{Context, Severity};
+use crate::context::{Context, Navigation, Severity};
 use crate::draw::phases::kind_style;
 use crate::draw::{draw_lines, framed, row_of};
 use crate::glyphs;
@@ -74,13 +74,26 @@ impl Pane for MessagesPane {
 
     fn sync(&mut self, place: Placement, cx: &mut Context) {
         self.list.sync(&cx.view, self.filter.query(), place.height(HEADINGS));
+        let next = cx.next_message().map(|flight| Deliverable::Message(flight.envelope.id));
+        cx.selection.is_input_chosen = self.list.follow(next, place.height(HEADINGS));
         cx.selection.input = self.list.selected().map(Deliverable::input);
+    }
+
+    fn navigate(&mut self, to: &Navigation, cx: &mut Context) {
+        if let Navigation::Deliverable(id) = to {
+            self.filter = ListFilter::default();
+            self.list.choose(&cx.view, Deliverable::Message(*id));
+        }
     }
 
     fn handle(&mut self, command: UiCommand, place: Placement, cx: &mut Context) -> Handled {
         match command {
             UiCommand::Go(to) => self.list.move_by(to.by(place.height(HEADINGS))),
-            UiCommand::Open => self.trigger(cx),
+            UiCommand::Open => {
+                if let Some(selected) = self.list.selected() {
+                    cx.trigger(selected.input());
+                }
+            }
             UiCommand::Drop => {
                 self.send_for_message(cx, |id| ScriptCommand::Drop { which: vec![id] });
             }
@@ -177,17 +190,6 @@ impl Pane for MessagesPane {
 }
 
 impl MessagesPane {
-    /// Delivers the selected message, or fires the selected timer.
-    fn trigger(&self, cx: &mut Context) {
-        match self.list.selected() {
-            Some(Deliverable::Message(id)) => {
-                cx.submit(ScriptCommand::Deliver { which: vec![MessageTerm::Id(id)] });
-            }
-            Some(Deliverable::Timer(replica)) => cx.submit(ScriptCommand::Wake { replica }),
-            None => {}
-        }
-    }
-
     fn send_for_message(&self, cx: &mut Context, command: fn(MessageTerm) -> ScriptCommand) {
         match self.list.selected() {
             Some(Deliverable::Message(id)) => cx.submit(command(MessageTerm::Id(id))),
@@ -247,7 +249,7 @@ impl MessageColumns {
         let longest =
             column(attributes.clone().map(|attributes| attributes.deps.to_string()), 1) - 1;
         let seq = column(attributes.map(|attributes| attributes.seq.to_string()), SEQ);
-        let is_held = flights.clone().any(|flight| !held_by(flight).is_empty());
+        let is_held = flights.clone().any(|flight| !held_by(cx, flight).is_empty());
         let held = if wide && is_held { 1 + HELD } else { 0 };
         let age = if wide { AGE } else { 0 };
         let names = flights
@@ -320,7 +322,7 @@ impl MessageColumns {
             seq,
             deps,
             number(&brief(age, AGE), AGE, theme.dim()),
-            whole(&format!(" {}", held_by(flight)), self.held, theme.notable()),
+            whole(&format!(" {}", held_by(cx, flight)), self.held, theme.notable()),
         ]
     }
 
@@ -328,7 +330,7 @@ impl MessageColumns {
         let theme = cx.theme();
         let message = &flight.envelope.message;
         // The column `held` does not fit.
-        let mark = if flight.held == Some(HeldBy::Pause) { " " } else { "h" };
+        let mark = if held_by(cx, flight).is_empty() { " " } else { "h" };
         let [seq, deps] = self.attributes(message, theme.text());
         vec![
             cell(mark, self.marks - 1, theme.notable()),
@@ -343,7 +345,8 @@ impl MessageColumns {
     fn timer_row(&self, cx: &Context, id: ReplicaId) -> Vec<Span<'static>> {
         let theme = cx.theme();
         let Some((due, timer)) = cx.view.replica(id).timer else { return Vec::new() };
-        let ahead = due.since(cx.view.replica(id).now).as_millis();
+        let ahead =
+            cx.view.conditions.slow.in_real_time(due.since(cx.view.replica(id).now)).as_millis();
         let ahead = if ahead == 0 { "due now".to_owned() } else { format!("in {ahead}ms") };
         let name = if self.wide { "timer".to_owned() } else { format!("timer {id}") };
         vec![
@@ -364,11 +367,11 @@ fn route_of(flight: &Flight) -> String {
 
 /// Returns what holds a message apart from the pause: a rule or a delay. The column has room for
 /// four letters, so a delayed message is "late".
-fn held_by(flight: &Flight) -> &'static str {
+fn held_by(cx: &Context, flight: &Flight) -> &'static str {
     match flight.held {
         Some(HeldBy::Rule) => "rule",
-        Some(HeldBy::Delay(_)) => "late",
-        Some(HeldBy::Pause) | None => "",
+        Some(HeldBy::Delay(_)) if !cx.view.conditions.is_only_slowed(&flight.envelope) => "late",
+        _ => "",
     }
 }
 

@@ -29,6 +29,8 @@ pub struct MetricsPane {
     scroll: ListState,
     /// The execution rate over time.
     rate: Rate,
+    /// How often the displayed cluster had been replaced when the rate began.
+    switches: u64,
 }
 
 impl Pane for MetricsPane {
@@ -37,6 +39,9 @@ impl Pane for MetricsPane {
     }
 
     fn sync(&mut self, place: Placement, cx: &mut Context) {
+        if std::mem::replace(&mut self.switches, cx.timeline.switches) != self.switches {
+            self.rate = Rate::default();
+        }
         let area = place.rows(0);
         if !area.is_empty() {
             let lines = lines(&self.rate, cx, usize::from(area.width)).len();
@@ -281,14 +286,20 @@ fn execution_rate(rate: &Rate, cx: &Context, columns: usize) -> Line<'static> {
 }
 
 /// Returns the share of instances committed on the fast path.
+#[expect(clippy::cast_precision_loss, reason = "a share is shown to a few digits")]
 fn share(cx: &Context, total: &Counters) -> Line<'static> {
-    let theme = cx.theme();
-    let share = total.fast_share().map_or("-".to_owned(), |share| format!("{:.1}%", share * 100.0));
+    let (theme, recovered) = (cx.theme(), cx.view.recovered);
+    let share = match total.fasts + total.slows + recovered {
+        0 => "-".to_owned(),
+        all => format!("{:.1}%", 100.0 * total.fasts as f64 / all as f64),
+    };
+    let recovered = if recovered > 0 { format!("  {recovered} recovered") } else { String::new() };
     Line::from(vec![
         cell("fast path", NAMES - 2, theme.text()),
         number(&share, NUMBER, theme.strong()),
         Span::styled("  of instances:", theme.text()),
         Span::styled(format!(" {} fast", total.fasts), theme.good()),
         Span::styled(format!("  {} slow", total.slows), Style::new().patch(theme.notable())),
+        Span::styled(recovered, theme.text()),
     ])
 }

@@ -169,7 +169,7 @@ fn row(
     let spans = vec![
         whole(mark, 1, theme.accent()),
         cell(shown, numbers, theme.dim()),
-        whole(&text::trace(&line.to_string(), room), room, style(theme, line)),
+        whole(&text::trace(&format!("{line:#}"), room), room, style(theme, line)),
     ];
     row_of(theme, spans, focused)
 }

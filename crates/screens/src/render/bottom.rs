@@ -1,7 +1,7 @@
 //! The lines at the bottom: the last message, and the prompt or the filter.
 
 use ratatui::Frame;
-use ratatui::layout::Rect;
+use ratatui::layout::{Margin, Rect};
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::{Block, Clear};
@@ -11,12 +11,12 @@ use crate::app::{App, Mode};
 use crate::area::inner;
 use crate::command::UiCommand;
 use crate::completion::KnownNames;
-use crate::context::{Context, Severity};
-use crate::draw::{draw_lines, reason};
+use crate::context::Severity;
+use crate::draw::{draw_lines, reason, situation};
 use crate::keys::KeyContext;
 use crate::prompt::Prompt;
+use crate::screens::layout::Screen;
 use crate::text;
-use epaxos_core::control::pending_input::PendingInput;
 use epaxos_core::explain::sentence;
 
 pub use crate::render::hints::{hint_at, render_hints};
@@ -39,7 +39,7 @@ pub fn render_message(frame: &mut Frame, area: Rect, app: &App) {
         (_, Some((_, Severity::Plain | Severity::Good)) | None)
             if app.context.settings.presenting =>
         {
-            return render_event(frame, area, &app.context);
+            return render_event(frame, area, app);
         }
         (_, Some((said, severity))) => match severity {
             Severity::Plain => ("", &**said, theme.text()),
@@ -73,40 +73,45 @@ fn render_sentence(frame: &mut Frame, area: Rect, sentence: &str, style: Style) 
 const SENTENCE_ROWS: usize = 8;
 
 /// Draws the line without a message. In a presentation it describes the last event, otherwise the
-/// effect of the message or timer under the cursor, or the state of the selected instance.
+/// effect of the message or timer under the cursor, a fault that stops the cluster, or the state of the
+/// selected instance.
 fn render_default(frame: &mut Frame, area: Rect, app: &App) {
     let cx = &app.context;
     if cx.settings.presenting {
-        return render_event(frame, area, cx);
+        return render_event(frame, area, app);
     }
-    let input = cx.selection.input.filter(|_| cx.selection.focused.previews);
-    let preview = input.and_then(|next| Some((next, cx.requests.preview.of(next)?.first()?)));
-    match preview {
-        Some((next, sentence)) => {
-            let sentence = match next {
-                PendingInput::Deliver(id) => format!("if {id} is delivered: {sentence}"),
-                PendingInput::Wake(replica) => format!("if {replica}'s timer fires: {sentence}"),
-            };
-            render_sentence(frame, area, &sentence, cx.theme().notable());
-        }
+    match cx.preview(app.mode == Mode::Prompt).or_else(|| situation::sentence(cx)) {
+        Some(sentence) => render_sentence(frame, area, &sentence, cx.theme().notable()),
         None => render_why(frame, area, app),
     }
 }
 
-/// Draws a description of the last event in a frame, large enough for an audience.
-fn render_event(frame: &mut Frame, area: Rect, cx: &Context) {
-    let theme = cx.theme();
+/// Draws one sentence for an audience. It describes the last event. On the stage, a message that the
+/// user has chosen comes first, and then a fault that stops a running cluster.
+fn render_event(frame: &mut Frame, area: Rect, app: &App) {
+    let (cx, theme) = (&app.context, app.context.theme());
     let last = cx.view.log.iter().next_back();
-    let description = match last {
-        Some(entry) => sentence(&cx.view, entry),
-        None => "Nothing has happened yet.".to_owned(),
+    let event =
+        || last.map_or_else(|| "Nothing has happened yet.".to_owned(), |it| sentence(&cx.view, it));
+    let (description, rows) = if app.screens.shown == Screen::Overview {
+        let preview = cx.chosen_input().and_then(|_| cx.preview(false));
+        let fault = || situation::sentence(cx).filter(|_| !cx.stands_still());
+        (preview.or_else(fault).unwrap_or_else(event), area.inner(Margin::new(1, 0)))
+    } else {
+        let title = last.map(|entry| format!(" #{} ", entry.id)).unwrap_or_default();
+        frame.render_widget(Block::bordered().border_style(theme.accent()).title(title), area);
+        (event(), inner(area))
     };
-    let title = last.map(|entry| format!(" #{} ", entry.id)).unwrap_or_default();
-    let block = Block::bordered().border_style(theme.accent()).title(title);
-    let rows = inner(area);
-    frame.render_widget(block, area);
-    let lines = text::wrap(&description, usize::from(rows.width)).into_iter();
-    draw_lines(frame, rows, lines.map(|line| Line::styled(line, theme.strong())).collect());
+    let mut lines = text::wrap(&description, usize::from(rows.width));
+    // The last row says that the sentence goes on.
+    let rest =
+        lines.split_off(lines.len().min(usize::from(rows.height).saturating_sub(1))).join(" ");
+    lines.push(text::cut(&rest, usize::from(rows.width)));
+    draw_lines(
+        frame,
+        rows,
+        lines.into_iter().map(|line| Line::styled(line, theme.strong())).collect(),
+    );
 }
 
 /// Draws the reason for the state of the selected instance, unless its own pane is visible.

@@ -1,12 +1,15 @@
 //! The two lines at the top: the state of the cluster, and the tabs of the screens.
 
+use std::time::Duration;
+
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
-use crate::context::{Context, ShownCluster};
+use crate::context::{Context, ShownCluster, reach};
 use crate::draw::members;
+use crate::draw::situation::spaced;
 use crate::glyphs;
 use crate::screens::layout::Screen;
 use crate::text;
@@ -36,6 +39,8 @@ pub fn render(frame: &mut Frame, area: Rect, cx: &Context) {
         (format!("  {} PLAY {}", glyphs::RUNNING, cx.playback.rate()), theme.notable())
     } else if cx.view.conditions.paused {
         (format!("  {} PAUSED", glyphs::PAUSED), theme.notable())
+    } else if !cx.view.conditions.slow.is_off() {
+        (format!("  {} SLOW {}", glyphs::RUNNING, cx.view.conditions.slow), theme.good())
     } else {
         (format!("  {} RUN", glyphs::RUNNING), theme.good())
     };
@@ -103,11 +108,12 @@ fn fitting(cx: &Context, wide: bool, room: usize) -> Vec<Span<'static>> {
 }
 
 /// The order in which the forms of the facts get room.
-const PRIORITIES: [(Rank, usize); 11] = [
+const PRIORITIES: [(Rank, usize); 12] = [
     (Rank::Checks, 0),
     (Rank::Fault, 0),
     (Rank::Fault, 1),
     (Rank::Condition, 0),
+    (Rank::Fault, 2),
     (Rank::Count, 0),
     (Rank::Count, 1),
     (Rank::Condition, 1),
@@ -179,7 +185,9 @@ fn facts(cx: &Context, wide: bool) -> Vec<HeaderFact> {
         }
         None => counted(view.log.len(), "step"),
     };
-    facts.push(HeaderFact::new(Rank::Count, steps, theme.text()));
+    // Under a load, the counts of the paths say more.
+    let rank = if view.load.is_some() && !cx.stands_still() { Rank::Detail } else { Rank::Count };
+    facts.push(HeaderFact::new(rank, steps, theme.text()));
     facts.push(HeaderFact::new(
         Rank::Count,
         format!("{} in flight", view.in_flight.len()),
@@ -194,6 +202,7 @@ fn facts(cx: &Context, wide: bool) -> Vec<HeaderFact> {
         };
         facts.push(HeaderFact::new(Rank::Fault, format!("{stopped}{later}"), theme.bad()));
     }
+    facts.extend(slow_motion(cx));
     facts.extend(view.load.map(|load| accent(&format!("load {}", load.rate))));
     let holds: Vec<String> = view.conditions.holds.iter().map(name).collect();
     if !holds.is_empty() {
@@ -222,6 +231,20 @@ fn facts(cx: &Context, wide: bool) -> Vec<HeaderFact> {
     if let Some(steps) = skipped.reduce(|sum, steps| sum + steps) {
         let long = format!("EVENTS SKIPPED: {}", counted(steps, "step"));
         facts.push(notable("EVENTS SKIPPED".to_owned()).or(long));
+    }
+    facts
+}
+
+/// Returns what the state of the cluster does not say about its slow motion.
+fn slow_motion(cx: &Context) -> Vec<HeaderFact> {
+    let (theme, slow, mut facts) = (cx.theme(), cx.view.conditions.slow, Vec::new());
+    if !slow.is_off() && (cx.stands_still() || cx.playback.on) {
+        facts.push(HeaderFact::new(Rank::Condition, format!("SLOW {slow}"), theme.accent()));
+    }
+    // Latencies are times on these clocks, and shorter than the user's wait.
+    let factor = slow.in_real_time(Duration::from_secs(1)).as_secs_f64();
+    if factor > 1.0 {
+        facts.push(HeaderFact::new(Rank::Detail, format!("clocks {factor}× slower"), theme.dim()));
     }
     facts
 }
@@ -319,11 +342,9 @@ fn faults(cx: &Context) -> Vec<HeaderFact> {
     let bad = |text: String| HeaderFact::new(Rank::Fault, text, theme.bad());
     let notable = |text: String| HeaderFact::new(Rank::Condition, text, theme.notable());
     let mut faults = replica_faults(cx);
-    match conditions.cuts.first() {
-        None => {}
-        Some(link) if conditions.cuts.len() == 1 => faults.push(bad(format!("{link} cut"))),
-        Some(_) => faults.push(bad(format!("{} cut", links(conditions.cuts.len())))),
-    }
+    let has_majority = !reach::with_majority(&cx.view).is_empty();
+    faults.splice(0..0, (!has_majority).then(|| bad("NO MAJORITY".to_owned())));
+    faults.extend(cuts(cx));
     faults.extend(share(&conditions.loss, "lost").map(bad));
     faults.extend(share(&conditions.duplicates, "duplicated").map(notable));
     let late =
@@ -338,15 +359,56 @@ fn faults(cx: &Context) -> Vec<HeaderFact> {
         (all, _) => Some(format!("{} late", delay_word(all))),
     };
     faults.extend(late.map(notable));
-    // The header already names the replicas that are down, unreachable or outside the epoch.
-    let available =
-        cx.view.replicas.iter().filter(|it| it.is_available() && it.membership.is_member());
-    let silent = available.flat_map(|replica| replica.unanswering().iter());
-    let silent: ReplicaSet = silent.filter(|id| members::should_answer(cx, *id)).collect();
-    if !silent.is_empty() {
-        faults.push(notable(format!("{} silent", listed(silent))));
-    }
+    faults.extend(silences(cx).into_iter().map(|(silent, leaders)| {
+        notable(format!("{} silent to {}", listed(silent), listed(leaders)))
+    }));
     faults
+}
+
+/// Returns the sides of a partition, and the cut links that do not belong to it.
+fn cuts(cx: &Context) -> Vec<HeaderFact> {
+    let bad = |text: String| HeaderFact::new(Rank::Fault, text, cx.theme().bad());
+    let (sides, mut facts) = (reach::sides(&cx.view), Vec::new());
+    if !sides.is_empty() {
+        let named = sides.iter().map(|side| spaced(*side)).collect::<Vec<_>>().join(" | ");
+        let mut fact = bad("PARTITION".to_owned()).or(named.clone());
+        let strong = reach::with_majority(&cx.view);
+        if let Some(side) = sides.iter().find(|side| !(**side & strong).is_empty()) {
+            fact = fact.or(format!("{named}: majority at {}", spaced(*side)));
+        }
+        facts.push(fact);
+    }
+    let side = |id| sides.iter().position(|side| side.contains(id));
+    let cuts = cx.view.conditions.cuts.iter().filter(|it| side(it.from) == side(it.to));
+    match cuts.collect::<Vec<_>>()[..] {
+        [] => {}
+        [link] => facts.push(bad(format!("{link} cut"))),
+        ref several => facts.push(bad(format!("{} cut", links(several.len())))),
+    }
+    facts
+}
+
+/// Returns the replicas for whose answers others have waited in vain, each group with these others. It
+/// omits what the header explains already: replicas that are down, outside the epoch, or on another side.
+fn silences(cx: &Context) -> Vec<(ReplicaSet, ReplicaSet)> {
+    let mut groups: Vec<(ReplicaSet, ReplicaSet)> = Vec::new();
+    let sides = reach::sides(&cx.view);
+    for leader in cx.view.ids() {
+        let replica = cx.view.replica(leader);
+        let is_news = |id: &ReplicaId| {
+            members::should_answer(cx, *id)
+                && sides.iter().all(|it| it.contains(leader) == it.contains(*id))
+        };
+        let silent: ReplicaSet = replica.unanswering().iter().filter(is_news).collect();
+        if silent.is_empty() || !replica.is_available() || !replica.membership.is_member() {
+            continue;
+        }
+        match groups.iter_mut().find(|(others, _)| *others == silent) {
+            Some((_, leaders)) => _ = leaders.insert(leader),
+            None => groups.push((silent, ReplicaSet::from_iter([leader]))),
+        }
+    }
+    groups
 }
 
 /// Returns the share of messages that a fault affects, such as `10% lost`; `None` if it affects no

@@ -6,6 +6,7 @@ use ratatui::text::{Line, Span};
 
 use crate::app::App;
 use crate::command::UiCommand;
+use crate::context::WayBack;
 use crate::keys::{Binding, KeyContext};
 use crate::text;
 
@@ -25,7 +26,7 @@ impl Hint {
     fn rank(&self) -> u8 {
         match self.command {
             // The palette lists all other keys.
-            UiCommand::OpenPalette | UiCommand::Now => 0,
+            UiCommand::OpenPalette | UiCommand::Now | UiCommand::Present => 0,
             UiCommand::PauseOrRun | UiCommand::Step | UiCommand::FocusNext | UiCommand::Quit => 1,
             _ => 2,
         }
@@ -38,7 +39,9 @@ pub fn render_hints(frame: &mut Frame, area: Rect, app: &App) {
     let mut line = Line::from(" ");
     if app.context.is_in_demo() {
         line.push_span(Span::styled("DEMO", theme.title(true)));
-        line.push_span(Span::styled("  Any key takes over.", theme.dim()));
+        let effect = app.context.way_back.map(|back| format!("returns to {}", back.name()));
+        let effect = effect.as_deref().unwrap_or("takes over");
+        line.push_span(Span::styled(format!("  Any key {effect}."), theme.dim()));
     }
     for Hint { key, words, .. } in fitting(area, app) {
         line.push_span(Span::styled(key, theme.accent()));
@@ -93,8 +96,10 @@ fn at_empty_prompt(app: &App) -> Vec<Hint> {
     let cx = &app.context;
     let own = |command, words| Hint { key: cx.key(KeyContext::Prompt, command), words, command };
     let step = Hint { command: UiCommand::Step, ..own(UiCommand::Enter, "step") };
-    let mut hints = Vec::from_iter(app.can_execute(UiCommand::Step).then_some(step));
-    let shared = [UiCommand::Now, UiCommand::PauseOrRun, UiCommand::OpenPalette];
+    let chosen = cx.chosen_input().map(|_| own(UiCommand::Enter, "deliver"));
+    let mut hints = Vec::from_iter(chosen.or(app.can_execute(UiCommand::Step).then_some(step)));
+    let shared =
+        [UiCommand::Now, UiCommand::PauseOrRun, UiCommand::Present, UiCommand::OpenPalette];
     let bindings =
         cx.settings.keys.of(KeyContext::Normal).filter(|it| shared.contains(&it.command));
     let is_letter = |key: &str| key.chars().count() == 1 && key.starts_with(char::is_alphabetic);
@@ -111,10 +116,13 @@ fn at_empty_prompt(app: &App) -> Vec<Hint> {
 fn hint(app: &App, binding: &Binding) -> Option<Hint> {
     let (cx, command) = (&app.context, binding.command);
     let words = match command {
+        UiCommand::Present if cx.settings.presenting => "leave stage",
         _ if binding.hint.is_empty() => return None,
         UiCommand::Open if cx.selection.flight(&cx.view).is_some() => "deliver",
         UiCommand::PauseOrRun if cx.view.conditions.paused => "run",
-        UiCommand::Now if !cx.timeline.is_live() => return None,
+        UiCommand::Now if cx.way_back == Some(WayBack::Recording) => "back to the recording",
+        UiCommand::Now if !cx.timeline.is_live() && cx.way_back.is_none() => return None,
+        UiCommand::Lesson if !cx.settings.has_lessons && app.hidden.is_none() => return None,
         _ => binding.hint,
     };
     app.can_execute(command).then(|| Hint { key: binding.key(), words, command })

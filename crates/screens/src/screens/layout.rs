@@ -4,6 +4,7 @@
 pub(super) mod lesson;
 mod overview;
 mod request;
+mod stage;
 
 use ratatui::layout::{Position, Rect};
 
@@ -57,18 +58,21 @@ impl Layout {
         let tabs = take_top(&mut rest, 1);
         let hints = take_bottom(&mut rest, 1);
         let prompt = take_bottom(&mut rest, 1);
+        let is_overview = request.screen == Screen::Overview;
         let message = match (request.presenting, size) {
+            (true, _) if is_overview => take_bottom(&mut rest, STAGE_SENTENCE),
             (true, SizeClass::Large) => take_bottom(&mut rest, 5),
             (true, _) => take_bottom(&mut rest, 4),
             (false, _) => take_bottom(&mut rest, 1),
         };
-        let is_overview = request.screen == Screen::Overview;
         let timeline = match size {
+            _ if request.presenting && !request.is_replay => Rect::ZERO,
             SizeClass::Large if is_overview => take_bottom(&mut rest, 1),
             SizeClass::Compact if is_overview && request.is_replay => take_bottom(&mut rest, 1),
             _ => Rect::ZERO,
         };
         let (order, panes) = match request.screen {
+            Screen::Overview if request.presenting => stage::panes(rest, size, request),
             Screen::Overview => overview::panes(rest, size, request),
             Screen::SpaceTime => space_time_panes(rest, size, request),
             Screen::Graph => graph_panes(rest, size, request),
@@ -188,3 +192,6 @@ pub const MIN_SIZE: (u16, u16) = (MIN_WIDTH, MIN_HEIGHT);
 const MIN_WIDTH: u16 = 60;
 
 const MIN_HEIGHT: u16 = 16;
+
+/// The rows of the sentence below the stage.
+const STAGE_SENTENCE: u16 = 2;

@@ -53,7 +53,7 @@ fn the_four_panes_and_every_replica_are_visible_at_every_size() {
             for replica in 0..replicas {
                 let first = &log(&user, replica)[0];
                 let has_command = first.contains("put x 1") || first.contains("x=1");
-                assert!(first.starts_with("R0.0 X"), "{}", user.text());
+                assert!(first.starts_with("•R0.0 X"), "{}", user.text());
                 assert!(has_command || (size, replicas) == (SMALL, 9), "{}", user.text());
             }
         }
@@ -63,9 +63,9 @@ fn the_four_panes_and_every_replica_are_visible_at_every_size() {
 #[test]
 fn each_log_has_the_order_and_the_knowledge_of_its_replica() {
     let user = User::held(LARGE);
-    assert_eq!(log(&user, 0), ["R0.0 P put x 1", "►R4.0 P put x 2"]);
-    assert_eq!(log(&user, 1), ["►R4.0 P put x 2", "R0.0 P put x 1"]);
-    assert_eq!(log(&user, 2), ["R0.0 P put x 1"]);
+    assert_eq!(log(&user, 0), ["•R0.0 P put x 1", "►R4.0 P put x 2"]);
+    assert_eq!(log(&user, 1), ["►R4.0 P put x 2", "•R0.0 P put x 1"]);
+    assert_eq!(log(&user, 2), ["•R0.0 P put x 1"]);
     assert!(log(&user, 3).is_empty());
     // R0 has added a dependency, which the leader does not know yet.
     assert!(user.text().contains("R4.0 has no dependencies at R4"), "{}", user.text());

@@ -1,6 +1,8 @@
 //! The space-time diagram: its layout and navigation.
 
+use epaxos_core::explain::proposal;
 use epaxos_core::observe::log::instance_of;
+use epaxos_protocol::message::Message;
 use epaxos_screens::screens::layout::{PaneId, Screen};
 
 use crate::scripted_cluster::ScriptedCluster;
@@ -190,7 +192,51 @@ fn lanes_outside_the_screen_are_counted_and_can_be_reached() {
     cluster.run(&["put x 1 @R8"]);
     let mut user = open(cluster, (80, 24));
     let heading = |user: &User| rows(user)[3].clone();
+    user.press("Left");
     assert!(heading(&user).contains("3>") && !heading(&user).contains("R8"), "{}", heading(&user));
     user.press("l l l l l l l l");
     assert!(heading(&user).contains("<3") && heading(&user).contains("R8"), "{}", heading(&user));
+}
+
+#[test]
+fn the_lane_of_the_selected_step_is_on_the_screen() {
+    let mut cluster = ScriptedCluster::new(9);
+    cluster.run(&["put x 1", "settle"]);
+    let mut user = open(cluster, (80, 24));
+    for _ in 0..16 {
+        let at = user.app.context.selection.entry(user.view()).unwrap().step.replica;
+        assert!(rows(&user)[3].contains(&at.to_string()), "{at}\n{}", user.text());
+        user.press("k");
+    }
+    user.press("G Left");
+    assert!(rows(&user)[3].contains("R0"), "{}", user.text());
+}
+
+#[test]
+fn every_differing_reply_has_its_mark_however_long_its_arrow_is() {
+    for size in [(120, 120), (200, 120)] {
+        let user = open(ScriptedCluster::conflict(), size);
+        let view = user.view();
+        let replies =
+            view.log.iter().filter_map(|entry| match &entry.step.input.message()?.message {
+                Message::PreAcceptReply(reply) => Some(reply),
+                _ => None,
+            });
+        let differing = replies.filter(|it| proposal(view, it.instance) != Some(&it.attributes));
+        let count = differing.count();
+        assert!(count > 1);
+        assert_eq!(user.text().matches("DIFF R").count(), count, "{}", user.text());
+    }
+}
+
+#[test]
+fn the_arrow_of_a_dropped_message_points_to_its_receiver() {
+    let mut user = User::with(message_outcomes(), (200, 60));
+    user.focus(PaneId::Trace);
+    user.press("f");
+    for line in ["R3 ⇤ R2 PreAccept", "R3 ⇇ R2 PreAccept"] {
+        assert!(user.text().contains(line), "{}", user.text());
+    }
+    let mut lines = user.view().trace.iter().map(ToString::to_string);
+    assert!(lines.any(|line| line.starts_with("R3 ⇥ R2 PreAccept")), "files keep their form");
 }

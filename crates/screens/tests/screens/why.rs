@@ -118,3 +118,32 @@ fn every_description_of_an_instance_uses_the_same_replica() {
     println!("{answer:?}");
     assert!(answer.paragraph().contains("R1"), "{answer:?}");
 }
+
+/// Returns the answer to a question after these commands.
+fn answer(lines: &[&str], question: &str) -> String {
+    let mut cluster = ScriptedCluster::after(lines);
+    cluster.settles = false;
+    let mut user = User::with(cluster, (300, 60));
+    user.press("i");
+    user.type_in(question);
+    user.press("Enter");
+    user.text()
+}
+
+#[test]
+fn replicas_that_hold_a_proposal_are_named_with_their_lost_replies() {
+    let lost = ["pause", "put x 1", "deliver kind=PreAccept", "drop kind=PreAcceptReply"];
+    for then in [&[][..], &["wake R0"], &["crash R0"], &["partition R0"]] {
+        let text = answer(&[&lost, then].concat(), "why R0.0");
+        for reply in ["R1's reply (R1-0) was dropped", "R2's reply (R2-0) was dropped"] {
+            assert!(text.contains(reply), "{then:?}\n{text}");
+        }
+    }
+}
+
+#[test]
+fn the_slot_of_the_start_of_an_epoch_is_not_called_truncated() {
+    let lines = ["put x 9", "settle", "resize 3", "settle", "get x", "settle"];
+    let text = answer(&lines, "why R0.2");
+    assert!(text.contains("fast path") && !text.contains("truncated"), "{text}");
+}

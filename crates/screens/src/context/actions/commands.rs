@@ -6,9 +6,11 @@ use crate::context::{Context, Navigation, Severity};
 use crate::effect::UiEffect;
 use crate::keys::KeyContext;
 use crate::timeline_command::{Destination, TimelineCommand};
+use epaxos_core::observe::in_flight::Flight;
 use epaxos_core::observe::links::LinkId;
 use epaxos_core::observe::network::HeldBy;
 use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::stepping::steppable;
 use epaxos_core::script::words::{MessageTerm, StepCount};
 use epaxos_protocol::id::ReplicaId;
 
@@ -164,19 +166,22 @@ impl Context {
         true
     }
 
-    /// Delivers the oldest message. `step` skips delayed ones, but between distant sites all are.
+    /// Delivers the [next message](Self::next_message).
     pub(super) fn step_once(&mut self) {
-        let flights = &self.view.in_flight;
-        let may_deliver = self.view.conditions.paused
-            && !self.change_starts_branch()
-            && flights.held().all(|flight| flight.held != Some(HeldBy::Pause));
-        let delayed = flights.held().find(|flight| matches!(flight.held, Some(HeldBy::Delay(_))));
-        self.submit(match delayed.filter(|_| may_deliver) {
-            Some(flight) => {
-                ScriptCommand::Deliver { which: vec![MessageTerm::Id(flight.envelope.id)] }
-            }
+        let next = self.next_message().filter(|_| steppable(&self.view).next().is_none());
+        self.submit(match next.map(|flight| flight.envelope.id) {
+            Some(id) => ScriptCommand::Deliver { which: vec![MessageTerm::Id(id)] },
             None => ScriptCommand::Step { count: StepCount::Some(1) },
         });
+    }
+
+    /// Returns the message that the key for a step delivers: the oldest one. `step` skips delayed ones, but
+    /// between distant sites all are.
+    pub(crate) fn next_message(&self) -> Option<&Flight> {
+        let may_hurry = self.view.conditions.paused && !self.change_starts_branch();
+        let mut delayed =
+            self.view.in_flight.held().filter(|it| matches!(it.held, Some(HeldBy::Delay(_))));
+        steppable(&self.view).next().or_else(|| delayed.next().filter(|_| may_hurry))
     }
 
     fn crash_or_restart(&mut self) {

@@ -6,6 +6,7 @@ use std::time::Duration;
 use crate::context::demo::{Demo, DemoScene};
 use crate::context::{Context, Severity};
 use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_protocol::event::TimerKind;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 
 impl Context {
@@ -17,7 +18,7 @@ impl Context {
     /// Ends the demo, if it runs, and leaves a healthy and idle cluster.
     pub(crate) fn end_demo(&mut self) {
         let Some(demo) = self.demo.take() else { return };
-        self.play_lines(&["load off", "delay 0ms"]);
+        self.play_lines(&["load off", "slow off"]);
         if let Some((DemoScene::Crash(_) | DemoScene::Recovery, _)) = demo.scene {
             self.play_lines(&[format!("restart {}", self.victim(&demo))]);
         }
@@ -38,7 +39,33 @@ impl Context {
             demo.sentence = self.begin_scene(scene, &demo);
             self.feedback.revision += 1;
         }
+        if let Some((DemoScene::Crash(Some(id)), since)) = demo.scene
+            && now.saturating_sub(since) >= RECOVERY_WAIT
+        {
+            self.hurry_recovery(id, &mut demo);
+        }
         self.demo = Some(demo);
+    }
+
+    /// Fires the recovery timer that would end first, unless a recovery has begun. In slow motion, the
+    /// timers take 12 to 24 seconds.
+    fn hurry_recovery(&mut self, id: InstanceId, demo: &mut Demo) {
+        let holders =
+            || self.view.ids().filter_map(|at| Some((at, self.view.replica(at).instance(id)?)));
+        if !self.requests.is_idle() || holders().any(|(_, known)| !known.ballot.is_initial()) {
+            return;
+        }
+        let timers = holders().filter_map(|(at, _)| Some((self.view.replica(at).timer?, at)));
+        let recovering =
+            timers.filter(|((_, it), _)| it.kind == TimerKind::Recover && it.instance == id);
+        if let Some((_, at)) = recovering.min() {
+            self.play_lines(&[format!("wake {at}")]);
+            self.selection.select_for_program(id);
+            demo.sentence = format!(
+                "{at} waits for the decision of {id}. The demo skips to the end of its recovery timer."
+            );
+            self.feedback.revision += 1;
+        }
     }
 
     fn scene_after(&self, scene: DemoScene, elapsed: Duration, demo: &Demo) -> Option<DemoScene> {
@@ -56,7 +83,7 @@ impl Context {
             }
             (DemoScene::Crash(Some(id)), 3..) if is_decided(id) => DemoScene::Recovery,
             // If no other replica has learned of the instance, none recovers it.
-            (DemoScene::Crash(None) | DemoScene::Recovery, 4..) | (DemoScene::Crash(_), 20..) => {
+            (DemoScene::Crash(None) | DemoScene::Recovery, 4..) | (DemoScene::Crash(_), 30..) => {
                 DemoScene::Restart
             }
             (DemoScene::Restart, 4..) => DemoScene::Load,
@@ -70,7 +97,7 @@ impl Context {
         match scene {
             DemoScene::Load => {
                 if demo.round == 0 {
-                    self.play_lines(&[DELAY, LOAD, "put v 1 @R1"]);
+                    self.play_lines(&[SLOW, LOAD, "put v 1 @R1"]);
                 }
                 "Every replica leads commands. Without a conflict, one round trip commits them: the \
                  fast path."
@@ -127,6 +154,9 @@ impl Context {
 }
 
 /// Slows messages down for the eye. A round trip must outlast a tick.
-const DELAY: &str = "delay 400ms";
+const SLOW: &str = "slow 400ms";
 
 const LOAD: &str = "load 1/s conflict=20";
+
+/// How long the demo shows the running recovery timers.
+const RECOVERY_WAIT: Duration = Duration::from_secs(4);

@@ -1,5 +1,5 @@
-//! The end of the monitor. Replicas in other processes continue without it, under the conditions that
-//! it leaves behind.
+//! The end of the monitor, or of its cluster. Replicas in other processes continue without the monitor,
+//! under the conditions that it leaves behind.
 
 use crate::context::{Context, Severity, ShownCluster};
 use crate::effect::UiEffect;
@@ -26,11 +26,60 @@ impl Context {
     /// Describes the branches or bookmarks that the user expects to be saved, but that would be lost.
     fn unsaved_work(&self) -> Option<String> {
         let tree = &self.timeline.run_tree;
-        let has_work = tree.iter().count() > 1 || !self.timeline.bookmarks.is_empty();
         let is_kept = self.is_run_saved() && SavedRun::is_complete(tree);
         let is_expected = self.settings.saves_runs && !self.settings.has_lessons;
-        (has_work && is_expected && !is_kept)
+        (self.has_work() && is_expected && !is_kept)
             .then(|| "branches and bookmarks of this run are not saved; export them".to_owned())
+    }
+
+    fn has_work(&self) -> bool {
+        self.timeline.run_tree.iter().count() > 1 || !self.timeline.bookmarks.is_empty()
+    }
+
+    /// Whether this is a cluster of the monitor that the user has done nothing with.
+    pub(crate) fn is_untouched(&self) -> bool {
+        self.check_reset().is_ok()
+            && self.timeline.replay.is_none()
+            && !self.has_work()
+            && self.requests.is_idle()
+            && self.view.log.is_empty()
+            && self.view.load.is_none()
+            && self.view.conditions == NetworkConditions::default()
+    }
+
+    /// Returns why the monitor must not replace this cluster.
+    pub(crate) fn check_reset(&self) -> Result<(), String> {
+        let reason = if self.is_elsewhere() {
+            "reset does not touch replicas in other processes; epaxos-tui alone starts a new cluster"
+        } else if self.settings.has_data {
+            "reset never deletes stored data; for an empty cluster, start without --data"
+        } else if !self.timeline.is_live() {
+            "a recording has no live cluster to reset; epaxos-tui alone starts one"
+        } else {
+            return Ok(());
+        };
+        Err(reason.to_owned())
+    }
+
+    /// Describes what a new cluster would cost the user, apart from the run.
+    pub(crate) fn cost_of_reset(&self) -> Option<String> {
+        let work = "discards the branches and bookmarks of this run";
+        let files = "completes the output files, which will not include the new cluster";
+        let costs = [(self.has_work(), work), (self.settings.has_outputs, files)];
+        let costs: Vec<_> = costs.into_iter().filter_map(|(is, cost)| is.then_some(cost)).collect();
+        (!costs.is_empty()).then(|| format!("reset {}", costs.join(", and ")))
+    }
+
+    /// Ends the work on a run that another one replaces. Describes what the user may still wait for.
+    pub(crate) fn abandon(&mut self) -> Vec<String> {
+        let load = self.live_view().load.map(|_| "the load has stopped".to_owned());
+        let waiting = Some(self.requests.pending.len()).filter(|count| *count > 0);
+        let waiting = waiting.map(|it| format!("{} ended early", counted(it, "waiting command")));
+        let search = self.jobs.search.is_some().then(|| "the search has stopped".to_owned());
+        if search.is_some() {
+            self.cancel().ok();
+        }
+        [load, waiting, search].into_iter().flatten().collect()
     }
 
     /// Quits the monitor. If other processes keep a paused or disturbed cluster, or if work would be

@@ -88,7 +88,7 @@ impl Context {
         self.step_once();
     }
 
-    /// Turns presentation mode on or off: a slower playback, larger diagrams, and a sentence about
+    /// Turns presentation mode on or off: the stage, a slower playback, larger diagrams, and a sentence about
     /// each step.
     pub(super) fn toggle_presentation(&mut self) {
         self.settings.presenting = !self.settings.presenting;
@@ -141,8 +141,12 @@ impl Context {
     /// Whether the last step changed something, given the entry of its last change. Nothing is
     /// marked while the cluster runs.
     pub fn is_changed(&self, since: EntryId) -> bool {
-        let stands_still = self.view.conditions.paused || self.timeline.replay.is_some();
-        stands_still && self.timeline.last_step_start.is_some_and(|start| since >= start)
+        self.stands_still() && self.timeline.last_step_start.is_some_and(|start| since >= start)
+    }
+
+    /// Whether messages move only by the user's steps.
+    pub(crate) fn stands_still(&self) -> bool {
+        self.view.conditions.paused || self.timeline.replay.is_some()
     }
 }
 

@@ -1,12 +1,74 @@
-//! Predicts the effect of the selected message or timer.
+//! The selected message or timer: predicts its effect, and triggers it.
 
-use crate::context::Context;
+use crate::command::UiCommand;
+use crate::context::{Context, Navigation, Severity};
 use crate::effect::UiEffect;
 use epaxos_core::control::pending_input::PendingInput;
+use epaxos_core::observe::links::LinkId;
+use epaxos_core::observe::network::{Delivery, HeldBy};
 use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::script::session::ScriptRequest;
+use epaxos_core::script::stepping::steppable;
+use epaxos_core::script::words::MessageTerm;
+use epaxos_protocol::id::MessageId;
 
 impl Context {
+    /// Returns the previewed message or timer, if the user has chosen it.
+    pub(crate) fn chosen_input(&self) -> Option<PendingInput> {
+        let is_chosen = self.selection.focused.previews && self.selection.is_input_chosen;
+        self.selection.input.filter(|_| is_chosen && !self.is_read_only())
+    }
+
+    /// Delivers a message, or fires a timer.
+    pub(crate) fn trigger(&mut self, input: PendingInput) {
+        self.submit(match input {
+            PendingInput::Deliver(id) => {
+                ScriptCommand::Deliver { which: vec![MessageTerm::Id(id)] }
+            }
+            PendingInput::Wake(replica) => ScriptCommand::Wake { replica },
+        });
+    }
+
+    /// Returns the effect of Enter in a sentence. In a pane, Enter triggers the selection. At the prompt it
+    /// does so only for a [chosen](Self::chosen_input) one, and otherwise takes the next step.
+    pub(crate) fn preview(&self, is_at_prompt: bool) -> Option<String> {
+        let next = self.selection.input.filter(|_| self.selection.focused.previews)?;
+        if is_at_prompt && self.chosen_input().is_none() {
+            let steps = self.can_handle(UiCommand::Step) == Some(true) && !self.has_next_step();
+            let envelope = &self.next_message().filter(|_| steps)?.envelope;
+            if next != PendingInput::Deliver(envelope.id) {
+                return None;
+            }
+            // Only a delivery by name bypasses the faults of the link.
+            let is_lost = self.view.conditions.delivery_of(envelope) == Delivery::Lost;
+            if is_lost && steppable(&self.view).next().is_some() {
+                return Some(format!(
+                    "{} is next, and the link {} loses it",
+                    envelope.id,
+                    LinkId::of(envelope)
+                ));
+            }
+        }
+        let effect = self.requests.preview.of(next)?.first()?;
+        Some(match next {
+            PendingInput::Deliver(id) => format!("if {id} is delivered: {effect}"),
+            PendingInput::Wake(replica) => format!("if {replica}'s timer fires: {effect}"),
+        })
+    }
+
+    /// Selects a message in the list of held ones. Pauses the own cluster if the message would move on.
+    pub(crate) fn pick_message(&mut self, id: MessageId) {
+        let Some(held) = self.view.in_flight.get(id).and_then(|flight| flight.held) else {
+            let advice = "pause, or type slow, to catch a message";
+            return self.notify(format!("{id} is no longer in flight; {advice}"), Severity::Plain);
+        };
+        self.feedback.message = None;
+        if held != HeldBy::Rule && !self.stands_still() && !self.is_elsewhere() {
+            self.submit(ScriptCommand::Pause);
+        }
+        self.navigate(Navigation::Deliverable(id));
+    }
+
     /// Requests the prediction for the selected message or timer, unless it is known or pending.
     /// A lesson does not reveal its next step.
     pub fn request_preview(&mut self) {

@@ -165,14 +165,7 @@ impl Context {
     fn help(&mut self, name: Option<&str>) {
         let keys = &self.settings.keys;
         let output = match name {
-            None => session::help(None).map(|mut lines| {
-                lines.extend([
-                    String::new(),
-                    "The monitor also has these commands. Keys execute most of them:".to_owned(),
-                ]);
-                lines.extend(prompt_command::help(keys));
-                lines
-            }),
+            None => Ok(prompt_command::help(keys)),
             Some(name) => match prompt_command::explain(name, keys) {
                 Some(mut lines) => {
                     lines.splice(0..0, ScriptCommand::explain(name).unwrap_or_default());

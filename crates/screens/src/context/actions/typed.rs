@@ -56,7 +56,11 @@ impl Context {
                 self.feedback.effects.push(UiEffect::Save(save));
             }
             // These need the panes.
-            ScreenCommand::Ui(_) | ScreenCommand::Filter(_) => {}
+            ScreenCommand::Ui(_)
+            | ScreenCommand::Filter(_)
+            | ScreenCommand::Demo
+            | ScreenCommand::Learn(_)
+            | ScreenCommand::Reset => {}
         }
         Ok(())
     }

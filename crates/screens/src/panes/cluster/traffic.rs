@@ -1,7 +1,7 @@
 //! The movement of messages in the picture. A message on the loopback is faster than a frame, so the
 //! picture repeats its way slowly, after the message that caused it. The cluster does not wait for this.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use crate::context::Context;
@@ -10,7 +10,7 @@ use epaxos_core::observe::in_flight::Flight;
 use epaxos_core::observe::links::LinkId;
 use epaxos_core::observe::log::{Entry, EntryId};
 use epaxos_core::observe::network::HeldBy;
-use epaxos_protocol::id::MessageId;
+use epaxos_protocol::id::{InstanceId, MessageId};
 use epaxos_protocol::message::{Envelope, MessageKind};
 
 /// The messages that move in the picture.
@@ -19,28 +19,40 @@ pub(super) struct MovingMessages {
     ways: BTreeMap<MessageId, Way>,
     /// The displayed cluster, and the first of its steps that is still unread.
     read: (u64, EntryId),
+    is_moving: bool,
 }
 
 /// The way of a message, in the time of the screen.
 #[derive(Clone, Copy, Debug)]
 struct Way {
-    link: LinkId,
-    kind: MessageKind,
+    marker: Marker,
     start: Duration,
     end: Duration,
 }
 
 /// A message in the picture.
+#[derive(Clone, Copy, Debug)]
 pub(super) struct Marker {
+    pub id: MessageId,
     pub link: LinkId,
     pub kind: MessageKind,
+    pub instance: InstanceId,
+    /// The step that sent it.
+    pub entry: EntryId,
     /// The share of the link that lies behind it.
     pub along: f64,
 }
 
+impl Marker {
+    fn new(envelope: &Envelope, entry: EntryId) -> Self {
+        let (kind, instance) = (envelope.message.kind(), envelope.message.instance());
+        Self { id: envelope.id, link: LinkId::of(envelope), kind, instance, entry, along: 0.0 }
+    }
+}
+
 impl MovingMessages {
     pub fn is_moving(&self) -> bool {
-        !self.ways.is_empty()
+        self.is_moving
     }
 
     /// Starts the ways of new messages, and ends those that are over. Nothing moves without a time.
@@ -49,80 +61,87 @@ impl MovingMessages {
         let (switches, first) =
             std::mem::replace(&mut self.read, (cx.timeline.switches, log.len()));
         let Some(now) = now.filter(|_| switches == cx.timeline.switches) else {
-            return self.ways.clear();
+            (self.ways, self.is_moving) = Default::default();
+            return;
         };
-        self.ways.retain(|_, way| way.end > now);
+        // A delayed message stays at the end of its way until it is delivered.
+        let is_due = |id: &MessageId| cx.view.in_flight.get(*id).is_some_and(|it| !waits(it, cx));
+        self.ways.retain(|id, way| way.end > now || is_due(id));
         for id in first.max(log.len().saturating_sub(WAYS_MAX as u64))..log.len() {
             if let Some(entry) = log.get(id) {
                 self.start(entry, now, cx);
             }
         }
+        self.is_moving = self.ways.values().any(|way| way.end > now);
     }
 
     fn start(&mut self, entry: &Entry, now: Duration, cx: &Context) {
         let mut start = now;
         if let StepInput::Deliver(cause) | StepInput::Drop(cause) = &entry.step.input {
-            if stands_still(cx) {
+            // In slow motion, the picture is never behind the cluster.
+            if cx.stands_still() || !cx.view.conditions.slow.is_off() {
                 self.ways.remove(&cause.id);
             }
             start = self.ways.get(&cause.id).map_or(now, |way| way.end.clamp(now, now + LAG_MAX));
         }
         for effect in &entry.step.effects {
             if let (Effect::Send(envelope), ..WAYS_MAX) = (effect, self.ways.len()) {
-                let (link, kind) = (LinkId::of(envelope), envelope.message.kind());
                 let end = start.saturating_add(duration(envelope, cx));
-                self.ways.insert(envelope.id, Way { link, kind, start, end });
+                self.ways.insert(
+                    envelope.id,
+                    Way { marker: Marker::new(envelope, entry.id), start, end },
+                );
             }
         }
     }
 
-    /// Returns the messages to draw. Those that wait form a queue in front of their receiver.
+    /// Returns the messages to draw. Those that wait form a queue in front of their receiver, or in front
+    /// of the cut that will stop them.
     pub fn markers(&self, cx: &Context) -> Vec<Marker> {
-        let now = cx.clock.unwrap_or_default();
+        let (now, cuts) = (cx.clock.unwrap_or_default(), &cx.view.conditions.cuts);
         let share = |way: &Way| {
             now.saturating_sub(way.start)
                 .div_duration_f64(way.end.saturating_sub(way.start))
                 .min(1.0)
         };
+        let length = |link| if cuts.contains(&link) { cut_at(link, cuts) } else { 1.0 };
+        let is_queued =
+            |flight: &Flight| waits(flight, cx) || !self.ways.contains_key(&flight.envelope.id);
         let mut markers = Vec::new();
         let mut queues: BTreeMap<LinkId, u8> = BTreeMap::new();
-        let waiting = cx.view.in_flight.held().take(WAYS_MAX).filter(|flight| waits(flight, cx));
-        for Flight { envelope, .. } in waiting {
-            let (link, kind) = (LinkId::of(envelope), envelope.message.kind());
-            let before = queues.entry(link).or_default();
+        for flight in cx.view.in_flight.held().take(WAYS_MAX).filter(|it| is_queued(it)) {
+            let marker = Marker::new(&flight.envelope, flight.entry);
+            let before = queues.entry(marker.link).or_default();
             let place = (GATE - QUEUE_STEP * f64::from(*before)).max(QUEUE_END);
             *before += 1;
-            let along = place * self.ways.get(&envelope.id).map_or(1.0, share);
-            markers.push(Marker { link, kind, along });
+            let along = place * length(marker.link) * self.ways.get(&marker.id).map_or(1.0, share);
+            markers.push(Marker { along, ..marker });
         }
         for (id, way) in self.ways.iter().filter(|(_, way)| way.start <= now) {
-            let is_queued = |flight: &Flight| flight.held.is_some() && waits(flight, cx);
-            let is_lost = share(way) > CUT && cx.view.conditions.cuts.contains(&way.link);
-            if !is_lost && !cx.view.in_flight.get(*id).is_some_and(is_queued) {
-                markers.push(Marker { link: way.link, kind: way.kind, along: share(way) });
+            let is_lost = share(way) > length(way.marker.link);
+            if !is_lost && !cx.view.in_flight.get(*id).is_some_and(|it| waits(it, cx)) {
+                markers.push(Marker { along: share(way), ..way.marker });
             }
         }
         markers
     }
 }
 
-/// Whether messages move only by the user's steps.
-fn stands_still(cx: &Context) -> bool {
-    cx.view.conditions.paused || cx.timeline.replay.is_some()
-}
-
-/// Whether a held message stays at its gate, and is not merely delayed.
+/// Whether a message stays at its gate, and is not merely delayed.
 fn waits(flight: &Flight, cx: &Context) -> bool {
-    stands_still(cx) || !matches!(flight.held, Some(HeldBy::Delay(_)))
+    flight.held.is_some_and(|held| cx.stands_still() || !matches!(held, HeldBy::Delay(_)))
 }
 
 fn duration(envelope: &Envelope, cx: &Context) -> Duration {
-    let delay = cx.view.conditions.delay_of(envelope).unwrap_or_default();
-    if stands_still(cx) { 2 * HOP } else { delay.max(HOP) }
+    let conditions = &cx.view.conditions;
+    let delay = conditions.delay_of(envelope).map(|it| conditions.slow.in_real_time(it));
+    if cx.stands_still() { 2 * HOP } else { delay.unwrap_or_default().max(HOP) }
 }
 
-/// The place on a link at which a cut stops messages.
-pub(super) const CUT: f64 = 0.6;
+/// Returns the place on a cut link at which it stops messages: the middle, unless the other direction works.
+pub(super) fn cut_at(link: LinkId, cuts: &BTreeSet<LinkId>) -> f64 {
+    if cuts.contains(&link.reversed()) { 0.5 } else { 0.6 }
+}
 
 /// The place of the oldest waiting message on its link, the distance to the next, and the last place.
 const GATE: f64 = 0.75;

@@ -1,5 +1,6 @@
 //! The lessons that the pane offers.
 
+use crate::context::MonitorSettings;
 use crate::keys::KeyContext;
 use crate::list::ListState;
 use crate::panes::lesson::active::ActiveLesson;
@@ -32,6 +33,14 @@ pub(super) struct LessonEntry {
     /// How many questions the user answered correctly at the first attempt. None before the end of
     /// the lesson.
     pub(super) score: Option<usize>,
+}
+
+impl LessonEntry {
+    /// Creates the entry of a lesson, with the saved score.
+    pub(super) fn new(name: String, lesson: Lesson, settings: &MonitorSettings) -> Self {
+        let score = settings.lessons.get(&lesson.title).and_then(|progress| progress.score);
+        Self { name, lesson, score }
+    }
 }
 
 impl Lessons {

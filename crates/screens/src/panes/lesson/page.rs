@@ -10,6 +10,7 @@ use crate::command::UiCommand;
 use crate::context::Context;
 use crate::draw::{draw_lines, framed, row_of};
 use crate::glyphs;
+use crate::keys::KeyContext;
 use crate::pane::Placement;
 use crate::panes::lesson::active::ActiveLesson;
 use crate::panes::lesson::list::{CONTEXT, LessonEntry, Lessons};
@@ -264,6 +265,10 @@ fn end(
         None => format!("{on} lists all lessons."),
     };
     lines.extend(wrapped(&next, columns, theme.text()));
+    if let Some(way_back) = cx.way_back {
+        let (now, cluster) = (cx.key(KeyContext::Normal, UiCommand::Now), way_back.name());
+        lines.extend(wrapped(&format!("{now} goes to {cluster}."), columns, theme.text()));
+    }
     lines.push(Line::default());
     let leads = format!("{back} back   {all} all lessons");
     lines.extend(wrapped(&leads, columns, theme.dim()));

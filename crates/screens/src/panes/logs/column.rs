@@ -1,15 +1,20 @@
 //! The log of one replica as a list: its executed instances in its order of execution, and then the
 //! waiting ones in the order in which it learned of them.
 
+use std::borrow::Cow;
+use std::collections::VecDeque;
 use std::ops::Range;
 
 use epaxos_core::observe::view::ReplicaView;
 use epaxos_protocol::id::InstanceId;
+use epaxos_protocol::instance::Phase;
 
 /// The list of one replica. An executed instance has its position in the order of execution, so the
 /// positions of different replicas can be compared.
 pub(super) struct Column<'a> {
     pub replica: &'a ReplicaView,
+    /// The executed instances that it has not truncated. Those before a truncated one move up to the others.
+    executed: Cow<'a, VecDeque<InstanceId>>,
     /// The first waiting instances.
     waiting: Vec<InstanceId>,
 }
@@ -19,12 +24,17 @@ impl<'a> Column<'a> {
         let mut waiting: Vec<_> = replica.open.iter().take(WAITING_MAX).copied().collect();
         waiting
             .sort_by_cached_key(|id| replica.history.get(*id).and_then(|it| it.first().copied()));
-        Self { replica, waiting }
+        let mut executed = Cow::Borrowed(&replica.executed);
+        if executed.len() as u64 != replica.in_phase(Phase::Executed) {
+            executed.to_mut().retain(|id| !replica.truncated.contains(*id));
+        }
+        Self { replica, executed, waiting }
     }
 
     /// Returns the positions that have an instance.
     pub fn positions(&self) -> Range<u64> {
-        self.replica.executed_truncated..self.replica.executed_total() + self.waiting.len() as u64
+        let total = self.replica.executed_total();
+        total - self.executed.len() as u64..total + self.waiting.len() as u64
     }
 
     /// Returns the number of instances from a position on.
@@ -34,14 +44,13 @@ impl<'a> Column<'a> {
 
     pub fn get(&self, position: u64) -> Option<InstanceId> {
         let index = usize::try_from(position.checked_sub(self.positions().start)?).ok()?;
-        let executed = &self.replica.executed;
+        let executed = &self.executed;
         executed.get(index).or_else(|| self.waiting.get(index - executed.len())).copied()
     }
 
     pub fn position(&self, id: InstanceId) -> Option<u64> {
-        let executed = self.replica.instance(id)?.order.filter(|at| self.get(*at) == Some(id));
-        let waiting = || self.waiting.iter().position(|other| *other == id);
-        executed.or_else(|| Some(self.replica.executed_total() + waiting()? as u64))
+        let known = self.replica.instance(id)?.order.filter(|at| self.get(*at) == Some(id));
+        known.or_else(|| self.positions().rfind(|at| self.get(*at) == Some(id)))
     }
 }
 

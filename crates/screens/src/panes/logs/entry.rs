@@ -4,6 +4,7 @@ use ratatui::text::{Line, Span};
 
 use crate::context::Context;
 use crate::glyphs;
+use crate::panes::logs::conflicts::{Conflicts, MARK};
 use crate::text::{self, cell, whole};
 use epaxos_core::observe::view::InstanceView;
 use epaxos_protocol::command::{Operation, Payload};
@@ -11,7 +12,8 @@ use epaxos_protocol::id::InstanceId;
 use epaxos_protocol::instance::Phase;
 
 /// The form of all entries of a frame. One form keeps equal entries equal.
-pub(super) struct Form {
+pub(super) struct Form<'a> {
+    pub conflicts: Conflicts<'a>,
     /// The width of a name with the blank after it.
     name: usize,
     /// The width of a command with the blank before it; 0 if none fits.
@@ -20,9 +22,16 @@ pub(super) struct Form {
     is_short: bool,
 }
 
-impl Form {
+impl<'a> Form<'a> {
     /// Returns the form in which these entries fit into `columns`.
-    pub fn of(entries: &[(InstanceId, &InstanceView)], columns: usize) -> Self {
+    pub fn of(entries: &[(InstanceId, &'a InstanceView)], columns: usize, cx: &Context) -> Self {
+        let conflicts = Conflicts::among(entries, cx);
+        // Most entries occur in every log.
+        let mut entries = entries.to_vec();
+        entries.sort_unstable_by_key(|(id, _)| *id);
+        entries.dedup_by(|one, other| {
+            one.0 == other.0 && one.1.payload.commands().len() == other.1.payload.commands().len()
+        });
         // The mark of the selection and the phase take a column each.
         let room = columns.saturating_sub(2);
         let name = text::column(entries.iter().map(|(id, _)| id.to_string()), 5).min(room);
@@ -30,8 +39,10 @@ impl Form {
             text::column(entries.iter().map(|(_, it)| command(&it.payload, is_short).concat()), 0)
         };
         let left = room - name;
-        let is_short = width(false) > left && left < ROOMY;
-        Self { name, command: if left < 4 { 0 } else { width(is_short).min(left) }, is_short }
+        let long = width(false);
+        let is_short = long > left && left < ROOMY;
+        let command = if is_short { width(true) } else { long };
+        Self { conflicts, name, command: if left < 4 { 0 } else { command.min(left) }, is_short }
     }
 
     /// Returns the line of an entry in the log of an epoch.
@@ -46,15 +57,19 @@ impl Form {
         let is_selected =
             cx.selection.instance == Some(id) && cx.view.epoch_of(id).is_none_or(|it| it == epoch);
         let phase = theme.phase(known.phase);
-        let (name, words) = if known.phase == Phase::Executed && !is_selected {
-            (theme.dim(), theme.text())
-        } else {
-            (phase, phase)
+        let is_marked = self.conflicts.is_marked(id, known);
+        let (name, words) = match (known.phase == Phase::Executed && !is_selected, is_marked) {
+            (true, true) => (theme.notable(), theme.notable()),
+            (true, false) => (theme.dim(), theme.text()),
+            (false, _) => (phase, phase),
         };
+        let words =
+            if self.conflicts.is_contended(known) { words.patch(theme.strong()) } else { words };
         let letter = if cx.is_changed(known.since) { theme.changed(phase) } else { phase };
         let next = cx.view.epochs().find(|it| it.number == epoch + 1);
         let mark = match next {
             Some(next) if !next.cut().contains(id) => whole("×", 1, theme.membership()),
+            _ if is_marked => whole(MARK, 1, theme.notable()),
             _ => whole(if is_selected { glyphs::SELECTED } else { " " }, 1, theme.accent()),
         };
         let [first, more] = command(&known.payload, self.is_short);
@@ -66,9 +81,12 @@ impl Form {
             whole(&format!(" {first}{more}"), self.command, words),
         ];
         let mut line = Line::from(mark);
-        line.extend(
-            spans.map(|span| if is_selected { span.patch_style(theme.selection()) } else { span }),
-        );
+        let background = match (is_selected, is_marked) {
+            (true, _) => theme.selection(),
+            (false, true) => theme.band(),
+            (false, false) => theme.text(),
+        };
+        line.extend(spans.map(|span| span.patch_style(background)));
         line
     }
 

@@ -49,6 +49,8 @@ pub struct Deliverables {
     /// only if the user selected it, so that new messages take the selection from a timer that was
     /// first by chance.
     chosen: Option<Deliverable>,
+    /// Whether the user has moved the selection away from the next message.
+    is_moved: bool,
 }
 
 impl Deliverables {
@@ -73,13 +75,32 @@ impl Deliverables {
     /// Moves the selection.
     pub fn move_by(&mut self, by: isize) {
         self.place.go(by, self.rows.len());
-        self.chosen = self.selected();
+        self.select(self.place.selected);
     }
 
     /// Selects a row.
     pub fn select(&mut self, index: usize) {
         self.place.selected = index;
         self.chosen = self.rows.get(index).copied();
+        self.is_moved = true;
+    }
+
+    /// Shows all rows, and selects one of them.
+    pub(super) fn choose(&mut self, view: &View, row: Deliverable) {
+        (self.chosen, self.is_moved) = (Some(row), true);
+        self.rebuild(view, &Query::default());
+    }
+
+    /// Selects the message that a step delivers next, unless the user has chosen another row. Returns
+    /// whether they have. Messages reach their gates in any order, so the first row can change.
+    pub(super) fn follow(&mut self, next: Option<Deliverable>, height: usize) -> bool {
+        self.is_moved &= self.chosen.is_some() && self.chosen != next;
+        if !self.is_moved {
+            self.place.selected = self.rows.iter().position(|row| Some(*row) == next).unwrap_or(0);
+            self.place.keep_in_view(self.rows.len(), height);
+            self.chosen = None;
+        }
+        self.is_moved
     }
 
     /// Discards the rows after a change of the filter. The next update builds them again.

@@ -28,13 +28,27 @@ pub fn lines(cx: &Context, total: &Counters) -> Vec<Line<'static>> {
     let style = theme.heading();
     let mut heading = vec![number("count", NAME + COUNT, style), cell("", COUNTED, style)];
     heading.extend(["p50", "p90", "p99", "max"].map(|name| number(name, VALUE, style)));
-    vec![
+    let mut lines = vec![
         Line::from(heading),
         latency("commit latency", &total.commit_latency),
         latency("execute latency", &total.execute_latency),
         row(theme, "component size", &sizes, &noun(&sizes.len(), "component"), Some("instances")),
         row(theme, "chain depth", chain_depth, &steps, Some("components")),
-    ]
+    ];
+    let untimed = cx.view.series.untimed;
+    if untimed > 0 {
+        let why = format!(" {}: the clocks stood still, as in a pause", noun(&untimed, "command"));
+        let count = number(&text::brief(untimed, COUNT), COUNT, theme.text());
+        lines.insert(
+            3,
+            Line::from(vec![
+                cell("untimed", NAME, theme.text()),
+                count,
+                Span::styled(why, theme.dim()),
+            ]),
+        );
+    }
+    lines
 }
 
 /// Returns one row. Values without a `unit` are times.

@@ -140,7 +140,8 @@ impl EventDrawing<'_> {
         match &self.entry.step.input {
             StepInput::Propose(commands) => {
                 let payload = Payload::Commands(commands.clone().into()).to_string();
-                let labels = [payload, "put".to_owned()];
+                let verb = commands.first().map_or("", |first| text::verb(&first.operation));
+                let labels = [payload, verb.to_owned()];
                 let lanes = &self.diagram.lanes;
                 let ends = (End::At(lanes.client), lanes.end(at));
                 self.arrow(buffer, ends, &labels, Fate::Arrived);

@@ -36,7 +36,7 @@ pub enum End {
 }
 
 impl Lanes {
-    /// Places the lanes in an area. The lane under the cursor is always visible.
+    /// Places the lanes in an area. The lane of the selected item is visible, or else the selected lane.
     pub fn of(rows: &SpaceTime, view: &View, area: Rect) -> Self {
         let lanes = rows.lanes(view.replicas.len());
         let client = area.x + gutter(view) + 1;
@@ -44,7 +44,8 @@ impl Lanes {
         let count = u16::try_from(lanes.len()).unwrap_or(u16::MAX).max(1);
         let fitting = (room / SPACING_LEAST).clamp(1, count);
         let spacing = (room / fitting).clamp(1, SPACING_MOST);
-        let pointed = rows.lane.min(lanes.len().saturating_sub(1));
+        let receiver = rows.receiver(view).and_then(|id| lanes.iter().position(|it| *it == id));
+        let pointed = receiver.unwrap_or(rows.lane.min(lanes.len().saturating_sub(1)));
         let first = (pointed + 1).saturating_sub(usize::from(fitting));
         let seen = lanes.iter().skip(first).take(usize::from(fitting));
         let seen: Vec<_> =

@@ -132,6 +132,8 @@ pub struct SpaceTime {
     follow_suspended: bool,
     /// The index of the selected lane.
     pub lane: usize,
+    /// The item that was selected when the user last selected a lane.
+    lane_chosen_at: Option<DiagramItem>,
 }
 
 impl Default for SpaceTime {
@@ -157,6 +159,7 @@ impl Default for SpaceTime {
             follow: true,
             follow_suspended: false,
             lane: 0,
+            lane_chosen_at: None,
         }
     }
 }
@@ -356,6 +359,18 @@ impl SpaceTime {
     pub fn go_to_lane(&mut self, by: isize, replicas: usize) {
         let last = self.lanes(replicas).len().saturating_sub(1);
         self.lane = self.lane.min(last).saturating_add_signed(by).min(last);
+        self.lane_chosen_at = Some(self.selected);
+    }
+
+    /// Returns the replica at which the selected item happens, unless the user has selected a lane since.
+    /// A picture that follows running messages has none: it would jump from side to side.
+    pub(super) fn receiver(&self, view: &View) -> Option<ReplicaId> {
+        let is_moving = self.follow && !view.conditions.paused && !view.in_flight.is_empty();
+        if is_moving || self.lane_chosen_at == Some(self.selected) {
+            return None;
+        }
+        let receiver = self.flight(view).map(|flight| flight.envelope.to);
+        receiver.or_else(|| Some(self.entry(view)?.step.replica))
     }
 
     /// Rebuilds the rows, after the view has switched to another cluster.

@@ -21,9 +21,10 @@ pub fn labels(view: &View, envelope: &Envelope) -> Vec<String> {
         parts.join(" ")
     };
     let (id, instance) = (envelope.id.to_string(), text::instance(instance));
+    let mark = if short == DIFFERS { short } else { "" };
     let mut labels = vec![
-        with(&[&id, kind.name(), &instance, &attributes]),
-        with(&[kind.name(), &instance, &attributes]),
+        with(&[&id, kind.name(), mark, &instance, &attributes]),
+        with(&[kind.name(), mark, &instance, &attributes]),
     ];
     // The content of a reply matters more than its full name.
     if is_reply(message) {
@@ -36,7 +37,7 @@ pub fn labels(view: &View, envelope: &Envelope) -> Vec<String> {
     labels.extend([
         with(&[short, &instance]),
         short.to_owned(),
-        kind.name().chars().take(1).collect(),
+        if short == DIFFERS { "≠".to_owned() } else { kind.name().chars().take(1).collect() },
     ]);
     labels
 }
@@ -82,7 +83,7 @@ fn short_kind(view: &View, Envelope { message, epoch, .. }: &Envelope) -> &'stat
         // The fast path needs replies that equal the proposal.
         Message::PreAcceptReply(reply) => match proposal(view, reply.instance) {
             Some(proposal) if *proposal == reply.attributes => "OK",
-            Some(_) => "DIFF",
+            Some(_) => DIFFERS,
             None => "Reply",
         },
         Message::AcceptReply(_) => "OK",
@@ -182,6 +183,9 @@ fn change_in_short(change: &StatusChange, with_attributes: bool) -> String {
         if changed && with_attributes { format!(" {}", change.after) } else { String::new() };
     format!("{} {}{path}{attributes}", change.instance, change.to.letter())
 }
+
+/// The mark of a reply that differs from the proposal.
+const DIFFERS: &str = "DIFF";
 
 /// The maximum number of parts in a note.
 const PARTS_MOST: usize = 4;

@@ -8,7 +8,7 @@ use crate::ids::PaneId;
 use crate::screens::layout::request::{LayoutRequest, Panes, WIDE};
 
 /// The panes in the order of the focus. The last two are tables, which appear only with the focus.
-const ORDER: &[PaneId] = &[
+pub(super) const ORDER: &[PaneId] = &[
     PaneId::Cluster,
     PaneId::Logs,
     PaneId::Graph,
@@ -104,7 +104,7 @@ const LOG: u16 = 15;
 /// The least widths of panes.
 const REPLICAS: u16 = 64;
 const SIDE: u16 = 54;
-const HELD: u16 = 43;
+pub(super) const HELD: u16 = 43;
 const COUNTERS: u16 = 26;
 
 /// The height from which the held messages and the selected instance are both visible.

@@ -1,0 +1,192 @@
+//! Switches between the live cluster, the lessons, the demo and a new cluster.
+//!
+//! Lessons have a [`Context`] and [`Screens`] of their own, and the demo has an [`App`] of its own, unless
+//! the user has done nothing yet. Neither can therefore change the cluster of the user.
+
+use std::mem;
+
+use crossterm::event::KeyCode;
+
+use crate::app::guard::Guard;
+use crate::app::side::Side;
+use crate::app::{App, Mode};
+use crate::command::UiCommand;
+use crate::context::{Context, Severity, WayBack};
+use crate::effect::UiEffect;
+use crate::keys::{KeyContext, KeyPress};
+use crate::screen_event::ScreenEvent;
+use crate::screens::Screens;
+use epaxos_core::observe::cluster_event::ClusterConfig;
+
+impl App {
+    /// Returns the cluster or the recording, displayed or not. None if the monitor has only lessons.
+    fn home(&self) -> Option<&Context> {
+        let hidden = self.hidden.as_ref().map(|side| &side.context);
+        [&self.context].into_iter().chain(hidden).find(|cx| !cx.settings.has_lessons)
+    }
+
+    /// Exchanges the displayed side with another one.
+    fn show_side(&mut self, mut side: Box<Side>) {
+        let (from, to) = (&mut self.context, &mut side.context);
+        to.settings.adopt(&from.settings);
+        (to.area, to.clock) = (from.area, from.clock);
+        to.feedback.effects.splice(0..0, mem::take(&mut from.feedback.effects));
+        to.feedback.revision = to.feedback.revision.max(from.feedback.revision) + 1;
+        (from.feedback.message, from.playback.on) = (None, false);
+        side.screens.panes.log = self.screens.panes.log.clone();
+        mem::swap(&mut self.context, &mut side.context);
+        mem::swap(&mut self.screens, &mut side.screens);
+        let mode = if side.is_at_prompt { Mode::Prompt } else { Mode::Normal };
+        side.is_at_prompt = mem::replace(&mut self.mode, mode) == Mode::Prompt;
+        (self.overlay, self.clicked, self.guard) = (None, None, Guard::default());
+        self.hidden = Some(side);
+    }
+
+    /// Returns a side for another cluster, which has no events yet.
+    fn new_side(&self, config: ClusterConfig) -> Box<Side> {
+        let context = Context::new(config, self.context.settings.for_other_cluster());
+        Box::new(Side { context, screens: Screens::default(), is_at_prompt: true })
+    }
+
+    /// Shows the lessons as the user has left them. Returns false if they were never open.
+    pub(crate) fn return_to_lessons(&mut self) -> bool {
+        if let Some(lessons) = self.hidden.take_if(|side| !side.is_home()) {
+            let way_back = self.way_here();
+            self.show_side(lessons);
+            self.context.way_back = Some(way_back);
+        }
+        self.context.settings.has_lessons
+    }
+
+    /// Takes the built-in lesson with this index, or lists the lessons.
+    pub(crate) fn learn(&mut self, chosen: Option<usize>) {
+        if !self.return_to_lessons() {
+            let way_back = self.way_here();
+            self.show_side(self.new_side(ClusterConfig::new(self.context.view.config.replicas())));
+            self.context.way_back = Some(way_back);
+        }
+        self.screens.panes.lesson.choose_built_in(chosen, &mut self.context);
+    }
+
+    fn way_here(&self) -> WayBack {
+        match &self.context {
+            cx if cx.settings.has_lessons => WayBack::Lesson,
+            cx if cx.timeline.is_live() => WayBack::Live,
+            _ => WayBack::Recording,
+        }
+    }
+
+    /// Shows the cluster or the recording that waits behind the lessons, if there is one. The keys stay
+    /// where they are, so that the user can repeat a key that has led to a question.
+    pub fn leave_lessons(&mut self) {
+        if let Some(mut home) = self.hidden.take_if(|side| side.is_home()) {
+            home.is_at_prompt = self.mode == Mode::Prompt;
+            self.show_side(home);
+        }
+    }
+
+    /// Goes from the lessons to the cluster or the recording. Requests a cluster if there is neither.
+    pub(crate) fn go_home(&mut self) {
+        let Some(home) = self.hidden.take_if(|side| side.is_home()) else {
+            return self.context.feedback.effects.push(UiEffect::Reset);
+        };
+        self.show_side(home);
+        // What has happened in the meantime matters more.
+        if self.context.feedback.message.is_none() {
+            let here = self.way_here().name();
+            self.context.notify(format!("this is {here}; {}", self.to_lessons()), Severity::Plain);
+        }
+    }
+
+    /// Says how the user returns to the lessons.
+    fn to_lessons(&self) -> String {
+        let key = self.context.key(KeyContext::Normal, UiCommand::Lesson);
+        let key = if key.is_empty() { UiCommand::Lesson.name() } else { &key };
+        format!("{key} returns to the lessons")
+    }
+
+    /// Requests a new cluster, or returns why there can be none. Asks once if the user would lose more
+    /// than the run.
+    pub(crate) fn reset(&mut self, is_confirmed: bool) -> Result<(), String> {
+        if !is_confirmed {
+            self.after_reset.clear();
+        }
+        self.home().map_or(Ok(()), Context::check_reset)?;
+        if !self.context.settings.starts_clusters {
+            return Err("this monitor cannot start another cluster".to_owned());
+        }
+        if let Some(cost) = self.home().and_then(Context::cost_of_reset).filter(|_| !is_confirmed) {
+            self.guard.asked_to_reset = true;
+            self.context.notify(format!("{cost}; reset again to go ahead"), Severity::Bad);
+        } else {
+            self.leave_lessons();
+            self.context.feedback.effects.push(UiEffect::Reset);
+        }
+        Ok(())
+    }
+
+    /// Shows the empty cluster that [`UiEffect::Reset`] has requested. `remarks` say what has become of
+    /// the previous run.
+    pub fn open_cluster(&mut self, config: ClusterConfig, remarks: Vec<String>) {
+        let mut said = vec!["this is a new, empty cluster".to_owned()];
+        let mut side = self.new_side(config);
+        if self.context.settings.has_lessons {
+            self.show_side(side);
+            said.push(self.to_lessons());
+        } else {
+            said.extend(self.context.abandon());
+            side.context.settings.insecure = self.context.settings.insecure;
+            let lessons = self.hidden.take();
+            self.show_side(side);
+            self.hidden = lessons;
+        }
+        said.extend(remarks);
+        self.context.notify(said.join("; "), Severity::Plain);
+        self.settle();
+        let lines = mem::take(&mut self.after_reset);
+        self.execute_lines(lines);
+    }
+
+    /// Starts the demo on an untouched cluster, or else requests another one for it.
+    pub(crate) fn demo(&mut self) -> Result<(), String> {
+        self.context.feedback.message = None;
+        if self.context.is_untouched() {
+            self.screens.show_overview();
+            self.context.start_demo();
+        } else if self.context.settings.starts_clusters {
+            self.context.playback.on = false;
+            self.context.feedback.effects.push(UiEffect::Demo);
+        } else {
+            return Err("the demo needs an empty cluster, and this monitor cannot start one".into());
+        }
+        Ok(())
+    }
+
+    /// Returns the monitor that plays the demo on the cluster that [`UiEffect::Demo`] has requested.
+    #[must_use]
+    pub fn demo_beside(&self, config: ClusterConfig) -> Self {
+        let mut demo = Self::new(config, self.context.settings.for_other_cluster());
+        demo.mode = Mode::Prompt;
+        demo.context.way_back = Some(self.way_here());
+        demo.context.start_demo();
+        demo
+    }
+
+    /// Takes the screen back from [`App::demo_beside`] after an input. Returns the input if it is meant
+    /// for this monitor: it begins a line, or works everywhere. Others could change the cluster unseen.
+    pub fn return_from_demo(&mut self, input: ScreenEvent) -> Option<ScreenEvent> {
+        let here = self.way_here().name();
+        self.context.notify(format!("the demo has ended; this is {here} again"), Severity::Plain);
+        let is_at_prompt = self.is_at_empty_prompt();
+        let is_meant = match &input {
+            ScreenEvent::Key(event) => {
+                let always = |key| self.context.settings.command(key, &[KeyContext::Always]);
+                let is_letter = matches!(event.code, KeyCode::Char(typed) if typed.is_alphabetic());
+                let begins_line = |key: KeyPress| is_at_prompt && is_letter && key.is_text();
+                KeyPress::pressed(event).is_some_and(|it| always(it).is_some() || begins_line(it))
+            }
+            other => matches!(other, ScreenEvent::Paste(_)),
+        };
+        is_meant.then_some(input)
+    }
+}

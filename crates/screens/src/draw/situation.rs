@@ -1,0 +1,99 @@
+//! A sentence about a fault that stops the cluster or a replica, or about a load without effect, with the way on.
+
+use crate::context::{Context, ShownCluster, reach};
+use crate::text::{self, listed};
+use epaxos_core::observe::epochs::MemberState;
+use epaxos_core::observe::view::View;
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::quorum::ReplicaSet;
+
+/// Returns the sentence, if the cluster needs one.
+pub fn sentence(cx: &Context) -> Option<String> {
+    let fault = no_majority(&cx.view).or_else(|| cut_off(&cx.view));
+    let Some((cause, remedy)) = fault.or_else(|| empty_disks(&cx.view)) else {
+        return lacks_overlap(cx).then(|| NO_OVERLAP.to_owned());
+    };
+    let remedy = remedy.filter(|_| !cx.is_read_only() && !cx.timeline.is_in_lesson());
+    Some(remedy.map_or_else(|| format!("{cause}."), |it| format!("{cause}. Type {it} to go on.")))
+}
+
+/// Whether a load asks for conflicts, but its messages are so fast that it has had no slow path.
+fn lacks_overlap(cx: &Context) -> bool {
+    let view = &cx.view;
+    view.load.is_some_and(|load| load.conflict > 0)
+        && cx.settings.cluster == ShownCluster::Own
+        && !cx.stands_still()
+        && !view.conditions.delays_any()
+        && view.replicas.iter().all(|replica| replica.counters.slows == 0)
+}
+
+/// What is wrong, and the command that mends it.
+type Fault = (String, Option<String>);
+
+fn no_majority(view: &View) -> Option<Fault> {
+    if !reach::with_majority(view).is_empty() {
+        return None;
+    }
+    let (needed, size) = (view.quorums().slow(), view.quorums().replicas());
+    let left = reach::voters(view).len();
+    if left >= needed {
+        let cause = format!("No replica reaches {needed} of the {size}, so nothing can commit");
+        return Some((cause, Some("heal".to_owned())));
+    }
+    let cause = format!("A commit needs {needed} of the {size} replicas, and only {left} can vote");
+    let members = || ReplicaId::all(size).filter(|id| view.replica(*id).membership.is_member());
+    if members().count() < needed && view.change_phase().is_none() {
+        return Some((
+            format!("{cause}. A majority has lost its disks, and cannot be replaced"),
+            None,
+        ));
+    }
+    let down = members().find(|id| !view.replica(*id).up);
+    Some((cause, down.map(|id| format!("restart {id}"))))
+}
+
+/// Describes the first leader whose command waits for a majority.
+fn cut_off(view: &View) -> Option<Fault> {
+    reach::voters(view).without(reach::with_majority(view)).iter().find_map(|id| {
+        let replica = view.replica(id);
+        let own = replica.open.iter().filter(|it| it.replica == id);
+        let mut known = own.filter_map(|it| replica.instance(*it));
+        let command = known.find(|it| !it.phase.is_committed())?.payload.to_string();
+        let (command, needed) = (text::cut(&command, COMMAND_MAX), view.quorums().slow());
+        let reached = reach::reached_by(view, id).len();
+        let cause = format!("{id} needs {needed} votes for {command}, and can get only {reached}");
+        Some((cause, Some("heal".to_owned())))
+    })
+}
+
+fn empty_disks(view: &View) -> Option<Fault> {
+    let empty = awaiting_replacement(view);
+    let verbs = if empty.len() == 1 {
+        "has an empty disk, and takes"
+    } else {
+        "have empty disks, and take"
+    };
+    let cause = format!("{} {verbs} no part until the members change", listed(empty));
+    (!empty.is_empty()).then(|| (cause, Some(format!("replace {}", spaced(empty)))))
+}
+
+/// Returns the replicas that stand in the place of a member with an empty disk, while no change runs.
+fn awaiting_replacement(view: &View) -> ReplicaSet {
+    let is_empty = |id: &ReplicaId| {
+        let replica = view.replica(*id);
+        let is_named = view.epoch().is_some_and(|it| it.names(*id, replica.membership.incarnation));
+        replica.is_available() && view.member_state(*id) == Some(MemberState::Joining) && !is_named
+    };
+    let size = if view.change_phase().is_some() { 0 } else { view.quorums().replicas() };
+    ReplicaId::all(size).filter(is_empty).collect()
+}
+
+/// Returns replicas as a command names them.
+pub fn spaced(replicas: ReplicaSet) -> String {
+    replicas.iter().map(|id| id.to_string()).collect::<Vec<_>>().join(" ")
+}
+
+/// The most columns of a command in the sentence.
+const COMMAND_MAX: usize = 24;
+
+const NO_OVERLAP: &str = "At full speed commands rarely overlap. Type slow to see slow paths.";

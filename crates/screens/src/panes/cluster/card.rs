@@ -1,0 +1,153 @@
+//! The box of a replica: its command, the quorums that it collects, and its next timer.
+
+use std::time::Duration;
+
+use ratatui::Frame;
+use ratatui::layout::Rect;
+use ratatui::style::Style;
+use ratatui::text::{Line, Span};
+use ratatui::widgets::{Block, BorderType, Clear, Paragraph};
+
+use crate::context::Context;
+use crate::draw::members;
+use crate::draw::phases::kind_style;
+use crate::panes::cluster::attempts::{Attempt, Attempts, Round};
+use crate::panes::cluster::timers::Timers;
+use crate::text;
+use epaxos_core::observe::view::InstanceView;
+use epaxos_protocol::event::TimerKind;
+use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::message::MessageKind;
+
+/// What the box of a replica shows.
+pub(super) struct Card<'a> {
+    pub id: ReplicaId,
+    pub attempts: &'a Attempts,
+    pub timers: &'a Timers,
+    pub cx: &'a Context,
+}
+
+impl Card<'_> {
+    /// Draws the box. `name` stands at the start of its upper edge.
+    pub fn render(&self, frame: &mut Frame, area: Rect, mut name: Line<'static>) {
+        let (cx, theme) = (self.cx, self.cx.theme());
+        let (columns, rows) = (usize::from(area.width) - 2, usize::from(area.height) - 2);
+        let (replica, state) = (cx.view.replica(self.id), self.state());
+        let featured = self.attempts.featured(&cx.view, self.id, cx.selection.instance);
+        let featured = featured.filter(|_| replica.is_available() && !replica.is_removed());
+        let featured = featured.and_then(|id| Some((id, replica.instance(id)?)));
+        let (mut lines, mut border, mut below) = (Vec::new(), theme.dim(), self.timer(columns));
+        if let Some((id, instance)) = featured {
+            let room = columns.saturating_sub(name.width() + 1);
+            let command = text::cut(&instance.payload.to_string(), room);
+            name.push_span(Span::styled(format!("{command} "), theme.strong()));
+            let attempt = self.attempts.of(&cx.view, self.id, id);
+            lines = match attempt {
+                Some(attempt) => self.quorums(attempt, columns, rows.max(1)),
+                None => vec![phase(id, instance, columns, cx)],
+            };
+            let deps = text::cut(&format!("deps {}", instance.attributes.deps), columns - 1);
+            lines.push(Line::styled(format!(" {deps}"), theme.dim()));
+            border = if attempt.is_some() { theme.phase(instance.phase) } else { border };
+            let path = instance.path.filter(|_| attempt.is_some());
+            below = below.or(path.map(|it| Line::styled(format!(" {it} path "), theme.path(it))));
+        }
+        if let Some((word, style)) = state {
+            lines.insert(0, Line::styled(format!(" {word}"), style));
+            border = style;
+        }
+        if rows == 0 {
+            below = lines.first().cloned();
+        }
+        let block = Block::bordered().border_type(BorderType::Rounded).border_style(border);
+        let block = block.title(name).title_bottom(below.unwrap_or_default());
+        frame.render_widget(Clear, area);
+        frame.render_widget(Paragraph::new(lines).block(block), area);
+    }
+
+    /// Returns why the replica does not simply work.
+    fn state(&self) -> Option<(String, Style)> {
+        let replica = self.cx.view.replica(self.id);
+        let fault = match () {
+            () if replica.is_removed() => None,
+            () if replica.unreachable.is_some() => Some("UNREACHABLE"),
+            () if !replica.up => Some("DOWN"),
+            () => replica.lagging.map(|_| "LAGGING"),
+        };
+        let fault = fault.map(|word| (word.to_owned(), self.cx.theme().bad()));
+        fault.or_else(|| members::state(self.cx, self.id))
+    }
+
+    /// Returns the last rounds of an attempt: a line for each, or all on one line with their initials.
+    fn quorums(&self, attempt: &Attempt, columns: usize, rows: usize) -> Vec<Line<'static>> {
+        let named =
+            |round: &Round| self.votes(round, format!(" {:9} ", round.request.name()), true);
+        let shown = &attempt.rounds[attempt.rounds.len().saturating_sub(rows)..];
+        let lines: Vec<Line> = shown.iter().map(named).collect();
+        if (rows > 1 || attempt.rounds.len() == 1)
+            && lines.iter().all(|line| line.width() <= columns)
+        {
+            return lines;
+        }
+        let mut line = Line::default();
+        for (index, round) in attempt.rounds.iter().rev().enumerate() {
+            let own = self.votes(round, format!(" {}", &round.request.name()[..1]), index == 0);
+            if index > 0 && line.width() + own.width() > columns {
+                break;
+            }
+            line.spans.splice(0..0, own.spans);
+        }
+        vec![line]
+    }
+
+    /// Returns a square for each vote that a round needs. The first is the replica's own.
+    fn votes(&self, round: &Round, name: String, with_count: bool) -> Line<'static> {
+        let (theme, quorums) = (self.cx.theme(), self.cx.view.quorums_at(self.id));
+        let is_fast = round.request == MessageKind::PreAccept;
+        let needed = if is_fast { quorums.fast() } else { quorums.slow() };
+        let (count, style) = (round.replies.len() + 1, kind_style(theme, round.request));
+        let vote = |differs| {
+            if differs { Span::styled("≠", theme.bad()) } else { Span::styled("■", style) }
+        };
+        let mut line = Line::from(vec![Span::styled(name, style), vote(false)]);
+        line.extend(round.replies.iter().map(|(_, differs)| vote(*differs)));
+        line.push_span(Span::styled("□".repeat(needed.saturating_sub(count)), theme.text()));
+        line.extend(with_count.then(|| Span::styled(format!(" {count}/{needed}"), theme.text())));
+        line
+    }
+
+    /// Returns the next timer: its purpose, a bar that empties, and the real time that is left.
+    #[expect(
+        clippy::cast_possible_truncation,
+        clippy::cast_sign_loss,
+        reason = "the share is at most 1"
+    )]
+    fn timer(&self, columns: usize) -> Option<Line<'static>> {
+        let (timer, left, share) = self.timers.of(self.id)?;
+        let left = self.cx.view.conditions.slow.in_real_time(left);
+        let left = match left.as_secs() {
+            0..2 => format!("{:.1}s ", left.as_secs_f64()),
+            _ => format!("{}s ", (left + Duration::from_millis(500)).as_secs()),
+        };
+        let name = match timer.kind {
+            TimerKind::FastPath => "wait",
+            TimerKind::Resend => "resend",
+            TimerKind::Recover => "recover",
+            TimerKind::Change => "change",
+        };
+        let length = (columns / 4).clamp(3, 8) as u8;
+        let full = usize::from((share.min(1.0) * f64::from(length)).ceil() as u8);
+        let bar = "▮".repeat(full) + &"▯".repeat(usize::from(length) - full);
+        let short = format!(" {name} {bar} ");
+        let text = if text::width(&short) + left.len() <= columns { short + &left } else { short };
+        Some(Line::styled(text, self.cx.theme().notable()))
+    }
+}
+
+/// Returns the name of an instance with its phase.
+fn phase(id: InstanceId, instance: &InstanceView, columns: usize, cx: &Context) -> Line<'static> {
+    let long = format!(" {id} {}", instance.phase);
+    let forms = [long, format!(" {}", instance.phase)];
+    let text = forms.into_iter().find(|it| it.len() <= columns).unwrap_or_default();
+    Line::styled(text, cx.theme().phase(instance.phase))
+}

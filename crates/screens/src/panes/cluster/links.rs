@@ -1,0 +1,68 @@
+//! Draws the links and their cuts.
+
+use ratatui::Frame;
+use ratatui::style::{Color, Style};
+use ratatui::symbols;
+use ratatui::text::Line;
+use ratatui::widgets::canvas::{self, Canvas};
+
+use crate::context::{Context, reach};
+use crate::draw::phases::kind_style;
+use crate::panes::cluster::map::Map;
+use crate::panes::cluster::traffic::{Marker, cut_at};
+use epaxos_core::observe::links::LinkId;
+
+/// Draws the links. Those between the sides of a partition are absent, and any other cut breaks its link once.
+pub(super) fn render(frame: &mut Frame, map: &Map, markers: &[Marker], cx: &Context) {
+    let (sides, cuts) = (reach::sides(&cx.view), &cx.view.conditions.cuts);
+    let side = |id| sides.iter().position(|side| side.contains(id));
+    let exists = |link: &LinkId| {
+        let is_used = [link.from, link.to].iter().all(|id| !cx.view.replica(*id).is_removed());
+        is_used && side(link.from) == side(link.to)
+    };
+    let links: Vec<LinkId> = LinkId::all(map.points.len()).filter(exists).collect();
+    render_lines(frame, map, &links, markers, cx);
+    for link in links.into_iter().filter(|link| cuts.contains(link)) {
+        map.put(frame, map.on(link, cut_at(link, cuts)), Line::styled("✗", cx.theme().bad()));
+    }
+}
+
+/// Draws the links, and the trail of each message. Of many replicas, an idle link has no line.
+fn render_lines(frame: &mut Frame, map: &Map, links: &[LinkId], markers: &[Marker], cx: &Context) {
+    let (view, cuts) = (&cx.view, &cx.view.conditions.cuts);
+    let (width, height) = (f64::from(map.area.width), f64::from(map.area.height));
+    let line = |link, from: f64, to, style: Style| {
+        let ([x1, y1], [x2, y2]) = (map.on(link, from.max(0.0)), map.on(link, to));
+        canvas::Line::new(x1, height - y1, x2, height - y2, style.fg.unwrap_or(Color::Reset))
+    };
+    let is_mesh = view.quorums().replicas() <= MESH_MAX;
+    let canvas = Canvas::default()
+        .marker(symbols::Marker::Braille)
+        .x_bounds([0.0, width])
+        .y_bounds([0.0, height])
+        .paint(|context| {
+            // Each replica draws its half of a link.
+            for link in links.iter().filter(|link| view.replica(link.from).up) {
+                let is_cut = cuts.contains(link) || cuts.contains(&link.reversed());
+                let is_busy =
+                    || markers.iter().any(|it| [*link, link.reversed()].contains(&it.link));
+                if is_mesh || is_cut || is_busy() {
+                    let end = if is_cut || !view.replica(link.to).up { STUB } else { 0.5 };
+                    context.draw(&line(*link, 0.0, end, cx.theme().faint()));
+                }
+            }
+            for Marker { link, kind, along, .. } in markers {
+                context.draw(&line(*link, along - TRAIL, *along, kind_style(cx.theme(), *kind)));
+            }
+        });
+    frame.render_widget(canvas, map.area);
+}
+
+/// The most replicas whose links are all drawn.
+const MESH_MAX: usize = 5;
+
+/// The share of a broken link that remains at each end.
+const STUB: f64 = 0.28;
+
+/// The share of a link that the trail of a message covers.
+const TRAIL: f64 = 0.4;

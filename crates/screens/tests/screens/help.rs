@@ -1,0 +1,136 @@
+//! What a newcomer finds: the first screen, the palette and `help`.
+
+use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_screens::app::Mode;
+use epaxos_screens::overlay::Overlay;
+use epaxos_screens::prompt_command;
+use epaxos_screens::screens::layout::Screen;
+
+use crate::scripted_cluster::ScriptedCluster;
+use crate::user::User;
+use crate::{LARGE, SIZES, SMALL};
+
+/// Returns the essential commands, except those in `unavailable`.
+fn essentials(unavailable: &[&str]) -> Vec<&'static str> {
+    let names = "put slow load pause step crash why learn demo present reset quit".split(' ');
+    names.filter(|name| !unavailable.contains(name)).collect()
+}
+
+#[test]
+fn the_load_of_the_first_screen_shows_slow_paths_and_a_cycle_within_20_seconds() {
+    for (replicas, seed) in [3, 5, 7, 9].into_iter().flat_map(|n| (0..4).map(move |seed| (n, seed)))
+    {
+        let mut user = User::with(ScriptedCluster::new(replicas), LARGE);
+        let text = user.text();
+        let load = &text[text.find("→ load ").unwrap() + "→ ".len()..];
+        let load = load.split("  ").next().unwrap();
+        user.cluster.run(&[&format!("seed {seed}"), "slow", load, "sleep 20s"]);
+        let total = user.cluster.view().total();
+        assert!(
+            total.slows > 0 && total.components.keys().any(|size| *size > 1),
+            "N={replicas}, seed {seed}: {total:?}"
+        );
+    }
+}
+
+#[test]
+fn a_load_at_full_speed_points_to_slow_motion_and_a_small_header_counts_its_slow_paths() {
+    let screen = |script: &[&str]| {
+        let mut cluster = ScriptedCluster::new(5);
+        cluster.run(script);
+        let user = User::with(cluster, SMALL);
+        (user.text(), user.view().total().slows)
+    };
+    let (text, slows) = screen(&["load 3/s conflict=80", "sleep 10s"]);
+    assert!(slows == 0 && text.contains("Type slow to see slow paths"), "{text}");
+    let (text, _) = screen(&["load 3/s", "sleep 10s"]);
+    assert!(!text.contains("Type slow"), "{text}");
+    let (text, slows) = screen(&["slow", "load 3/s conflict=80", "sleep 10s"]);
+    assert!(text.lines().next().unwrap().contains(&format!(" slow {slows}")), "{text}");
+    assert!(!text.contains("Type slow"), "{text}");
+}
+
+#[test]
+fn the_first_screen_offers_slow_motion_the_lessons_and_the_demo_at_every_size() {
+    for replicas in [3, 5, 9] {
+        for size in [(60, 16), SMALL, (100, 30), (110, 34), LARGE, (200, 60)] {
+            let text = User::with(ScriptedCluster::new(replicas), size).text();
+            for offer in ["put x 1 ", "slow ", "load ", "learn ", "demo ", "V ", "? "] {
+                assert!(text.contains(&format!("→ {offer}")), "{offer}\n{text}");
+            }
+            for effect in ["first slow motion, then", "until load off", "take a lesson", "?  "] {
+                assert!(text.contains(effect), "{effect}\n{text}");
+            }
+        }
+    }
+}
+
+#[test]
+fn the_key_of_the_stage_works_at_the_empty_prompt() {
+    let mut user = User::new(SMALL);
+    user.press(": V");
+    assert!(user.app.context.settings.presenting);
+    assert!(user.text().contains("F5 leave stage"), "{}", user.text());
+    user.type_in("put V");
+    assert_eq!((user.app.mode, user.app.prompt.text()), (Mode::Prompt, "put V"));
+}
+
+#[test]
+fn the_palette_begins_with_the_essentials_and_ends_with_the_keys_of_the_line() {
+    for (size, _) in SIZES {
+        for keys in ["?", ": ?"] {
+            let mut user = User::new(size);
+            user.press(keys);
+            let Some(Overlay::Palette(palette)) = &user.app.overlay else { panic!("it is open") };
+            let names = (0..palette.len()).map(|index| &*palette.entry(index).unwrap().command);
+            let names: Vec<_> = names.collect();
+            assert!(names.starts_with(&essentials(&["step"])), "{names:?}");
+            assert_eq!(names.last() == Some(&"history-forward"), keys == ": ?", "{names:?}");
+            let text = user.text();
+            assert!(text.contains("│Essentials") && text.contains(":learn"), "{text}");
+            assert_eq!(text.contains("a letter needs Esc first"), keys == ": ?", "{text}");
+        }
+    }
+}
+
+#[test]
+fn the_keys_of_the_focused_pane_follow_the_essentials() {
+    let mut user = User::held(LARGE);
+    user.press("?");
+    let row = |text| user.find(text).unwrap_or_else(|| panic!("{text}\n{}", user.text())).1;
+    assert!(row(":run ") < row("This pane") && row("This pane") < row(":hold-kind"));
+    assert!(row(":hold-kind") < row("Read and write"));
+}
+
+#[test]
+fn a_click_in_the_palette_runs_a_command_and_no_heading() {
+    let mut user = User::new(LARGE);
+    user.press("?");
+    let (column, row) = user.find("This pane").unwrap();
+    user.click(column, row);
+    assert!(matches!(user.app.overlay, Some(Overlay::Palette(_))));
+    let (column, row) = user.find(":learn").unwrap();
+    user.click(column, row);
+    assert_eq!(user.shown(), Screen::Lesson);
+}
+
+#[test]
+fn help_begins_with_the_essentials_and_names_each_command_once() {
+    let mut user = User::new(SMALL);
+    user.type_in(":help");
+    user.press("Enter");
+    let Some(Overlay::Output(output)) = &user.app.overlay else { panic!("help opens its output") };
+    let groups: Vec<_> = output.lines.split(String::is_empty).skip(1).collect();
+    let names = |group: &[String]| -> Vec<String> {
+        group[1..].iter().map(|line| line.split(' ').next().unwrap().to_owned()).collect()
+    };
+    assert_eq!(groups[0][0], "ESSENTIALS");
+    assert_eq!(names(groups[0]), essentials(&[]));
+    assert!(groups[0].iter().any(|line| line.starts_with("pause") && line.ends_with("[Space]")));
+    assert_eq!(groups.last().unwrap()[0], "EDIT THE LINE");
+    let listed: Vec<_> = groups.iter().flat_map(|group| names(group)).collect();
+    let script = ScriptCommand::list().into_iter().map(|(name, _)| name);
+    for name in script.chain(prompt_command::names().into_iter().map(str::to_owned)) {
+        assert_eq!(listed.iter().filter(|other| **other == name).count(), 1, "{name}");
+    }
+}

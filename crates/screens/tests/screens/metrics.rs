@@ -1,0 +1,151 @@
+//! The charts and the tables of the metrics show one set of samples, and agree with the trace.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use epaxos_core::observe::cluster_event::Effect;
+use epaxos_core::observe::view::View;
+use epaxos_protocol::event::{Cause, Event};
+use epaxos_screens::screens::layout::PaneId;
+
+use crate::random_run::{RandomRun, seeds};
+use crate::scripted_cluster::ScriptedCluster;
+use crate::user::User;
+
+const ROOMY: (u16, u16) = (150, 60);
+
+/// Returns the rows of the chart with this title, with single spaces and without bars.
+fn chart(user: &User, title: &str) -> Vec<String> {
+    let (x, y) = user.find(title).expect(title);
+    let text = user.text();
+    let rows = text.lines().skip(usize::from(y) + 1).take(12).map(|line| {
+        let row: String = line.chars().skip(x.into()).take(46).filter(|it| *it != '█').collect();
+        row.split_whitespace().collect::<Vec<_>>().join(" ")
+    });
+    rows.filter(|row| !row.is_empty()).collect()
+}
+
+/// Returns the count of each bar whose name begins with one of these words.
+fn bars(user: &User, title: &str, names: &[&str]) -> Vec<u64> {
+    let rows = chart(user, title).into_iter();
+    let matching = rows.filter(|row| names.iter().any(|name| row.starts_with(name)));
+    matching.filter_map(|row| row.rsplit(' ').next()?.parse().ok()).collect()
+}
+
+/// Returns the numbers in the row of the table that begins with this name.
+fn numbers(user: &User, name: &str) -> Vec<u64> {
+    let text = user.text();
+    let row = text.lines().find_map(|line| line.trim_start_matches(['│', '┃']).strip_prefix(name));
+    row.unwrap_or_default().split_whitespace().filter_map(|word| word.parse().ok()).collect()
+}
+
+#[test]
+fn commands_that_were_open_during_a_pause_are_left_out_everywhere() {
+    let mut cluster = ScriptedCluster::slow(Duration::from_millis(1));
+    cluster.run(&["put a 1", "sleep 10ms", "pause", "burst 10 conflict=100", "run", "sleep 50ms"]);
+    let mut user = User::with(cluster, ROOMY);
+    user.press("4");
+    assert!(user.text().contains("10 commands untimed"), "{}", user.text());
+    for title in ["mean commit latency", "mean execute latency"] {
+        assert!(chart(&user, title)[0].starts_with("2.0ms"), "{}", user.text());
+    }
+    let slow = user.view().total().slows;
+    assert!(slow > 0);
+    assert_eq!(bars(&user, "slow commands by latency", &["untimed"]), [slow]);
+    user.press("Tab f");
+    assert_eq!((numbers(&user, "commit latency")[0], numbers(&user, "untimed")[0]), (1, 10));
+}
+
+#[test]
+fn a_read_that_was_committed_during_a_pause_has_no_latency() {
+    let mut cluster = ScriptedCluster::slow(Duration::from_millis(1));
+    cluster.run(&["hold kind=Commit", "put x 1 @R1", "sleep 10ms", "get x @R2", "sleep 1ms"]);
+    cluster.run(&["pause", "run", "sleep 20ms", "release", "sleep 10ms"]);
+    assert_eq!(cluster.view().total().commit_latency.len(), 1);
+    assert_eq!(cluster.view().series.untimed, 1);
+}
+
+/// What the steps of a run say.
+#[derive(Default)]
+struct Traced {
+    /// The fast, the slow and the recovered instances.
+    instances: [u64; 3],
+    /// The commands of the fast and of the slow instances.
+    commands: [u64; 2],
+    answers: u64,
+    counters: BTreeMap<&'static str, u64>,
+}
+
+fn traced(view: &View) -> Traced {
+    let (mut traced, mut decided) = (Traced::default(), BTreeSet::new());
+    for effect in view.log.iter().flat_map(|entry| &entry.step.effects) {
+        let name = match (effect, effect.event()) {
+            (Effect::Send(_), _) => "sent in total",
+            (_, Some(Event::Recovering { .. })) => "recoveries",
+            (_, Some(Event::TimerFired(_))) => "timers",
+            (Effect::Reply(reply), _) => {
+                traced.answers += u64::from(reply.commit_latency.is_some());
+                continue;
+            }
+            (_, Some(Event::Status(change))) if change.to.is_committed() => {
+                let is_first = decided.insert(change.instance);
+                let path = match change.cause {
+                    Cause::FastQuorum { .. } | Cause::SingleAcceptor { .. } => 0,
+                    Cause::SlowQuorum { .. } => 1,
+                    Cause::RecoveryQuorum { .. } if is_first => 2,
+                    _ => continue,
+                };
+                traced.instances[path] += 1;
+                if let Some(commands) = traced.commands.get_mut(path) {
+                    *commands += change.payload.commands().len() as u64;
+                }
+                continue;
+            }
+            _ => continue,
+        };
+        *traced.counters.entry(name).or_default() += 1;
+    }
+    traced
+}
+
+/// Returns the trace, after it has compared the screens with it.
+fn check(run: &mut RandomRun) -> Traced {
+    let traced = traced(run.user.cluster.view());
+    run.user.app.overlay = None;
+    run.user.resize(ROOMY.0, ROOMY.1);
+    run.user.press("4");
+    run.user.focus(PaneId::Charts);
+    let mut paths = bars(&run.user, "instances by path", &["fast", "slow", "recovered"]);
+    paths.resize(3, 0);
+    assert_eq!(paths, traced.instances, "{run}");
+    for (path, commands) in ["fast", "slow"].into_iter().zip(traced.commands) {
+        let bars = bars(&run.user, &format!("{path} commands by latency"), &["<=", "untimed"]);
+        assert_eq!(bars.iter().sum::<u64>(), commands, "{path}: {run}");
+    }
+    run.user.resize(70, 140);
+    run.user.focus(PaneId::Metrics);
+    let first = |name| numbers(&run.user, name).first().copied().unwrap_or(0);
+    assert_eq!(first("commit latency") + first("untimed"), traced.answers, "{run}");
+    let mut paths = numbers(&run.user, "fast path");
+    paths.resize(3, 0);
+    assert_eq!(paths, traced.instances, "{run}");
+    for (name, count) in &traced.counters {
+        assert_eq!(first(name), *count, "{name}: {run}");
+    }
+    traced
+}
+
+#[test]
+fn the_metrics_agree_with_the_trace() {
+    let (mut recovered, mut timed) = (0, 0);
+    for seed in seeds(16) {
+        let mut run = RandomRun::new(seed);
+        run.user.cluster.run(&["delay 2ms"]);
+        for _ in 0..4 {
+            (0..10).for_each(|_| run.advance());
+            recovered += check(&mut run).instances[2];
+        }
+        timed += run.user.view().total().commit_latency.len();
+    }
+    assert!(recovered > 0 && timed > 0);
+}
