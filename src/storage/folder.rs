@@ -1,11 +1,12 @@
 //! The folder of a replica in the file system.
 
-use std::fs::{self, File, OpenOptions, TryLockError};
+use std::fs::{self, File, OpenOptions};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use crate::storage::error::StorageCause;
+use crate::storage::locked_file::LockedFile;
 use crate::storage::medium::Medium;
 use crate::storage::record_file::HEAD_BYTES;
 use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
@@ -91,13 +92,9 @@ pub(super) fn check_level(folder: &Path, path: &Path) -> Result<(), StorageCause
 }
 
 /// Creates the folder of a replica, and locks it against another restore.
-pub(super) fn lock_unused(path: &Path) -> Result<File, StorageCause> {
+pub(super) fn lock_unused(path: &Path) -> Result<LockedFile, StorageCause> {
     fs::create_dir_all(path)?;
-    let folder = File::open(path)?;
-    folder.try_lock().map_err(|error| match error {
-        TryLockError::WouldBlock => StorageCause::InUse,
-        TryLockError::Error(error) => error.into(),
-    })?;
+    let folder = LockedFile::exclusive(File::open(path)?)?;
     check_unused(path).map(|()| folder)
 }
 
@@ -120,12 +117,8 @@ pub(super) fn open(path: &Path, write: bool) -> Result<Media, StorageCause> {
             io::ErrorKind::NotFound => StorageCause::Missing(name),
             _ => error.into(),
         })?;
-        let locked = if write { file.try_lock() } else { file.try_lock_shared() };
-        locked.map_err(|error| match error {
-            TryLockError::WouldBlock => StorageCause::InUse,
-            TryLockError::Error(error) => error.into(),
-        })?;
-        Ok(Arc::new(file))
+        let locked = if write { LockedFile::exclusive(file) } else { LockedFile::shared(file) };
+        Ok(Arc::new(locked?))
     };
     let [a, b, c, d] = FILES;
     Ok([open(a)?, open(b)?, open(c)?, open(d)?])

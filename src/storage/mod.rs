@@ -27,6 +27,7 @@ pub mod identity;
 mod installation;
 pub mod invalid_part;
 pub mod journal;
+mod locked_file;
 pub mod medium;
 mod opening;
 pub mod record_file;

@@ -44,7 +44,7 @@ pub fn restore(
         for name in FILES {
             fs::rename(replica_folder(&inner, identity.replica).join(name), path.join(name))?;
         }
-        locked.sync_all()?;
+        locked.file().sync_all()?;
         Ok(fs::remove_dir_all(&inner)?)
     };
     attempt().map_err(|cause| {
