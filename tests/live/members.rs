@@ -1,6 +1,6 @@
 //! `wipe`, `replace` and `resize` on a cluster in one process.
 
-use std::net::TcpListener;
+use std::net::{TcpListener, TcpStream};
 use std::sync::Mutex;
 
 use epaxos_core::control::cluster::Cluster;
@@ -168,6 +168,8 @@ fn new_replicas_take_the_spare_ports_and_a_guest_follows_them() {
     let taken = TcpListener::bind(&all[3]).unwrap();
     refused(&mut owner, "resize 5", &format!("R3 cannot listen at {}", all[3]));
     drop(taken);
+    // A process that another test is starting may still have a copy of the listener.
+    wait_for("the port to be free", || TcpStream::connect(&all[3]).err());
     perform(&mut owner, "wipe R3\npause\nrun").unwrap();
     refused(&mut owner, "get x @R4", "R4 is down");
     perform(&mut owner, "resize 5").unwrap();

@@ -160,7 +160,8 @@ fn a_failed_replica_is_not_alive() {
 #[test]
 fn a_replica_can_listen_at_another_address_than_its_endpoint() {
     let cluster = Cluster::new();
-    let elsewhere = Ports::reserve(1).endpoints().remove(0);
+    let port = Ports::reserve(1);
+    let elsewhere = port.endpoints().remove(0);
     let arguments = ["--listen".as_ref(), elsewhere.as_ref()];
     let replica = Process::start_with(&[], 0, &cluster.config, &arguments);
     replica.wait_for_line(&format!("R0 listens at {elsewhere}\n"));

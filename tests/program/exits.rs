@@ -5,7 +5,7 @@
 
 use std::fs;
 use std::io::{Read, Write};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::{Child, Command, ExitStatus, Output, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
@@ -18,6 +18,7 @@ use serde_json::Value;
 use tempfile::TempDir;
 use tokio::signal::unix::{SignalKind, signal};
 
+use crate::support::ports::Ports;
 use crate::support::processes;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_epaxos-tui");
@@ -409,22 +410,12 @@ fn an_interrupted_benchmark_prints_its_results_so_far() {
     assert_eq!(stderr, "epaxos-tui: interrupted before the first result\n");
 }
 
-/// Writes the configuration of three replicas on free ports.
-fn config(folder: &Path) -> PathBuf {
-    let ports = [0; 3].map(|_| std::net::TcpListener::bind("127.0.0.1:0").unwrap());
-    let listed = ports.map(
-        |port| serde_json::json!({"Host": "127.0.0.1", "Port": port.local_addr().unwrap().port()}),
-    );
-    let file = folder.join("config.json");
-    fs::write(&file, serde_json::json!({"Replicas": listed}).to_string()).unwrap();
-    file
-}
-
 #[test]
 fn a_replica_outlives_its_terminal_only_if_it_ignores_sighup() {
     stop_ignoring_sighup();
     let folder = TempDir::new().unwrap();
-    let config = config(folder.path());
+    let ports = Ports::reserve(3);
+    let config = processes::config(folder.path(), "config.json", &ports.endpoints());
     for (before, signal) in [("", Signal::HUP), ("trap '' HUP;", Signal::TERM)] {
         let line =
             format!("{before} exec '{PROGRAM}' replica --id 0 --config '{}'", config.display());
