@@ -2,6 +2,7 @@
 
 use epaxos_tui::net::bounds::Limits;
 use futures::StreamExt;
+use futures::future::try_join_all;
 use futures::stream::FuturesUnordered;
 use prost::Message as _;
 use prost::bytes::Bytes;
@@ -119,8 +120,14 @@ async fn large_concurrent_calls_wait_and_succeed() {
     let limits = Limits { bytes_per_connection: 2 << 20, ..Limits::default() };
     let cluster = TestCluster::with_limits(limits).await;
     let client = KvClient::new(cluster.channel(0).await);
+    // A replica that answers as fast as the client sends would make no call wait.
+    cluster.set_paused(true).await;
+    let resume = async {
+        cluster.wait_for("a call waits", |usage| usage.waits > 0).await;
+        cluster.set_paused(false).await;
+    };
     let calls = (0..1000).map(async |_| client.clone().put(put("k", 20 << 10)).await);
-    let answers = timeout(TIMEOUT, futures::future::try_join_all(calls)).await;
+    let (answers, ()) = tokio::join!(timeout(TIMEOUT, try_join_all(calls)), resume);
     answers.expect("all calls end").expect("all calls succeed");
     assert!(cluster.usage().waits > 0);
 }
