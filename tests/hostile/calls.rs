@@ -18,6 +18,7 @@ use super::METHODS;
 use super::bounds::OpenBody;
 use super::test_cluster::{TIMEOUT, TestCluster, call};
 
+use crate::support::pausing::set_paused;
 use crate::support::wire::kv_client::KvClient;
 use crate::support::wire::{GetRequest, PutRequest};
 
@@ -121,10 +122,10 @@ async fn large_concurrent_calls_wait_and_succeed() {
     let cluster = TestCluster::with_limits(limits).await;
     let client = KvClient::new(cluster.channel(0).await);
     // A replica that answers as fast as the client sends would make no call wait.
-    cluster.set_paused(true).await;
+    set_paused(&cluster.inner, true).await;
     let resume = async {
         cluster.wait_for("a call waits", |usage| usage.waits > 0).await;
-        cluster.set_paused(false).await;
+        set_paused(&cluster.inner, false).await;
     };
     let calls = (0..1000).map(async |_| client.clone().put(put("k", 20 << 10)).await);
     let (answers, ()) = tokio::join!(timeout(TIMEOUT, try_join_all(calls)), resume);

@@ -7,12 +7,10 @@ use std::time::Duration;
 
 use epaxos_core::control::request::Report;
 use epaxos_core::observe::cluster_event::{ClusterEvent, StepInput};
-use epaxos_core::observe::network::NetworkConditions;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_tui::net::bounds::{Limits, Usage};
 use epaxos_tui::net::handshake::Hello;
 use epaxos_tui::node::cluster::{ClusterOptions, EmbeddedCluster};
-use epaxos_tui::node::driver::UserOperation;
 use tokio::runtime::Handle;
 use tokio::sync::{Mutex as AsyncMutex, MutexGuard, mpsc};
 use tonic::Status;
@@ -85,15 +83,6 @@ impl TestCluster {
     /// Returns the metadata with which a replica identifies itself.
     pub fn hello(&self, replica: u8) -> Hello {
         self.inner.hello(ReplicaId(replica)).clone()
-    }
-
-    /// Pauses or resumes the delivery of messages between the replicas.
-    pub async fn set_paused(&self, paused: bool) {
-        for replica in ReplicaId::all(REPLICAS) {
-            let conditions = NetworkConditions { paused, ..NetworkConditions::default() };
-            let operation = UserOperation::SetConditions(conditions.into());
-            self.inner.control(replica, operation).await.expect("the replica is up");
-        }
     }
 
     /// Returns how often clients of R0 reached its limits.

@@ -4,20 +4,18 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use assert_cmd::Command;
-use epaxos_core::observe::network::NetworkConditions;
-use epaxos_protocol::id::ReplicaId;
 use epaxos_tui::bench::due::Pace;
 use epaxos_tui::bench::load::{CallMode, Limit, Load, Progress};
 use epaxos_tui::bench::sample::Sample;
 use epaxos_tui::bench::workload::Workload;
 use epaxos_tui::bench::{BenchmarkPlan, BenchmarkTarget};
 use epaxos_tui::node::cluster::{ClusterOptions, EmbeddedCluster};
-use epaxos_tui::node::driver::UserOperation;
 use futures::future::join_all;
 use predicates::str::contains;
 use serde_json::Value;
 use tokio::runtime::{Handle, Runtime};
 
+use crate::support::pausing::set_paused;
 use crate::support::processes::TIMEOUT;
 use crate::support::retry::retry_if_host_stalled;
 
@@ -107,18 +105,11 @@ async fn sample_with_a_pause(pace: Pace, answers: u64) -> Sample {
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
     };
-    let set_paused = async |paused: bool| {
-        for replica in ReplicaId::all(3) {
-            let conditions = NetworkConditions { paused, ..NetworkConditions::default() };
-            let operation = UserOperation::SetConditions(conditions.into());
-            cluster.control(replica, operation).await.expect("it is up");
-        }
-    };
     let pause = tokio::time::timeout(TIMEOUT, async {
         await_answers(30).await;
-        set_paused(true).await;
+        set_paused(&cluster, true).await;
         tokio::time::sleep(Duration::from_millis(700)).await;
-        set_paused(false).await;
+        set_paused(&cluster, false).await;
         await_answers(answers).await;
         progress.stop();
     });

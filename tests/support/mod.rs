@@ -5,6 +5,7 @@
 pub mod actions;
 pub mod documents;
 pub mod mutations;
+pub mod pausing;
 pub mod ports;
 pub mod processes;
 pub mod retry;
