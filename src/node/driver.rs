@@ -9,6 +9,7 @@ mod reports;
 mod status;
 mod watchers;
 
+use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::pin;
 use std::sync::Arc;
@@ -42,7 +43,7 @@ use epaxos_core::control::node_gate::NodeGate;
 use epaxos_core::observe::network::NetworkConditions;
 use epaxos_protocol::command::Key;
 use epaxos_protocol::host::{Host, panic_message};
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::id::{MessageId, ReplicaId};
 use epaxos_protocol::kv::Store;
 use epaxos_protocol::node::{Action, BatchLimits, Grouping, Node, NodeOptions, Request, Requester};
 use epaxos_protocol::quorum::ReplicaSet;
@@ -103,6 +104,8 @@ pub struct Driver {
     has_failed: bool,
     clock: Clock,
     subscribers: Subscribers,
+    /// The last message on the present stream from each peer.
+    last_arrived: BTreeMap<ReplicaId, MessageId>,
     breakpoints: Breakpoints,
     /// Whether a breakpoint has paused the gate, and no monitor has set its conditions since.
     is_stopped_at_breakpoint: bool,
@@ -151,6 +154,7 @@ impl Driver {
             has_failed: false,
             clock: config.clock,
             subscribers: Subscribers::new(config.subscriber),
+            last_arrived: BTreeMap::new(),
             breakpoints: Breakpoints::new(config.stop_signal),
             is_stopped_at_breakpoint: false,
             unreachable: ReplicaSet::default(),
@@ -248,6 +252,7 @@ impl Driver {
                 if let Some(contact) = envelopes.first().and_then(|it| self.contact(it.id.sender)) {
                     contact.record_message();
                 }
+                self.last_arrived.extend(envelopes.last().map(|it| (it.id.sender, it.id)));
                 self.enroll(&mut envelopes);
                 for envelope in envelopes {
                     self.node.receive(envelope);
@@ -255,6 +260,8 @@ impl Driver {
                 return charge;
             }
             Incoming::Connected(peer) => {
+                // A new process numbers its messages from 0.
+                self.last_arrived.remove(&peer);
                 self.act(|it, now| it.on_connected(now, peer)).ok();
             }
             Incoming::Requests(requests) => self.request(requests, Grouping::Independent),

@@ -201,14 +201,17 @@ impl ReplicaHandle {
     }
 
     /// Reports all events from now on to another subscriber too, after a snapshot of the replica.
-    /// A replica that has taken no steps sends a snapshot only if the subscriber `resumes`.
+    /// A replica that has taken no steps sends a snapshot only if the subscriber `resumes`. Returns the
+    /// last message from each replica that has arrived before the snapshot.
     pub async fn subscribe(
         &self,
         subscriber: Subscriber,
         resumes: bool,
-    ) -> Result<(), ControlError> {
+    ) -> Result<Vec<MessageId>, ControlError> {
         self.loss_subscribers.add(subscriber.clone());
-        self.control(ControlOperation::Subscribe(subscriber, resumes)).await
+        let (sender, mut causes) = mpsc::unbounded_channel();
+        self.control(ControlOperation::SubscribeWithCauses(subscriber, resumes, sender)).await?;
+        Ok(causes.try_recv().unwrap_or_default())
     }
 
     /// Executes a control operation on the replica or its gate.

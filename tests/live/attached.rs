@@ -28,9 +28,12 @@ fn perform(cluster: &mut LiveCluster, script: &str) -> Vec<String> {
 }
 
 fn attach(to: &LiveCluster, name: &str) -> LiveCluster {
-    let endpoints = to.view().config.endpoints.clone();
-    let (credentials, read_only, name) = (None, false, name.to_owned());
-    let options = AttachOptions { endpoints, credentials, read_only, name };
+    attach_at(&to.view().config.endpoints, name)
+}
+
+fn attach_at(endpoints: &[String], name: &str) -> LiveCluster {
+    let (endpoints, name) = (endpoints.to_vec(), name.to_owned());
+    let options = AttachOptions { endpoints, credentials: None, read_only: false, name };
     LiveCluster::attach(&options, false).expect("the cluster runs")
 }
 
@@ -132,5 +135,25 @@ fn a_monitor_receives_a_bounded_part_of_a_large_store() {
     let refusal = guest.preview(PendingInput::Wake(ReplicaId(0))).expect_err("R0 is large");
     assert_eq!(refusal.to_string(), "R0 is too large for a preview, which copies its state");
     guest.shutdown();
+    owner.shutdown();
+}
+
+/// The sessions begin one after the other. A message may be sent after the first has begun, and arrive before
+/// the last does.
+#[test]
+fn a_monitor_that_attaches_to_a_busy_cluster_keeps_no_message_in_flight() {
+    let mut owner = LiveCluster::start(&ClusterOptions::new(5), false).expect("free ports");
+    let endpoints = owner.view().config.endpoints.clone();
+    let guests = std::thread::scope(|scope| {
+        let attaching = scope.spawn(|| ["guest"; 8].map(|it| attach_at(&endpoints, it)));
+        while !attaching.is_finished() {
+            perform(&mut owner, "burst 20\nsettle");
+        }
+        attaching.join().expect("they attach")
+    });
+    for mut guest in guests {
+        assert_eq!(perform(&mut guest, "settle"), [""; 0]);
+        guest.shutdown();
+    }
     owner.shutdown();
 }

@@ -35,6 +35,10 @@ impl Driver {
                 }
                 self.node.observe(self.subscribers.is_reporting());
             }
+            ControlOperation::SubscribeWithCauses(subscriber, resumes, sender) => {
+                sender.send(self.last_arrived.values().copied().collect()).ok();
+                return self.control(now, ControlOperation::Subscribe(subscriber, resumes));
+            }
             ControlOperation::ReportChange(by) => {
                 let conditions = conditions.clone();
                 self.subscribers.report(&ClusterEvent::ChangedBy { by, conditions });

@@ -63,6 +63,8 @@ pub enum ControlOperation {
     /// Report all events from now on to this subscriber too, after a snapshot of the replica. A new
     /// replica sends a snapshot only if the flag is set.
     Subscribe(Subscriber, bool),
+    /// Like `Subscribe`. Also send the last message from each replica that has arrived before the snapshot.
+    SubscribeWithCauses(Subscriber, bool, mpsc::UnboundedSender<Vec<MessageId>>),
     /// Report to all subscribers that the monitor with this name has set the network conditions.
     ReportChange(Arc<str>),
     /// Remove all breakpoints. The replica continues if one has stopped it, unless a monitor has

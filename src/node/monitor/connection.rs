@@ -19,7 +19,7 @@ use epaxos_core::control::pending_input::PendingInput;
 use epaxos_core::observe::cluster_event::{ClusterEvent, Step};
 use epaxos_core::observe::encoding::encode;
 use epaxos_core::observe::network::NetworkConditions;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::id::{MessageId, ReplicaId};
 
 /// The result of a request: a preview, if the request asked for one.
 pub(super) type RequestResult = Result<Option<Box<Step>>, ControlError>;
@@ -47,6 +47,8 @@ pub(super) enum SessionItem {
     Welcome(Box<Welcome>),
     /// This epoch has brought a new process, to which the monitor is about to connect.
     Expected(u64),
+    /// The last message from each replica that has arrived before the state that follows.
+    Causes(Vec<MessageId>),
     /// The replica has reported its state.
     Begin,
     Event(ClusterEvent),
@@ -212,11 +214,13 @@ impl MonitorConnection {
                 MonitorReport::Welcome(welcome) if welcome.id != self.id => {
                     return Err(format!("{} answers at {}", welcome.id, *self.address.borrow()));
                 }
-                MonitorReport::Welcome(welcome) => {
+                MonitorReport::Welcome(mut welcome) => {
+                    let causes = std::mem::take(&mut welcome.causes);
                     request = self.begin(welcome, last).map(|conditions| {
                         let operation = UserOperation::SetConditions(conditions.into());
                         MonitorRequest::Execute(state.next_number(), operation)
                     });
+                    self.report(SessionItem::Causes(causes));
                 }
                 MonitorReport::Begin => {
                     self.skips_state = false;

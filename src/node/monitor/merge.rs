@@ -3,6 +3,9 @@
 //! Each session reports the events of one replica in order, but one session may be faster than
 //! another: the delivery of a message could arrive before its sending. The merge therefore holds back
 //! an event about a message until its sender has reported the sending.
+//!
+//! The state with which a session begins is an effect too, of the messages that have arrived before it. If
+//! the sending of one came later, nothing would report its arrival, and it would stay in flight.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -10,7 +13,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use epaxos_core::observe::cluster_event::{ClusterEvent, Effect, StepInput};
-use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::id::{MessageId, REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::message::{Envelope, MessageKind};
 
 /// Merges events and other items of type `T`, which wait only for the events before them.
@@ -26,6 +29,8 @@ pub(super) struct Merge<T> {
 #[expect(clippy::large_enum_variant, reason = "most items are events")]
 pub(super) enum MergeItem<T> {
     Event(ClusterEvent),
+    /// The items after this one wait for the sending of these messages.
+    Causes(Vec<MessageId>),
     /// The replica has reported its state, and reports every event from here on.
     Begin,
     Other(T),
@@ -38,10 +43,26 @@ struct MergedSession<T> {
     blocked_since: Option<Instant>,
     /// The number of messages whose sending the replica has reported.
     sent: u64,
+    /// Whether the replica has ever answered.
+    has_begun: bool,
     /// Whether the replica reports every step now. Nothing waits for one that does not.
     is_reporting: bool,
     /// The epoch that has brought this process. Messages of earlier ones come from the one that it replaces.
     first_epoch: u64,
+}
+
+impl<T> MergedSession<T> {
+    /// Returns the number of the first message whose sending is still to come. Nothing waits for a state that
+    /// waits itself: its causes may include the reply to a message that was sent before it.
+    fn next_number(&self) -> u64 {
+        if let Some(MergeItem::Causes(_)) = self.waiting.front()
+            && let Some(MergeItem::Event(ClusterEvent::Step(step))) = self.waiting.get(1)
+            && let StepInput::Show(snapshot) = &step.input
+        {
+            return snapshot.sent;
+        }
+        self.sent
+    }
 }
 
 impl<T> Merge<T> {
@@ -52,6 +73,7 @@ impl<T> Merge<T> {
             waiting: VecDeque::new(),
             blocked_since: None,
             sent: 0,
+            has_begun: false,
             first_epoch: 0,
             is_reporting: index < replicas,
         };
@@ -66,7 +88,14 @@ impl<T> Merge<T> {
 
     /// Adds the next item of a session.
     pub fn push(&mut self, from: ReplicaId, item: MergeItem<T>) {
-        self.sessions[from.index()].waiting.push_back(item);
+        let session = &mut self.sessions[from.index()];
+        session.has_begun |= matches!(item, MergeItem::Begin);
+        session.waiting.push_back(item);
+    }
+
+    /// Returns whether the state of a replica waits for its causes.
+    pub fn holds_a_state(&self) -> bool {
+        self.sessions.iter().any(|it| matches!(it.waiting.front(), Some(MergeItem::Causes(_))))
     }
 
     /// Removes the next item that may follow all earlier ones.
@@ -88,7 +117,7 @@ impl<T> Merge<T> {
                         self.record(event);
                     }
                     MergeItem::Begin => session.is_reporting = true,
-                    MergeItem::Other(_) => {}
+                    MergeItem::Causes(_) | MergeItem::Other(_) => {}
                 }
                 return Some(item);
             }
@@ -106,14 +135,24 @@ impl<T> Merge<T> {
     }
 
     fn is_ready(&self, item: &MergeItem<T>) -> bool {
-        let MergeItem::Event(event) = item else { return true };
+        let event = match item {
+            MergeItem::Event(event) => event,
+            MergeItem::Causes(causes) => return !causes.iter().any(|id| self.will_report(*id)),
+            MergeItem::Begin | MergeItem::Other(_) => return true,
+        };
         let Some(Envelope { id, message, epoch, .. }) = message_of(event) else { return true };
         let asks_to_join = *epoch == 0 && message.kind() == MessageKind::FetchEpoch;
         self.sessions.get(id.sender.index()).is_none_or(|sender| {
             !sender.is_reporting
-                || sender.sent > id.number
+                || sender.next_number() > id.number
                 || *epoch < sender.first_epoch && !asks_to_join
         })
+    }
+
+    /// Returns whether a state that includes this message must wait for its sending.
+    fn will_report(&self, id: MessageId) -> bool {
+        let sender = self.sessions.get(id.sender.index());
+        sender.is_some_and(|it| it.has_begun && it.is_reporting && it.next_number() <= id.number)
     }
 
     /// Records what a replica has reported.
@@ -175,9 +214,11 @@ const PATIENCE_MAX: Duration = Duration::from_secs(20);
 #[cfg(test)]
 mod tests {
     use super::*;
-    use epaxos_core::observe::cluster_event::Step;
-    use epaxos_protocol::id::{InstanceId, MessageId};
+    use epaxos_core::observe::cluster_event::{Snapshot, Step};
+    use epaxos_protocol::host::Host;
+    use epaxos_protocol::id::InstanceId;
     use epaxos_protocol::message::{Message, Waiting};
+    use epaxos_protocol::replica::Options;
     use epaxos_protocol::time::Time;
 
     fn message(number: u64) -> Envelope {
@@ -206,6 +247,7 @@ mod tests {
         let name = |item: MergeItem<&str>| match item {
             MergeItem::Event(ClusterEvent::Step(step)) => step.replica.to_string(),
             MergeItem::Event(event) => format!("{event:?}"),
+            MergeItem::Causes(_) => "causes".to_owned(),
             MergeItem::Begin => "begin".to_owned(),
             MergeItem::Other(other) => other.to_owned(),
         };
@@ -222,6 +264,50 @@ mod tests {
         assert_eq!(ready(&mut merge, now), ["R1"]);
         merge.push(ReplicaId(0), step(0, StepInput::Wake, &[later]));
         assert_eq!(ready(&mut merge, now), ["R0", "R1"]);
+    }
+
+    /// Begins the session with a replica that has sent and received messages.
+    fn begin(merge: &mut Merge<&'static str>, replica: u8, sent: u64, causes: &[(u8, u64)]) {
+        let id = ReplicaId(replica);
+        let cause = |&(from, number)| MessageId { sender: ReplicaId(from), number, copy: 0 };
+        let state = Snapshot { sent, ..Snapshot::of(Host::new(Options::new(id, 3))) };
+        merge.push(id, MergeItem::Causes(causes.iter().map(cause).collect()));
+        merge.push(id, step(replica, StepInput::Show(state.into()), &[]));
+        merge.push(id, MergeItem::Begin);
+    }
+
+    #[test]
+    fn a_state_waits_for_the_sending_of_the_messages_that_it_includes() {
+        let (mut merge, now) = (Merge::new(3), Instant::now());
+        begin(&mut merge, 0, 7, &[(1, 3)]);
+        begin(&mut merge, 1, 4, &[(0, 7)]);
+        assert_eq!(ready(&mut merge, now), ["causes", "R0", "begin"]);
+        assert!(merge.holds_a_state());
+        merge.push(ReplicaId(0), step(0, StepInput::Wake, &[message(7)]));
+        assert_eq!(ready(&mut merge, now), ["R0", "causes", "R1", "begin"]);
+        assert!(!merge.holds_a_state());
+    }
+
+    #[test]
+    fn a_state_may_include_the_reply_to_a_message_from_before_it() {
+        let (mut merge, now) = (Merge::new(3), Instant::now());
+        begin(&mut merge, 0, 7, &[(1, 4)]);
+        begin(&mut merge, 1, 4, &[]);
+        let id = MessageId { sender: ReplicaId(1), number: 4, copy: 0 };
+        let reply = Envelope { id, to: ReplicaId(0), ..message(0) };
+        merge.push(ReplicaId(1), step(1, StepInput::Deliver(message(6)), &[reply]));
+        assert_eq!(
+            ready(&mut merge, now),
+            ["causes", "R1", "begin", "R1", "causes", "R0", "begin"]
+        );
+    }
+
+    #[test]
+    fn a_state_waits_neither_for_another_state_nor_for_a_silent_replica() {
+        let mut merge = Merge::new(3);
+        begin(&mut merge, 0, 7, &[(1, 3), (2, 9)]);
+        begin(&mut merge, 1, 4, &[(0, 6)]);
+        assert_eq!(ready(&mut merge, Instant::now()).len(), 6);
     }
 
     #[test]

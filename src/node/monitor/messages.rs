@@ -8,7 +8,7 @@ use epaxos_core::control::pending_input::PendingInput;
 use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent, Step};
 use epaxos_core::observe::encoding::FORMAT;
 use epaxos_core::observe::network::NetworkConditions;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::id::{MessageId, ReplicaId};
 
 /// Returns the version of these messages. Both ends of a session need the same.
 pub(super) fn format() -> String {
@@ -56,6 +56,9 @@ pub(super) struct Welcome {
     pub process: u128,
     pub config: ClusterConfig,
     pub conditions: NetworkConditions,
+    /// The last message from each replica that has arrived before the state that follows.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub causes: Vec<MessageId>,
 }
 
 #[cfg(test)]
@@ -63,6 +66,7 @@ mod tests {
     use serde_json::{from_str, json, to_value};
 
     use super::*;
+    use epaxos_core::observe::encoding::{decode, encode};
 
     /// A monitor of another release uses these names.
     #[test]
@@ -87,8 +91,11 @@ mod tests {
         assert!(to_value(conditions).unwrap()["SetConditions"].is_object());
 
         let (config, conditions) = (ClusterConfig::new(3), NetworkConditions::default());
-        let welcome = Box::new(Welcome { id: ReplicaId(1), process: 2, config, conditions });
-        let welcome = &to_value(MonitorReport::Welcome(welcome)).unwrap()["Welcome"];
+        let first = Welcome { id: ReplicaId(1), process: 2, config, conditions, causes: vec![] };
+        let later = Welcome { causes: vec![from_str(id).unwrap()], ..first.clone() };
+        assert_eq!(to_value(later).unwrap()["causes"][0]["number"], 5);
+        assert_eq!(decode(&encode(&first)), Some(first.clone()));
+        let welcome = &to_value(MonitorReport::Welcome(first.into())).unwrap()["Welcome"];
         assert!(welcome.as_object().unwrap().keys().eq(["id", "process", "config", "conditions"]));
         let mut config = welcome["config"].as_object().unwrap().keys();
         assert!(

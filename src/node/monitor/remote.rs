@@ -68,11 +68,13 @@ impl RemoteCluster {
             first_answers(&found, &mut received, &mut merge).await?;
         // The first events are the states of the replicas. The caller finds them in the channel.
         release(&mut merge, &subscriber);
+        while merge.holds_a_state() && pass_on(&mut merge, &mut received, &subscriber).await {}
         // The addresses in the configuration of the replicas may have no meaning here.
         let listed = std::mem::replace(&mut config.endpoints, found.addresses);
         config.options.quorums = Quorums::new(config.endpoints.len());
         let (epoch, listed) = found.latest.map_or((0, listed), |it| (it.epoch(), it.endpoints));
-        sessions.tasks.spawn(forward(merge, received, subscriber));
+        let forward = async move { while pass_on(&mut merge, &mut received, &subscriber).await {} };
+        sessions.tasks.spawn(forward);
         Ok(Self { config, conditions, sessions, epoch, listed })
     }
 
@@ -198,6 +200,7 @@ async fn first_answers(
                     first.conditions = welcome.conditions;
                 }
             }
+            SessionItem::Causes(causes) => merge.push(id, MergeItem::Causes(causes)),
             SessionItem::Begin => {
                 answers += 1;
                 merge.push(id, MergeItem::Begin);
@@ -217,29 +220,33 @@ async fn first_answers(
     first.ok_or(AttachError::Unreachable(failures))
 }
 
-/// Passes the events of all sessions to the subscriber, in an order that agrees with cause and
-/// effect.
-async fn forward(mut merge: Merge<SessionItem>, mut received: Received, subscriber: Subscriber) {
-    loop {
-        release(&mut merge, &subscriber);
-        let deadline = merge.deadline();
-        let blocked = async {
-            match deadline {
-                Some(deadline) => sleep_until(deadline).await,
-                None => std::future::pending().await,
-            }
-        };
-        tokio::select! {
-            item = received.recv() => match item {
-                Some((id, SessionItem::Event(event))) => merge.push(id, MergeItem::Event(event)),
-                Some((id, SessionItem::Begin)) => merge.push(id, MergeItem::Begin),
-                Some((id, SessionItem::Expected(epoch))) => merge.expect(id, epoch),
-                Some((id, other)) => merge.push(id, MergeItem::Other(other)),
-                None => return,
-            },
-            () = blocked => {}
+/// Waits for the next item of a session, and passes events to the subscriber in an order that agrees with
+/// cause and effect. Returns false after the end of all sessions.
+async fn pass_on(
+    merge: &mut Merge<SessionItem>,
+    received: &mut Received,
+    subscriber: &Subscriber,
+) -> bool {
+    let deadline = merge.deadline();
+    let blocked = async {
+        match deadline {
+            Some(deadline) => sleep_until(deadline).await,
+            None => std::future::pending().await,
         }
+    };
+    tokio::select! {
+        item = received.recv() => match item {
+            Some((id, SessionItem::Event(event))) => merge.push(id, MergeItem::Event(event)),
+            Some((id, SessionItem::Causes(causes))) => merge.push(id, MergeItem::Causes(causes)),
+            Some((id, SessionItem::Begin)) => merge.push(id, MergeItem::Begin),
+            Some((id, SessionItem::Expected(epoch))) => merge.expect(id, epoch),
+            Some((id, other)) => merge.push(id, MergeItem::Other(other)),
+            None => return false,
+        },
+        () = blocked => {}
     }
+    release(merge, subscriber);
+    true
 }
 
 /// Passes on all events and results that need not wait.
@@ -251,7 +258,7 @@ fn release(merge: &mut Merge<SessionItem>, subscriber: &Subscriber) {
             // The requester may have stopped waiting.
             MergeItem::Other(SessionItem::Result(done, result)) => drop(done.send(result)),
             // The cluster was complete before.
-            MergeItem::Begin | MergeItem::Other(_) => {}
+            MergeItem::Causes(_) | MergeItem::Begin | MergeItem::Other(_) => {}
         }
     }
 }

@@ -127,10 +127,10 @@ impl MonitorSessions {
         self.replica.control(ControlOperation::Conditions(sender)).await.ok()?;
         let conditions = conditions.recv().await?;
         let (id, process, config) = (self.replica.id, self.process, (*self.config).clone());
-        let welcome = Welcome { id, process, config, conditions };
+        let causes = self.replica.subscribe(subscriber, hello.resumes).await.ok()?;
+        let welcome = Welcome { id, process, config, conditions, causes };
         let welcome = vec![MonitorReport::Welcome(Box::new(welcome))];
         stream.outgoing.send(pack(welcome)).await.ok()?;
-        self.replica.subscribe(subscriber, hello.resumes).await.ok()?;
         let mut state = to_messages(std::iter::from_fn(|| events.try_recv().ok()));
         state.push(MonitorReport::Begin);
         stream.outgoing.send(pack(state)).await.ok()?;
