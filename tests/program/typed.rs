@@ -48,7 +48,8 @@ fn a_load_runs_in_plain_mode_in_a_script_and_in_a_film() {
     let folder = tempfile::tempdir().unwrap();
     fs::write(folder.path().join("s"), script).unwrap();
     run(folder.path(), "run s --check").success().stdout(contains("reply load#1: "));
-    fs::write(folder.path().join("f"), "type load 50/s\nwait load#3\nshow 1").unwrap();
+    // A certain command may pass between two frames. Once the graph overflows, it keeps counting earlier ones.
+    fs::write(folder.path().join("f"), "type load 50/s\nwait earlier\nshow 1").unwrap();
     run(folder.path(), "film f --output f.svg").success();
 }
 

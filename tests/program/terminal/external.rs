@@ -74,7 +74,11 @@ fn a_user_steps_replicas_in_python() {
 fn a_load_runs_on_replicas_in_python() {
     with_python(3, "attach", "replica.py", |monitor| {
         monitor.command("load 10/s");
-        monitor.wait("reply load#5");
+        // A certain reply may pass between two frames.
+        monitor.wait_until("the fifth reply, or a later one", |screen| {
+            let text = screen.contents();
+            (5..100).any(|number| text.contains(&format!("reply load#{number}")))
+        });
         monitor.command("load off");
         monitor.command("get nothing");
         monitor.wait("get nothing = not found");
