@@ -161,6 +161,13 @@ impl PeerLink {
         }
     }
 
+    /// Ends the stream after the present messages, and loses later ones. The link stays
+    /// [open](PeerLink::is_open) until the peer has read them.
+    pub(crate) fn finish(&mut self) {
+        self.flush();
+        self.queue.0.close();
+    }
+
     /// Returns whether a stream to the peer is open.
     pub fn is_open(&self) -> bool {
         self.is_open.load(Ordering::Relaxed)
@@ -308,6 +315,9 @@ impl LinkWriter {
                         }
                     };
                     self.is_open.store(false, Ordering::Relaxed);
+                    if self.queued.0.is_finished() {
+                        return;
+                    }
                     // Only later messages show that the peer still runs.
                     self.contact.iter().for_each(|contact| _ = contact.take_heard());
                     warn!("the link from {from} to {to} is down: {why}");

@@ -231,7 +231,7 @@ impl ReplicaHandle {
 /// How long a replica that ends may take to finish its instances. The others then recover them.
 const LEAVE_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// The time for the last Commits and answers to leave the process.
+/// The time for the last answers to leave the process.
 const FLUSH_TIME: Duration = Duration::from_millis(10);
 
 /// The time between two updates of the health.

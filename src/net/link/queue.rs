@@ -64,13 +64,18 @@ pub(super) struct QueueEnd(pub Arc<LinkQueue>);
 
 impl Drop for QueueEnd {
     fn drop(&mut self) {
-        let mut state = self.0.lock();
-        state.is_closed = true;
-        wake_reader(state);
+        self.0.close();
     }
 }
 
 impl LinkQueue {
+    /// Refuses further messages. The reader ends after the present ones.
+    pub fn close(&self) {
+        let mut state = self.lock();
+        state.is_closed = true;
+        wake_reader(state);
+    }
+
     /// Takes the messages, and leaves those for which the queue has no room. `bytes` is their size.
     pub fn push(&self, messages: &mut QueuedMessages, bytes: u64) {
         let mut state = self.lock();

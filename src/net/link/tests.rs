@@ -143,6 +143,31 @@ async fn a_link_reconnects_after_a_cut() {
     writer.await.unwrap();
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_finished_link_is_open_until_the_peer_has_read_all_messages() {
+    let (address, mut incoming, _service) = replica(&CancellationToken::new()).await;
+    let (report, mut lost) = mpsc::unbounded_channel();
+    let losses = LossReporter::new(move |id| report.send(id.number).unwrap());
+    let (mut link, writer) = connect(&address.to_string(), losses);
+    let writer = tokio::spawn(writer.run(CancellationToken::new()));
+    while !link.is_open() {
+        tokio::task::yield_now().await;
+    }
+    (0..500).for_each(|number| link.buffer(envelope(number)));
+    link.finish();
+    link.send(envelope(500));
+    while link.is_open() {
+        tokio::task::yield_now().await;
+    }
+    let arrived = std::iter::from_fn(|| incoming.try_recv().ok()).flat_map(|it| match it {
+        Incoming::Peer(envelopes, _) => envelopes,
+        _ => Vec::new(),
+    });
+    assert!(arrived.map(|it| it.id.number).eq(0..500));
+    assert_eq!(lost.try_recv(), Ok(500));
+    writer.await.unwrap();
+}
+
 #[test]
 fn buffered_messages_keep_their_order_and_the_limit_of_the_queue() {
     let (report, mut lost) = mpsc::unbounded_channel();

@@ -63,7 +63,8 @@ impl Driver {
             }
             ControlOperation::Leave(sender) => {
                 let is_stuck = conditions.paused || !self.has_majority();
-                sender.send(self.node.leave() || is_stuck).ok();
+                let is_done = self.node.leave() || is_stuck;
+                sender.send(is_done && self.finish_links()).ok();
             }
             ControlOperation::Status(sender) => drop(sender.send(self.status())),
             ControlOperation::Members(sender) => {

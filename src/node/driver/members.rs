@@ -94,6 +94,15 @@ impl Driver {
         }
     }
 
+    /// Ends all links. Returns whether each reachable peer has read the last message.
+    pub(super) fn finish_links(&mut self) -> bool {
+        self.links.iter_mut().flatten().for_each(PeerLink::finish);
+        let mut links = ReplicaId::all(REPLICAS_MAX).zip(&self.links);
+        links.all(|(id, link)| {
+            self.unreachable.contains(id) || !link.as_ref().is_some_and(PeerLink::is_open)
+        })
+    }
+
     /// Repeats the handshakes of these links.
     fn reopen(&mut self, peers: ReplicaSet) {
         for peer in peers.iter() {

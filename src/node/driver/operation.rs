@@ -42,7 +42,7 @@ pub enum ControlOperation {
     SetRejection(Option<Arc<str>>),
     /// The links cannot reach exactly these replicas.
     SetUnreachable(ReplicaSet),
-    /// Propose no more requests. Send whether the process may end now.
+    /// Propose no more requests, and then end the links. Send whether the process may end now.
     Leave(mpsc::UnboundedSender<bool>),
     /// Set whether all replicas can execute sweeps.
     PermitSweeps(bool),
