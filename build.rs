@@ -1,4 +1,8 @@
 //! Compiles `proto/` into `OUT_DIR`, without `protoc`, and determines the version.
+//!
+//! `crates/server/generated` is a copy of `OUT_DIR/server`, and a test keeps it current. The server cannot generate
+//! its own code: its archive from `cargo package` has no file from outside its folder, and a symbolic link
+//! becomes a text file on Windows.
 
 use std::error::Error;
 use std::fs;
@@ -13,17 +17,17 @@ fn main() -> Result<(), Box<dyn Error>> {
     println!("cargo:rerun-if-changed=proto");
     println!("cargo:rustc-env=PROGRAM_VERSION={}", version());
     let files = protox::compile(FILES, ["proto"])?;
-    // The server returns these descriptions to reflection clients.
     let out = PathBuf::from(std::env::var("OUT_DIR")?);
-    fs::write(out.join("epaxos.v1.bin"), files.encode_to_vec())?;
-    // The tests call replicas with the code that other programs would generate.
-    let for_tests = tonic_prost_build::configure().emit_rerun_if_changed(false);
-    for_tests.compile_fds(files.clone())?;
-    let own = out.join("own");
-    fs::create_dir_all(&own)?;
+    let server = out.join("server");
+    fs::create_dir_all(server.join("plain"))?;
+    // Tests and examples call replicas with the code that other programs would generate.
+    tonic_prost_build::configure().emit_rerun_if_changed(false).compile_fds(files.clone())?;
+    fs::copy(out.join("epaxos.v1.rs"), server.join("plain/epaxos.v1.rs"))?;
+    // The server returns these descriptions to reflection clients.
+    fs::write(server.join("epaxos.v1.bin"), files.encode_to_vec())?;
     tonic_prost_build::configure()
         .emit_rerun_if_changed(false)
-        .out_dir(own)
+        .out_dir(&server)
         .codec_path("crate::net::codec::SmallBufferCodec")
         .bytes(".epaxos.v1.Payload")
         .bytes(".epaxos.v1.Put")
@@ -31,11 +35,9 @@ fn main() -> Result<(), Box<dyn Error>> {
         .extern_path(".epaxos.v1.ProposeBatchRequest", "crate::net::limited_list::Proposals")
         .extern_path(".epaxos.v1.Transaction", "crate::net::limited_list::LimitedTransaction")
         .compile_fds(with_encoded_batches(files))?;
-    let storage = out.join("storage");
-    fs::create_dir_all(&storage)?;
     tonic_prost_build::configure()
         .emit_rerun_if_changed(false)
-        .out_dir(storage)
+        .out_dir(&server)
         .bytes(".epaxos.storage.v1.Payload")
         .compile_fds(protox::compile(["epaxos/storage/v1/storage.proto"], ["proto"])?)?;
     Ok(())

@@ -20,7 +20,7 @@ use epaxos_protocol::execution::Execution;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::keys::Keys;
 use epaxos_protocol::replica::Options;
-use epaxos_tui::net::bytes::{StreamDecoder, StreamEncoder};
+use epaxos_server::net::bytes::{StreamDecoder, StreamEncoder};
 
 use crate::commands::Commands;
 use crate::in_memory::InMemoryCluster;

@@ -63,6 +63,7 @@ use epaxos_protocol::rules::Rules;
 
 /// Runs the program with the arguments of the process, and returns its exit status.
 pub fn main() -> ExitCode {
+    epaxos_server::version::set(env!("PROGRAM_VERSION"));
     let words = with_literal_value(std::env::args_os().collect());
     let matches = with_audiences(with_former_flags(Arguments::command())).get_matches_from(words);
     let arguments = Arguments::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());

@@ -22,9 +22,10 @@ pub mod cli;
 pub mod config;
 pub mod files;
 pub mod grade;
-pub mod net;
-pub mod node;
-pub mod security;
-pub mod storage;
 pub mod tools;
 pub mod tui;
+
+mod retired;
+
+pub use self::retired::{net, node};
+pub use epaxos_server::{security, storage};

@@ -11,9 +11,9 @@ use std::path::Path;
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_protocol::replica::ReplyOn;
-use epaxos_tui::node::cluster::ClusterOptions;
-use epaxos_tui::node::live::LiveCluster;
-use epaxos_tui::node::monitor::remote::AttachOptions;
+use epaxos_server::live::cluster::LiveCluster;
+use epaxos_server::live::embedded::ClusterOptions;
+use epaxos_server::live::remote::AttachOptions;
 
 use crate::support::ports::Ports;
 use crate::support::processes::{self, Process};

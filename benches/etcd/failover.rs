@@ -9,7 +9,7 @@ use std::time::Duration;
 use anyhow::Context;
 use epaxos_protocol::command::{Command as Request, Operation, RequestId};
 use epaxos_protocol::id::ReplicaId;
-use epaxos_tui::net::client::Connection;
+use epaxos_server::net::client::Connection;
 use futures::future::join_all;
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::json;

@@ -5,7 +5,7 @@ use epaxos_protocol::command::Payload;
 use epaxos_protocol::id::{Ballot, InstanceId, MessageId, ReplicaId};
 use epaxos_protocol::instance::Path;
 use epaxos_protocol::message::{Commit, Envelope, Message, PreAccept};
-use epaxos_tui::net::convert::MessageCodec;
+use epaxos_server::net::convert::MessageCodec;
 
 use crate::commands::Commands;
 

@@ -23,12 +23,12 @@ use tokio_util::sync::CancellationToken;
 use crate::bench::due::{Pace, RequestSchedule};
 use crate::bench::sample::Sample;
 use crate::bench::workload::{RandomOperations, Workload};
-use crate::net::client::{CallError, Connection};
-use crate::net::echo::EchoConnection;
-use crate::security::credentials::Credentials;
 use epaxos_protocol::command::{Command, Operation, RequestId};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::rng::random_number;
+use epaxos_server::net::client::{CallError, Connection};
+use epaxos_server::net::echo::EchoConnection;
+use epaxos_server::security::credentials::Credentials;
 
 /// How a client calls a server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

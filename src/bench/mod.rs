@@ -24,9 +24,9 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 
 use crate::bench::load::{CallMode, Load, Progress};
 use crate::bench::sample::Sample;
-use crate::net::echo;
-use crate::node::cluster::EmbeddedCluster;
-use crate::node::stats::ReplicaStats;
+use epaxos_server::live::embedded::EmbeddedCluster;
+use epaxos_server::net::echo;
+use epaxos_server::replica::stats::ReplicaStats;
 
 /// The cluster to measure.
 #[derive(Debug)]

@@ -9,8 +9,8 @@ use crate::bench::due::Pace;
 use crate::bench::load::{CallMode, Limit, Load};
 use crate::bench::sample::median;
 use crate::bench::{BenchmarkPlan, Measurement, Round};
-use crate::node::stats::ReplicaStats;
 use epaxos_protocol::instance::Path;
+use epaxos_server::replica::stats::ReplicaStats;
 
 /// The results of a benchmark. Each figure is the median over all rounds.
 #[derive(Clone, Debug)]

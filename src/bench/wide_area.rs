@@ -7,8 +7,6 @@ use serde::Serialize;
 
 use crate::bench::due::{Pace, mean_interval};
 use crate::bench::load::{Limit, Load};
-use crate::node::cluster::{ClusterOptions, StartError};
-use crate::node::stats::{PathLatencies, ReplicaStats};
 use epaxos_core::observe::topology::Topology;
 use epaxos_core::script::topology::{name_of, to_words};
 use epaxos_core::sim::closed_loop::ClosedLoop;
@@ -16,6 +14,8 @@ use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::instance::Path;
 use epaxos_protocol::quorum::Quorums;
 use epaxos_protocol::time::Time;
+use epaxos_server::live::embedded::{ClusterOptions, StartError};
+use epaxos_server::replica::stats::{PathLatencies, ReplicaStats};
 
 /// The results of all sites. The names of the fields are those of the JSON output.
 #[derive(Clone, Debug, Serialize)]

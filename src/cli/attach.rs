@@ -8,10 +8,10 @@ use crate::cli::resources;
 use crate::config::Config;
 use crate::grade::StartCommand;
 use crate::grade::external_cluster::{ExternalCluster, ExternalClusterOptions};
-use crate::node::live::{LiveCluster, own_name};
-use crate::node::monitor::remote::AttachOptions;
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_screens::context::ShownCluster;
+use epaxos_server::live::cluster::{LiveCluster, own_name};
+use epaxos_server::live::remote::AttachOptions;
 
 /// Attaches to a cluster, and shows it in the monitor until the user quits.
 pub fn run(arguments: &AttachArguments) -> anyhow::Result<()> {

@@ -16,14 +16,14 @@ use crate::cli::error::UsageError;
 use crate::cli::files::write_error;
 use crate::cli::output::print;
 use crate::files::large::{self, NewFile};
-use crate::net::backup_file::{BackupHeader, BackupItem, BackupReader, BackupWriter};
-use crate::storage::error::StorageCause;
-use crate::storage::identity::StorageIdentity;
-use crate::storage::replica_storage::{has_data, replica_folder, replica_folders};
-use crate::storage::restore;
-use crate::storage::survivor::Survivor;
 use epaxos_protocol::epoch::Standing;
 use epaxos_protocol::id::ReplicaId;
+use epaxos_server::net::backup_file::{BackupHeader, BackupItem, BackupReader, BackupWriter};
+use epaxos_server::storage::error::StorageCause;
+use epaxos_server::storage::identity::StorageIdentity;
+use epaxos_server::storage::replica_storage::{has_data, replica_folder, replica_folders};
+use epaxos_server::storage::restore;
+use epaxos_server::storage::survivor::Survivor;
 
 /// Writes a backup. The file gets its name only when it is complete and on the disk.
 pub fn backup(arguments: &BackupArguments) -> anyhow::Result<()> {

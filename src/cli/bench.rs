@@ -26,10 +26,10 @@ use crate::cli::output::print;
 use crate::cli::resources::cluster_files;
 use crate::cli::{attach, resources, terminal};
 use crate::files::output::OutputFile;
-use crate::net::limits::VALUE_MAX;
-use crate::node::cluster::{ClusterOptions, EmbeddedCluster};
 use crate::tui::headless::HeadlessReport;
 use epaxos_protocol::replica::HOLD_AFTER;
+use epaxos_server::live::embedded::{ClusterOptions, EmbeddedCluster};
+use epaxos_server::net::limits::VALUE_MAX;
 
 /// Runs the measurement, shows its progress, and prints a report.
 pub fn run(arguments: &BenchArguments) -> anyhow::Result<()> {

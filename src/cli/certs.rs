@@ -13,9 +13,9 @@ use crate::cli::cluster_options::{check_listed, read_config};
 use crate::cli::output::print;
 use crate::files::output::{Claim, IfExists, create_folder, write_secret};
 use crate::files::{FileKind, list_folder, read_bytes, read_text};
-use crate::security::authority::{CertificateAuthority, KeyAndCertificate, Validity};
-use crate::security::identity::PeerIdentity;
 use epaxos_protocol::id::ReplicaId;
+use epaxos_server::security::authority::{CertificateAuthority, KeyAndCertificate, Validity};
+use epaxos_server::security::identity::PeerIdentity;
 
 /// A certificate to issue.
 struct CertificateRequest {

@@ -9,14 +9,14 @@ use crate::cli::error::UsageError;
 use crate::cli::output::warn_about;
 use crate::config::Config;
 use crate::files::{FileKind, read_text};
-use crate::node::cluster::ClusterOptions;
-use crate::security::credentials::AccessPolicy;
 use epaxos_core::observe::topology::Topology;
 use epaxos_core::script::topology;
 use epaxos_protocol::retention::Retention;
 use epaxos_protocol::round_trips::QuorumOrder;
 use epaxos_protocol::rules::Rules;
 use epaxos_protocol::thresholds::Thresholds;
+use epaxos_server::live::embedded::ClusterOptions;
+use epaxos_server::security::credentials::AccessPolicy;
 
 /// Reads a configuration file named on the command line. `replicas` is the option `--replicas`.
 pub fn read_config(path: &Path, replicas: Option<usize>) -> Result<Config, UsageError> {

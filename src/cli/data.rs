@@ -5,8 +5,8 @@ use std::path::Path;
 use anyhow::{Context, anyhow};
 
 use crate::cli::output::print;
-use crate::storage::replica_storage::{has_data, replica_folders};
-use crate::storage::summary::StorageSummary;
+use epaxos_server::storage::replica_storage::{has_data, replica_folders};
+use epaxos_server::storage::summary::StorageSummary;
 
 /// Verifies each file of a replica in `folder`, which may be the folder of one replica. Prints the
 /// summaries of the valid ones, and returns an error if there is no file or an invalid one.

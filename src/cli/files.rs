@@ -9,7 +9,6 @@ use anyhow::{Context, anyhow};
 use crate::cli::arguments::outputs::{ExportArgument, OutputArguments};
 use crate::cli::error::UsageError;
 use crate::files::output::{Claim, IfExists, OutputFile, OutputStream, WriteError};
-use crate::node::live::LiveCluster;
 use crate::tools::metrics;
 use crate::tools::run::TracePrinter;
 use epaxos_core::control::cluster::Cluster;
@@ -19,6 +18,7 @@ use epaxos_core::observe::trace::TraceLine;
 use epaxos_core::observe::view::View;
 use epaxos_core::timeline::recorder::Recorder;
 use epaxos_core::timeline::tree::Ended;
+use epaxos_server::live::cluster::LiveCluster;
 
 /// The output files of a run. They are opened before the cluster starts, so that an unwritable path
 /// is reported before there are results to lose.

@@ -17,7 +17,6 @@ use crate::cli::files::{OutputFiles, open_output};
 use crate::cli::output::print;
 use crate::cli::resources;
 use crate::files::{FileKind, read_text};
-use crate::node::live::{ClusterHandle, LiveCluster, spawn};
 use crate::tui::{TICK, log_pane};
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::control::request::Report;
@@ -31,6 +30,7 @@ use epaxos_screens::prompt_command;
 use epaxos_screens::screen_event::ScreenEvent;
 use epaxos_screens::screens::key_bindings;
 use epaxos_screens::theme::Theme;
+use epaxos_server::live::cluster::{ClusterHandle, LiveCluster, spawn};
 
 /// The monitor of a live cluster, without a terminal.
 struct FilmedMonitor {

@@ -13,13 +13,13 @@ use crate::cli::cluster_options::embedded_options;
 use crate::cli::files::OutputFiles;
 use crate::cli::resources;
 use crate::grade::external_cluster::ExternalCluster;
-use crate::node::cluster::ClusterOptions;
-use crate::node::live::{self, ClusterHandle, LiveCluster, ShutdownReport};
 use crate::tui::clusters::{ClusterHost, ClusterLink};
 use epaxos_core::control::backlog::Backlog;
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::script::session::ScriptRequest;
+use epaxos_server::live::cluster::{ClusterHandle, LiveCluster, ShutdownReport, spawn};
+use epaxos_server::live::embedded::ClusterOptions;
 
 /// The owner of the live cluster.
 #[derive(Default)]
@@ -52,7 +52,7 @@ impl Host {
         let (config, backlog) = (cluster.view().config.clone(), cluster.backlog());
         let lost = CancellationToken::new();
         cluster.cancel_waits_with(lost.clone());
-        let handle = live::spawn(cluster).context("cannot start a thread")?;
+        let handle = spawn(cluster).context("cannot start a thread")?;
         Ok(self.keep(config, handle, backlog, lost))
     }
 
@@ -121,7 +121,7 @@ impl ClusterHost for Host {
         let cluster = start(&options)?;
         let (config, backlog) = (cluster.view().config.clone(), cluster.backlog());
         let ClusterHandle { requests, reports, .. } =
-            live::spawn(cluster).context("cannot start a thread")?;
+            spawn(cluster).context("cannot start a thread")?;
         Ok(ClusterLink { config, requests, reports, backlog })
     }
 }

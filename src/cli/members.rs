@@ -16,10 +16,10 @@ use crate::cli::arguments::members::{ChangeArguments, MembersArguments};
 use crate::cli::cluster_options::read_config;
 use crate::cli::output::{print, table};
 use crate::cli::resources;
-use crate::net::members::ANSWER_TIMEOUT;
-use crate::node::client::Survey;
 use epaxos_protocol::epoch::Incarnation;
 use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
+use epaxos_server::client::Survey;
+use epaxos_server::net::members::ANSWER_TIMEOUT;
 
 /// Carries out the change in the arguments, if any, and prints the members.
 pub fn run(arguments: &MembersArguments) -> anyhow::Result<()> {

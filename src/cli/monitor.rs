@@ -25,8 +25,6 @@ use crate::cli::{plain, resources, terminal};
 use crate::files::output::{Claim, IfExists};
 use crate::files::{FileKind, read_text};
 use crate::grade::external_cluster::ExternalCluster;
-use crate::node::live::LiveCluster;
-use crate::security::credentials::AccessPolicy;
 use crate::tui;
 use crate::tui::clusters::ClusterLink;
 use epaxos_core::observe::cluster_event::ClusterConfig;
@@ -34,6 +32,8 @@ use epaxos_screens::app::App;
 use epaxos_screens::context::MonitorSettings;
 use epaxos_screens::keys::{FileError, KeyBindings};
 use epaxos_screens::screens;
+use epaxos_server::live::cluster::LiveCluster;
+use epaxos_server::security::credentials::AccessPolicy;
 
 /// Starts a cluster, and shows it in the monitor until the user quits.
 pub fn run(cluster: &ClusterArguments, screen: &ScreenArguments) -> anyhow::Result<()> {

@@ -9,12 +9,12 @@ use tokio_util::sync::CancellationToken;
 
 use crate::bench::{BenchmarkStage, BenchmarkTarget, WATCHED_STAGE};
 use crate::cli::resources;
-use crate::node::cluster::ClusterOptions;
-use crate::node::live::{self, ClusterHandle, LiveCluster, ShutdownReport};
-use crate::node::monitor::remote::AttachOptions;
 use crate::tui::headless::{self, HeadlessReport};
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::script::session::ScriptRequest;
+use epaxos_server::live::cluster::{ClusterHandle, LiveCluster, ShutdownReport, spawn};
+use epaxos_server::live::embedded::ClusterOptions;
+use epaxos_server::live::remote::AttachOptions;
 
 /// A cluster with the threads of the monitor.
 struct MonitoredCluster {
@@ -29,7 +29,7 @@ impl MonitoredCluster {
     fn start(cluster: LiveCluster) -> anyhow::Result<Self> {
         let (config, backlog) = (cluster.view().config.clone(), cluster.backlog());
         let ClusterHandle { requests, reports, thread: cluster } =
-            live::spawn(cluster).context("cannot start a thread")?;
+            spawn(cluster).context("cannot start a thread")?;
         let runtime = resources::screen_runtime()?;
         let ended = CancellationToken::new();
         let end = ended.clone();

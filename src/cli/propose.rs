@@ -17,12 +17,12 @@ use crate::cli::cluster_options::{check_listed, read_config};
 use crate::cli::error::{UsageError, conflict};
 use crate::cli::output::print;
 use crate::cli::resources;
-use crate::net::client::CallError;
-use crate::net::limits::VALUE_MAX;
-use crate::node::client::find_members;
 use epaxos_protocol::command::{
     Key, Listing, Operation, Outcome, PAGE_KEYS_MAX, Transaction, Value,
 };
+use epaxos_server::client::find_members;
+use epaxos_server::net::client::CallError;
+use epaxos_server::net::limits::VALUE_MAX;
 
 /// Sends an operation as often as the arguments say, and prints each answer.
 pub fn run(arguments: &ProposeArguments) -> anyhow::Result<()> {

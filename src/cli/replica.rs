@@ -22,22 +22,22 @@ use crate::cli::cluster_options::{cluster_options, read_config};
 use crate::cli::error::UsageError;
 use crate::cli::interrupt::Interrupt;
 use crate::cli::{logging, resources};
-use crate::net::handshake::admission::{MembershipStatus, RejectionReporter};
-use crate::net::listen::wait_for_name;
-use crate::node::cluster::{ClusterOptions, StartError};
-use crate::node::event_throttle::Subscriber;
-#[cfg(feature = "otlp")]
-use crate::node::otlp::OtlpExporter;
-use crate::node::standalone::{Standalone, stored_members};
-use crate::security::credentials::AccessPolicy;
-use crate::storage::error::StorageCause;
-use crate::storage::replica_storage::replica_folder;
 use crate::tools::metrics;
 use epaxos_core::control::request::Report;
 use epaxos_core::observe::cluster_event::ClusterEvent;
 use epaxos_core::observe::counters::Counters;
 use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::replica::HOLD_AFTER;
+use epaxos_server::admission::{MembershipStatus, RejectionReporter};
+use epaxos_server::live::embedded::{ClusterOptions, StartError};
+use epaxos_server::net::listen::wait_for_name;
+use epaxos_server::replica::event_throttle::Subscriber;
+#[cfg(feature = "otlp")]
+use epaxos_server::replica::otlp::OtlpExporter;
+use epaxos_server::replica::standalone::{Standalone, stored_members};
+use epaxos_server::security::credentials::AccessPolicy;
+use epaxos_server::storage::error::StorageCause;
+use epaxos_server::storage::replica_storage::replica_folder;
 
 /// Runs one replica until a signal ends the process, then prints the counters. Output errors
 /// neither stop the replica nor delay its end.

@@ -1,9 +1,9 @@
 //! Replays a run on a new live cluster.
 
 use crate::cli::resources;
-use crate::node::live::{LiveCluster, Rerun, RerunError};
 use epaxos_core::observe::count::counted;
 use epaxos_core::timeline::tree::{BranchId, RunTree};
+use epaxos_server::live::cluster::{LiveCluster, Rerun, RerunError};
 
 /// Replays the main branch of a run on a new gRPC cluster. Returns a summary, or the first
 /// difference.

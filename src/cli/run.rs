@@ -16,15 +16,15 @@ use crate::cli::interrupt::Interrupt;
 use crate::cli::output::{OutputError, warn_about};
 use crate::cli::resources;
 use crate::files::{FileKind, read_text};
-use crate::node::cluster::ClusterOptions;
-use crate::node::live::LiveCluster;
-use crate::node::monitor::remote::AttachOptions;
 use crate::tools::run;
 use crate::tools::run::{RunError, TracePrinter};
 use epaxos_core::check::RunChecker;
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::observe::count::counted;
 use epaxos_core::script::file::Script;
+use epaxos_server::live::cluster::LiveCluster;
+use epaxos_server::live::embedded::ClusterOptions;
+use epaxos_server::live::remote::AttachOptions;
 
 /// Runs a script on a new cluster, or on the one whose addresses are in the file `running`. Prints the
 /// trace and the output of its commands. With `check`, fails if the run violates a property.

@@ -9,10 +9,10 @@ use crate::cli::cluster_options::read_config;
 use crate::cli::error::Degraded;
 use crate::cli::output::{print, table, warn_about};
 use crate::cli::resources;
-use crate::net::diagnostics::{Diagnosis, Figures, diagnose};
-use crate::net::health::Health;
-use crate::node::client::Survey;
 use epaxos_protocol::id::ReplicaId;
+use epaxos_server::client::Survey;
+use epaxos_server::net::diagnostics::{Diagnosis, Figures, diagnose};
+use epaxos_server::net::health::Health;
 
 /// Asks all replicas at once, and prints a line for each. Fails unless all are ready.
 pub fn run(arguments: &StatusArguments) -> anyhow::Result<()> {

@@ -25,8 +25,6 @@ use crate::grade::calls::Calls;
 use crate::grade::inferred_events::InferredEvents;
 use crate::grade::processes::{Processes, StartCommand};
 use crate::grade::proxies::Proxies;
-use crate::net::client::Connection;
-use crate::security::credentials::Credentials;
 use epaxos_core::check::DecisionChecker;
 use epaxos_core::control::cluster::{Cluster, ProposalResult, Proposer, requests};
 use epaxos_core::control::error::ControlError;
@@ -45,6 +43,8 @@ use epaxos_protocol::id::{MessageId, ReplicaId};
 use epaxos_protocol::message::{Envelope, Message};
 use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_protocol::time::Time;
+use epaxos_server::net::client::Connection;
+use epaxos_server::security::credentials::Credentials;
 
 /// How to reach or start the replicas.
 #[derive(Clone, Debug)]

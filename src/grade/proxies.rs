@@ -14,14 +14,14 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 
 use crate::config::Endpoint;
 use crate::grade::proxies::introductions::{Introductions, ProxyHandshake};
-use crate::net::bounds::{Bounds, Limits};
-use crate::net::convert::MessageCodec;
-use crate::net::health::Health;
-use crate::net::link::{LossReporter, PeerLink};
-use crate::net::liveness::Distance;
-use crate::net::server::{Incoming, Service, serve};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::message::Envelope;
+use epaxos_server::net::bounds::{Bounds, Limits};
+use epaxos_server::net::convert::MessageCodec;
+use epaxos_server::net::health::Health;
+use epaxos_server::net::link::{LossReporter, PeerLink};
+use epaxos_server::net::liveness::Distance;
+use epaxos_server::net::server::{Incoming, Service, serve};
 
 /// One proxy for each replica: it listens in place of the replica, and sends to it in place of the
 /// others.

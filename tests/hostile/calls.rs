@@ -1,6 +1,6 @@
 //! Calls that break the rules of gRPC, quote long texts, or begin and never end.
 
-use epaxos_tui::net::bounds::Limits;
+use epaxos_server::net::bounds::Limits;
 use futures::StreamExt;
 use futures::future::try_join_all;
 use futures::stream::FuturesUnordered;

@@ -13,7 +13,7 @@ mod test_cluster;
 use std::time::Duration;
 
 use epaxos_protocol::id::ReplicaId;
-use epaxos_tui::net::handshake::Hello;
+use epaxos_server::net::handshake::Hello;
 use proptest::collection::vec;
 use proptest::prelude::*;
 use proptest::test_runner::{Config, TestRunner};

@@ -25,8 +25,8 @@ use epaxos_protocol::id::{MessageId, ReplicaId};
 use epaxos_protocol::message::Envelope;
 use epaxos_protocol::quorum::CLUSTER_SIZES;
 use epaxos_protocol::replica::Options;
-use epaxos_tui::net::bytes::StreamEncoder;
-use epaxos_tui::net::convert::MessageCodec;
+use epaxos_server::net::bytes::StreamEncoder;
+use epaxos_server::net::convert::MessageCodec;
 
 use commands::Commands;
 use in_memory::{InMemoryCluster, Stage};

@@ -10,9 +10,9 @@ use crate::tidy::{code, packages, sources};
 
 /// Modules whose files may need each other, because they hold the methods of one type.
 const ONE_TYPE: &[(&str, &str)] = &[
-    ("crates/protocol/src", "replica"), // `Replica`
-    ("src", "node::driver"),            // `Driver`
-    ("src", "node::live"),              // `LiveCluster`
+    ("crates/protocol/src", "replica"),       // `Replica`
+    ("crates/server/src", "replica::driver"), // `Driver`
+    ("crates/server/src", "live::cluster"),   // `LiveCluster`
 ];
 
 /// The path of a module or an item, without `crate`: `["check", "fact", "Fact"]`.

@@ -6,7 +6,7 @@ use std::path::Path;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use epaxos_tui::storage::record_file::RecordFile;
+use epaxos_server::storage::record_file::RecordFile;
 use fastrand::Rng;
 use serde_json::Value;
 

@@ -17,7 +17,7 @@ use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_protocol::image::{ReplicaImage, StageImage};
 use epaxos_protocol::kv::Store;
 use epaxos_protocol::replica::Options;
-use epaxos_tui::net::handshake::history::Footprint;
+use epaxos_server::net::handshake::history::Footprint;
 use epaxos_tui::tools::simulate::SimulationSearch;
 
 pub fn random_run(seed: u64) -> RunTree {

@@ -11,7 +11,7 @@ use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::replica::{HOLD_AFTER, Options};
 use epaxos_protocol::round_trips::QuorumOrder;
 use epaxos_protocol::time::Time;
-use epaxos_tui::node::cluster::ClusterOptions;
+use epaxos_server::live::embedded::ClusterOptions;
 
 fn five_sites(hold_after: Option<NonZeroU64>) -> ClusterOptions {
     ClusterOptions {

@@ -4,9 +4,9 @@ use std::fs;
 
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::replica::{Options, Replica, StoredState};
-use epaxos_tui::node::storage_thread::StorageThread;
-use epaxos_tui::storage::identity::StorageIdentity;
-use epaxos_tui::storage::replica_storage::{ReplicaStorage, StorageChanges, replica_folder};
+use epaxos_server::replica::storage_thread::StorageThread;
+use epaxos_server::storage::identity::StorageIdentity;
+use epaxos_server::storage::replica_storage::{ReplicaStorage, StorageChanges, replica_folder};
 use tempfile::TempDir;
 
 use crate::small_cluster::{SmallCluster, stored_parts};

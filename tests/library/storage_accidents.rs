@@ -2,9 +2,9 @@
 
 use std::fs;
 
-use epaxos_tui::storage::error::StorageCause;
-use epaxos_tui::storage::record_file::{FIRST_POSITION, RecordFile};
-use epaxos_tui::storage::replica_storage::{ReplicaStorage, replica_folder, replica_folders};
+use epaxos_server::storage::error::StorageCause;
+use epaxos_server::storage::record_file::{FIRST_POSITION, RecordFile};
+use epaxos_server::storage::replica_storage::{ReplicaStorage, replica_folder, replica_folders};
 use tempfile::TempDir;
 
 use crate::faulty_disk::{FaultyDisk, ID, Image, identity, in_version_2};

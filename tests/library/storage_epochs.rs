@@ -7,9 +7,9 @@ use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::journal::JournalEntry;
 use epaxos_protocol::replica::Options;
 use epaxos_protocol::step::StepInput;
-use epaxos_tui::storage::error::StorageError;
-use epaxos_tui::storage::identity::StorageIdentity;
-use epaxos_tui::storage::replica_storage::{ReplicaStorage, StorageChanges};
+use epaxos_server::storage::error::StorageError;
+use epaxos_server::storage::identity::StorageIdentity;
+use epaxos_server::storage::replica_storage::{ReplicaStorage, StorageChanges};
 use fastrand::Rng;
 
 use crate::faulty_disk::{FaultyDisk, ID, Image, identity};

@@ -8,8 +8,8 @@
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::kv::Store;
 use epaxos_protocol::replica::{Options, StoredState};
-use epaxos_tui::storage::error::StorageError;
-use epaxos_tui::storage::replica_storage::{ReplicaStorage, StorageChanges};
+use epaxos_server::storage::error::StorageError;
+use epaxos_server::storage::replica_storage::{ReplicaStorage, StorageChanges};
 use fastrand::Rng;
 
 use crate::faulty_disk::{FaultyDisk, ID, Image, in_version_2};

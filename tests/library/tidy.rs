@@ -7,11 +7,38 @@ use std::path::{Path, PathBuf};
 
 const FILE_LINES_MAX: usize = 600;
 
+const GENERATED: &str = "crates/server/generated";
+
+/// `build.rs` says why the server has a copy.
+#[test]
+fn the_generated_code_of_the_server_is_current() {
+    for name in ["epaxos.v1.rs", "epaxos.v1.bin", "epaxos.storage.v1.rs", "plain/epaxos.v1.rs"] {
+        let current = fs::read(Path::new(env!("OUT_DIR")).join("server").join(name)).unwrap();
+        let copy = Path::new(env!("CARGO_MANIFEST_DIR")).join(GENERATED).join(name);
+        if std::env::var_os("UPDATE_GOLDENFILES").is_some() {
+            fs::write(&copy, &current).unwrap();
+        }
+        let is_current = fs::read(&copy).unwrap() == current;
+        assert!(is_current, "{name} is outdated; run this test with UPDATE_GOLDENFILES=1");
+    }
+}
+
+/// Operators filter the log by the released names, and the default name is that of the module.
+#[test]
+fn the_server_names_the_target_of_each_line_of_its_log() {
+    for (path, text) in sources("crates/server/src") {
+        for level in ["trace!(", "debug!(", "info!(", "warn!(", "error!("] {
+            let is_named = |rest: &str| rest.trim_start().starts_with("target: LOG_TARGET");
+            assert!(text.split(level).skip(1).all(is_named), "{}: {level}", path.display());
+        }
+    }
+}
+
 #[test]
 fn files_are_short() {
     let files = ["crates", "src", "tests"].into_iter().flat_map(sources);
-    // Released files never change.
-    for (path, text) in files.filter(|(path, _)| !path.starts_with("tests/released")) {
+    let is_fixed = |path: &Path| path.starts_with("tests/released") || path.starts_with(GENERATED);
+    for (path, text) in files.filter(|(path, _)| !is_fixed(path)) {
         let lines = text.lines().count();
         assert!(lines <= FILE_LINES_MAX, "{} has {lines} lines", path.display());
     }
@@ -25,7 +52,7 @@ const OPENS_FILES: &[(&str, &str)] = &[
     ("grade/processes.rs", "writes to a temporary folder, and creates the log files of replicas"),
     ("grade/submission.rs", "lists the folders of a class, and opens none of their files"),
     ("storage/folder.rs", "creates the data folder and lists its files"),
-    ("node/starved.rs", "tests whether the system can open another file"),
+    ("live/starved.rs", "tests whether the system can open another file"),
     ("tui/state_folder.rs", "lists and replaces its own files, which no user names"),
 ];
 
@@ -36,8 +63,8 @@ fn one_module_opens_files() {
     let calls =
         ["File::open", "File::create", "File::options", "OpenOptions", "fs::read", "fs::write"];
     let mut unused: BTreeSet<&str> = OPENS_FILES.iter().map(|(path, _)| *path).collect();
-    for (path, text) in sources("src") {
-        let name = path.strip_prefix("src").expect("a source").to_string_lossy().into_owned();
+    for (path, text) in ["src", "crates/server/src"].into_iter().flat_map(sources) {
+        let name = path.to_string_lossy().split_once("src/").expect("a source").1.to_owned();
         if name.starts_with("files") {
             continue;
         }

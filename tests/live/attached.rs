@@ -13,9 +13,9 @@ use epaxos_core::timeline::reader::Recorded;
 use epaxos_core::timeline::tree::BranchId;
 use epaxos_protocol::command::Operation;
 use epaxos_protocol::id::ReplicaId;
-use epaxos_tui::node::cluster::ClusterOptions;
-use epaxos_tui::node::live::LiveCluster;
-use epaxos_tui::node::monitor::remote::AttachOptions;
+use epaxos_server::live::cluster::LiveCluster;
+use epaxos_server::live::embedded::ClusterOptions;
+use epaxos_server::live::remote::AttachOptions;
 
 use crate::run_tree::record;
 

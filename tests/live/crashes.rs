@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use epaxos_protocol::command::{Operation, Outcome};
 use epaxos_protocol::id::ReplicaId;
-use epaxos_tui::node::client::NamedClient;
-use epaxos_tui::node::cluster::{ClusterOptions, EmbeddedCluster};
-use epaxos_tui::node::driver::UserOperation;
+use epaxos_server::client::NamedClient;
+use epaxos_server::live::embedded::{ClusterOptions, EmbeddedCluster};
+use epaxos_server::replica::driver::UserOperation;
 use tokio::runtime::Handle;
 use tokio::task::JoinSet;
 

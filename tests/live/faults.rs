@@ -10,8 +10,8 @@ use epaxos_core::observe::counters::Counters;
 use epaxos_core::script::file::Script;
 use epaxos_core::script::session::Session;
 use epaxos_protocol::id::ReplicaId;
-use epaxos_tui::node::cluster::ClusterOptions;
-use epaxos_tui::node::live::LiveCluster;
+use epaxos_server::live::cluster::LiveCluster;
+use epaxos_server::live::embedded::ClusterOptions;
 
 /// A live cluster and a script session.
 struct LiveSession {

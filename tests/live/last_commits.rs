@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use epaxos_protocol::command::Operation;
 use epaxos_protocol::id::ReplicaId;
-use epaxos_tui::net::client::Connection;
-use epaxos_tui::node::cluster::{ClusterOptions, EmbeddedCluster};
-use epaxos_tui::node::driver::ControlOperation;
+use epaxos_server::live::embedded::{ClusterOptions, EmbeddedCluster};
+use epaxos_server::net::client::Connection;
+use epaxos_server::replica::driver::ControlOperation;
 use futures::{StreamExt, stream};
 use tokio::runtime::Handle;
 use tokio::sync::mpsc;

@@ -11,10 +11,10 @@ use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::script::session::Session;
 use epaxos_protocol::command::Operation;
 use epaxos_protocol::id::ReplicaId;
-use epaxos_tui::net::client::Connection;
-use epaxos_tui::node::cluster::ClusterOptions;
-use epaxos_tui::node::live::{ClusterHandle, LiveCluster, spawn};
-use epaxos_tui::node::monitor::remote::AttachOptions;
+use epaxos_server::live::cluster::{ClusterHandle, LiveCluster, spawn};
+use epaxos_server::live::embedded::ClusterOptions;
+use epaxos_server::live::remote::AttachOptions;
+use epaxos_server::net::client::Connection;
 use futures::StreamExt;
 
 fn perform(cluster: &mut LiveCluster, script: &str) -> Result<Vec<String>, String> {

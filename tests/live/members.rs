@@ -11,10 +11,10 @@ use epaxos_core::timeline::branch_format::{BranchFormat, known};
 use epaxos_core::timeline::reader::Recorded;
 use epaxos_core::timeline::tree::{BranchId, RunTree};
 use epaxos_protocol::id::ReplicaId;
-use epaxos_tui::node::cluster::ClusterOptions;
-use epaxos_tui::node::live::LiveCluster;
-use epaxos_tui::node::monitor::remote::AttachOptions;
-use epaxos_tui::storage::replica_storage::replica_folder;
+use epaxos_server::live::cluster::LiveCluster;
+use epaxos_server::live::embedded::ClusterOptions;
+use epaxos_server::live::remote::AttachOptions;
+use epaxos_server::storage::replica_storage::replica_folder;
 use tempfile::TempDir;
 
 use crate::run_tree::record;

@@ -13,7 +13,7 @@ use epaxos_protocol::epoch::{ChangeRequest, Incarnation, Member};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::message::Envelope;
 use epaxos_protocol::time::Time;
-use epaxos_tui::storage::replica_storage::replica_folder;
+use epaxos_server::storage::replica_storage::replica_folder;
 use predicates::str::contains;
 use tempfile::TempDir;
 

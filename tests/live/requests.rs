@@ -8,8 +8,8 @@ use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::kv::Store;
 use epaxos_protocol::replica::{Input, Options, Output, REMEMBERED_WRITES, Replica, ReplyOn};
 use epaxos_protocol::time::Time;
-use epaxos_tui::node::client::NamedClient;
-use epaxos_tui::node::cluster::{self, EmbeddedCluster};
+use epaxos_server::client::NamedClient;
+use epaxos_server::live::embedded::{ClusterOptions, EmbeddedCluster};
 use tokio::runtime::Handle;
 use tonic::Code;
 
@@ -356,7 +356,7 @@ fn latencies_start_at_the_proposal() {
 /// Over gRPC, a write that is repeated too late fails with a reason, for each way to send it.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_write_repeated_too_late_fails_with_a_reason_over_grpc() {
-    let options = cluster::ClusterOptions::new(3);
+    let options = ClusterOptions::new(3);
     let cluster = EmbeddedCluster::start(&options, None, &Handle::current()).expect("free ports");
     let kv =
         |replica: u8| KvClient::connect(format!("http://{}", cluster.endpoint(ReplicaId(replica))));

@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex};
 
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::timeline::tree::{BranchId, RunTree};
-use epaxos_tui::node::live::LiveCluster;
+use epaxos_server::live::cluster::LiveCluster;
 
 /// Returns a tree whose main branch receives all further events of the cluster.
 pub fn record(cluster: &mut LiveCluster) -> Arc<Mutex<RunTree>> {

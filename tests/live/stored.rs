@@ -11,9 +11,9 @@ use epaxos_core::timeline::reader::Recorded;
 use epaxos_core::timeline::tree::{BranchId, RunTree};
 use epaxos_protocol::command::Value;
 use epaxos_protocol::id::ReplicaId;
-use epaxos_tui::node::cluster::{ClusterOptions, StartError};
-use epaxos_tui::node::live::{LiveCluster, RerunError};
-use epaxos_tui::storage::replica_storage::replica_folder;
+use epaxos_server::live::cluster::{LiveCluster, RerunError};
+use epaxos_server::live::embedded::{ClusterOptions, StartError};
+use epaxos_server::storage::replica_storage::replica_folder;
 use epaxos_tui::tools::check::check;
 use tempfile::TempDir;
 

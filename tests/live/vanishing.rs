@@ -7,12 +7,12 @@ use epaxos_core::observe::network::NetworkConditions;
 use epaxos_core::observe::query::Query;
 use epaxos_protocol::command::{Command, Operation, RequestId};
 use epaxos_protocol::id::ReplicaId;
-use epaxos_tui::net::client::Connection;
-use epaxos_tui::net::health::Health;
-use epaxos_tui::node::cluster::{ClusterOptions, EmbeddedCluster};
-use epaxos_tui::node::driver::{ControlOperation, MonitorAction, UserOperation};
-use epaxos_tui::node::monitor::remote::{AttachOptions, RemoteCluster};
-use epaxos_tui::node::status::ReplicaStatus;
+use epaxos_server::live::embedded::{ClusterOptions, EmbeddedCluster};
+use epaxos_server::live::remote::{AttachOptions, RemoteCluster};
+use epaxos_server::net::client::Connection;
+use epaxos_server::net::health::Health;
+use epaxos_server::replica::driver::{ControlOperation, MonitorAction, UserOperation};
+use epaxos_server::replica::status::ReplicaStatus;
 use tokio::runtime::Handle;
 use tokio::sync::mpsc;
 

@@ -4,12 +4,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use assert_cmd::Command;
+use epaxos_server::live::embedded::{ClusterOptions, EmbeddedCluster};
 use epaxos_tui::bench::due::Pace;
 use epaxos_tui::bench::load::{CallMode, Limit, Load, Progress};
 use epaxos_tui::bench::sample::Sample;
 use epaxos_tui::bench::workload::Workload;
 use epaxos_tui::bench::{BenchmarkPlan, BenchmarkTarget};
-use epaxos_tui::node::cluster::{ClusterOptions, EmbeddedCluster};
 use futures::future::join_all;
 use predicates::str::contains;
 use serde_json::Value;

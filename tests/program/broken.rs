@@ -8,10 +8,10 @@ use std::process::{self, Command, Stdio};
 
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::rules::Rules;
+use epaxos_server::live::embedded::ClusterOptions;
+use epaxos_server::replica::standalone::Standalone;
 use epaxos_tui::cli;
 use epaxos_tui::config::Config;
-use epaxos_tui::node::cluster::ClusterOptions;
-use epaxos_tui::node::standalone::Standalone;
 use epaxos_tui::tools::simulate::SimulationSearch;
 
 use crate::support::mutations;

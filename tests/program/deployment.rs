@@ -8,7 +8,7 @@ use std::net::TcpStream;
 use std::path::{Path, PathBuf};
 
 use epaxos_protocol::command::Operation;
-use epaxos_tui::node::client::NamedClient;
+use epaxos_server::client::NamedClient;
 use tempfile::TempDir;
 use tokio::runtime::Runtime;
 use tonic::transport::Endpoint;

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use epaxos_protocol::command::{self, Operation, RequestId};
 use epaxos_protocol::id::ReplicaId;
-use epaxos_tui::net::client::{CallError, Connection};
+use epaxos_server::net::client::{CallError, Connection};
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 use tempfile::TempDir;

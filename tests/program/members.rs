@@ -11,8 +11,8 @@ use std::time::Duration;
 use assert_cmd::assert::Assert;
 use epaxos_protocol::command::{Command, Operation, RequestId};
 use epaxos_protocol::id::ReplicaId;
-use epaxos_tui::net::members::{MemberState, describe};
-use epaxos_tui::node::client::ClusterClient;
+use epaxos_server::client::ClusterClient;
+use epaxos_server::net::members::{MemberState, describe};
 use predicates::str::contains;
 use tokio::runtime::Runtime;
 

@@ -260,8 +260,8 @@ fn anonymous_requests_have_new_numbers_after_a_restart() {
     use epaxos_core::control::request::Report;
     use epaxos_core::observe::cluster_event::{ClusterEvent, StepInput};
     use epaxos_protocol::id::ReplicaId;
-    use epaxos_tui::node::cluster::ClusterOptions;
-    use epaxos_tui::node::standalone::Standalone;
+    use epaxos_server::live::embedded::ClusterOptions;
+    use epaxos_server::replica::standalone::Standalone;
 
     let test = TestConfig::new(3);
     let options =

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use epaxos_protocol::command::{Command, Listing, Operation, Outcome, RequestId, Transaction};
-use epaxos_tui::net::client::{CallError, Connection};
+use epaxos_server::net::client::{CallError, Connection};
 use futures::{StreamExt, stream};
 use tempfile::TempDir;
 use tokio::runtime::Runtime;

@@ -10,10 +10,10 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use epaxos_protocol::id::ReplicaId;
-use epaxos_tui::net::handshake::{Hello, Incarnation};
-use epaxos_tui::security::authority::{CertificateAuthority, KeyAndCertificate, Validity};
-use epaxos_tui::security::credentials::Credentials;
-use epaxos_tui::security::identity::PeerIdentity;
+use epaxos_server::net::handshake::{Hello, Incarnation};
+use epaxos_server::security::authority::{CertificateAuthority, KeyAndCertificate, Validity};
+use epaxos_server::security::credentials::Credentials;
+use epaxos_server::security::identity::PeerIdentity;
 use hyper_util::rt::TokioIo;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tempfile::TempDir;

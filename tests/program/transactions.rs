@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use epaxos_protocol::command::{self, Listing, Operation, RequestId};
-use epaxos_tui::net::client::{CallError, Connection};
+use epaxos_server::net::client::{CallError, Connection};
 use futures::{StreamExt, stream};
 use tokio::runtime::Runtime;
 use tokio::time::{sleep, timeout};

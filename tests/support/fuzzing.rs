@@ -17,10 +17,10 @@ use epaxos_protocol::host::Host;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::replica::Options;
 use epaxos_protocol::time::Time;
-use epaxos_tui::storage::identity::StorageIdentity;
-use epaxos_tui::storage::medium::Medium;
-use epaxos_tui::storage::record_file::RecordFile;
-use epaxos_tui::storage::replica_storage::ReplicaStorage;
+use epaxos_server::storage::identity::StorageIdentity;
+use epaxos_server::storage::medium::Medium;
+use epaxos_server::storage::record_file::RecordFile;
+use epaxos_server::storage::replica_storage::ReplicaStorage;
 use serde_json::json;
 
 /// Splits an input into pieces: a byte for the kind, two for the length, and the body.

@@ -2,8 +2,8 @@
 
 use epaxos_core::observe::network::NetworkConditions;
 use epaxos_protocol::id::ReplicaId;
-use epaxos_tui::node::cluster::EmbeddedCluster;
-use epaxos_tui::node::driver::UserOperation;
+use epaxos_server::live::embedded::EmbeddedCluster;
+use epaxos_server::replica::driver::UserOperation;
 
 /// Pauses or resumes the delivery of messages between the replicas.
 pub async fn set_paused(cluster: &EmbeddedCluster, paused: bool) {

@@ -5,8 +5,8 @@ use std::path::PathBuf;
 use clap::{Args, ValueHint};
 
 use crate::cli::arguments::first::FirstReplicas;
-use crate::security::identity::is_name;
 use epaxos_protocol::id::ReplicaId;
+use epaxos_server::security::identity::is_name;
 
 /// The arguments of `certs`.
 #[derive(Clone, Debug, Args)]

@@ -4,11 +4,11 @@ use clap::Args;
 
 use crate::cli::arguments::tls::TlsArguments;
 use crate::cli::error::UsageError;
-use crate::net::listen::ListenAddress;
-#[cfg(feature = "otlp")]
-use crate::node::otlp::OtlpExporter;
-use crate::security::credentials::AccessPolicy;
 use epaxos_protocol::id::ReplicaId;
+use epaxos_server::net::listen::ListenAddress;
+#[cfg(feature = "otlp")]
+use epaxos_server::replica::otlp::OtlpExporter;
+use epaxos_server::security::credentials::AccessPolicy;
 
 /// The addresses at which a replica accepts connections, and from whom.
 #[derive(Debug, Args)]

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use clap::Args;
 
 use crate::files::{FileKind, read_bytes};
-use crate::security::credentials::Credentials;
+use epaxos_server::security::credentials::Credentials;
 
 /// The options for TLS.
 #[derive(Clone, Debug, Args)]

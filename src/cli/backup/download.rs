@@ -12,12 +12,12 @@ use crate::cli::arguments::backup::BackupArguments;
 use crate::cli::backup::progress::Progress;
 use crate::cli::cluster_options::read_config;
 use crate::cli::resources;
-use crate::net::backup::take_backup;
-use crate::net::backup_file::{BackupHeader, BackupReader};
-use crate::net::client::CallError;
-use crate::node::client::find_members_and_strangers;
-use crate::security::credentials::Credentials;
 use epaxos_protocol::id::ReplicaId;
+use epaxos_server::client::find_members_and_strangers;
+use epaxos_server::net::backup::take_backup;
+use epaxos_server::net::backup_file::{BackupHeader, BackupReader};
+use epaxos_server::net::client::CallError;
+use epaxos_server::security::credentials::Credentials;
 
 /// Writes a backup to `file`, and verifies it there. Returns its header and its sender.
 pub fn from_cluster(

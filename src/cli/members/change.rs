@@ -9,14 +9,14 @@ use tokio::time::{Instant, sleep};
 
 use crate::cli::members::plan::{Goal, not_joining};
 use crate::cli::members::words::{silence, state};
-use crate::net::client::CallError;
-use crate::net::handshake::history::Roster;
-use crate::net::members::{ANSWER_TIMEOUT, MemberState, MembersError, change};
-use crate::node::client::Survey;
-use crate::security::credentials::Credentials;
 use epaxos_protocol::epoch::{ChangeRequest, Member, member_list, member_name};
 use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_server::client::Survey;
+use epaxos_server::net::client::CallError;
+use epaxos_server::net::handshake::history::Roster;
+use epaxos_server::net::members::{ANSWER_TIMEOUT, MemberState, MembersError, change};
+use epaxos_server::security::credentials::Credentials;
 
 /// The state of one command.
 pub struct Change<'a> {

@@ -1,8 +1,8 @@
 //! Describes the answers of a survey.
 
-use crate::net::members::MemberState;
-use crate::node::client::{Survey, SurveyAnswer};
 use epaxos_protocol::id::ReplicaId;
+use epaxos_server::client::{Survey, SurveyAnswer};
+use epaxos_server::net::members::MemberState;
 
 /// Returns the state of a member in one word, and the details.
 pub(super) fn state(survey: &Survey, id: ReplicaId) -> (&'static str, Option<String>) {
@@ -48,8 +48,8 @@ mod tests {
     use epaxos_protocol::epoch::Membership;
 
     use super::*;
-    use crate::net::handshake::Incarnation;
-    use crate::net::handshake::history::Roster;
+    use epaxos_server::net::handshake::Incarnation;
+    use epaxos_server::net::handshake::history::Roster;
 
     #[test]
     fn a_member_that_withholds_says_so() {

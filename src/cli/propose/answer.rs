@@ -7,12 +7,12 @@ use serde_json::{Value as Json, json};
 
 use crate::cli::error::ComparisonFailed;
 use crate::cli::output::{print, print_bytes};
-use crate::net::client::CallError;
 use epaxos_core::observe::count::counted;
 use epaxos_protocol::command::{
     Command, Operation, Outcome, Page, Transaction, TransactionResult, Value, text,
 };
 use epaxos_protocol::id::ReplicaId;
+use epaxos_server::net::client::CallError;
 
 /// The form of the output.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

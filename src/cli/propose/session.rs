@@ -4,10 +4,10 @@ use std::time::SystemTime;
 
 use crate::cli::arguments::propose::ProposeArguments;
 use crate::cli::propose::answer::Answer;
-use crate::node::client::{ClientError, ClusterClient};
-use crate::security::credentials::Credentials;
 use epaxos_protocol::command::{Command, Operation, RequestId};
 use epaxos_protocol::id::ReplicaId;
+use epaxos_server::client::{ClientError, ClusterClient};
+use epaxos_server::security::credentials::Credentials;
 
 /// How a session chooses the replica for a request.
 #[derive(Clone, Copy, Debug)]

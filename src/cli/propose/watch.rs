@@ -12,12 +12,12 @@ use crate::cli::arguments::propose::ProposeArguments;
 use crate::cli::error::conflict;
 use crate::cli::output::print;
 use crate::cli::propose::answer::{Form, entry};
-use crate::net::client::{CallError, Updates, WatchConnection};
-use crate::node::client::{ClientError, find_members_and_strangers};
-use crate::security::credentials::Credentials;
 use epaxos_protocol::command::{Value, text};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::node::{ResetReason, WatchUpdate};
+use epaxos_server::client::{ClientError, find_members_and_strangers};
+use epaxos_server::net::client::{CallError, Updates, WatchConnection};
+use epaxos_server::security::credentials::Credentials;
 
 /// A replica that may serve the watch.
 struct Candidate<'a> {

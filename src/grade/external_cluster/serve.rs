@@ -7,10 +7,10 @@ use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender};
 use tracing::warn;
 
 use crate::grade::external_cluster::ExternalCluster;
-use crate::node::live::{ClusterHandle, ShutdownReport};
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::control::request::Report;
 use epaxos_core::script::session::{ScriptRequest, Session, pause_at_breakpoint};
+use epaxos_server::live::cluster::{ClusterHandle, ShutdownReport};
 
 impl ExternalCluster {
     /// Serves a monitor on a separate thread. The monitor first receives all events so far. The

@@ -12,10 +12,10 @@ use tonic::metadata::MetadataMap;
 use tonic::{Code, Status};
 
 use crate::config::Endpoint;
-use crate::net::handshake::{
+use epaxos_protocol::id::ReplicaId;
+use epaxos_server::net::handshake::{
     Admitted, AnswerError, Handshake, Hello, Incarnation, REJECTION, is_absent,
 };
-use epaxos_protocol::id::ReplicaId;
 
 /// The identities that the replicas have reported.
 #[derive(Debug)]

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use epaxos_protocol::command::RequestId;
 use epaxos_protocol::id::ReplicaId;
-use epaxos_tui::node::cluster::EmbeddedCluster;
+use epaxos_server::live::embedded::EmbeddedCluster;
 use tokio::sync::{mpsc, watch};
 use tokio::time::timeout;
 use tonic::transport::Channel;

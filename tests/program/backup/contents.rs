@@ -12,12 +12,12 @@ use epaxos_protocol::kv::Store;
 use epaxos_protocol::message::{Commit, Message, PreAccept, SnapshotContent};
 use epaxos_protocol::replica::{CopyOrder, CopySize, Input, Options};
 use epaxos_protocol::time::Time;
-use epaxos_tui::net::backup_file::{BackupError, BackupItem, BackupReader};
-use epaxos_tui::net::handshake::admission::{PeerAdmission, RejectionReporter};
-use epaxos_tui::net::handshake::{Handshake, Hello, Incarnation};
-use epaxos_tui::storage::identity::StorageIdentity;
-use epaxos_tui::storage::replica_storage::{ReplicaStorage, StorageChanges};
-use epaxos_tui::storage::restore::restore;
+use epaxos_server::admission::{PeerAdmission, RejectionReporter};
+use epaxos_server::net::backup_file::{BackupError, BackupItem, BackupReader};
+use epaxos_server::net::handshake::{Handshake, Hello, Incarnation};
+use epaxos_server::storage::identity::StorageIdentity;
+use epaxos_server::storage::replica_storage::{ReplicaStorage, StorageChanges};
+use epaxos_server::storage::restore::restore;
 use predicates::str::contains;
 
 use crate::backup::{files, sample};

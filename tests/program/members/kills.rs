@@ -11,9 +11,9 @@ use epaxos_core::observe::filter::Filter;
 use epaxos_core::observe::network::NetworkConditions;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::message::MessageKind;
-use epaxos_tui::net::members::MemberState;
-use epaxos_tui::node::driver::UserOperation;
-use epaxos_tui::node::monitor::remote::{AttachOptions, RemoteCluster};
+use epaxos_server::live::remote::{AttachOptions, RemoteCluster};
+use epaxos_server::net::members::MemberState;
+use epaxos_server::replica::driver::UserOperation;
 use tonic::transport::Endpoint;
 
 use super::Changing;

@@ -5,7 +5,7 @@ use std::process::Command;
 use epaxos_protocol::epoch::ChangeRequest;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::message::MessageKind;
-use epaxos_tui::net::members::{MembersError, change};
+use epaxos_server::net::members::{MembersError, change};
 use predicates::str::contains;
 
 use super::Changing;

@@ -1,0 +1,138 @@
+//! Which peers a replica accepts. `docs/protocol.md` has the argument, under "Incarnations".
+
+use crate::admission::peers::{Introduction, Peers};
+use crate::net::handshake::place::resembles;
+use crate::net::handshake::{Hello, Rejection};
+
+impl Peers {
+    /// Checks whether a peer belongs to the cluster, with its latest data.
+    pub fn check(&self, me: &Hello, them: &Introduction) -> Result<(), Rejection> {
+        let id = them.hello.replica;
+        if self.own.is_none() && them.history.place.is_none() {
+            self.check_configuration(me, them)?;
+            self.check_cluster(me, them)?;
+            return self.check_data(me, them);
+        }
+        if id == me.replica {
+            return Err(Rejection::SameReplica(id));
+        }
+        if !them.follows_changes() {
+            return Err(Rejection::Earlier(id));
+        }
+        let (hello, roster) = (self.hello(me), self.roster(me));
+        if roster.is_empty() || them.history.roster.is_empty() {
+            let fits = self.is_embedded || resembles(&hello.endpoints, &them.hello.endpoints);
+            return if fits { self.check_data(me, them) } else { hello.check(&them.hello, None) };
+        }
+        self.check_cluster(me, them)?;
+        self.check_data(me, them)?;
+        if self.is_embedded {
+            return Ok(());
+        }
+        if let Some(epoch) = self.established_without(them) {
+            let was_member = !them.place().is_founder() || roster.0[id.index()].is_some();
+            return Err(if was_member {
+                Rejection::Removed(id, epoch)
+            } else {
+                Rejection::Restarted(id)
+            });
+        }
+        // Without a common founder, one of the two starts for the first time.
+        if roster.overlaps(&them.history.roster) || self.is_denied_by(me, them) {
+            return Ok(());
+        }
+        hello.check(&them.hello, None)
+    }
+
+    fn check_configuration(&self, me: &Hello, them: &Introduction) -> Result<(), Rejection> {
+        let id = them.hello.replica;
+        let is_known = self.all[id.index()].incarnation == Some(them.hello.incarnation);
+        match me.check(&them.hello, None) {
+            Err(Rejection::Endpoint { replica, theirs, ours, .. }) if replica == id && is_known => {
+                Err(Rejection::Moved { replica, from: ours, to: theirs })
+            }
+            checked => checked,
+        }
+    }
+
+    fn check_cluster(&self, me: &Hello, them: &Introduction) -> Result<(), Rejection> {
+        let id = them.hello.replica;
+        if self.origin != them.history.origin {
+            let mut both = [(me.replica, self.origin), (id, them.history.origin)];
+            both.sort_unstable();
+            return Err(Rejection::Origin(both));
+        }
+        let founders = match (&self.own, them.history.place) {
+            (None, _) => me.endpoints.len(),
+            (_, None) => them.hello.endpoints.len(),
+            // Each of them has the roster of a majority, whatever its size.
+            _ => 0,
+        };
+        if self.roster(me).is_foreign_to(&them.history.roster, founders) {
+            return Err(Rejection::Stranger(id.min(me.replica), id.max(me.replica)));
+        }
+        Ok(())
+    }
+
+    fn check_data(&self, me: &Hello, them: &Introduction) -> Result<(), Rejection> {
+        let (id, place) = (them.hello.replica, them.place());
+        if let Some(known) = self.all[id.index()].incarnation
+            && place.is_founder()
+            && known != them.hello.incarnation
+        {
+            let runs = self.callers(id).any(|it| !it.place().is_joining());
+            return Err(if runs { Rejection::Second(id) } else { Rejection::Restarted(id) });
+        }
+        let starts = self.starts.as_ref().filter(|own| own.holder(id) == place.incarnation);
+        if starts.is_some_and(|own| own.is_missing_in(id, &them.history.starts)) {
+            let evidence = format!("{} knows a start of it that the copy does not", me.replica);
+            return Err(Rejection::Outdated(id, evidence));
+        }
+        Ok(())
+    }
+
+    /// Checks that a caller is no copy of a running replica. Before a change, its configuration shows that.
+    /// A stream alone proves nothing, since it outlasts a host that has lost its power.
+    pub fn check_single(&self, them: &Introduction) -> Result<(), Rejection> {
+        let id = them.hello.replica;
+        let is_copy = self.own.is_some()
+            && self.all[id.index()].answered.iter().any(|it| it.is_twin_of(them))
+            && self.callers(id).any(|it| it.is_twin_of(them));
+        if is_copy { Err(Rejection::Copy(id)) } else { Ok(()) }
+    }
+
+    /// Stops a founder whose cluster has grown without its data. Such founders may be a majority of their
+    /// outdated configuration, and would take the true members for strangers.
+    pub fn note_displacement(&mut self, me: &Hello, them: &Introduction) -> Result<(), Rejection> {
+        let (listed, own) = (&them.hello.endpoints, me.replica.index());
+        let is_displaced = self.own.is_none()
+            && self.origin.is_none()
+            && !self.is_embedded
+            && them.place().epoch > 0
+            && listed.len() > me.endpoints.len()
+            && (listed[own] == me.endpoints[own] || resembles(listed, &me.endpoints))
+            && self.is_denied_by(me, them);
+        if !is_displaced {
+            return Ok(());
+        }
+        let rejection = Rejection::Displaced(me.replica, them.hello.replica);
+        self.all[them.hello.replica.index()].knows_more = Some(rejection.clone());
+        Err(rejection)
+    }
+
+    /// Returns the epoch of this replica, if it is established and has replaced or removed the peer.
+    pub fn established_without(&self, them: &Introduction) -> Option<u64> {
+        let (own, place) = (self.membership(), them.place());
+        let epoch = own.epoch.as_ref().filter(|_| own.is_established() && !place.is_joining())?;
+        let is_left =
+            place.epoch <= epoch.number && !epoch.names(them.hello.replica, place.incarnation);
+        is_left.then_some(epoch.number)
+    }
+
+    /// Whether this replica claims to be a founder, and the peer knows better.
+    pub fn is_denied_by(&self, me: &Hello, them: &Introduction) -> bool {
+        let known = them.history.roster.0[me.replica.index()];
+        self.place().is_founder()
+            && known.map_or(them.expects_no_founder, |it| it != me.incarnation)
+    }
+}

@@ -1,0 +1,182 @@
+//! A client of a whole cluster, which follows its members.
+
+use std::pin::pin;
+use std::time::Duration;
+
+use futures::FutureExt;
+use tokio::task::JoinHandle;
+use tokio::time::{Instant, sleep, timeout};
+
+use crate::client::failover::{PATIENCE, is_complete};
+use crate::client::survey::{LOOKUP_TIMEOUT, Survey};
+use crate::client::{ClientError, NamedClient, propose_at_any};
+use crate::security::credentials::Credentials;
+use epaxos_protocol::command::{Command, Outcome};
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::quorum::ReplicaSet;
+
+/// A client of all members. It asks for them when a request is slow, and now and then while it is in use.
+#[derive(Debug)]
+pub struct ClusterClient {
+    configured: Vec<String>,
+    credentials: Option<Credentials>,
+    timeout: Duration,
+    clients: Vec<NamedClient>,
+    /// The IDs at whose addresses a replica of another cluster runs.
+    strangers: ReplicaSet,
+    /// The replica that has answered last.
+    last: usize,
+    /// When the last lookup in the background began, and its task.
+    lookup: (Instant, Option<JoinHandle<Option<Directory>>>),
+}
+
+/// The addresses of the members, and the IDs whose address is foreign.
+type Directory = (Vec<String>, ReplicaSet);
+
+type Answer = Result<(usize, Outcome), ClientError>;
+
+impl ClusterClient {
+    /// Creates a client that begins with these endpoints, R0 first, and waits `timeout` for each answer. It
+    /// connects on first use. Call this on a runtime.
+    pub fn connect(
+        endpoints: &[String],
+        credentials: Option<&Credentials>,
+        timeout: Duration,
+    ) -> Result<Self, ClientError> {
+        let (configured, credentials) = (endpoints.to_vec(), credentials.cloned());
+        let lookup = (Instant::now(), None);
+        let mut client = Self {
+            configured,
+            credentials,
+            timeout,
+            clients: Vec::new(),
+            strangers: ReplicaSet::NONE,
+            last: 0,
+            lookup,
+        };
+        client.follow(&(endpoints.to_vec(), ReplicaSet::NONE))?;
+        Ok(client)
+    }
+
+    /// Returns the addresses of the members that it knows.
+    pub fn endpoints(&self) -> Vec<String> {
+        self.clients.iter().map(|client| client.endpoint.to_string()).collect()
+    }
+
+    /// Proposes the command of a named client at one replica, or else [at any](propose_at_any). Returns the
+    /// replica that has answered, and the outcome.
+    pub async fn propose(
+        &mut self,
+        at: Option<ReplicaId>,
+        command: &Command,
+    ) -> Result<(ReplicaId, Outcome), ClientError> {
+        self.follow_in_background()?;
+        let (known, last) = (self.clients.clone(), self.last);
+        let mut first = pin!(attempt(&known, self.strangers, at, last, command));
+        let (index, outcome) = tokio::select! {
+            answer = &mut first => answer?,
+            endpoints = self.other_members(at) => {
+                self.follow(&endpoints)?;
+                let second = pin!(attempt(&self.clients, self.strangers, at, last, command));
+                let (answer, other) = futures::future::select(first, second).await.factor_first();
+                better(answer, other, command).await?
+            }
+        };
+        self.last = index;
+        Ok((ReplicaId::from_index(index), outcome))
+    }
+
+    /// Completes when the members have another address for a request.
+    async fn other_members(&self, at: Option<ReplicaId>) -> Directory {
+        let known = self.endpoints();
+        let is_new = |(found, _): &Directory| match at {
+            Some(id) => found.get(id.index()).is_some_and(|it| Some(it) != known.get(id.index())),
+            None => found.iter().any(|it| !known.contains(it)),
+        };
+        loop {
+            sleep(PATIENCE.min(self.timeout / 4)).await;
+            if let Some(found) = self.look_up().await.filter(is_new) {
+                return found;
+            }
+        }
+    }
+
+    fn look_up(&self) -> impl Future<Output = Option<Directory>> + use<> {
+        let (configured, known) = (self.configured.clone(), self.endpoints());
+        let credentials = self.credentials.clone();
+        async move {
+            Survey::take(&[&configured, &known], credentials.as_ref(), LOOKUP_TIMEOUT)
+                .await
+                .directory()
+        }
+    }
+
+    /// Without this, all known replicas could leave one by one, and no request would ever be slow before that.
+    fn follow_in_background(&mut self) -> Result<(), ClientError> {
+        let finished = self.lookup.1.take_if(|task| task.is_finished());
+        if let Some(Ok(Some(endpoints))) = finished.and_then(FutureExt::now_or_never) {
+            self.follow(&endpoints)?;
+        }
+        if self.lookup.1.is_none() && self.lookup.0.elapsed() >= LOOKUP_INTERVAL {
+            self.lookup = (Instant::now(), Some(tokio::spawn(self.look_up())));
+        }
+        Ok(())
+    }
+
+    fn follow(&mut self, (endpoints, strangers): &Directory) -> Result<(), ClientError> {
+        let connect = |endpoint: &String| {
+            if let Some(known) = self.clients.iter().find(|it| *it.endpoint == **endpoint) {
+                return Ok(known.clone());
+            }
+            // Each command brings its own name.
+            let client = NamedClient::connect_with(endpoint, "", self.credentials.as_ref())?;
+            Ok(client.with_timeout(self.timeout).telling_deadline())
+        };
+        self.clients = endpoints.iter().map(connect).collect::<Result<_, ClientError>>()?;
+        self.strangers = *strangers;
+        Ok(())
+    }
+}
+
+async fn attempt(
+    clients: &[NamedClient],
+    strangers: ReplicaSet,
+    at: Option<ReplicaId>,
+    last: usize,
+    command: &Command,
+) -> Answer {
+    let Some(id) = at else {
+        let ids: Vec<_> = ReplicaSet::all(clients.len())
+            .without(strangers)
+            .iter()
+            .map(ReplicaId::index)
+            .collect();
+        let usable: Vec<_> = ids.iter().map(|id| clients[*id].clone()).collect();
+        let first = ids.partition_point(|id| *id < last).checked_rem(ids.len());
+        let first = first.ok_or(ClientError::NoReplica(Vec::new()))?;
+        let (index, outcome) = propose_at_any(&usable, first, command).await?;
+        return Ok((ids[index], outcome));
+    };
+    let client = clients
+        .get(id.index())
+        .filter(|_| !strangers.contains(id))
+        .ok_or(ClientError::NoMember(id))?;
+    Ok((id.index(), client.propose_as(command).await?))
+}
+
+/// Returns the result of two attempts, of which one has ended.
+async fn better(answer: Answer, other: impl Future<Output = Answer>, command: &Command) -> Answer {
+    match answer {
+        Ok((_, ref outcome)) if is_complete(outcome) => answer,
+        Ok(_) => match timeout(PATIENCE, other).await {
+            Ok(Ok(other)) if is_complete(&other.1) => Ok(other),
+            _ => answer,
+        },
+        Err(ClientError::Unsure(_)) => answer,
+        Err(error) if command.operation.is_write() => Err(ClientError::Unsure(Box::new(error))),
+        Err(_) => answer,
+    }
+}
+
+/// The time between two lookups of a client whose requests succeed.
+const LOOKUP_INTERVAL: Duration = Duration::from_secs(5);

@@ -1,0 +1,167 @@
+//! Runs a live cluster for a monitor. Requests arrive and reports leave through channels.
+
+use std::io;
+use std::thread;
+use std::thread::JoinHandle;
+use std::time::Duration;
+
+use tokio::sync::mpsc;
+use tokio::time::sleep_until;
+use tracing::warn;
+
+use crate::live::cluster::LiveCluster;
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::control::request::Report;
+use epaxos_core::observe::cluster_event::ClusterEvent;
+use epaxos_core::observe::network::NetworkConditions;
+use epaxos_core::observe::view::View;
+use epaxos_core::script::session::ScriptRequest;
+use epaxos_core::script::session::{Session, pause_at_breakpoint};
+
+const LOG_TARGET: &str = "epaxos_tui::node::live::serve";
+
+/// A cluster that serves a monitor on a separate thread.
+#[derive(Debug)]
+pub struct ClusterHandle {
+    /// The channel for requests. When it is dropped, the cluster stops.
+    pub requests: mpsc::UnboundedSender<ScriptRequest>,
+    /// The reports of the cluster.
+    pub reports: mpsc::UnboundedReceiver<Report>,
+    /// The thread of the cluster.
+    pub thread: JoinHandle<ShutdownReport>,
+}
+
+impl ClusterHandle {
+    /// Calls `serve` on a new thread, with the other ends of the two channels.
+    pub fn spawn<Serve>(serve: Serve) -> io::Result<Self>
+    where
+        Serve: FnOnce(
+                mpsc::UnboundedReceiver<ScriptRequest>,
+                &mpsc::UnboundedSender<Report>,
+            ) -> ShutdownReport
+            + Send
+            + 'static,
+    {
+        let (requests, request_receiver) = mpsc::unbounded_channel();
+        let (report_sender, reports) = mpsc::unbounded_channel();
+        let thread = thread::Builder::new().name("cluster".to_owned());
+        let thread = thread.spawn(move || serve(request_receiver, &report_sender))?;
+        Ok(Self { requests, reports, thread })
+    }
+}
+
+/// The state of a cluster after its end.
+#[derive(Debug)]
+pub struct ShutdownReport {
+    /// The final view.
+    pub view: View,
+    /// The number of reports that were never processed.
+    pub unread: usize,
+}
+
+/// Runs [`serve`] on a separate thread.
+pub fn spawn(cluster: LiveCluster) -> io::Result<ClusterHandle> {
+    ClusterHandle::spawn(move |requests, reports| serve(cluster, requests, reports))
+}
+
+/// The next input of the loop in [`serve`].
+enum Next {
+    Report(Option<Report>),
+    Request(Option<ScriptRequest>),
+    /// A breakpoint has stopped the replicas, but no reported step has met one.
+    StaleStop,
+    /// A command of the load is due.
+    Load,
+}
+
+/// Executes requests in order, and forwards every report at once, until the request channel closes.
+/// This blocks its thread. The cluster must be new: a monitor that starts with an empty view of the
+/// same configuration then sees the same state as this cluster.
+pub fn serve(
+    mut cluster: LiveCluster,
+    mut requests: mpsc::UnboundedReceiver<ScriptRequest>,
+    reports: &mpsc::UnboundedSender<Report>,
+) -> ShutdownReport {
+    cluster.subscribers.reports = Some(reports.clone());
+    if cluster.view.conditions != NetworkConditions::default() {
+        reports.send(Report::Event(ClusterEvent::Conditions(cluster.view.conditions.clone()))).ok();
+    }
+    cluster.drain_inbox();
+    let mut session = Session::default();
+    let mut last_hit = None;
+    loop {
+        let is_raised = cluster.replicas.is_stopped();
+        let stopped = is_raised && !cluster.effective_conditions().paused;
+        let load = cluster.load_deadline();
+        let load_is_due = async {
+            match load {
+                Some(due) => sleep_until(due).await,
+                None => std::future::pending().await,
+            }
+        };
+        let LiveCluster { runtime, inbox, .. } = &mut cluster;
+        let next = runtime.block_on(async {
+            tokio::select! {
+                biased;
+                // Prefer requests, because a busy cluster always has reports.
+                request = requests.recv() => Next::Request(request),
+                () = load_is_due => Next::Load,
+                report = inbox.recv() => Next::Report(report),
+                () = tokio::time::sleep(STALE_STOP_TIMEOUT), if stopped => Next::StaleStop,
+            }
+        });
+        match next {
+            Next::Report(Some(report)) => {
+                cluster.receive(report);
+                for _ in 0..MAX_REPORTS {
+                    match cluster.inbox.try_recv() {
+                        Ok(report) => cluster.receive(report),
+                        Err(_) => break,
+                    }
+                }
+            }
+            Next::Request(Some(ScriptRequest { id, default_replica: at, command })) => {
+                session.at = at;
+                let result = session.perform(&mut cluster, &command);
+                cluster.drain_inbox();
+                reports.send(Report::CommandOutput { request: id, result }).ok();
+            }
+            Next::Load => {
+                // At a high rate, the next command may always be due.
+                cluster.drain_inbox();
+                if cluster.view.breakpoint_hit == last_hit {
+                    cluster.submit_load();
+                }
+            }
+            Next::StaleStop => resume(&mut cluster),
+            Next::Report(None) | Next::Request(None) => break,
+        }
+        // A step may meet a breakpoint between requests. The monitor derives from the reports which
+        // one.
+        if cluster.view.breakpoint_hit != last_hit {
+            if let Err(error) = pause_at_breakpoint(&mut cluster, last_hit.as_ref()) {
+                warn!(target: LOG_TARGET, "cannot pause the cluster at a breakpoint: {error}");
+            }
+            last_hit.clone_from(&cluster.view.breakpoint_hit);
+        }
+    }
+    let unread = cluster.inbox.len();
+    ShutdownReport { view: cluster.shutdown(), unread }
+}
+
+/// Resumes a cluster that stopped at a breakpoint which the view has not detected. The replicas and
+/// the view use the same test, so this should not happen. Without this function, the cluster would
+/// then stop without an explanation.
+fn resume(cluster: &mut LiveCluster) {
+    cluster.replicas.clear_breakpoint();
+    let conditions = cluster.view.conditions.clone();
+    if let Err(error) = cluster.set_conditions(conditions) {
+        warn!(target: LOG_TARGET, "the cluster stopped without reaching a breakpoint, and cannot resume: {error}");
+    }
+}
+
+/// If replicas have stopped and no report arrives for this time, the cluster resumes.
+const STALE_STOP_TIMEOUT: Duration = Duration::from_millis(200);
+
+/// The maximum number of reports that the loop processes before it checks for requests.
+const MAX_REPORTS: usize = 1_024;

@@ -1,0 +1,265 @@
+//! A client's connection to one replica.
+
+use std::error::Error;
+use std::time::Duration;
+
+use futures::stream::BoxStream;
+use futures::{Stream, StreamExt, TryStreamExt};
+use tonic::metadata::MetadataValue;
+use tonic::transport::Channel;
+use tonic::{Code, ConnectError, Response, Status};
+
+use crate::net::answer_size;
+use crate::net::batching::Batching;
+use crate::net::deadline::MAY_TAKE_EFFECT;
+use crate::net::limited_list::LimitedList;
+use crate::net::limits::{BATCH_MAX, IDENTITY_MAX, VALUE_MAX};
+use crate::net::link::reason;
+use crate::net::liveness::{Dialer, Distance};
+use crate::net::tls::TrustError;
+use crate::net::wire;
+use crate::net::wire::kv_client::KvClient;
+use crate::net::wire::replica_client::ReplicaClient;
+use crate::security::credentials::Credentials;
+use epaxos_protocol::command::{Client, Command, Operation, Outcome, RequestId};
+use epaxos_protocol::node::WatchUpdate;
+
+/// Why a call failed.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum CallError {
+    /// The client could not connect. The replica has not received the request.
+    #[error("{0}")]
+    NotConnected(String),
+    /// The replica went down before it answered, or serves no clients at present. The request may
+    /// still take effect.
+    #[error("{0}")]
+    Unreachable(String),
+    /// The client and the replica do not trust each other. The replica has not received the request,
+    /// and a repetition does not help.
+    #[error("{0}")]
+    Untrusted(String),
+    /// The replica rejected the request.
+    #[error("rejected: {0}")]
+    Rejected(String),
+    /// The replica has ended the call at its deadline. The request may still take effect.
+    #[error("{0}")]
+    Expired(String),
+    /// The answer does not match the request.
+    #[error("the replica sent an invalid answer")]
+    InvalidAnswer,
+}
+
+impl CallError {
+    /// Returns whether the replica may have accepted the request.
+    pub fn may_take_effect(&self) -> bool {
+        !matches!(self, Self::NotConnected(_) | Self::Untrusted(_) | Self::Rejected(_))
+    }
+}
+
+/// A connection. It opens on first use, and again after it breaks. Cheap to clone.
+#[derive(Clone, Debug)]
+pub struct Connection {
+    stub: ReplicaClient<Channel>,
+    batching: Batching,
+}
+
+/// Answers in any order, each with the number of its request.
+pub type Answers = BoxStream<'static, Result<(u64, Outcome), CallError>>;
+
+impl Connection {
+    /// Returns a connection to the replica at `address`, as `host:port`. `None` if the address is
+    /// invalid. Requires a Tokio runtime.
+    pub fn new(address: &str) -> Option<Self> {
+        Self::at_distance(address, Distance::Network)
+    }
+
+    /// Like [`new`](Self::new), for a replica at this distance.
+    pub fn at_distance(address: &str, distance: Distance) -> Option<Self> {
+        Some(Self::from_channel(Dialer::new(address, distance)?.connect_lazy()))
+    }
+
+    /// Like [`new`](Self::new), with TLS if there are credentials.
+    pub fn with_tls(address: &str, credentials: Option<&Credentials>) -> Option<Self> {
+        let dialer = Dialer::new(address, Distance::Network)?.with_tls(credentials, None);
+        Some(Self::from_channel(dialer.connect_lazy()))
+    }
+
+    fn from_channel(channel: Channel) -> Self {
+        let stub = ReplicaClient::new(channel).max_decoding_message_size(ANSWER_MAX);
+        Self { stub, batching: Batching::Allowed }
+    }
+
+    /// Returns the same connection, with this wish for its single calls.
+    pub(crate) fn with_batching(&self, batching: Batching) -> Self {
+        Self { stub: self.stub.clone(), batching }
+    }
+
+    /// Proposes one command.
+    pub async fn propose(&self, command: &Command) -> Result<Outcome, CallError> {
+        self.propose_within(command, None).await
+    }
+
+    /// Proposes one command, and tells the replica the time limit, if there is one.
+    pub(crate) async fn propose_within(
+        &self,
+        command: &Command,
+        limit: Option<Duration>,
+    ) -> Result<Outcome, CallError> {
+        let request = || {
+            let mut request = self.batching.request(write(command));
+            if let Some(limit) = limit {
+                request.set_timeout(limit);
+            }
+            request
+        };
+        let answer = self.call(|mut stub| async move { stub.propose(request()).await }).await?;
+        answer.outcome.map(Into::into).ok_or(CallError::InvalidAnswer)
+    }
+
+    /// Proposes several commands as one instance.
+    pub async fn propose_batch(&self, commands: &[Command]) -> Result<Vec<Outcome>, CallError> {
+        let propose = |mut stub: ReplicaClient<Channel>| async move {
+            let proposals = commands.iter().map(write).collect();
+            let mut request = self.batching.request(LimitedList(proposals));
+            request.metadata_mut().insert(answer_size::KEY, MetadataValue::from(ANSWER_MAX));
+            stub.propose_batch(request).await
+        };
+        let answers = self.call(propose).await?.answers;
+        let outcomes: Option<Vec<_>> =
+            answers.into_iter().map(|answer| answer.outcome.map(Into::into)).collect();
+        outcomes.filter(|outcomes| outcomes.len() == commands.len()).ok_or(CallError::InvalidAnswer)
+    }
+
+    /// Makes a call, and returns its answer.
+    async fn call<T, F: Future<Output = Result<Response<T>, Status>>>(
+        &self,
+        attempt: impl Fn(ReplicaClient<Channel>) -> F,
+    ) -> Result<T, CallError> {
+        Ok(send(|| attempt(self.stub.clone())).await?.into_inner())
+    }
+
+    /// Proposes commands as one instance. Returns the outcome of each command, or why it failed.
+    pub async fn propose_together(
+        &self,
+        commands: Vec<Command>,
+    ) -> impl Iterator<Item = (RequestId, Result<Outcome, String>)> + use<> {
+        let answers = match &commands[..] {
+            [command] => self.propose(command).await.map(|outcome| vec![outcome]),
+            commands => self.propose_batch(commands).await,
+        };
+        commands.into_iter().enumerate().map(move |(index, Command { request, .. })| {
+            let result = answers.as_ref().map(|outcomes| outcomes[index].clone());
+            (request, result.map_err(ToString::to_string))
+        })
+    }
+
+    /// Proposes a stream of operations without waiting for their answers. The caller numbers the
+    /// operations, and the server answers each with its number. The client is anonymous, so no
+    /// operation can be repeated safely.
+    pub async fn propose_stream(
+        &self,
+        operations: impl Stream<Item = (u64, Operation)> + Send + 'static,
+    ) -> Result<Answers, CallError> {
+        let requests = operations.map(|(number, operation)| wire::ProposeRequest {
+            identity: String::new(),
+            number: Some(number),
+            operation: Some((&operation).into()),
+        });
+        let answers = self.stub.clone().propose_stream(requests).await?.into_inner();
+        let answers = answers.map(|answer| {
+            let wire::ProposeResponse { number, outcome, .. } = answer?;
+            let number = number.ok_or(CallError::InvalidAnswer)?;
+            Ok((number, outcome.ok_or(CallError::InvalidAnswer)?.into()))
+        });
+        Ok(answers.boxed())
+    }
+}
+
+/// The updates of a watch.
+pub type Updates = BoxStream<'static, Result<WatchUpdate, CallError>>;
+
+/// A connection for watches. It opens on first use, and again after it breaks.
+#[derive(Debug)]
+pub struct WatchConnection(KvClient<Channel>);
+
+impl WatchConnection {
+    /// Like [`Connection::with_tls`].
+    pub fn new(address: &str, credentials: Option<&Credentials>) -> Option<Self> {
+        let dialer = Dialer::new(address, Distance::Network)?.with_tls(credentials, None);
+        Some(Self(KvClient::new(dialer.connect_lazy())))
+    }
+
+    /// Begins to watch the keys with a prefix.
+    pub async fn watch(&self, prefix: &str) -> Result<Updates, CallError> {
+        let request = || wire::WatchRequest { prefix: prefix.to_owned() };
+        let responses =
+            send(|| async { self.0.clone().watch(request()).await }).await?.into_inner();
+        Ok(responses.err_into().try_filter_map(|it| std::future::ready(Ok(it.read()))).boxed())
+    }
+}
+
+impl From<Status> for CallError {
+    fn from(status: Status) -> Self {
+        let why = reason(&status);
+        match status.code() {
+            _ if has_cause::<TrustError>(&status) => Self::Untrusted(why),
+            Code::PermissionDenied => Self::Untrusted(why),
+            Code::InvalidArgument
+            | Code::OutOfRange
+            | Code::ResourceExhausted
+            | Code::Unimplemented => Self::Rejected(why),
+            Code::DeadlineExceeded if status.message().ends_with(MAY_TAKE_EFFECT) => {
+                Self::Expired(status.message().trim_end_matches(MAY_TAKE_EFFECT).to_owned())
+            }
+            _ if has_cause::<ConnectError>(&status) => Self::NotConnected(why),
+            _ => Self::Unreachable(why),
+        }
+    }
+}
+
+/// Makes a call. Repeats it on a new connection if the last one closed before the request left: the
+/// replica may then say why.
+pub(super) async fn send<T, F: Future<Output = Result<T, Status>>>(
+    attempt: impl Fn() -> F,
+) -> Result<T, Status> {
+    let mut answer = attempt().await;
+    for _ in 0..REPETITIONS {
+        if !answer.as_ref().is_err_and(was_not_sent) {
+            break;
+        }
+        answer = attempt().await;
+    }
+    answer
+}
+
+/// Returns whether the causes of an error include one of type `T`.
+fn has_cause<T: Error + 'static>(error: &dyn Error) -> bool {
+    causes(error).any(<dyn Error>::is::<T>)
+}
+
+/// Returns whether a call failed because its connection closed before the request left.
+fn was_not_sent(status: &Status) -> bool {
+    causes(status).any(|cause| cause.downcast_ref().is_some_and(hyper::Error::is_canceled))
+}
+
+/// Returns the causes of an error, the last one first.
+fn causes(error: &dyn Error) -> impl Iterator<Item = &(dyn Error + 'static)> {
+    std::iter::successors(error.source(), |cause| (*cause).source())
+}
+
+/// How often a client repeats a request that has not left.
+const REPETITIONS: usize = 3;
+
+/// Returns the request for a command. The replica assigns the numbers of anonymous clients.
+fn write(command: &Command) -> wire::ProposeRequest {
+    let Command { request, operation } = command;
+    let operation: &Operation = operation;
+    let (identity, number) = match &request.client {
+        Client::Named(name) => (name.to_string(), Some(request.number)),
+        Client::Anonymous(_) => (String::new(), None),
+    };
+    wire::ProposeRequest { identity, number, operation: Some(operation.into()) }
+}
+
+/// Size limit of an answer in bytes: a full batch whose gets all return a value of maximum length.
+const ANSWER_MAX: usize = BATCH_MAX * (VALUE_MAX + IDENTITY_MAX + answer_size::FRAME);

@@ -1,0 +1,53 @@
+//! gRPC between replicas, and from clients to replicas. This module converts wire messages to the
+//! types of the protocol and back. The generated types never leave it.
+//!
+//! Each replica connects to every other replica and sends only on the streams that it opened
+//! ([`link`]). Messages that arrive on the streams of other replicas, and requests of clients, go
+//! to the replica's single input queue ([`server`]). This module makes no protocol decisions.
+
+mod access;
+pub mod answer_size;
+pub mod backup;
+pub mod backup_file;
+pub(crate) mod batching;
+pub mod bounds;
+pub mod bytes;
+pub mod client;
+mod codec;
+mod conformance;
+pub mod convert;
+mod deadline;
+pub mod diagnostics;
+pub mod echo;
+mod framing;
+pub mod handshake;
+pub mod health;
+pub mod http;
+mod invalid_message;
+mod limited_list;
+pub mod limits;
+pub mod link;
+pub mod listen;
+pub mod liveness;
+pub mod members;
+pub mod monitor;
+pub mod reachability;
+mod retired;
+pub mod server;
+pub mod stored;
+pub(crate) mod throttle;
+pub mod tls;
+
+pub use self::retired::{encode_cache, task_group};
+
+/// The code that `build.rs` generates from `proto/`.
+mod wire {
+    #![allow(dead_code, missing_docs, clippy::all, clippy::pedantic)]
+
+    pub use crate::net::limited_list::LimitedTransaction as Transaction;
+
+    include!("../../generated/epaxos.v1.rs");
+
+    /// The descriptors of the same files, for the gRPC reflection service.
+    pub const FILES: &[u8] = include_bytes!("../../generated/epaxos.v1.bin");
+}

@@ -1,0 +1,264 @@
+//! Lets the links and the handshakes follow the members.
+
+use std::sync::Arc;
+
+use crate::net::handshake::Rejection;
+use crate::net::link::PeerLink;
+use crate::net::liveness::Distance;
+use crate::net::members::MemberState;
+use crate::net::reachability::Contact;
+use crate::replica::driver::Driver;
+use crate::replica::links::{Linker, needed};
+use epaxos_protocol::epoch::{Epoch, Incarnation, Membership, Standing, member_list};
+use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::message::{ChangeMessage, Envelope};
+use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::replica::Replica;
+use epaxos_protocol::time::Time;
+
+/// The state that the links have last followed.
+#[derive(Debug, Default)]
+pub(super) struct Followed {
+    own: Option<Arc<Membership>>,
+    latest: Option<Arc<Epoch>>,
+}
+
+/// The peers that have opened a stream.
+#[derive(Debug, Default)]
+pub(super) struct Callers {
+    known: ReplicaSet,
+    /// Those whose first stream the replica has yet to learn of, because it is paused.
+    deferred: ReplicaSet,
+}
+
+impl Driver {
+    /// Opens the links to the members, and lets them follow each change. With an incarnation, the replica
+    /// discards its state, and waits to join.
+    pub(in crate::replica) fn connect(&mut self, linker: Linker, joins_as: Option<Incarnation>) {
+        self.linker = Some(linker);
+        if let Some(incarnation) = joins_as {
+            self.node.wipe(self.clock.now(), incarnation);
+        }
+        self.follow_members();
+        needed(self.node.host()).iter().for_each(|id| self.relink(id));
+    }
+
+    /// Follows a change in the last step. Call this before its messages leave.
+    #[inline]
+    pub(super) fn follow_members(&mut self) {
+        let (host, Followed { own, latest }) = (self.node.host(), &self.followed);
+        if !is_same(host.durable().membership.as_ref(), own.as_ref())
+            || !is_same(host.latest_epoch(), latest.as_ref())
+        {
+            self.follow_change();
+        }
+    }
+
+    #[cold]
+    fn follow_change(&mut self) {
+        let host = self.node.host();
+        let (own, latest) = (host.durable().membership.clone(), host.latest_epoch().cloned());
+        let before = std::mem::replace(&mut self.followed, Followed { own, latest });
+        let Some(linker) = &self.linker else { return };
+        let (id, own) = (self.id(), host.membership());
+        if let Some(sentence) = describe(id, own).filter(|_| linker.distance == Distance::Network)
+            && before.own.and_then(|own| describe(id, &own)).as_ref() != Some(&sentence)
+        {
+            linker.admission.announce(&sentence);
+        }
+        let needed = needed(host);
+        self.reopen(linker.admission.follow(Arc::new(own.clone()), &linker.endpoints(host)));
+        for peer in needed.iter() {
+            self.relink(peer);
+            // A peer that has rejected this replica may accept it now.
+            self.contact(peer).into_iter().for_each(Contact::record_connection);
+        }
+        self.close_unneeded();
+    }
+
+    /// Lets the link of an ID lead to its endpoint.
+    fn relink(&mut self, to: ReplicaId) {
+        if let Some(linker) = self.linker.as_mut().filter(|_| to != self.node.id())
+            && let Some(endpoint) = linker.endpoint(self.node.host(), to)
+            && linker.target(to) != Some(&endpoint)
+        {
+            self.links[to.index()].iter_mut().for_each(PeerLink::flush);
+            self.links[to.index()] = linker.open(to, endpoint);
+        }
+    }
+
+    fn close(&mut self, to: ReplicaId) {
+        if let Some(linker) = &mut self.linker {
+            linker.close(to);
+            self.links[to.index()] = None;
+        }
+    }
+
+    /// Ends all links. Returns whether each reachable peer has read the last message.
+    pub(super) fn finish_links(&mut self) -> bool {
+        self.links.iter_mut().flatten().for_each(PeerLink::finish);
+        let mut links = ReplicaId::all(REPLICAS_MAX).zip(&self.links);
+        links.all(|(id, link)| {
+            self.unreachable.contains(id) || !link.as_ref().is_some_and(PeerLink::is_open)
+        })
+    }
+
+    /// Repeats the handshakes of these links.
+    fn reopen(&mut self, peers: ReplicaSet) {
+        for peer in peers.iter() {
+            self.close(peer);
+            self.relink(peer);
+        }
+    }
+
+    /// Stops dialling the IDs that are no members. A removed replica calls if it runs again.
+    pub(super) fn close_unneeded(&mut self) {
+        let Some(linker) = &self.linker else { return };
+        let unreachable = *linker.unreachable.borrow();
+        unreachable.without(needed(self.node.host())).iter().for_each(|id| self.close(id));
+    }
+
+    /// Handles a new stream from a peer. One that waits to join thus has its link before the change.
+    pub(super) fn on_connected(&mut self, now: Time, peer: ReplicaId) {
+        self.relink(peer);
+        self.contact(peer).into_iter().for_each(Contact::record_connection);
+        if self.callers.known.insert(peer) && self.followed.own.is_some() {
+            // Within one process, no message is lost before the first stream.
+            if self.linker.iter().any(|linker| linker.distance == Distance::Network) {
+                self.callers.deferred.insert(peer);
+                self.greet_deferred();
+            }
+        } else if self.peers().contains(peer) || self.followed.own.is_some() {
+            self.node.connected(now, peer);
+        }
+    }
+
+    /// Tells the replica of the first streams from its peers, unless it is paused.
+    pub(super) fn greet_deferred(&mut self) {
+        if !self.node.gate().conditions().paused {
+            for peer in std::mem::take(&mut self.callers.deferred).iter() {
+                self.node.connected(self.clock.now(), peer);
+            }
+        }
+    }
+
+    /// Checks that a monitor in another process may discard the state of the replica.
+    pub(super) fn check_wipe(&self, incarnation: Incarnation) -> Result<(), String> {
+        let (id, host) = (self.id(), self.node.host());
+        let admission = self.linker.as_ref().map(|linker| &linker.admission);
+        let Some(admission) = admission.filter(|it| !it.is_embedded()) else {
+            return Err("this cluster runs in one process; change its members in its own monitor"
+                .to_owned());
+        };
+        if self.storage.is_some() {
+            return Err(format!(
+                "{id} has a data folder, which no monitor erases; stop its process, start it with --join and \
+                 an empty folder, and admit it with 'replace {id}' or 'resize'"
+            ));
+        }
+        // No change could admit the replica again.
+        if let Some(peer) = admission.earlier_release(self.peers()) {
+            return Err(Rejection::Earlier(peer).to_string());
+        }
+        let is_named = host.latest_epoch().is_some_and(|epoch| epoch.names(id, incarnation));
+        if is_named || [Incarnation::FOUNDER, host.membership().incarnation].contains(&incarnation)
+        {
+            return Err(format!("{id} has had the incarnation {incarnation} before"));
+        }
+        Ok(())
+    }
+
+    /// Enrolls a joining replica in the cluster that names it, before it can store anything of that cluster.
+    /// Removes the reports of that epoch if their stream does not show the cluster. The replica asks again
+    /// when the next stream begins.
+    pub(super) fn enroll(&mut self, envelopes: &mut Vec<Envelope>) {
+        let (id, own) = (self.id(), self.node.host().membership());
+        let names = |it: &Envelope| match it.message.change() {
+            Some(ChangeMessage::Started { epoch, .. }) => epoch.names(id, own.incarnation),
+            _ => false,
+        };
+        if own.standing == Standing::Joining
+            && let Some(linker) = &self.linker
+            && let Some(started) = envelopes.iter().find(|it| names(it))
+        {
+            match linker.admission.enroll(started.id.sender) {
+                Some(foreign) => self.reopen(foreign),
+                None => envelopes.extract_if(.., |it| names(it)).for_each(|it| self.lose(&it)),
+            }
+        }
+    }
+
+    /// Passes a message to its link.
+    #[inline]
+    pub(super) fn send(&mut self, envelope: Envelope) {
+        if self.links[envelope.to.index()].is_none() {
+            self.relink(envelope.to);
+        }
+        match &mut self.links[envelope.to.index()] {
+            Some(link) => link.buffer(envelope),
+            None => self.lose(&envelope),
+        }
+    }
+
+    /// Reports a message as lost.
+    pub(super) fn lose(&self, envelope: &Envelope) {
+        match &self.links[envelope.to.index()] {
+            Some(link) => link.lose(envelope),
+            None => self.linker.iter().for_each(|linker| linker.losses.report(envelope.id)),
+        }
+    }
+
+    /// Returns the other members of the present epoch.
+    pub(super) fn peers(&self) -> ReplicaSet {
+        ReplicaSet::all(self.node.host().options().quorums.replicas()).without(self.id().into())
+    }
+
+    /// Returns what the replica says in the Members service. `None` if its links are fixed.
+    pub(super) fn member_state(&self) -> Option<MemberState> {
+        let (host, linker) = (self.node.host(), self.linker.as_ref()?);
+        let down = host.check_up().err().map(|error| error.to_string());
+        let progress = host.lagging().and_then(Replica::snapshot_progress);
+        Some(MemberState {
+            replica: self.id(),
+            membership: Arc::new(host.membership().clone()),
+            latest: host.latest_epoch().cloned(),
+            endpoints: linker.endpoints(host),
+            start: linker.admission.start(),
+            founders: linker.admission.roster(),
+            is_lagging: host.lagging().is_some(),
+            withholds: host.report().is_some_and(|it| it.withholds),
+            snapshot: progress.map(|(_, received, parts)| (received, parts)),
+            trouble: self.node.exclusion().map(ToString::to_string).or(down),
+        })
+    }
+}
+
+/// A shared value changes only in a copy, so its address tells enough.
+#[inline]
+fn is_same<T>(one: Option<&Arc<T>>, other: Option<&Arc<T>>) -> bool {
+    one.map(Arc::as_ptr) == other.map(Arc::as_ptr)
+}
+
+/// Returns one entry for each possible ID.
+pub(super) fn for_all_ids(mut links: Vec<Option<PeerLink>>) -> Vec<Option<PeerLink>> {
+    links.resize_with(REPLICAS_MAX, || None);
+    links
+}
+
+/// Says where a replica stands, unless it is a member of epoch 0.
+fn describe(id: ReplicaId, own: &Membership) -> Option<String> {
+    Some(match &own.standing {
+        Standing::Joining => format!(
+            "{id} waits to join; admit it with 'epaxos-tui members replace {id}', or with 'members apply'"
+        ),
+        Standing::Removed(by) => Rejection::Removed(id, by.number).to_string(),
+        Standing::Member => {
+            let epoch = own.epoch.as_ref()?;
+            format!(
+                "{id} is in epoch {}, with the members {}",
+                epoch.number,
+                member_list(&epoch.members)
+            )
+        }
+    })
+}

@@ -1,0 +1,43 @@
+//! The state of a replica for health checks and metrics.
+
+use std::sync::Arc;
+
+use crate::net::health::Health;
+use crate::replica::quota::QuotaStatus;
+use crate::replica::storage_stats::StorageStats;
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::log_size::LogSize;
+
+/// The state of a replica at one moment.
+#[derive(Clone, Debug)]
+pub struct ReplicaStatus {
+    /// Whether the replica serves clients.
+    pub health: Health,
+    /// Who has paused the replica, if it is paused.
+    pub paused_by: Option<Arc<str>>,
+    /// The number of other replicas to which a stream is open, and that answer.
+    pub connected: usize,
+    /// The number of instances that the replica has executed, including truncated ones.
+    pub executed: u64,
+    /// The number of instances that another replica has reported as executed, and this one has not
+    /// executed.
+    pub lag: u64,
+    /// The number of snapshots that the replica has installed since it last started.
+    pub installed_snapshots: u64,
+    /// The sender of the snapshot that the replica fetches, the parts that have arrived, and all parts.
+    pub snapshot: Option<(ReplicaId, u32, u32)>,
+    /// The number of instances in the log.
+    pub instances: usize,
+    /// The executed commands in the log.
+    pub retained: LogSize,
+    /// The number of keys in the store.
+    pub keys: usize,
+    /// The size of the store, and its limit.
+    pub quota: QuotaStatus,
+    /// The number of replicas in the cluster.
+    pub replicas: usize,
+    /// The last epoch that the replica has started.
+    pub epoch: u64,
+    /// `None` if the replica keeps its state in memory.
+    pub storage: Option<StorageStats>,
+}
