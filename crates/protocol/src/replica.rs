@@ -289,6 +289,15 @@ impl<M: StateMachine> Replica<M> {
         out.extend(receivers.map(|to| Output::Send { to, message: message.clone() }));
     }
 
+    /// Sends the first request of a phase.
+    fn send_request(&self, asked: ReplicaSet, request: &Message, out: &mut Vec<Output>) {
+        let first = out.len();
+        self.send(asked, request, out);
+        if self.rules.is_first_release {
+            self.order_as_first_release(request, &mut out[first..]);
+        }
+    }
+
     /// Emits an event if events are on. Nothing else depends on that.
     pub(crate) fn emit(&self, out: &mut Vec<Output>, event: impl FnOnce() -> Event) {
         if self.options.observed {

@@ -63,13 +63,10 @@ impl Rules {
 }
 
 impl<M: StateMachine> Replica<M> {
-    /// Sends the first request of a phase. A leader of the first release asks lagging replicas last.
-    pub(super) fn send_request(&self, asked: ReplicaSet, request: &Message, out: &mut Vec<Output>) {
-        let first = out.len();
-        self.send(asked, request, out);
-        if self.rules.is_first_release && request.ballot().is_some_and(Ballot::is_initial) {
-            out[first..]
-                .sort_by_key(|it| matches!(it, Output::Send { to, .. } if self.is_lagging(*to)));
+    /// Orders the copies of a request as the first release did: a leader asks lagging replicas last.
+    pub(super) fn order_as_first_release(&self, request: &Message, sent: &mut [Output]) {
+        if request.ballot().is_some_and(Ballot::is_initial) {
+            sent.sort_by_key(|it| matches!(it, Output::Send { to, .. } if self.is_lagging(*to)));
         }
     }
 

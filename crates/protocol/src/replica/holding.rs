@@ -18,18 +18,13 @@ use crate::thresholds::{Threshold, Thresholds};
 use crate::time::Time;
 
 impl<M: StateMachine> Replica<M> {
-    /// Proposes new commands, or holds them back. They stay together in either case.
-    pub(super) fn lead_or_hold(
-        &mut self,
-        now: Time,
-        commands: Vec<Command>,
-        out: &mut Vec<Output>,
-    ) {
-        let limit = self.options.hold_after;
-        let Some(cause) = limit.and_then(|limit| self.held.cause(now, &commands, limit.get()))
-        else {
-            return self.lead(now, commands.into(), None, out);
-        };
+    /// Returns why new commands must wait, if they must.
+    pub(super) fn cause_to_hold(&mut self, now: Time, commands: &[Command]) -> Option<HeldFor> {
+        self.held.cause(now, commands, self.options.hold_after?.get())
+    }
+
+    /// Holds new commands back. They stay together.
+    pub(super) fn hold(&mut self, cause: HeldFor, commands: Vec<Command>, out: &mut Vec<Output>) {
         self.emit(out, || self.held_event(&cause, &commands));
         self.held.hold(cause, commands);
     }

@@ -37,8 +37,12 @@ impl<M: StateMachine> Replica<M> {
             }
             !is_repeated
         });
-        if !commands.is_empty() {
-            self.lead_or_hold(now, commands, out);
+        if commands.is_empty() {
+            return;
+        }
+        match self.cause_to_hold(now, &commands) {
+            None => self.lead(now, commands.into(), None, out),
+            Some(cause) => self.hold(cause, commands, out),
         }
     }
 
