@@ -2,7 +2,9 @@
 
 use epaxos_core::check::RunChecker;
 use epaxos_core::control::cluster::Cluster;
-use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent, Snapshot, Step, StepInput};
+use epaxos_core::observe::cluster_event::{
+    ClusterConfig, ClusterEvent, ShownState, Step, StepInput,
+};
 use epaxos_core::observe::encoding::{decode, encode};
 use epaxos_core::observe::view::View;
 use epaxos_core::sim::cluster::SimulatedCluster;
@@ -41,9 +43,9 @@ fn put(number: usize) -> Operation {
 fn shown(cluster: &SimulatedCluster, replica: ReplicaId) -> ClusterEvent {
     let host = cluster.host(replica);
     let excerpt = Some(host.excerpt(BYTES).into());
-    let bytes = encode(&Snapshot { excerpt, ..Snapshot::of(host.blank()) });
+    let bytes = encode(&ShownState { excerpt, ..ShownState::of(host.blank()) });
     assert!((bytes.len() as u64) < 3 * BYTES, "{} bytes", bytes.len());
-    let input = StepInput::Show(decode::<Snapshot>(&bytes).unwrap().into());
+    let input = StepInput::Show(decode::<ShownState>(&bytes).unwrap().into());
     let step = Step { replica, now: Time(0), input, effects: Vec::new(), timer: None };
     ClusterEvent::Step(step.into())
 }

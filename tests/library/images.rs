@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use epaxos_core::control::cluster::Cluster;
-use epaxos_core::observe::cluster_event::{Effect, Snapshot};
+use epaxos_core::observe::cluster_event::{Effect, ShownState};
 use epaxos_core::observe::encoding::{decode, encode};
 use epaxos_core::observe::network::HeldBy;
 use epaxos_core::observe::replay_step::{ReplayInput, ReplayStep};
@@ -12,7 +12,7 @@ use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_core::timeline::reader::Recorded;
 use epaxos_core::timeline::recorder::Recorder;
 use epaxos_core::timeline::tree::{BranchId, RunTree};
-use epaxos_protocol::host::Host;
+use epaxos_protocol::host::Restartable;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_protocol::image::{ReplicaImage, StageImage};
 use epaxos_protocol::kv::Store;
@@ -52,11 +52,11 @@ pub fn attached_recording(run: &RunTree, first: u64, every: u64) -> String {
             let held = flights.filter(|it| it.to == id && it.id.number % 2 == 0);
             let held = held.map(|it| (it.clone(), HeldBy::Pause)).collect();
             let host = whole.host(id).clone();
-            let snapshot = Arc::new(Snapshot {
+            let snapshot = Arc::new(ShownState {
                 skipped: 1,
                 sent: sent[id.index()],
                 held,
-                ..Snapshot::of(host)
+                ..ShownState::of(host)
             });
             let (now, input) = (whole.replicas().clock(id), ReplayInput::Show(snapshot));
             seen.replay(&ReplayStep { replica: id, now, input, unseen: None }).unwrap();
@@ -122,7 +122,7 @@ fn every_state_of_a_random_run_has_an_image() {
             let host = cluster.host(run.step(BranchId::MAIN, at).unwrap().replica);
             let image = host.image();
             reached.extend(parts(&image));
-            let rebuilt = Host::<Store>::from_image(host.options().clone(), image.clone());
+            let rebuilt = Restartable::<Store>::from_image(host.options().clone(), image.clone());
             assert_eq!(rebuilt.map(|it| it.image()), Ok(image), "seed {seed}, step {at}");
         });
     }
@@ -159,10 +159,10 @@ fn an_impossible_image_is_refused_with_the_reason() {
     let refusal = |change: fn(&mut ReplicaImage)| {
         let mut image = busy.clone();
         change(&mut image);
-        assert!(decode::<Host<Store>>(&encode(&(&options, &image))).is_none());
-        Host::<Store>::from_image(options.clone(), image).unwrap_err().to_string()
+        assert!(decode::<Restartable<Store>>(&encode(&(&options, &image))).is_none());
+        Restartable::<Store>::from_image(options.clone(), image).unwrap_err().to_string()
     };
-    assert!(decode::<Host<Store>>(&encode(&(&options, &busy))).is_some());
+    assert!(decode::<Restartable<Store>>(&encode(&(&options, &busy))).is_some());
     assert!(refusal(|it| it.progress.next_slot = 1 << 40).starts_with("the next slot is far"));
     assert!(refusal(|it| it.store.as_mut().unwrap().contents.executed += 1).contains("the store"));
     let foreign = refusal(|it| it.instances[0].0 = InstanceId::new(ReplicaId(200), 0));

@@ -8,7 +8,7 @@ use epaxos_core::control::cluster::Cluster;
 use epaxos_core::observe::cluster_event::{ClusterConfig, Effect, StepInput};
 use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_protocol::command::{Key, Operation, Payload};
-use epaxos_protocol::host::Host;
+use epaxos_protocol::host::Restartable;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_protocol::kv::Store;
 use epaxos_protocol::quorum::CLUSTER_SIZES;
@@ -179,7 +179,7 @@ fn check_order(
 /// Replays the log on new replicas and compares every effect.
 fn check_replay(cluster: &SimulatedCluster, config: &ClusterConfig) {
     let mut hosts: Vec<_> = ReplicaId::all(config.replicas())
-        .map(|id| (Host::<Store>::new(Options { id, ..config.options.clone() }), 0u64))
+        .map(|id| (Restartable::<Store>::new(Options { id, ..config.options.clone() }), 0u64))
         .collect();
     for entry in cluster.view().log.iter() {
         let step = &entry.step;

@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex};
 use epaxos_core::check::recorded;
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::observe::cluster_event::{
-    ClusterConfig, ClusterEvent, Effect, Snapshot, Step, StepInput,
+    ClusterConfig, ClusterEvent, Effect, ShownState, Step, StepInput,
 };
 use epaxos_core::observe::former_names::Named;
 use epaxos_core::observe::schema;
@@ -18,7 +18,7 @@ use epaxos_core::script::session::Session;
 use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_protocol::attributes::{Attributes, Dependencies};
 use epaxos_protocol::command::{Command, Operation, Payload, RequestId};
-use epaxos_protocol::host::Host;
+use epaxos_protocol::host::Restartable;
 use epaxos_protocol::id::{Ballot, InstanceId, MessageId, ReplicaId};
 use epaxos_protocol::instance::Path;
 use epaxos_protocol::kv::Store;
@@ -245,8 +245,8 @@ fn view_of_changes() -> View {
 /// Returns the view of a replica whose events were skipped.
 fn view_of_skipped_events() -> View {
     let config = ClusterConfig::new(REPLICAS);
-    let host = Host::new(config.options.clone());
-    let snapshot = Snapshot { skipped: 48_123, ..Snapshot::of(host) };
+    let host = Restartable::new(config.options.clone());
+    let snapshot = ShownState { skipped: 48_123, ..ShownState::of(host) };
     let mut view = View::new(config);
     view.apply(ClusterEvent::Step(
         Step {

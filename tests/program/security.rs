@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use epaxos_protocol::id::ReplicaId;
-use epaxos_server::net::handshake::{Hello, Incarnation};
+use epaxos_server::net::handshake::{Hello, LogIncarnation};
 use epaxos_server::security::authority::{CertificateAuthority, KeyAndCertificate, Validity};
 use epaxos_server::security::credentials::Credentials;
 use epaxos_server::security::identity::PeerIdentity;
@@ -130,7 +130,7 @@ impl SecureConfig {
         let endpoints: Arc<[String]> = self.ports.endpoints().into();
         let channel = connect(&endpoints[0], tls);
         let hello =
-            Hello { replica: ReplicaId(name), endpoints, incarnation: Incarnation(name.into()) };
+            Hello { replica: ReplicaId(name), endpoints, incarnation: LogIncarnation(name.into()) };
         let mut request = Request::new(futures::stream::pending());
         hello.write(request.metadata_mut());
         ReplicaClient::new(channel).dispatch(request).await.map(drop)

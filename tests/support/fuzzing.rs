@@ -13,7 +13,7 @@ use epaxos_core::timeline::reader::Recorded;
 use epaxos_core::timeline::recorder::Recorder;
 use epaxos_core::timeline::tree::BranchId;
 use epaxos_protocol::command::{Command, Operation, RequestId};
-use epaxos_protocol::host::Host;
+use epaxos_protocol::host::Restartable;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::replica::Options;
 use epaxos_protocol::time::Time;
@@ -100,7 +100,7 @@ pub fn data_files(input: &[u8]) -> bool {
     let Ok(storage) = ReplicaStorage::on_media(media, owner) else { return false };
     let (Ok(state), Ok(_)) = (storage.load(&options), storage.peers()) else { return false };
     storage.starts().add_own(0);
-    let mut host = Host::stored(options, state);
+    let mut host = Restartable::stored(options, state);
     host.restart(Time(0), &mut Vec::new());
     host.replica().unwrap().check_invariants();
     true

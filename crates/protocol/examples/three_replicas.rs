@@ -5,8 +5,8 @@
 use std::collections::VecDeque;
 
 use epaxos_protocol::{
-    Action, Envelope, Grouping, Host, Node, NodeOptions, OpenGate, Operation, Options, Outcome,
-    ReplicaId, Request, Requester, Time,
+    Action, Envelope, Grouping, Node, NodeOptions, OpenGate, Operation, Options, Outcome,
+    ReplicaId, Request, Requester, Restartable, Time,
 };
 
 /// The way back to a client. A server would keep a connection here.
@@ -25,7 +25,7 @@ struct Cluster {
 impl Cluster {
     fn new() -> Self {
         let node = |id| {
-            let host = Host::new(Options { observed: false, ..Options::new(id, 3) });
+            let host = Restartable::new(Options { observed: false, ..Options::new(id, 3) });
             Node::new(host, OpenGate::default(), NodeOptions::default())
         };
         let nodes = ReplicaId::all(3).map(node).collect();

@@ -3,15 +3,15 @@
 
 use crate::attributes::Dependencies;
 use crate::command::{Key, Value};
-use crate::host::Host;
+use crate::host::Restartable;
 use crate::id::{InstanceId, ReplicaId};
 use crate::instance::Instance;
 use crate::kv::Store;
 use crate::replica::{Budget, DurableStore, Options, Replica};
 use crate::snapshot::InstalledState;
-use crate::step::{Excerpt, Snapshot};
+use crate::step::{Excerpt, ShownState};
 
-impl Host<Store> {
+impl Restartable<Store> {
     /// Returns whether a copy of the replica takes at most about `bytes`. Reads no more than that.
     pub fn fits_in(&self, bytes: u64) -> bool {
         let budget = &mut Budget(bytes);
@@ -53,9 +53,9 @@ impl Host<Store> {
     }
 }
 
-impl Snapshot {
+impl ShownState {
     /// Returns the state of a replica that has skipped no steps, and has sent and holds no messages.
-    pub fn of(host: Host<Store>) -> Self {
+    pub fn of(host: Restartable<Store>) -> Self {
         Self { skipped: 0, host, sent: 0, held: Vec::new(), excerpt: None }
     }
 }

@@ -1,4 +1,4 @@
-//! A host: a replica that is up, or has crashed with its durable state.
+//! The duties of a replica's host, and [`Restartable`]: a replica that is up, or has crashed with its durable state.
 //!
 //! # Contract
 //!
@@ -30,12 +30,12 @@
 //!    invariants ([`Replica::check_invariants`]) before the replica takes part again.
 //! 8. **Restart.** Pass the stored state to [`Replica::restart`], and carry out its outputs like
 //!    those of a step. A replica that has lost its stored state may return only as a new
-//!    member: see [`Host::wipe`] and [`Host::change`].
+//!    member: see [`Restartable::wipe`] and [`Restartable::change`].
 //!
-//! [`Host`] keeps the stored state in memory, [`Durable`] and, if [`Durable::keeps_store`] holds, the
+//! [`Restartable`] keeps the stored state in memory, [`Durable`] and, if [`Durable::keeps_store`] holds, the
 //! [`DurableStore`]. The state therefore survives the crashes that users and tests cause. To survive
 //! the end of the process, rebuild it from the journal with [`StoredState::apply`], and continue
-//! with [`Host::stored`].
+//! with [`Restartable::stored`].
 
 use std::any::Any;
 use std::hash::{BuildHasher, BuildHasherDefault, Hash};
@@ -46,11 +46,11 @@ use rustc_hash::FxHasher;
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use crate::admission::{MemberReport, Refusal};
 use crate::command::StateMachine;
 use crate::durable::Durable;
 use crate::epoch::{ChangeRequest, Epoch, Incarnation, Membership, Standing};
 use crate::event::Timer;
+use crate::feasibility::{MemberReport, Refusal};
 use crate::id::ReplicaId;
 use crate::image::ReplicaImage;
 use crate::journal::{JournalEntry, LogProgress};
@@ -63,10 +63,13 @@ use crate::validity::InvalidState;
 
 /// A replica that is up, or the state that remains after its crash.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct Host<M> {
+pub struct Restartable<M> {
     options: Options,
     state: State<M>,
 }
+
+/// The released name.
+pub use self::Restartable as Host;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 enum State<M> {
@@ -117,7 +120,7 @@ impl From<HostError> for String {
     }
 }
 
-impl<M: StateMachine + Default + Clone> Host<M> {
+impl<M: StateMachine + Default + Clone> Restartable<M> {
     /// Creates a replica that is up.
     pub fn new(options: Options) -> Self {
         let replica = Replica::new(options.clone(), M::default());
@@ -408,7 +411,7 @@ impl<M: StateMachine + Default + Clone> Host<M> {
 }
 
 /// [Changes of the members](crate::membership).
-impl<M: StateMachine + Default + Clone> Host<M> {
+impl<M: StateMachine + Default + Clone> Restartable<M> {
     /// Returns what the replica has stored about the members.
     pub fn membership(&self) -> &Membership {
         self.durable().membership()
@@ -460,13 +463,13 @@ impl<M: StateMachine + Default + Clone> Host<M> {
 }
 
 /// Writes the options and the image.
-impl<M: StateMachine + Default + Clone> Serialize for Host<M> {
+impl<M: StateMachine + Default + Clone> Serialize for Restartable<M> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         (&self.options, self.image()).serialize(serializer)
     }
 }
 
-impl<'de, M: StateMachine + Default + Clone> Deserialize<'de> for Host<M> {
+impl<'de, M: StateMachine + Default + Clone> Deserialize<'de> for Restartable<M> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let (options, image) = Deserialize::deserialize(deserializer)?;
         Self::from_image(options, image).map_err(D::Error::custom)

@@ -10,7 +10,7 @@
 //! struct Caller;
 //! impl Requester for Caller {}
 //!
-//! let host = Host::new(Options::new(ReplicaId(0), 3));
+//! let host = Restartable::new(Options::new(ReplicaId(0), 3));
 //! let mut node = Node::new(host, OpenGate::default(), NodeOptions::default());
 //! let request = Request { id: None, operation: Operation::put("x", "1"), client: Caller };
 //! node.request([request], Grouping::Independent);
@@ -29,13 +29,12 @@
 //!    reading order.
 //! 4. The order of execution: [`execution`], [`component`]. The store: [`kv`].
 //! 5. Around a replica: [`host`], [`node`], [`journal`], [`step`], [`event`], [`time`]. Changes of the members:
-//!    [`epoch`], [`admission`], [`membership`].
+//!    [`epoch`], [`feasibility`], [`membership`].
 //! 6. Limits and copies of the state: [`retention`], [`thresholds`], [`round_trips`], [`snapshot`],
 //!    [`stored_writes`], [`image`], [`excerpt`], [`validity`].
 //! 7. Data structures and functions: [`keys`], [`space`], [`log_size`], [`fnv`], [`rng`]. `retired` has the
 //!    deprecated items.
 
-pub mod admission;
 pub mod attributes;
 pub mod command;
 pub mod component;
@@ -44,6 +43,7 @@ pub mod epoch;
 pub mod event;
 pub mod excerpt;
 pub mod execution;
+pub mod feasibility;
 pub mod fnv;
 pub mod host;
 pub mod id;
@@ -74,7 +74,8 @@ pub mod time;
 pub mod validity;
 
 pub use self::command::{Operation, Outcome, RequestId};
-pub use self::host::Host;
+pub use self::feasibility as admission;
+pub use self::host::{Host, Restartable};
 pub use self::id::ReplicaId;
 pub use self::message::Envelope;
 pub use self::node::{Action, Grouping, Node, NodeOptions, OpenGate, Request, Requester};

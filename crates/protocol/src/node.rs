@@ -31,7 +31,7 @@ use std::sync::Arc;
 
 use crate::command::{Command, Key, Payload};
 use crate::epoch::{ChangeRequest, Incarnation};
-use crate::host::{Host, HostError};
+use crate::host::{HostError, Restartable};
 use crate::id::ReplicaId;
 use crate::journal::JournalEntry;
 use crate::kv::Store;
@@ -108,9 +108,9 @@ pub struct Node<C, G = OpenGate> {
 /// Inputs and actions.
 impl<C: Requester, G: MessageGate> Node<C, G> {
     /// Creates a node. It stores the changes of a replica that is
-    /// [journaled](crate::replica::Options::journaled). A replica from [`Host::stored`] is down until
+    /// [journaled](crate::replica::Options::journaled). A replica from [`Restartable::stored`] is down until
     /// [`Node::resume`].
-    pub fn new(host: Host<Store>, gate: G, options: NodeOptions) -> Self {
+    pub fn new(host: Restartable<Store>, gate: G, options: NodeOptions) -> Self {
         let outbox = host.options().journaled.then(|| Outbox::new(&host.options().rules.node));
         let is_unchecked = !host.is_up();
         let mut stepper = Stepper::new(host);
@@ -356,7 +356,7 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
         Ok(())
     }
 
-    /// Discards the whole state, also on the disk; see [`Host::wipe`].
+    /// Discards the whole state, also on the disk; see [`Restartable::wipe`].
     pub fn wipe(&mut self, now: Time, incarnation: Incarnation) {
         self.store();
         self.is_unchecked = false;
@@ -452,7 +452,7 @@ impl<C, G> Node<C, G> {
     }
 
     /// Returns the replica.
-    pub fn host(&self) -> &Host<Store> {
+    pub fn host(&self) -> &Restartable<Store> {
         &self.stepper.host
     }
 

@@ -120,7 +120,7 @@ pub enum Output {
         /// The message.
         message: Message,
     },
-    /// Like [`Output::Send`], for a message that names its epoch. Only a [`Host`](crate::host::Host) returns this,
+    /// Like [`Output::Send`], for a message that names its epoch. Only a [`Restartable`](crate::host::Restartable) returns this,
     /// once its cluster changes the members.
     SendIn {
         /// The epoch.

@@ -9,7 +9,7 @@ use crate::attributes::Dependencies;
 use crate::command::Command;
 use crate::epoch::{ChangeRequest, Incarnation, Membership};
 use crate::event::{Event, Reply, Timer};
-use crate::host::Host;
+use crate::host::Restartable;
 use crate::id::{InstanceId, MessageId, ReplicaId};
 use crate::kv::Store;
 use crate::message::Envelope;
@@ -62,7 +62,7 @@ pub enum StepInput {
     /// effects of the step that panicked are lost.
     Panic(String),
     /// The replica reports events again, after skipped steps.
-    Show(Arc<Snapshot>),
+    Show(Arc<ShownState>),
     /// The replica loaded the state that an earlier process has stored. It is down until its restart.
     /// This is its first step.
     Load(Arc<StoredState<Store>>),
@@ -83,13 +83,13 @@ pub enum Effect {
     Event(Box<Event>),
 }
 
-/// The state of a replica after skipped steps.
+/// The state that a replica shows to a monitor, in place of the steps that it has skipped.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Snapshot {
+pub struct ShownState {
     /// How many steps were skipped.
     pub skipped: u64,
     /// The replica.
-    pub host: Host<Store>,
+    pub host: Restartable<Store>,
     /// The number of messages that it has sent. The next message has this number.
     pub sent: u64,
     /// The messages held at its gate, in order of arrival.
@@ -99,6 +99,9 @@ pub struct Snapshot {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub excerpt: Option<Box<Excerpt>>,
 }
+
+/// The released name.
+pub use self::ShownState as Snapshot;
 
 /// What an observer sees of a replica that is too large to show whole.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -230,7 +233,7 @@ impl Effect {
 #[derive(Clone, Debug)]
 pub struct Stepper {
     /// The replica.
-    pub host: Host<Store>,
+    pub host: Restartable<Store>,
     /// The number of its next message.
     pub sent: u64,
     /// A reusable buffer.
@@ -239,7 +242,7 @@ pub struct Stepper {
 
 impl Stepper {
     /// Creates a stepper whose first message has the number 0.
-    pub fn new(host: Host<Store>) -> Self {
+    pub fn new(host: Restartable<Store>) -> Self {
         Self { host, sent: 0, outputs: Vec::new() }
     }
 

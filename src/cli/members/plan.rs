@@ -1,8 +1,8 @@
 //! The members that an operator wants, and the next change toward them.
 
 use crate::cli::members::words::absence;
-use epaxos_protocol::admission::Refusal;
 use epaxos_protocol::epoch::{Incarnation, Member};
+use epaxos_protocol::feasibility::Refusal;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_server::client::Survey;
 use epaxos_server::net::members::MemberState;

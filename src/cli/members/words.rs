@@ -48,13 +48,13 @@ mod tests {
     use epaxos_protocol::epoch::Membership;
 
     use super::*;
-    use epaxos_server::net::handshake::Incarnation;
+    use epaxos_server::net::handshake::LogIncarnation;
     use epaxos_server::net::handshake::history::Roster;
 
     #[test]
     fn a_member_that_withholds_says_so() {
         let (id, mut founders) = (ReplicaId(0), Roster::default());
-        founders.0[0] = Some(Incarnation(1));
+        founders.0[0] = Some(LogIncarnation(1));
         let member = MemberState {
             replica: id,
             membership: Membership::FOUNDER.into(),

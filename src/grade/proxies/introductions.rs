@@ -14,7 +14,7 @@ use tonic::{Code, Status};
 use crate::config::Endpoint;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_server::net::handshake::{
-    Admitted, AnswerError, Handshake, Hello, Incarnation, REJECTION, is_absent,
+    Admitted, AnswerError, Handshake, Hello, LogIncarnation, REJECTION, is_absent,
 };
 
 /// The identities that the replicas have reported.
@@ -27,7 +27,7 @@ pub(super) struct Introductions {
 
 #[derive(Clone, Debug)]
 struct Identities {
-    incarnations: Vec<Option<Incarnation>>,
+    incarnations: Vec<Option<LogIncarnation>>,
     /// Whether a replica connected without an incarnation.
     some_anonymous: bool,
     /// The rejections of connections, by sender and receiver.
@@ -60,7 +60,7 @@ impl Introductions {
         &self,
         replica: ReplicaId,
         until: impl Fn(&Identities) -> bool,
-    ) -> Option<Incarnation> {
+    ) -> Option<LogIncarnation> {
         let mut known = self.known.subscribe();
         let is_known =
             |known: &Identities| known.incarnations[replica.index()].is_some() || until(known);
@@ -83,7 +83,7 @@ impl ProxyHandshake {
     }
 
     /// Returns the introduction of the replica to `other`.
-    fn hello(&self, other: ReplicaId, incarnation: Incarnation) -> Hello {
+    fn hello(&self, other: ReplicaId, incarnation: LogIncarnation) -> Hello {
         let endpoints = self.introductions.configurations[other.index()].clone();
         Hello { replica: self.me, endpoints, incarnation }
     }
@@ -173,7 +173,7 @@ impl Handshake for ProxyHandshake {
 }
 
 /// The incarnation of a replica that reports none.
-const NO_INCARNATION: Incarnation = Incarnation(0);
+const NO_INCARNATION: LogIncarnation = LogIncarnation(0);
 
 /// The time limit for a replica to report its incarnation.
 const INCARNATION_TIMEOUT: Duration = Duration::from_secs(3);

@@ -4,7 +4,7 @@ use std::fs;
 
 use epaxos_protocol::attributes::Attributes;
 use epaxos_protocol::command::{Command, Listing, Operation, Payload, RequestId};
-use epaxos_protocol::host::Host;
+use epaxos_protocol::host::Restartable;
 use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};
 use epaxos_protocol::instance::Path;
 use epaxos_protocol::journal::JournalEntry;
@@ -14,7 +14,7 @@ use epaxos_protocol::replica::{CopyOrder, CopySize, Input, Options};
 use epaxos_protocol::time::Time;
 use epaxos_server::admission::{PeerAdmission, RejectionReporter};
 use epaxos_server::net::backup_file::{BackupError, BackupItem, BackupReader};
-use epaxos_server::net::handshake::{Handshake, Hello, Incarnation};
+use epaxos_server::net::handshake::{Handshake, Hello, LogIncarnation};
 use epaxos_server::storage::identity::StorageIdentity;
 use epaxos_server::storage::replica_storage::{ReplicaStorage, StorageChanges};
 use epaxos_server::storage::restore::restore;
@@ -27,12 +27,12 @@ const LEADER: ReplicaId = ReplicaId(1);
 const OWNER: StorageIdentity =
     StorageIdentity { replica: ReplicaId(0), replicas: 3, incarnation: 7 };
 
-fn host() -> Host<Store> {
-    Host::new(Options { journaled: true, ..Options::new(OWNER.replica, OWNER.replicas) })
+fn host() -> Restartable<Store> {
+    Restartable::new(Options { journaled: true, ..Options::new(OWNER.replica, OWNER.replicas) })
 }
 
 /// Delivers the commit or the proposal of an instance that depends on the previous slot.
-fn deliver(host: &mut Host<Store>, slot: u64, operation: Operation, is_committed: bool) {
+fn deliver(host: &mut Restartable<Store>, slot: u64, operation: Operation, is_committed: bool) {
     let instance = InstanceId::new(LEADER, slot);
     let payload = Payload::one(Command { request: RequestId::named("ann", slot), operation });
     let mut attributes = Attributes { seq: slot + 1, ..Attributes::FIRST };
@@ -188,7 +188,7 @@ fn every_cut_and_every_changed_bit_is_named() {
 async fn a_replica_is_admitted_once_it_adopts_the_origin() {
     let [member, empty] = [0, 1].map(|id| {
         let endpoints = ["a:1", "b:2", "c:3"].map(str::to_owned).into();
-        let hello = Hello { replica: ReplicaId(id), endpoints, incarnation: Incarnation(1) };
+        let hello = Hello { replica: ReplicaId(id), endpoints, incarnation: LogIncarnation(1) };
         PeerAdmission::new(hello, RejectionReporter::default())
     });
     member.adopt_origin(Some(7));

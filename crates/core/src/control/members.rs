@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use epaxos_protocol::admission::{MemberReport, Refusal};
 use epaxos_protocol::epoch::{ChangeRequest, Incarnation, Member, Membership, Standing};
+use epaxos_protocol::feasibility::{MemberReport, Refusal};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::quorum::{CLUSTER_SIZES, ReplicaSet};
 use epaxos_protocol::replica::Options;

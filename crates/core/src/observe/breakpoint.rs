@@ -14,7 +14,7 @@ use crate::observe::fields::EventFields;
 use crate::observe::log::{Entry, EntryId};
 use crate::observe::query::Query;
 use crate::observe::trace::TraceLine;
-use epaxos_protocol::host::Host;
+use epaxos_protocol::host::Restartable;
 use epaxos_protocol::kv::Store;
 
 /// A step that matched a breakpoint.
@@ -38,7 +38,7 @@ pub fn for_replicas(breakpoints: &[Query], len: EntryId) -> Vec<Query> {
 }
 
 /// Whether a step matches one of these breakpoints, as far as its replica can decide.
-pub fn is_met(breakpoints: &[Query], step: &Arc<Step>, host: &Host<Store>) -> bool {
+pub fn is_met(breakpoints: &[Query], step: &Arc<Step>, host: &Restartable<Store>) -> bool {
     let instances = &host.durable().instances;
     let payload = |id| instances.get(id).and_then(|known| known.payload.as_ref());
     let (fields, is_complete) = EventFields::of_step(step, payload);

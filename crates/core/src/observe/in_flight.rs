@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::observe::cluster_event::{ClusterEvent, Effect, Snapshot, StepInput};
+use crate::observe::cluster_event::{ClusterEvent, Effect, ShownState, StepInput};
 use crate::observe::filter::Filter;
 use crate::observe::log::EntryId;
 use crate::observe::network::HeldBy;
@@ -129,7 +129,7 @@ impl InFlight {
 
     /// Replaces the messages to a replica by the held ones of its snapshot. The others are unknown,
     /// because steps were skipped.
-    fn show(&mut self, replica: ReplicaId, snapshot: &Snapshot) {
+    fn show(&mut self, replica: ReplicaId, snapshot: &ShownState) {
         let envelopes = self.flights.values().map(|flight| &flight.envelope);
         let ids: Vec<_> = envelopes.filter(|it| it.to == replica).map(|it| it.id).collect();
         for id in ids {

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::observe::cluster_event::{Snapshot, Step, StepInput};
+use crate::observe::cluster_event::{ShownState, Step, StepInput};
 use crate::observe::log::Entry;
 use epaxos_protocol::command::Command;
 use epaxos_protocol::epoch::{ChangeRequest, Incarnation};
@@ -56,7 +56,7 @@ pub enum ReplayInput {
     /// The replica loaded the state that an earlier process has stored.
     Load(Arc<StoredState<Store>>),
     /// The monitor received the state of the replica, without the steps before it.
-    Show(Arc<Snapshot>),
+    Show(Arc<ShownState>),
     /// The replica panicked while it processed this input, whose effects are lost.
     Failed(Box<ReplayInput>),
     /// The replica starts empty, with this incarnation.
@@ -71,7 +71,7 @@ pub struct ExpectedStep {
     /// The step.
     pub step: Arc<Step>,
     /// The state of the replica after the step:
-    /// [`Host::fingerprint`](epaxos_protocol::host::Host::fingerprint).
+    /// [`Restartable::fingerprint`](epaxos_protocol::host::Restartable::fingerprint).
     pub state: u64,
 }
 

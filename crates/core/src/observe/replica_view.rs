@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::observe::cluster_event::{Effect, Snapshot, StepInput};
+use crate::observe::cluster_event::{Effect, ShownState, StepInput};
 use crate::observe::counters::{Counters, measured};
 use crate::observe::held_back::HeldBack;
 use crate::observe::log::{Entry, EntryId};
@@ -379,7 +379,7 @@ impl ReplicaView {
     }
 
     /// Replaces the view of the replica by a snapshot.
-    fn show(&mut self, entry: &Entry, snapshot: &Snapshot) {
+    fn show(&mut self, entry: &Entry, snapshot: &ShownState) {
         self.throttled = None;
         self.up = snapshot.host.is_up();
         let reserved = |(id, instance): (InstanceId, &Instance)| {

@@ -17,10 +17,10 @@ use crate::observe::load::LoadSettings;
 use crate::observe::network::{HeldBy, NetworkConditions};
 use crate::observe::view::View;
 use crate::sim::replicas::Replicas;
-use epaxos_protocol::admission::MemberReport;
 use epaxos_protocol::command::{Command, Operation, RequestId};
 use epaxos_protocol::epoch::{ChangeRequest, Incarnation};
-use epaxos_protocol::host::Host;
+use epaxos_protocol::feasibility::MemberReport;
+use epaxos_protocol::host::Restartable;
 use epaxos_protocol::id::{MessageId, ReplicaId};
 use epaxos_protocol::kv::Store;
 use epaxos_protocol::message::Envelope;
@@ -109,7 +109,7 @@ impl SimulatedCluster {
     }
 
     /// Returns the host of a replica.
-    pub fn host(&self, id: ReplicaId) -> &Host<Store> {
+    pub fn host(&self, id: ReplicaId) -> &Restartable<Store> {
         self.replicas.host(id)
     }
 
@@ -125,7 +125,7 @@ impl SimulatedCluster {
 
     /// Checks the invariants of all replicas. Panics if one is violated.
     pub fn check_invariants(&self) {
-        self.replicas.hosts().filter_map(Host::replica).for_each(Replica::check_invariants);
+        self.replicas.hosts().filter_map(Restartable::replica).for_each(Replica::check_invariants);
     }
 
     /// Applies an input at the current time.

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use crate::observe::cluster_event::{ClusterConfig, Step, StepInput};
 use crate::observe::members::ABSENT;
-use epaxos_protocol::host::Host;
+use epaxos_protocol::host::Restartable;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::journal::JournalEntry;
 use epaxos_protocol::kv::Store;
@@ -32,7 +32,7 @@ impl Replicas {
     /// Creates replicas that have received no input.
     pub fn new(config: &ClusterConfig) -> Self {
         let node = |id| Clocked {
-            stepper: Stepper::new(Host::new(Options { id, ..config.options.clone() })),
+            stepper: Stepper::new(Restartable::new(Options { id, ..config.options.clone() })),
             now: Time::default(),
         };
         Self { nodes: ReplicaId::all(config.replicas()).map(node).map(Arc::new).collect() }
@@ -41,7 +41,7 @@ impl Replicas {
     /// Adds replicas that are empty and down, until there are `count`.
     pub fn widen(&mut self, count: usize, options: &Options) {
         for id in ReplicaId::all(count).skip(self.nodes.len()) {
-            let mut host = Host::new(options.of_replica(id));
+            let mut host = Restartable::new(options.of_replica(id));
             host.wipe(ABSENT);
             host.crash();
             self.nodes
@@ -50,12 +50,12 @@ impl Replicas {
     }
 
     /// Returns the host of a replica.
-    pub fn host(&self, id: ReplicaId) -> &Host<Store> {
+    pub fn host(&self, id: ReplicaId) -> &Restartable<Store> {
         &self.nodes[id.index()].stepper.host
     }
 
     /// Returns all hosts in order.
-    pub fn hosts(&self) -> impl DoubleEndedIterator<Item = &Host<Store>> + Clone {
+    pub fn hosts(&self) -> impl DoubleEndedIterator<Item = &Restartable<Store>> + Clone {
         self.nodes.iter().map(|node| &node.stepper.host)
     }
 

@@ -40,7 +40,7 @@ use crate::sim::simulation::machine::{Habits, Machine, OpenRequest, Ticket};
 use epaxos_protocol::attributes::Dependencies;
 use epaxos_protocol::command::Key;
 use epaxos_protocol::event::Rule;
-use epaxos_protocol::host::{Host, panic_text};
+use epaxos_protocol::host::{Restartable, panic_text};
 use epaxos_protocol::id::{InstanceId, MessageId, REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::kv::Store;
 use epaxos_protocol::message::Envelope;
@@ -249,7 +249,7 @@ impl<'a> Simulation<'a> {
 
     fn machine(plan: &Plan, habits: Habits, id: ReplicaId) -> Machine {
         let journaled = plan.disks != DiskModel::Immediate;
-        let host = Host::new(Options { journaled, ..plan.config.options.of_replica(id) });
+        let host = Restartable::new(Options { journaled, ..plan.config.options.of_replica(id) });
         let options = NodeOptions { batch: habits.batch, ..NodeOptions::default() };
         Machine::new(host, options, plan.unwatched.contains(id), plan.sweeps)
     }
@@ -308,11 +308,11 @@ impl<'a> Simulation<'a> {
         Ok(())
     }
 
-    fn host(&self, id: ReplicaId) -> &Host<Store> {
+    fn host(&self, id: ReplicaId) -> &Restartable<Store> {
         self.machines[id.index()].host()
     }
 
-    fn hosts(&self) -> impl Iterator<Item = &Host<Store>> + Clone {
+    fn hosts(&self) -> impl Iterator<Item = &Restartable<Store>> + Clone {
         self.machines.iter().map(Machine::host)
     }
 
@@ -339,7 +339,7 @@ impl<'a> Simulation<'a> {
     /// replica.
     fn working_replicas(&self) -> ReplicaSet {
         let is_lagging = |id| {
-            let mut replicas = self.hosts().filter_map(Host::replica);
+            let mut replicas = self.hosts().filter_map(Restartable::replica);
             replicas.any(|other| other.id() != id && other.is_lagging(id))
         };
         let replicas = ReplicaId::all(self.replica_count());
@@ -356,13 +356,17 @@ impl<'a> Simulation<'a> {
             return !self.is_withheld();
         }
 
-        let helps =
-            |host: &&Host<Store>| host.is_up() && host.durable().installed == Dependencies::NONE;
+        let helps = |host: &&Restartable<Store>| {
+            host.is_up() && host.durable().installed == Dependencies::NONE
+        };
         let helping = self.hosts().filter(helps);
         helping.count() >= self.plan.config.options.quorums.slow()
     }
 
-    fn random_replica(&mut self, filter: impl Fn(&Host<Store>) -> bool) -> Option<ReplicaId> {
+    fn random_replica(
+        &mut self,
+        filter: impl Fn(&Restartable<Store>) -> bool,
+    ) -> Option<ReplicaId> {
         let matching = self.machines.iter().map(Machine::host).filter(|host| filter(host));
         let count = matching.clone().count();
         (count > 0).then(|| {

@@ -8,7 +8,7 @@ use base64::engine::general_purpose::STANDARD;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use crate::observe::cluster_event::Snapshot;
+use crate::observe::cluster_event::ShownState;
 use crate::observe::encoding::{FORMAT, encode, try_decode};
 use epaxos_protocol::durable::Durable;
 use epaxos_protocol::id::ReplicaId;
@@ -41,9 +41,13 @@ pub(super) fn unpack_stored(
 }
 
 /// Reads the state that the replica `id` of `replicas` has shown.
-pub(super) fn unpack_shown(text: &str, id: ReplicaId, replicas: usize) -> Result<Snapshot, String> {
+pub(super) fn unpack_shown(
+    text: &str,
+    id: ReplicaId,
+    replicas: usize,
+) -> Result<ShownState, String> {
     unpack(text, "state", version_1::snapshot, |snapshot| {
-        let Snapshot { skipped, host, sent, held, excerpt } = snapshot;
+        let ShownState { skipped, host, sent, held, excerpt } = snapshot;
         excerpt.is_none()
             && host.id() == id
             && has_size(host.durable(), replicas)

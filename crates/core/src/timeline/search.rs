@@ -31,7 +31,7 @@ use crate::sim::shrink::{fewest, shrink};
 use crate::sim::simulation;
 use crate::timeline::goal::Goal;
 use epaxos_protocol::command::Operation;
-use epaxos_protocol::host::Host;
+use epaxos_protocol::host::Restartable;
 use epaxos_protocol::id::{MessageId, ReplicaId};
 use epaxos_protocol::message::Envelope;
 use epaxos_protocol::time::Time;
@@ -343,7 +343,7 @@ impl SearchState {
             .iter()
             .map(|it| ((it.id.sender, it.id.number), copies(it.id, cluster.in_flight())));
         Self {
-            fingerprints: replicas.hosts().map(Host::fingerprint).collect(),
+            fingerprints: replicas.hosts().map(Restartable::fingerprint).collect(),
             copies: copies.collect(),
             proposer: cluster.proposer().clone(),
             now: cluster.now(),
@@ -407,11 +407,12 @@ impl SearchState {
     }
 
     fn random_action(&self, mix: &FaultMix, rng: &mut Rng) -> Option<ScheduledAction> {
-        let any = |rng: &mut Rng, want: &dyn Fn(&Host<epaxos_protocol::kv::Store>) -> bool| {
-            let fitting: Vec<_> =
-                self.replicas.hosts().filter(|host| want(host)).map(Host::id).collect();
-            (!fitting.is_empty()).then(|| fitting[rng.usize(..fitting.len())])
-        };
+        let any =
+            |rng: &mut Rng, want: &dyn Fn(&Restartable<epaxos_protocol::kv::Store>) -> bool| {
+                let fitting: Vec<_> =
+                    self.replicas.hosts().filter(|host| want(host)).map(Restartable::id).collect();
+                (!fitting.is_empty()).then(|| fitting[rng.usize(..fitting.len())])
+            };
         let mut random = rng.u32(..1_000);
         let mut is = |chance: u32| {
             let hit = random < chance;
@@ -419,7 +420,7 @@ impl SearchState {
             hit
         };
         if is(mix.crashes) {
-            return any(rng, &Host::is_up)
+            return any(rng, &Restartable::is_up)
                 .filter(|_| self.down() < self.failures())
                 .map(ScheduledAction::Crash);
         }

@@ -16,7 +16,7 @@ use std::time::Duration;
 use epaxos_protocol::attributes::{Attributes, Dependencies};
 use epaxos_protocol::command::{Command, Operation, Payload, RequestId};
 use epaxos_protocol::event::{Event, Rule};
-use epaxos_protocol::host::Host;
+use epaxos_protocol::host::Restartable;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_protocol::instance::{Instance, Path, Phase};
 use epaxos_protocol::kv::Store;
@@ -50,7 +50,7 @@ struct SmallCluster {
 /// The state of all replicas and the sent messages.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct State {
-    hosts: Vec<Host<Store>>,
+    hosts: Vec<Restartable<Store>>,
     clocks: Vec<Time>,
     wakes: Vec<u8>,
     sent: BTreeSet<(ReplicaId, ReplicaId, Message)>,
@@ -190,7 +190,7 @@ impl Model for SmallCluster {
         let replicas = self.options.quorums.replicas();
         let mut state = State {
             hosts: ReplicaId::all(replicas)
-                .map(|id| Host::new(Options { id, ..self.options.clone() }))
+                .map(|id| Restartable::new(Options { id, ..self.options.clone() }))
                 .collect(),
             clocks: vec![Time::default(); replicas],
             wakes: self.wakes.clone(),
@@ -317,7 +317,7 @@ fn nontriviality(model: &SmallCluster, state: &State) -> bool {
 /// Replicas that have executed the same instances have the same store, since the two writes differ.
 fn one_order(state: &State) -> bool {
     let mut stores: BTreeMap<(Dependencies, Vec<InstanceId>), &Store> = BTreeMap::new();
-    state.hosts.iter().filter_map(Host::replica).all(|replica| {
+    state.hosts.iter().filter_map(Restartable::replica).all(|replica| {
         let instances = replica.durable().instances.iter();
         let executed = instances.filter(|(_, instance)| instance.phase == Phase::Executed);
         let executed: Vec<_> = executed.map(|(id, _)| id).collect();

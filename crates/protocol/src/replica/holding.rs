@@ -19,7 +19,7 @@ use crate::time::Time;
 
 impl<M: StateMachine> Replica<M> {
     /// Returns why new commands must wait, if they must.
-    pub(super) fn cause_to_hold(&mut self, now: Time, commands: &[Command]) -> Option<HeldFor> {
+    pub(super) fn cause_to_hold(&self, now: Time, commands: &[Command]) -> Option<HeldFor> {
         self.held.cause(now, commands, self.options.hold_after?.get())
     }
 

@@ -5,8 +5,10 @@ use std::time::Duration;
 
 use epaxos_core::check::Property;
 use epaxos_core::control::request::Report;
-use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent, Snapshot, Step, StepInput};
-use epaxos_protocol::host::Host;
+use epaxos_core::observe::cluster_event::{
+    ClusterConfig, ClusterEvent, ShownState, Step, StepInput,
+};
+use epaxos_protocol::host::Restartable;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_protocol::time::Time;
 use epaxos_screens::context::checks::PropertyStatus;
@@ -65,8 +67,8 @@ pub fn throttled(skipped: u64) -> ScreenEvent {
 
 /// Reports a snapshot of R0 in its initial state, which ends the throttling.
 pub fn snapshot() -> ScreenEvent {
-    let host = Host::new(ClusterConfig::new(5).options);
-    let snapshot = Snapshot { skipped: 2_345, ..Snapshot::of(host) };
+    let host = Restartable::new(ClusterConfig::new(5).options);
+    let snapshot = ShownState { skipped: 2_345, ..ShownState::of(host) };
     ScreenEvent::Reports(vec![Report::Event(ClusterEvent::Step(
         Step {
             replica: ReplicaId(0),

@@ -2,7 +2,9 @@
 
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::control::request::Report;
-use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent, Snapshot, Step, StepInput};
+use epaxos_core::observe::cluster_event::{
+    ClusterConfig, ClusterEvent, ShownState, Step, StepInput,
+};
 use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_protocol::command::Operation;
 use epaxos_protocol::id::ReplicaId;
@@ -23,7 +25,7 @@ fn the_monitor_says_that_it_shows_a_part_and_does_not_go_back() {
     let shown = ReplicaId::all(5).map(|replica| {
         let host = cluster.host(replica);
         let excerpt = Some(host.excerpt(if replica.0 == 0 { 150 } else { 250 }).into());
-        let input = StepInput::Show(Snapshot { excerpt, ..Snapshot::of(host.blank()) }.into());
+        let input = StepInput::Show(ShownState { excerpt, ..ShownState::of(host.blank()) }.into());
         let step = Step { replica, now: Time(0), input, effects: Vec::new(), timer: None };
         Report::Event(ClusterEvent::Step(step.into()))
     });

@@ -6,7 +6,9 @@ use epaxos_core::control::cluster::Cluster;
 use epaxos_core::control::request::Report;
 use epaxos_core::explain::question::{About, Question};
 use epaxos_core::explain::{explain, sentence};
-use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent, Snapshot, Step, StepInput};
+use epaxos_core::observe::cluster_event::{
+    ClusterConfig, ClusterEvent, ShownState, Step, StepInput,
+};
 use epaxos_core::observe::replay_step::{ReplayInput, ReplayStep};
 use epaxos_core::observe::view::View;
 use epaxos_core::script::grammar::ScriptCommand;
@@ -94,7 +96,7 @@ fn a_snapshot_shows_reserved_slots_and_executions_but_no_order() {
         cluster.settle().expect("the cluster settles");
     }
     let host = cluster.host(R0).clone();
-    let input = StepInput::Show(Arc::new(Snapshot { skipped: 1, ..Snapshot::of(host) }));
+    let input = StepInput::Show(Arc::new(ShownState { skipped: 1, ..ShownState::of(host) }));
     let step = Step { replica: R0, now: Time(0), input, effects: Vec::new(), timer: None };
     let mut view = View::new(ClusterConfig::new(3));
     view.apply(ClusterEvent::Step(step.into()));

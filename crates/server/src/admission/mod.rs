@@ -1,7 +1,7 @@
 //! What a replica has learned from its handshakes: the first known incarnation of each peer, and
 //! the peers that reject this replica.
 //!
-//! An [incarnation](Incarnation) is the lifetime of a replica's log. A replica that keeps its log
+//! An [incarnation](LogIncarnation) is the lifetime of a replica's log. A replica that keeps its log
 //! in memory has a new incarnation whenever its process starts, and a replica with a data folder
 //! keeps its incarnation. A replica that has lost its log may contradict its own earlier votes. A
 //! peer that knows another incarnation of the replica therefore rejects the new one. The rejected
@@ -38,7 +38,7 @@ use tracing::warn;
 use crate::admission::peers::{Introduction, Peer, PeerRejection, Peers, Stream};
 use crate::net::handshake::history::{FEATURES, Footprint, Starts};
 use crate::net::handshake::{
-    Admitted, AnswerError, COPY, Handshake, Hello, HelloError, Incarnation, KNOWN_AS, MOVED,
+    Admitted, AnswerError, COPY, Handshake, Hello, HelloError, KNOWN_AS, LogIncarnation, MOVED,
     OUTDATED, REJECTION, REMOVED, REPLICAS, RESTARTED, Rejection, SECOND, insert,
 };
 use epaxos_protocol::epoch::Standing;
@@ -78,7 +78,7 @@ impl fmt::Debug for RejectionReporter {
 pub struct PeerRecorder(Box<dyn Fn(KnownIncarnations) + Send + Sync>);
 
 /// The known incarnations of peers.
-pub type KnownIncarnations = Vec<(ReplicaId, Incarnation)>;
+pub type KnownIncarnations = Vec<(ReplicaId, LogIncarnation)>;
 
 impl PeerRecorder {
     /// Returns a recorder that calls `record`.
@@ -152,7 +152,7 @@ impl PeerAdmission {
     pub fn with_known_peers(
         identity: Hello,
         report: RejectionReporter,
-        known: &[(ReplicaId, Incarnation)],
+        known: &[(ReplicaId, LogIncarnation)],
         record: PeerRecorder,
     ) -> Self {
         // A peer with another configuration may have an id that this cluster does not have, such as

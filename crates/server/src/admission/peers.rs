@@ -13,7 +13,7 @@ use crate::net::handshake::history::{
     FEATURES, Footprint, MEMBERS, PeerHistory, Roster, Starts, TRANSACTIONS,
 };
 use crate::net::handshake::place::Place;
-use crate::net::handshake::{Hello, HelloError, Incarnation, Rejection, known_as};
+use crate::net::handshake::{Hello, HelloError, LogIncarnation, Rejection, known_as};
 use epaxos_protocol::epoch::{self, Membership};
 use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::quorum::ReplicaSet;
@@ -73,7 +73,7 @@ impl Introduction {
 
 /// The value of [`KNOWN_AS`](crate::net::handshake::KNOWN_AS) that matches no founder. It keeps the called
 /// replica from taking over the caller's roster.
-const NO_FOUNDER: Incarnation = Incarnation(0);
+const NO_FOUNDER: LogIncarnation = LogIncarnation(0);
 
 /// An open stream from a peer.
 #[derive(Clone, Debug)]
@@ -109,7 +109,7 @@ pub(super) struct Peers {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Peer {
     /// The incarnation of the founder with this ID.
-    pub incarnation: Option<Incarnation>,
+    pub incarnation: Option<LogIncarnation>,
     /// The process that the link to this ID has reached.
     pub answered: Option<Introduction>,
     /// The last reported rejections: of the peer by this replica, and of this replica by the peer.
@@ -174,7 +174,7 @@ impl Peers {
     }
 
     /// Returns the founder that this replica expects when it calls an ID.
-    pub fn known_as(&self, id: ReplicaId) -> Option<Incarnation> {
+    pub fn known_as(&self, id: ReplicaId) -> Option<LogIncarnation> {
         let is_founder = self.holder(id) == Some(epoch::Incarnation::FOUNDER);
         self.all[id.index()].incarnation.or((!is_founder).then_some(NO_FOUNDER))
     }

@@ -4,13 +4,13 @@ use std::time::Duration;
 
 use super::peers::membership_status;
 use super::*;
-use crate::net::handshake::Incarnation;
+use crate::net::handshake::LogIncarnation;
 
 /// Returns the handshakes of one of five replicas, and the reported sentences.
 fn replica(replica: u8, incarnation: u128) -> (PeerAdmission, Arc<Mutex<Vec<String>>>) {
     let endpoints = ["a:1", "b:2", "c:3", "d:4", "e:5"].map(str::to_owned).into();
     let me =
-        Hello { replica: ReplicaId(replica), endpoints, incarnation: Incarnation(incarnation) };
+        Hello { replica: ReplicaId(replica), endpoints, incarnation: LogIncarnation(incarnation) };
     let reported = Arc::new(Mutex::new(Vec::new()));
     let sentences = reported.clone();
     let report = move |sentence: &str| sentences.lock().unwrap().push(sentence.to_owned());
@@ -105,7 +105,7 @@ async fn a_restarted_cluster_recovers_while_an_old_process_is_still_up() {
 async fn a_replica_with_another_configuration_does_not_stop_the_others() {
     let (zero, reported) = replica(0, 1);
     let endpoints = ["a:1", "b:2", "x:3"].map(str::to_owned).into();
-    let me = Hello { replica: ReplicaId(2), endpoints, incarnation: Incarnation(1) };
+    let me = Hello { replica: ReplicaId(2), endpoints, incarnation: LogIncarnation(1) };
     let other = PeerAdmission::new(me, RejectionReporter::new(|_| {}));
     for _ in 0..3 {
         assert!(call(&zero, &other).await.is_none());
@@ -269,7 +269,7 @@ async fn a_folder_that_lacks_a_known_start_is_an_old_copy() {
 async fn a_folder_that_lacks_known_slots_is_an_old_copy_whichever_replica_calls() {
     for calls in [true, false] {
         let zero = stored(0, starts([1]), [0, 30, 0, 0, 0]);
-        zero.peers().all[1].incarnation = Some(Incarnation(1));
+        zero.peers().all[1].incarnation = Some(LogIncarnation(1));
         let one = stored(1, starts([7]), [0, 29, 0, 0, 0]);
         assert!(if calls { call(&one, &zero).await } else { call(&zero, &one).await }.is_none());
         meet(&[&one, &stored(2, starts([2]), [0; 5])]).await;

@@ -46,11 +46,15 @@ pub const ENDPOINTS_MAX: usize = 4 << 10;
 
 /// The lifetime of a replica's log, from an empty log until its loss. A process that keeps its log
 /// in memory chooses a random incarnation when it starts. A data folder contains the incarnation of
-/// its log.
+/// its log. A list of members names it as an [`epoch::Incarnation`](epaxos_protocol::epoch::Incarnation), in which
+/// all founders have the same value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct Incarnation(pub u128);
+pub struct LogIncarnation(pub u128);
 
-impl Incarnation {
+/// The released name.
+pub use self::LogIncarnation as Incarnation;
+
+impl LogIncarnation {
     /// Returns the number that a replica of this incarnation assigns to its first anonymous
     /// request. The numbers of two incarnations must differ; otherwise an answer could go to the
     /// wrong request. Numbers count up from here, so two incarnations that number a billion
@@ -65,13 +69,13 @@ impl Incarnation {
 /// wire format.
 const NUMBER_BITS: u32 = 56;
 
-impl fmt::Display for Incarnation {
+impl fmt::Display for LogIncarnation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{:032x}", self.0)
     }
 }
 
-impl FromStr for Incarnation {
+impl FromStr for LogIncarnation {
     type Err = ();
 
     fn from_str(text: &str) -> Result<Self, ()> {
@@ -89,7 +93,7 @@ pub struct Hello {
     /// The endpoints of its cluster, as `host:port`, R0 first.
     pub endpoints: Arc<[String]>,
     /// Its incarnation.
-    pub incarnation: Incarnation,
+    pub incarnation: LogIncarnation,
 }
 
 /// Why metadata does not contain a valid [`Hello`].
@@ -307,7 +311,7 @@ pub(crate) const SECOND: &str = "second";
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct KnownPeer {
     /// The first known incarnation.
-    pub incarnation: Incarnation,
+    pub incarnation: LogIncarnation,
     /// Whether a stream from that incarnation is open.
     pub connected: bool,
 }
@@ -370,7 +374,7 @@ impl Hello {
 }
 
 /// Returns the incarnation of the called replica that the caller knows, if any.
-pub fn known_as(metadata: &MetadataMap) -> Result<Option<Incarnation>, HelloError> {
+pub fn known_as(metadata: &MetadataMap) -> Result<Option<LogIncarnation>, HelloError> {
     match single_value(metadata, KNOWN_AS, HEX, |text| text.parse().ok()) {
         Err(HelloError::Missing(_)) => Ok(None),
         read => read.map(Some),

@@ -12,8 +12,8 @@ use crate::net::liveness::{Dialer, Distance};
 use crate::net::wire;
 use crate::net::wire::members_client::MembersClient;
 use crate::security::credentials::Credentials;
-use epaxos_protocol::admission::MemberReport;
 use epaxos_protocol::epoch::{ChangeRequest, Epoch, Member, Membership, Standing};
+use epaxos_protocol::feasibility::MemberReport;
 use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::quorum::CLUSTER_SIZES;
 

@@ -13,7 +13,7 @@ use std::sync::atomic::{AtomicU8, Ordering};
 use epaxos_core::observe::breakpoint::is_met;
 use epaxos_core::observe::cluster_event::Step;
 use epaxos_core::observe::query::Query;
-use epaxos_protocol::host::Host;
+use epaxos_protocol::host::Restartable;
 use epaxos_protocol::kv::Store;
 
 /// The shared signal that stops all replicas of a cluster at a breakpoint. Replicas read it before
@@ -92,7 +92,7 @@ impl Breakpoints {
     }
 
     /// Raises the stop signal if a step of the replica meets a breakpoint.
-    pub fn test(&self, step: &Arc<Step>, host: &Host<Store>) {
+    pub fn test(&self, step: &Arc<Step>, host: &Restartable<Store>) {
         if !self.queries.is_empty() && is_met(&self.queries, step, host) {
             self.signal.transition(ARMED, RAISED);
         }

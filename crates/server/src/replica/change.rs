@@ -10,8 +10,8 @@ use crate::net::members::{ANSWER_TIMEOUT, MemberState, MembersError, describe, i
 use crate::replica::driver::{ControlOperation, UserOperation};
 use crate::replica::handle::ReplicaHandle;
 use epaxos_core::control::error::ControlError;
-use epaxos_protocol::admission::Refusal;
 use epaxos_protocol::epoch::{ChangeRequest, Member};
+use epaxos_protocol::feasibility::Refusal;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_protocol::replica::Options;

@@ -42,7 +42,7 @@ use epaxos_core::control::error::ControlError;
 use epaxos_core::control::node_gate::NodeGate;
 use epaxos_core::observe::network::NetworkConditions;
 use epaxos_protocol::command::Key;
-use epaxos_protocol::host::{Host, panic_message};
+use epaxos_protocol::host::{Restartable, panic_message};
 use epaxos_protocol::id::{MessageId, ReplicaId};
 use epaxos_protocol::kv::Store;
 use epaxos_protocol::node::{Action, BatchLimits, Grouping, Node, NodeOptions, Request, Requester};
@@ -137,8 +137,8 @@ impl Driver {
         let monitors = Monitors::new(&config.conditions);
         let gate = NodeGate::new(config.conditions, options.rules);
         let host = match config.storage.as_mut().and_then(|storage| storage.state.take()) {
-            Some(state) => Host::stored(options, state),
-            None => Host::new(options),
+            Some(state) => Restartable::stored(options, state),
+            None => Restartable::new(options),
         };
         let options = NodeOptions {
             batch: if config.batch { BATCH } else { BatchLimits::NONE },

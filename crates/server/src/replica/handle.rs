@@ -248,7 +248,7 @@ mod tests {
     use super::*;
     use crate::admission::RejectionReporter;
     use crate::net::convert::MessageCodec;
-    use crate::net::handshake::{Hello, Incarnation};
+    use crate::net::handshake::{Hello, LogIncarnation};
     use crate::net::link::PeerLink;
     use crate::net::liveness::Distance;
     use crate::replica::clock;
@@ -270,7 +270,7 @@ mod tests {
         let id = ReplicaId(0);
         let (queue, incoming) = mpsc::channel(1);
         let endpoints = ["a:1", "b:2", "c:3"].map(str::to_owned).into();
-        let hello = Hello { replica: id, endpoints, incarnation: Incarnation(1) };
+        let hello = Hello { replica: id, endpoints, incarnation: LogIncarnation(1) };
         let admission = PeerAdmission::new(hello, RejectionReporter::default());
         let link = |to| {
             let (at, losses) = (("127.0.0.1:1", Distance::Network), LossReporter::new(|_| {}));

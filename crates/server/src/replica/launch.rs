@@ -14,7 +14,7 @@ use crate::admission::{PeerAdmission, PeerRecorder, RejectionReporter, StoredPas
 use crate::net::bounds::Limits;
 use crate::net::convert::MessageCodec;
 use crate::net::handshake::history::{Footprint, Starts};
-use crate::net::handshake::{Hello, Incarnation};
+use crate::net::handshake::{Hello, LogIncarnation};
 use crate::net::health::Health;
 use crate::net::liveness::{Distance, enable_keep_alive};
 use crate::net::members::is_dialable;
@@ -40,7 +40,7 @@ use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::observe::network::NetworkConditions;
 use epaxos_protocol::command::Key;
 use epaxos_protocol::epoch::{self, Membership};
-use epaxos_protocol::host::Host;
+use epaxos_protocol::host::Restartable;
 use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::kv::Store;
 use epaxos_protocol::quorum::{Quorums, ReplicaSet};
@@ -65,7 +65,7 @@ pub(crate) struct ClusterContext {
     /// The signal that stops all replicas at a breakpoint.
     pub stop_signal: Arc<StopSignal>,
     /// The incarnation of every replica that has no data folder.
-    pub incarnation: Incarnation,
+    pub incarnation: LogIncarnation,
     /// A number that no other process has.
     pub process: u128,
     /// The folder in which the replicas store their state.
@@ -142,7 +142,7 @@ impl ClusterContext {
         folder: &Path,
         joins_as: Option<epoch::Incarnation>,
     ) -> Result<OpenStorage, StartError> {
-        let Incarnation(incarnation) = self.incarnation;
+        let LogIncarnation(incarnation) = self.incarnation;
         let replicas = self.options(id).quorums.replicas();
         let identity = StorageIdentity { replica: id, replicas, incarnation };
         let mut storage = ReplicaStorage::open(folder, identity)?;
@@ -152,15 +152,16 @@ impl ClusterContext {
             && storage.starts().origin.is_none()
             && storage.membership()?.is_none()
         {
-            let mut host = Host::<Store>::new(Options { journaled: true, ..self.options(id) });
+            let mut host =
+                Restartable::<Store>::new(Options { journaled: true, ..self.options(id) });
             host.wipe(incarnation);
             let entries = vec![host.take_journal_entry()];
             storage.write(&StorageChanges { entries, ..Default::default() })?;
         }
         let state = storage.has_state().then(|| storage.load(&self.config.options)).transpose()?;
         let peers = storage.peers()?.into_iter();
-        let peers = peers.map(|(id, incarnation)| (id, Incarnation(incarnation))).collect();
-        let incarnation = Incarnation(storage.identity().incarnation);
+        let peers = peers.map(|(id, incarnation)| (id, LogIncarnation(incarnation))).collect();
+        let incarnation = LogIncarnation(storage.identity().incarnation);
         let mut starts = storage.starts();
         starts.add_own(getrandom::u32().map_err(|error| StartError::Random(error.to_string()))?);
         // No peer may know a start that is not on the disk.
@@ -180,7 +181,8 @@ impl ClusterContext {
         let Some(stored) = stored else { return PeerAdmission::new(hello, report) };
         let storage = stored.thread.peers();
         let record = PeerRecorder::new(move |peers| {
-            storage.set(peers.into_iter().map(|(id, Incarnation(number))| (id, number)).collect());
+            storage
+                .set(peers.into_iter().map(|(id, LogIncarnation(number))| (id, number)).collect());
         });
         PeerAdmission::with_known_peers(hello, report, &stored.peers, record)
     }
@@ -350,9 +352,9 @@ pub(crate) fn stored_endpoints(own: &Membership, id: ReplicaId) -> Option<Vec<St
 
 /// The open storage of a replica, with its contents.
 struct OpenStorage {
-    incarnation: Incarnation,
+    incarnation: LogIncarnation,
     /// The known incarnations of other replicas.
-    peers: Vec<(ReplicaId, Incarnation)>,
+    peers: Vec<(ReplicaId, LogIncarnation)>,
     /// The known starts, with the present one.
     starts: Starts,
     /// `None` if the replica has never stored anything.
@@ -391,10 +393,10 @@ async fn footprints(
 }
 
 /// Returns a random incarnation, which no other process has.
-pub(crate) fn random_incarnation() -> Result<Incarnation, StartError> {
+pub(crate) fn random_incarnation() -> Result<LogIncarnation, StartError> {
     let mut bytes = [0; 16];
     getrandom::fill(&mut bytes).map_err(|error| StartError::Random(error.to_string()))?;
-    Ok(Incarnation(u128::from_le_bytes(bytes)))
+    Ok(LogIncarnation(u128::from_le_bytes(bytes)))
 }
 
 /// Runs an event loop in a separate task, so that a panic ends only this replica. The loop catches

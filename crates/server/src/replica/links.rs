@@ -14,7 +14,7 @@ use crate::net::liveness::Distance;
 use crate::net::reachability::Contact;
 use crate::security::credentials::Credentials;
 use epaxos_protocol::epoch::Epoch;
-use epaxos_protocol::host::Host;
+use epaxos_protocol::host::Restartable;
 use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::kv::Store;
 use epaxos_protocol::quorum::ReplicaSet;
@@ -59,7 +59,7 @@ pub(super) struct Linker {
 
 impl Linker {
     /// Returns the endpoint of an ID, if the replica knows one.
-    pub fn endpoint(&self, host: &Host<Store>, id: ReplicaId) -> Option<String> {
+    pub fn endpoint(&self, host: &Restartable<Store>, id: ReplicaId) -> Option<String> {
         // A folder may have run in other processes before, with other ports.
         if self.distance == Distance::SameProcess {
             return self.configured.get(id);
@@ -81,7 +81,7 @@ impl Linker {
     }
 
     /// Returns the endpoints of the latest members that the replica knows.
-    pub fn endpoints(&self, host: &Host<Store>) -> Vec<String> {
+    pub fn endpoints(&self, host: &Restartable<Store>) -> Vec<String> {
         let size = host.latest_epoch().map_or(host.options().quorums, |epoch| epoch.quorums());
         let endpoint = |id| self.endpoint(host, id).unwrap_or_else(|| UNKNOWN.to_owned());
         ReplicaId::all(size.replicas()).map(endpoint).collect()
@@ -117,7 +117,7 @@ impl Linker {
 }
 
 /// Returns the IDs that a replica keeps dialling. A link to another ID lasts while its process answers.
-pub(super) fn needed(host: &Host<Store>) -> ReplicaSet {
+pub(super) fn needed(host: &Restartable<Store>) -> ReplicaSet {
     let latest = host.latest_epoch().map_or(0, |epoch| epoch.members.len());
     ReplicaSet::all(host.options().quorums.replicas().max(latest))
 }

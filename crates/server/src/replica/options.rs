@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::net::bounds::Limits;
-use crate::net::handshake::Incarnation;
+use crate::net::handshake::LogIncarnation;
 use crate::net::listen::ListenAddress;
 use crate::security::credentials::{AccessPolicy, Credentials};
 use crate::security::identity::PeerIdentity;
@@ -78,7 +78,7 @@ pub struct ClusterOptions {
     /// Whether the cluster starts paused.
     pub paused: bool,
     /// The incarnation of the replicas. `None` chooses a random one.
-    pub incarnation: Option<Incarnation>,
+    pub incarnation: Option<LogIncarnation>,
     /// The folder in which each replica stores its state. `None` keeps the state in memory.
     pub data: Option<PathBuf>,
     /// Whether a replica in its own process waits to join a running cluster, unless it has taken part in one.

@@ -7,7 +7,7 @@ use crate::net::convert::ClientRequest;
 use crate::net::server::PendingRequest;
 use crate::net::throttle::Throttle;
 use epaxos_protocol::command::{Command, Operation, Value};
-use epaxos_protocol::host::Host;
+use epaxos_protocol::host::Restartable;
 use epaxos_protocol::kv::Store;
 use epaxos_protocol::node::Grouping;
 use epaxos_protocol::replica::Replica;
@@ -53,7 +53,7 @@ impl StoreQuota {
     /// Answers and removes the requests for which the store has no room. A batch stays or leaves whole.
     pub fn admit(
         &mut self,
-        host: &Host<Store>,
+        host: &Restartable<Store>,
         requests: &mut Vec<PendingRequest>,
         grouping: Grouping,
     ) {

@@ -9,7 +9,7 @@ use crate::storage::error::{StorageCause, StorageError};
 use crate::storage::identity::StorageIdentity;
 use crate::storage::replica_storage::ReplicaStorage;
 use epaxos_protocol::epoch::{Membership, Standing, member_name};
-use epaxos_protocol::host::Host;
+use epaxos_protocol::host::Restartable;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::replica::Options;
 use epaxos_protocol::time::Time;
@@ -60,7 +60,7 @@ impl StorageSummary {
         let bytes = storage.bytes().map_err(|error| in_folder(error.into()))?;
         let (keys, digest) = (state.store.machine().len(), state.store.machine().digest());
         let executed = state.store.executed();
-        let mut host = Host::stored(options, state);
+        let mut host = Restartable::stored(options, state);
         host.restart_checked(Time::default(), &mut Vec::new()).map_err(|violation| {
             in_folder(StorageCause::State { replica: identity.replica, violation })
         })?;

@@ -7,7 +7,7 @@ use crate::storage::identity::StorageIdentity;
 use crate::storage::replica_storage::ReplicaStorage;
 use epaxos_protocol::command::{Payload, StateMachine};
 use epaxos_protocol::epoch::Standing;
-use epaxos_protocol::host::Host;
+use epaxos_protocol::host::Restartable;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::instance::Phase;
 use epaxos_protocol::journal::StoredContents;
@@ -35,7 +35,7 @@ impl Survivor {
         let storage = ReplicaStorage::inspect(path)?;
         let StorageIdentity { replica, replicas, .. } = storage.identity();
         let options = Options::new(replica, replicas);
-        let mut host = Host::stored(options.clone(), storage.load(&options)?);
+        let mut host = Restartable::stored(options.clone(), storage.load(&options)?);
         // A restart executes all that is ready. Beyond that, a comparison could get another result
         // than its client has seen.
         host.restart_checked(Time::default(), &mut Vec::new())

@@ -8,7 +8,7 @@ use crate::control::members::{MemberChange, PlannedChange, fresh_incarnation};
 use crate::sim::simulation::{Checked, ChosenAction, LIVENESS, Simulation};
 use epaxos_protocol::epoch::{Incarnation, Member};
 use epaxos_protocol::event::ChangeEvent;
-use epaxos_protocol::host::Host;
+use epaxos_protocol::host::Restartable;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::journal::StoredContents;
 use epaxos_protocol::kv::Store;
@@ -71,7 +71,7 @@ impl Simulation<'_> {
     }
 
     fn fresh(&self) -> Incarnation {
-        fresh_incarnation(self.hosts().map(Host::membership))
+        fresh_incarnation(self.hosts().map(Restartable::membership))
     }
 
     pub(super) fn change(&mut self, at: ReplicaId, change: MemberChange) -> Checked {
@@ -182,11 +182,11 @@ impl Simulation<'_> {
 
     /// Returns a replica that waits for the end of a change.
     pub(super) fn open_change(&self) -> Option<ReplicaId> {
-        let is_open = |host: &&Host<Store>| {
+        let is_open = |host: &&Restartable<Store>| {
             let own = host.membership();
             host.is_up() && own.is_member() && (own.seal.is_some() || !own.is_established())
         };
-        self.hosts().find(is_open).map(Host::id)
+        self.hosts().find(is_open).map(Restartable::id)
     }
 
     /// Checks that every change has ended. Then opens new streams, as hosts do, so that replicas which
@@ -219,7 +219,7 @@ impl Simulation<'_> {
     }
 
     /// Returns the members of the latest epoch that are up.
-    pub(super) fn final_members(&self) -> impl Iterator<Item = &Host<Store>> {
+    pub(super) fn final_members(&self) -> impl Iterator<Item = &Restartable<Store>> {
         let up = self.hosts().filter(|host| host.is_up());
         let members = up
             .max_by_key(|host| host.membership().number())

@@ -7,7 +7,7 @@
 use std::collections::VecDeque;
 
 use epaxos_protocol::event::Event;
-use epaxos_protocol::host::Host;
+use epaxos_protocol::host::Restartable;
 use epaxos_protocol::id::MessageId;
 use epaxos_protocol::journal::{EarlyProposals, JournalEntry};
 use epaxos_protocol::kv::Store;
@@ -103,7 +103,7 @@ impl Disk {
     }
 
     /// Returns an error if the journal does not rebuild the state of the replica.
-    pub fn compare(&self, host: &Host<Store>) -> Result<(), String> {
+    pub fn compare(&self, host: &Restartable<Store>) -> Result<(), String> {
         let (mut rebuilt, kept) = (self.stored.clone(), host.clone().take_journal_entry());
         for entry in self.unstored.iter().cloned().chain([kept]) {
             rebuilt.apply(entry, &self.options).map_err(|error| error.to_string())?;
@@ -119,9 +119,9 @@ impl Disk {
     }
 
     /// Loses all that is not stored. Returns the replica in the state that the disk contains.
-    pub fn crash(&mut self) -> Host<Store> {
+    pub fn crash(&mut self) -> Restartable<Store> {
         let Options { id, rules, .. } = self.options;
-        let mut host = Host::stored(self.options.clone(), self.stored.clone());
+        let mut host = Restartable::stored(self.options.clone(), self.stored.clone());
         // Some wrong rules lose a part of the state.
         let durable = (rules.survives)(id, host.durable().clone());
         let stored = StoredState { durable, reserved: 0, store: self.stored.store.clone() };

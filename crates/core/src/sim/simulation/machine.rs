@@ -8,7 +8,7 @@ use crate::control::node_gate::NodeGate;
 use crate::observe::network::NetworkConditions;
 use crate::sim::simulation::disks::Disk;
 use epaxos_protocol::command::{Command, Operation};
-use epaxos_protocol::host::Host;
+use epaxos_protocol::host::Restartable;
 use epaxos_protocol::id::MessageId;
 use epaxos_protocol::kv::Store;
 use epaxos_protocol::node::{Action, BatchLimits, Node, NodeOptions, NodeReport, Requester};
@@ -92,7 +92,7 @@ pub(super) struct Machine {
 
 impl Machine {
     pub fn new(
-        host: Host<Store>,
+        host: Restartable<Store>,
         options: NodeOptions,
         is_unwatched: bool,
         permits_sweeps: bool,
@@ -118,7 +118,7 @@ impl Machine {
         *self = Self { disk: Some(disk), ..new };
     }
 
-    pub fn host(&self) -> &Host<Store> {
+    pub fn host(&self) -> &Restartable<Store> {
         self.node.host()
     }
 

@@ -5,7 +5,7 @@ use crate::sim::plan::{DeliveryOrder, Plan};
 use crate::sim::schedule::MessageChoice;
 use crate::sim::simulation::{ChosenAction, Simulation, key};
 use epaxos_protocol::command::{Condition, Key, Listing, Operation, RequestId, Transaction, Value};
-use epaxos_protocol::host::Host;
+use epaxos_protocol::host::Restartable;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::message::Envelope;
 
@@ -59,7 +59,7 @@ impl Simulation<'_> {
 
     fn random_crash(&mut self) -> Option<ChosenAction> {
         let leader = self.last_leader.filter(|id| self.plan.last_leader_crashes && self.is_up(*id));
-        let id = leader.or_else(|| self.random_replica(Host::is_up))?;
+        let id = leader.or_else(|| self.random_replica(Restartable::is_up))?;
         let mut sent: Vec<_> = self.flights.iter().filter(|it| it.id.sender == id).collect();
         sent.retain(|_| self.rng.u8(..100) < self.plan.crash_loss);
         // Among equal messages the oldest is lost first, so each selector matches the oldest one at
@@ -70,7 +70,7 @@ impl Simulation<'_> {
 
     /// Returns a report of unreachable replicas, which is often wrong.
     fn random_suspicion(&mut self) -> Option<ChosenAction> {
-        let id = self.random_replica(Host::is_up)?;
+        let id = self.random_replica(Restartable::is_up)?;
         let (peers, chance) =
             (id.successors(self.replica_count()), [0, 15, 60][self.rng.usize(..3)]);
         let peers = peers.filter(|peer| self.percent(if self.is_up(*peer) { chance } else { 90 }));

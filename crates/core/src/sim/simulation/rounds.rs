@@ -5,7 +5,7 @@ use crate::sim::plan::{DeliveryOrder, Frozen, LateRound};
 use crate::sim::simulation::freezer::Freezer;
 use crate::sim::simulation::{Checked, ChosenAction, Simulation, key};
 use epaxos_protocol::command::Operation;
-use epaxos_protocol::host::Host;
+use epaxos_protocol::host::Restartable;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 
 impl Simulation<'_> {
@@ -33,7 +33,7 @@ impl Simulation<'_> {
             self.deliver_unfrozen(0, absent)?;
             // A lagging replica asks for a snapshot when its timer fires.
             let any = self.percent(round.timers);
-            let is_due = |host: &Host<_>| any || host.check_serves().is_err();
+            let is_due = |host: &Restartable<_>| any || host.check_serves().is_err();
             if let Some(id) = self.random_replica(|it| it.next_timer().is_some() && is_due(it)) {
                 self.execute(ChosenAction::Wake(id))?;
             }

@@ -7,7 +7,7 @@ use epaxos_protocol::attributes::Dependencies;
 use epaxos_protocol::command::{Operation, Payload};
 use epaxos_protocol::durable::Durable;
 use epaxos_protocol::event::{Timer, TimerKind};
-use epaxos_protocol::host::Host;
+use epaxos_protocol::host::Restartable;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::instance::Phase;
 use epaxos_protocol::kv::Store;
@@ -93,7 +93,7 @@ impl Simulation<'_> {
             // Members that withhold from a recovery wait for those that are down.
             Err(finding) if finding.property == LIVENESS && !self.has_quorum() => {
                 let down: Vec<_> =
-                    self.hosts().filter(|host| !host.is_up()).map(Host::id).collect();
+                    self.hosts().filter(|host| !host.is_up()).map(Restartable::id).collect();
                 down.into_iter().try_for_each(|id| self.restart(id))?;
                 self.settle(self.now)?;
             }
@@ -215,7 +215,7 @@ impl Simulation<'_> {
         if let Some((at, open)) = machines.find_map(|it| Some((it.node.id(), it.open.first()?))) {
             return Err(self.finding(LIVENESS, format!("{at} does not answer {}", open.operation)));
         }
-        let mut up = self.final_members().map(Host::id);
+        let mut up = self.final_members().map(Restartable::id);
         if let Some(lagging) = up.find(|id| !self.serves(*id)) {
             return Err(self.finding(LIVENESS, format!("{lagging} still lags at the end")));
         }

@@ -8,7 +8,7 @@ use crate::observe::network::NetworkConditions;
 use crate::sim::pairs::Forgetting;
 use crate::sim::simulation::disks::Disk;
 use crate::sim::simulation::{Checked, Simulation};
-use epaxos_protocol::host::Host;
+use epaxos_protocol::host::Restartable;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::kv::Store;
 use epaxos_protocol::node::NodeOptions;
@@ -74,7 +74,7 @@ impl Simulation<'_> {
         let waiting = self.disk(id).unstored();
         let count = self.surroundings.usize(..=waiting);
         self.store(id, count)?;
-        let last_led = |host: &Host<Store>| {
+        let last_led = |host: &Restartable<Store>| {
             let mut row = host.durable().instances.row(id);
             row.rfind(|(_, it)| it.initial.is_some()).map(|(slot, _)| slot)
         };

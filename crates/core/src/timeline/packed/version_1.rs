@@ -7,7 +7,7 @@ mod cursor;
 mod messages;
 mod replica;
 
-use crate::observe::cluster_event::Snapshot;
+use crate::observe::cluster_event::ShownState;
 use crate::observe::network::HeldBy;
 use crate::timeline::packed::version_1::cursor::PostcardCursor;
 use epaxos_protocol::kv::Store;
@@ -30,14 +30,14 @@ pub(super) fn stored_state(bytes: &[u8]) -> Result<StoredState<Store>, String> {
     })
 }
 
-pub(super) fn snapshot(bytes: &[u8]) -> Result<Snapshot, String> {
+pub(super) fn snapshot(bytes: &[u8]) -> Result<ShownState, String> {
     let held_by = |cursor: &mut PostcardCursor| match cursor.variant(3)? {
         0 => Ok(HeldBy::Pause),
         1 => Ok(HeldBy::Rule),
         _ => cursor.duration().map(HeldBy::Delay),
     };
     PostcardCursor::read_all(bytes, |cursor| {
-        Ok(Snapshot {
+        Ok(ShownState {
             skipped: cursor.plain()?,
             host: cursor.host()?,
             sent: cursor.plain()?,

@@ -3,7 +3,7 @@ use std::collections::{BTreeMap, VecDeque};
 use super::*;
 use crate::command::{ANSWER_BYTES_MAX, Key, Value};
 use crate::command::{Operation, PAGE_KEYS_MAX, RequestId, Transaction};
-use crate::host::Host;
+use crate::host::Restartable;
 use crate::id::ReplicaId;
 use crate::kv::Change;
 use crate::message::Envelope;
@@ -39,7 +39,7 @@ impl Cluster {
             let options =
                 Options { retention, journaled: true, observed: false, ..Options::new(id, 3) };
             let batching = NodeOptions { batch, ..NodeOptions::default() };
-            Node::new(Host::new(options), OpenGate::default(), batching)
+            Node::new(Restartable::new(options), OpenGate::default(), batching)
         };
         Self {
             nodes: ReplicaId::all(3).map(node).collect(),

@@ -214,8 +214,8 @@ const PATIENCE_MAX: Duration = Duration::from_secs(20);
 #[cfg(test)]
 mod tests {
     use super::*;
-    use epaxos_core::observe::cluster_event::{Snapshot, Step};
-    use epaxos_protocol::host::Host;
+    use epaxos_core::observe::cluster_event::{ShownState, Step};
+    use epaxos_protocol::host::Restartable;
     use epaxos_protocol::id::InstanceId;
     use epaxos_protocol::message::{Message, Waiting};
     use epaxos_protocol::replica::Options;
@@ -270,7 +270,7 @@ mod tests {
     fn begin(merge: &mut Merge<&'static str>, replica: u8, sent: u64, causes: &[(u8, u64)]) {
         let id = ReplicaId(replica);
         let cause = |&(from, number)| MessageId { sender: ReplicaId(from), number, copy: 0 };
-        let state = Snapshot { sent, ..Snapshot::of(Host::new(Options::new(id, 3))) };
+        let state = ShownState { sent, ..ShownState::of(Restartable::new(Options::new(id, 3))) };
         merge.push(id, MergeItem::Causes(causes.iter().map(cause).collect()));
         merge.push(id, step(replica, StepInput::Show(state.into()), &[]));
         merge.push(id, MergeItem::Begin);

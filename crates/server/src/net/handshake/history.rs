@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 use tonic::metadata::MetadataMap;
 
 use crate::net::handshake::place::{FOOTPRINT_PLACE, PLACE, Place};
-use crate::net::handshake::{HelloError, Incarnation, insert, single_value};
+use crate::net::handshake::{HelloError, LogIncarnation, insert, single_value};
 use epaxos_protocol::attributes::Dependencies;
 use epaxos_protocol::durable::Durable;
 use epaxos_protocol::epoch;
@@ -55,7 +55,7 @@ pub const SWEEP: &str = "sweep";
 /// The incarnations of the founders of a cluster, as far as one replica knows. No change of the members
 /// alters it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Roster(pub [Option<Incarnation>; REPLICAS_MAX]);
+pub struct Roster(pub [Option<LogIncarnation>; REPLICAS_MAX]);
 
 impl Roster {
     /// Returns whether it names no founder, like that of a replica that waits to join.

@@ -2,7 +2,7 @@ use super::*;
 
 fn hello(replica: u8, endpoints: &[&str], incarnation: u128) -> Hello {
     let endpoints = endpoints.iter().map(|endpoint| (*endpoint).to_owned()).collect();
-    Hello { replica: ReplicaId(replica), endpoints, incarnation: Incarnation(incarnation) }
+    Hello { replica: ReplicaId(replica), endpoints, incarnation: LogIncarnation(incarnation) }
 }
 
 const THREE: &[&str] = &["a:1", "b:2", "[::1]:3"];
@@ -95,7 +95,7 @@ fn configuration_differences_are_explained() {
 fn only_the_known_incarnation_is_admitted() {
     let (us, them) = (hello(0, THREE, 1), hello(2, THREE, 7));
     let known = |incarnation, connected| {
-        Some(KnownPeer { incarnation: Incarnation(incarnation), connected })
+        Some(KnownPeer { incarnation: LogIncarnation(incarnation), connected })
     };
     assert_eq!(us.check(&them, None), Ok(()));
     assert_eq!(us.check(&them, known(7, false)), Ok(()));
@@ -112,7 +112,7 @@ fn only_the_known_incarnation_is_admitted() {
 
 #[test]
 fn the_incarnation_determines_the_first_request_number() {
-    assert_eq!(Incarnation(u128::MAX).first_number(), (1 << 56) - 1);
-    assert_eq!(Incarnation(u128::MAX >> 56).first_number(), 0);
-    assert_ne!(Incarnation(1 << 127).first_number(), Incarnation(1 << 126).first_number());
+    assert_eq!(LogIncarnation(u128::MAX).first_number(), (1 << 56) - 1);
+    assert_eq!(LogIncarnation(u128::MAX >> 56).first_number(), 0);
+    assert_ne!(LogIncarnation(1 << 127).first_number(), LogIncarnation(1 << 126).first_number());
 }

@@ -10,7 +10,7 @@ use super::queue::{QUEUE, QUEUE_BYTES};
 use super::*;
 use crate::admission::{PeerAdmission, RejectionReporter};
 use crate::net::bounds::{Bounds, Limits};
-use crate::net::handshake::{Hello, Incarnation};
+use crate::net::handshake::{Hello, LogIncarnation};
 use crate::net::health::Health;
 use crate::net::server::{Incoming, Service, serve};
 use epaxos_protocol::attributes::Attributes;
@@ -31,7 +31,7 @@ fn envelope(number: u64) -> Envelope {
 
 fn handshake(me: MessageCodec) -> Arc<dyn Handshake> {
     let endpoints = ["a:1", "b:2", "c:3"].map(str::to_owned).into();
-    let me = Hello { replica: me.me, endpoints, incarnation: Incarnation(1) };
+    let me = Hello { replica: me.me, endpoints, incarnation: LogIncarnation(1) };
     Arc::new(PeerAdmission::new(me, RejectionReporter::default()))
 }
 

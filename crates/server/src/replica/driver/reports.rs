@@ -11,7 +11,7 @@ use epaxos_core::control::error::ControlError;
 use epaxos_core::observe::cluster_event::ClusterEvent;
 use epaxos_core::observe::network::NetworkConditions;
 use epaxos_protocol::node::{MessageGate, NodeReport};
-use epaxos_protocol::step::{Snapshot, StepInput};
+use epaxos_protocol::step::{ShownState, StepInput};
 
 impl Driver {
     pub(super) fn report(&mut self, report: NodeReport) {
@@ -44,7 +44,7 @@ impl Driver {
         let is_whole = subscribers.takes_any_state(to) || host.fits_in(WHOLE_BYTES);
         let excerpt = (!is_whole).then(|| Box::new(host.excerpt(EXCERPT_BYTES)));
         let host = if is_whole { host.clone() } else { host.blank() };
-        let snapshot = Snapshot { skipped: to.skipped, host, sent, held, excerpt };
+        let snapshot = ShownState { skipped: to.skipped, host, sent, held, excerpt };
         let input = StepInput::Show(Arc::new(snapshot));
         let step = Arc::new(node.stepper().describe(clock.now(), input, Vec::new()));
         subscribers.show(to, &step, |step| breakpoints.test(step, node.host()));

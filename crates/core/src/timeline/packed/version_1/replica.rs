@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use crate::timeline::packed::version_1::cursor::{Parsed, PostcardCursor};
 use epaxos_protocol::command::{Command, Outcome, RequestId};
 use epaxos_protocol::event::{Timer, TimerKind};
-use epaxos_protocol::host::Host;
+use epaxos_protocol::host::Restartable;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_protocol::image::{
     AttemptImage, DistanceImage, FetchImage, IncomingImage, KeyImage, KeysImage, OutgoingImage,
@@ -36,7 +36,7 @@ type AccessList = (u8, Vec<(u64, u32, u32)>, usize);
 type PlainRowWaiters = (Vec<(u64, (u64, PlainId), u32)>, Vec<(u64, PlainId)>, u64);
 
 impl PostcardCursor<'_> {
-    pub fn host(&mut self) -> Parsed<Host<Store>> {
+    pub fn host(&mut self) -> Parsed<Restartable<Store>> {
         let options = self.options()?;
         let image = if self.variant(2)? == 0 {
             self.running_replica()?
@@ -44,7 +44,7 @@ impl PostcardCursor<'_> {
             let image = self.durable()?;
             ReplicaImage { store: self.option(Self::store)?, ..image }
         };
-        Host::from_image(options, image).map_err(|invalid| invalid.to_string())
+        Restartable::from_image(options, image).map_err(|invalid| invalid.to_string())
     }
 
     fn options(&mut self) -> Parsed<Options> {
