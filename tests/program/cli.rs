@@ -507,7 +507,7 @@ fn lessons_can_be_listed_and_checked_without_a_terminal() {
         );
     }
     program()
-        .args(["learn", "--check", "1", "cycle", "assets/lessons/8-two-ballots.lesson"])
+        .args(["learn", "--check", "1", "cycle", "crates/core/assets/lessons/8-two-ballots.lesson"])
         .assert()
         .success()
         .stderr("")

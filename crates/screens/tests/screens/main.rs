@@ -28,6 +28,7 @@ mod load;
 mod members;
 mod metrics;
 #[allow(dead_code, reason = "the screens need one mutation")]
+#[path = "../../../../tests/support/mutations.rs"]
 mod mutations;
 mod neighbourhood;
 mod overview;

@@ -1,1 +1,0 @@
-../../../../tests/support/mutations.rs
