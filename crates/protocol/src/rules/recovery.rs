@@ -178,7 +178,7 @@ pub(super) fn ends_wait(
     if !verdicts.contains(&None) {
         return Some(RecoveredValue::proposal(Rule::W2, proposal.clone()));
     }
-    // So many holders and a fast quorum would share a replica that had reported the conflict.
+    // Every fast quorum has the leader of the conflict or one of so many holders, which would have reported it.
     let bound = quorums.slow() - quorums.fast_failures();
     let exceeds = |other| others.holders.get(other).is_some_and(|holders| *holders > bound);
     if conflicts.keys().any(exceeds) {
