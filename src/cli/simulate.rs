@@ -14,7 +14,11 @@ use crate::files::output::{Claim, IfExists};
 use crate::files::{FileKind, read_text};
 use crate::tools::simulate::merge::{SearchResult, SearchVerdict};
 use crate::tools::simulate::{Failure, SimulationSearch};
+use epaxos_core::sim::SLOW_BUILD;
 use epaxos_core::sim::simulation::Finding;
+
+/// So many runs take only seconds, even without optimization.
+const QUICK_RUNS: u64 = 50;
 
 /// Runs a search, shows its progress, and prints the result.
 pub fn run(search: &SimulationSearch, json: bool) -> anyhow::Result<()> {
@@ -22,6 +26,9 @@ pub fn run(search: &SimulationSearch, json: bool) -> anyhow::Result<()> {
     let interrupt = Interrupt::listen()?;
     let search = SimulationSearch { ended: interrupt.token(), ..search.clone() };
     let count = search.seeds.end.saturating_sub(search.seeds.start);
+    if let Some(advice) = SLOW_BUILD.filter(|_| count > QUICK_RUNS) {
+        writeln!(io::stderr(), "epaxos-tui: {advice}").ok();
+    }
     let bar = ProgressBar::new(count);
     if !terminal::shows_progress() {
         bar.set_draw_target(ProgressDrawTarget::hidden());
