@@ -10,9 +10,9 @@ use epaxos_server::storage::record_file::RecordFile;
 use fastrand::Rng;
 use serde_json::Value;
 
-use crate::faulty_disk::{FaultyDisk, Image, identity};
 use crate::images::{attached_recording, random_run};
-use crate::storage_faults::StoredHistory;
+use crate::support::faulty_disk::{FaultyDisk, Image, identity};
+use crate::support::stored_history::StoredHistory;
 
 #[path = "../support/fuzzing.rs"]
 mod targets;

@@ -3,8 +3,6 @@
 mod accidents;
 mod attach;
 mod backup;
-mod bench;
-mod broken;
 mod cli;
 mod client;
 mod completions;
@@ -15,15 +13,13 @@ mod examples;
 mod exits;
 mod failover;
 mod files;
-mod grade;
-mod gradebook;
 mod histories;
 mod hosts;
 mod interface;
+mod live;
 mod members;
 mod membership;
 mod network;
-mod python_replica;
 mod quota;
 mod released;
 mod screens;
@@ -38,5 +34,7 @@ mod violations;
 mod watch;
 mod wide_area;
 
+#[path = "../support/broken.rs"]
+mod broken;
 #[path = "../support/mod.rs"]
 mod support;

@@ -4,12 +4,15 @@
 
 pub mod actions;
 pub mod documents;
+pub mod faulty_disk;
+pub mod live;
 pub mod mutations;
-pub mod pausing;
 pub mod ports;
 pub mod processes;
-pub mod retry;
 pub mod scenario;
+pub mod small_cluster;
+pub mod stored_history;
+pub mod waiting;
 
 /// The code that a client in any language would generate from the same files.
 pub mod wire {

@@ -1,0 +1,142 @@
+//! The command `load` on a live cluster in real time, and the instances of typed commands.
+
+use std::thread::sleep;
+use std::time::Duration;
+
+use crate::support::live::{attach, perform, try_perform};
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::control::request::{Report, Request};
+use epaxos_core::observe::view::View;
+use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_protocol::command::Operation;
+use epaxos_protocol::id::ReplicaId;
+use epaxos_server::live::cluster::{ClusterHandle, LiveCluster, spawn};
+use epaxos_server::live::embedded::ClusterOptions;
+use epaxos_server::net::client::Connection;
+use futures::StreamExt;
+
+/// The side of a monitor.
+struct Monitor {
+    cluster: ClusterHandle,
+    view: View,
+    answers: usize,
+}
+
+impl Monitor {
+    /// Processes a report. Returns the output of a command, if the report has it.
+    fn receive(&mut self) -> Option<Vec<String>> {
+        match self.cluster.reports.blocking_recv().expect("the cluster serves") {
+            Report::Event(event) => drop(self.view.apply(event)),
+            Report::Answer(_) => self.answers += 1,
+            Report::CommandOutput { result, .. } => return Some(result.expect("it succeeds")),
+        }
+        None
+    }
+
+    fn command(&mut self, line: &str) -> Vec<String> {
+        let command = ScriptCommand::parse(line).expect(line).expect(line);
+        let request = Request { id: 0, default_replica: ReplicaId(0), command };
+        self.cluster.requests.send(request).expect("the cluster serves");
+        loop {
+            if let Some(output) = self.receive() {
+                return output;
+            }
+        }
+    }
+
+    fn wait_for_proposals(&mut self, count: u64) {
+        while self.view.total().proposals < count {
+            self.receive();
+        }
+    }
+}
+
+#[test]
+fn a_load_runs_between_the_commands_of_a_monitor_and_keeps_its_answers() {
+    let cluster = LiveCluster::start(&ClusterOptions::new(3), false).expect("free ports");
+    let view = View::new(cluster.view().config.clone());
+    let mut monitor = Monitor { cluster: spawn(cluster).expect("a thread"), view, answers: 0 };
+    monitor.command("load 100/s conflict=20");
+    assert_eq!(monitor.view.load.map(|it| it.to_string()).as_deref(), Some("100/s conflict=20"));
+    monitor.wait_for_proposals(10);
+    monitor.command("put y 1");
+    assert_eq!(monitor.command("settle"), ["put y 1 = ok"]);
+
+    for (stop, start) in [("pause", "run"), ("load off", "load 100/s")] {
+        monitor.command(stop);
+        monitor.command("settle");
+        let before = monitor.view.total().proposals;
+        sleep(Duration::from_millis(150));
+        monitor.command("sleep 50ms");
+        assert_eq!(monitor.view.total().proposals, before, "after {stop}");
+        monitor.command(start);
+        monitor.wait_for_proposals(before + 10);
+    }
+    assert_eq!(monitor.answers, 1);
+    drop(monitor.cluster.requests);
+    monitor.cluster.thread.join().expect("the cluster ends");
+}
+
+#[test]
+fn an_attached_script_proposes_a_load_unless_it_is_read_only() {
+    let owner = LiveCluster::start(&ClusterOptions::new(3), false).expect("free ports");
+    let refused =
+        try_perform(&mut attach(&owner.view().config.endpoints, "guest", true), "load 5/s");
+    assert_eq!(refused, Err("this monitor is attached with --read-only".to_owned()));
+    // The second load has the same commands, which must not count as repetitions.
+    for _ in 0..2 {
+        let mut guest = attach(&owner.view().config.endpoints, "guest", false);
+        perform(&mut guest, "load 200/s");
+        while guest.view().total().proposals < 10 {
+            assert_eq!(perform(&mut guest, "sleep 50ms\nsettle\nanswered"), [""; 0]);
+        }
+        assert_eq!(guest.shutdown().total().repeated, 0);
+    }
+}
+
+/// The replicas form batches, as they do by default in their own processes.
+#[test]
+fn only_the_commands_of_monitors_get_an_instance_each() {
+    let options = ClusterOptions { batch: true, separate_commands: true, ..ClusterOptions::new(3) };
+    let mut owner = LiveCluster::start(&options, false).expect("free ports");
+    let mut guest = attach(&owner.view().config.endpoints, "guest", false);
+    perform(&mut guest, "burst 100\nsettle");
+    perform(&mut owner, "burst 100\nsettle");
+    let total = owner.view().total();
+    assert_eq!((total.proposals, total.aggregated), (200, 0));
+
+    let endpoint = owner.view().config.endpoints[0].clone();
+    tokio::runtime::Runtime::new().expect("a runtime").block_on(async {
+        let connection = Connection::new(&endpoint).expect("an address");
+        let reads = futures::stream::iter((0..100).map(|number| (number, Operation::get("x"))));
+        let answers = connection.propose_stream(reads).await.expect("a stream");
+        assert_eq!(answers.count().await, 100);
+    });
+    perform(&mut owner, "settle");
+    assert!(owner.view().total().aggregated > 0);
+}
+
+#[test]
+#[expect(clippy::disallowed_methods, reason = "compares the replicas' clocks with the real one")]
+fn slow_motion_repeats_no_request_and_slows_a_replica_that_joins() {
+    let mut cluster = LiveCluster::start(&ClusterOptions::new(3), false).expect("a cluster");
+    let start = std::time::Instant::now();
+    let answers = perform(&mut cluster, "slow 1s\nput x 1\nsettle");
+    assert_eq!(answers, ["put x 1 = ok"]);
+    // A PreAccept, its reply and a Commit.
+    assert!(start.elapsed() >= Duration::from_secs(3));
+    let sent: Vec<_> = cluster
+        .view()
+        .trace
+        .iter()
+        .map(ToString::to_string)
+        .filter(|it| it.contains('→'))
+        .collect();
+    assert_eq!(sent.len(), 4, "{sent:#?}");
+    assert!(cluster.view().replicas.iter().all(|it| it.silent.is_empty()));
+
+    perform(&mut cluster, "wipe R3");
+    let (before, start) = (cluster.view().replicas[3].now, std::time::Instant::now());
+    perform(&mut cluster, "sleep 1s\ncrash R3");
+    assert!(2 * cluster.view().replicas[3].now.since(before) < start.elapsed());
+}

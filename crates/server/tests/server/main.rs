@@ -1,0 +1,24 @@
+//! Tests of the storage, and of replicas in this process that communicate over gRPC.
+
+mod answers;
+mod attached;
+mod breakpoints;
+mod cluster;
+mod crashes;
+mod driver;
+mod faults;
+mod last_commits;
+mod leader_kills;
+mod load;
+mod members;
+mod requests;
+mod storage;
+mod storage_accidents;
+mod storage_epochs;
+mod storage_faults;
+mod storage_snapshots;
+mod vanishing;
+mod watches;
+
+#[path = "../support/mod.rs"]
+mod support;

@@ -1,0 +1,221 @@
+//! Monitors of replica processes whose members change.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
+use assert_cmd::Command;
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_core::observe::replay_step::{ReplayInput, ReplayStep};
+use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_protocol::command::Operation;
+use epaxos_protocol::epoch::{ChangeRequest, Incarnation, Member};
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::message::Envelope;
+use epaxos_protocol::time::Time;
+use epaxos_server::storage::replica_storage::replica_folder;
+use predicates::str::contains;
+use tempfile::TempDir;
+
+use crate::support::live::{
+    attach, check_replay, converge, perform, reach, record, refused, run_until,
+};
+use crate::support::ports::Ports;
+use crate::support::processes::{Process, config};
+
+/// Three durable replicas, and addresses for three more.
+struct Processes {
+    running: BTreeMap<usize, Process>,
+    folder: TempDir,
+    endpoints: Vec<String>,
+    _ports: Ports,
+}
+
+impl Processes {
+    fn new() -> Self {
+        let (folder, ports) = (TempDir::new().unwrap(), Ports::reserve(6));
+        let mut all =
+            Self { running: BTreeMap::new(), folder, endpoints: ports.endpoints(), _ports: ports };
+        (0..3).for_each(|id| all.start(id, 3, &[]));
+        all
+    }
+
+    fn config(&self, size: usize) -> PathBuf {
+        config(self.folder.path(), "config.json", &self.endpoints[..size])
+    }
+
+    fn start(&mut self, id: usize, size: usize, options: &[&str]) {
+        let data = self.folder.path().join("data");
+        self.running.insert(id, Process::durable_with(id, &self.config(size), &data, options));
+    }
+
+    fn lose(&mut self, id: u8) {
+        self.running.remove(&id.into());
+        std::fs::remove_dir_all(replica_folder(&self.folder.path().join("data"), ReplicaId(id)))
+            .unwrap();
+    }
+
+    fn program(&self, line: &str) -> Command {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_epaxos-tui"));
+        command.current_dir(self.folder.path()).args(line.split(' '));
+        command
+    }
+}
+
+#[test]
+fn a_monitor_admits_joined_processes_and_erases_no_folder() {
+    let mut all = Processes::new();
+    let mut monitor = attach(&all.endpoints[..3], "guest", false);
+    let run_tree = record(&mut monitor);
+    converge(&mut monitor, "x", 2);
+    refused(&mut monitor, "wipe R2", "no monitor erases; stop its process, start it with --join");
+    refused(&mut monitor, "replace R2", "no monitor erases");
+    refused(&mut monitor, "resize 5", "the configuration has no address for R3");
+    let mut monitor = monitor.with_spare_endpoints(&all.endpoints[3..]);
+    refused(&mut monitor, "resize 5", "--replicas 5 --id 3 --join");
+    // The replica does not rely on the checks of the monitor.
+    let mut members = vec![Member::default(); 3];
+    members[2].incarnation = Incarnation(7);
+    let error =
+        monitor.change_members(ReplicaId(0), ChangeRequest { epoch: 0, members }).unwrap_err();
+    assert!(error.to_string().contains("R2 is not an empty replica"), "{error}");
+
+    all.lose(2);
+    refused(&mut monitor, "replace R2", "R2 does not answer at");
+    all.start(2, 3, &["--join"]);
+    let mut reader = attach(&all.endpoints[..3], "reader", true);
+    refused(&mut reader, "replace R2", "--read-only");
+    refused(&mut reader, "wipe R1", "--read-only");
+    perform(&mut monitor, "replace R2");
+    reach(&mut monitor, 1, 3);
+
+    (3..5).for_each(|id| all.start(id, 5, &["--join"]));
+    perform(&mut monitor, "sleep 200ms\nsettle\nresize 5");
+    reach(&mut monitor, 2, 5);
+    reach(&mut reader, 2, 5);
+    converge(&mut monitor, "y", 4);
+    perform(&mut monitor, "resize 3");
+    reach(&mut monitor, 3, 3);
+    converge(&mut monitor, "z", 2);
+    perform(&mut monitor, "settle");
+    assert_eq!(monitor.view().replica(ReplicaId(2)).store.len(), 3);
+    reader.shutdown();
+    check_replay(monitor, &run_tree);
+}
+
+#[test]
+fn monitors_follow_an_operator_also_with_an_outdated_configuration() {
+    let mut all = Processes::new();
+    let first = all.endpoints[..3].to_vec();
+    config(all.folder.path(), "first.json", &first);
+    let mut monitor = attach(&first, "guest", false);
+    let run_tree = record(&mut monitor);
+    converge(&mut monitor, "x", 0);
+    let apply = "members apply config.json --config first.json";
+    (3..5).for_each(|id| all.start(id, 5, &["--join"]));
+    assert_eq!(attach(&all.endpoints[..5], "reader", true).shutdown().config.replicas(), 3);
+    all.program(apply).assert().success();
+    reach(&mut monitor, 1, 5);
+
+    // R1 moves, and its former process still runs.
+    all.endpoints.swap(1, 5);
+    let _moved =
+        Process::durable_with(1, &all.config(5), &all.folder.path().join("new"), &["--join"]);
+    all.program(apply).assert().success();
+    reach(&mut monitor, 2, 5);
+    converge(&mut monitor, "y", 1);
+    perform(&mut monitor, "settle");
+    check_replay(monitor, &run_tree);
+
+    let mut late = attach(&first, "guest", false);
+    let run_tree = record(&mut late);
+    assert_eq!(late.view().config.endpoints, all.endpoints[..5]);
+    converge(&mut late, "z", 4);
+    perform(&mut late, "resize 3");
+    reach(&mut late, 3, 3);
+    check_replay(late, &run_tree);
+    assert_eq!(attach(&all.endpoints[..5], "reader", true).shutdown().config.replicas(), 3);
+}
+
+#[test]
+fn a_script_finds_new_replicas_at_the_spare_addresses() {
+    let mut all = Processes::new();
+    let mut monitor = attach(&all.endpoints[..3], "guest", false);
+    converge(&mut monitor, "x", 0);
+    (3..5).for_each(|id| all.start(id, 5, &["--join"]));
+    std::fs::write(all.folder.path().join("grow"), "resize 5\nsettle").unwrap();
+    let run =
+        "run grow --attach config.json --replicas 3 --check --record run.rec --trace run.trace";
+    all.program(run).assert().success();
+    all.program("replay run.rec --check").assert().success();
+    all.program("check run.trace").assert().success();
+    reach(&mut monitor, 1, 5);
+
+    perform(&mut monitor, "resize 3");
+    // The process of a removed replica may end before the monitor hears of its last step.
+    all.running[&4].wait_for_line("removed");
+    all.running[&4].signal("INT");
+    all.running.get_mut(&4).unwrap().wait_for_end();
+    run_until(&mut monitor, "the end of R4", |view| {
+        view.replica(ReplicaId(4)).unreachable.is_some()
+    });
+    perform(&mut monitor, "pause\nrun\nsettle");
+    monitor.shutdown();
+}
+
+#[test]
+fn a_backup_names_the_folder_of_a_replica_that_is_no_member() {
+    let folder = TempDir::new().unwrap();
+    let program = |line: &str| {
+        Command::new(env!("CARGO_BIN_EXE_epaxos-tui"))
+            .current_dir(&folder)
+            .args(line.split(' '))
+            .assert()
+    };
+    std::fs::write(folder.path().join("shrink"), "put x 1\nsettle\nresize 3\nsettle\nwipe R3")
+        .unwrap();
+    program("run shrink --replicas 5 --data data").success();
+    let of = |id| replica_folder("data".as_ref(), ReplicaId(id)).display().to_string();
+    program(&format!("backup copy --data {}", of(3)))
+        .failure()
+        .stderr(contains("R3 waits to join"));
+    program(&format!("backup copy --data {}", of(4)))
+        .success()
+        .stderr(contains("epoch 1 has removed R4"));
+    program("data data")
+        .success()
+        .stdout(contains("R0 of 3 replicas"))
+        .stdout(contains("R4: removed"));
+}
+
+#[test]
+fn a_wiped_process_never_gets_an_incarnation_that_has_voted() {
+    let (folder, ports) = (TempDir::new().unwrap(), Ports::reserve(3));
+    let file = config(folder.path(), "config.json", &ports.endpoints());
+    let _running = [0, 1, 2].map(|id| Process::listening(id, &file));
+    let (mut monitor, id) = (attach(&ports.endpoints(), "guest", false), ReplicaId(2));
+    converge(&mut monitor, "x", 0);
+    perform(&mut monitor, "replace R2");
+    reach(&mut monitor, 1, 3);
+    for used in [Incarnation::FOUNDER, monitor.view().replica(id).membership.incarnation] {
+        let error = monitor.wipe(id, used).unwrap_err().to_string();
+        assert!(error.contains("has had the incarnation"), "{error}");
+    }
+    converge(&mut monitor, "y", 2);
+    monitor.shutdown();
+}
+
+/// Both processes of a replica that moves count their messages from 0.
+#[test]
+fn a_replay_tells_messages_of_the_same_name_apart() {
+    let mut cluster = SimulatedCluster::new(ClusterConfig::new(3));
+    cluster.propose(ReplicaId(0), vec![Operation::put("x", "1")]).unwrap();
+    let sent = cluster.in_flight().iter().next().unwrap().envelope.clone();
+    for envelope in [Envelope { to: ReplicaId(2), ..sent.clone() }, sent] {
+        let (replica, input) = (envelope.to, ReplayInput::Deliver(envelope.id));
+        let step = ReplayStep { replica, now: Time(0), input, unseen: Some(envelope.into()) };
+        cluster.replay(&step).unwrap();
+        assert_eq!(ReplayStep::of_entry(cluster.view().log.iter().next_back().unwrap()), step);
+    }
+    assert!(cluster.in_flight().iter().all(|it| it.envelope.to == ReplicaId(0)), "only replies");
+}

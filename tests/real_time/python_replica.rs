@@ -1,0 +1,79 @@
+//! The replica in `assets/grading/python` passes the scenarios of `assets/grading`, and they detect
+//! each of its flawed variants.
+
+use std::path::Path;
+use std::process::Command;
+
+use crate::alone;
+use serde_json::Value;
+
+/// Runs these programs through the scenarios in parallel. Returns a report for each pair.
+fn grade(programs: &[&str], scenarios: &[&str]) -> Vec<Value> {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_epaxos-tui"));
+    command.current_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("assets/grading"));
+    command.arg("grade").args(scenarios).args(["--json", "--idle-timeout", "500ms"]);
+    for program in programs {
+        let start = format!("{program}=exec python3 python/{program} {{id}} {{config}}");
+        command.args(["--submission", &start]);
+    }
+    let output = command.args(["--jobs", "4"]).output().unwrap();
+    let lines = String::from_utf8(output.stdout).unwrap();
+    let reports: Vec<_> = lines.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
+    let errors = String::from_utf8_lossy(&output.stderr);
+    assert_eq!(reports.len(), programs.len() * scenarios.len(), "{errors}");
+    reports
+}
+
+const FAST_PATH: &str = "1-fast-path.lesson";
+const CONFLICT: &str = "2-conflict.lesson";
+const LOSSES: &str = "3-losses.lesson";
+const CRASH: &str = "4-crash.lesson";
+
+#[test]
+#[ignore = "needs Python with grpcio-tools"]
+fn the_python_replica_passes_all_scenarios() {
+    let _alone = alone();
+    for report in grade(&["replica.py"], &[FAST_PATH, CONFLICT, LOSSES, CRASH]) {
+        assert_eq!(report["passed"], true, "{report:#}");
+    }
+}
+
+/// Checks that each flaw fails a scenario because of an expectation or an invariant.
+fn detects(scenario: &str, flaws: &[&str]) {
+    let programs: Vec<_> = flaws.iter().map(|flaw| format!("flawed.py {flaw}")).collect();
+    let programs: Vec<_> = programs.iter().map(String::as_str).collect();
+    for report in grade(&programs, &[scenario]) {
+        assert_eq!(report["passed"], false, "{report:#}");
+        // The replicas have started and survived.
+        assert!(report["error"].is_null(), "{report:#}");
+        assert!(!report.to_string().contains("exited unexpectedly"), "{report:#}");
+    }
+}
+
+#[test]
+#[ignore = "needs Python with grpcio-tools"]
+fn flaws_of_the_fast_path_are_detected() {
+    let _alone = alone();
+    detects(FAST_PATH, &["CommitsTooEarly", "ReadsLocally"]);
+}
+
+#[test]
+#[ignore = "needs Python with grpcio-tools"]
+fn flaws_in_a_conflict_are_detected() {
+    let _alone = alone();
+    detects(CONFLICT, &["HidesConflicts", "SkipsTheSlowPath", "ExecutesOnArrival"]);
+}
+
+#[test]
+#[ignore = "needs Python with grpcio-tools"]
+fn a_missing_repetition_is_detected() {
+    let _alone = alone();
+    detects(LOSSES, &["NeverRepeats"]);
+}
+
+#[test]
+#[ignore = "needs Python with grpcio-tools"]
+fn a_missing_recovery_is_detected() {
+    let _alone = alone();
+    detects(CRASH, &["NeverRecovers"]);
+}
