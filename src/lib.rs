@@ -1,31 +1,45 @@
 //! `epaxos-tui`: an Egalitarian Paxos cluster that you can watch, pause and step.
 //!
-//! This package connects `epaxos-protocol`, `epaxos-core` and `epaxos-screens` to the world. It also
-//! exports the modules of the first two. Its own modules, in reading order:
+//! This package is a program; see `epaxos-tui --help`. Other programs use these libraries:
 //!
-//! * Live clusters: [`node`] runs them, and [`net`] is their gRPC transport. [`storage`] keeps the state
-//!   of a replica in files, [`security`] issues and checks certificates, and [`config`] reads the
-//!   addresses of the replicas.
-//! * [`tui`] runs the screens in a terminal.
-//! * [`grade`] tests other implementations of a replica, [`bench`](mod@bench) measures clusters under
-//!   load, and [`tools`] has the logic of the other subcommands.
-//! * [`files`] reads and writes the files that a user names, and [`cli`] is the command line.
-//!
-//! `docs/ARCHITECTURE.md` follows one command through the packages.
+//! * [`epaxos_protocol`]: the replica, as a state machine without I/O
+//! * [`epaxos_core`]: the simulator, scripts and checks
+//! * [`epaxos_screens`]: the monitor, without a terminal
+//! * [`epaxos_server`]: a replica as a gRPC server, and the client of a cluster
 
-pub use epaxos_core::{
-    check, control, epaxos, explain, export, kv, lesson, observe, script, sim, timeline,
-};
+// The public items serve the program and its tests, and those of a release keep working. The modules in
+// reading order:
+//
+// * `tui` runs the screens in a terminal.
+// * `grade` tests other implementations of a replica, `bench` measures clusters under load, and `tools` has
+//   the logic of the other subcommands.
+// * `files` reads and writes the files that a user names, `config` reads the addresses of the replicas, and
+//   `cli` is the command line.
+//
+// `docs/ARCHITECTURE.md` follows one command through the packages.
 
+#[cfg_attr(doc, doc(hidden))]
 pub mod bench;
+#[cfg_attr(doc, doc(hidden))]
 pub mod cli;
+#[cfg_attr(doc, doc(hidden))]
 pub mod config;
+#[cfg_attr(doc, doc(hidden))]
 pub mod files;
+#[cfg_attr(doc, doc(hidden))]
 pub mod grade;
+#[cfg_attr(doc, doc(hidden))]
 pub mod tools;
+#[cfg_attr(doc, doc(hidden))]
 pub mod tui;
 
 mod retired;
 
+#[doc(hidden)]
 pub use self::retired::{net, node};
+#[doc(hidden)]
+pub use epaxos_core::{
+    check, control, epaxos, explain, export, kv, lesson, observe, script, sim, timeline,
+};
+#[doc(hidden)]
 pub use epaxos_server::{security, storage};

@@ -238,7 +238,7 @@ fn introductions_name_every_module() {
         let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(&file);
         let text = fs::read_to_string(path).unwrap();
         let (comments, code): (Vec<&str>, Vec<&str>) =
-            text.lines().partition(|line| line.starts_with("//!"));
+            text.lines().partition(|line| line.starts_with("//"));
         let introduction = comments.join("\n");
         let modules = code.iter().filter_map(|line| {
             line.trim_start_matches("pub ").strip_prefix("mod ")?.strip_suffix(';')

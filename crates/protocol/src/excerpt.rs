@@ -11,6 +11,7 @@ use crate::replica::{Budget, DurableStore, Options, Replica};
 use crate::snapshot::InstalledState;
 use crate::step::{Excerpt, ShownState};
 
+#[doc(hidden)]
 impl Restartable<Store> {
     /// Returns whether a copy of the replica takes at most about `bytes`. Reads no more than that.
     pub fn fits_in(&self, bytes: u64) -> bool {

@@ -69,6 +69,7 @@ pub struct Restartable<M> {
 }
 
 /// The released name.
+#[doc(hidden)]
 pub use self::Restartable as Host;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -129,6 +130,7 @@ impl<M: StateMachine + Default + Clone> Restartable<M> {
 
     /// Returns a hash of the complete state. Equal states have equal fingerprints within one
     /// program.
+    #[doc(hidden)]
     pub fn fingerprint(&self) -> u64
     where
         M: Hash,
@@ -142,6 +144,7 @@ impl<M: StateMachine + Default + Clone> Restartable<M> {
     }
 
     /// Returns the image of the replica.
+    #[doc(hidden)]
     pub fn image(&self) -> ReplicaImage {
         match &self.state {
             State::Up(replica) => replica.image(),
@@ -152,6 +155,7 @@ impl<M: StateMachine + Default + Clone> Restartable<M> {
     }
 
     /// Returns the replica with this image. It collects no changes for a journal.
+    #[doc(hidden)]
     pub fn from_image(mut options: Options, image: ReplicaImage) -> Result<Self, InvalidState> {
         options.journaled = false;
         let state = if image.running.is_some() {
@@ -189,6 +193,7 @@ impl<M: StateMachine + Default + Clone> Restartable<M> {
     }
 
     /// See [`Replica::order_copy`]. Has no effect while the replica is down.
+    #[doc(hidden)]
     pub fn order_copy(&mut self, order: CopyOrder) {
         if let State::Up(up) = &mut self.state {
             up.replica.order_copy(order);
@@ -196,11 +201,13 @@ impl<M: StateMachine + Default + Clone> Restartable<M> {
     }
 
     /// See [`Replica::read_copy`].
+    #[doc(hidden)]
     pub fn read_copy(&mut self) -> Option<SnapshotContent> {
         self.replicas_mut().next()?.read_copy()
     }
 
     /// Sets whether the replica emits events from now on.
+    #[doc(hidden)]
     pub fn observe(&mut self, observed: bool) {
         self.options.observed = observed;
         for replica in self.replicas_mut() {
@@ -210,6 +217,7 @@ impl<M: StateMachine + Default + Clone> Restartable<M> {
 
     /// Returns the replica in a simulation: with events, and without a journal.
     #[must_use]
+    #[doc(hidden)]
     pub fn simulated(mut self) -> Self {
         self.options.journaled = false;
         for replica in self.replicas_mut() {
@@ -222,6 +230,7 @@ impl<M: StateMachine + Default + Clone> Restartable<M> {
     /// Returns the replica with the rules and the thresholds of `other`. The encoding of a replica
     /// contains neither.
     #[must_use]
+    #[doc(hidden)]
     pub fn with_rules_of(mut self, other: &Self) -> Self {
         let Options { rules, thresholds, .. } = other.options;
         (self.options.rules, self.options.thresholds) = (rules, thresholds);
@@ -242,11 +251,13 @@ impl<M: StateMachine + Default + Clone> Restartable<M> {
     }
 
     /// Returns an error if the replica is down.
+    #[doc(hidden)]
     pub fn check_up(&self) -> Result<(), HostError> {
         if self.is_up() { Ok(()) } else { Err(HostError::Down(self.id())) }
     }
 
     /// Returns an error if the replica does not answer clients: it is down, lags, or is no member.
+    #[doc(hidden)]
     pub fn check_serves(&self) -> Result<(), HostError> {
         self.check_up()?;
         match self.membership().standing {
@@ -259,6 +270,7 @@ impl<M: StateMachine + Default + Clone> Restartable<M> {
 
     /// Returns an error if the replica cannot lead a new command: it is down, lags, or has reached
     /// its memory limit.
+    #[doc(hidden)]
     pub fn check_leads(&self) -> Result<(), HostError> {
         self.check_serves()?;
         let own = self.membership();
@@ -270,18 +282,21 @@ impl<M: StateMachine + Default + Clone> Restartable<M> {
     }
 
     /// Returns an error if the replica is up.
+    #[doc(hidden)]
     pub fn check_down(&self) -> Result<(), HostError> {
         if self.is_up() { Err(HostError::Up(self.id())) } else { Ok(()) }
     }
 
     /// Returns when the next timer is due, for callers that fire it themselves. Returns an error if
     /// the replica is down or has no timer.
+    #[doc(hidden)]
     pub fn due(&self) -> Result<Time, HostError> {
         self.check_up()?;
         self.next_timer().map(|(due, _)| due).ok_or(HostError::NoTimer(self.id()))
     }
 
     /// Returns the durable state, which survives a crash.
+    #[doc(hidden)]
     pub fn durable(&self) -> &Durable {
         match &self.state {
             State::Up(up) => up.replica.durable(),
@@ -291,6 +306,7 @@ impl<M: StateMachine + Default + Clone> Restartable<M> {
 
     /// Returns the store of a replica that is up, as a crash would leave it, or the store that a crash
     /// has left, if it has left one.
+    #[doc(hidden)]
     pub fn durable_store(&self) -> Option<DurableStore<M>> {
         match &self.state {
             State::Up(up) => Some(up.replica.clone().into_store()),
@@ -316,6 +332,7 @@ impl<M: StateMachine + Default + Clone> Restartable<M> {
     }
 
     /// Replaces the replica by one that is down and has this state.
+    #[doc(hidden)]
     pub fn load(&mut self, stored: StoredState<M>) {
         *self = Self::stored(self.options.clone(), stored);
     }
@@ -331,6 +348,7 @@ impl<M: StateMachine + Default + Clone> Restartable<M> {
 
     /// Returns the last entry of the journal. Call this when the process ends in order, after the last
     /// output has left. The replica then need not recover reserved slots when it restarts.
+    #[doc(hidden)]
     pub fn take_last_journal_entry(&mut self) -> JournalEntry {
         let entry = self.take_journal_entry();
         JournalEntry { progress: Some(LogProgress::at_end(self.durable())), ..entry }
@@ -357,6 +375,7 @@ impl<M: StateMachine + Default + Clone> Restartable<M> {
     }
 
     /// Returns the next timer; `None` if there is none, or while the replica is down.
+    #[doc(hidden)]
     pub fn next_timer(&self) -> Option<(Time, Timer)> {
         self.participant().and_then(Participant::next_timer)
     }
@@ -418,6 +437,7 @@ impl<M: StateMachine + Default + Clone> Restartable<M> {
     }
 
     /// Returns the latest decided epoch that the replica knows, started or not. `None` is epoch 0.
+    #[doc(hidden)]
     pub fn latest_epoch(&self) -> Option<&Arc<Epoch>> {
         let own = self.membership();
         if let Standing::Removed(by) = &own.standing {
@@ -427,12 +447,14 @@ impl<M: StateMachine + Default + Clone> Restartable<M> {
     }
 
     /// Returns the replica that waits for a snapshot, of the present epoch or of a later one.
+    #[doc(hidden)]
     pub fn lagging(&self) -> Option<&Replica<M>> {
         let up = self.participant()?;
         up.learner().or(up.replica.missing().map(|_| &up.replica))
     }
 
     /// Returns what [`ChangeRequest::admit`] needs to know. `None` while the replica is down.
+    #[doc(hidden)]
     pub fn report(&self) -> Option<MemberReport> {
         Some(MemberReport {
             withholds: self.replica()?.withholds(),
@@ -477,12 +499,14 @@ impl<'de, M: StateMachine + Default + Clone> Deserialize<'de> for Restartable<M>
 }
 
 /// Returns the message of a panic as one line.
+#[doc(hidden)]
 pub fn panic_message(panic: &(dyn Any + Send)) -> String {
     let words = panic_text(panic).unwrap_or("the panic has no message").split_whitespace();
     words.collect::<Vec<_>>().join(" ")
 }
 
 /// Returns the message of a panic, or `None` if it has none.
+#[doc(hidden)]
 pub fn panic_text(panic: &(dyn Any + Send)) -> Option<&str> {
     let text = panic.downcast_ref::<String>().map(String::as_str);
     text.or_else(|| panic.downcast_ref::<&str>().copied())

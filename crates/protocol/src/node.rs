@@ -45,6 +45,7 @@ pub use self::action::{Action, NodeReport};
 pub use self::batcher::{BatchLimits, Grouping};
 pub use self::clients::{Request, Requester};
 pub use self::gate::{MessageGate, OpenGate, Passage};
+#[doc(hidden)]
 pub use self::watch_queue::{ResetReason, WATCHES_MAX, WatchId, WatchRefusal, WatchUpdate};
 
 use self::batcher::Batcher;
@@ -335,6 +336,7 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
 /// Failures, and the control of a monitor.
 impl<C: Requester, G: MessageGate> Node<C, G> {
     /// Fires the timer of the replica, which must be up.
+    #[doc(hidden)]
     pub fn wake(&mut self, now: Time) {
         self.step(now, StepInput::Wake);
     }
@@ -370,6 +372,7 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
     }
 
     /// Treats a panic in another method as a crash of the replica. The effects of its step are lost.
+    #[doc(hidden)]
     pub fn panicked(&mut self, now: Time, message: String) {
         self.effects.clear();
         if let Some((then, input)) = self.current.take() {
@@ -426,6 +429,7 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
     }
 
     /// Sets why the other replicas reject this one. It then sends, receives and answers nothing.
+    #[doc(hidden)]
     pub fn set_rejection(&mut self, why: Option<Arc<str>>) {
         if let Some(why) = &why {
             self.dismiss_clients(why);
@@ -434,11 +438,13 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
     }
 
     /// Sets whether the reports contain the steps of the replica.
+    #[doc(hidden)]
     pub fn observe(&mut self, observed: bool) {
         self.stepper.host.observe(observed);
     }
 
     /// Returns the gate, to control it. [`Node::advance`] carries out the result.
+    #[doc(hidden)]
     pub fn gate_mut(&mut self) -> &mut G {
         &mut self.gate
     }
@@ -457,11 +463,13 @@ impl<C, G> Node<C, G> {
     }
 
     /// Returns the replica with the number of its next message. A copy can try a step.
+    #[doc(hidden)]
     pub fn stepper(&self) -> &Stepper {
         &self.stepper
     }
 
     /// Returns the gate.
+    #[doc(hidden)]
     pub fn gate(&self) -> &G {
         &self.gate
     }
@@ -473,11 +481,13 @@ impl<C, G> Node<C, G> {
 
     /// Returns why the replica takes no part in the protocol: its disk has failed, or the other replicas
     /// reject it.
+    #[doc(hidden)]
     pub fn exclusion(&self) -> Option<&Arc<str>> {
         self.disk_failure.as_ref().or(self.rejection.as_ref())
     }
 
     /// Returns the reason if the node refuses new requests.
+    #[doc(hidden)]
     pub fn check_leads(&self) -> Result<(), Arc<str>> {
         match self.exclusion() {
             Some(why) => Err(why.clone()),

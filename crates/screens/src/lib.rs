@@ -1,19 +1,18 @@
 //! The state, keys and pictures of a monitor for Egalitarian Paxos.
 //!
 //! The screens use no terminal, thread, file or clock. A front end, such as the program
-//! `epaxos-tui`, owns an [`App`](app::App) and repeats three steps:
+//! `epaxos-tui`, owns an [`App`] and repeats three steps:
 //!
-//! 1. It passes a [`ScreenEvent`](screen_event::ScreenEvent) to [`App::update`](app::App::update):
+//! 1. It passes a [`ScreenEvent`] to [`App::update`]:
 //!    input of the user, reports of the cluster, or the time.
-//! 2. It performs the returned [`UiEffect`](effect::UiEffect)s, such as a request to the cluster.
-//! 3. If [`Context::version`](context::Context::version) has changed, it calls [`render::render`] with
+//! 2. It performs the returned [`UiEffect`]s, such as a request to the cluster.
+//! 3. If [`Context::version`] has changed, it calls [`render()`] with
 //!    a frame of any backend of ratatui. [`picture::of`] draws into memory.
 //!
 //! ```
 //! use crossterm::event::KeyCode;
-//! use epaxos_core::observe::cluster_event::ClusterConfig;
-//! use epaxos_screens::{app::App, context::MonitorSettings, effect::UiEffect};
-//! use epaxos_screens::{picture, screen_event::ScreenEvent, screens::key_bindings, theme::Theme};
+//! use epaxos_core::ClusterConfig;
+//! use epaxos_screens::*;
 //!
 //! let settings = MonitorSettings::new(Theme::Dark, key_bindings());
 //! let mut app = App::new(ClusterConfig::new(3), settings);
@@ -25,54 +24,81 @@
 //! assert!(matches!(effects[..], [UiEffect::Request(_)]));
 //! ```
 //!
-//! Time comes from the front end too. It sets [`Context::clock`](context::Context::clock) before each
+//! Time comes from the front end too. It sets [`Context::clock`] before each
 //! event, and sends:
 //!
 //! | Event | When |
 //! |---|---|
-//! | `Tick` | twice a second, and at the [`pace`](context::Context::pace) of the playback |
-//! | `Frame` | about 25 times a second, while the app [`is_moving`](app::App::is_moving) |
-//! | `ContinueJob` | when nothing else waits, while the context [`has_job`](context::Context::has_job) |
-//!
-//! The modules in reading order:
-//!
-//! * What the user can say: [`command`], [`keys`], [`prompt_command`], [`timeline_command`],
-//!   [`exporting`], [`saving`], their `usage`, and the `tasks` that group them.
-//! * What enters and leaves: [`screen_event`], [`effect`].
-//! * The parts of a picture: [`theme`], [`glyphs`], [`text`], [`area`], [`list`], `graph`, [`draw`].
-//! * What all panes share: [`context`] has the displayed cluster, the run with its branches, and the
-//!   selection.
-//! * The panes: each module of [`panes`] is a [`pane`] with its state, its keys and its picture.
-//!   No pane knows another. The cost of a list depends on its visible rows, not on its length.
-//! * Around the panes: [`prompt`] with its [`completion`], the windows of [`overlay`], the [`glossary`], and
-//!   `typing`, which tells keys from text.
-//! * The whole: [`screens`] arranges the panes by their `ids`, [`app`] has all state, `events` passes input
-//!   on, and [`render`] draws, also into a [`picture`].
+//! | `Tick` | twice a second, and at the [`pace`](Context::pace) of the playback |
+//! | `Frame` | about 25 times a second, while the app [`is_moving`](App::is_moving) |
+//! | `ContinueJob` | when nothing else waits, while the context [`has_job`](Context::has_job) |
 
+// The documentation shows only what a user needs. The other public items serve the packages of this project,
+// and those of a release keep working.
+//
+// The modules in reading order:
+//
+// * What the user can say: `command`, `keys`, `prompt_command`, `timeline_command`,
+//   `exporting`, `saving`, their `usage`, and the `tasks` that group them.
+// * What enters and leaves: `screen_event`, `effect`.
+// * The parts of a picture: `theme`, `glyphs`, `text`, `area`, `list`, `graph`, `draw`.
+// * What all panes share: `context` has the displayed cluster, the run with its branches, and the
+//   selection.
+// * The panes: each module of `panes` is a `pane` with its state, its keys and its picture.
+//   No pane knows another. The cost of a list depends on its visible rows, not on its length.
+// * Around the panes: `prompt` with its `completion`, the windows of `overlay`, the `glossary`, and
+//   `typing`, which tells keys from text.
+// * The whole: `screens` arranges the panes by their `ids`, `app` has all state, `events` passes input
+//   on, and `render` draws, also into a `picture`.
+
+#[cfg_attr(doc, doc(hidden))]
 pub mod app;
+#[cfg_attr(doc, doc(hidden))]
 pub mod area;
+#[cfg_attr(doc, doc(hidden))]
 pub mod command;
+#[cfg_attr(doc, doc(hidden))]
 pub mod completion;
+#[cfg_attr(doc, doc(hidden))]
 pub mod context;
+#[cfg_attr(doc, doc(hidden))]
 pub mod draw;
+#[cfg_attr(doc, doc(hidden))]
 pub mod effect;
+#[cfg_attr(doc, doc(hidden))]
 pub mod exporting;
+#[cfg_attr(doc, doc(hidden))]
 pub mod glossary;
+#[cfg_attr(doc, doc(hidden))]
 pub mod glyphs;
+#[cfg_attr(doc, doc(hidden))]
 pub mod keys;
+#[cfg_attr(doc, doc(hidden))]
 pub mod list;
+#[cfg_attr(doc, doc(hidden))]
 pub mod overlay;
+#[cfg_attr(doc, doc(hidden))]
 pub mod pane;
+#[cfg_attr(doc, doc(hidden))]
 pub mod panes;
 pub mod picture;
+#[cfg_attr(doc, doc(hidden))]
 pub mod prompt;
+#[cfg_attr(doc, doc(hidden))]
 pub mod prompt_command;
+#[cfg_attr(doc, doc(hidden))]
 pub mod render;
+#[cfg_attr(doc, doc(hidden))]
 pub mod saving;
+#[cfg_attr(doc, doc(hidden))]
 pub mod screen_event;
+#[cfg_attr(doc, doc(hidden))]
 pub mod screens;
+#[cfg_attr(doc, doc(hidden))]
 pub mod text;
+#[cfg_attr(doc, doc(hidden))]
 pub mod theme;
+#[cfg_attr(doc, doc(hidden))]
 pub mod timeline_command;
 
 mod events;
@@ -82,3 +108,18 @@ mod retired;
 mod tasks;
 mod typing;
 mod usage;
+
+#[doc(inline)]
+pub use self::app::App;
+#[doc(inline)]
+pub use self::context::{Context, MonitorSettings};
+#[doc(inline)]
+pub use self::effect::UiEffect;
+#[doc(inline)]
+pub use self::render::render;
+#[doc(inline)]
+pub use self::screen_event::ScreenEvent;
+#[doc(inline)]
+pub use self::screens::key_bindings;
+#[doc(inline)]
+pub use self::theme::Theme;

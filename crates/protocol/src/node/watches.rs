@@ -13,6 +13,7 @@ use crate::replica::CopyOrder;
 use crate::time::Time;
 
 /// Watches. They change no step of the replica.
+#[doc(hidden)]
 impl<C: Requester, G: MessageGate> Node<C, G> {
     /// Begins to watch the keys with a prefix in the store of this replica. To include all completed writes, wait
     /// for the answer to a list first. Then call [`Node::read_watched_page`] and [`Node::next_update`].
