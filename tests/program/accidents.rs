@@ -7,12 +7,14 @@ use std::process::Command;
 use assert_cmd::cargo::cargo_bin;
 use tokio::runtime::Runtime;
 
-use crate::durability::DurableCluster;
-use crate::support::processes::{Process, wait_for};
+use crate::support::process_cluster::ProcessCluster;
+use crate::support::processes::Process;
+use crate::support::waiting::wait_for;
 use crate::support::wire::GetRequest;
 use crate::support::wire::kv_client::KvClient;
+use rustix::process::Signal;
 
-impl DurableCluster {
+impl ProcessCluster {
     fn folder_of(&self, id: usize) -> PathBuf {
         self.data().join(format!("replica-{id}"))
     }
@@ -41,10 +43,6 @@ impl DurableCluster {
         wait_for("an answer", || self.propose(id, words).ok())
     }
 
-    fn process(&mut self, id: usize) -> &mut Process {
-        self.processes[id].as_mut().unwrap()
-    }
-
     /// Replaces the folder of a stopped replica by a copy of another folder.
     fn restore(&self, id: usize, from: &Path) {
         fs::remove_dir_all(self.folder_of(id)).ok();
@@ -67,12 +65,12 @@ fn copy(from: &Path, to: &Path) {
 
 #[test]
 fn only_the_replica_with_the_folder_of_another_cluster_is_refused() {
-    let mut earlier = DurableCluster::start(5);
+    let mut earlier = ProcessCluster::start(5);
     (0..5).for_each(|id| drop(earlier.answer(id, &["put", "x", "earlier"])));
     earlier.kill_all();
 
     // The stranger is there first, and the others have never met the true R4.
-    let mut cluster = DurableCluster::stopped(5);
+    let mut cluster = ProcessCluster::stopped(5);
     cluster.restore(4, &earlier.folder_of(4));
     cluster.start_replica(4);
     cluster.start_replica(0);
@@ -104,7 +102,7 @@ fn only_the_replica_with_the_folder_of_another_cluster_is_refused() {
 
 #[test]
 fn a_journal_that_was_cut_after_a_clean_stop_is_refused() {
-    let mut cluster = DurableCluster::start(3);
+    let mut cluster = ProcessCluster::start(3);
     cluster.kill(2);
     cluster.answer(0, &["--count", "40", "put", "x", "1"]);
     (0..2).for_each(|id| cluster.stop(id));
@@ -131,7 +129,7 @@ fn a_journal_that_was_cut_after_a_clean_stop_is_refused() {
 
 /// Starts R1 from a copy, twice. It must refuse clients with this evidence, while the others continue.
 /// Afterwards it returns with its true folder.
-fn check_old_copy(cluster: &mut DurableCluster, copy: &Path, evidence: &str) {
+fn check_old_copy(cluster: &mut ProcessCluster, copy: &Path, evidence: &str) {
     cluster.stop(1);
     let latest = cluster.back_up(1, "latest");
     cluster.restore(1, copy);
@@ -154,7 +152,7 @@ fn check_old_copy(cluster: &mut DurableCluster, copy: &Path, evidence: &str) {
 
 #[test]
 fn a_copy_from_before_the_last_start_takes_no_part() {
-    let mut cluster = DurableCluster::start(3);
+    let mut cluster = ProcessCluster::start(3);
     cluster.answer(0, &["put", "x", "old"]);
     cluster.stop(1);
     let copy = cluster.back_up(1, "copy");
@@ -170,11 +168,11 @@ fn a_copy_from_before_the_last_start_takes_no_part() {
 
 #[test]
 fn a_copy_of_a_running_replica_takes_no_part() {
-    let mut cluster = DurableCluster::start(3);
+    let mut cluster = ProcessCluster::start(3);
     cluster.answer(1, &["put", "x", "old"]);
-    cluster.process(1).signal("STOP");
+    cluster.process(1).signal(Signal::STOP);
     let copy = cluster.back_up(1, "copy");
-    cluster.process(1).signal("CONT");
+    cluster.process(1).signal(Signal::CONT);
     cluster.answer(1, &["--count", "60", "put", "x", "new"]);
     for id in [0, 2] {
         cluster.answer(id, &["get", "x"]);
@@ -184,7 +182,7 @@ fn a_copy_of_a_running_replica_takes_no_part() {
 
 #[test]
 fn a_cluster_continues_from_the_copies_of_all_its_replicas() {
-    let mut cluster = DurableCluster::start(3);
+    let mut cluster = ProcessCluster::start(3);
     (0..3).for_each(|id| drop(cluster.answer(id, &["put", "x", "old"])));
     (0..3).for_each(|id| cluster.stop(id));
     let copies = [0, 1, 2].map(|id| cluster.back_up(id, &format!("copy-{id}")));
@@ -213,7 +211,7 @@ fn a_cluster_continues_from_the_copies_of_all_its_replicas() {
 
 #[test]
 fn an_empty_folder_is_used_and_a_replica_folder_is_no_data_folder() {
-    let mut cluster = DurableCluster::stopped(3);
+    let mut cluster = ProcessCluster::stopped(3);
     (0..3).for_each(|id| fs::create_dir_all(cluster.folder_of(id)).unwrap());
     (0..2).for_each(|id| cluster.start_replica(id));
     cluster.answer(0, &["put", "x", "1"]);

@@ -1,33 +1,16 @@
 //! Scripts on replicas that run in other processes.
 
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use assert_cmd::Command;
 
-use crate::support::ports::Ports;
-use crate::support::processes::{Process, config};
+use crate::support::process_cluster::ProcessCluster;
+use crate::support::processes::Process;
 
-/// Three durable replicas.
-struct Cluster {
-    folder: tempfile::TempDir,
-    config: PathBuf,
-    replicas: Vec<Process>,
-    _ports: Ports,
-}
-
-impl Cluster {
-    fn start() -> Self {
-        let folder = tempfile::tempdir().expect("a folder");
-        let ports = Ports::reserve(3);
-        let config = config(folder.path(), "config.json", &ports.endpoints());
-        let data = folder.path().join("data");
-        let replicas = (0..3).map(|id| Process::durable(id, &config, &data)).collect();
-        Self { folder, config, replicas, _ports: ports }
-    }
-
+impl ProcessCluster {
     /// Runs a script on the replicas. Returns whether it succeeds, and what it prints.
-    fn run(&self, script: &str, config: &Path, options: &[&str]) -> (bool, String) {
+    fn run_attached(&self, script: &str, config: &Path, options: &[&str]) -> (bool, String) {
         let file = self.folder.path().join("test.script");
         fs::write(&file, script).expect("a file");
         let mut command = Command::new(env!("CARGO_BIN_EXE_epaxos-tui"));
@@ -41,10 +24,10 @@ impl Cluster {
 
 #[test]
 fn a_script_sees_the_state_that_others_have_left() {
-    let cluster = Cluster::start();
+    let cluster = ProcessCluster::start(3);
     for round in 0..5_u32 {
         let script = format!("get x @R1\nsettle\nput x {round}\nsettle\nput y {round} @R2\nsettle");
-        let (success, text) = cluster.run(&script, &cluster.config, &[]);
+        let (success, text) = cluster.run_attached(&script, &cluster.config, &[]);
         assert!(success, "{text}");
         if let Some(last) = round.checked_sub(1) {
             assert!(text.contains(&format!("get x = {last}")), "{text}");
@@ -56,7 +39,7 @@ fn a_script_sees_the_state_that_others_have_left() {
 /// The pause at a breakpoint that the script has reported stays, like any other.
 #[test]
 fn breakpoints_end_with_their_monitor() {
-    let cluster = Cluster::start();
+    let cluster = ProcessCluster::start(3);
     for (script, expected) in [
         ("break kind=Commit", ""),
         ("put x 1\nput x 2 @R1\nsettle", "put x 2 = ok"),
@@ -64,7 +47,7 @@ fn breakpoints_end_with_their_monitor() {
         ("put x 4\nsettle", "1 message about it is held"),
         ("run\nput x 5\nput x 6 @R1\nsettle", "put x 6 = ok"),
     ] {
-        let (success, text) = cluster.run(script, &cluster.config, &[]);
+        let (success, text) = cluster.run_attached(script, &cluster.config, &[]);
         assert!(success && text.contains(expected), "{script}:\n{text}");
     }
 }
@@ -72,16 +55,16 @@ fn breakpoints_end_with_their_monitor() {
 /// A new process of a replica begins with another clock.
 #[test]
 fn the_recording_of_an_attached_run_contains_the_restart_of_a_replica() {
-    let mut cluster = Cluster::start();
+    let mut cluster = ProcessCluster::start(3);
     let recording = cluster.folder.path().join("run.jsonl");
     let (data, config) = (cluster.folder.path().join("data"), cluster.config.clone());
     let mut restarted = None;
     std::thread::scope(|scope| {
         let options = ["--record", recording.to_str().expect("text")];
-        let mut replica = cluster.replicas.remove(1);
+        let mut replica = cluster.processes[1].take().expect("it runs");
         let cluster = &cluster;
         let script = "put x 1\nsettle\nsleep 4s\nput x 2 @R1\nsettle";
-        let run = scope.spawn(move || cluster.run(script, &cluster.config, &options));
+        let run = scope.spawn(move || cluster.run_attached(script, &cluster.config, &options));
         std::thread::sleep(std::time::Duration::from_secs(1));
         replica.kill();
         restarted = Some(Process::durable(1, &config, &data));
@@ -95,14 +78,14 @@ fn the_recording_of_an_attached_run_contains_the_restart_of_a_replica() {
 /// A command for R0 must not reach R1.
 #[test]
 fn each_replica_must_answer_at_its_own_address() {
-    let cluster = Cluster::start();
+    let cluster = ProcessCluster::start(3);
     let text = fs::read_to_string(&cluster.config).expect("a file");
     let file: serde_json::Value = serde_json::from_str(&text).expect("a configuration");
     let mut swapped = file["Replicas"].as_array().expect("a list").clone();
     swapped.rotate_left(1);
     let other = cluster.folder.path().join("other.json");
     fs::write(&other, serde_json::json!({ "Replicas": swapped }).to_string()).expect("a file");
-    let (success, text) = cluster.run("crash R0", &other, &[]);
+    let (success, text) = cluster.run_attached("crash R0", &other, &[]);
     assert!(
         !success && text.contains("no replica answers: R0: R1 answers at 127.0.0.1:"),
         "{text}"
@@ -111,11 +94,11 @@ fn each_replica_must_answer_at_its_own_address() {
 
 #[test]
 fn an_attached_run_has_a_trace_and_exports() {
-    let cluster = Cluster::start();
+    let cluster = ProcessCluster::start(3);
     let [trace, diagram] = ["trace.jsonl", "run.mmd"].map(|name| cluster.folder.path().join(name));
     let export = format!("mermaid={}", diagram.display());
     let options = ["--trace", trace.to_str().expect("text"), "--export", &export];
-    let (success, text) = cluster.run("put x 1\nsettle", &cluster.config, &options);
+    let (success, text) = cluster.run_attached("put x 1\nsettle", &cluster.config, &options);
     assert!(success, "{text}");
     for file in [trace, diagram] {
         assert!(fs::read_to_string(file).expect("a file").contains("PreAcceptReply"));
@@ -124,7 +107,7 @@ fn an_attached_run_has_a_trace_and_exports() {
 
 #[test]
 fn a_benchmark_measures_the_cost_of_an_attached_monitor() {
-    let cluster = Cluster::start();
+    let cluster = ProcessCluster::start(3);
     let mut bench = Command::new(env!("CARGO_BIN_EXE_epaxos-tui"));
     bench.arg("bench").arg("--config").arg(&cluster.config);
     bench.args(["--watch", "--rounds=2", "--rate=100", "--count=50", "--warm-up=0s"]);

@@ -11,13 +11,15 @@ use assert_cmd::assert::Assert;
 use assert_cmd::cargo::cargo_bin;
 use predicates::str::contains;
 
-use crate::durability::DurableCluster;
 use crate::released::released;
 use crate::security::run_documented;
 use crate::support::documents;
-use crate::support::processes::{Process, wait_for};
+use crate::support::process_cluster::ProcessCluster;
+use crate::support::processes::Process;
+use crate::support::waiting::wait_for;
+use rustix::process::Signal;
 
-impl DurableCluster {
+impl ProcessCluster {
     fn asserted(&self, line: &str) -> Assert {
         self.command(line).assert()
     }
@@ -32,7 +34,7 @@ impl DurableCluster {
     }
 
     /// Returns a stopped cluster whose replicas all have this backup.
-    fn restored(file: &Path, replicas: usize) -> Self {
+    pub fn restored(file: &Path, replicas: usize) -> Self {
         let cluster = Self::stopped(replicas);
         (0..replicas).for_each(|id| drop(cluster.restore_from(file, id).success()));
         cluster
@@ -69,7 +71,7 @@ const WRITES: [&str; 6] = [
 
 /// A new cluster has the values of [`WRITES`], and recognizes their repetitions, also after a crash.
 pub fn check_backup(file: &Path, replicas: usize) {
-    let mut cluster = DurableCluster::restored(file, replicas);
+    let mut cluster = ProcessCluster::restored(file, replicas);
     for _ in 0..2 {
         (0..replicas).for_each(|id| cluster.start_replica(id));
         for (id, write) in WRITES[..3].iter().enumerate() {
@@ -83,13 +85,13 @@ pub fn check_backup(file: &Path, replicas: usize) {
 }
 
 /// A backup of R0 changes none of its files, and restores the same store.
-pub fn check_backup_of_folder(old: &DurableCluster) {
+pub fn check_backup_of_folder(old: &ProcessCluster) {
     let before = files(&old.file("data/replica-0"));
     old.asserted("backup copy --data data/replica-0").success().stderr(contains("are missing if"));
     assert_eq!(files(&old.file("data/replica-0")), before);
-    let new = DurableCluster::stopped(3);
+    let new = ProcessCluster::stopped(3);
     new.restore_from(&old.file("copy"), 0).success();
-    let digest = |cluster: &DurableCluster| {
+    let digest = |cluster: &ProcessCluster| {
         let summary = cluster.asserted("data data/replica-0 --json").success();
         crate::client::objects(&summary)[0]["digest"].as_str().unwrap().to_owned()
     };
@@ -98,11 +100,11 @@ pub fn check_backup_of_folder(old: &DurableCluster) {
 
 #[test]
 fn a_larger_cluster_continues_from_a_backup_that_skips_a_frozen_replica() {
-    let old = DurableCluster::start(3);
+    let old = ProcessCluster::start(3);
     for write in WRITES {
         old.answer_line(2, write);
     }
-    old.signal(0, "STOP");
+    old.signal(0, Signal::STOP);
     let output = wait_for("a backup", || old.command("backup copy --timeout 2s").ok().ok());
     Assert::new(output).stdout(contains(", 2 keys")).stderr(contains("skipped R0"));
     check_backup(&old.file("copy"), 5);
@@ -110,20 +112,20 @@ fn a_larger_cluster_continues_from_a_backup_that_skips_a_frozen_replica() {
 
 #[test]
 fn a_backup_may_exceed_a_message() {
-    let (old, value) = (DurableCluster::start(3), vec![0xFF; 1 << 20]);
+    let (old, value) = (ProcessCluster::start(3), vec![0xFF; 1 << 20]);
     for key in 0..5 {
         let line = format!("propose --timeout 100s put {key}");
         old.command(&line).write_stdin(value.clone()).assert().success();
     }
     old.asserted("backup copy --timeout 100s").success().stdout(contains(", 5 keys"));
-    let mut new = DurableCluster::restored(&old.file("copy"), 3);
+    let mut new = ProcessCluster::restored(&old.file("copy"), 3);
     (0..3).for_each(|id| new.start_replica(id));
     new.asserted("propose --timeout 100s get 4 --raw").success().stdout(value);
 }
 
 #[test]
 fn a_restored_store_survives_a_crash_within_its_process() {
-    let cluster = DurableCluster::restored(&sample(), 3);
+    let cluster = ProcessCluster::restored(&sample(), 3);
     fs::write(cluster.file("script"), "crash R0\nrestart R0\nget x @R0\nsettle\n").unwrap();
     for _ in 0..2 {
         let run = cluster.asserted("run script --replicas 3 --data data --check");
@@ -133,7 +135,7 @@ fn a_restored_store_survives_a_crash_within_its_process() {
 
 #[test]
 fn replicas_with_another_beginning_are_rejected() {
-    let mut cluster = DurableCluster::start(3);
+    let mut cluster = ProcessCluster::start(3);
     cluster.answer_line(2, "put x other");
     cluster.asserted("backup other --timeout 100s").success();
     cluster.kill_all();
@@ -162,7 +164,7 @@ fn replicas_with_another_beginning_are_rejected() {
 
 #[test]
 fn a_refused_command_changes_nothing() {
-    let mut cluster = DurableCluster::restored(&sample(), 3);
+    let mut cluster = ProcessCluster::restored(&sample(), 3);
     fs::write(cluster.file("short"), &fs::read(sample()).unwrap()[..100]).unwrap();
     fs::copy(sample(), cluster.file("good")).unwrap();
     let before = files(cluster.folder.path());
@@ -191,7 +193,7 @@ fn a_refused_command_changes_nothing() {
 
 #[test]
 fn an_interrupted_backup_leaves_no_file() {
-    let cluster = DurableCluster::stopped(3);
+    let cluster = ProcessCluster::stopped(3);
     let count = || fs::read_dir(cluster.folder.path()).unwrap().count();
     let mut command = Command::new(cargo_bin("epaxos-tui"));
     command.current_dir(cluster.folder.path()).args(["backup", "copy", "--timeout", "100s"]);
@@ -204,7 +206,7 @@ fn an_interrupted_backup_leaves_no_file() {
 
 #[test]
 fn no_replica_starts_from_a_killed_restore() {
-    let cluster = DurableCluster::stopped(3);
+    let cluster = ProcessCluster::stopped(3);
     let inner = cluster.file("data/replica-0/.epaxos-restoring/replica-0");
     fs::create_dir_all(&inner).unwrap();
     fs::write(inner.join("journal-0"), "half").unwrap();
@@ -216,7 +218,7 @@ fn no_replica_starts_from_a_killed_restore() {
 
 #[test]
 fn with_tls_only_an_operator_gets_a_backup() {
-    let cluster = DurableCluster::stopped(3);
+    let cluster = ProcessCluster::stopped(3);
     cluster.asserted("certs certs --config config.json").success();
     let tls = |name: &str| {
         let path = |file: &str| cluster.file("certs").join(file).display().to_string();
@@ -244,7 +246,7 @@ pub fn procedure(heading: &str) -> String {
 
 #[test]
 fn the_documented_procedures_work() {
-    let cluster = DurableCluster::stopped(3);
+    let cluster = ProcessCluster::stopped(3);
     let start = "for id in 0 1 2; do epaxos-tui replica --id $id --config config.json --data data & done\n\
                  until epaxos-tui propose --at R0 put x kept; do sleep 0.1; done";
     let block = format!("{start}\n{}", procedure("## Back up"));

@@ -6,36 +6,25 @@ use std::fs::File;
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 
-use assert_cmd::Command;
 use assert_cmd::assert::Assert;
 use assert_cmd::cargo::cargo_bin;
 use predicates::prelude::*;
 use predicates::str::contains;
 use serde_json::{Value, json};
 
-use crate::durability::DurableCluster;
-use crate::support::processes::wait_for;
+use crate::support::process_cluster::ProcessCluster;
+use crate::support::waiting::wait_for;
+use rustix::process::Signal;
 
-impl DurableCluster {
-    /// Returns a command of the program in the folder of the configuration.
-    pub fn command(&self, line: &str) -> Command {
-        let mut command = Command::new(cargo_bin("epaxos-tui"));
-        command.current_dir(self.folder.path()).args(line.split(' '));
-        command
-    }
-
-    pub fn signal(&self, id: usize, name: &str) {
-        self.processes[id].as_ref().unwrap().signal(name);
-    }
-
+impl ProcessCluster {
     fn client(&self, line: &str) -> Assert {
         self.command(&format!("propose {line}")).assert()
     }
 }
 
 /// Returns a cluster whose replicas all accept every kind of operation.
-fn ready() -> DurableCluster {
-    let cluster = DurableCluster::start(3);
+fn ready() -> ProcessCluster {
+    let cluster = ProcessCluster::start(3);
     (0..3).for_each(|id| drop(cluster.answer(id, &["list"])));
     cluster
 }
@@ -97,7 +86,7 @@ fn values_keep_their_bytes() {
 
 #[test]
 fn endless_input_is_refused() {
-    let cluster = DurableCluster::stopped(3);
+    let cluster = ProcessCluster::stopped(3);
     let mut put = std::process::Command::new(cargo_bin("epaxos-tui"));
     put.current_dir(cluster.folder.path()).args(["propose", "put", "x"]);
     let output = put.stdin(Stdio::from(File::open("/dev/zero").unwrap())).output().unwrap();
@@ -138,7 +127,7 @@ fn a_list_follows_all_pages() {
 
 #[test]
 fn the_client_moves_on_from_a_dead_or_frozen_replica() {
-    for signal in ["KILL", "STOP"] {
+    for signal in [Signal::KILL, Signal::STOP] {
         let cluster = ready();
         cluster.signal(0, signal);
         let start = Instant::now();
@@ -147,9 +136,9 @@ fn the_client_moves_on_from_a_dead_or_frozen_replica() {
         assert!(start.elapsed() < Duration::from_secs(9), "{:?}", start.elapsed());
         cluster.client("--at 0 get x --timeout 300ms").code(1);
         cluster.client("--at 1 del x").success();
-        if signal == "STOP" {
+        if signal == Signal::STOP {
             // R0 now reads the request that it has missed.
-            cluster.signal(0, "CONT");
+            cluster.signal(0, Signal::CONT);
             wait_for("R0", || cluster.propose(0, &["list"]).ok());
             cluster.client("--at 0 get x").code(1).stderr(contains("no value"));
         }
@@ -158,7 +147,7 @@ fn the_client_moves_on_from_a_dead_or_frozen_replica() {
 
 #[test]
 fn without_an_answer_the_error_has_the_reason_of_each_replica() {
-    let mut cluster = DurableCluster::stopped(3);
+    let mut cluster = ProcessCluster::stopped(3);
     let refused = cluster.client("put x 1 --timeout 1s").code(1);
     let text = String::from_utf8_lossy(&refused.get_output().stderr).into_owned();
     assert_eq!(text.matches("Connection refused").count(), 3, "{text}");
@@ -170,7 +159,7 @@ fn without_an_answer_the_error_has_the_reason_of_each_replica() {
 
 #[test]
 fn wrong_arguments_name_the_cause() {
-    let cluster = DurableCluster::stopped(3);
+    let cluster = ProcessCluster::stopped(3);
     for (line, cause) in [
         ("cas x 1", "write cas KEY EXPECTED NEW"),
         ("cas --absent x 1 2", "wrong number of values"),

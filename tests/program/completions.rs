@@ -1,16 +1,13 @@
 //! The completion scripts in real shells: the words that a shell offers after Tab.
 
-#![expect(clippy::disallowed_methods, reason = "waits for shells")]
-
+use std::cell::RefCell;
 use std::fs;
-use std::io::{Read, Write};
 use std::process::Command;
-use std::sync::{Arc, Mutex};
-use std::thread;
-use std::time::{Duration, Instant};
 
-use portable_pty::{Child, CommandBuilder, PtySize, native_pty_system};
+use portable_pty::CommandBuilder;
 use tempfile::TempDir;
+
+use crate::support::terminal::Terminal;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_epaxos-tui");
 
@@ -54,60 +51,28 @@ fn folder(shell: &str) -> TempDir {
     folder
 }
 
-/// An interactive shell in a terminal.
-struct InteractiveShell {
-    screen: Arc<Mutex<vt100::Parser>>,
-    input: Box<dyn Write + Send>,
-    shell: Box<dyn Child + Send + Sync>,
-    _master: Box<dyn portable_pty::MasterPty + Send>,
-    _folder: TempDir,
+/// Types command lines in an interactive shell, and checks what it offers.
+fn check_shell(shell: &str, arguments: &[&str], setup: &str) {
+    let folder = folder(shell);
+    let mut command = CommandBuilder::new(shell);
+    command.args(arguments);
+    command.cwd(folder.path());
+    command.env("HOME", folder.path());
+    let mut terminal = Terminal::start(command, 200, 60);
+    terminal.keys(&format!("{setup}; . ./.script; PS1='ready> '; clear\r"));
+    terminal.wait_for_text("the prompt", |shown| shown.trim() == "ready>");
+    terminal.check_all();
 }
 
-impl InteractiveShell {
-    fn open(shell: &str, arguments: &[&str], setup: &str) -> Self {
-        let folder = folder(shell);
-        let size = PtySize { rows: 60, cols: 200, pixel_width: 0, pixel_height: 0 };
-        let pair = native_pty_system().openpty(size).expect("a terminal");
-        let mut command = CommandBuilder::new(shell);
-        command.args(arguments);
-        command.cwd(folder.path());
-        command.env("TERM", "xterm");
-        command.env("HOME", folder.path());
-        let cells = |count| std::num::NonZero::new(count).unwrap();
-        let screen = Arc::new(Mutex::new(vt100::Parser::new(cells(60), cells(200), 0)));
-        let child = pair.slave.spawn_command(command).expect("the shell");
-        let mut output = pair.master.try_clone_reader().expect("its output");
-        let seen = screen.clone();
-        thread::spawn(move || {
-            let mut bytes = [0; 4096];
-            while let Ok(count @ 1..) = output.read(&mut bytes) {
-                seen.lock().unwrap().process(&bytes[..count]);
-            }
+impl Terminal {
+    /// Waits until the text of the screen meets a condition, and returns it.
+    fn wait_for_text(&self, what: &str, is_met: impl Fn(&str) -> bool) -> String {
+        let shown = RefCell::new(String::new());
+        self.wait_until(what, |screen| {
+            shown.replace(screen.contents());
+            is_met(&shown.borrow())
         });
-        let input = pair.master.take_writer().expect("its input");
-        let mut terminal =
-            Self { screen, input, shell: child, _master: pair.master, _folder: folder };
-        terminal.keys(&format!("{setup}; . ./.script; PS1='ready> '; clear\r"));
-        terminal.wait("the prompt", |shown| shown.trim() == "ready>");
-        terminal
-    }
-
-    fn keys(&mut self, keys: &str) {
-        self.input.write_all(keys.as_bytes()).expect("the shell reads its input");
-    }
-
-    /// Waits until the screen meets a condition. Fails with the contents of the screen after a
-    /// timeout.
-    fn wait(&self, what: &str, is_met: impl Fn(&str) -> bool) -> String {
-        let start = Instant::now();
-        loop {
-            let shown = self.screen.lock().unwrap().screen().contents();
-            if is_met(&shown) {
-                return shown;
-            }
-            assert!(start.elapsed() < TIMEOUT, "timeout while waiting for {what}:\n{shown}");
-            thread::sleep(Duration::from_millis(5));
-        }
+        shown.into_inner()
     }
 
     /// Types a command line, presses Tab, and waits for the expected words. Returns the contents of
@@ -116,13 +81,13 @@ impl InteractiveShell {
         self.keys(&format!("epaxos-tui {line}\t\t"));
         // The typed words do not count, except for the last one, which the shell may complete.
         let typed = line.rsplit_once(' ').map_or("", |(words, _)| words);
-        let shown = self.wait(&format!("after '{line}', {offered:?}"), |shown| {
+        let shown = self.wait_for_text(&format!("after '{line}', {offered:?}"), |shown| {
             let shown = shown.replace(&format!("epaxos-tui {typed}"), "> ");
             offered.iter().all(|word| shown.split_whitespace().any(|text| text.contains(word)))
         });
         // Deletes the line and closes a menu.
         self.keys("\x15clear\r");
-        self.wait("the prompt", |shown| shown.trim() == "ready>");
+        self.wait_for_text("the prompt", |shown| shown.trim() == "ready>");
         shown
     }
 
@@ -138,25 +103,17 @@ impl InteractiveShell {
     }
 }
 
-impl Drop for InteractiveShell {
-    fn drop(&mut self) {
-        self.shell.kill().ok();
-    }
-}
-
-const TIMEOUT: Duration = Duration::from_secs(20);
-
 #[test]
 fn bash_offers_valid_words() {
     let setup = "bind 'set enable-bracketed-paste off'";
-    InteractiveShell::open("bash", &["--norc", "--noprofile", "-i"], setup).check_all();
+    check_shell("bash", &["--norc", "--noprofile", "-i"], setup);
 }
 
 #[test]
 #[ignore = "needs zsh"]
 fn zsh_offers_valid_words() {
     let setup = "unsetopt zle_bracketed_paste prompt_sp; autoload -U compinit; compinit -D -u";
-    InteractiveShell::open("zsh", &["-f", "-i"], setup).check_all();
+    check_shell("zsh", &["-f", "-i"], setup);
 }
 
 /// Fish can print the words that it would offer.

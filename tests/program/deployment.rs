@@ -5,35 +5,23 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::io::{Read, Write};
 use std::net::TcpStream;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use epaxos_protocol::command::Operation;
 use epaxos_server::client::NamedClient;
 use tempfile::TempDir;
-use tokio::runtime::Runtime;
 use tonic::transport::Endpoint;
 use tonic_health::pb::HealthCheckRequest;
 use tonic_health::pb::health_client::HealthClient;
 
 use crate::support::ports::Ports;
-use crate::support::processes::{Process, config, wait_for};
+use crate::support::process_cluster::ProcessCluster;
+use crate::support::processes::RUNTIME;
+use crate::support::processes::{Process, config};
+use crate::support::waiting::wait_for;
+use rustix::process::Signal;
 
-/// The configuration of three replicas.
-struct Cluster {
-    ports: Ports,
-    folder: TempDir,
-    config: PathBuf,
-    runtime: Runtime,
-}
-
-impl Cluster {
-    fn new() -> Self {
-        let runtime = Runtime::new().expect("a runtime");
-        let (ports, folder) = (Ports::reserve(3), TempDir::new().expect("a folder"));
-        let config = config(folder.path(), "config.json", &ports.endpoints());
-        Self { ports, folder, config, runtime }
-    }
-
+impl ProcessCluster {
     /// Starts a replica that serves metrics. Returns the address of its pages too.
     fn observed(&self, id: usize, arguments: &[&str]) -> (Process, String) {
         let arguments = [&["--metrics-listen", "127.0.0.1:0"], arguments].concat();
@@ -47,7 +35,7 @@ impl Cluster {
     fn grpc_health(&self, id: usize, service: &str) -> String {
         let endpoint = format!("http://{}", self.ports.endpoints()[id]);
         let request = HealthCheckRequest { service: service.to_owned() };
-        let answer = self.runtime.block_on(async {
+        let answer = RUNTIME.block_on(async {
             let endpoint = Endpoint::new(endpoint).expect("an address");
             let mut health = HealthClient::new(endpoint.connect_lazy());
             health.check(request).await.expect("the service is known").into_inner()
@@ -77,7 +65,7 @@ pub fn get(address: &str, path: &str) -> (u16, String) {
 
 #[test]
 fn a_replica_is_ready_while_it_reaches_a_majority() {
-    let cluster = Cluster::new();
+    let cluster = ProcessCluster::stopped(3);
     let (_first, address) = cluster.observed(0, &[]);
     let wait_for_status = |status: u16, text: &str| {
         wait_for(&format!("{status} {text}"), || {
@@ -103,10 +91,10 @@ fn a_replica_is_ready_while_it_reaches_a_majority() {
 
 #[test]
 fn a_paused_replica_says_who_has_paused_it() {
-    let cluster = Cluster::new();
+    let cluster = ProcessCluster::stopped(3);
     let (first, address) = cluster.observed(0, &["--paused"]);
     let _others = [1, 2].map(|id| Process::listening(id, &cluster.config));
-    let _runtime = cluster.runtime.enter();
+    let _runtime = RUNTIME.enter();
     let client = NamedClient::connect(&cluster.ports.endpoints()[0], "ann").expect("an address");
     let client = client.with_timeout(std::time::Duration::from_secs(1)).telling_deadline();
     let check = |by: &str| {
@@ -120,7 +108,7 @@ fn a_paused_replica_says_who_has_paused_it() {
         assert!(get(&address, "/metrics").1.contains(&format!("epaxos_paused{{by=\"{by}")));
         // On a busy machine, the client may give up first.
         wait_for("the client learns the reason", || {
-            let failed = cluster.runtime.block_on(client.propose(Operation::put("x", "1")));
+            let failed = RUNTIME.block_on(client.propose(Operation::put("x", "1")));
             failed.expect_err("R0 is paused").to_string().contains(&reason).then_some(())
         });
     };
@@ -142,15 +130,15 @@ fn a_paused_replica_says_who_has_paused_it() {
 
 #[test]
 fn a_failed_replica_is_not_alive() {
-    let cluster = Cluster::new();
+    let cluster = ProcessCluster::stopped(3);
     let (_first, address) = cluster.observed(0, &["--panic-at", "R0=boom"]);
-    let _runtime = cluster.runtime.enter();
+    let _runtime = RUNTIME.enter();
     let client = NamedClient::connect(&cluster.ports.endpoints()[0], "ann").expect("an address");
     let client = client.with_timeout(std::time::Duration::from_millis(500));
     let down = (503, "R0 is down\n".to_owned());
     for page in ["/livez", "/readyz"] {
         wait_for("the page reports the failure", || {
-            let failed = cluster.runtime.block_on(client.propose(Operation::put("boom", "1")));
+            let failed = RUNTIME.block_on(client.propose(Operation::put("boom", "1")));
             assert!(failed.is_err(), "{failed:?}");
             (get(&address, page) == down).then_some(())
         });
@@ -159,7 +147,7 @@ fn a_failed_replica_is_not_alive() {
 
 #[test]
 fn a_replica_can_listen_at_another_address_than_its_endpoint() {
-    let cluster = Cluster::new();
+    let cluster = ProcessCluster::stopped(3);
     let port = Ports::reserve(1);
     let elsewhere = port.endpoints().remove(0);
     let arguments = ["--listen".as_ref(), elsewhere.as_ref()];
@@ -189,7 +177,7 @@ fn a_replica_waits_for_its_name() {
     let mut replica = Process::start(&[], 0, &config);
     replica.wait_for_line("R0 cannot listen at no-such-host.invalid:9000 yet: ");
     assert!(replica.is_running());
-    replica.signal("TERM");
+    replica.signal(Signal::TERM);
     assert_eq!(replica.wait_for_end().code(), Some(0));
     assert_eq!(replica.stderr().lines().count(), 1, "{}", replica.stderr());
 }
@@ -202,7 +190,7 @@ fn named_metrics(text: &str) -> impl Iterator<Item = &str> {
 
 #[test]
 fn documents_and_dashboards_name_the_metrics_of_a_replica() {
-    let cluster = Cluster::new();
+    let cluster = ProcessCluster::stopped(3);
     let data = cluster.folder.path().join("data");
     let (_replica, address) = cluster.observed(0, &["--data", data.to_str().expect("a path")]);
     let (status, text) = get(&address, "/metrics");

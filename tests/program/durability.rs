@@ -5,91 +5,22 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
-use std::path::PathBuf;
-use std::process::Command;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-use assert_cmd::cargo::cargo_bin;
 use epaxos_core::check::linearization::{Call, OrderVerdict, verdict};
 use epaxos_protocol::command::{Operation, Outcome};
-use tempfile::TempDir;
 use tokio::runtime::Runtime;
 use tonic::Code;
 use tonic::transport::{Channel, Endpoint};
 
 use crate::support::ports::Ports;
-use crate::support::processes::{Process, config, wait_for};
+use crate::support::process_cluster::ProcessCluster;
+use crate::support::processes::{Process, config};
+use crate::support::waiting::wait_for;
 use crate::support::wire::kv_client::KvClient;
 use crate::support::wire::{GetRequest, PutRequest};
-
-/// A cluster whose replicas store their state.
-pub struct DurableCluster {
-    pub ports: Ports,
-    pub folder: TempDir,
-    pub config: PathBuf,
-    /// Further options of each replica.
-    options: &'static [&'static str],
-    pub processes: Vec<Option<Process>>,
-}
-
-impl DurableCluster {
-    pub fn start(replicas: usize) -> Self {
-        Self::start_with(replicas, &[])
-    }
-
-    fn start_with(replicas: usize, options: &'static [&'static str]) -> Self {
-        let mut cluster = Self { options, ..Self::stopped(replicas) };
-        (0..replicas).for_each(|id| cluster.start_replica(id));
-        cluster
-    }
-
-    /// Returns a cluster whose replicas have not started.
-    pub fn stopped(replicas: usize) -> Self {
-        let (ports, folder) = (Ports::reserve(replicas), TempDir::new().expect("a folder"));
-        let config = config(folder.path(), "config.json", &ports.endpoints());
-        let processes = (0..replicas).map(|_| None).collect();
-        Self { ports, folder, config, options: &[], processes }
-    }
-
-    pub fn data(&self) -> PathBuf {
-        self.folder.path().join("data")
-    }
-
-    pub fn start_replica(&mut self, id: usize) {
-        let process = Process::durable_with(id, &self.config, &self.data(), self.options);
-        self.processes[id] = Some(process);
-    }
-
-    /// Stops a replica with SIGTERM, and waits for its end.
-    pub fn stop(&mut self, id: usize) {
-        let mut process = self.processes[id].take().expect("the replica runs");
-        process.signal("TERM");
-        process.wait_for_end();
-    }
-
-    /// Kills a replica with SIGKILL.
-    pub fn kill(&mut self, id: usize) {
-        self.processes[id] = None;
-    }
-
-    pub fn kill_all(&mut self) {
-        (0..self.processes.len()).for_each(|id| self.kill(id));
-    }
-
-    fn is_up(&self, id: usize) -> bool {
-        self.processes[id].is_some()
-    }
-
-    /// Runs `epaxos-tui data` on the data folder. Returns its output and whether it succeeded.
-    pub fn verify(&self) -> (String, bool) {
-        let output = Command::new(cargo_bin("epaxos-tui")).arg("data").arg(self.data()).output();
-        let output = output.expect("the program runs");
-        let text = [output.stdout, output.stderr].concat();
-        (String::from_utf8(text).expect("text"), output.status.success())
-    }
-}
 
 /// The history of all clients, by key.
 pub type History = BTreeMap<usize, Vec<Call>>;
@@ -181,7 +112,7 @@ struct Kills {
 /// Kills and restarts random replicas until `end`, and sometimes all at once. `write` returns after
 /// the given replica has answered a write.
 fn kill_until(
-    cluster: &mut DurableCluster,
+    cluster: &mut ProcessCluster,
     end: Instant,
     rng: &mut fastrand::Rng,
     mut write: impl FnMut(usize),
@@ -220,7 +151,7 @@ const OUTAGE_EVERY: Duration = Duration::from_secs(15);
 /// Kills and restarts random replicas while clients write and read. Then checks the stored files and the
 /// history of the clients.
 fn kill_at_random(replicas: usize, duration: Duration, seed: u64) {
-    let mut cluster = DurableCluster::start(replicas);
+    let mut cluster = ProcessCluster::start(replicas);
     let runtime = Runtime::new().expect("a runtime");
     let endpoints = cluster.ports.endpoints();
     let channel = |it: &String| {
@@ -296,7 +227,7 @@ fn kills_of_five_replicas_lose_nothing() {
 #[test]
 fn a_replica_that_missed_too_many_commands_installs_a_snapshot() {
     let options = &["--max-lag", "100", "--retain", "10", "--gossip-every", "10"];
-    let mut cluster = DurableCluster::start_with(3, options);
+    let mut cluster = ProcessCluster::start_with(3, options);
     let runtime = Runtime::new().expect("a runtime");
     let endpoints = cluster.ports.endpoints();
     let client = |id: usize| {
@@ -336,7 +267,7 @@ fn a_replica_that_missed_too_many_commands_installs_a_snapshot() {
 /// A limit of the file size has the same effect as a full disk.
 #[test]
 fn a_replica_that_cannot_store_its_state_stops_and_loses_nothing() {
-    let mut cluster = DurableCluster::start(3);
+    let mut cluster = ProcessCluster::start(3);
     cluster.kill(0);
     let limited = ["sh", "-c", "trap '' XFSZ; ulimit -f 1000; exec \"$@\"", "sh"];
     let data = cluster.data();
@@ -383,7 +314,7 @@ fn a_replica_that_cannot_store_its_state_stops_and_loses_nothing() {
 
 #[test]
 fn a_folder_belongs_to_one_replica_and_one_process() {
-    let mut cluster = DurableCluster::start(3);
+    let mut cluster = ProcessCluster::start(3);
     let file = |id: usize| cluster.data().join(format!("replica-{id}"));
     let (first, second) = (file(0), file(1));
     let data = cluster.data();

@@ -2,89 +2,27 @@
 //! low system limits.
 
 use std::fs::{self, File};
-use std::io::{Read, Write};
-use std::path::{Path, PathBuf};
-use std::process::{Child, Command, ExitStatus, Stdio};
-use std::time::Duration;
+use std::io::Write;
+use std::path::Path;
+use std::process::{Command, Stdio};
 
 use epaxos_protocol::command::{self, Operation, RequestId};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_server::net::client::{CallError, Connection};
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::Signal;
 use serde_json::Value;
 use tempfile::TempDir;
 
 use crate::broken;
 use crate::support::mutations;
-use crate::support::ports::Ports;
-use crate::support::processes;
+use crate::support::process_cluster::ProcessCluster;
+use crate::support::processes::Process;
+use crate::support::processes::RUNTIME;
+use crate::support::waiting::wait_for;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_epaxos-tui");
 
-/// The maximum time to wait for an expected event.
-const TIMEOUT: Duration = Duration::from_mins(1);
-
-/// A process that is killed at the end of the test.
-struct Process(Child);
-
-impl Drop for Process {
-    fn drop(&mut self) {
-        self.0.kill().ok();
-        self.0.wait().ok();
-    }
-}
-
-impl Process {
-    fn start(command: &mut Command) -> Self {
-        Self(command.spawn().expect("the program starts"))
-    }
-
-    fn signal(&self, signal: Signal) {
-        let pid = Pid::from_raw(i32::try_from(self.0.id()).unwrap()).unwrap();
-        kill_process(pid, signal).expect("the process runs");
-    }
-
-    fn wait(&mut self) -> ExitStatus {
-        wait_until("the process ends", || self.0.try_wait().unwrap())
-    }
-
-    fn stderr(&mut self) -> String {
-        let mut text = String::new();
-        self.0.stderr.take().unwrap().read_to_string(&mut text).unwrap();
-        text
-    }
-}
-
-/// Waits for at most [`TIMEOUT`].
-fn wait_until<T>(what: &str, condition: impl FnMut() -> Option<T>) -> T {
-    processes::wait_within(TIMEOUT, what, condition)
-}
-
-/// The configuration of a cluster with three replicas.
-struct Cluster {
-    folder: TempDir,
-    config: PathBuf,
-    endpoints: Vec<String>,
-    _ports: Ports,
-}
-
-impl Cluster {
-    fn new() -> Self {
-        let folder = TempDir::new().unwrap();
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-        let _entered = runtime.enter();
-        let ports = Ports::reserve(3);
-        let endpoints = ports.endpoints();
-        let listed = endpoints.iter().map(|endpoint| {
-            let (host, port) = endpoint.split_once(':').unwrap();
-            serde_json::json!({"Host": host, "Port": port})
-        });
-        let config = folder.path().join("config.json");
-        let text = serde_json::json!({"Replicas": listed.collect::<Vec<_>>()}).to_string();
-        fs::write(&config, text).unwrap();
-        Self { folder, config, endpoints, _ports: ports }
-    }
-
+impl ProcessCluster {
     fn replica(&self, id: usize, more: &[&str]) -> Command {
         let mut command = Command::new(PROGRAM);
         command.args(["replica", "--id", &id.to_string(), "--config"]).arg(&self.config).args(more);
@@ -96,18 +34,17 @@ impl Cluster {
     }
 
     /// Waits until a replica listens.
-    fn wait_for(&self, id: usize) {
-        let listens = || std::net::TcpStream::connect(&self.endpoints[id]).ok();
-        wait_until("the replica listens", listens);
+    fn wait_until_listening(&self, id: usize) {
+        let listens = || std::net::TcpStream::connect(self.endpoint(id)).ok();
+        wait_for("the replica listens", listens);
     }
 
     /// Sends the first replica an invalid request.
     fn send_invalid_request(&self) {
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
         let request = RequestId::anonymous(ReplicaId(0), 0);
         let invalid = command::Command { request, operation: Operation::put("", "1") };
-        let answer = runtime.block_on(async {
-            let connection = Connection::new(&self.endpoints[0]).expect("the endpoint is valid");
+        let answer = RUNTIME.block_on(async {
+            let connection = Connection::new(&self.endpoint(0)).expect("the endpoint is valid");
             connection.propose(&invalid).await
         });
         assert!(matches!(answer, Err(CallError::Rejected(_))), "{answer:?}");
@@ -115,9 +52,9 @@ impl Cluster {
 
     /// Starts all replicas, the first one with the command `first`, and executes 10,000 commands.
     fn start_and_load(&self, first: &mut Command) -> Vec<Process> {
-        let mut replicas = vec![Process::start(first)];
-        replicas.extend((1..3).map(|id| Process::start(&mut self.replica(id, &[]))));
-        (0..3).for_each(|id| self.wait_for(id));
+        let mut replicas = vec![Process::with_streams(first)];
+        replicas.extend((1..3).map(|id| Process::with_streams(&mut self.replica(id, &[]))));
+        (0..3).for_each(|id| self.wait_until_listening(id));
         let mut bench = Command::new(PROGRAM);
         bench.args(["bench", "--count", "10000", "--warm-up", "0s", "--config"]).arg(&self.config);
         let output = bench.output().unwrap();
@@ -135,12 +72,12 @@ fn counters(output: &str) -> Value {
 
 #[test]
 fn a_replica_with_a_full_disk_continues_and_counts_lost_lines() {
-    let cluster = Cluster::new();
+    let cluster = ProcessCluster::stopped(3);
     let mut command = cluster.replica(0, &["-d", "2"]);
     let full = File::options().write(true).open("/dev/full").unwrap();
     let mut replicas = cluster.start_and_load(command.stdout(full).stderr(Stdio::piped()));
     replicas[0].signal(Signal::TERM);
-    assert_eq!(replicas[0].wait().code(), Some(0));
+    assert_eq!(replicas[0].wait_for_end().code(), Some(0));
     let stderr = replicas[0].stderr();
     assert!(
         stderr.contains("standard output does not accept data; the counters are {"),
@@ -151,25 +88,25 @@ fn a_replica_with_a_full_disk_continues_and_counts_lost_lines() {
 
 #[test]
 fn a_replica_continues_after_its_output_is_closed() {
-    let cluster = Cluster::new();
+    let cluster = ProcessCluster::stopped(3);
     let mut command = cluster.replica(0, &["-d", "1"]);
     let (reader, writer) = std::io::pipe().unwrap();
     drop(reader);
     let mut replicas = cluster.start_and_load(command.stdout(writer).stderr(Stdio::piped()));
     replicas[0].signal(Signal::TERM);
-    assert_eq!(replicas[0].wait().code(), Some(0));
+    assert_eq!(replicas[0].wait_for_end().code(), Some(0));
     let stderr = replicas[0].stderr();
     assert!(counters(&stderr)["lines_lost"].as_u64().unwrap() > 1000, "{stderr}");
 }
 
 #[test]
 fn a_replica_with_a_blocked_output_ends_after_a_signal() {
-    let cluster = Cluster::new();
+    let cluster = ProcessCluster::stopped(3);
     let mut command = cluster.replica(0, &["-d", "2"]);
     let (reader, writer) = std::io::pipe().unwrap();
     let mut replicas = cluster.start_and_load(command.stdout(writer).stderr(Stdio::piped()));
     replicas[0].signal(Signal::TERM);
-    assert_eq!(replicas[0].wait().code(), Some(0));
+    assert_eq!(replicas[0].wait_for_end().code(), Some(0));
     let stderr = replicas[0].stderr();
     assert!(counters(&stderr)["lines_lost"].as_u64().unwrap() > 0, "{stderr}");
     drop(reader);
@@ -178,15 +115,13 @@ fn a_replica_with_a_blocked_output_ends_after_a_signal() {
 #[test]
 fn a_replica_prints_its_counters_after_any_signal() {
     for signal in [Signal::HUP, Signal::INT, Signal::TERM, Signal::QUIT] {
-        let cluster = Cluster::new();
-        let mut replica = Process::start(cluster.replica(0, &[]).stdout(Stdio::piped()));
-        cluster.wait_for(0);
+        let cluster = ProcessCluster::stopped(3);
+        let mut replica = Process::with_streams(cluster.replica(0, &[]).stdout(Stdio::piped()));
+        cluster.wait_until_listening(0);
         cluster.send_invalid_request();
         replica.signal(signal);
-        assert_eq!(replica.wait().code(), Some(0), "{signal:?}");
-        let mut stdout = String::new();
-        replica.0.stdout.take().unwrap().read_to_string(&mut stdout).unwrap();
-        let counters = counters(&stdout);
+        assert_eq!(replica.wait_for_end().code(), Some(0), "{signal:?}");
+        let counters = counters(&replica.stdout());
         assert_eq!(counters["replica"], "R0");
         assert_eq!(counters["rejected"], 1);
         // The connection of the invalid request.
@@ -197,29 +132,29 @@ fn a_replica_prints_its_counters_after_any_signal() {
 
 /// Runs a single replica until its log contains `what`. Returns the log at its end.
 fn run_and_log(more: &[&str], filter: Option<&str>, what: &str) -> String {
-    let cluster = Cluster::new();
+    let cluster = ProcessCluster::stopped(3);
     let log = cluster.folder.path().join("log");
     let mut command = cluster.replica(0, more);
     if let Some(filter) = filter {
         command.env("RUST_LOG", filter);
     }
-    let mut replica = Process::start(command.stderr(File::create(&log).unwrap()));
-    cluster.wait_for(0);
+    let mut replica = Process::with_streams(command.stderr(File::create(&log).unwrap()));
+    cluster.wait_until_listening(0);
     // R1 starts and is killed.
-    let mut other = Process::start(&mut cluster.replica(1, &[]));
-    cluster.wait_for(1);
+    let mut other = Process::with_streams(&mut cluster.replica(1, &[]));
+    cluster.wait_until_listening(1);
     let contents = || fs::read_to_string(&log).unwrap();
     if filter.is_none() {
-        wait_until("R0 is connected to R1", || {
+        wait_for("R0 is connected to R1", || {
             contents().contains("from R0 to R1 is up").then_some(())
         });
     }
     other.signal(Signal::KILL);
-    other.wait();
+    other.wait_for_end();
     cluster.send_invalid_request();
-    wait_until(what, || contents().contains(what).then_some(()));
+    wait_for(what, || contents().contains(what).then_some(()));
     replica.signal(Signal::TERM);
-    replica.wait();
+    replica.wait_for_end();
     contents()
 }
 
@@ -241,7 +176,7 @@ fn the_log_contains_important_events_and_more_on_request() {
 
 #[test]
 fn an_invalid_log_filter_is_rejected() {
-    let cluster = Cluster::new();
+    let cluster = ProcessCluster::stopped(3);
     let mut command = cluster.replica(0, &[]);
     let output =
         command.env("RUST_LOG", "epaxos_tui=loud").stderr(Stdio::piped()).output().unwrap();
@@ -328,7 +263,7 @@ fn graded_replicas_end_with_the_grader_however_it_ends() {
         (Signal::TERM, Some(143)),
         (Signal::KILL, None),
     ] {
-        let cluster = Cluster::new();
+        let cluster = ProcessCluster::stopped(3);
         // The start command also starts a second process, which must end too.
         let mark = format!("{}", 86_400 + std::process::id());
         let start = format!("sleep {mark} & '{PROGRAM}' replica --id {{id}} --config {{config}}");
@@ -339,23 +274,23 @@ fn graded_replicas_end_with_the_grader_however_it_ends() {
         let mut command = Command::new(PROGRAM);
         command.arg("grade").arg(&scenario).arg("--config").arg(&cluster.config);
         command.args(["--start", &start]).stdout(Stdio::null()).stderr(Stdio::piped());
-        let mut grader = Process::start(&mut command);
-        let folder = format!("epaxos-grade-{}-", grader.0.id());
+        let mut grader = Process::with_streams(&mut command);
+        let folder = format!("epaxos-grade-{}-", grader.child.id());
         let sleeping = format!("sleep {mark} ");
         let is_sleeping = |line: &String| line.starts_with(&sleeping);
-        wait_until("all replicas run", || {
-            if let Some(status) = grader.0.try_wait().unwrap() {
+        wait_for("all replicas run", || {
+            if let Some(status) = grader.child.try_wait().unwrap() {
                 panic!("{status}: {}", grader.stderr());
             }
             (processes_with(&sleeping).iter().filter(|line| is_sleeping(line)).count() >= 3)
                 .then_some(())
         });
         // If a replica receives a signal during its start, grading may end by itself.
-        (0..3).for_each(|id| cluster.wait_for(id));
+        (0..3).for_each(|id| cluster.wait_until_listening(id));
         grader.signal(signal);
-        let exit = grader.wait().code();
+        let exit = wait_for("the end", || grader.child.try_wait().unwrap()).code();
         assert_eq!(exit, code, "{signal:?}: {}", grader.stderr());
-        wait_until("all started processes have ended", || {
+        wait_for("all started processes have ended", || {
             let left = processes_with(&folder).len() + processes_with(&sleeping).len();
             (left == 0).then_some(())
         });
@@ -367,19 +302,19 @@ fn a_supervised_process_keeps_its_exit_code_and_ends_with_its_owner() {
     let supervised = |line: &str| {
         let mut command = Command::new(PROGRAM);
         command.args(["supervise", "--", "sh", "-c", line]).stdin(Stdio::piped());
-        Process::start(&mut command)
+        Process::with_streams(&mut command)
     };
-    assert_eq!(supervised("exit 7").wait().code(), Some(7));
-    assert_eq!(supervised("kill -9 $$").wait().code(), Some(128 + 9));
+    assert_eq!(supervised("exit 7").wait_for_end().code(), Some(7));
+    assert_eq!(supervised("kill -9 $$").wait_for_end().code(), Some(128 + 9));
     let mark = format!("{}", 96_400 + std::process::id());
     let mut held = supervised(&format!("sleep {mark} & sleep {mark}"));
     let sleeping = format!("sleep {mark} ");
     let running =
         || processes_with(&sleeping).iter().filter(|line| line.starts_with("sleep")).count();
-    wait_until("both processes run", || (running() == 2).then_some(()));
-    drop(held.0.stdin.take());
-    assert_eq!(held.wait().code(), Some(128 + 9));
-    wait_until("both processes have ended", || (running() == 0).then_some(()));
+    wait_for("both processes run", || (running() == 2).then_some(()));
+    drop(held.child.stdin.take());
+    assert_eq!(held.wait_for_end().code(), Some(128 + 9));
+    wait_for("both processes have ended", || (running() == 0).then_some(()));
 }
 
 /// Returns commands that read a file, with the size limit and the kind of file in the error
@@ -427,7 +362,7 @@ fn an_endless_pipe_is_rejected() {
 
 #[test]
 fn a_low_limit_of_open_files_causes_an_error() {
-    let cluster = Cluster::new();
+    let cluster = ProcessCluster::stopped(3);
     let config = cluster.config.to_str().unwrap();
     let lesson = Path::new(env!("CARGO_MANIFEST_DIR")).join("assets/grading/1-fast-path.lesson");
     for arguments in [

@@ -5,16 +5,16 @@ use std::process::{Command, Stdio};
 use futures::future::try_join_all;
 use tokio::runtime::Runtime;
 
-use crate::durability::DurableCluster;
-use crate::support::processes::TIMEOUT;
+use crate::support::process_cluster::ProcessCluster;
+use crate::support::waiting::TIMEOUT;
 
 #[path = "../../examples/lock.rs"]
 #[allow(dead_code, reason = "the test takes the place of `main`")]
 mod lock;
 
 /// Checks the fencing numbers that `compete` returns for four clients.
-fn check(compete: impl FnOnce(&DurableCluster) -> Vec<u64>) {
-    let mut cluster = DurableCluster::stopped(3);
+fn check(compete: impl FnOnce(&ProcessCluster) -> Vec<u64>) {
+    let mut cluster = ProcessCluster::stopped(3);
     (1..3).for_each(|id| cluster.start_replica(id));
     let mut fences = compete(&cluster);
     fences.sort_unstable();

@@ -4,22 +4,20 @@
 #![expect(clippy::disallowed_methods, reason = "waits for processes")]
 
 use std::fs;
-use std::io::{Read, Write};
 use std::path::PathBuf;
-use std::process::{Child, Command, ExitStatus, Output, Stdio};
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
+use std::process::{Command, Stdio};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use portable_pty::{CommandBuilder, MasterPty, PtySize, native_pty_system};
-use rustix::process::{Pid, Signal, kill_process};
+use portable_pty::CommandBuilder;
+use rustix::process::Signal;
 use serde_json::Value;
 use tempfile::TempDir;
-use tokio::signal::unix::{SignalKind, signal};
 
 use crate::support::ports::Ports;
-use crate::support::processes;
+use crate::support::processes::{self, Process};
+use crate::support::terminal::Terminal;
+use crate::support::waiting::wait_for;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_epaxos-tui");
 
@@ -29,71 +27,6 @@ const TIMEOUT: Duration = Duration::from_mins(1);
 /// The signals that end a process, with the exit statuses that shells report for them.
 const SIGNALS: [(Signal, i32); 4] =
     [(Signal::INT, 130), (Signal::TERM, 143), (Signal::HUP, 129), (Signal::QUIT, 131)];
-
-/// Waits for at most [`TIMEOUT`].
-fn wait_until<T>(what: &str, condition: impl FnMut() -> Option<T>) -> T {
-    processes::wait_within(TIMEOUT, what, condition)
-}
-
-fn send(process: u32, signal: Signal) {
-    let pid = Pid::from_raw(i32::try_from(process).unwrap()).unwrap();
-    // The process may already have ended.
-    kill_process(pid, signal).ok();
-}
-
-/// Ensures that new programs receive SIGHUP, even if these tests ignore it (`nohup`): a signal with
-/// a handler returns to its default in a new program.
-fn stop_ignoring_sighup() {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-    let _entered = runtime.enter();
-    drop(signal(SignalKind::hangup()).expect("the signal can have a handler"));
-}
-
-/// A process that is killed at the end of the test.
-struct Process(Option<Child>);
-
-impl Process {
-    fn start(arguments: &[&str]) -> Self {
-        Self::of(Command::new(PROGRAM).args(arguments))
-    }
-
-    fn of(command: &mut Command) -> Self {
-        stop_ignoring_sighup();
-        command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
-        Self(Some(command.spawn().expect("the program starts")))
-    }
-
-    fn signal(&self, signal: Signal) {
-        send(self.0.as_ref().unwrap().id(), signal);
-    }
-
-    /// Waits until the process has a thread with this name.
-    fn wait_for_thread(&self, name: &str) {
-        let tasks = format!("/proc/{}/task", self.0.as_ref().unwrap().id());
-        let named = |task: fs::DirEntry| {
-            fs::read_to_string(task.path().join("comm")).is_ok_and(|own| own.trim() == name)
-        };
-        wait_until(&format!("the thread {name} exists"), || {
-            fs::read_dir(&tasks).ok()?.flatten().any(named).then_some(())
-        });
-    }
-
-    fn end(mut self) -> (ExitStatus, String, String) {
-        let mut child = self.0.take().unwrap();
-        let exit = wait_until("the process ends", || child.try_wait().unwrap());
-        let Output { stdout, stderr, .. } = child.wait_with_output().unwrap();
-        (exit, String::from_utf8(stdout).unwrap(), String::from_utf8(stderr).unwrap())
-    }
-}
-
-impl Drop for Process {
-    fn drop(&mut self) {
-        if let Some(mut child) = self.0.take() {
-            child.kill().ok();
-            child.wait().ok();
-        }
-    }
-}
 
 /// All files that a cluster can write.
 struct Files {
@@ -160,8 +93,8 @@ fn an_interrupted_script_leaves_complete_files() {
         let options = files.options();
         let mut arguments = vec!["run", script.to_str().unwrap(), "--replicas", "3", "--json"];
         arguments.extend(options.iter().map(String::as_str));
-        let process = Process::start(&arguments);
-        wait_until("the first command has an answer", || {
+        let process = Process::program(&arguments);
+        wait_for("the first command has an answer", || {
             files.read("trace").contains("\"reply\"").then_some(())
         });
         process.signal(signal);
@@ -189,7 +122,7 @@ fn a_signal_during_the_start_leaves_no_incomplete_file() {
         let options = files.options();
         let mut arguments = vec!["run", script.to_str().unwrap(), "--replicas", "3"];
         arguments.extend(options.iter().map(String::as_str));
-        let process = Process::start(&arguments);
+        let process = Process::program(&arguments);
         thread::sleep(delay);
         process.signal(Signal::TERM);
         let (exit, _, stderr) = process.end();
@@ -204,86 +137,11 @@ fn a_signal_during_the_start_leaves_no_incomplete_file() {
     }
 }
 
-/// The program in a terminal, without a shell.
-struct Terminal {
-    master: Option<Box<dyn MasterPty + Send>>,
-    input: Option<Box<dyn Write + Send>>,
-    screen: Arc<Mutex<vt100::Parser>>,
-    /// Whether the window is closed.
-    closed: Arc<AtomicBool>,
-    child: Box<dyn portable_pty::Child + Send + Sync>,
-    /// Holds the settings and the state, so that tests leave those of the user alone.
-    _home: tempfile::TempDir,
-}
-
-impl Terminal {
-    fn open(arguments: &[&str]) -> Self {
-        let size = PtySize { rows: 40, cols: 120, pixel_width: 0, pixel_height: 0 };
-        let pair = native_pty_system().openpty(size).expect("a terminal");
-        let mut command = CommandBuilder::new(PROGRAM);
-        command.args(arguments);
-        command.env("TERM", "xterm-256color");
-        let home = tempfile::tempdir().expect("a folder");
-        command.env("XDG_CONFIG_HOME", home.path());
-        command.env("XDG_STATE_HOME", home.path());
-        let child = pair.slave.spawn_command(command).expect("the program");
-        let cells = |count| std::num::NonZero::new(count).unwrap();
-        let screen = Arc::new(Mutex::new(vt100::Parser::new(cells(40), cells(120), 0)));
-        let mut output = pair.master.try_clone_reader().expect("its output");
-        let closed = Arc::new(AtomicBool::new(false));
-        let (seen, is_closed) = (screen.clone(), closed.clone());
-        thread::spawn(move || {
-            let mut bytes = [0; 4096];
-            while !is_closed.load(Ordering::Acquire)
-                && let Ok(count @ 1..) = output.read(&mut bytes)
-            {
-                seen.lock().unwrap().process(&bytes[..count]);
-            }
-        });
-        let input = pair.master.take_writer().expect("its input");
-        Self { master: Some(pair.master), input: Some(input), screen, closed, child, _home: home }
-    }
-
-    fn wait(&self, text: &str) {
-        wait_until(text, || {
-            self.screen.lock().unwrap().screen().contents().contains(text).then_some(())
-        });
-    }
-
-    fn keys(&mut self, keys: &str) {
-        self.input.as_mut().unwrap().write_all(keys.as_bytes()).unwrap();
-    }
-
-    /// Closes the window.
-    fn close(&mut self) {
-        self.closed.store(true, Ordering::Release);
-        // The screen changes once more, which ends the thread that reads the output.
-        self.keys("x");
-        self.input = None;
-        self.master = None;
-    }
-
-    fn signal(&self, signal: Signal) {
-        send(self.child.process_id().expect("the program runs"), signal);
-    }
-
-    fn status(&mut self) -> u32 {
-        wait_until("the program ends", || self.child.try_wait().unwrap()).exit_code()
-    }
-
-    fn check_restored(&self) {
-        wait_until("the main screen is visible", || {
-            let parser = self.screen.lock().unwrap();
-            let screen = parser.screen();
-            (!screen.alternate_screen() && !screen.hide_cursor()).then_some(())
-        });
-    }
-}
-
-impl Drop for Terminal {
-    fn drop(&mut self) {
-        self.child.kill().ok();
-    }
+/// Starts the program in a terminal, without a shell.
+fn in_terminal(arguments: &[&str]) -> Terminal {
+    let mut command = CommandBuilder::new(PROGRAM);
+    command.args(arguments);
+    Terminal::start(command, 120, 40)
 }
 
 /// The events that end the monitor.
@@ -303,7 +161,7 @@ fn the_monitor_leaves_complete_files_however_it_ends() {
         let options = files.options();
         let mut arguments = vec!["--replicas", "3", "--theme", "dark"];
         arguments.extend(options.iter().map(String::as_str));
-        let mut terminal = Terminal::open(&arguments);
+        let mut terminal = in_terminal(&arguments);
         terminal.wait("Overview");
         terminal.keys(":put x 1\r");
         terminal.wait("put x 1 = ok");
@@ -326,7 +184,7 @@ fn the_monitor_leaves_complete_files_however_it_ends() {
         eprintln!("{end:?}");
         assert_eq!(terminal.status(), u32::try_from(status).unwrap());
         if !matches!(end, End::Closed) {
-            terminal.check_restored();
+            terminal.wait_for_main_screen();
         }
         files.check(1);
     }
@@ -342,11 +200,11 @@ fn lessons_and_recordings_restore_the_terminal() {
     for (arguments, shown) in [(["learn", "1"], "step 1 of 7"), (["replay", recording], "RECORDED")]
     {
         for (signal, status) in SIGNALS {
-            let mut terminal = Terminal::open(&[arguments[0], arguments[1], "--theme", "dark"]);
+            let mut terminal = in_terminal(&[arguments[0], arguments[1], "--theme", "dark"]);
             terminal.wait(shown);
             terminal.signal(signal);
             assert_eq!(terminal.status(), u32::try_from(status).unwrap(), "{arguments:?}");
-            terminal.check_restored();
+            terminal.wait_for_main_screen();
         }
     }
 }
@@ -356,7 +214,7 @@ fn an_interrupted_simulation_reports_its_progress() {
     for json in [false, true] {
         let mut arguments = vec!["sim", "--replicas", "3", "--seeds", "0..100_000_000"];
         arguments.extend(json.then_some("--json"));
-        let process = Process::start(&arguments);
+        let process = Process::program(&arguments);
         process.wait_for_thread("simulation");
         thread::sleep(Duration::from_secs(1));
         process.signal(Signal::INT);
@@ -383,7 +241,7 @@ fn an_interrupted_benchmark_prints_its_results_so_far() {
     for json in [false, true] {
         let mut arguments = vec!["bench", "--duration", "1h", "--warm-up", "0s"];
         arguments.extend(json.then_some("--json"));
-        let process = Process::start(&arguments);
+        let process = Process::program(&arguments);
         process.wait_for_thread("signals");
         thread::sleep(Duration::from_secs(2));
         process.signal(Signal::INT);
@@ -401,7 +259,7 @@ fn an_interrupted_benchmark_prints_its_results_so_far() {
         }
     }
     // During the warm-up, the benchmark has no results yet.
-    let process = Process::start(&["bench", "--warm-up", "1h"]);
+    let process = Process::program(&["bench", "--warm-up", "1h"]);
     process.wait_for_thread("signals");
     thread::sleep(Duration::from_secs(1));
     process.signal(Signal::TERM);
@@ -412,7 +270,6 @@ fn an_interrupted_benchmark_prints_its_results_so_far() {
 
 #[test]
 fn a_replica_outlives_its_terminal_only_if_it_ignores_sighup() {
-    stop_ignoring_sighup();
     let folder = TempDir::new().unwrap();
     let ports = Ports::reserve(3);
     let config = processes::config(folder.path(), "config.json", &ports.endpoints());
@@ -424,10 +281,10 @@ fn a_replica_outlives_its_terminal_only_if_it_ignores_sighup() {
         let process = {
             command.args(["-c", &line]).stdin(Stdio::null()).stdout(Stdio::piped());
             command.stderr(fs::File::create(&log).unwrap());
-            Process(Some(command.spawn().unwrap()))
+            Process::with_streams(&mut command)
         };
         let output = || fs::read_to_string(&log).unwrap();
-        wait_until("the replica listens", || output().contains(" listens at ").then_some(()));
+        wait_for("the replica listens", || output().contains(" listens at ").then_some(()));
         process.signal(Signal::HUP);
         if signal == Signal::TERM {
             thread::sleep(Duration::from_millis(300));

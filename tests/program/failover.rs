@@ -4,23 +4,25 @@
 use std::io::{Read, Write};
 use std::net::TcpStream;
 
-use crate::durability::DurableCluster;
-use crate::support::processes::{Process, wait_for};
+use crate::support::process_cluster::ProcessCluster;
+use crate::support::processes::Process;
+use crate::support::waiting::wait_for;
+use rustix::process::Signal;
 
 /// Starts a replica that serves its HTTP pages.
-fn start(cluster: &mut DurableCluster, id: usize, options: &[&str]) {
+fn start(cluster: &mut ProcessCluster, id: usize, options: &[&str]) {
     let options = [options, &["--metrics-listen", "127.0.0.1:0"]].concat();
     let process = Process::durable_with(id, &cluster.config, &cluster.data(), &options);
     process.wait_for_line("/metrics");
     cluster.processes[id] = Some(process);
 }
 
-fn process(cluster: &DurableCluster, id: usize) -> &Process {
+fn process(cluster: &ProcessCluster, id: usize) -> &Process {
     cluster.processes[id].as_ref().unwrap()
 }
 
 /// Waits until a page of a replica contains a text.
-fn wait_for_page(cluster: &DurableCluster, id: usize, path: &str, text: &str) {
+fn wait_for_page(cluster: &ProcessCluster, id: usize, path: &str, text: &str) {
     let log = process(cluster, id).stderr();
     let address = log.split_once("http://").unwrap().1.split_once('/').unwrap().0;
     wait_for(text, || {
@@ -31,8 +33,8 @@ fn wait_for_page(cluster: &DurableCluster, id: usize, path: &str, text: &str) {
     });
 }
 
-fn connected(options: &[&str]) -> DurableCluster {
-    let mut cluster = DurableCluster::stopped(3);
+fn connected(options: &[&str]) -> ProcessCluster {
+    let mut cluster = ProcessCluster::stopped(3);
     (0..3).for_each(|id| start(&mut cluster, id, options));
     (0..3).for_each(|id| wait_for_page(&cluster, id, "/metrics", "\nepaxos_connected_peers 2\n"));
     cluster
@@ -40,7 +42,7 @@ fn connected(options: &[&str]) -> DurableCluster {
 
 #[test]
 fn the_others_take_over_from_a_dead_or_frozen_leader() {
-    for signal in ["KILL", "STOP"] {
+    for signal in [Signal::KILL, Signal::STOP] {
         // The Commit of R0 never arrives, and the timer for a recovery takes twice as long.
         let cluster = connected(&["--commit-delay", "1h"]);
         cluster.propose(0, &["put", "x", "1"]).unwrap();
@@ -52,9 +54,9 @@ fn the_others_take_over_from_a_dead_or_frozen_leader() {
 #[test]
 fn a_replica_is_not_ready_while_a_majority_is_frozen() {
     let cluster = connected(&[]);
-    (1..3).for_each(|id| process(&cluster, id).signal("STOP"));
+    (1..3).for_each(|id| process(&cluster, id).signal(Signal::STOP));
     wait_for_page(&cluster, 0, "/readyz", "R0 reaches 0 other replicas, and needs 1");
-    process(&cluster, 2).signal("CONT");
+    process(&cluster, 2).signal(Signal::CONT);
     wait_for_page(&cluster, 0, "/readyz", "200 OK");
 }
 
@@ -67,7 +69,7 @@ fn a_replica_finishes_its_instances_after_sigterm() {
     std::thread::scope(|scope| {
         let put = scope.spawn(|| cluster.propose(0, &["put", "x", "1"]));
         wait_for_page(&cluster, 0, "/metrics", "\nepaxos_led_instances_total 1\n");
-        process(&cluster, 0).signal("TERM");
+        process(&cluster, 0).signal(Signal::TERM);
         put.join().unwrap().unwrap();
     });
     assert_eq!(cluster.propose(1, &["get", "x"]).unwrap(), "read \"x\": \"1\" from R1\n");
@@ -77,7 +79,7 @@ fn a_replica_finishes_its_instances_after_sigterm() {
 fn a_replica_that_starts_late_catches_up_without_a_client() {
     let truncating = ["--gossip-every", "1", "--retain", "0", "--max-lag", "2"];
     for options in [&[][..], &truncating] {
-        let mut cluster = DurableCluster::stopped(3);
+        let mut cluster = ProcessCluster::stopped(3);
         (0..2).for_each(|id| start(&mut cluster, id, options));
         for key in ["a", "b", "c", "d", "e", "f"] {
             cluster.answer(0, &["put", key, "1"]);

@@ -23,7 +23,7 @@ use tonic_health::pb::health_check_response::ServingStatus;
 use tonic_health::pb::health_client::HealthClient;
 
 use crate::durability::{CLIENTS, History, KEYS, TestClient};
-use crate::support::processes::wait_for;
+use crate::support::waiting::wait_for;
 use crate::support::wire::PutRequest;
 use crate::support::wire::kv_client::KvClient;
 

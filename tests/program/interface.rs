@@ -14,9 +14,9 @@ use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_screens::command::UiCommand;
 use serde_json::Value;
 
-use crate::durability::DurableCluster;
 use crate::released::{output, released};
 use crate::support::ports::Ports;
+use crate::support::process_cluster::ProcessCluster;
 use crate::support::processes::Process;
 
 /// Returns the path of each field in a sequence of JSON values, such as `total.sends`.
@@ -72,7 +72,7 @@ fn rpcs() -> Vec<String> {
 
 /// Returns the fields of the commands that print JSON, and the metrics of a replica.
 fn outputs() -> Vec<String> {
-    let (cluster, port) = (DurableCluster::stopped(3), Ports::reserve(1));
+    let (cluster, port) = (ProcessCluster::stopped(3), Ports::reserve(1));
     let (folder, address) = (cluster.folder.path(), port.endpoints().remove(0));
     let options = ["--metrics-listen", &address];
     let mut replica = Process::durable_with(0, &cluster.config, &cluster.data(), &options);
@@ -105,7 +105,7 @@ fn outputs() -> Vec<String> {
 
 /// Returns the JSON of the commands that need a running cluster.
 fn client_outputs() -> [(&'static str, String); 3] {
-    let cluster = DurableCluster::start(3);
+    let cluster = ProcessCluster::start(3);
     cluster.command("propose put b").write_stdin([0xFF]).assert().success();
     let calls = ["txn put a 1 and get a and get b", "get a", "get b", "list"];
     let answer =

@@ -18,19 +18,20 @@ use tokio::runtime::Runtime;
 
 use crate::client::objects;
 use crate::deployment::{get, metrics_address};
-use crate::durability::DurableCluster;
 use crate::released::released;
-use crate::support::processes::{Process, TIMEOUT, config, wait_for};
+use crate::support::process_cluster::ProcessCluster;
+use crate::support::processes::{Process, config};
+use crate::support::waiting::{TIMEOUT, wait_for};
 
 /// A cluster that begins with three replicas, and has spare ports. A process is known by the index of its port.
 struct Changing {
-    hosts: DurableCluster,
+    hosts: ProcessCluster,
     runtime: Runtime,
 }
 
 impl Changing {
     fn stopped() -> Self {
-        let this = Self { hosts: DurableCluster::stopped(7), runtime: Runtime::new().unwrap() };
+        let this = Self { hosts: ProcessCluster::stopped(7), runtime: Runtime::new().unwrap() };
         this.configure("config.json", &[0, 1, 2]);
         this.configure("five.json", &[0, 1, 2, 3, 4]);
         this

@@ -1,41 +1,27 @@
 //! The rules for replica processes in a cluster: the other replicas reject a process that lost its
 //! data and one with a different configuration.
 
-use std::path::PathBuf;
 use std::time::Duration;
 
-use tempfile::TempDir;
-use tokio::runtime::Runtime;
 use tonic::{Code, Status};
 
 use crate::support::ports::Ports;
-use crate::support::processes::{Process, config, wait_for};
+use crate::support::process_cluster::ProcessCluster;
+use crate::support::processes::RUNTIME;
+use crate::support::processes::{Process, config};
+use crate::support::waiting::wait_for;
 use crate::support::wire::kv_client::KvClient;
 use crate::support::wire::{GetRequest, PutRequest};
 
-/// Ports for a cluster, and its configuration.
-struct TestConfig {
-    ports: Ports,
-    folder: TempDir,
-    config: PathBuf,
-    runtime: Runtime,
-}
-
-impl TestConfig {
-    fn new(replicas: usize) -> Self {
-        let (ports, folder) = (Ports::reserve(replicas), TempDir::new().expect("a folder"));
-        let config = config(folder.path(), "config.json", &ports.endpoints());
-        Self { ports, folder, config, runtime: Runtime::new().expect("a runtime") }
-    }
-
-    fn start(&self, replicas: impl IntoIterator<Item = usize>) -> Vec<Process> {
+impl ProcessCluster {
+    fn start_in_memory(&self, replicas: impl IntoIterator<Item = usize>) -> Vec<Process> {
         replicas.into_iter().map(|id| Process::listening(id, &self.config)).collect()
     }
 
     /// Starts a cluster, and waits until all other replicas know the incarnation of `known`.
     fn start_all_with_known(&self, replicas: usize, known: usize) -> Vec<Process> {
         let others = (0..replicas).filter(|id| *id != known);
-        let mut all = self.start(others.clone());
+        let mut all = self.start_in_memory(others.clone());
         let process = Process::start_with(&[], known, &self.config, &["-v".as_ref()]);
         others.for_each(|id| {
             process.wait_for_line(&format!("the link from R{known} to R{id} is up"));
@@ -44,19 +30,19 @@ impl TestConfig {
         all
     }
 
-    fn client(&self, replica: usize) -> Result<KvClient<tonic::transport::Channel>, Status> {
+    fn kv_client(&self, replica: usize) -> Result<KvClient<tonic::transport::Channel>, Status> {
         let endpoint = format!("http://{}", self.ports.endpoints()[replica]);
-        let connected = self.runtime.block_on(KvClient::connect(endpoint));
+        let connected = RUNTIME.block_on(KvClient::connect(endpoint));
         connected.map_err(|error| Status::unavailable(error.to_string()))
     }
 
     /// Tries to write once, with a deadline.
     fn put(&self, replica: usize, key: &str, value: &str) -> Result<(), Status> {
-        let mut client = self.client(replica)?;
+        let mut client = self.kv_client(replica)?;
         let (key, value) = (key.to_owned(), value.into());
         let put = client.put(PutRequest { key, value, ..PutRequest::default() });
         let put = async { tokio::time::timeout(Duration::from_secs(5), put).await };
-        match self.runtime.block_on(put) {
+        match RUNTIME.block_on(put) {
             Ok(answer) => answer.map(drop),
             Err(_) => Err(Status::deadline_exceeded("no answer")),
         }
@@ -68,9 +54,9 @@ impl TestConfig {
     }
 
     fn get(&self, replica: usize, key: &str) -> Option<Vec<u8>> {
-        let mut client = self.client(replica).expect("the replica listens");
+        let mut client = self.kv_client(replica).expect("the replica listens");
         let get = client.get(GetRequest { key: key.to_owned(), ..GetRequest::default() });
-        match self.runtime.block_on(get) {
+        match RUNTIME.block_on(get) {
             Ok(answer) => Some(answer.into_inner().value),
             Err(status) if status.code() == Code::NotFound => None,
             Err(status) => panic!("{status:?}"),
@@ -86,11 +72,11 @@ const AMNESIA: &str = "R2 came back without its data; it could contradict its ow
 /// Kills R2 of a cluster and starts it again. The new process must exit, and the other replicas
 /// must continue.
 fn kill_and_restart(replicas: usize) {
-    let test = TestConfig::new(replicas);
+    let test = ProcessCluster::stopped(replicas);
     let mut all = test.start_all_with_known(replicas, 2);
     test.put_until_accepted(2, "x", "1");
     all[2].kill();
-    all[2] = test.start([2]).remove(0);
+    all[2] = test.start_in_memory([2]).remove(0);
     // R2 rejects clients with the reason.
     let status = wait_for("a rejection", || {
         let status = test.put(2, "x", "2").err()?;
@@ -127,11 +113,11 @@ fn one_of_three_replicas_without_its_data_is_rejected() {
 
 #[test]
 fn a_whole_cluster_can_restart() {
-    let test = TestConfig::new(3);
-    let mut all = test.start(0..3);
+    let test = ProcessCluster::stopped(3);
+    let mut all = test.start_in_memory(0..3);
     test.put_until_accepted(1, "x", "1");
     all.iter_mut().for_each(Process::kill);
-    let mut all = test.start(0..3);
+    let mut all = test.start_in_memory(0..3);
     for id in 0..3 {
         test.put_until_accepted(id, "y", "2");
         assert_eq!(test.get(id, "x"), None, "the new processes have no data");
@@ -142,16 +128,16 @@ fn a_whole_cluster_can_restart() {
 
 #[test]
 fn a_whole_cluster_can_restart_while_old_processes_still_run() {
-    let test = TestConfig::new(5);
+    let test = ProcessCluster::stopped(5);
     let mut old = test.start_all_with_known(5, 0);
     test.put_until_accepted(0, "x", "1");
     old[..3].iter_mut().for_each(Process::kill);
-    let mut new = test.start([0]);
+    let mut new = test.start_in_memory([0]);
     new[0].wait_for_line("R3 rejects R0: R0 came back without its data");
     new[0].wait_for_line("R4 rejects R0: R0 came back without its data");
     assert!(test.put(0, "x", "2").is_err());
     old[3..].iter_mut().for_each(Process::kill);
-    new.extend(test.start(1..5));
+    new.extend(test.start_in_memory(1..5));
     new[0].wait_for_line("R3 accepts R0");
     for id in 0..5 {
         test.put_until_accepted(id, "y", "3");
@@ -161,10 +147,10 @@ fn a_whole_cluster_can_restart_while_old_processes_still_run() {
 
 #[test]
 fn a_replica_may_start_later_than_the_others() {
-    let test = TestConfig::new(3);
-    let mut all = test.start(0..2);
+    let test = ProcessCluster::stopped(3);
+    let mut all = test.start_in_memory(0..2);
     test.put_until_accepted(0, "x", "1");
-    all.extend(test.start([2]));
+    all.extend(test.start_in_memory([2]));
     test.put_until_accepted(2, "y", "2");
     assert_eq!(test.get(2, "x").as_deref(), Some(&b"1"[..]));
     assert!(all.iter().all(|process| !process.stderr().contains("rejects")));
@@ -172,7 +158,7 @@ fn a_replica_may_start_later_than_the_others() {
 
 #[test]
 fn a_replica_configured_for_five_is_rejected_by_three() {
-    let test = TestConfig::new(5);
+    let test = ProcessCluster::stopped(5);
     let endpoints = test.ports.endpoints();
     let three = config(test.folder.path(), "three.json", &endpoints[..3]);
     let all = [0, 1].map(|id| Process::listening(id, &three));
@@ -193,13 +179,13 @@ fn a_replica_configured_for_five_is_rejected_by_three() {
 
 #[test]
 fn a_replica_with_different_endpoints_is_rejected_and_exits() {
-    let test = TestConfig::new(5);
+    let test = ProcessCluster::stopped(5);
     let mut endpoints = test.ports.endpoints();
     let unused = Ports::reserve(1);
     let elsewhere = unused.endpoints().remove(0);
     let right = std::mem::replace(&mut endpoints[1], elsewhere.clone());
     let wrong = config(test.folder.path(), "wrong.json", &endpoints);
-    let all = test.start([0, 1, 3, 4]);
+    let all = test.start_in_memory([0, 1, 3, 4]);
     let mut other = Process::listening(2, &wrong);
     assert_eq!(other.wait_for_end().code(), Some(1));
     let reason = format!(
@@ -214,12 +200,12 @@ fn a_replica_with_different_endpoints_is_rejected_and_exits() {
 /// The same, but too few replicas reject R2, so it does not exit. It still serves no clients.
 #[test]
 fn a_replica_accepted_by_too_few_serves_no_clients() {
-    let test = TestConfig::new(3);
+    let test = ProcessCluster::stopped(3);
     let mut endpoints = test.ports.endpoints();
     let unused = Ports::reserve(1);
     endpoints[1] = unused.endpoints().remove(0);
     let wrong = config(test.folder.path(), "wrong.json", &endpoints);
-    let all = test.start([0, 1]);
+    let all = test.start_in_memory([0, 1]);
     let mut other = Process::listening(2, &wrong);
     let status = wait_for("a rejection", || {
         let status = test.put(2, "x", "2").err()?;
@@ -233,8 +219,8 @@ fn a_replica_accepted_by_too_few_serves_no_clients() {
 
 #[test]
 fn a_second_process_for_the_same_replica_is_rejected() {
-    let test = TestConfig::new(3);
-    let mut all = test.start(0..3);
+    let test = ProcessCluster::stopped(3);
+    let mut all = test.start_in_memory(0..3);
     test.put_until_accepted(0, "x", "1");
     // On the same machine, the port is in use.
     let mut second = Process::start(&[], 0, &test.config);
@@ -263,13 +249,13 @@ fn anonymous_requests_have_new_numbers_after_a_restart() {
     use epaxos_server::live::embedded::ClusterOptions;
     use epaxos_server::replica::standalone::Standalone;
 
-    let test = TestConfig::new(3);
+    let test = ProcessCluster::stopped(3);
     let options =
         ClusterOptions { endpoints: Some(test.ports.endpoints()), ..ClusterOptions::new(3) };
     let mut numbers = Vec::new();
     for _ in 0..2 {
         let (reports, mut events) = tokio::sync::mpsc::unbounded_channel();
-        let handle = test.runtime.handle();
+        let handle = RUNTIME.handle();
         let start = |id, subscriber| {
             Standalone::start(&options, ReplicaId(id), subscriber, handle).unwrap()
         };
@@ -290,7 +276,7 @@ fn anonymous_requests_have_new_numbers_after_a_restart() {
         );
         numbers.push(current);
         for replica in &all {
-            test.runtime.block_on(replica.shutdown());
+            RUNTIME.block_on(replica.shutdown());
         }
     }
     assert!(numbers[1].iter().all(|number| !numbers[0].contains(number)), "{numbers:?}");

@@ -10,7 +10,9 @@ use std::time::{Duration, Instant};
 use tempfile::TempDir;
 
 use crate::support::ports::Ports;
-use crate::support::processes::{Process, TIMEOUT, config, wait_for};
+use crate::support::processes::{Process, config};
+use crate::support::waiting::{TIMEOUT, wait_for};
+use rustix::process::Signal;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_epaxos-tui");
 
@@ -209,7 +211,7 @@ fn a_cluster_continues_after_one_process_was_stopped() {
         wait_for("an answer", || Some(propose(at, words)).filter(|out| out.status.success()));
     };
     put_until_accepted(2, &["put", "x", "1"]);
-    all[2].signal("STOP");
+    all[2].signal(Signal::STOP);
     // This is more than the system buffers for a process that does not read. So the sender must
     // wait.
     let (large, stopped) = ("v".repeat(100_000), Instant::now());
@@ -217,7 +219,7 @@ fn a_cluster_continues_after_one_process_was_stopped() {
         put_until_accepted(number % 2, &["put", &format!("large-{number}"), &large]);
     }
     std::thread::sleep(STOPPED.saturating_sub(stopped.elapsed()));
-    all[2].signal("CONT");
+    all[2].signal(Signal::CONT);
     let continued = Instant::now();
     put_until_accepted(2, &["put", "x", "2"]);
     println!("R2 decided a command {:?} after it continued", continued.elapsed());

@@ -5,12 +5,15 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use assert_cmd::cargo::cargo_bin;
+use epaxos_protocol::id::ReplicaId;
+use epaxos_server::replica::standalone::stored_members;
 use serde_json::Value;
 use tempfile::TempDir;
 
 use crate::backup::{check_backup, check_backup_of_folder};
-use crate::durability::DurableCluster;
 use crate::interface::json_paths;
+use crate::support::process_cluster::ProcessCluster;
+use crate::support::processes::config;
 
 /// Runs the program in a folder. Returns its output, which must be a success.
 pub fn output(folder: &Path, arguments: &[&str]) -> String {
@@ -70,6 +73,7 @@ fn every_released_file_opens_whole() {
                 assert_eq!(run(&["--keys", path, "--print-keys"]), run(&["--print-keys"]));
             }
             ("config.toml", _) => drop(run(&["--config-file", path, "--print-keys"])),
+            (_, "backup") if path.contains("dc0d39c4") => check_keys_of_backup(&file, 35),
             (_, "backup") => check_backup(&file, 3),
             (_, "gz" | "xz") => check_data(&file),
             // The cases above and `tests/library/released.rs` read these.
@@ -79,9 +83,15 @@ fn every_released_file_opens_whole() {
     }
 }
 
+fn check_keys_of_backup(file: &Path, keys: usize) {
+    let mut cluster = ProcessCluster::restored(file, 3);
+    (0..3).for_each(|id| cluster.start_replica(id));
+    assert_eq!(cluster.answer(1, &["list"]).lines().count(), keys);
+}
+
 /// `data` prints what the release has printed. Replicas then migrate the folders, and continue.
 fn check_data(archive: &Path) {
-    let mut cluster = DurableCluster::stopped(3);
+    let mut cluster = ProcessCluster::stopped(3);
     let folder = cluster.folder.path().to_owned();
     assert!(
         Command::new("tar")
@@ -95,6 +105,10 @@ fn check_data(archive: &Path) {
     let expected = fs::read_to_string(archive.with_extension("").with_extension("txt")).unwrap();
     assert_eq!(output(&folder, &["data", "data"]), expected);
     check_backup_of_folder(&cluster);
+    // After a change, the folders name the addresses of the members.
+    if let Some(endpoints) = stored_members(&cluster.data(), ReplicaId(0)) {
+        config(&folder, "config.json", &endpoints);
+    }
 
     // Alone, a replica can execute nothing more.
     for id in 0..3 {

@@ -27,23 +27,27 @@ use tonic::{Code, Request, Status};
 
 use crate::support::documents;
 use crate::support::ports::Ports;
-use crate::support::processes::{Process, config, wait_for};
+use crate::support::process_cluster::ProcessCluster;
+use crate::support::processes::{Process, config};
+use crate::support::waiting::wait_for;
 use crate::support::wire::replica_client::ReplicaClient;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_epaxos-tui");
 
 /// A folder with a configuration and certificates.
-struct SecureConfig {
-    ports: Ports,
-    folder: TempDir,
-    config: PathBuf,
+struct SecureConfig(ProcessCluster);
+
+impl std::ops::Deref for SecureConfig {
+    type Target = ProcessCluster;
+
+    fn deref(&self) -> &ProcessCluster {
+        &self.0
+    }
 }
 
 impl SecureConfig {
     fn new() -> Self {
-        let (ports, folder) = (Ports::reserve(3), TempDir::new().expect("a folder"));
-        let config = config(folder.path(), "config.json", &ports.endpoints());
-        let new = Self { ports, folder, config };
+        let new = Self(ProcessCluster::stopped(3));
         let created = new.certs(&["--config", "config.json"]);
         assert!(created.status.success(), "{created:?}");
         new

@@ -9,12 +9,14 @@ use tonic::transport::server::TcpIncoming;
 use tonic_health::ServingStatus::{NotServing, Serving};
 
 use crate::client::objects;
-use crate::durability::DurableCluster;
-use crate::support::processes::{Process, config, wait_for};
+use crate::support::process_cluster::ProcessCluster;
+use crate::support::processes::{Process, config};
+use crate::support::waiting::wait_for;
+use rustix::process::Signal;
 
 /// Repeats `status --json` until it has this exit status and its objects meet a condition.
 fn wait(
-    cluster: &DurableCluster,
+    cluster: &ProcessCluster,
     options: &str,
     code: i32,
     holds: impl Fn(&[Value]) -> bool,
@@ -33,7 +35,7 @@ fn lines(assert: &Assert) -> Vec<String> {
 
 #[test]
 fn each_replica_has_a_line_with_its_health() {
-    let mut cluster = DurableCluster::start(3);
+    let mut cluster = ProcessCluster::start(3);
     let (addresses, version) = (cluster.ports.endpoints(), env!("PROGRAM_VERSION"));
     cluster.answer(0, &["put", "x", "1"]);
     let rows =
@@ -53,7 +55,7 @@ fn each_replica_has_a_line_with_its_health() {
     assert!(table[1].starts_with(&dead), "{table:?}");
     assert_eq!(table[2], format!("R1 {} ready {version} 0 1 {bytes} B", addresses[1]));
 
-    cluster.signal(1, "STOP");
+    cluster.signal(1, Signal::STOP);
     let rows = wait(&cluster, "--timeout 1s", 1, |rows| rows[2]["health"] == "unready");
     assert_eq!(rows[1]["reason"], "no answer within 1s");
     assert_eq!(rows[2]["reason"], "R2 reaches 0 other replicas, and needs 1 for a majority");
@@ -61,7 +63,7 @@ fn each_replica_has_a_line_with_its_health() {
 
 #[test]
 fn a_replica_at_the_address_of_another_one_is_reported() {
-    let cluster = DurableCluster::start(3);
+    let cluster = ProcessCluster::start(3);
     let mut addresses = cluster.ports.endpoints();
     addresses.swap(0, 1);
     config(cluster.folder.path(), "swapped.json", &addresses);
@@ -71,7 +73,7 @@ fn a_replica_at_the_address_of_another_one_is_reported() {
 
 #[test]
 fn every_identity_may_ask() {
-    let cluster = DurableCluster::stopped(3);
+    let cluster = ProcessCluster::stopped(3);
     cluster.command("certs certs --config config.json").assert().success();
     let start = |id: usize| {
         let file = |name: String| cluster.folder.path().join("certs").join(name).into_os_string();
@@ -96,7 +98,7 @@ fn every_identity_may_ask() {
 /// A replica of an earlier release has only the health service.
 #[test]
 fn a_replica_without_diagnostics_reports_its_readiness() {
-    let (cluster, runtime) = (DurableCluster::stopped(3), Runtime::new().unwrap());
+    let (cluster, runtime) = (ProcessCluster::stopped(3), Runtime::new().unwrap());
     for (address, status) in cluster.ports.endpoints().iter().zip([Serving, Serving, NotServing]) {
         let (reporter, service) = tonic_health::server::health_reporter();
         runtime.block_on(reporter.set_service_status("epaxos.v1.Kv", status));

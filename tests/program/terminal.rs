@@ -2,11 +2,8 @@
 
 #![expect(clippy::disallowed_methods, reason = "waits for the program")]
 
-use std::io::{Read, Write};
-use std::num::NonZero;
-use std::sync::{Arc, Mutex};
 use std::thread;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 mod attach;
 mod external;
@@ -17,20 +14,11 @@ mod stored;
 mod switching;
 mod tour;
 
-use portable_pty::{Child, CommandBuilder, MasterPty, PtySize, native_pty_system};
+use portable_pty::CommandBuilder;
+
+use crate::support::terminal::{Terminal, cells};
 
 /// A terminal with a shell that runs the monitor.
-struct Terminal {
-    master: Box<dyn MasterPty + Send>,
-    input: Box<dyn Write + Send>,
-    screen: Arc<Mutex<vt100::Parser>>,
-    /// Everything that the program has written.
-    written: Arc<Mutex<Vec<u8>>>,
-    shell: Box<dyn Child + Send + Sync>,
-    /// Holds the settings and the state, so that tests leave those of the user alone.
-    home: tempfile::TempDir,
-}
-
 impl Terminal {
     /// Opens a terminal whose user starts with the keys in the panes.
     fn open(columns: u16, rows: u16) -> Self {
@@ -42,32 +30,13 @@ impl Terminal {
     }
 
     fn without_settings(columns: u16, rows: u16) -> Self {
-        let size = PtySize { rows, cols: columns, pixel_width: 0, pixel_height: 0 };
-        let pair = native_pty_system().openpty(size).expect("a terminal");
         let mut shell = CommandBuilder::new("/bin/sh");
         // An interactive shell has job control, which Ctrl-Z needs.
         shell.arg("-i");
         shell.env("PS1", "ready> ");
-        shell.env("TERM", "xterm-256color");
         shell.env("LANG", "C.UTF-8");
         shell.env_remove("NO_COLOR");
-        let home = tempfile::tempdir().expect("a folder");
-        shell.env("XDG_CONFIG_HOME", home.path());
-        shell.env("XDG_STATE_HOME", home.path());
-        let shell = pair.slave.spawn_command(shell).expect("a shell");
-        let screen = Arc::new(Mutex::new(vt100::Parser::new(cells(rows), cells(columns), 0)));
-        let mut output = pair.master.try_clone_reader().expect("the terminal's output");
-        let (parser, written) = (screen.clone(), Arc::new(Mutex::new(Vec::new())));
-        let writes = written.clone();
-        thread::spawn(move || {
-            let mut bytes = [0; 4096];
-            while let Ok(count @ 1..) = output.read(&mut bytes) {
-                writes.lock().expect("no thread panics with the lock").extend(&bytes[..count]);
-                parser.lock().expect("no thread panics with the lock").process(&bytes[..count]);
-            }
-        });
-        let input = pair.master.take_writer().expect("the terminal's input");
-        let mut terminal = Self { master: pair.master, input, screen, written, shell, home };
+        let mut terminal = Self::start(shell, columns, rows);
         terminal.wait_for_shell();
         terminal
     }
@@ -79,11 +48,6 @@ impl Terminal {
         terminal.keys(&format!("{program} --theme dark {arguments}\r"));
         terminal.wait("Overview");
         terminal
-    }
-
-    fn keys(&mut self, keys: &str) {
-        self.input.write_all(keys.as_bytes()).expect("the terminal accepts keys");
-        self.input.flush().expect("the terminal accepts keys");
     }
 
     /// Opens a terminal in a folder and starts the monitor with these environment variables.
@@ -116,44 +80,12 @@ impl Terminal {
         self.keys("q");
     }
 
-    fn resize(&mut self, columns: u16, rows: u16) {
-        let size = PtySize { rows, cols: columns, pixel_width: 0, pixel_height: 0 };
-        self.screen.lock().expect("a screen").screen_mut().set_size(cells(rows), cells(columns));
-        self.master.resize(size).expect("the terminal can be resized");
-    }
-
-    fn contents(&self) -> String {
-        self.screen.lock().expect("a screen").screen().contents()
-    }
-
-    /// Waits until the screen meets a condition. Fails with the contents of the screen after a
-    /// timeout.
-    fn wait_until(&self, what: &str, met: impl Fn(&vt100::Screen) -> bool) {
-        let start = Instant::now();
-        while !met(self.screen.lock().expect("a screen").screen()) {
-            assert!(
-                start.elapsed() < TIMEOUT,
-                "timeout while waiting for {what}\n{}",
-                self.contents()
-            );
-            thread::sleep(Duration::from_millis(5));
-        }
-    }
-
-    fn wait(&mut self, text: &str) {
-        self.wait_until(text, |screen| screen.contents().contains(text));
-    }
-
-    fn wait_gone(&mut self, text: &str) {
-        self.wait_until(&format!("no {text}"), |screen| !screen.contents().contains(text));
-    }
-
     /// Waits until the shell is in the foreground and shows its prompt. Keys typed earlier could
     /// reach the program that is about to exit, which may already have uncovered an old prompt.
     fn wait_for_shell(&mut self) {
-        let shell = self.shell.process_id().map(u32::cast_signed);
+        let shell = self.child.process_id().map(u32::cast_signed);
         self.wait_until("the shell's prompt", |screen| {
-            self.master.process_group_leader() == shell
+            self.master().process_group_leader() == shell
                 && screen.contents().trim_end().ends_with("ready>")
         });
     }
@@ -161,11 +93,7 @@ impl Terminal {
     /// Checks that the terminal is restored: the shell can edit and echo lines, and the main screen
     /// and the cursor are visible.
     fn check_restored(&mut self) {
-        self.wait_until("the main screen", |screen| {
-            !screen.alternate_screen()
-                && !screen.hide_cursor()
-                && screen.mouse_protocol_mode() == vt100::MouseProtocolMode::None
-        });
+        self.wait_for_main_screen();
         self.wait_for_shell();
         self.keys("clear; stty -a; echo done-$((40+2))\r");
         self.wait("done-42");
@@ -176,19 +104,6 @@ impl Terminal {
         }
     }
 }
-
-impl Drop for Terminal {
-    fn drop(&mut self) {
-        self.shell.kill().ok();
-    }
-}
-
-fn cells(count: u16) -> NonZero<u16> {
-    NonZero::new(count).expect("a terminal has cells")
-}
-
-/// The maximum time to wait for the screen. It is long enough for busy machines.
-const TIMEOUT: Duration = Duration::from_mins(1);
 
 #[test]
 fn a_session() {

@@ -14,9 +14,10 @@ use tonic::transport::{Channel, Endpoint};
 use tonic::{Code, Response, Status};
 
 use crate::deployment::{get, metrics_address};
-use crate::durability::DurableCluster;
 use crate::released::released;
-use crate::support::processes::{Process, TIMEOUT, wait_for};
+use crate::support::process_cluster::ProcessCluster;
+use crate::support::processes::Process;
+use crate::support::waiting::{TIMEOUT, wait_for};
 use crate::support::wire::kv_client::KvClient;
 use crate::support::wire::operation::Kind;
 use crate::support::wire::{self, CompareAndSwapRequest, ListRequest, ListResponse};
@@ -132,7 +133,7 @@ struct Progress {
 
 /// Kills and restarts each replica while six clients work. Returns the number of their successes.
 fn with_kills<F: Future<Output = ()> + Send + 'static>(
-    (cluster, runtime): (&mut DurableCluster, &Runtime),
+    (cluster, runtime): (&mut ProcessCluster, &Runtime),
     work: impl Fn(Client, Arc<Progress>) -> F,
 ) -> u64 {
     let progress = Arc::new(Progress::default());
@@ -163,7 +164,7 @@ fn with_kills<F: Future<Output = ()> + Send + 'static>(
 
 #[test]
 fn a_counter_equals_the_number_of_successful_swaps() {
-    let (mut cluster, runtime) = (DurableCluster::start(3), Runtime::new().unwrap());
+    let (mut cluster, runtime) = (ProcessCluster::start(3), Runtime::new().unwrap());
     let _runtime = runtime.enter();
     let successes = with_kills((&mut cluster, &runtime), |mut client, progress| async move {
         while !progress.is_over.load(Ordering::Relaxed) {
@@ -190,7 +191,7 @@ fn a_counter_equals_the_number_of_successful_swaps() {
 
 #[test]
 fn transfers_keep_their_sum_in_every_list() {
-    let (mut cluster, runtime) = (DurableCluster::start(3), Runtime::new().unwrap());
+    let (mut cluster, runtime) = (ProcessCluster::start(3), Runtime::new().unwrap());
     let _runtime = runtime.enter();
     let account = |index: usize| format!("account/{index}");
     let mut client = Client::new(&cluster.ports.endpoints(), 0);
@@ -223,7 +224,7 @@ fn transfers_keep_their_sum_in_every_list() {
 
 #[test]
 fn a_failed_swap_stays_failed_after_a_restart_and_a_checkpoint() {
-    let (mut cluster, runtime) = (DurableCluster::start(3), Runtime::new().unwrap());
+    let (mut cluster, runtime) = (ProcessCluster::start(3), Runtime::new().unwrap());
     let _runtime = runtime.enter();
     let addresses = cluster.ports.endpoints();
     let [mut ann, mut bob] = [1, 2].map(|seed| Client::new(&addresses[..1], seed));
@@ -253,7 +254,7 @@ fn a_failed_swap_stays_failed_after_a_restart_and_a_checkpoint() {
 
 #[test]
 fn a_new_majority_serves_transactions_and_pages() {
-    let (mut cluster, runtime) = (DurableCluster::stopped(3), Runtime::new().unwrap());
+    let (mut cluster, runtime) = (ProcessCluster::stopped(3), Runtime::new().unwrap());
     (0..2).for_each(|id| cluster.start_replica(id));
     runtime.block_on(async {
         let mut client = Client::new(&cluster.ports.endpoints(), 0);
@@ -283,7 +284,7 @@ fn a_new_majority_serves_transactions_and_pages() {
 
 #[test]
 fn an_upgraded_cluster_refuses_transactions_until_it_has_seen_all_replicas() {
-    let (mut cluster, runtime) = (DurableCluster::stopped(3), Runtime::new().unwrap());
+    let (mut cluster, runtime) = (ProcessCluster::stopped(3), Runtime::new().unwrap());
     let _runtime = runtime.enter();
     let archive = released().join("e2cf38e/data.tar.gz");
     let unpacked =

@@ -10,7 +10,8 @@ use epaxos_core::check::linearization::{OrderVerdict, verdict};
 use tokio::runtime::Runtime;
 use tonic::transport::Endpoint;
 
-use crate::durability::{CLIENTS, DurableCluster, History, TestClient};
+use crate::durability::{CLIENTS, History, TestClient};
+use crate::support::process_cluster::ProcessCluster;
 use crate::support::processes::Process;
 
 /// How long the clients work with each mixture of releases.
@@ -27,7 +28,7 @@ fn a_rolling_upgrade_keeps_the_history_linearizable() {
 }
 
 fn upgrade(replicas: usize) {
-    let mut cluster = DurableCluster::stopped(replicas);
+    let mut cluster = ProcessCluster::stopped(replicas);
     let (data, earlier) = (cluster.data(), ["sh", "-c", "shift; exec \"$EARLIER\" \"$@\"", "sh"]);
     // Logs are truncated all the time, and a restarted replica may need a snapshot.
     let options = ["--gossip-every", "50", "--retain", "20", "--max-lag", "500"];

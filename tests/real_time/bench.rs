@@ -18,7 +18,7 @@ use tokio::runtime::{Handle, Runtime};
 use crate::alone;
 use crate::retry::retry_if_host_stalled;
 use crate::support::live::set_paused;
-use crate::support::processes::TIMEOUT;
+use crate::support::waiting::TIMEOUT;
 
 fn load(call: CallMode, pace: Pace, limit: Limit) -> Load {
     let workload = Workload { keys: 100, ..Workload::default() };

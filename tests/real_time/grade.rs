@@ -15,6 +15,7 @@ use crate::alone;
 use crate::broken;
 use crate::support::mutations;
 use crate::support::ports::Ports;
+use crate::support::processes;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_epaxos-tui");
 
@@ -22,13 +23,7 @@ const PROGRAM: &str = env!("CARGO_BIN_EXE_epaxos-tui");
 /// replicas have stopped.
 fn config(folder: &TempDir, replicas: usize) -> (Ports, PathBuf) {
     let ports = Ports::reserve(replicas);
-    let listed = ports.endpoints().into_iter().map(|endpoint| {
-        let (host, port) = endpoint.split_once(':').unwrap();
-        format!(r#"{{"Host": "{host}", "Port": {port}}}"#)
-    });
-    let listed = listed.collect::<Vec<_>>().join(", ");
-    let file = folder.path().join("config.json");
-    fs::write(&file, format!(r#"{{"Replicas": [{listed}]}}"#)).unwrap();
+    let file = processes::config(folder.path(), "config.json", &ports.endpoints());
     (ports, file)
 }
 

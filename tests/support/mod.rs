@@ -8,10 +8,12 @@ pub mod faulty_disk;
 pub mod live;
 pub mod mutations;
 pub mod ports;
+pub mod process_cluster;
 pub mod processes;
 pub mod scenario;
 pub mod small_cluster;
 pub mod stored_history;
+pub mod terminal;
 pub mod waiting;
 
 /// The code that a client in any language would generate from the same files.

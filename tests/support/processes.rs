@@ -1,17 +1,24 @@
-//! Runs replicas as separate processes and records their output.
+//! Runs replicas and other commands as processes, and records their output.
 
 #![expect(clippy::disallowed_methods, reason = "waits for processes")]
-#![allow(dead_code, reason = "each test uses a part")]
 
 use std::ffi::OsStr;
+use std::fs;
 use std::io::{BufRead, BufReader, Read};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, LazyLock, Mutex};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
-pub use super::waiting::{TIMEOUT, wait_for};
+use rustix::process::{Pid, Signal, kill_process};
+use tokio::runtime::Runtime;
+use tokio::signal::unix::SignalKind;
+
+use super::waiting::{TIMEOUT, wait_for};
+
+/// The runtime of the clients that call processes.
+pub static RUNTIME: LazyLock<Runtime> = LazyLock::new(|| Runtime::new().expect("a runtime"));
 
 /// Writes a configuration with these endpoints and returns its path.
 pub fn config(folder: &Path, name: &str, endpoints: &[String]) -> PathBuf {
@@ -23,31 +30,41 @@ pub fn config(folder: &Path, name: &str, endpoints: &[String]) -> PathBuf {
         })
         .collect();
     let file = folder.join(name);
-    std::fs::write(&file, serde_json::json!({"Replicas": listed}).to_string()).expect("a file");
+    fs::write(&file, serde_json::json!({"Replicas": listed}).to_string()).expect("a file");
     file
 }
 
-/// A replica process. Dropping it kills the process.
+/// A process. Dropping it kills the process.
 pub struct Process {
-    child: Child,
+    pub child: Child,
     stdout: Arc<Mutex<String>>,
     stderr: Arc<Mutex<String>>,
     /// The threads that read the output. They end after the process.
     readers: Vec<JoinHandle<()>>,
 }
 
-/// Collects the lines of a pipe in the background. Returns them and the thread.
-fn collect(pipe: impl Read + Send + 'static) -> (Arc<Mutex<String>>, JoinHandle<()>) {
-    let all = Arc::new(Mutex::new(String::new()));
-    let collected = all.clone();
-    let reader = std::thread::spawn(move || {
-        for line in BufReader::new(pipe).lines().map_while(Result::ok) {
-            let mut all = all.lock().unwrap();
-            all.push_str(&line);
-            all.push('\n');
+/// Collects the lines of a pipe in the background.
+fn collect(pipe: impl Read + Send + 'static, text: Arc<Mutex<String>>) -> JoinHandle<()> {
+    std::thread::spawn(move || {
+        let (mut pipe, mut line) = (BufReader::new(pipe), Vec::new());
+        while let Ok(1..) = pipe.read_until(b'\n', &mut line) {
+            text.lock().unwrap().push_str(&String::from_utf8_lossy(&line));
+            line.clear();
         }
-    });
-    (collected, reader)
+    })
+}
+
+/// Sends a signal to a child that no one has waited for.
+pub fn send(process: u32, signal: Signal) {
+    let pid = Pid::from_raw(process.cast_signed()).expect("a process");
+    kill_process(pid, signal).expect("the process exists");
+}
+
+/// Ensures that new programs receive SIGHUP, even if these tests ignore it (`nohup`): a signal with
+/// a handler returns to its default in a new program.
+pub fn stop_ignoring_sighup() {
+    let _entered = RUNTIME.enter();
+    drop(tokio::signal::unix::signal(SignalKind::hangup()).expect("the signal can have a handler"));
 }
 
 impl Process {
@@ -86,11 +103,46 @@ impl Process {
 
     /// Starts any command.
     pub fn spawn(command: &mut Command) -> Self {
-        command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
+        Self::with_streams(
+            command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()),
+        )
+    }
+
+    /// Starts a command that has its streams, and records the outputs that are piped.
+    pub fn with_streams(command: &mut Command) -> Self {
+        stop_ignoring_sighup();
         let mut child = command.spawn().expect("the program starts");
-        let (stdout, stdout_reader) = collect(child.stdout.take().expect("a pipe"));
-        let (stderr, stderr_reader) = collect(child.stderr.take().expect("a pipe"));
-        Self { child, stdout, stderr, readers: vec![stdout_reader, stderr_reader] }
+        let (stdout, stderr) = (Arc::default(), Arc::default());
+        let mut readers = Vec::new();
+        readers.extend(child.stdout.take().map(|pipe| collect(pipe, Arc::clone(&stdout))));
+        readers.extend(child.stderr.take().map(|pipe| collect(pipe, Arc::clone(&stderr))));
+        Self { child, stdout, stderr, readers }
+    }
+
+    /// Starts the program with these arguments.
+    pub fn program(arguments: &[&str]) -> Self {
+        Self::spawn(Command::new(env!("CARGO_BIN_EXE_epaxos-tui")).args(arguments))
+    }
+
+    /// Returns what the process has written to standard output.
+    pub fn stdout(&self) -> String {
+        self.stdout.lock().unwrap().clone()
+    }
+
+    /// Waits until the process exits. Returns its status, its standard output and its standard error.
+    pub fn end(mut self) -> (ExitStatus, String, String) {
+        (self.wait_for_end(), self.stdout(), self.stderr())
+    }
+
+    /// Waits until the process has a thread with this name.
+    pub fn wait_for_thread(&self, name: &str) {
+        let tasks = format!("/proc/{}/task", self.child.id());
+        let named = |task: fs::DirEntry| {
+            fs::read_to_string(task.path().join("comm")).is_ok_and(|own| own.trim() == name)
+        };
+        wait_for(&format!("the thread {name} exists"), || {
+            fs::read_dir(&tasks).ok()?.flatten().any(named).then_some(())
+        });
     }
 
     /// Starts the replica `id` and waits until it listens.
@@ -107,7 +159,7 @@ impl Process {
 
     /// Stops the process, and returns the counters that it prints.
     pub fn counters(&mut self) -> serde_json::Value {
-        self.signal("INT");
+        self.signal(Signal::INT);
         wait_for("the counters", || serde_json::from_str(&self.stdout.lock().unwrap()).ok())
     }
 
@@ -140,11 +192,8 @@ impl Process {
         self.child.try_wait().expect("the status is available").is_none()
     }
 
-    /// Sends a signal to the process, by name.
-    pub fn signal(&self, name: &str) {
-        let (signal, id) = (format!("-{name}"), self.child.id().to_string());
-        let sent = Command::new("kill").args([signal, id]).status();
-        assert!(sent.expect("kill runs").success());
+    pub fn signal(&self, signal: Signal) {
+        send(self.child.id(), signal);
     }
 
     /// Kills the process and waits for its end.

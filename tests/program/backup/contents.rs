@@ -21,7 +21,7 @@ use epaxos_server::storage::restore::restore;
 use predicates::str::contains;
 
 use crate::backup::{files, sample};
-use crate::durability::DurableCluster;
+use crate::support::process_cluster::ProcessCluster;
 
 const LEADER: ReplicaId = ReplicaId(1);
 const OWNER: StorageIdentity =
@@ -94,7 +94,7 @@ fn writes_between_the_parts_of_a_copy_are_not_in_it() {
 
 #[test]
 fn a_folder_gives_the_commits_whose_order_is_known_and_counts_the_rest() {
-    let (mut host, cluster) = (host(), DurableCluster::stopped(3));
+    let (mut host, cluster) = (host(), ProcessCluster::stopped(3));
     for (slot, key) in (0..).zip(["a", "b", "b", "b"]) {
         deliver(&mut host, slot, Operation::put(key, "1"), slot != 1);
     }
@@ -110,7 +110,7 @@ fn a_folder_gives_the_commits_whose_order_is_known_and_counts_the_rest() {
 
 #[test]
 fn a_merged_checkpoint_keeps_the_swaps_of_restored_values() {
-    let (cluster, options) = (DurableCluster::stopped(3), Options::new(OWNER.replica, 3));
+    let (cluster, options) = (ProcessCluster::stopped(3), Options::new(OWNER.replica, 3));
     restore(&cluster.data(), OWNER, 1, old_values(["a", "b", "c"]), || false).unwrap();
     let (mut host, mut storage) = (host(), ReplicaStorage::open(&cluster.data(), OWNER).unwrap());
     host.load(storage.load(&options).unwrap());
@@ -132,14 +132,14 @@ fn a_merged_checkpoint_keeps_the_swaps_of_restored_values() {
 
 #[test]
 fn a_cancelled_restore_leaves_no_file() {
-    let cluster = DurableCluster::stopped(3);
+    let cluster = ProcessCluster::stopped(3);
     assert!(restore(&cluster.data(), OWNER, 1, old_values([]), || true).is_err());
     assert!(files(&cluster.data()).is_empty());
 }
 
 #[test]
 fn a_restore_that_fails_midway_leaves_no_file() {
-    let cluster = DurableCluster::stopped(3);
+    let cluster = ProcessCluster::stopped(3);
     let cut_short = old_values(["a"]).chain([Err(std::io::Error::other("cut short"))]);
     assert!(
         restore(&cluster.data(), OWNER, 1, cut_short, || false)

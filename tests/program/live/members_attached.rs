@@ -1,6 +1,5 @@
 //! Monitors of replica processes whose members change.
 
-use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use assert_cmd::Command;
@@ -21,57 +20,44 @@ use crate::support::live::{
     attach, check_replay, converge, perform, reach, record, refused, run_until,
 };
 use crate::support::ports::Ports;
+use crate::support::process_cluster::ProcessCluster;
 use crate::support::processes::{Process, config};
+use rustix::process::Signal;
 
-/// Three durable replicas, and addresses for three more.
-struct Processes {
-    running: BTreeMap<usize, Process>,
-    folder: TempDir,
-    endpoints: Vec<String>,
-    _ports: Ports,
-}
-
-impl Processes {
-    fn new() -> Self {
-        let (folder, ports) = (TempDir::new().unwrap(), Ports::reserve(6));
-        let mut all =
-            Self { running: BTreeMap::new(), folder, endpoints: ports.endpoints(), _ports: ports };
-        (0..3).for_each(|id| all.start(id, 3, &[]));
+impl ProcessCluster {
+    /// Starts three durable replicas, and has addresses for three more.
+    fn with_spares() -> Self {
+        let mut all = Self::stopped(6);
+        (0..3).for_each(|id| all.start_among(id, 3, &[]));
         all
     }
 
-    fn config(&self, size: usize) -> PathBuf {
-        config(self.folder.path(), "config.json", &self.endpoints[..size])
+    /// Lets the configuration list the first `size` addresses.
+    fn configure(&self, size: usize) -> PathBuf {
+        config(self.folder.path(), "config.json", &self.ports.endpoints()[..size])
     }
 
-    fn start(&mut self, id: usize, size: usize, options: &[&str]) {
-        let data = self.folder.path().join("data");
-        self.running.insert(id, Process::durable_with(id, &self.config(size), &data, options));
+    fn start_among(&mut self, id: usize, size: usize, options: &[&str]) {
+        let process = Process::durable_with(id, &self.configure(size), &self.data(), options);
+        self.processes[id] = Some(process);
     }
 
     fn lose(&mut self, id: u8) {
-        self.running.remove(&id.into());
-        std::fs::remove_dir_all(replica_folder(&self.folder.path().join("data"), ReplicaId(id)))
-            .unwrap();
-    }
-
-    fn program(&self, line: &str) -> Command {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_epaxos-tui"));
-        command.current_dir(self.folder.path()).args(line.split(' '));
-        command
+        self.kill(id.into());
+        std::fs::remove_dir_all(replica_folder(&self.data(), ReplicaId(id))).unwrap();
     }
 }
 
 #[test]
 fn a_monitor_admits_joined_processes_and_erases_no_folder() {
-    let mut all = Processes::new();
-    let mut monitor = attach(&all.endpoints[..3], "guest", false);
+    let mut all = ProcessCluster::with_spares();
+    let mut monitor = attach(&all.ports.endpoints()[..3], "guest", false);
     let run_tree = record(&mut monitor);
     converge(&mut monitor, "x", 2);
     refused(&mut monitor, "wipe R2", "no monitor erases; stop its process, start it with --join");
     refused(&mut monitor, "replace R2", "no monitor erases");
     refused(&mut monitor, "resize 5", "the configuration has no address for R3");
-    let mut monitor = monitor.with_spare_endpoints(&all.endpoints[3..]);
+    let mut monitor = monitor.with_spare_endpoints(&all.ports.endpoints()[3..]);
     refused(&mut monitor, "resize 5", "--replicas 5 --id 3 --join");
     // The replica does not rely on the checks of the monitor.
     let mut members = vec![Member::default(); 3];
@@ -82,14 +68,14 @@ fn a_monitor_admits_joined_processes_and_erases_no_folder() {
 
     all.lose(2);
     refused(&mut monitor, "replace R2", "R2 does not answer at");
-    all.start(2, 3, &["--join"]);
-    let mut reader = attach(&all.endpoints[..3], "reader", true);
+    all.start_among(2, 3, &["--join"]);
+    let mut reader = attach(&all.ports.endpoints()[..3], "reader", true);
     refused(&mut reader, "replace R2", "--read-only");
     refused(&mut reader, "wipe R1", "--read-only");
     perform(&mut monitor, "replace R2");
     reach(&mut monitor, 1, 3);
 
-    (3..5).for_each(|id| all.start(id, 5, &["--join"]));
+    (3..5).for_each(|id| all.start_among(id, 5, &["--join"]));
     perform(&mut monitor, "sleep 200ms\nsettle\nresize 5");
     reach(&mut monitor, 2, 5);
     reach(&mut reader, 2, 5);
@@ -105,23 +91,23 @@ fn a_monitor_admits_joined_processes_and_erases_no_folder() {
 
 #[test]
 fn monitors_follow_an_operator_also_with_an_outdated_configuration() {
-    let mut all = Processes::new();
-    let first = all.endpoints[..3].to_vec();
+    let mut all = ProcessCluster::with_spares();
+    let first = all.ports.endpoints()[..3].to_vec();
     config(all.folder.path(), "first.json", &first);
     let mut monitor = attach(&first, "guest", false);
     let run_tree = record(&mut monitor);
     converge(&mut monitor, "x", 0);
     let apply = "members apply config.json --config first.json";
-    (3..5).for_each(|id| all.start(id, 5, &["--join"]));
-    assert_eq!(attach(&all.endpoints[..5], "reader", true).shutdown().config.replicas(), 3);
-    all.program(apply).assert().success();
+    (3..5).for_each(|id| all.start_among(id, 5, &["--join"]));
+    assert_eq!(attach(&all.ports.endpoints()[..5], "reader", true).shutdown().config.replicas(), 3);
+    all.command(apply).assert().success();
     reach(&mut monitor, 1, 5);
 
     // R1 moves, and its former process still runs.
-    all.endpoints.swap(1, 5);
+    all.ports.endpoints().swap(1, 5);
     let _moved =
-        Process::durable_with(1, &all.config(5), &all.folder.path().join("new"), &["--join"]);
-    all.program(apply).assert().success();
+        Process::durable_with(1, &all.configure(5), &all.folder.path().join("new"), &["--join"]);
+    all.command(apply).assert().success();
     reach(&mut monitor, 2, 5);
     converge(&mut monitor, "y", 1);
     perform(&mut monitor, "settle");
@@ -129,33 +115,33 @@ fn monitors_follow_an_operator_also_with_an_outdated_configuration() {
 
     let mut late = attach(&first, "guest", false);
     let run_tree = record(&mut late);
-    assert_eq!(late.view().config.endpoints, all.endpoints[..5]);
+    assert_eq!(late.view().config.endpoints, all.ports.endpoints()[..5]);
     converge(&mut late, "z", 4);
     perform(&mut late, "resize 3");
     reach(&mut late, 3, 3);
     check_replay(late, &run_tree);
-    assert_eq!(attach(&all.endpoints[..5], "reader", true).shutdown().config.replicas(), 3);
+    assert_eq!(attach(&all.ports.endpoints()[..5], "reader", true).shutdown().config.replicas(), 3);
 }
 
 #[test]
 fn a_script_finds_new_replicas_at_the_spare_addresses() {
-    let mut all = Processes::new();
-    let mut monitor = attach(&all.endpoints[..3], "guest", false);
+    let mut all = ProcessCluster::with_spares();
+    let mut monitor = attach(&all.ports.endpoints()[..3], "guest", false);
     converge(&mut monitor, "x", 0);
-    (3..5).for_each(|id| all.start(id, 5, &["--join"]));
+    (3..5).for_each(|id| all.start_among(id, 5, &["--join"]));
     std::fs::write(all.folder.path().join("grow"), "resize 5\nsettle").unwrap();
     let run =
         "run grow --attach config.json --replicas 3 --check --record run.rec --trace run.trace";
-    all.program(run).assert().success();
-    all.program("replay run.rec --check").assert().success();
-    all.program("check run.trace").assert().success();
+    all.command(run).assert().success();
+    all.command("replay run.rec --check").assert().success();
+    all.command("check run.trace").assert().success();
     reach(&mut monitor, 1, 5);
 
     perform(&mut monitor, "resize 3");
     // The process of a removed replica may end before the monitor hears of its last step.
-    all.running[&4].wait_for_line("removed");
-    all.running[&4].signal("INT");
-    all.running.get_mut(&4).unwrap().wait_for_end();
+    all.process(4).wait_for_line("removed");
+    all.process(4).signal(Signal::INT);
+    all.process(4).wait_for_end();
     run_until(&mut monitor, "the end of R4", |view| {
         view.replica(ReplicaId(4)).unreachable.is_some()
     });

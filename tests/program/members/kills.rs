@@ -19,7 +19,8 @@ use tonic::transport::Endpoint;
 use super::Changing;
 use crate::durability::{History, KEYS, TestClient};
 use crate::hosts::Load;
-use crate::support::processes::{Process, wait_for};
+use crate::support::processes::Process;
+use crate::support::waiting::wait_for;
 
 /// A phase of a change. Held messages keep the replicas in it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

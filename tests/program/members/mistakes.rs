@@ -5,7 +5,8 @@ use std::process::Command;
 use predicates::str::contains;
 
 use super::Changing;
-use crate::support::processes::wait_for;
+use crate::support::waiting::wait_for;
+use rustix::process::Signal;
 
 impl Changing {
     fn grown() -> Self {
@@ -50,10 +51,10 @@ fn a_copy_takes_no_part_beside_its_original() {
         (0..3).for_each(|id| {
             cluster.wait_for_page(id, "/metrics", 200, "epaxos_connected_peers 2\n");
         });
-        cluster.hosts.signal(2, "STOP");
+        cluster.hosts.signal(2, Signal::STOP);
         let copied = Command::new("cp").arg("-r").args([cluster.disk(2), cluster.disk(5)]).status();
         assert!(copied.unwrap().success());
-        cluster.hosts.signal(2, "CONT");
+        cluster.hosts.signal(2, Signal::CONT);
         cluster.configure("new.json", &[0, 1, 5]);
         cluster.launch(5, 2, "new.json", "");
         let reason = if has_changed { "a copy of the same data folder" } else { "to move it" };

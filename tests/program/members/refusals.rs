@@ -9,7 +9,8 @@ use epaxos_server::net::members::{MembersError, change};
 use predicates::str::contains;
 
 use super::Changing;
-use crate::support::processes::{Process, wait_for};
+use crate::support::processes::Process;
+use crate::support::waiting::wait_for;
 
 impl Changing {
     fn check_refusal(&self, change: &str, reason: &str) {
