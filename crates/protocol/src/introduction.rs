@@ -1,6 +1,6 @@
 //! An introduction to Egalitarian Paxos.
 //!
-//! `docs/protocol.md` states every rule.
+//! `docs/protocol.md` states the rules, and `docs/safety.md` explains why they are safe.
 //!
 //! # The problem
 //!
@@ -14,10 +14,11 @@
 //! the commands that its own clients send.
 //!
 //! This is efficient because most commands do not *interfere*. Two commands interfere if they
-//! access the same key and at least one of them writes it. Only the order of interfering commands
-//! affects results. So the replicas do not agree on one sequence. For each command, they agree on
-//! the interfering commands that it depends on. Each replica derives the order of execution from
-//! these dependencies.
+//! access the same key and at least one of them writes it. A *scan*, such as a list of keys,
+//! interferes with every write and every scan. Only the order of interfering commands affects
+//! results. So the replicas do not agree on one sequence. For each command, they agree on the
+//! interfering commands that it depends on. Each replica derives the order of execution from these
+//! dependencies.
 //!
 //! The benefit: a command usually commits after one round trip between replicas, all replicas share
 //! the load, and no crash requires an election. The cost: replicas execute a graph instead of a
@@ -33,6 +34,7 @@
 //! * `deps`, the dependencies: the interfering instances that are executed first, unless they
 //!   depend on this one in turn;
 //! * `seq`, a number above the `seq` of every interfering instance known when it was computed.
+//!   A scan and a write do not raise each other's `seq`.
 //!
 //! `deps` and `seq` are the [`attributes`] of the instance, written `seq=2 deps={R4.1}`.
 //! Dependencies name at most one slot per row, which stands for a prefix: `{R4.1}` means every
@@ -129,7 +131,7 @@
 //!
 //! A majority votes on the new proposal, as on the slow path. If the instance becomes a no-op while
 //! clients wait for its commands, the leader proposes them again in a new instance. [`event::Rule`]
-//! lists all rules, and `tests/scenarios/recovery` has a scenario for each.
+//! lists all rules, and `tests/scenarios/recovery` has examples.
 //!
 //! # Truncation
 //!
@@ -141,10 +143,17 @@
 //! It then fetches a [`snapshot`] of the state of another replica. [`retention::Retention`] sets the
 //! limits.
 //!
+//! # Changes of the members
+//!
+//! A cluster can replace, move, add and remove replicas. An *epoch* is one run of the protocol with
+//! fixed members. To end it, a majority stops voting in new slots, and agrees on the next members.
+//! The replicas decide and execute the remaining instances. The next epoch begins with the resulting
+//! store and an empty log. `docs/membership.md` has the rules.
+//!
 //! # The state machine
 //!
 //! [`replica::Replica::step`] takes one input: commands of clients, a message, the passage of time,
-//! or the return of links after a failure. It appends the outputs that the host must carry out:
+//! or news of links that fail or return. It appends the outputs that the host must carry out:
 //! messages, answers to clients, and events for observers. The host provides the clock, the network
 //! and the clients. With the same options, the same inputs at the same times produce the same
 //! outputs. So the live cluster, the simulator and the replay of recorded runs use the same code.
@@ -201,7 +210,7 @@
 //!
 //! * **No storage.** [`durable::Durable`] defines what must survive a crash, and [`journal`] lists its
 //!   changes. The program around a node writes them to a disk.
-//! * **No change of the set of replicas**, no leases, and no reads that bypass the log.
+//! * **No leases**, and no reads that bypass the log.
 
 #[cfg(doc)]
 use crate::{
