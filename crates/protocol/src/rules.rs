@@ -9,7 +9,7 @@
 //!
 //! Sources: *figure 2* is in "There Is More Consensus in Egalitarian Parliaments" (SOSP 2013), and
 //! *figure 3* in "Making Democracy Work: Fixing and Simplifying Egalitarian Paxos" (OPODIS 2025),
-//! which defines EPaxos*. `docs/protocol.md` gives the reasons for all rules.
+//! which defines EPaxos*. `docs/safety.md` gives the reasons for all rules.
 
 pub mod membership;
 mod methods;

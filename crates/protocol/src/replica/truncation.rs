@@ -4,7 +4,7 @@
 //! Every replica executes an undecided instance after the truncated ones, with or without a dependency
 //! on them. But a recovery may have chosen a no-op *because* this replica knows a conflict, and will
 //! therefore never confirm the proposal. A replica that forgets instances thus adds them to its
-//! [fence](crate::durable::Durable::fence). `docs/protocol.md` has the argument.
+//! [fence](crate::durable::Durable::fence). `docs/safety.md` has the argument.
 //!
 //! A replica must never execute again what it has reported as executed. Its store must therefore
 //! survive a crash from its first report on.

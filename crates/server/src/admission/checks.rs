@@ -1,4 +1,4 @@
-//! Which peers a replica accepts. `docs/protocol.md` has the argument, under "Incarnations".
+//! Which peers a replica accepts. `docs/admission.md` has the argument.
 
 use crate::admission::peers::{Introduction, Peers};
 use crate::net::handshake::place::resembles;
