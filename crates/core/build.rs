@@ -1,5 +1,6 @@
 //! Tells the package whether it is optimized, which no `cfg` says.
 
+#[allow(clippy::disallowed_methods, reason = "this runs during the build")]
 fn main() {
     println!("cargo:rerun-if-changed=build.rs");
     println!("cargo:rustc-check-cfg=cfg(unoptimized)");

@@ -1,7 +1,5 @@
 //! Tests of the whole program in a pseudo-terminal, with keys and commands as a user types them.
 
-#![expect(clippy::disallowed_methods, reason = "waits for the program")]
-
 use std::thread;
 use std::time::Duration;
 

@@ -143,7 +143,7 @@ impl Driver {
             UserOperation::Wipe(_) => warn!(target: LOG_TARGET, "{id} is wiped by monitor {by}"),
             UserOperation::Crash => warn!(target: LOG_TARGET, "{id} is crashed by monitor {by}"),
             UserOperation::Restart => {
-                warn!(target: LOG_TARGET, "{id} is restarted by monitor {by}")
+                warn!(target: LOG_TARGET, "{id} is restarted by monitor {by}");
             }
             _ => {}
         }
