@@ -5,7 +5,7 @@
 
 use std::fmt::Write;
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use epaxos_core::check::Property;
@@ -119,18 +119,25 @@ fn the_demonstration_script_matches_its_scenario() {
     assert!(demonstration.iter().map(|(_, command)| command).eq(&scenario));
 }
 
+/// Returns the Markdown files at the top and in `docs/`.
+fn pages() -> impl Iterator<Item = PathBuf> {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let entries = [root.to_owned(), root.join("docs")].map(|it| fs::read_dir(it).unwrap());
+    let files = entries.into_iter().flatten().map(|it| it.unwrap().path());
+    files.filter(|it| it.extension() == Some("md".as_ref()))
+}
+
 /// Each link between files must name an existing file and, if it names a heading, an existing
 /// heading.
 #[test]
 fn links_have_targets() {
-    let docs = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs");
-    for entry in fs::read_dir(&docs).unwrap() {
-        let path = entry.unwrap().path();
+    for path in pages() {
         let text = fs::read_to_string(&path).unwrap();
         let links = text.split("](").skip(1).filter_map(|rest| rest.split_once(')'));
         for (link, _) in links.filter(|(link, _)| !link.starts_with("http")) {
             let (file, heading) = link.split_once('#').unwrap_or((link, ""));
-            let target = if file.is_empty() { path.clone() } else { docs.join(file) };
+            let target =
+                if file.is_empty() { path.clone() } else { path.with_file_name("").join(file) };
             assert!(target.exists(), "{}: the target of {link} does not exist", path.display());
             assert!(
                 heading.is_empty() || anchors(&target).any(|anchor| anchor == heading),
@@ -154,23 +161,67 @@ fn anchor(heading: &str) -> String {
     kept.map(|c| if c == ' ' { '-' } else { c }).collect()
 }
 
-/// Returns `docs/glossary.md`: the terms of the protocol, and those of the panes.
+/// Returns `docs/glossary.md`: the terms of the protocol, and those of each pane. A term stands at the first
+/// pane that shows it.
 fn glossary() -> String {
-    let mut protocol = "| Term | Meaning |\n|---|---|\n".to_owned();
-    let mut screen = "| Term | Panes | Meaning |\n|---|---|---|\n".to_owned();
+    let mut sections: Vec<(&str, String)> = Vec::new();
     for term in glossary::terms() {
-        let panes = term.panes().collect::<Vec<_>>().join(", ");
-        if panes.is_empty() {
-            writeln!(protocol, "| `{}` | {} |", term.term, term.meaning).expect("infallible");
-        } else {
-            writeln!(screen, "| `{}` | {panes} | {} |", term.term, term.meaning)
-                .expect("infallible");
+        let pane = term.panes().next().unwrap_or_default();
+        let entry = wrapped(&format!("* `{}`: {}", term.term, term.meaning));
+        match sections.iter_mut().find(|(own, _)| *own == pane) {
+            Some((_, entries)) => entries.push_str(&entry),
+            None => sections.push((pane, entry)),
         }
     }
-    format!(
-        "# Glossary\n\nIn the monitor, `K` explains the focused pane, and `:glossary WORD` explains a \
-         word.\n\n## The protocol\n\n{protocol}\n## The screen\n\n{screen}"
-    )
+    let mut text =
+        "# Glossary\n\nIn the monitor, `K` explains the focused pane, and `:glossary WORD` \
+                    explains a word.\n\n## The protocol\n\n"
+            .to_owned();
+    text.push_str(&sections.remove(0).1);
+    text.push_str("\n## The screen\n\nA term that several panes show stands at one of them.\n");
+    for (pane, entries) in sections {
+        write!(text, "\n### {pane}\n\n{entries}").expect("infallible");
+    }
+    text
+}
+
+const COLUMNS: usize = 120;
+
+/// Breaks an item of a list into lines.
+fn wrapped(item: &str) -> String {
+    let mut lines = vec![String::new()];
+    for word in item.split(' ') {
+        let last = lines.last_mut().expect("a line");
+        // A sign at the start of a line could begin another list.
+        let may_begin = word.starts_with(char::is_alphabetic);
+        if may_begin && last.chars().count() + word.chars().count() > COLUMNS - 16 {
+            lines.push(format!("  {word} "));
+        } else {
+            write!(last, "{word} ").expect("infallible");
+        }
+    }
+    lines.iter().flat_map(|line| [line.trim_end(), "\n"]).collect()
+}
+
+/// Tables, code and lines with a link may be longer.
+#[test]
+fn prose_is_wrapped() {
+    for path in pages() {
+        let text = fs::read_to_string(&path).unwrap();
+        for line in text.split("\n```").step_by(2).flat_map(str::lines) {
+            let may_be_long = line.starts_with('|') || line.contains("](");
+            assert!(may_be_long || line.chars().count() <= COLUMNS, "{}: {line}", path.display());
+        }
+    }
+}
+
+#[test]
+fn the_index_names_every_page() {
+    let index = documents::read("README.md");
+    for entry in fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("docs")).unwrap() {
+        let name = entry.unwrap().file_name().into_string().unwrap();
+        assert!(name == "README.md" || index.contains(&format!("]({name})")), "{name} is missing");
+    }
 }
 
 #[test]
@@ -195,9 +246,10 @@ fn lists_are_complete() {
         assert!(testing.iter().any(|cell| cell == name), "testing.md lacks {name}");
     }
     let script = documents::read("script.md");
+    let kinds = script.split("\n\n").find(|it| it.contains("`PreAcceptReply`")).expect("a list");
     let protocol = first_cells(&documents::read("protocol.md"));
     for kind in MessageKind::ALL.map(MessageKind::name) {
-        assert!(script.contains(&format!("`{kind}`")), "script.md lacks {kind}");
+        assert!(kinds.contains(&format!("`{kind}`")), "script.md lacks {kind}");
         assert!(protocol.iter().any(|cell| cell == kind), "protocol.md lacks {kind}");
     }
     for rule in Rule::ALL.map(Rule::name) {
