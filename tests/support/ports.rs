@@ -19,6 +19,10 @@ impl Ports {
         Self((0..count).map(reserve).collect())
     }
 
+    pub fn swap(&mut self, one: usize, other: usize) {
+        self.0.swap(one, other);
+    }
+
     /// Returns the addresses as `host:port`.
     pub fn endpoints(&self) -> Vec<String> {
         let endpoint = |socket: &TcpSocket| socket.local_addr().expect("it is bound").to_string();

@@ -104,7 +104,7 @@ fn monitors_follow_an_operator_also_with_an_outdated_configuration() {
     reach(&mut monitor, 1, 5);
 
     // R1 moves, and its former process still runs.
-    all.ports.endpoints().swap(1, 5);
+    all.ports.swap(1, 5);
     let _moved =
         Process::durable_with(1, &all.configure(5), &all.folder.path().join("new"), &["--join"]);
     all.command(apply).assert().success();
