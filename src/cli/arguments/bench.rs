@@ -31,7 +31,7 @@ pub struct BenchArguments {
     /// Wait TIME after each answer before the client sends its next command
     #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration, default_value = "0s", help_heading = "Load")]
     pub think: Duration,
-    /// Send N commands per second at fixed times, and measure the latency from these times
+    /// Send N commands per second at random times, and measure the latency from these times
     #[arg(long, value_name = "N", conflicts_with_all = ["in_flight", "think"], value_parser = parse_rate, help_heading = "Load")]
     pub rate: Option<f64>,
     /// Choose how clients send commands

@@ -101,7 +101,7 @@ fn a_disk_that_only_claims_to_sync_loses_changes() {
     assert!((0..RUNS).any(|seed| run(seed, true).is_err()));
 }
 
-/// `RUNS=100000 cargo test --release --test library -- --ignored many_failing_disks`
+/// `RUNS=100000 cargo test --release --test server -- --ignored many_failing_disks`
 #[test]
 #[ignore = "takes minutes"]
 fn many_failing_disks_lose_no_confirmed_change() {
