@@ -24,12 +24,8 @@ mod support;
 test_each_file::test_each_path! { in "./tests/scenarios" as simulated => simulated }
 test_each_file::test_each_path! { in "./tests/scenarios" as live => live }
 
-/// These runs start about a thousand processes.
-mod long {
-    use super::attached;
-
-    test_each_file::test_each_path! { #[ignore = "long"] in "./tests/scenarios" as attached => attached }
-}
+// These runs start about a thousand processes.
+test_each_file::test_each_path! { #[ignore = "long"] in "./tests/scenarios" as long_attached => attached }
 
 fn simulated(path: &Path) {
     let mut scenario =

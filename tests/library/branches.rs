@@ -9,7 +9,8 @@ use epaxos_core::timeline::what_if::StepChange;
 /// Creates a hundred branches of a run of 10,000 steps. Each branch changes one step, runs to its
 /// end, and is then visited at another step.
 #[test]
-fn a_hundred_branches_take_less_than_200_megabytes() {
+#[ignore = "long"]
+fn long_a_hundred_branches_take_less_than_200_megabytes() {
     let mut run_tree = None;
     let memory = allocation_counter::measure(|| {
         let mut tree = long_run::long_run(10_000);

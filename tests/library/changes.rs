@@ -193,7 +193,8 @@ fn replay(seed: u64, run: &RunTree) -> SimulatedCluster {
 }
 
 #[test]
-fn traces_across_epochs_pass_the_check() {
+#[ignore = "long"]
+fn long_traces_across_epochs_pass_the_check() {
     for (seed, run) in runs() {
         let (cluster, mut trace) = (replay(seed, &run), Recording::default());
         for line in &cluster.view().trace {
@@ -205,7 +206,8 @@ fn traces_across_epochs_pass_the_check() {
 }
 
 #[test]
-fn images_in_a_change_take_the_same_steps() {
+#[ignore = "long"]
+fn long_images_in_a_change_take_the_same_steps() {
     for (seed, run) in runs() {
         let steps = run.main().len();
         let mut recorded =

@@ -38,7 +38,8 @@ fn save(name: &str, view: &View) {
 }
 
 #[test]
-fn exports_of_all_scenarios_are_correct() {
+#[ignore = "long"]
+fn long_exports_of_all_scenarios_are_correct() {
     let scenarios = runs::scenarios();
     assert!(scenarios.len() > 70, "found only {} scenarios", scenarios.len());
     for (name, view) in &scenarios {
@@ -94,7 +95,8 @@ fn exports_report_steps_that_the_log_no_longer_has() {
 }
 
 #[test]
-fn exports_report_omitted_steps_and_instances() {
+#[ignore = "long"]
+fn long_exports_report_omitted_steps_and_instances() {
     let view = runs::long();
     check("long", &view);
     assert_eq!(view.log.truncated(), 0);

@@ -99,7 +99,8 @@ fn changed_data_files_cause_no_panic() {
 }
 
 #[test]
-fn changed_states_cause_no_panic() {
+#[ignore = "long"]
+fn long_changed_states_cause_no_panic() {
     let (inputs, mut rng) = (recorded_states(), Rng::with_seed(0));
     assert!(inputs.iter().all(|input| targets::recorded_states(input) > 0));
     let valid =

@@ -77,7 +77,8 @@ pub fn attached_recording(run: &RunTree, first: u64, every: u64) -> String {
 }
 
 #[test]
-fn recordings_with_states_replay_with_the_same_digests() {
+#[ignore = "long"]
+fn long_recordings_with_states_replay_with_the_same_digests() {
     for seed in seeds() {
         let run = random_run(seed);
         // About forty states of each run.
@@ -114,7 +115,8 @@ fn parts(image: &ReplicaImage) -> Vec<&'static str> {
 }
 
 #[test]
-fn every_state_of_a_random_run_has_an_image() {
+#[ignore = "long"]
+fn long_every_state_of_a_random_run_has_an_image() {
     let mut reached = BTreeSet::new();
     for seed in seeds() {
         let run = random_run(seed);
@@ -131,7 +133,8 @@ fn every_state_of_a_random_run_has_an_image() {
 
 /// Otherwise the handshake would take the true data of a replica for an old copy.
 #[test]
-fn no_peer_knows_more_of_a_replica_than_it_does() {
+#[ignore = "long"]
+fn long_no_peer_knows_more_of_a_replica_than_it_does() {
     for seed in seeds() {
         let run = random_run(seed);
         let ids = ReplicaId::all(run.config().replicas());

@@ -105,7 +105,8 @@ fn a_complete_trace_is_checked_completely() {
 
 /// Random runs with all kinds of faults, of clusters of all sizes.
 #[test]
-fn every_trace_that_the_program_writes_is_accepted() {
+#[ignore = "long"]
+fn long_every_trace_that_the_program_writes_is_accepted() {
     let mut missing = MessageKind::ALL.to_vec();
     // Runs until every kind of message has occurred. Replicas truncate their logs in only few of
     // these runs.

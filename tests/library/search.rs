@@ -87,7 +87,8 @@ fn schedules_for_a_cycle_and_a_noop_are_found() {
 
 /// For each condition that the monitor offers, a suitable schedule exists in some cluster.
 #[test]
-fn every_offered_condition_can_be_found() {
+#[ignore = "long"]
+fn long_every_offered_condition_can_be_found() {
     let held = || after(ClusterConfig::new(3), &["pause", "put x 1 @R0", "put x 2 @R2"]);
     let crashed =
         || after(ClusterConfig::new(3), &["pause", "put x 1 @R0", "put x 2 @R1", "crash R0"]);
@@ -164,7 +165,8 @@ fn invalid_conditions_cause_an_error() {
 /// For each mutation that affects a cluster of three replicas, the search finds a violation from an
 /// empty cluster.
 #[test]
-fn violations_are_found() {
+#[ignore = "long"]
+fn long_violations_are_found() {
     for mutation in [
         &mutations::SINGLE_BALLOT,
         &mutations::EQUAL_TO_EACH_OTHER,

@@ -1,5 +1,7 @@
 //! A fixed subset of the random runs of `epaxos-tui sim`, and the reproduction of failed runs.
 
+use std::ops::Range;
+
 use epaxos_core::check::Checker;
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::observe::cluster_event::ClusterEvent;
@@ -20,23 +22,38 @@ use crate::support::mutations;
 /// The number of runs for each cluster size.
 const RUNS: u64 = 3_000;
 
-/// The same for variants of the runs.
+/// So many of them are not among the long tests.
+const FIRST_RUNS: u64 = 200;
+
+/// The number of runs for variants.
 const FEW_RUNS: u64 = 1_000;
 
-#[test]
-fn random_runs_have_no_violations() {
+/// Checks these runs of each cluster size.
+fn check_runs(seeds: Range<u64>) {
     for replicas in CLUSTER_SIZES {
-        let result = SimulationSearch::new(0..RUNS, Some(replicas)).run(|_| {});
+        let result = SimulationSearch::new(seeds.clone(), Some(replicas)).run(|_| {});
         if let Some(failure) = result.failure {
             panic!("{}", failure.script());
         }
-        assert_eq!(result.coverage.schedules, RUNS);
+        assert_eq!(result.coverage.schedules, seeds.end - seeds.start);
     }
+}
+
+#[test]
+fn the_first_random_runs_have_no_violations() {
+    check_runs(0..FIRST_RUNS);
+}
+
+#[test]
+#[ignore = "long"]
+fn long_random_runs_have_no_violations() {
+    check_runs(FIRST_RUNS..RUNS);
 }
 
 /// A crash loses the changes that a disk has not stored, and nothing that a message has promised.
 #[test]
-fn random_runs_with_disks_have_no_violations() {
+#[ignore = "long"]
+fn long_random_runs_with_disks_have_no_violations() {
     for replicas in CLUSTER_SIZES {
         let search = SimulationSearch::new(0..FEW_RUNS, Some(replicas));
         let result = SimulationSearch { disks: DiskModel::Late, ..search }.run(|_| {});
@@ -80,7 +97,8 @@ fn fixed_bugs_do_not_return() {
 
 /// With five replicas, the runs apply every recovery rule and cover all other cases.
 #[test]
-fn random_runs_cover_the_protocol() {
+#[ignore = "long"]
+fn long_random_runs_cover_the_protocol() {
     let mut coverage = SimulationSearch::new(0..RUNS, Some(5)).run(|_| {}).coverage;
     // The two rarest rules apply once in several thousand runs. These seeds apply them.
     for (rule, seed) in [(Rule::W1, W1_SEED), (Rule::W3, W3_SEED)] {
@@ -131,7 +149,8 @@ fn random_runs_reach_conflicts_that_arrive_during_a_validation() {
 
 /// A search records no actions, and repeats a run only if it has a violation.
 #[test]
-fn a_run_is_the_same_unrecorded_recorded_and_replayed() {
+#[ignore = "long"]
+fn long_a_run_is_the_same_unrecorded_recorded_and_replayed() {
     for seed in 0..200 {
         let plan = Plan::from_seed(seed, None);
         let recorded = random_run(&plan);

@@ -18,7 +18,8 @@ fn violated(search: &SimulationSearch) -> Option<&'static str> {
 }
 
 #[test]
-fn random_runs_are_correct_and_use_rule_q6() {
+#[ignore = "long"]
+fn long_random_runs_are_correct_and_use_rule_q6() {
     for disks in [DiskModel::Immediate, DiskModel::Late] {
         let report = SimulationSearch { disks, ..search(1500) }.run(|_| ());
         assert_eq!(report.failure.map(|failure| failure.script()), None);

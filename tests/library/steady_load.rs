@@ -83,7 +83,8 @@ fn without_conflicts_nothing_is_held() {
 }
 
 #[test]
-fn random_loads_make_progress_and_show_the_livelock_without_holding() {
+#[ignore = "long"]
+fn long_random_loads_make_progress_and_show_the_livelock_without_holding() {
     let check = |hold_after, seed| {
         let replicas = [3, 5, 7][usize::try_from(seed).unwrap() % 3];
         check_steady_load(&Options { hold_after, ..Options::new(ReplicaId(0), replicas) }, seed)

@@ -105,7 +105,8 @@ fn no_timer_fires_before_a_reply_can_arrive() {
 }
 
 #[test]
-fn random_runs_between_distant_sites_are_correct() {
+#[ignore = "long"]
+fn long_random_runs_between_distant_sites_are_correct() {
     let topology = named("fantoch-aws-5").map(Into::into);
     let search = SimulationSearch { topology, ..SimulationSearch::new(0..1000, Some(5)) };
     assert_eq!(search.run(|_| ()).failure.map(|failure| failure.script()), None);

@@ -225,7 +225,8 @@ fn kills_of_five_replicas_lose_nothing() {
 
 /// The others truncate commands that R2 has missed. R2 also continues from its file afterwards.
 #[test]
-fn a_replica_that_missed_too_many_commands_installs_a_snapshot() {
+#[ignore = "long"]
+fn long_a_replica_that_missed_too_many_commands_installs_a_snapshot() {
     let options = &["--max-lag", "100", "--retain", "10", "--gossip-every", "10"];
     let mut cluster = ProcessCluster::start_with(3, options);
     let runtime = Runtime::new().expect("a runtime");

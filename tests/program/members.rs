@@ -199,7 +199,8 @@ fn a_replica_and_a_client_follow_although_all_their_peers_are_replaced() {
 }
 
 #[test]
-fn replicas_with_outdated_configurations_follow_their_stored_members() {
+#[ignore = "long"]
+fn long_replicas_with_outdated_configurations_follow_their_stored_members() {
     let mut cluster = Changing::start();
     cluster.configure("seven.json", &[0, 1, 2, 3, 4, 5, 6]);
     (3..7).for_each(|id| cluster.launch(id, id, "seven.json", "--join"));

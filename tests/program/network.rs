@@ -198,7 +198,8 @@ fn a_call_ends_when_the_host_of_its_replica_disappears() {
 const STOPPED: Duration = Duration::from_secs(8);
 
 #[test]
-fn a_cluster_continues_after_one_process_was_stopped() {
+#[ignore = "long"]
+fn long_a_cluster_continues_after_one_process_was_stopped() {
     let (ports, folder) = (Ports::reserve(3), TempDir::new().unwrap());
     let config = config(folder.path(), "config.json", &ports.endpoints());
     let mut all: Vec<_> = (0..3).map(|id| Process::listening(id, &config)).collect();

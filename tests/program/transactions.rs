@@ -163,7 +163,8 @@ fn with_kills<F: Future<Output = ()> + Send + 'static>(
 }
 
 #[test]
-fn a_counter_equals_the_number_of_successful_swaps() {
+#[ignore = "long"]
+fn long_a_counter_equals_the_number_of_successful_swaps() {
     let (mut cluster, runtime) = (ProcessCluster::start(3), Runtime::new().unwrap());
     let _runtime = runtime.enter();
     let successes = with_kills((&mut cluster, &runtime), |mut client, progress| async move {
@@ -253,7 +254,8 @@ fn a_failed_swap_stays_failed_after_a_restart_and_a_checkpoint() {
 }
 
 #[test]
-fn a_new_majority_serves_transactions_and_pages() {
+#[ignore = "long"]
+fn long_a_new_majority_serves_transactions_and_pages() {
     let (mut cluster, runtime) = (ProcessCluster::stopped(3), Runtime::new().unwrap());
     (0..2).for_each(|id| cluster.start_replica(id));
     runtime.block_on(async {

@@ -95,25 +95,29 @@ fn our_replicas_take_the_fast_path() {
 }
 
 #[test]
-fn our_replicas_take_the_slow_path_after_a_conflict() {
+#[ignore = "long"]
+fn long_our_replicas_take_the_slow_path_after_a_conflict() {
     let _alone = alone();
     passes("2-conflict.lesson", PATIENT);
 }
 
 #[test]
-fn our_replicas_tolerate_loss_and_duplicates() {
+#[ignore = "long"]
+fn long_our_replicas_tolerate_loss_and_duplicates() {
     let _alone = alone();
     passes("3-losses.lesson", "");
 }
 
 #[test]
-fn our_replicas_complete_the_instance_of_a_crashed_leader() {
+#[ignore = "long"]
+fn long_our_replicas_complete_the_instance_of_a_crashed_leader() {
     let _alone = alone();
     passes("4-crash.lesson", "");
 }
 
 #[test]
-fn paths_may_have_spaces_and_quotes() {
+#[ignore = "long"]
+fn long_paths_may_have_spaces_and_quotes() {
     let _alone = alone();
     // The placeholder works with and without quotes.
     for placeholder in ["{config}", "\"{config}\"", "'{config}'"] {
@@ -200,7 +204,8 @@ expect 2 trace: R1 → R0 PreAcceptReply R0.0 seq=1 deps={}
 }
 
 #[test]
-fn different_decisions_are_detected_from_the_messages() {
+#[ignore = "long"]
+fn long_different_decisions_are_detected_from_the_messages() {
     let _alone = alone();
     let scenario = "\
 # A leader that compares replies only with each other

@@ -89,7 +89,8 @@ fn text(bytes: &[u8]) -> String {
 }
 
 #[test]
-fn a_class_has_a_gradebook() {
+#[ignore = "long"]
+fn long_a_class_has_a_gradebook() {
     let _alone = alone();
     let room = Classroom::new();
     room.submit("ann", &replica("$1", "$2", "--debug 1"));

@@ -40,7 +40,8 @@ fn record(actions: &[Action]) -> (SimulatedCluster, String) {
 
 /// Recordings of random simulated runs, with all kinds of faults, can be opened too.
 #[test]
-fn recordings_of_simulated_runs_are_reproducible() {
+#[ignore = "long"]
+fn long_recordings_of_simulated_runs_are_reproducible() {
     for seed in 0..24 {
         let text =
             SimulationSearch::new(seed..seed + 1, None).recording(seed).expect("a recording");

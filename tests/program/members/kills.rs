@@ -132,7 +132,8 @@ impl Changing {
 
 /// Each round pairs the changes with other phases. `ROUNDS=5` tries all pairs.
 #[test]
-fn kills_in_each_phase_of_a_change_lose_nothing() {
+#[ignore = "long"]
+fn long_kills_in_each_phase_of_a_change_lose_nothing() {
     let rounds = std::env::var("ROUNDS").map_or(1, |it| it.parse().expect("a number"));
     (0..rounds).for_each(round);
 }

@@ -45,7 +45,8 @@ fn a_cluster_grows_and_shrinks() {
 }
 
 #[test]
-fn with_tls_only_an_operator_changes_the_members() {
+#[ignore = "long"]
+fn long_with_tls_only_an_operator_changes_the_members() {
     let cluster = Changing::stopped();
     let block = r#"
         as() { epaxos-tui "${@:2}" --tls-ca certs/ca.pem --tls-cert certs/$1.pem --tls-key certs/$1.key; }

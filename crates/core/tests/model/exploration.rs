@@ -384,7 +384,8 @@ fn three_replicas_with_recovery_by_a_leader() {
 
 /// The same, but the third replica recovers one of the commands.
 #[test]
-fn three_replicas_with_recovery_by_an_acceptor() {
+#[ignore = "long"]
+fn long_three_replicas_with_recovery_by_an_acceptor() {
     use Rule::{Q1, Q2, Q3, Q4, Q5, V1, V4, W2, W4};
 
     let mut model = SmallCluster::new(3, two_writes(0, 1));
@@ -394,7 +395,8 @@ fn three_replicas_with_recovery_by_an_acceptor() {
 
 /// Leaders commit the reply of their only acceptor. Either other replica recovers.
 #[test]
-fn three_replicas_with_a_single_acceptor() {
+#[ignore = "long"]
+fn long_three_replicas_with_a_single_acceptor() {
     for wakes in [[0, 1, 0], [0, 0, 1]] {
         let mut model = SmallCluster::new(3, two_writes(0, 1));
         (model.may_lose, model.wakes) = (Some(R0), wakes.into());
@@ -409,7 +411,8 @@ fn three_replicas_with_a_single_acceptor() {
 
 /// One of five replicas is lost before any of its messages arrives.
 #[test]
-fn five_replicas_with_recovery_by_an_acceptor() {
+#[ignore = "long"]
+fn long_five_replicas_with_recovery_by_an_acceptor() {
     use Rule::{Q3, Q4, Q5, V1, V3, V4};
 
     let mut model = SmallCluster::new(5, two_writes(0, 4));
@@ -431,7 +434,8 @@ fn five_replicas_without_both_leaders() {
 /// Two replicas recover at the same time. The number of states is limited, with three and with five
 /// replicas.
 #[test]
-fn two_concurrent_recoveries_within_a_limit() {
+#[ignore = "long"]
+fn long_two_concurrent_recoveries_within_a_limit() {
     let mut three = SmallCluster::new(3, two_writes(0, 1));
     (three.may_lose, three.wakes) = (Some(R0), vec![0, 1, 1]);
     let mut five = SmallCluster::new(5, two_writes(0, 4));
@@ -458,14 +462,16 @@ fn forgetting() -> SmallCluster {
 }
 
 #[test]
-fn five_replicas_that_forget() {
+#[ignore = "long"]
+fn long_five_replicas_that_forget() {
     use Rule::{Q2, Q4, Q5, V1, V2, V3};
 
     check_all_runs(forgetting(), 93_965, &[Q2, Q4, Q5, V1, V2, V3]);
 }
 
 #[test]
-fn five_replicas_that_forget_without_a_fence_decide_twice() {
+#[ignore = "long"]
+fn long_five_replicas_that_forget_without_a_fence_decide_twice() {
     let mut model = forgetting();
     model.options.rules = &Rules::UNSAFE_FORGETTING;
     let checker = model.checker().threads(2).finish_when(HasDiscoveries::AnyFailures);
@@ -474,7 +480,8 @@ fn five_replicas_that_forget_without_a_fence_decide_twice() {
 
 /// The search detects broken protocols, so the properties above can fail.
 #[test]
-fn mutations_violate_the_properties() {
+#[ignore = "long"]
+fn long_mutations_violate_the_properties() {
     let assert_violation = |mut model: SmallCluster, rules, property| {
         model.options.rules = rules;
         let checker = model.checker().threads(2).finish_when(HasDiscoveries::AnyFailures);

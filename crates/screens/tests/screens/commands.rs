@@ -309,7 +309,8 @@ proptest! {
 
     /// After any sequence of screen commands, the screen can be drawn and saved.
     #[test]
-    fn no_sequence_of_screen_commands_panics(
+    #[ignore = "long"]
+    fn long_no_sequence_of_screen_commands_panics(
         commands in proptest::collection::vec(
             proptest::sample::select(UiCommand::all().collect::<Vec<_>>()),
             0..40,

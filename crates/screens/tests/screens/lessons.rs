@@ -265,7 +265,8 @@ fn assert_readable(mut user: User) {
 }
 
 #[test]
-fn every_question_is_visible_with_all_its_choices() {
+#[ignore = "long"]
+fn long_every_question_is_visible_with_all_its_choices() {
     for index in 0..LESSONS.len() {
         for size in [SMALL, LARGE] {
             assert_readable(open(Some(index), size));

@@ -124,7 +124,8 @@ fn users() -> Vec<User> {
 /// Checks each size from 1x1 to 200x60 with one pair of screen and cluster, in rotation. Checks all
 /// pairs at the sizes where the layout changes.
 #[test]
-fn no_screen_has_overlapping_areas_at_any_size() {
+#[ignore = "long"]
+fn long_no_screen_has_overlapping_areas_at_any_size() {
     let view_keys = view_keys();
     let mut users: Vec<Vec<User>> = view_keys
         .iter()

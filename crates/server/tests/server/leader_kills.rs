@@ -262,7 +262,8 @@ async fn play(kills: Vec<Kill>) -> Tally {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn acknowledged_writes_survive_leader_crashes_in_every_phase() {
+#[ignore = "long"]
+async fn long_acknowledged_writes_survive_leader_crashes_in_every_phase() {
     let mut clusters = JoinSet::new();
     for cluster in 0..CLUSTERS {
         let numbers = (0..KILLS).filter(|number| number % CLUSTERS == cluster);
