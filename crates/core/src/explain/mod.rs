@@ -6,7 +6,7 @@
 //! it. The module never guesses: if the event log no longer keeps an entry, the answer says so.
 //!
 //! - [`question`]: the questions.
-//! - [`answer`]: the answers.
+//! - [`answer`](mod@answer): the answers.
 //! - `evidence.rs`: finds the evidence in the event log.
 //! - `attempt.rs`: the replies that a replica has received in a ballot that it started.
 //! - [`sentence()`]: describes one entry of the event log in one sentence.
