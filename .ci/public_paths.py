@@ -47,8 +47,10 @@ def definition(item: Item, id: int | None) -> tuple[str, ...]:
 
 def fields(item: Item, shape: Any) -> Iterator[str]:
     """Returns the names of the fields of a struct or a variant."""
-    for ids in shape.values() if isinstance(shape, dict) else []:
-        yield from (field.data["name"] for field in item.public(ids["fields"] if "fields" in ids else ids))
+    for details in shape.values() if isinstance(shape, dict) else []:
+        # A tuple has only the list.
+        ids = details["fields"] if isinstance(details, dict) else details
+        yield from (field.data["name"] for field in item.public(ids))
 
 
 class Packages:
