@@ -19,7 +19,7 @@ pub mod steady;
 
 /// Advice for the user of a long search, if this build is not optimized.
 pub const SLOW_BUILD: Option<&str> = if cfg!(unoptimized) {
-    Some("this build is not optimized; 'cargo run --release' searches over 20 times faster")
+    Some("this build is not optimized; 'cargo run --release' searches many times faster")
 } else {
     None
 };
