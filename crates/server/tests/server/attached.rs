@@ -2,14 +2,11 @@
 
 use std::sync::{Arc, Mutex};
 
-use crate::support::live::{attach, perform, record};
+use crate::support::live::{attach, check_replay, perform, record};
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::control::pending_input::PendingInput;
 use epaxos_core::observe::cluster_event::ClusterEvent;
 use epaxos_core::observe::encoding::encode;
-use epaxos_core::timeline::branch_format::{BranchFormat, known};
-use epaxos_core::timeline::reader::Recorded;
-use epaxos_core::timeline::tree::BranchId;
 use epaxos_protocol::command::Operation;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_server::live::cluster::LiveCluster;
@@ -30,15 +27,7 @@ fn an_attached_run_is_reproducible_from_its_first_snapshot() {
     assert!(output.iter().any(|line| line == "get x = 2"), "{output:?}");
     perform(&mut guest, "crash R1\nput y 4\nsettle\nrestart R1\nsettle");
 
-    let mut run_tree = run_tree.lock().unwrap().clone();
-    let view = guest.shutdown();
-    assert_eq!((run_tree.main().ended, run_tree.main().len()), (None, view.log.len()));
-    let replayed = run_tree.at(BranchId::MAIN, u64::MAX).expect("the run is reproducible");
-    assert_eq!(known(replayed.view()), known(&view));
-    let recording = BranchFormat::Recording.write(&run_tree, BranchId::MAIN).expect("a run");
-    let mut recorded = Recorded::read(recording.as_bytes()).expect("a recording");
-    assert_eq!(recorded.damage, None);
-    assert_eq!(recorded.verify(), Ok(()));
+    check_replay(guest, &run_tree);
 
     // The cluster continues without the guest, and its owner has seen everything.
     let output = perform(&mut owner, "settle\nget y @R1\nsettle");
