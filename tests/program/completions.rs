@@ -3,6 +3,7 @@
 use std::cell::RefCell;
 use std::fs;
 use std::process::Command;
+use std::time::Duration;
 
 use portable_pty::CommandBuilder;
 use tempfile::TempDir;
@@ -59,6 +60,7 @@ fn check_shell(shell: &str, arguments: &[&str], setup: &str) {
     command.cwd(folder.path());
     command.env("HOME", folder.path());
     let mut terminal = Terminal::start(command, 200, 60);
+    terminal.timeout = Duration::from_secs(20);
     terminal.keys(&format!("{setup}; . ./.script; PS1='ready> '; clear\r"));
     terminal.wait_for_text("the prompt", |shown| shown.trim() == "ready>");
     terminal.check_all();

@@ -18,7 +18,7 @@ use crate::support::mutations;
 use crate::support::process_cluster::ProcessCluster;
 use crate::support::processes::Process;
 use crate::support::processes::RUNTIME;
-use crate::support::waiting::wait_for;
+use crate::support::waiting::wait_briefly;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_epaxos-tui");
 
@@ -36,7 +36,7 @@ impl ProcessCluster {
     /// Waits until a replica listens.
     fn wait_until_listening(&self, id: usize) {
         let listens = || std::net::TcpStream::connect(self.endpoint(id)).ok();
-        wait_for("the replica listens", listens);
+        wait_briefly("the replica listens", listens);
     }
 
     /// Sends the first replica an invalid request.
@@ -145,14 +145,14 @@ fn run_and_log(more: &[&str], filter: Option<&str>, what: &str) -> String {
     cluster.wait_until_listening(1);
     let contents = || fs::read_to_string(&log).unwrap();
     if filter.is_none() {
-        wait_for("R0 is connected to R1", || {
+        wait_briefly("R0 is connected to R1", || {
             contents().contains("from R0 to R1 is up").then_some(())
         });
     }
     other.signal(Signal::KILL);
     other.wait_for_end();
     cluster.send_invalid_request();
-    wait_for(what, || contents().contains(what).then_some(()));
+    wait_briefly(what, || contents().contains(what).then_some(()));
     replica.signal(Signal::TERM);
     replica.wait_for_end();
     contents()
@@ -278,7 +278,7 @@ fn graded_replicas_end_with_the_grader_however_it_ends() {
         let folder = format!("epaxos-grade-{}-", grader.child.id());
         let sleeping = format!("sleep {mark} ");
         let is_sleeping = |line: &String| line.starts_with(&sleeping);
-        wait_for("all replicas run", || {
+        wait_briefly("all replicas run", || {
             if let Some(status) = grader.child.try_wait().unwrap() {
                 panic!("{status}: {}", grader.stderr());
             }
@@ -288,9 +288,9 @@ fn graded_replicas_end_with_the_grader_however_it_ends() {
         // If a replica receives a signal during its start, grading may end by itself.
         (0..3).for_each(|id| cluster.wait_until_listening(id));
         grader.signal(signal);
-        let exit = wait_for("the end", || grader.child.try_wait().unwrap()).code();
+        let exit = wait_briefly("the end", || grader.child.try_wait().unwrap()).code();
         assert_eq!(exit, code, "{signal:?}: {}", grader.stderr());
-        wait_for("all started processes have ended", || {
+        wait_briefly("all started processes have ended", || {
             let left = processes_with(&folder).len() + processes_with(&sleeping).len();
             (left == 0).then_some(())
         });
@@ -311,10 +311,10 @@ fn a_supervised_process_keeps_its_exit_code_and_ends_with_its_owner() {
     let sleeping = format!("sleep {mark} ");
     let running =
         || processes_with(&sleeping).iter().filter(|line| line.starts_with("sleep")).count();
-    wait_for("both processes run", || (running() == 2).then_some(()));
+    wait_briefly("both processes run", || (running() == 2).then_some(()));
     drop(held.child.stdin.take());
     assert_eq!(held.wait_for_end().code(), Some(128 + 9));
-    wait_for("both processes have ended", || (running() == 0).then_some(()));
+    wait_briefly("both processes have ended", || (running() == 0).then_some(()));
 }
 
 /// Returns commands that read a file, with the size limit and the kind of file in the error

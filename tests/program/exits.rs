@@ -17,12 +17,9 @@ use tempfile::TempDir;
 use crate::support::ports::Ports;
 use crate::support::processes::{self, Process};
 use crate::support::terminal::Terminal;
-use crate::support::waiting::wait_for;
+use crate::support::waiting::{SHORT_TIMEOUT, wait_briefly};
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_epaxos-tui");
-
-/// The maximum time to wait for an expected event.
-const TIMEOUT: Duration = Duration::from_mins(1);
 
 /// The signals that end a process, with the exit statuses that shells report for them.
 const SIGNALS: [(Signal, i32); 4] =
@@ -94,7 +91,7 @@ fn an_interrupted_script_leaves_complete_files() {
         let mut arguments = vec!["run", script.to_str().unwrap(), "--replicas", "3", "--json"];
         arguments.extend(options.iter().map(String::as_str));
         let process = Process::program(&arguments);
-        wait_for("the first command has an answer", || {
+        wait_briefly("the first command has an answer", || {
             files.read("trace").contains("\"reply\"").then_some(())
         });
         process.signal(signal);
@@ -284,7 +281,7 @@ fn a_replica_outlives_its_terminal_only_if_it_ignores_sighup() {
             Process::with_streams(&mut command)
         };
         let output = || fs::read_to_string(&log).unwrap();
-        wait_for("the replica listens", || output().contains(" listens at ").then_some(()));
+        wait_briefly("the replica listens", || output().contains(" listens at ").then_some(()));
         process.signal(Signal::HUP);
         if signal == Signal::TERM {
             thread::sleep(Duration::from_millis(300));
@@ -294,7 +291,7 @@ fn a_replica_outlives_its_terminal_only_if_it_ignores_sighup() {
         let start = Instant::now();
         let (exit, counters, _) = process.end();
         assert_eq!(exit.code(), Some(0), "{signal:?}");
-        assert!(start.elapsed() < TIMEOUT);
+        assert!(start.elapsed() < SHORT_TIMEOUT);
         assert!(counters.contains("\"replica\":\"R0\""), "{counters}");
         assert_eq!(counters.lines().count(), 1);
     }

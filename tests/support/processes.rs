@@ -15,7 +15,7 @@ use rustix::process::{Pid, Signal, kill_process};
 use tokio::runtime::Runtime;
 use tokio::signal::unix::SignalKind;
 
-use super::waiting::{TIMEOUT, wait_for};
+use super::waiting::{SHORT_TIMEOUT, TIMEOUT, wait_for, wait_within};
 
 /// The runtime of the clients that call processes.
 pub static RUNTIME: LazyLock<Runtime> = LazyLock::new(|| Runtime::new().expect("a runtime"));
@@ -41,6 +41,8 @@ pub struct Process {
     stderr: Arc<Mutex<String>>,
     /// The threads that read the output. They end after the process.
     readers: Vec<JoinHandle<()>>,
+    /// The maximum time to wait for the process.
+    timeout: Duration,
 }
 
 /// Collects the lines of a pipe in the background.
@@ -103,9 +105,13 @@ impl Process {
 
     /// Starts any command.
     pub fn spawn(command: &mut Command) -> Self {
-        Self::with_streams(
-            command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()),
-        )
+        command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
+        Self::with_streams(command).within(TIMEOUT)
+    }
+
+    fn within(mut self, timeout: Duration) -> Self {
+        self.timeout = timeout;
+        self
     }
 
     /// Starts a command that has its streams, and records the outputs that are piped.
@@ -116,12 +122,13 @@ impl Process {
         let mut readers = Vec::new();
         readers.extend(child.stdout.take().map(|pipe| collect(pipe, Arc::clone(&stdout))));
         readers.extend(child.stderr.take().map(|pipe| collect(pipe, Arc::clone(&stderr))));
-        Self { child, stdout, stderr, readers }
+        Self { child, stdout, stderr, readers, timeout: SHORT_TIMEOUT }
     }
 
     /// Starts the program with these arguments.
     pub fn program(arguments: &[&str]) -> Self {
         Self::spawn(Command::new(env!("CARGO_BIN_EXE_epaxos-tui")).args(arguments))
+            .within(SHORT_TIMEOUT)
     }
 
     /// Returns what the process has written to standard output.
@@ -140,7 +147,7 @@ impl Process {
         let named = |task: fs::DirEntry| {
             fs::read_to_string(task.path().join("comm")).is_ok_and(|own| own.trim() == name)
         };
-        wait_for(&format!("the thread {name} exists"), || {
+        wait_within(self.timeout, &format!("the thread {name} exists"), || {
             fs::read_dir(&tasks).ok()?.flatten().any(named).then_some(())
         });
     }
@@ -165,7 +172,7 @@ impl Process {
 
     /// Waits until the process has written a line that contains `part`.
     pub fn wait_for_line(&self, part: &str) {
-        let deadline = Instant::now() + TIMEOUT;
+        let deadline = Instant::now() + self.timeout;
         while !self.stderr().contains(part) {
             assert!(Instant::now() < deadline, "no {part:?} in:\n{}", self.stderr());
             std::thread::sleep(Duration::from_millis(20));
@@ -174,7 +181,7 @@ impl Process {
 
     /// Waits until the process exits on its own. Its output is complete then.
     pub fn wait_for_end(&mut self) -> ExitStatus {
-        let deadline = Instant::now() + TIMEOUT;
+        let deadline = Instant::now() + self.timeout;
         loop {
             if let Some(status) = self.child.try_wait().expect("the status is available") {
                 for reader in self.readers.drain(..) {

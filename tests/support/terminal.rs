@@ -14,10 +14,7 @@ use rustix::process::Signal;
 use tempfile::TempDir;
 
 use super::processes::{send, stop_ignoring_sighup};
-use super::waiting::wait_for;
-
-/// The maximum time to wait for the screen. It is long enough for busy machines.
-pub const TIMEOUT: Duration = Duration::from_mins(1);
+use super::waiting::{SHORT_TIMEOUT, wait_within};
 
 /// A terminal. Dropping it kills its program.
 pub struct Terminal {
@@ -30,6 +27,8 @@ pub struct Terminal {
     pub child: Box<dyn Child + Send + Sync>,
     /// Holds the settings and the state, so that tests leave those of the user alone.
     pub home: TempDir,
+    /// The maximum time to wait for the screen or the program.
+    pub timeout: Duration,
 }
 
 impl Terminal {
@@ -56,7 +55,8 @@ impl Terminal {
                 parser.lock().expect("no thread panics with the lock").process(&bytes[..count]);
             }
         });
-        Self { window: Some((pair.master, input)), is_closed, screen, written, child, home }
+        let window = Some((pair.master, input));
+        Self { window, is_closed, screen, written, child, home, timeout: SHORT_TIMEOUT }
     }
 
     pub fn master(&self) -> &dyn MasterPty {
@@ -85,7 +85,7 @@ impl Terminal {
         let start = Instant::now();
         while !met(self.screen.lock().expect("a screen").screen()) {
             assert!(
-                start.elapsed() < TIMEOUT,
+                start.elapsed() < self.timeout,
                 "timeout while waiting for {what}\n{}",
                 self.contents()
             );
@@ -124,7 +124,8 @@ impl Terminal {
 
     /// Waits for the end of the program, and returns its exit status.
     pub fn status(&mut self) -> u32 {
-        wait_for("the program ends", || self.child.try_wait().expect("a status")).exit_code()
+        wait_within(self.timeout, "the program ends", || self.child.try_wait().expect("a status"))
+            .exit_code()
     }
 }
 
