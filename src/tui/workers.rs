@@ -21,6 +21,7 @@ use epaxos_core::export::space_time::{self, DiagramPart};
 use epaxos_core::export::{Format, export};
 use epaxos_core::observe::count::counted;
 use epaxos_core::observe::view::View;
+use epaxos_core::sim::SLOW_BUILD;
 use epaxos_core::timeline::branch_format::{BranchFormat, token};
 use epaxos_core::timeline::search::{ScheduleSearch, SearchOutcome};
 use epaxos_core::timeline::tree::{BranchId, RunTree};
@@ -168,8 +169,9 @@ impl Workers {
                 }
                 if last_report.elapsed() > PROGRESS_INTERVAL {
                     last_report = Instant::now();
+                    let advice = SLOW_BUILD.map(|it| format!("; {it}")).unwrap_or_default();
                     let message = format!(
-                        "searching for {}: {}; use cancel to stop",
+                        "searching for {}: {}; use cancel to stop{advice}",
                         search.goal(),
                         search.progress()
                     );

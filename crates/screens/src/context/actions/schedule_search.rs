@@ -9,7 +9,6 @@ use crate::effect::UiEffect;
 use crate::timeline_command::TimelineCommand;
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::observe::count::counted;
-use epaxos_core::sim::SLOW_BUILD;
 use epaxos_core::timeline::goal::Goal;
 use epaxos_core::timeline::search::{ScheduleSearch, SearchOutcome};
 
@@ -37,8 +36,7 @@ impl Context {
             return Ok(());
         }
         let as_text = as_text(&goal);
-        let advice = SLOW_BUILD.map(|advice| format!("; {advice}")).unwrap_or_default();
-        self.notify(format!("searching for {goal}{as_text}{advice}"), Severity::Plain);
+        self.notify(format!("searching for {goal}{as_text}"), Severity::Plain);
         let live = self.timeline.replay.is_none();
         self.jobs.search = Some(ActiveSearch { goal, from, live, cancelled: Arc::default() });
         self.feedback.effects.push(UiEffect::Find);
