@@ -10,14 +10,18 @@ use std::path::Path;
 
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::replica::ReplyOn;
 use epaxos_server::live::cluster::LiveCluster;
 use epaxos_server::live::embedded::ClusterOptions;
 use epaxos_server::live::remote::AttachOptions;
+use epaxos_server::net::members::{ANSWER_TIMEOUT, describe};
+use tokio::runtime::Runtime;
 
 use crate::support::ports::Ports;
 use crate::support::processes::{self, Process};
 use crate::support::scenario::{self, Scenario};
+use crate::support::waiting::wait_for;
 
 mod support;
 
@@ -70,6 +74,9 @@ fn attached(path: &Path) {
         // The replicas of an earlier cluster end here.
         processes.clear();
         for id in 0..size {
+            if id == config.replicas() {
+                wait_until_founders_have_met(&endpoints);
+            }
             let mut arguments = replica_arguments(&config);
             arguments.push(format!("--replicas={}", config.replicas().max((id + 1) | 1)));
             arguments.extend((id >= config.replicas()).then(|| "--join".to_owned()));
@@ -87,6 +94,18 @@ fn attached(path: &Path) {
     let mut scenario = Scenario::new(make, |_| {});
     let output = goldenscript::generate(&mut scenario, &script).expect("the scenario runs");
     assert_eq!(output, script, "the attached cluster and the simulator differ");
+}
+
+/// A joining replica repeats the handshakes in which a founder had yet to meet the others. That step has no
+/// counterpart in the simulator.
+fn wait_until_founders_have_met(endpoints: &[String]) {
+    let runtime = Runtime::new().expect("a runtime");
+    for (id, endpoint) in ReplicaId::all(endpoints.len()).zip(endpoints) {
+        wait_for("a complete roster", || {
+            let state = runtime.block_on(describe(endpoint, id, None, ANSWER_TIMEOUT)).ok()?;
+            (state.founders.0.iter().flatten().count() == endpoints.len()).then_some(())
+        });
+    }
 }
 
 /// Returns the size of a cluster with all replicas that a script adds. They wait to join from the start.
