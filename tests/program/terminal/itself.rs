@@ -40,6 +40,8 @@ fn messages_of_the_terminal_are_not_keys() {
     terminal.wait("Deliverable");
     terminal.wait("Press : to type a command");
     terminal.wait("Enter deliver");
+    // The replica computes the preview, so it may arrive in a later frame.
+    terminal.wait("replies to R0 with unchanged attributes. ");
     let before = terminal.contents();
     for report in REPORTS {
         terminal.keys(report);
