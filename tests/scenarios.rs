@@ -16,10 +16,9 @@ use epaxos_server::live::cluster::LiveCluster;
 use epaxos_server::live::embedded::ClusterOptions;
 use epaxos_server::live::remote::AttachOptions;
 use epaxos_server::net::members::{ANSWER_TIMEOUT, describe};
-use tokio::runtime::Runtime;
 
 use crate::support::ports::Ports;
-use crate::support::processes::{self, Process};
+use crate::support::processes::{self, Process, RUNTIME};
 use crate::support::scenario::{self, Scenario};
 use crate::support::waiting::wait_for;
 
@@ -99,10 +98,9 @@ fn attached(path: &Path) {
 /// A joining replica repeats the handshakes in which a founder had yet to meet the others. That step has no
 /// counterpart in the simulator.
 fn wait_until_founders_have_met(endpoints: &[String]) {
-    let runtime = Runtime::new().expect("a runtime");
     for (id, endpoint) in ReplicaId::all(endpoints.len()).zip(endpoints) {
         wait_for("a complete roster", || {
-            let state = runtime.block_on(describe(endpoint, id, None, ANSWER_TIMEOUT)).ok()?;
+            let state = RUNTIME.block_on(describe(endpoint, id, None, ANSWER_TIMEOUT)).ok()?;
             (state.founders.0.iter().flatten().count() == endpoints.len()).then_some(())
         });
     }
