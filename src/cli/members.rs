@@ -1,17 +1,11 @@
 //! `epaxos-tui members`: lists the members of a running cluster, and changes them.
 
-mod change;
-mod plan;
-mod words;
-
+use std::io::{self, Write};
 use std::path::Path;
 
 use anyhow::anyhow;
 use serde_json::json;
 
-use self::change::Change;
-use self::plan::Goal;
-use self::words::{silence, state};
 use crate::cli::arguments::members::{ChangeArguments, MembersArguments};
 use crate::cli::cluster_options::read_config;
 use crate::cli::output::{print, table};
@@ -19,6 +13,7 @@ use crate::cli::resources;
 use epaxos_protocol::epoch::Incarnation;
 use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
 use epaxos_server::client::Survey;
+use epaxos_server::client::members::{Change, Goal, silence, state};
 use epaxos_server::net::members::ANSWER_TIMEOUT;
 
 /// Carries out the change in the arguments, if any, and prints the members.
@@ -38,13 +33,14 @@ pub fn run(arguments: &MembersArguments) -> anyhow::Result<()> {
     };
     let (credentials, limit) = (credentials.as_ref(), ANSWER_TIMEOUT.min(*timeout));
     let runtime = resources::runtime_here(resources::client_files(2 * REPLICAS_MAX))?;
+    let say = |line: &str| drop(writeln!(io::stderr(), "{}", line.replace(char::is_control, " ")));
     let survey = match goal {
-        Some(goal) => runtime.block_on(Change::new(goal, credentials).run(&known, *timeout)),
+        Some(goal) => runtime.block_on(Change::new(goal, credentials, &say).run(&known, *timeout)),
         None => Ok(runtime.block_on(Survey::take(&[&known], credentials, limit))),
     };
     // A name lookup may outlast the time limit.
     runtime.shutdown_background();
-    Ok(print(&listing(&survey?, arguments.json)?)?)
+    Ok(print(&listing(&survey.map_err(anyhow::Error::msg)?, arguments.json)?)?)
 }
 
 /// Returns a line for each member.

@@ -1,6 +1,5 @@
 //! `epaxos-tui status`: prints the health of each replica of a running cluster.
 
-use futures::future::join_all;
 use indicatif::BinaryBytes;
 use serde_json::json;
 
@@ -10,8 +9,8 @@ use crate::cli::error::Degraded;
 use crate::cli::output::{print, table, warn_about};
 use crate::cli::resources;
 use epaxos_protocol::id::ReplicaId;
-use epaxos_server::client::Survey;
-use epaxos_server::net::diagnostics::{Diagnosis, Figures, diagnose};
+use epaxos_server::client::status::ask_members;
+use epaxos_server::net::diagnostics::{Diagnosis, Figures};
 use epaxos_server::net::health::Health;
 
 /// Asks all replicas at once, and prints a line for each. Fails unless all are ready.
@@ -19,37 +18,14 @@ pub fn run(arguments: &StatusArguments) -> anyhow::Result<()> {
     let credentials = arguments.tls.credentials()?;
     let endpoints = read_config(&arguments.config, arguments.first.replicas)?.addresses();
     let runtime = resources::runtime_here(resources::client_files(2 * endpoints.len()))?;
-    let ask = async |(index, address): (usize, String)| {
-        let (id, limit) = (ReplicaId::from_index(index), arguments.timeout);
-        let call = diagnose(&address, id, credentials.as_ref());
-        let answer = match tokio::time::timeout(limit, call).await {
-            Ok(answer) => answer.map_err(|error| error.to_string()),
-            Err(_) => Err(format!("no answer within {}", humantime::format_duration(limit))),
-        };
-        Row::new(id, address, answer)
-    };
-    let rows = runtime.block_on(async {
-        let (lists, configured) = ([&endpoints[..]], endpoints.iter().cloned().enumerate());
-        let survey = Survey::take(&lists, credentials.as_ref(), arguments.timeout);
-        let (rows, survey) = tokio::join!(join_all(configured.map(&ask)), survey);
-        let mut rows = match survey.addresses().filter(|members| *members != endpoints) {
-            Some(members) => {
-                warn_about(
-                    &arguments.config,
-                    &["the members have changed; these are the present ones"],
-                );
-                join_all(members.into_iter().enumerate().map(&ask)).await
-            }
-            None => rows,
-        };
-        for row in
-            rows.iter_mut().filter(|it| it.reason.is_none() && survey.is_foreign(&it.address))
-        {
-            (row.health, row.reason) =
-                ("unready", Some("it has the data of another cluster".to_owned()));
-        }
-        rows
-    });
+    let answers =
+        runtime.block_on(ask_members(&endpoints, credentials.as_ref(), arguments.timeout));
+    if answers.iter().map(|(address, _)| address).ne(&endpoints) {
+        warn_about(&arguments.config, &["the members have changed; these are the present ones"]);
+    }
+    let ids = ReplicaId::all(answers.len());
+    let rows: Vec<_> =
+        ids.zip(answers).map(|(id, (at, answer))| Row::new(id, at, answer)).collect();
     // A name lookup may outlast the time limit.
     runtime.shutdown_background();
     let text = if arguments.json {

@@ -3,6 +3,8 @@
 
 mod cluster;
 mod failover;
+pub mod members;
+pub mod status;
 mod survey;
 
 use std::sync::Arc;

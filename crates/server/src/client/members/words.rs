@@ -1,11 +1,11 @@
 //! Describes the answers of a survey.
 
+use crate::client::survey::{Survey, SurveyAnswer};
+use crate::net::members::MemberState;
 use epaxos_protocol::id::ReplicaId;
-use epaxos_server::client::{Survey, SurveyAnswer};
-use epaxos_server::net::members::MemberState;
 
 /// Returns the state of a member in one word, and the details.
-pub(super) fn state(survey: &Survey, id: ReplicaId) -> (&'static str, Option<String>) {
+pub fn state(survey: &Survey, id: ReplicaId) -> (&'static str, Option<String>) {
     let waiting = format!("an empty replica waits; admit it with 'members replace {id}'");
     let waiting = survey.newcomer(id).map(|_| waiting);
     let Some((_, it)) = survey.member(id) else {
@@ -38,7 +38,7 @@ pub(super) fn absence(answer: &SurveyAnswer) -> String {
 }
 
 /// Says why a survey has found no member.
-pub(super) fn silence(survey: &Survey) -> String {
+pub fn silence(survey: &Survey) -> String {
     let reasons = survey.answers.iter().map(|it| format!("{}: {}", it.address, absence(it)));
     format!("no member has answered: {}", reasons.collect::<Vec<_>>().join("; "))
 }
@@ -48,8 +48,8 @@ mod tests {
     use epaxos_protocol::epoch::Membership;
 
     use super::*;
-    use epaxos_server::net::handshake::LogIncarnation;
-    use epaxos_server::net::handshake::history::Roster;
+    use crate::net::handshake::LogIncarnation;
+    use crate::net::handshake::history::Roster;
 
     #[test]
     fn a_member_that_withholds_says_so() {

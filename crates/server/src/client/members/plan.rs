@@ -1,14 +1,15 @@
 //! The members that an operator wants, and the next change toward them.
 
-use crate::cli::members::words::absence;
+use crate::client::members::words::absence;
+use crate::client::survey::Survey;
+use crate::net::members::MemberState;
 use epaxos_protocol::epoch::{Incarnation, Member};
 use epaxos_protocol::feasibility::Refusal;
 use epaxos_protocol::id::ReplicaId;
-use epaxos_server::client::Survey;
-use epaxos_server::net::members::MemberState;
 
 /// What an operator asks for.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
+#[non_exhaustive]
 pub enum Goal {
     /// The replica that waits to join with this ID is a member.
     Replace(ReplicaId),
@@ -18,7 +19,7 @@ pub enum Goal {
 
 impl Goal {
     /// Returns the members after the next change, or the present ones if the goal needs none.
-    pub fn next_members(
+    pub(super) fn next_members(
         &self,
         survey: &Survey,
         latest: &MemberState,

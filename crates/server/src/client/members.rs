@@ -1,22 +1,24 @@
 //! Leads a cluster to the members of a goal. Each round begins with what the replicas say, so a repeated
 //! command continues where an interrupted one has stopped.
 
-use std::io::{self, Write};
+mod plan;
+mod words;
+
 use std::time::Duration;
 
-use anyhow::{bail, ensure};
 use tokio::time::{Instant, sleep};
 
-use crate::cli::members::plan::{Goal, not_joining};
-use crate::cli::members::words::{silence, state};
+pub use self::plan::Goal;
+use self::plan::not_joining;
+pub use self::words::{silence, state};
+use crate::client::survey::Survey;
+use crate::net::client::CallError;
+use crate::net::handshake::history::Roster;
+use crate::net::members::{ANSWER_TIMEOUT, MemberState, MembersError, change};
+use crate::security::credentials::Credentials;
 use epaxos_protocol::epoch::{ChangeRequest, Member, member_list, member_name};
 use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::quorum::ReplicaSet;
-use epaxos_server::client::Survey;
-use epaxos_server::net::client::CallError;
-use epaxos_server::net::handshake::history::Roster;
-use epaxos_server::net::members::{ANSWER_TIMEOUT, MemberState, MembersError, change};
-use epaxos_server::security::credentials::Credentials;
 
 /// The state of one command.
 pub struct Change<'a> {
@@ -32,6 +34,7 @@ pub struct Change<'a> {
     founders: Option<Roster>,
     /// The last line of progress.
     said: String,
+    on_progress: &'a (dyn Fn(&str) + Sync),
 }
 
 /// The result of one round.
@@ -44,13 +47,18 @@ enum Round {
 }
 
 impl<'a> Change<'a> {
-    pub fn new(goal: Goal, credentials: Option<&'a Credentials>) -> Self {
+    /// Returns a command that passes each line of its progress to `on_progress`.
+    pub fn new(
+        goal: Goal,
+        credentials: Option<&'a Credentials>,
+        on_progress: &'a (dyn Fn(&str) + Sync),
+    ) -> Self {
         let (wanted, has_begun, new, said) = Default::default();
-        Self { goal, credentials, wanted, has_begun, new, said, founders: None }
+        Self { goal, credentials, wanted, has_begun, new, said, on_progress, founders: None }
     }
 
     /// Returns the survey that shows the goal: its epoch is established, and its new members have started.
-    pub async fn run(mut self, known: &[String], limit: Duration) -> anyhow::Result<Survey> {
+    pub async fn run(mut self, known: &[String], limit: Duration) -> Result<Survey, String> {
         let (start, mut refused_since, mut found) = (Instant::now(), None, Vec::new());
         loop {
             let wanted = if let Goal::Apply(endpoints) = &self.goal { &endpoints[..] } else { &[] };
@@ -72,18 +80,21 @@ impl<'a> Change<'a> {
                 }
                 Round::Refused(why) if !self.has_begun => {
                     let since = refused_since.get_or_insert_with(Instant::now).elapsed();
-                    ensure!(since < GRACE && !is_late, "{why}");
+                    if since >= GRACE || is_late {
+                        return Err(why);
+                    }
                     if since > GRACE / 10 {
                         self.say(format!("waiting: {why}"));
                     }
                 }
                 Round::Refused(state) | Round::Waiting(state) => {
-                    ensure!(
-                        !is_late,
-                        "the change has not finished within {} ({state}); the replicas continue with it, so \
+                    if is_late {
+                        return Err(format!(
+                            "the change has not finished within {} ({state}); the replicas continue with it, so \
                          start those that are down, and repeat this command",
-                        humantime::format_duration(limit)
-                    );
+                            humantime::format_duration(limit)
+                        ));
+                    }
                     refused_since = None;
                     self.say(state);
                 }
@@ -124,7 +135,7 @@ impl<'a> Change<'a> {
         ))
     }
 
-    async fn advance(&mut self, survey: &Survey) -> anyhow::Result<Round> {
+    async fn advance(&mut self, survey: &Survey) -> Result<Round, String> {
         let Some(latest) = survey.latest() else { return Ok(Round::Refused(silence(survey))) };
         let (epoch, present) = (latest.epoch(), latest.members());
         let planned = self.goal.next_members(survey, latest);
@@ -132,11 +143,11 @@ impl<'a> Change<'a> {
             && wanted.members != present
             && planned.as_ref() != Ok(&present)
         {
-            bail!(
+            return Err(format!(
                 "a concurrent change has won: epoch {epoch} has the members {}; repeat this command if \
                  you still want its change",
                 with_endpoints(&present)
-            );
+            ));
         }
         let members = match planned {
             Ok(members) => members,
@@ -187,11 +198,11 @@ impl<'a> Change<'a> {
         address: &str,
         id: ReplicaId,
         request: &ChangeRequest,
-    ) -> anyhow::Result<Round> {
+    ) -> Result<Round, String> {
         let state = match change(address, id, self.credentials, request).await {
             Ok(()) => format!("{id} begins the change to {}", member_list(&request.members)),
             Err(MembersError::Call(CallError::Untrusted(why))) => {
-                bail!("{why}; a change needs the certificate of an operator")
+                return Err(format!("{why}; a change needs the certificate of an operator"));
             }
             Err(MembersError::Overtaken(why)) => why,
             Err(MembersError::Call(why)) if why.may_take_effect() => format!("{id}: {why}"),
@@ -206,7 +217,7 @@ impl<'a> Change<'a> {
 
     fn say(&mut self, line: String) {
         if line != self.said {
-            writeln!(io::stderr(), "{}", line.replace(char::is_control, " ")).ok();
+            (self.on_progress)(&line);
             self.said = line;
         }
     }

@@ -1,0 +1,45 @@
+//! Asks all members of a cluster whether they serve.
+
+use std::time::Duration;
+
+use futures::future::join_all;
+
+use crate::client::survey::Survey;
+use crate::net::diagnostics::{Diagnosis, diagnose};
+use crate::net::health::Health;
+use crate::security::credentials::Credentials;
+use epaxos_protocol::id::ReplicaId;
+
+/// What the replica at an address says about itself, or why it has not answered.
+pub type MemberStatus = (String, Result<Diagnosis, String>);
+
+/// Returns the status of each present member, R0 first. Each call gets the time `limit`.
+pub async fn ask_members(
+    configured: &[String],
+    credentials: Option<&Credentials>,
+    limit: Duration,
+) -> Vec<MemberStatus> {
+    let ask = |(index, address): (usize, String)| async move {
+        let call = diagnose(&address, ReplicaId::from_index(index), credentials);
+        let answer = match tokio::time::timeout(limit, call).await {
+            Ok(answer) => answer.map_err(|error| error.to_string()),
+            Err(_) => Err(format!("no answer within {}", humantime::format_duration(limit))),
+        };
+        (address, answer)
+    };
+    let ask_all = |addresses: Vec<String>| join_all(addresses.into_iter().enumerate().map(ask));
+    let lists = [configured];
+    let survey = Survey::take(&lists, credentials, limit);
+    let (mut answers, survey) = tokio::join!(ask_all(configured.to_vec()), survey);
+    if let Some(members) = survey.addresses().filter(|members| members != configured) {
+        answers = ask_all(members).await;
+    }
+    for (address, answer) in &mut answers {
+        if let Ok(Diagnosis { health: health @ Health::Ready, .. }) = answer
+            && survey.is_foreign(address)
+        {
+            *health = Health::Unready("it has the data of another cluster".into());
+        }
+    }
+    answers
+}
