@@ -4,7 +4,6 @@ mod memory;
 mod printer;
 
 use std::io::{self, Write};
-use std::net::TcpListener;
 use std::sync::Arc;
 
 use anyhow::{Context, anyhow};
@@ -34,7 +33,7 @@ use epaxos_server::net::listen::wait_for_name;
 use epaxos_server::replica::event_throttle::Subscriber;
 #[cfg(feature = "otlp")]
 use epaxos_server::replica::otlp::OtlpExporter;
-use epaxos_server::replica::standalone::{Standalone, stored_members};
+use epaxos_server::replica::standalone::{Standalone, endpoints_in_place_of};
 use epaxos_server::security::credentials::AccessPolicy;
 use epaxos_server::storage::error::StorageCause;
 use epaxos_server::storage::replica_storage::replica_folder;
@@ -145,14 +144,9 @@ fn place(
     if let (Some(data), Ok(id)) = (data, id.resolve(REPLICAS_MAX))
         && replica_folder(data, id).exists()
     {
-        let credentials = host.tls.credentials()?;
-        let is_usable = |endpoint: &String| {
-            let (name, _) = endpoint.rsplit_once(':').unwrap_or_default();
-            credentials.iter().all(|it| it.is_valid_for(name))
-                && (host.listen.is_some() || TcpListener::bind(endpoint).is_ok())
-        };
-        if !configured.get(id.index()).is_some_and(is_usable)
-            && let Some(stored) = stored_members(data, id).filter(|it| is_usable(&it[id.index()]))
+        let (credentials, listens) = (host.tls.credentials()?, host.listen.is_some());
+        if let Some(stored) =
+            endpoints_in_place_of(&configured, (data, id), credentials.as_ref(), listens)
         {
             return Ok((id, stored));
         }

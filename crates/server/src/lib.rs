@@ -39,6 +39,7 @@
 //   accepts. `storage` keeps its state in files, and `security` issues and checks certificates.
 //   It reports a `version`.
 // * `client` calls a cluster.
+// * `world` gives both their connections, files and random numbers.
 // * `live` is the cluster of a monitor: in this process, or in others.
 //
 // The targets of the log begin with `epaxos_tui`, the name of the program. They are released names, and do not
@@ -60,6 +61,8 @@ pub mod security;
 pub mod storage;
 #[cfg_attr(doc, doc(hidden))]
 pub mod version;
+#[cfg_attr(doc, doc(hidden))]
+pub mod world;
 
 #[doc(inline)]
 pub use self::client::{ClientError, ClusterClient, NamedClient};

@@ -4,13 +4,14 @@ use std::pin::pin;
 use std::time::Duration;
 
 use futures::FutureExt;
-use tokio::task::JoinHandle;
+use futures::future::RemoteHandle;
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::client::failover::{PATIENCE, is_complete};
 use crate::client::survey::{LOOKUP_TIMEOUT, Survey};
 use crate::client::{ClientError, NamedClient, propose_at_any};
 use crate::security::credentials::Credentials;
+use crate::world;
 use epaxos_protocol::command::{Command, Outcome};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::quorum::ReplicaSet;
@@ -27,7 +28,7 @@ pub struct ClusterClient {
     /// The replica that has answered last.
     last: usize,
     /// When the last lookup in the background began, and its task.
-    lookup: (Instant, Option<JoinHandle<Option<Directory>>>),
+    lookup: (Instant, Option<RemoteHandle<Option<Directory>>>),
 }
 
 /// The addresses of the members, and the IDs whose address is foreign.
@@ -74,6 +75,7 @@ impl ClusterClient {
         let (known, last) = (self.clients.clone(), self.last);
         let mut first = pin!(attempt(&known, self.strangers, at, last, command));
         let (index, outcome) = tokio::select! {
+            biased;
             answer = &mut first => answer?,
             endpoints = self.other_members(at) => {
                 self.follow(&endpoints)?;
@@ -113,12 +115,14 @@ impl ClusterClient {
 
     /// Without this, all known replicas could leave one by one, and no request would ever be slow before that.
     fn follow_in_background(&mut self) -> Result<(), ClientError> {
-        let finished = self.lookup.1.take_if(|task| task.is_finished());
-        if let Some(Ok(Some(endpoints))) = finished.and_then(FutureExt::now_or_never) {
-            self.follow(&endpoints)?;
+        if let Some(found) = self.lookup.1.as_mut().and_then(FutureExt::now_or_never) {
+            self.lookup.1 = None;
+            found.iter().try_for_each(|endpoints| self.follow(endpoints))?;
         }
         if self.lookup.1.is_none() && self.lookup.0.elapsed() >= LOOKUP_INTERVAL {
-            self.lookup = (Instant::now(), Some(tokio::spawn(self.look_up())));
+            let (task, found) = self.look_up().remote_handle();
+            world::spawn(task);
+            self.lookup = (Instant::now(), Some(found));
         }
         Ok(())
     }

@@ -3,7 +3,6 @@
 mod data;
 
 use std::collections::BTreeMap;
-use std::net::TcpListener;
 use std::sync::atomic::Ordering;
 
 use tokio::runtime::Handle;
@@ -11,6 +10,7 @@ use tokio::sync::mpsc;
 
 use crate::net::bounds::Usage;
 use crate::net::handshake::Hello;
+use crate::net::listen::Port;
 use crate::replica::breakpoints::StopSignal;
 use crate::replica::clock::{self, Clock};
 use crate::replica::driver::ControlOperation;
@@ -92,7 +92,7 @@ impl EmbeddedCluster {
         let (sender, mut times) = mpsc::unbounded_channel();
         self.control(ReplicaId(0), ControlOperation::Now(sender)).await.ok();
         let context = &mut self.context;
-        context.clock = Clock::new(clock::start(), conditions.paused);
+        context.clock = Clock::new(clock::present(), conditions.paused);
         context.clock.set_forward(now.or(times.try_recv().ok()).unwrap_or_default());
         context.conditions.clone_from(conditions);
         context.configure(id, endpoint.clone());
@@ -171,7 +171,7 @@ impl EmbeddedCluster {
 }
 
 /// Binds the configured or spare port of a replica, or else a free one. Also returns the endpoint.
-fn bind(options: &ClusterOptions, id: ReplicaId) -> Result<(TcpListener, String), StartError> {
+fn bind(options: &ClusterOptions, id: ReplicaId) -> Result<(Port, String), StartError> {
     let listed = options.endpoints.iter().flatten().chain(&options.spare_endpoints).nth(id.index());
     let listener = listen(id, listed.map_or(LOOPBACK, String::as_str))?;
     let endpoint = listed.cloned().map_or_else(|| local(&listener), Ok)?;
@@ -179,8 +179,8 @@ fn bind(options: &ClusterOptions, id: ReplicaId) -> Result<(TcpListener, String)
     Ok((listener, endpoint))
 }
 
-fn local(listener: &TcpListener) -> Result<String, StartError> {
-    match listener.local_addr() {
+fn local(listener: &Port) -> Result<String, StartError> {
+    match listener.address() {
         Ok(address) => Ok(address.to_string()),
         Err(source) => {
             let endpoint = LOOPBACK.to_owned();

@@ -8,6 +8,7 @@ use prost::bytes::Buf;
 
 use crate::net::limits::MESSAGE_MAX;
 use crate::net::stored::{decode_value, decode_writes, encode_value, encode_writes};
+use crate::world;
 use epaxos_protocol::command::{Key, Value};
 use epaxos_protocol::stored_writes::StoredWrites;
 
@@ -37,7 +38,7 @@ impl BackupHeader {
     #[expect(clippy::disallowed_methods, reason = "a backup says when it was taken")]
     pub fn new(keys: u64, records: u64) -> io::Result<Self> {
         let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
-        Ok(Self { id: getrandom::u64()?, seconds: now.as_secs(), keys, records })
+        Ok(Self { id: (world::random()? >> 64) as u64, seconds: now.as_secs(), keys, records })
     }
 
     /// Returns when the backup was taken.

@@ -9,10 +9,11 @@ use hyper::body::Incoming;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper_util::rt::{TokioIo, TokioTimer};
-use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
 use tonic::codegen::http::{HeaderValue, Method, Request, Response, StatusCode, header};
 use tracing::{debug, warn};
+
+use crate::world::{self, Listener};
 
 const LOG_TARGET: &str = "epaxos_tui::net::http";
 
@@ -31,12 +32,13 @@ pub struct HttpPage {
 pub type HttpPages = Arc<dyn Fn(String) -> BoxFuture<'static, Option<HttpPage>> + Send + Sync>;
 
 /// Serves pages. Never completes.
-pub async fn serve_http(listener: TcpListener, pages: HttpPages) {
+pub async fn serve_http(listener: impl Into<Box<dyn Listener>>, pages: HttpPages) {
+    let mut listener = listener.into();
     let open = Arc::new(Semaphore::new(CONNECTIONS_MAX));
     loop {
         let permit = open.clone().acquire_owned().await.expect("the semaphore stays open");
         let stream = match listener.accept().await {
-            Ok((stream, _)) => stream,
+            Ok(stream) => stream,
             Err(error) => {
                 warn!(target: LOG_TARGET, "cannot accept an HTTP connection: {error}");
                 tokio::time::sleep(ACCEPT_DELAY).await;
@@ -49,7 +51,7 @@ pub async fn serve_http(listener: TcpListener, pages: HttpPages) {
             .timer(TokioTimer::new())
             .keep_alive(false)
             .serve_connection(TokioIo::new(stream), service);
-        tokio::spawn(async move {
+        world::spawn(async move {
             match tokio::time::timeout(CONNECTION_TIMEOUT, connection).await {
                 Ok(Ok(())) => {}
                 Ok(Err(error)) => debug!(target: LOG_TARGET, "an HTTP connection failed: {error}"),

@@ -306,6 +306,7 @@ impl LinkWriter {
                     reasons.clear();
                     let up = Instant::now();
                     let end = tokio::select! {
+                        biased;
                         end = responses.message() => end,
                         () = self.keep_probing(channel, up - dialled) => unreachable!("it never ends"),
                     };
@@ -343,6 +344,7 @@ impl LinkWriter {
             // The time spent dialling counts, so that the link finds a recovered peer soon.
             tokio::time::sleep(BACKOFF_MIN).await;
             tokio::select! {
+                biased;
                 () = tokio::time::sleep_until(dialled + backoff) => {}
                 Some(()) = OptionFuture::from(self.contact.as_ref().map(Contact::connected)) => {}
             }

@@ -9,6 +9,46 @@ use std::time::Duration;
 
 use tokio::net::lookup_host;
 
+use crate::net::liveness::{Distance, enable_keep_alive};
+use crate::world::{self, Listener};
+
+/// A port that this process has taken, and does not serve yet.
+pub(crate) enum Port {
+    System(TcpListener),
+    /// One of another [`World`](world::World).
+    Other(Box<dyn Listener>),
+}
+
+impl Port {
+    /// Takes the port of an endpoint, given as `host:port`.
+    pub fn at(endpoint: &str) -> io::Result<Self> {
+        match world::current() {
+            Some(world) => world.listen(endpoint).map(Self::Other),
+            None => TcpListener::bind(endpoint).map(Self::System),
+        }
+    }
+
+    /// Returns its address in the operating system.
+    pub fn address(&self) -> io::Result<SocketAddr> {
+        match self {
+            Self::System(listener) => listener.local_addr(),
+            Self::Other(_) => Ok((Ipv4Addr::UNSPECIFIED, 0).into()),
+        }
+    }
+
+    /// Begins to accept connections from this distance. Call this on a runtime.
+    pub fn open(self, distance: Distance) -> io::Result<Box<dyn Listener>> {
+        let listener = match self {
+            Self::System(listener) => listener,
+            Self::Other(listener) => return Ok(listener),
+        };
+        listener.set_nonblocking(true)?;
+        let listener = tokio::net::TcpListener::from_std(listener)?;
+        enable_keep_alive(&listener, distance)?;
+        Ok(listener.into())
+    }
+}
+
 /// An address to listen at: a port of all interfaces, or of one host name or IP address.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ListenAddress {
@@ -27,6 +67,14 @@ impl ListenAddress {
         let v6 = SocketAddr::from((Ipv6Addr::UNSPECIFIED, self.port));
         let v4 = SocketAddr::from((Ipv4Addr::UNSPECIFIED, self.port));
         TcpListener::bind([v6, v4].as_slice())
+    }
+
+    /// Like [`bind`](Self::bind), in the world of this task.
+    pub(crate) fn take(&self) -> io::Result<Port> {
+        match world::current() {
+            Some(_) => Port::at(&self.to_string()),
+            None => self.bind().map(Port::System),
+        }
     }
 }
 

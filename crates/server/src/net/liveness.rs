@@ -19,19 +19,27 @@
 //! meaning there, so [`Distance::SameProcess`] sets no limit.
 
 use std::io;
+use std::net::SocketAddr;
 use std::time::Duration;
 
-use futures::StreamExt;
+use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
+use futures::{FutureExt, StreamExt};
 use hyper_util::client::legacy::connect::HttpConnector;
-use hyper_util::client::legacy::connect::dns::{GaiAddrs, GaiResolver};
+use hyper_util::client::legacy::connect::dns::{GaiAddrs, GaiResolver, Name};
+use hyper_util::rt::TokioIo;
 use socket2::{SockRef, TcpKeepalive};
+use tokio::io::{AsyncRead, AsyncWrite};
+use tokio::time::timeout;
+use tonic::codegen::http::Uri;
 use tonic::transport::{Channel, Endpoint, Error};
-use tower::ServiceExt;
+use tower::util::BoxCloneSyncService;
+use tower::{BoxError, ServiceExt, service_fn};
 
 use crate::net::limits::{FRAME_MAX, WINDOW};
-use crate::net::tls::{Resolver, SecureConnector};
+use crate::net::tls;
 use crate::security::credentials::Credentials;
+use crate::world::{self, Socket, Spawner};
 use epaxos_protocol::id::ReplicaId;
 
 /// What separates the two ends of a connection.
@@ -43,6 +51,9 @@ pub enum Distance {
     /// Nothing: both ends are in this process.
     SameProcess,
 }
+
+/// Looks up the addresses of a host name.
+type Resolver = BoxCloneSyncService<Name, std::vec::IntoIter<SocketAddr>, io::Error>;
 
 /// Opens connections to one address.
 #[derive(Clone, Debug)]
@@ -63,6 +74,7 @@ impl Dialer {
     fn with_resolver(address: &str, distance: Distance, resolver: Resolver) -> Option<Self> {
         let endpoint = Endpoint::from_shared(format!("http://{address}")).ok()?;
         let mut endpoint = endpoint
+            .executor(Spawner)
             .max_frame_size(FRAME_MAX)
             .initial_stream_window_size(WINDOW)
             .initial_connection_window_size(WINDOW);
@@ -94,31 +106,52 @@ impl Dialer {
         Self { secure: credentials.map(|credentials| (credentials.clone(), expected)), ..self }
     }
 
-    fn secure_connector(&self) -> Option<SecureConnector> {
-        let (credentials, expected) = self.secure.clone()?;
-        Some(SecureConnector {
-            tcp: self.connector.clone(),
-            credentials,
-            expected,
-            limit: CONNECT_TIMEOUT,
-        })
-    }
-
     /// Connects immediately.
     pub async fn connect(&self) -> Result<Channel, Error> {
-        match self.secure_connector() {
-            Some(connector) => self.endpoint.connect_with_connector(connector).await,
-            None => self.endpoint.connect_with_connector(self.connector.clone()).await,
-        }
+        self.endpoint.connect_with_connector(self.connector()).await
     }
 
     /// Returns a channel that connects on first use, and again after the connection breaks.
     pub fn connect_lazy(&self) -> Channel {
-        match self.secure_connector() {
-            Some(connector) => self.endpoint.connect_with_connector_lazy(connector),
-            None => self.endpoint.connect_with_connector_lazy(self.connector.clone()),
-        }
+        self.endpoint.connect_with_connector_lazy(self.connector())
     }
+
+    fn connector(&self) -> BoxCloneSyncService<Uri, TokioIo<Box<dyn Transport>>, BoxError> {
+        let (tcp, secure) = (self.connector.clone(), self.secure.clone());
+        BoxCloneSyncService::new(service_fn(move |uri: Uri| {
+            let (dialling, secure) = (dial(tcp.clone(), &uri), secure.clone());
+            async move {
+                let stream = dialling.await?;
+                let Some(secure) = secure else { return Ok(TokioIo::new(Box::new(stream) as _)) };
+                let handshake = tls::secure(stream, uri.host().unwrap_or_default(), secure);
+                let late = |_| timed_out("the TLS handshake got no answer");
+                let stream = timeout(CONNECT_TIMEOUT, handshake).await.map_err(late)??;
+                Ok(TokioIo::new(Box::new(stream) as _))
+            }
+        }))
+    }
+}
+
+/// A connection with or without TLS.
+trait Transport: AsyncRead + AsyncWrite + Send + Unpin {}
+
+impl<T: AsyncRead + AsyncWrite + Send + Unpin> Transport for T {}
+
+/// Opens a connection in the world of this task.
+fn dial(
+    tcp: HttpConnector<Resolver>,
+    uri: &Uri,
+) -> BoxFuture<'static, Result<Box<dyn Socket>, BoxError>> {
+    let Some(world) = world::current() else {
+        return tcp.oneshot(uri.clone()).map(|it| Ok(Box::new(it?.into_inner()) as _)).boxed();
+    };
+    let dialling =
+        timeout(CONNECT_TIMEOUT, world.dial(uri.authority().map_or("", |it| it.as_str())));
+    dialling.map(|it| Ok(it.map_err(|_| timed_out("the host does not answer"))??)).boxed()
+}
+
+fn timed_out(why: &str) -> io::Error {
+    io::Error::new(io::ErrorKind::TimedOut, why)
 }
 
 /// Waits for `limit`, counted from the moment at which the first of these addresses is resolved, or
@@ -177,7 +210,6 @@ const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(1);
 mod tests {
     use std::time::SystemTime;
 
-    use futures::FutureExt;
     use tokio::net::TcpListener;
     use tokio::sync::oneshot;
 
@@ -199,7 +231,7 @@ mod tests {
         // The system accepts connections, and no process answers.
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
-        let slow = Resolver::new(tower::service_fn(move |_| async move {
+        let slow = Resolver::new(service_fn(move |_| async move {
             tokio::time::sleep(CONNECT_TIMEOUT + Duration::from_millis(100)).await;
             Ok(vec![address].into_iter())
         }));

@@ -25,6 +25,7 @@ use crate::net::wire::monitor_server::Monitor;
 use crate::net::wire::status_response::Trouble;
 use crate::net::wire::{self, AttachRequest, AttachResponse};
 use crate::security::credentials::Credentials;
+use crate::world;
 use epaxos_protocol::epoch::ChangeRequest;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::message::SnapshotContent;
@@ -157,7 +158,7 @@ impl Monitor for MonitorService {
         let stream = MonitorStream { incoming: incoming.boxed(), outgoing };
         let serving = self.host.serve(MonitorHello { format, name, read_only, resumes }, stream);
         let cancel = self.cancel.clone();
-        tokio::spawn(async move { cancel.run_until_cancelled(serving).await });
+        world::spawn(async move { _ = cancel.run_until_cancelled(serving).await });
         let parts = received(messages).flat_map(|message| stream::iter(split(&message)));
         Ok(Response::new(parts.map(Ok).boxed()))
     }

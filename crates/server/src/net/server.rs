@@ -19,7 +19,6 @@ use std::time::Duration;
 
 use futures::{Stream, StreamExt};
 use hyper::rt::Executor;
-use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
 use tokio::sync::mpsc;
 use tokio::sync::oneshot;
@@ -67,6 +66,7 @@ use crate::net::wire::monitor_server::MonitorServer;
 use crate::net::wire::replica_server::{Replica, ReplicaServer};
 use crate::net::{answer_size, wire};
 use crate::security::credentials::Credentials;
+use crate::world::Listener;
 use epaxos_protocol::command::{Operation, Outcome, Payload};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::message::Envelope;
@@ -136,7 +136,7 @@ impl<C> Clone for Service<C> {
 /// Serves one replica until it is cancelled, with the reflection and health services. With
 /// credentials, all connections use TLS.
 pub async fn serve<C: Send + 'static>(
-    listener: TcpListener,
+    listener: impl Into<Box<dyn Listener>>,
     service: Service<C>,
     credentials: Option<Credentials>,
 ) {
@@ -172,13 +172,14 @@ pub async fn serve<C: Send + 'static>(
         .layer(deadlines)
         .service(routes.prepare());
     let secure = credentials.map(|credentials| (credentials, Arc::from(&*name)));
-    let connections = accept::incoming(listener, bounds.clone(), name, secure.is_some());
+    let connections = accept::incoming(listener.into(), bounds.clone(), name, secure.is_some());
     let serving = connections::serve(connections, secure, layered, bounds.limits(), &cancel);
     let timeout = async {
         cancel.cancelled().await;
         tokio::time::sleep(SHUTDOWN_TIMEOUT).await;
     };
     tokio::select! {
+        biased;
         () = serving => debug!(target: LOG_TARGET, "{me} has stopped serving"),
         () = timeout => debug!(target: LOG_TARGET, "{me} has stopped serving, with client connections still open"),
     }

@@ -5,28 +5,17 @@
 
 use std::error::Error;
 use std::io;
-use std::net::SocketAddr;
-use std::task::{Context, Poll};
-use std::time::Duration;
 
-use futures::FutureExt;
-use futures::future::BoxFuture;
-use hyper_util::client::legacy::connect::HttpConnector;
-use hyper_util::client::legacy::connect::dns::Name;
-use hyper_util::rt::TokioIo;
 use tokio::io::AsyncBufReadExt;
-use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 use tokio_rustls::rustls;
 use tokio_rustls::rustls::pki_types::ServerName;
-use tonic::codegen::http::Uri;
-use tower::Service;
-use tower::util::BoxCloneSyncService;
 
 use crate::security::credentials::Credentials;
 use crate::security::identity::PeerIdentity;
 use crate::security::{identity, tls_error};
+use crate::world::Socket;
 use epaxos_protocol::id::ReplicaId;
 
 /// Two processes do not trust each other, or only one of them uses TLS. A repetition does not help.
@@ -34,41 +23,24 @@ use epaxos_protocol::id::ReplicaId;
 #[error("{0}")]
 pub struct TrustError(String);
 
-/// Looks up the addresses of a host name.
-pub(super) type Resolver = BoxCloneSyncService<Name, std::vec::IntoIter<SocketAddr>, io::Error>;
-
-/// Opens TLS connections to one server.
-#[derive(Clone, Debug)]
-pub(super) struct SecureConnector {
-    /// Opens the TCP connections.
-    pub tcp: HttpConnector<Resolver>,
-    /// The credentials of this process.
-    pub credentials: Credentials,
-    /// The replica that must answer. `None` permits every replica.
-    pub expected: Option<ReplicaId>,
-    /// The time limit for the handshake.
-    pub limit: Duration,
-}
-
-impl SecureConnector {
-    /// Completes the TLS handshake on a new connection to `host`.
-    async fn secure(
-        self,
-        host: &str,
-        stream: TcpStream,
-    ) -> Result<TlsStream<TcpStream>, Box<dyn Error + Send + Sync>> {
-        let host = host.strip_prefix('[').and_then(|it| it.strip_suffix(']')).unwrap_or(host);
-        let name = ServerName::try_from(host.to_owned())?;
-        let connector = TlsConnector::from(self.credentials.client);
-        let mut stream = connector.connect(name, stream).await.map_err(explain)?;
-        check_server(identity::of_peer(stream.get_ref().1), self.expected)?;
-        // The handshake of a client ends before the server has checked its certificate. The server
-        // sends its first bytes after that.
-        if stream.fill_buf().await.map_err(explain)?.is_empty() {
-            return Err(io::Error::from(io::ErrorKind::UnexpectedEof).into());
-        }
-        Ok(stream)
+/// Completes the TLS handshake on a new connection to `host`. Only the replica `expected` may answer, or any
+/// replica if it is `None`.
+pub(super) async fn secure(
+    stream: Box<dyn Socket>,
+    host: &str,
+    (credentials, expected): (Credentials, Option<ReplicaId>),
+) -> Result<TlsStream<Box<dyn Socket>>, Box<dyn Error + Send + Sync>> {
+    let host = host.strip_prefix('[').and_then(|it| it.strip_suffix(']')).unwrap_or(host);
+    let name = ServerName::try_from(host.to_owned())?;
+    let connector = TlsConnector::from(credentials.client);
+    let mut stream = connector.connect(name, stream).await.map_err(explain)?;
+    check_server(identity::of_peer(stream.get_ref().1), expected)?;
+    // The handshake of a client ends before the server has checked its certificate. The server
+    // sends its first bytes after that.
+    if stream.fill_buf().await.map_err(explain)?.is_empty() {
+        return Err(io::Error::from(io::ErrorKind::UnexpectedEof).into());
     }
+    Ok(stream)
 }
 
 /// Checks the identity of a server.
@@ -95,28 +67,5 @@ fn explain(error: io::Error) -> Box<dyn Error + Send + Sync> {
         }
         Some(cause) => TrustError(tls_error::describe(cause)).into(),
         None => error.into(),
-    }
-}
-
-impl Service<Uri> for SecureConnector {
-    type Response = TokioIo<TlsStream<TcpStream>>;
-    type Error = Box<dyn Error + Send + Sync>;
-    type Future = BoxFuture<'static, Result<Self::Response, Self::Error>>;
-
-    fn poll_ready(&mut self, context: &mut Context<'_>) -> Poll<Result<(), Self::Error>> {
-        self.tcp.poll_ready(context).map_err(Into::into)
-    }
-
-    fn call(&mut self, uri: Uri) -> Self::Future {
-        let host = uri.host().unwrap_or_default().to_owned();
-        let (connecting, connector) = (self.tcp.call(uri), self.clone());
-        async move {
-            let stream = connecting.await?.into_inner();
-            let secure = tokio::time::timeout(connector.limit, connector.secure(&host, stream));
-            let late =
-                |_| io::Error::new(io::ErrorKind::TimedOut, "the TLS handshake got no answer");
-            Ok(TokioIo::new(secure.await.map_err(late)??))
-        }
-        .boxed()
     }
 }

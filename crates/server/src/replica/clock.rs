@@ -1,5 +1,4 @@
 //! The clock of one replica, its only source of time.
-#![expect(clippy::disallowed_methods, reason = "this module reads the real clock")]
 
 use std::time::{Duration, Instant};
 
@@ -29,7 +28,9 @@ impl Clock {
 
     /// Returns the current time.
     pub fn now(&self) -> Time {
-        self.since.map_or(self.base, |since| self.base + self.slow.on_clocks(since.elapsed()))
+        self.since.map_or(self.base, |since| {
+            self.base + self.slow.on_clocks(present().saturating_duration_since(since))
+        })
     }
 
     /// Stops the clock.
@@ -40,14 +41,14 @@ impl Clock {
     /// Sets the speed of the clock from now on.
     pub(crate) fn set_slow(&mut self, slow: SlowMotion) {
         if slow != self.slow {
-            (self.base, self.since) = (self.now(), self.since.map(|_| Instant::now()));
+            (self.base, self.since) = (self.now(), self.since.map(|_| present()));
             self.slow = slow;
         }
     }
 
     /// Starts a stopped clock again, from its current time.
     pub fn thaw(&mut self) {
-        self.since.get_or_insert_with(Instant::now);
+        self.since.get_or_insert_with(present);
     }
 
     /// Sets the clock forward to `time`. An earlier `time` has no effect.
@@ -63,9 +64,9 @@ impl Clock {
     }
 }
 
-/// Returns the start time of a cluster.
-pub(crate) fn start() -> Instant {
-    Instant::now()
+/// Returns the present moment on the clock of the runtime.
+pub(crate) fn present() -> Instant {
+    tokio::time::Instant::now().into_std()
 }
 
 const FAR: Duration = Duration::from_hours(365 * 24);
@@ -76,7 +77,7 @@ mod tests {
 
     #[test]
     fn a_stopped_clock_keeps_its_time_and_continues_from_it() {
-        let mut clock = Clock::new(Instant::now(), true);
+        let mut clock = Clock::new(present(), true);
         assert_eq!((clock.now(), clock.instant_of(Time(5))), (Time(0), None));
         clock.set_forward(Time(1_000_000));
         clock.set_forward(Time(10));
@@ -91,8 +92,7 @@ mod tests {
 
     #[test]
     fn a_slow_clock_keeps_its_time_and_reaches_a_later_one_later() {
-        let mut clock =
-            Clock::new(Instant::now().checked_sub(Duration::from_secs(8)).unwrap(), false);
+        let mut clock = Clock::new(present().checked_sub(Duration::from_secs(8)).unwrap(), false);
         clock.set_slow(SlowMotion::USUAL);
         assert!(clock.now() >= Time(8_000_000));
         let [first, second] = [20, 21].map(|it| clock.instant_of(Time(it * 1_000_000)).unwrap());
@@ -101,10 +101,10 @@ mod tests {
 
     #[test]
     fn a_running_clock_can_be_set_forward() {
-        let mut clock = Clock::new(Instant::now(), false);
+        let mut clock = Clock::new(present(), false);
         clock.set_forward(Time(5_000_000));
         assert!(clock.now() >= Time(5_000_000));
         let due = clock.instant_of(Time(5_000_000)).unwrap();
-        assert!(due <= Instant::now());
+        assert!(due <= present());
     }
 }

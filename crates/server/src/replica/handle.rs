@@ -113,8 +113,11 @@ impl ReplicaHandle {
         if !waiting.borrow().is_empty() {
             waiting.mark_changed();
         }
-        while tokio::select! { it = unreachable.changed() => it.is_ok(), it = waiting.changed() => it.is_ok() }
-        {
+        while tokio::select! {
+            biased;
+            it = unreachable.changed() => it.is_ok(),
+            it = waiting.changed() => it.is_ok(),
+        } {
             let peers = *unreachable.borrow_and_update() | *waiting.borrow_and_update();
             self.control(ControlOperation::SetUnreachable(peers)).await.ok();
         }
@@ -284,7 +287,7 @@ mod tests {
             queue: incoming,
             links: vec![None, link(1), link(2)],
             conditions: NetworkConditions::default(),
-            clock: Clock::new(clock::start(), false),
+            clock: Clock::new(clock::present(), false),
             first_number: 0,
             subscriber: None,
             stop_signal: Arc::default(),

@@ -1,11 +1,12 @@
 //! Starts replicas: their storage, event loop, gRPC services and links.
 
 use std::io;
-use std::net::TcpListener;
+use std::panic::AssertUnwindSafe;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::FutureExt;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio_util::sync::CancellationToken;
 use tracing::{error, info};
@@ -16,7 +17,8 @@ use crate::net::convert::MessageCodec;
 use crate::net::handshake::history::{Footprint, Starts};
 use crate::net::handshake::{Hello, LogIncarnation};
 use crate::net::health::Health;
-use crate::net::liveness::{Distance, enable_keep_alive};
+use crate::net::listen::Port;
+use crate::net::liveness::Distance;
 use crate::net::members::is_dialable;
 use crate::net::monitor::MonitorHost;
 use crate::net::server::{Incoming, Service, serve};
@@ -36,11 +38,12 @@ use crate::replica::tasks::Tasks;
 use crate::security::credentials::Credentials;
 use crate::storage::identity::StorageIdentity;
 use crate::storage::replica_storage::{ReplicaStorage, StorageChanges};
+use crate::world;
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::observe::network::NetworkConditions;
 use epaxos_protocol::command::Key;
 use epaxos_protocol::epoch::{self, Membership};
-use epaxos_protocol::host::Restartable;
+use epaxos_protocol::host::{Restartable, panic_message};
 use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::kv::Store;
 use epaxos_protocol::quorum::{Quorums, ReplicaSet};
@@ -102,7 +105,7 @@ impl ClusterContext {
             credentials: options.access.credentials().cloned(),
             panic_at: options.panic_at.clone(),
             monitor_timeout: options.monitor_timeout,
-            clock: Clock::new(clock::start(), options.paused),
+            clock: Clock::new(clock::present(), options.paused),
             subscriber,
             stop_signal: Arc::default(),
             incarnation: options.incarnation.map_or_else(random_incarnation, Ok)?,
@@ -163,7 +166,7 @@ impl ClusterContext {
         let peers = peers.map(|(id, incarnation)| (id, LogIncarnation(incarnation))).collect();
         let incarnation = LogIncarnation(storage.identity().incarnation);
         let mut starts = storage.starts();
-        starts.add_own(getrandom::u32().map_err(|error| StartError::Random(error.to_string()))?);
+        starts.add_own((random_incarnation()?.0 >> 96) as u32);
         // No peer may know a start that is not on the disk.
         storage.write(&StorageChanges { starts: Some(starts.clone()), ..Default::default() })?;
         let thread =
@@ -192,7 +195,7 @@ impl ClusterContext {
     pub fn start_replica(
         &self,
         id: ReplicaId,
-        listener: TcpListener,
+        listener: Port,
     ) -> Result<ReplicaHandle, StartError> {
         let joins = self.joins || id.index() >= self.config.replicas();
         let joins_as = joins.then_some(epoch::Incarnation(self.process));
@@ -206,7 +209,7 @@ impl ClusterContext {
     pub fn start_joiner(
         &self,
         id: ReplicaId,
-        listener: TcpListener,
+        listener: Port,
         incarnation: epoch::Incarnation,
     ) -> Result<ReplicaHandle, StartError> {
         let stored =
@@ -218,11 +221,11 @@ impl ClusterContext {
     fn start(
         &self,
         id: ReplicaId,
-        listener: TcpListener,
+        listener: Port,
         stored: Option<OpenStorage>,
         joins_as: Option<epoch::Incarnation>,
     ) -> Result<ReplicaHandle, StartError> {
-        let Self { config, tasks: Tasks { tracker, cancel }, .. } = self;
+        let Self { config, tasks, .. } = self;
         if let Some(endpoint) = config.endpoints.iter().find(|it| !is_dialable(it)) {
             return Err(StartError::Endpoint { endpoint: endpoint.clone() });
         }
@@ -270,9 +273,9 @@ impl ClusterContext {
             }),
         });
         driver.connect(self.linker(&handle, codec), joins_as);
-        tracker.spawn(supervise(driver.with_quota(self.max_store_bytes), cancel.clone()));
-        tracker.spawn(cancel.clone().run_until_cancelled_owned(handle.clone().track_rejections()));
-        tracker.spawn(cancel.clone().run_until_cancelled_owned(handle.clone().track_features()));
+        tasks.track(supervise(driver.with_quota(self.max_store_bytes), tasks.cancel.clone()));
+        tasks.spawn(handle.clone().track_rejections());
+        tasks.spawn(handle.clone().track_features());
         let endpoint = self.configured.get(id).unwrap_or_default();
         for (listener, endpoint) in [(listener, endpoint)].into_iter().chain(second) {
             info!(target: LOG_TARGET, "{id} listens at {endpoint}");
@@ -284,16 +287,12 @@ impl ClusterContext {
 
     /// Also listens at the endpoint in the stored epoch, if this host has it. The replica cannot tell which is
     /// outdated: its configuration, or, if it was moved while it was down, its epoch.
-    fn listen_as_stored(
-        &self,
-        id: ReplicaId,
-        stored: &OpenStorage,
-    ) -> Option<(TcpListener, String)> {
+    fn listen_as_stored(&self, id: ReplicaId, stored: &OpenStorage) -> Option<(Port, String)> {
         let options = self.listening.as_ref()?;
         let endpoints = stored_endpoints(stored.state.as_ref()?.durable.membership(), id)?;
         let endpoint = endpoints.into_iter().nth(id.index());
         let endpoint = endpoint.filter(|it| Some(it) != self.configured.get(id).as_ref())?;
-        let listener = TcpListener::bind(&endpoint).ok()?;
+        let listener = Port::at(&endpoint).ok()?;
         options.check_access(id, &endpoint, &listener).ok()?;
         Some((listener, endpoint))
     }
@@ -303,11 +302,9 @@ impl ClusterContext {
         &self,
         replica: &ReplicaHandle,
         codec: MessageCodec,
-        listener: TcpListener,
+        listener: Port,
     ) -> io::Result<()> {
-        listener.set_nonblocking(true)?;
-        let listener = tokio::net::TcpListener::from_std(listener)?;
-        enable_keep_alive(&listener, self.distance)?;
+        let listener = listener.open(self.distance)?;
         let ReplicaHandle { queue, rejected, bounds, health, admission, .. } = replica.clone();
         let (health, handshake) = (health.subscribe(), Arc::new(admission));
         let (group, cancel) = (None, self.tasks.cancel.clone());
@@ -320,7 +317,7 @@ impl ClusterContext {
         let monitors: Option<Arc<dyn MonitorHost>> = Some(Arc::new(sessions));
         let service =
             Service { codec, queue, handshake, rejected, bounds, monitors, health, group, cancel };
-        self.tasks.tracker.spawn(serve(listener, service, self.credentials.clone()));
+        self.tasks.track(serve(listener, service, self.credentials.clone()));
         Ok(())
     }
 
@@ -394,18 +391,18 @@ async fn footprints(
 
 /// Returns a random incarnation, which no other process has.
 pub(crate) fn random_incarnation() -> Result<LogIncarnation, StartError> {
-    let mut bytes = [0; 16];
-    getrandom::fill(&mut bytes).map_err(|error| StartError::Random(error.to_string()))?;
-    Ok(LogIncarnation(u128::from_le_bytes(bytes)))
+    world::random().map(LogIncarnation).map_err(|error| StartError::Random(error.to_string()))
 }
 
-/// Runs an event loop in a separate task, so that a panic ends only this replica. The loop catches
-/// panics of the replica itself; this covers unexpected ones.
+/// Runs an event loop, and logs its end. The loop catches panics of the replica itself; this covers
+/// unexpected ones.
 pub(super) async fn supervise(driver: Driver, cancel: CancellationToken) {
     let id = driver.id();
-    match tokio::spawn(driver.run(cancel)).await {
+    match AssertUnwindSafe(driver.run(cancel)).catch_unwind().await {
         Ok(()) => info!(target: LOG_TARGET, "{id} has stopped"),
-        Err(failure) => error!(target: LOG_TARGET, "{id} has failed and stopped: {failure}"),
+        Err(panic) => {
+            error!(target: LOG_TARGET, "{id} has failed and stopped: {}", panic_message(&*panic));
+        }
     }
 }
 

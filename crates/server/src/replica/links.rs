@@ -13,6 +13,7 @@ use crate::net::link::{LossReporter, PeerLink};
 use crate::net::liveness::Distance;
 use crate::net::reachability::Contact;
 use crate::security::credentials::Credentials;
+use crate::world;
 use epaxos_protocol::epoch::Epoch;
 use epaxos_protocol::host::Restartable;
 use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
@@ -102,7 +103,8 @@ impl Linker {
             link.probe(&mut writer, Contact::new(to, self.unreachable.clone()));
         }
         let cancel = self.cancel.child_token();
-        self.tracker.spawn(writer.with_tls(self.credentials.as_ref()).run(cancel.clone()));
+        let writing = writer.with_tls(self.credentials.as_ref()).run(cancel.clone());
+        world::spawn(self.tracker.track_future(writing));
         self.open[to.index()] = Some((endpoint, cancel.drop_guard()));
         Some(link)
     }

@@ -1,7 +1,6 @@
 //! The options of a cluster, and the reasons why it cannot start.
 
 use std::io;
-use std::net::TcpListener;
 use std::num::NonZeroU64;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -9,7 +8,7 @@ use std::time::Duration;
 
 use crate::net::bounds::Limits;
 use crate::net::handshake::LogIncarnation;
-use crate::net::listen::ListenAddress;
+use crate::net::listen::{ListenAddress, Port};
 use crate::security::credentials::{AccessPolicy, Credentials};
 use crate::security::identity::PeerIdentity;
 use crate::storage::error::StorageError;
@@ -154,7 +153,7 @@ impl ClusterOptions {
         &self,
         replica: ReplicaId,
         endpoint: &str,
-        listener: &TcpListener,
+        listener: &Port,
     ) -> Result<(), StartError> {
         match &self.access {
             AccessPolicy::Certificates(Credentials { identity, .. })
@@ -164,7 +163,7 @@ impl ClusterOptions {
             }
             AccessPolicy::Certificates(_) | AccessPolicy::Everyone => Ok(()),
             AccessPolicy::Local => {
-                let address = listener.local_addr();
+                let address = listener.address();
                 let is_local = address.is_ok_and(|at| at.ip().to_canonical().is_loopback());
                 let endpoint = endpoint.to_owned();
                 is_local.then_some(()).ok_or(StartError::Insecure { replica, endpoint })
@@ -313,10 +312,10 @@ pub(crate) fn check_address(endpoint: &str) -> Result<(), StartError> {
 }
 
 /// Binds the port of a replica.
-pub(crate) fn listen(replica: ReplicaId, endpoint: &str) -> Result<TcpListener, StartError> {
+pub(crate) fn listen(replica: ReplicaId, endpoint: &str) -> Result<Port, StartError> {
     let endpoint_name = || endpoint.to_owned();
     check_address(endpoint)?;
-    TcpListener::bind(endpoint).map_err(|error| listen_error(replica, endpoint_name(), error))
+    Port::at(endpoint).map_err(|error| listen_error(replica, endpoint_name(), error))
 }
 
 /// Explains why a replica cannot listen at `endpoint`.

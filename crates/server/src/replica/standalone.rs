@@ -11,7 +11,6 @@ use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use tokio::net::TcpListener;
 use tokio::runtime::Handle;
 use tokio::sync::watch;
 
@@ -19,7 +18,7 @@ use crate::admission::{MembershipStatus, RejectionReporter};
 use crate::net::bounds::Usage;
 use crate::net::health::Health;
 use crate::net::http::{HttpPage, HttpPages, PLAIN_TEXT, serve_http};
-use crate::net::listen::ListenAddress;
+use crate::net::listen::{ListenAddress, Port};
 use crate::net::liveness::Distance;
 use crate::replica::event_throttle::Subscriber;
 use crate::replica::handle::ReplicaHandle;
@@ -29,6 +28,7 @@ use crate::replica::options::{ClusterOptions, StartError, listen, listen_error};
 #[cfg(feature = "otlp")]
 use crate::replica::otlp::OtlpExporter;
 use crate::replica::tasks::Tasks;
+use crate::security::credentials::Credentials;
 use crate::storage::replica_storage::{ReplicaStorage, replica_folder};
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_protocol::id::ReplicaId;
@@ -80,7 +80,7 @@ impl Standalone {
         let (listener, address) = match &options.listen {
             Some(address) => {
                 let failed = |error| listen_error(id, address.to_string(), error);
-                (address.bind().map_err(failed)?, address.to_string())
+                (address.take().map_err(failed)?, address.to_string())
             }
             None => (listen(id, endpoint)?, endpoint.clone()),
         };
@@ -138,10 +138,8 @@ impl Standalone {
     /// Serves metrics and health checks over HTTP. Returns the address of the server.
     pub fn serve_http(&self, at: &ListenAddress, runtime: &Handle) -> io::Result<SocketAddr> {
         let _runtime = runtime.enter();
-        let listener = at.bind()?;
-        listener.set_nonblocking(true)?;
-        let address = listener.local_addr()?;
-        let listener = TcpListener::from_std(listener)?;
+        let port = at.take()?;
+        let (address, listener) = (port.address()?, port.open(Distance::Network)?);
         let handle = self.handle.clone();
         let pages: HttpPages = Arc::new(move |path| Box::pin(page(path, handle.clone())));
         self.tasks.spawn(serve_http(listener, pages));
@@ -172,6 +170,25 @@ impl Standalone {
 pub fn stored_members(data: &Path, id: ReplicaId) -> Option<Vec<String>> {
     let storage = ReplicaStorage::inspect(&replica_folder(data, id)).ok()?;
     stored_endpoints(&*storage.membership().ok()??, id)
+}
+
+/// Returns the stored endpoints of the replica `id`, if it must start with them: the `configured` ones lack the
+/// replica, or name an address at which it can no longer run. With `listens_elsewhere`, it needs no port there.
+pub fn endpoints_in_place_of(
+    configured: &[String],
+    (data, id): (&Path, ReplicaId),
+    credentials: Option<&Credentials>,
+    listens_elsewhere: bool,
+) -> Option<Vec<String>> {
+    let is_usable = |endpoint: &String| {
+        let (name, _) = endpoint.rsplit_once(':').unwrap_or_default();
+        credentials.iter().all(|it| it.is_valid_for(name))
+            && (listens_elsewhere || Port::at(endpoint).is_ok())
+    };
+    if configured.get(id.index()).is_some_and(is_usable) {
+        return None;
+    }
+    stored_members(data, id).filter(|stored| is_usable(&stored[id.index()]))
 }
 
 /// Returns the page at `path`, for tools that observe a replica.

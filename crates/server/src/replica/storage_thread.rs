@@ -10,8 +10,6 @@
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::mpsc as sync_mpsc;
-use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
 use tokio::sync::mpsc;
@@ -22,6 +20,7 @@ use crate::replica::storage_stats::{StorageCounters, StorageStats};
 use crate::replica::storage_writer::{StorageWriter, Stored};
 use crate::storage::error::StorageCause;
 use crate::storage::replica_storage::{NewCheckpoint, ReplicaStorage, StorageChanges};
+use crate::world::{self, Thread};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::journal::JournalEntry;
 use epaxos_protocol::kv::Store;
@@ -38,7 +37,7 @@ pub struct StorageThread {
     counters: StorageCounters,
     /// Whether the thread waits for [`StorageThread::begin_checkpoint`].
     is_checkpoint_due: Arc<AtomicBool>,
-    thread: Option<JoinHandle<()>>,
+    thread: Option<Thread>,
 }
 
 /// A request to the thread.
@@ -59,7 +58,7 @@ enum StorageRequest {
 
 /// The requests to the thread.
 #[derive(Clone, Debug)]
-struct RequestQueue(sync_mpsc::Sender<StorageRequest>);
+struct RequestQueue(mpsc::UnboundedSender<StorageRequest>);
 
 impl RequestQueue {
     fn send(&self, request: StorageRequest) {
@@ -88,7 +87,7 @@ impl PeerStorage {
 impl StorageThread {
     /// Starts the thread. `options` are the options of the replica.
     pub fn start(storage: ReplicaStorage, options: Options) -> std::io::Result<Self> {
-        let (sender, received) = sync_mpsc::channel();
+        let (sender, received) = mpsc::unbounded_channel();
         let (results, stored) = mpsc::unbounded_channel();
         let name = format!("storage of {}", storage.identity().replica);
         let counters = StorageCounters::new(storage.journal_bytes());
@@ -97,7 +96,7 @@ impl StorageThread {
             StorageWriter::new(storage, counters.clone(), options, is_checkpoint_due.clone());
         let requests = RequestQueue(sender);
         let work = StorageWork { writer, requests: requests.clone(), received };
-        let thread = thread::Builder::new().name(name).spawn(move || work.run(&results))?;
+        let thread = world::spawn_thread(name, work.run(results))?;
         Ok(Self { requests, stored, counters, is_checkpoint_due, thread: Some(thread) })
     }
 
@@ -174,18 +173,18 @@ impl Drop for StorageThread {
 struct StorageWork {
     writer: StorageWriter,
     requests: RequestQueue,
-    received: sync_mpsc::Receiver<StorageRequest>,
+    received: mpsc::UnboundedReceiver<StorageRequest>,
 }
 
 impl StorageWork {
     /// Stores what arrives until the handle is dropped, or until an error.
-    fn run(mut self, results: &mpsc::UnboundedSender<Stored>) {
+    async fn run(mut self, results: mpsc::UnboundedSender<Stored>) {
         let mut ends = false;
-        while !ends && let Ok(first) = self.received.recv() {
+        while !ends && let Some(first) = self.received.recv().await {
             let (mut changes, mut failure) = (StorageChanges::default(), None);
             let mut begun = None;
-            for request in std::iter::once(first).chain(self.received.try_iter().take(ENTRIES_MAX))
-            {
+            let further = std::iter::from_fn(|| self.received.try_recv().ok()).take(ENTRIES_MAX);
+            for request in std::iter::once(first).chain(further) {
                 match request {
                     StorageRequest::Append(entry) => changes.entries.push(*entry),
                     StorageRequest::SetPeers(known) => changes.peers = Some(known),

@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::thread::{self, JoinHandle};
 
 use tokio::time::Instant;
 use tracing::info;
@@ -10,6 +9,7 @@ use tracing::info;
 use crate::replica::storage_stats::StorageCounters;
 use crate::storage::error::{StorageCause, StorageError};
 use crate::storage::replica_storage::{NewCheckpoint, ReplicaStorage, StorageChanges};
+use crate::world::{self, Thread};
 use epaxos_protocol::kv::Store;
 use epaxos_protocol::replica::{Options, StoredState};
 
@@ -42,7 +42,7 @@ enum CheckpointStage {
     /// The event loop has not begun it yet.
     Due,
     /// A thread makes it.
-    Running { is_cancelled: Arc<AtomicBool>, thread: JoinHandle<()> },
+    Running { is_cancelled: Arc<AtomicBool>, thread: Thread },
 }
 
 impl StorageWriter {
@@ -140,10 +140,11 @@ impl StorageWriter {
         }
         let is_cancelled = Arc::new(AtomicBool::new(false));
         let cancelled = is_cancelled.clone();
-        let make = move || on_end(source.write(&options, || cancelled.load(Ordering::Relaxed)));
+        let make =
+            async move { on_end(source.write(&options, || cancelled.load(Ordering::Relaxed))) };
         info!(target: LOG_TARGET, "{} makes a checkpoint", self.storage.identity().replica);
         let name = format!("checkpoint of {}", self.storage.identity().replica);
-        let thread = thread::Builder::new().name(name).spawn(make);
+        let thread = world::spawn_thread(name, make);
         let thread = thread.map_err(|error| self.storage.error(error.into()))?;
         self.checkpoint = CheckpointStage::Running { is_cancelled, thread };
         Ok(())

@@ -3,6 +3,8 @@
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
+use crate::world;
+
 /// The tasks of a cluster, or of one replica. They end when this value is dropped.
 #[derive(Debug, Default)]
 pub(crate) struct Tasks {
@@ -14,9 +16,14 @@ impl Tasks {
     /// Starts a task that ends when the tasks are cancelled.
     pub fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
         let cancel = self.cancel.clone();
-        self.tracker.spawn(async move {
+        self.track(async move {
             cancel.run_until_cancelled(task).await;
         });
+    }
+
+    /// Starts a task that ends by itself after the cancellation.
+    pub fn track(&self, task: impl Future<Output = ()> + Send + 'static) {
+        world::spawn(self.tracker.track_future(task));
     }
 
     /// Cancels all tasks and waits for their end.

@@ -9,6 +9,7 @@ use crate::storage::error::StorageCause;
 use crate::storage::locked_file::LockedFile;
 use crate::storage::medium::Medium;
 use crate::storage::record_file::HEAD_BYTES;
+use crate::world;
 use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
 
 /// The names of the files: first those of the journal, then those of the checkpoints.
@@ -54,6 +55,10 @@ pub(super) fn is_unused(lengths: [u64; 4]) -> bool {
 /// Creates the folder `path` of a replica in the data folder `folder`, with empty files, unless it has
 /// data. The folder itself may exist: it may be a mount point.
 pub(super) fn create(folder: &Path, path: &Path) -> Result<(), StorageCause> {
+    // Another world creates its files on first use.
+    if world::current().is_some() {
+        return Ok(());
+    }
     // A replica that overlooks its old data would forget its promises.
     if path.with_extension("redb").try_exists()? {
         return Err(StorageCause::Version(1));
@@ -111,6 +116,9 @@ fn is_not_writable(error: &io::Error) -> bool {
 
 /// Opens and locks the files of a replica.
 pub(super) fn open(path: &Path, write: bool) -> Result<Media, StorageCause> {
+    if let Some(world) = world::current() {
+        return Ok(world.files(path));
+    }
     let open = |name| -> Result<Arc<dyn Medium>, StorageCause> {
         let file = OpenOptions::new().read(true).write(write).open(path.join(name));
         let file = file.map_err(|error| match error.kind() {

@@ -102,7 +102,7 @@ impl LiveCluster {
             proposer,
             batching: Batching::Refused,
             load,
-            load_clock: Clock::new(clock::start(), false),
+            load_clock: Clock::new(clock::present(), false),
             lockstep: None,
             subscribers: LiveSubscribers::default(),
         };

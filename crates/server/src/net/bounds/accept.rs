@@ -8,42 +8,30 @@ use std::sync::atomic::Ordering;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use futures::{Stream, StreamExt};
+use futures::Stream;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, ReadBuf};
-use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, Sleep, sleep};
-use tonic::transport::server::{Connected, TcpIncoming};
+use tonic::transport::server::Connected;
 use tracing::{debug, warn};
 
 use crate::net::bounds::{
     Bounds, CloseReason, ConnectionHandle, ConnectionSlot, ConnectionState, Topic,
 };
+use crate::world::{self, Listener, Socket};
 
 const LOG_TARGET: &str = "epaxos_tui::net::bounds::accept";
-
-/// A source of connections.
-trait AcceptConnections {
-    /// Waits for the next connection.
-    fn accept(&mut self) -> impl Future<Output = io::Result<TcpStream>> + Send;
-}
-
-impl AcceptConnections for TcpIncoming {
-    async fn accept(&mut self) -> io::Result<TcpStream> {
-        self.next().await.expect("a listener never ends")
-    }
-}
 
 /// Returns the connections that `listener` accepts and `bounds` admits. `name` identifies the
 /// listener in the log. If the clients use TLS, they cannot read why a connection is rejected before
 /// their handshake, so the server only closes it.
 pub fn incoming(
-    listener: TcpListener,
+    listener: impl Into<Box<dyn Listener>>,
     bounds: Arc<Bounds>,
     name: String,
     uses_tls: bool,
 ) -> impl Stream<Item = ServerConnection> {
-    let listener = TcpIncoming::from(listener).with_nodelay(Some(true));
+    let listener = listener.into();
     let rejecting = Arc::new(Semaphore::new(if uses_tls { 0 } else { REJECTING_MAX }));
     let acceptor = Acceptor { listener, bounds, name, rejecting };
     futures::stream::unfold(acceptor, async move |mut acceptor| {
@@ -52,15 +40,15 @@ pub fn incoming(
     })
 }
 
-struct Acceptor<L> {
-    listener: L,
+struct Acceptor {
+    listener: Box<dyn Listener>,
     bounds: Arc<Bounds>,
     name: String,
     /// Permits for tasks that explain a rejection to the client.
     rejecting: Arc<Semaphore>,
 }
 
-impl<L: AcceptConnections> Acceptor<L> {
+impl Acceptor {
     /// Returns the next admitted connection.
     async fn next(&mut self) -> ServerConnection {
         let mut backoff = BACKOFF_MIN;
@@ -88,18 +76,18 @@ impl<L: AcceptConnections> Acceptor<L> {
     }
 
     /// Closes a connection above the limit, and tells the client why.
-    fn reject(&self, stream: TcpStream) {
+    fn reject(&self, stream: Box<dyn Socket>) {
         self.bounds.connections_rejected.fetch_add(1, Ordering::Relaxed);
         let limit = self.bounds.limits.connections;
         self.bounds.log(Topic::Connections, |more| {
-            let from = stream.peer_addr().map_or("a client".to_owned(), |it| it.to_string());
+            let from = stream.peer_address().map_or("a client".to_owned(), |it| it.to_string());
             let why = format!("{limit} are open, which is the limit");
             warn!(target: LOG_TARGET, "{} rejected a connection from {from}: {why}{more}", self.name);
         });
         // If many connections are rejected at once, the others close without an explanation.
         if let Ok(permit) = self.rejecting.clone().try_acquire_owned() {
             let reason = format!("{} has {limit} connections open; try again later", self.name);
-            tokio::spawn(async move {
+            world::spawn(async move {
                 tokio::time::timeout(
                     REJECTION_TIMEOUT,
                     send_goaway(stream, GoawayCode::EnhanceYourCalm, &reason),
@@ -181,7 +169,7 @@ async fn read_until_call(stream: &mut (impl AsyncRead + Unpin)) -> io::Result<()
 /// A connection that closes itself when it has been unused or stalled for too long.
 #[derive(Debug)]
 pub struct ServerConnection {
-    stream: TcpStream,
+    stream: Box<dyn Socket>,
     client: ConnectionHandle,
     /// Number of received bytes, counted only up to [`PREFACE_LEN`].
     preface_bytes: usize,
@@ -191,7 +179,7 @@ pub struct ServerConnection {
 }
 
 impl ServerConnection {
-    fn new(stream: TcpStream, client: ConnectionHandle, slot: ConnectionSlot) -> Self {
+    fn new(stream: Box<dyn Socket>, client: ConnectionHandle, slot: ConnectionSlot) -> Self {
         let tick = Box::pin(sleep(client.0.bounds.limits.tick()));
         Self { stream, client, preface_bytes: 0, tick, ended: None, _slot: slot }
     }
@@ -221,15 +209,16 @@ impl ServerConnection {
 
     /// Returns the first byte that the client sends, without reading it. `None` if the client leaves
     /// before.
-    pub(super) async fn first_byte(&self) -> io::Result<Option<u8>> {
+    pub(super) async fn first_byte(&mut self) -> io::Result<Option<u8>> {
         let mut first = [0];
-        let count = self.stream.peek(&mut first).await?;
-        Ok((count > 0).then_some(first[0]))
+        let mut first = ReadBuf::new(&mut first);
+        std::future::poll_fn(|context| self.stream.poll_peek(context, &mut first)).await?;
+        Ok(first.filled().first().copied())
     }
 
     /// Returns the address of the client.
     pub(super) fn peer_address(&self) -> Option<SocketAddr> {
-        self.stream.peer_addr().ok()
+        self.stream.peer_address()
     }
 
     fn count_preface(&mut self, bytes: &[u8]) {
@@ -362,13 +351,13 @@ mod tests {
     use crate::net::bounds::Limits;
 
     /// A listener that always fails, as if the process had too many open files.
-    struct Full(AtomicUsize);
+    struct Full(Arc<AtomicUsize>);
 
-    impl AcceptConnections for Full {
-        async fn accept(&mut self) -> io::Result<TcpStream> {
+    impl Listener for Full {
+        fn poll_accept(&mut self, _: &mut Context) -> Poll<io::Result<Box<dyn Socket>>> {
             self.0.fetch_add(1, Ordering::Relaxed);
             // EMFILE, "Too many open files".
-            Err(io::Error::from_raw_os_error(24))
+            Poll::Ready(Err(io::Error::from_raw_os_error(24)))
         }
     }
 
@@ -389,18 +378,17 @@ mod tests {
         assert_eq!((received[3], &received[17..len]), (7, &b"why"[..]));
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn failures_to_accept_increase_the_delay() {
         let bounds = Bounds::new(Limits::default());
         let rejecting = Arc::new(Semaphore::new(REJECTING_MAX));
-        let listener = Full(AtomicUsize::new(0));
+        let attempts = Arc::new(AtomicUsize::new(0));
+        let listener = Box::new(Full(attempts.clone()));
         let name = "R0".to_owned();
         let mut acceptor = Acceptor { listener, bounds: bounds.clone(), name, rejecting };
         let waited = Duration::from_millis(500);
         assert!(tokio::time::timeout(waited, acceptor.next()).await.is_err());
-        // After 10, 20, 40, 80, 160 and 320 ms. On an overloaded machine fewer attempts fit.
-        let failures = acceptor.listener.0.load(Ordering::Relaxed);
-        assert!((1..=7).contains(&failures), "{failures} attempts in {waited:?}");
-        assert_eq!(bounds.usage().accept_failures, failures as u64);
+        // At once, and after pauses of 10, 20, 40, 80 and 160 ms.
+        assert_eq!((attempts.load(Ordering::Relaxed), bounds.usage().accept_failures), (6, 6));
     }
 }

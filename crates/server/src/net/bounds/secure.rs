@@ -63,7 +63,7 @@ pub async fn complete_handshake(
 }
 
 async fn accept(
-    stream: ServerConnection,
+    mut stream: ServerConnection,
     credentials: &Credentials,
     name: &str,
 ) -> Result<TlsStream<ServerConnection>, HandshakeFailure> {

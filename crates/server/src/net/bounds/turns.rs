@@ -13,6 +13,8 @@ use std::task::{Context, Poll, Wake, Waker};
 
 use futures::task::AtomicWaker;
 
+use crate::world;
+
 /// The turns of one connection.
 #[derive(Debug, Default)]
 pub(super) struct Turns {
@@ -61,7 +63,7 @@ impl Turns {
     pub fn start(self: &Arc<Self>, call: impl Future<Output = ()> + Send + 'static) {
         let (turns, mut call) = (self.clone(), Box::pin(call));
         let mark = Arc::new(Mutex::new(Some(ReadyMark::new(&turns))));
-        tokio::spawn(async move {
+        world::spawn(async move {
             let task = poll_fn(|context| Poll::Ready(context.waker().clone())).await;
             let waker = Arc::new(CallWaker { turns, mark: Arc::downgrade(&mark), task }).into();
             poll_fn(|_| {

@@ -16,6 +16,7 @@ use crate::net::monitor::MonitorHost;
 use crate::net::server::{Service, admitted_call};
 use crate::net::wire::backup_server::{Backup, BackupServer};
 use crate::net::wire::{TakeRequest, TakeResponse};
+use crate::world;
 use epaxos_protocol::command::{Listing, Operation, RequestId};
 use epaxos_protocol::replica::{CopyOrder, CopySize};
 
@@ -47,7 +48,7 @@ impl<C: Send + 'static> Backup for BackupService<C> {
         let host = host.ok_or_else(|| Status::unimplemented("this replica takes no backups"))?;
         let turn = self.turn.clone().try_acquire_owned();
         let turn = turn.map_err(|_| Status::unavailable(format!("{me} already sends a backup")))?;
-        let number = getrandom::u64().map_err(|error| Status::unavailable(error.to_string()))?;
+        let number = world::random().map_err(|error| Status::unavailable(error.to_string()))?;
         let id = RequestId::named(&format!("backup-{number:x}"), 1);
         let (order, size) = CopyOrder::at(id.clone());
         host.order_copy(order).await;
@@ -59,7 +60,7 @@ impl<C: Send + 'static> Backup for BackupService<C> {
 
         info!(target: LOG_TARGET, "{me} sends a backup");
         let (responses, mut stream) = mpsc::channel(1);
-        tokio::spawn(async move {
+        world::spawn(async move {
             let sent = send(header, &*host, &responses).await;
             drop((size, turn));
             if let Err(status) = sent {

@@ -25,6 +25,7 @@ use crate::net::bounds::secure::complete_handshake;
 use crate::net::bounds::{ConnectionHandle, Limits};
 use crate::net::limits::FRAME_MAX;
 use crate::security::credentials::Credentials;
+use crate::world;
 
 const LOG_TARGET: &str = "epaxos_tui::net::server::connections";
 
@@ -53,7 +54,7 @@ pub async fn serve<S>(
         let service = TowerToHyperService::new(service);
         let http = http(limits, stream.connect_info());
         let (secure, watcher, cancel) = (secure.clone(), open.watcher(), cancel.clone());
-        tokio::spawn(stream.connect_info().in_turns(Box::pin(async move {
+        world::spawn(stream.connect_info().in_turns(Box::pin(async move {
             let Some((credentials, name)) = secure else {
                 let connection = http.serve_connection(TokioIo::new(stream), service);
                 return log_failure(watcher.watch(connection).await);
@@ -83,6 +84,8 @@ fn http(limits: &Limits, client: ConnectionHandle) -> http2::Builder<ConnectionH
     http.initial_stream_window_size(window_bytes)
         .initial_connection_window_size(window_bytes)
         .max_frame_size(FRAME_MAX)
+        // gRPC has no use for it, and it would come from the real clock.
+        .auto_date_header(false)
         // Every open call is one HTTP/2 stream.
         .max_concurrent_streams(calls_per_connection)
         .max_header_list_size(header_bytes)
