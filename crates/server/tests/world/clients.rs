@@ -1,0 +1,248 @@
+//! The clients of a run, and the history of their calls.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use epaxos_core::check::client_history::{ClientCall, ClientHistory};
+use epaxos_core::check::linearization::{Call, OrderVerdict};
+use epaxos_protocol::command::{
+    Command, Key, Listing, Operation, Outcome, RequestId, Transaction, Value,
+};
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::node::WatchUpdate;
+use epaxos_server::net::client::{CallError, Connection, WatchConnection};
+use epaxos_server::net::diagnostics::diagnose;
+use epaxos_server::net::health::Health;
+use epaxos_server::net::limits::{BATCH_BYTES_MAX, BATCH_MAX};
+use epaxos_server::{ClientError, ClusterClient};
+use fastrand::Rng;
+use futures::StreamExt;
+use tokio::time::{sleep, timeout};
+
+use crate::network::{Host, address};
+
+/// The keys of the history, with their values.
+pub type Contents = BTreeMap<Key, Value>;
+
+/// The first letter of these keys.
+pub const PREFIX: &str = "k";
+
+/// The calls of all clients. Clones share them.
+#[derive(Clone, Default)]
+pub struct History(Arc<Mutex<(u64, ClientHistory)>>);
+
+impl History {
+    /// Records a request. Returns its command, and its place in the history.
+    fn ask(&self, client: &str, operation: impl FnOnce(&str) -> Operation) -> (Command, usize) {
+        let (clock, ClientHistory { calls, .. }) = &mut *self.0.lock().unwrap();
+        *clock += 1;
+        let (request, operation) =
+            (RequestId::named(client, *clock), operation(&format!("{clock:06}")));
+        let call =
+            Call { operation: operation.clone(), asked: *clock, answer: None, hint: usize::MAX };
+        calls.push(ClientCall {
+            request: request.clone(),
+            replica: ReplicaId(0),
+            call,
+            condition: None,
+        });
+        (Command { request, operation }, calls.len() - 1)
+    }
+
+    fn answer(&self, place: usize, outcome: &Outcome) {
+        let (clock, ClientHistory { calls, .. }) = &mut *self.0.lock().unwrap();
+        *clock += 1;
+        if *outcome != Outcome::Unknown {
+            calls[place].call.answer = Some((*clock, outcome.clone()));
+            calls[place].call.hint = usize::try_from(*clock).unwrap();
+        }
+    }
+
+    /// Repeats one request at a host until the replica answers it. `None` if its store is full.
+    pub async fn call(
+        self,
+        host: Host,
+        operation: impl FnOnce(&str) -> Operation,
+    ) -> Option<Outcome> {
+        let name = format!("probe-{}", self.0.lock().unwrap().0);
+        let ((command, place), connection) = (self.ask(&name, operation), connect(host));
+        loop {
+            match connection.propose(&command).await {
+                Ok(outcome) => {
+                    self.answer(place, &outcome);
+                    return Some(outcome);
+                }
+                Err(CallError::Rejected(why)) if why.contains("no room") => return None,
+                Err(_) => sleep(Duration::from_millis(200)).await,
+            }
+        }
+    }
+
+    /// Returns the keys of the history, as a replica lists them.
+    pub async fn list(self, host: Host) -> Contents {
+        match self.call(host, |_| Listing::of(PREFIX).into()).await {
+            Some(Outcome::Listed(page)) => page.entries.iter().cloned().collect(),
+            other => panic!("a list has the answer {other:?}"),
+        }
+    }
+
+    pub fn answers(&self) -> usize {
+        self.0.lock().unwrap().1.calls.iter().filter(|it| it.call.answer.is_some()).count()
+    }
+
+    /// Returns whether the checker has found an order of all calls, or else the answer that none explains.
+    pub fn check(&self) -> Result<bool, String> {
+        let history = &self.0.lock().unwrap().1;
+        let verdicts = history.verdicts();
+        match verdicts.iter().find(|it| it.verdict == OrderVerdict::Violated) {
+            Some(violated) => Err(history.describe(violated).join("\n")),
+            None => Ok(verdicts.iter().all(|it| it.verdict == OrderVerdict::Holds)),
+        }
+    }
+}
+
+pub fn connect(host: Host) -> Connection {
+    Connection::new(&address(host)).unwrap()
+}
+
+pub fn key(number: usize) -> String {
+    format!("{PREFIX}{number}")
+}
+
+/// A client of the whole cluster that makes one call after another, and repeats each until it is answered.
+#[derive(Clone)]
+pub struct Worker {
+    pub name: String,
+    /// The only replica that it calls, if any.
+    pub at: Option<ReplicaId>,
+    pub keys: usize,
+    /// The longest pause between two calls, in milliseconds.
+    pub pause: u64,
+    /// Whether it also swaps and lists.
+    pub ties_keys: bool,
+    /// The configuration that the operator has last written.
+    pub config: Arc<Mutex<Vec<String>>>,
+    pub history: History,
+}
+
+impl Worker {
+    pub async fn run(self, mut rng: Rng) {
+        let connect = || {
+            ClusterClient::connect(&self.config.lock().unwrap(), None, Duration::from_secs(5))
+                .unwrap()
+        };
+        let (mut client, mut seen) = (connect(), None);
+        loop {
+            let (command, place) =
+                self.history.ask(&self.name, |value| self.choose(value, seen.clone(), &mut rng));
+            let outcome = loop {
+                match client.propose(self.at, &command).await {
+                    Ok((_, outcome)) => break outcome,
+                    Err(ClientError::NoReplica(_) | ClientError::NoMember(_)) => client = connect(),
+                    Err(_) => {}
+                }
+                sleep(Duration::from_millis(300)).await;
+            };
+            self.history.answer(place, &outcome);
+            seen = outcome.value().cloned().or(seen);
+            sleep(Duration::from_millis(rng.u64(..=self.pause))).await;
+        }
+    }
+
+    fn choose(&self, value: &str, seen: Option<Value>, rng: &mut Rng) -> Operation {
+        let key = key(rng.usize(..self.keys));
+        match rng.u8(..if self.ties_keys { 12 } else { 9 }) {
+            0..5 => Operation::put(&key, value),
+            5..8 => Operation::get(&key),
+            8 => Operation::delete(&key),
+            9 | 10 => {
+                Transaction::swap(key.as_str().into(), seen, Some(value.as_bytes().into())).into()
+            }
+            _ => Listing::of(PREFIX).into(),
+        }
+    }
+}
+
+/// Returns a batch of puts whose keys and values have `bytes` together. They are no part of the history.
+pub fn large_batch(count: usize, bytes: usize) -> Vec<Command> {
+    let value = Value::from(vec![b'v'; bytes / count - "big0000".len()]);
+    let put = |number| Command {
+        request: RequestId::anonymous(ReplicaId(0), 0),
+        operation: Operation::Put(format!("big{number:04}").into(), value.clone()),
+    };
+    (0..count).map(put).collect()
+}
+
+/// Sends a batch at or near the limits.
+pub async fn be_greedy(host: Host, mut rng: Rng) {
+    let count = [8, 64, BATCH_MAX][rng.usize(..3)];
+    let bytes = BATCH_BYTES_MAX >> [0, 0, 4][rng.usize(..3)];
+    connect(host).propose_batch(&large_batch(count, bytes)).await.ok();
+}
+
+/// Asks for many answers and for a watch, and reads neither.
+pub async fn stall(host: Host) {
+    let watching = WatchConnection::new(&address(host), None).unwrap();
+    let gets = futures::stream::iter(0..50).map(|number| (number, Operation::get("big0000")));
+    let connection = connect(host);
+    let _unread = (connection.propose_stream(gets).await, watching.watch("").await);
+    std::future::pending::<()>().await;
+}
+
+/// The copy of the keys that a watch keeps, or `None` unless it is current. Clones share it.
+#[derive(Clone, Default)]
+pub struct WatchedCopy(Arc<Mutex<Option<Contents>>>);
+
+impl WatchedCopy {
+    pub fn get(&self) -> Option<Contents> {
+        self.0.lock().unwrap().clone()
+    }
+
+    /// Follows one watch. Returns why it has ended.
+    pub async fn follow(&self, host: Host) -> CallError {
+        let connection = WatchConnection::new(&address(host), None).unwrap();
+        let following = async {
+            let (mut updates, mut contents, mut is_current) =
+                (connection.watch(PREFIX).await?, Contents::new(), false);
+            while let Some(update) = updates.next().await {
+                match update? {
+                    WatchUpdate::Reset(_) => (contents, is_current) = (Contents::new(), false),
+                    WatchUpdate::State(entries) => contents.extend(entries),
+                    WatchUpdate::Current => is_current = true,
+                    WatchUpdate::Changes(changes) => {
+                        for change in changes {
+                            contents.remove(&change.key);
+                            contents.extend(change.value.map(|value| (change.key, value)));
+                        }
+                    }
+                }
+                *self.0.lock().unwrap() = is_current.then(|| contents.clone());
+            }
+            Ok(())
+        };
+        let error = following.await.expect_err("only an error ends a watch");
+        *self.0.lock().unwrap() = None;
+        error
+    }
+
+    /// Follows one watch after another.
+    pub async fn keep(self, host: Host) {
+        loop {
+            self.follow(host).await;
+            sleep(Duration::from_secs(1)).await;
+        }
+    }
+}
+
+/// Returns why the replica on a host is not ready.
+pub async fn trouble(host: Host, id: ReplicaId) -> Option<String> {
+    match timeout(Duration::from_secs(5), diagnose(&address(host), id, None)).await {
+        Ok(Ok(diagnosis)) => match diagnosis.health {
+            Health::Ready => None,
+            Health::Unready(why) | Health::Failed(why) => Some(why.to_string()),
+        },
+        Ok(Err(error)) => Some(error.to_string()),
+        Err(_) => Some("it does not answer".to_owned()),
+    }
+}

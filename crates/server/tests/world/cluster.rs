@@ -1,0 +1,290 @@
+//! The machines of a cluster, and what can happen to each.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use epaxos_core::control::request::Report;
+use epaxos_core::observe::cluster_event::ClusterEvent;
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::message::Envelope;
+use epaxos_protocol::replica::HOLD_AFTER;
+use epaxos_server::admission::MembershipStatus;
+use epaxos_server::replica::event_throttle::Subscriber;
+use epaxos_server::replica::standalone::endpoints_in_place_of;
+use epaxos_server::{AccessPolicy, ClusterOptions, Standalone};
+use fastrand::Rng;
+use tokio::sync::{mpsc, oneshot};
+use tokio::time::sleep;
+use tokio_util::sync::CancellationToken;
+
+use crate::faulty_disk::{FaultyDisk, Image};
+use crate::log::{self, tell};
+use crate::network::{Host, Network, address};
+use crate::process::Process;
+
+/// The host of all clients and commands.
+pub const OUTSIDE: Host = 99;
+
+/// Returns the options of `epaxos-tui replica --data data --insecure`.
+pub fn default_options(replicas: usize) -> ClusterOptions {
+    ClusterOptions {
+        batch: true,
+        hold_after: Some(HOLD_AFTER),
+        resumes_snapshots: true,
+        data: Some("data".into()),
+        access: AccessPolicy::Everyone,
+        ..ClusterOptions::new(replicas)
+    }
+}
+
+/// Where the contents of a folder come from.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Origin {
+    Founder,
+    /// It was empty, and started with `--join`.
+    Joiner,
+    /// It is an old copy, or a copy of it has run.
+    Copy,
+    /// It was empty, and started without `--join`.
+    Empty,
+    Foreign,
+}
+
+/// A host with the folder of one replica.
+pub struct Machine {
+    pub id: ReplicaId,
+    pub disk: FaultyDisk,
+    pub origin: Origin,
+    /// The configuration of its next start.
+    pub config: Vec<String>,
+    pub joins: bool,
+    pub write_time: Duration,
+    /// Its last process, and the configuration of that one.
+    pub started: Option<(Process, Vec<String>)>,
+    pub terminate: CancellationToken,
+}
+
+impl Machine {
+    pub fn new(id: ReplicaId, origin: Origin, config: &[String], image: Image) -> Self {
+        Self {
+            id,
+            disk: FaultyDisk::new(image),
+            origin,
+            config: config.to_vec(),
+            joins: origin == Origin::Joiner,
+            write_time: Duration::from_millis(1),
+            started: None,
+            terminate: CancellationToken::new(),
+        }
+    }
+
+    pub fn process(&self) -> Option<&Process> {
+        self.started.as_ref().map(|it| &it.0).filter(|it| it.is_alive())
+    }
+
+    pub fn works(&self) -> bool {
+        self.process().is_some_and(Process::works)
+    }
+
+    pub fn image(&self) -> Image {
+        self.disk.state().current.clone()
+    }
+}
+
+/// Waits for the delivery of a message, and receives it with the host of its receiver.
+type Ambush = (Box<dyn Fn(&Envelope) -> bool + Send>, oneshot::Sender<(Host, Envelope)>);
+
+pub struct Cluster {
+    pub network: Network,
+    pub machines: BTreeMap<Host, Machine>,
+    /// The first configuration.
+    pub founding: Vec<String>,
+    pub options: ClusterOptions,
+    pub rng: Rng,
+    hosts: usize,
+    ambush: Arc<Mutex<Option<Ambush>>>,
+}
+
+impl Cluster {
+    /// Starts the founders: R0 on `h0`, and so on.
+    pub fn start(options: ClusterOptions, rng: Rng) -> Self {
+        let founding: Vec<_> = (0..options.replicas).map(address).collect();
+        let (network, machines, ambush) = Default::default();
+        let mut cluster = Self { network, machines, founding, options, rng, hosts: 0, ambush };
+        for id in ReplicaId::all(cluster.founding.len()) {
+            let host = cluster.new_host();
+            cluster.install(
+                host,
+                Machine::new(id, Origin::Founder, &cluster.founding, Image::default()),
+            );
+        }
+        cluster
+    }
+
+    pub fn new_host(&mut self) -> Host {
+        self.hosts += 1;
+        self.hosts - 1
+    }
+
+    pub fn machine(&mut self, host: Host) -> &mut Machine {
+        self.machines.get_mut(&host).expect("the host has a folder")
+    }
+
+    /// Returns a new process for clients.
+    pub fn outsider(&mut self) -> Process {
+        Process::new(OUTSIDE, &self.network, FaultyDisk::new(Image::default()), self.rng.fork())
+    }
+
+    /// Puts a folder on a host without a process, and starts its replica.
+    pub fn install(&mut self, host: Host, machine: Machine) {
+        self.machines.insert(host, machine);
+        self.restart(host);
+    }
+
+    /// Starts the replica of a host that has no process.
+    pub fn restart(&mut self, host: Host) {
+        let config = self.machine(host).config.clone();
+        self.restart_with(host, config);
+    }
+
+    /// Like [`Cluster::restart`], with another configuration for this start.
+    pub fn restart_with(&mut self, host: Host, config: Vec<String>) {
+        self.network.set_power(host, true);
+        let machine = self.machines.get_mut(&host).expect("the host has a folder");
+        let Machine { id, origin, joins, .. } = *machine;
+        assert!(machine.process().is_none(), "h{host} has a process");
+        tell(&format!("h{host} starts {id} ({origin:?}) with {}", short(&config)));
+        let process = Process::new(host, &self.network, machine.disk.clone(), self.rng.fork());
+        process.state().write_time = Some(machine.write_time);
+        machine.started = Some((process.clone(), config.clone()));
+        machine.terminate = CancellationToken::new();
+        let options = ClusterOptions { join: joins, ..self.options.clone() };
+        let (terminate, ambush) = (machine.terminate.clone(), self.ambush.clone());
+        process.clone().start(async move {
+            let on_delivery = |envelope: &Envelope| {
+                let caught = ambush.lock().unwrap().take_if(|(matches, _)| matches(envelope));
+                caught.map(|(_, sender)| sender.send((host, envelope.clone())));
+            };
+            if let Err(why) = replica((host, id), config, options, terminate, on_delivery).await {
+                tell(&format!("h{host} exits: {why}"));
+            }
+            process.kill();
+        });
+    }
+
+    /// Starts the process of a host, or lets it and its disk continue.
+    pub fn revive(&mut self, host: Host) {
+        let machine = self.machine(host);
+        let Some(process) = machine.process() else { return self.restart(host) };
+        if !process.works() {
+            tell(&format!("h{host} continues"));
+            process.state().write_time = Some(machine.write_time);
+            process.thaw();
+        }
+    }
+
+    /// Sends SIGKILL.
+    pub async fn kill(&mut self, host: Host) {
+        if let Some(process) = self.machines.get(&host).and_then(Machine::process) {
+            tell(&format!("h{host} is killed"));
+            process.kill();
+        }
+        sleep(Duration::from_millis(1)).await;
+    }
+
+    /// Sends SIGTERM, and later SIGKILL.
+    pub async fn terminate(&mut self, host: Host) {
+        tell(&format!("h{host} is terminated"));
+        self.machine(host).terminate.cancel();
+        for _ in 0..300 {
+            if self.machine(host).process().is_some() {
+                sleep(Duration::from_millis(10)).await;
+            }
+        }
+        self.kill(host).await;
+    }
+
+    /// Cuts the power, perhaps during a write.
+    pub async fn cut_power(&mut self, host: Host) {
+        tell(&format!("h{host} loses its power"));
+        self.network.set_power(host, false);
+        let (operations, machine) = (self.rng.u32(..3), &self.machines[&host]);
+        machine.disk.state().remaining = operations;
+        sleep(machine.write_time).await;
+        machine.process().into_iter().for_each(Process::kill);
+        let image = machine.disk.after_power_failure(&mut self.rng);
+        self.machine(host).disk = FaultyDisk::new(image);
+        sleep(Duration::from_millis(1)).await;
+    }
+
+    /// Cuts or heals the connections that one host opens to another.
+    pub fn set_cut(&self, from: Host, to: Host, is_cut: bool) {
+        tell(&format!("h{from} → h{to} is {}", if is_cut { "cut" } else { "healed" }));
+        self.network.change(from, to, |route| route.is_cut = is_cut);
+    }
+
+    /// Sets the delay between two hosts, in each direction.
+    pub fn set_delay(&self, one: Host, other: Host, delay: Duration) {
+        tell(&format!("h{one} ↔ h{other} takes {delay:?}"));
+        self.network.change(one, other, |route| route.delay = delay);
+        self.network.change(other, one, |route| route.delay = delay);
+    }
+
+    /// Returns the next such message that a replica processes from now on, and the host of this replica.
+    pub fn delivery<F: Fn(&Envelope) -> bool + Send + 'static>(
+        &self,
+        matches: F,
+    ) -> impl Future<Output = (Host, Envelope)> + use<F> {
+        let (sender, caught) = oneshot::channel();
+        *self.ambush.lock().unwrap() = Some((Box::new(matches), sender));
+        async { caught.await.expect("one ambush at a time") }
+    }
+}
+
+/// Does what `epaxos-tui replica` does, without its output.
+async fn replica(
+    (host, id): (Host, ReplicaId),
+    config: Vec<String>,
+    options: ClusterOptions,
+    terminate: CancellationToken,
+    on_delivery: impl Fn(&Envelope),
+) -> Result<(), String> {
+    let endpoints =
+        endpoints_in_place_of(&config, (Path::new("data"), id), None, false).unwrap_or(config);
+    let options =
+        ClusterOptions { replicas: endpoints.len(), endpoints: Some(endpoints), ..options };
+    let (reports, mut inbox) = mpsc::unbounded_channel();
+    let counting = Subscriber { reads_states: false, ..reports.into() };
+    let runtime = tokio::runtime::Handle::current();
+    let replica =
+        Standalone::start(&options, id, Some(counting), &runtime).map_err(|it| it.to_string())?;
+    replica.serve_http(&format!("h{host}:80").parse()?, &runtime).map_err(|it| it.to_string())?;
+    let (mut standing, shows_steps) = (replica.standing(), std::env::var_os("STEPS").is_some());
+    let observing = async {
+        while let Some(report) = inbox.recv().await {
+            if let Report::Event(ClusterEvent::Step(step)) = report {
+                step.input.message().into_iter().for_each(&on_delivery);
+                if shows_steps {
+                    log::note(&format!("{:?} → {:?}", step.input, step.effects));
+                }
+            }
+        }
+    };
+    let result = tokio::select! {
+        biased;
+        () = async { terminate.cancelled().await; replica.leave().await; } => Ok(()),
+        excluded = standing.wait_for(|it| matches!(it, MembershipStatus::Excluded(_))) => {
+            Err(format!("{:?}", excluded.as_deref()))
+        }
+        () = observing => Err(format!("{id} has failed")),
+    };
+    replica.shutdown().await;
+    result
+}
+
+/// Writes a configuration as `h0 h1 h5`.
+pub fn short(config: &[String]) -> String {
+    config.join(" ").replace(":7000", "")
+}

@@ -1,0 +1,20 @@
+//! The real server and its clients in one thread and in virtual time, with faults that stay.
+//!
+//! `network`, `process` and `cluster` are the world. `search` plays random runs in it: `plan` and `faults`
+//! disturb a cluster, and `verdict` compares it with the `truth`. `docs/testing.md` has the properties.
+
+mod clients;
+mod cluster;
+mod faults;
+#[path = "../../../../tests/support/faulty_disk.rs"]
+#[expect(dead_code, reason = "other tests use the rest")]
+mod faulty_disk;
+mod log;
+mod network;
+mod operator;
+mod plan;
+mod process;
+mod run;
+mod search;
+mod truth;
+mod verdict;

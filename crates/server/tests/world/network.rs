@@ -1,0 +1,325 @@
+//! Hosts and the connections between them, in memory.
+//!
+//! A connection behaves like one of TCP with the options of `net/liveness.rs`. It neither loses nor reorders
+//! bytes. A cut holds them back, and each end gives up when that has lasted too long.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::io::{self, ErrorKind};
+use std::net::SocketAddr;
+use std::pin::Pin;
+use std::sync::{Arc, Mutex, Weak};
+use std::task::{Context, Poll, Waker, ready};
+use std::time::Duration;
+
+use epaxos_server::net::liveness::USER_TIMEOUT;
+use epaxos_server::world::{Listener, Socket};
+use prost::bytes::{Buf, Bytes};
+use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio::sync::mpsc;
+use tokio::time::{Instant, Sleep, sleep};
+
+/// The number in the name of a host, such as `h3`.
+pub type Host = usize;
+
+/// Returns the address of the replica on a host.
+pub fn address(host: Host) -> String {
+    format!("h{host}:7000")
+}
+
+pub fn host_of(address: &str) -> Option<Host> {
+    address.strip_prefix('h')?.split_once(':')?.0.parse().ok()
+}
+
+/// The way of the connections that one host opens to another, for the bytes in both directions.
+#[derive(Clone, Copy, Debug)]
+pub struct Route {
+    pub delay: Duration,
+    pub bytes_per_second: u32,
+    pub is_cut: bool,
+}
+
+impl Default for Route {
+    fn default() -> Self {
+        Self { delay: Duration::from_millis(1), bytes_per_second: 1 << 30, is_cut: false }
+    }
+}
+
+/// All hosts. Clones share them.
+#[derive(Clone, Default)]
+pub struct Network(Arc<Mutex<State>>);
+
+#[derive(Default)]
+struct State {
+    routes: BTreeMap<(Host, Host), Route>,
+    /// The hosts without power.
+    off: BTreeSet<Host>,
+    ports: BTreeMap<String, mpsc::UnboundedSender<Box<dyn Socket>>>,
+    connections: Vec<Weak<Mutex<Connection>>>,
+}
+
+impl State {
+    fn route(&self, (from, to): (Host, Host)) -> Route {
+        let route = self.routes.get(&(from, to)).copied().unwrap_or_default();
+        Route {
+            is_cut: route.is_cut || self.off.contains(&from) || self.off.contains(&to),
+            ..route
+        }
+    }
+
+    /// Changes each open connection, and then lets it follow its route.
+    fn update(&mut self, change: impl Fn(&mut Connection)) {
+        self.connections.retain(|it| it.strong_count() > 0);
+        for connection in self.connections.iter().filter_map(Weak::upgrade) {
+            let connection = &mut *connection.lock().unwrap();
+            change(connection);
+            connection.follow(self.route(connection.hosts.into()));
+        }
+    }
+}
+
+impl Network {
+    pub fn route(&self, from: Host, to: Host) -> Route {
+        self.0.lock().unwrap().route((from, to))
+    }
+
+    pub fn change(&self, from: Host, to: Host, change: impl FnOnce(&mut Route)) {
+        let mut state = self.0.lock().unwrap();
+        change(state.routes.entry((from, to)).or_default());
+        state.update(|_| {});
+    }
+
+    /// Returns the routes that are cut.
+    pub fn cuts(&self) -> Vec<(Host, Host)> {
+        self.0.lock().unwrap().routes.iter().filter(|it| it.1.is_cut).map(|it| *it.0).collect()
+    }
+
+    /// Without power, a host answers nothing, and the bytes that it has just written never arrive.
+    pub fn set_power(&self, host: Host, is_on: bool) {
+        let mut state = self.0.lock().unwrap();
+        _ = if is_on { state.off.remove(&host) } else { state.off.insert(host) };
+        state.update(|connection| {
+            for side in (0..2).filter(|side| !is_on && connection.hosts[*side] == host) {
+                connection.has_failed[side] = true;
+            }
+        });
+    }
+
+    /// Delays the next bytes on the present connections of a host, as lost packets do.
+    pub fn stall(&self, host: Host, duration: Duration) {
+        self.0.lock().unwrap().update(|connection| {
+            if connection.hosts.contains(&host) {
+                connection.stalled_until = Instant::now() + duration;
+            }
+        });
+    }
+
+    pub fn listen(&self, host: Host, address: &str) -> io::Result<Box<dyn Listener>> {
+        let ports = &mut self.0.lock().unwrap().ports;
+        if host_of(address) != Some(host) {
+            return Err(ErrorKind::AddrNotAvailable.into());
+        }
+        if ports.get(address).is_some_and(|port| !port.is_closed()) {
+            return Err(ErrorKind::AddrInUse.into());
+        }
+        let (port, accepted) = mpsc::unbounded_channel();
+        ports.insert(address.to_owned(), port);
+        Ok(Box::new(Port(accepted)))
+    }
+
+    pub async fn dial(self, from: Host, address: String) -> io::Result<Box<dyn Socket>> {
+        let to = host_of(&address).ok_or(ErrorKind::NotFound)?;
+        sleep(2 * self.route(from, to).delay).await;
+        while self.route(from, to).is_cut {
+            sleep(Duration::from_secs(1)).await;
+        }
+        let mut state = self.0.lock().unwrap();
+        let connection = Arc::new(Mutex::new(Connection {
+            hosts: [from, to],
+            route: state.route((from, to)),
+            cut_since: None,
+            stalled_until: Instant::now(),
+            has_failed: [false; 2],
+            pipes: Default::default(),
+        }));
+        let end = |side| -> Box<dyn Socket> {
+            let alarm = Box::pin(sleep(Duration::ZERO));
+            Box::new(End { connection: connection.clone(), side, alarm })
+        };
+        let accepted = state.ports.get(&address).and_then(|port| port.send(end(1)).ok());
+        accepted.ok_or(ErrorKind::ConnectionRefused)?;
+        state.connections.push(Arc::downgrade(&connection));
+        Ok(end(0))
+    }
+}
+
+struct Port(mpsc::UnboundedReceiver<Box<dyn Socket>>);
+
+impl Listener for Port {
+    fn poll_accept(&mut self, context: &mut Context) -> Poll<io::Result<Box<dyn Socket>>> {
+        self.0.poll_recv(context).map(|socket| socket.ok_or(ErrorKind::NotConnected.into()))
+    }
+}
+
+/// Each array has the side that has dialled first.
+#[derive(Debug)]
+struct Connection {
+    hosts: [Host; 2],
+    route: Route,
+    cut_since: Option<Instant>,
+    stalled_until: Instant,
+    /// Whether a side has forgotten the connection without a word.
+    has_failed: [bool; 2],
+    /// The bytes that each side has written.
+    pipes: [Pipe; 2],
+}
+
+#[derive(Debug, Default)]
+struct Pipe {
+    /// Each with the time of its arrival. An empty one is the end.
+    segments: VecDeque<(Instant, Bytes)>,
+    bytes: usize,
+    /// When the last byte has left.
+    sent: Option<Instant>,
+    has_no_reader: bool,
+    reader: Option<Waker>,
+    writer: Option<Waker>,
+}
+
+impl Connection {
+    fn follow(&mut self, route: Route) {
+        self.route = route;
+        for side in 0..2 {
+            self.has_failed[side] |= self.gives_up(side).is_some_and(|it| it <= Instant::now());
+        }
+        self.cut_since = route.is_cut.then(|| self.cut_since.unwrap_or_else(Instant::now));
+        for Pipe { reader, writer, .. } in &mut self.pipes {
+            reader.take().into_iter().chain(writer.take()).for_each(Waker::wake);
+        }
+    }
+
+    fn gives_up(&self, side: usize) -> Option<Instant> {
+        Some(self.cut_since? + [USER_TIMEOUT, 6 * USER_TIMEOUT][side])
+    }
+
+    fn send(&mut self, side: usize, bytes: &[u8]) {
+        let (Route { delay, bytes_per_second, .. }, pipe) = (self.route, &mut self.pipes[side]);
+        if pipe.has_no_reader {
+            return;
+        }
+        let duration = Duration::from_secs(bytes.len() as u64) / bytes_per_second;
+        let sent = pipe.sent.map_or(Instant::now(), |it| it.max(Instant::now())) + duration;
+        (pipe.sent, pipe.bytes) = (Some(sent), pipe.bytes + bytes.len());
+        pipe.segments.push_back((sent + delay, Bytes::copy_from_slice(bytes)));
+        pipe.reader.take().into_iter().for_each(Waker::wake);
+    }
+
+    /// Returns when a side can next read, or fails to.
+    fn next_event(&self, side: usize) -> Option<(Instant, Option<ErrorKind>)> {
+        if self.has_failed[side] {
+            return Some((Instant::now(), Some(ErrorKind::TimedOut)));
+        }
+        if let Some(time) = self.gives_up(side) {
+            return Some((time, Some(ErrorKind::TimedOut)));
+        }
+        if self.has_failed[1 - side] {
+            return Some((Instant::now(), Some(ErrorKind::ConnectionReset)));
+        }
+        Some((self.pipes[1 - side].segments.front()?.0.max(self.stalled_until), None))
+    }
+}
+
+#[derive(Debug)]
+struct End {
+    connection: Arc<Mutex<Connection>>,
+    side: usize,
+    alarm: Pin<Box<Sleep>>,
+}
+
+impl Socket for End {
+    fn poll_peek(&mut self, context: &mut Context, buffer: &mut ReadBuf) -> Poll<io::Result<()>> {
+        let mut connection = self.connection.lock().unwrap();
+        connection.pipes[1 - self.side].reader = Some(context.waker().clone());
+        let Some((time, error)) = connection.next_event(self.side) else { return Poll::Pending };
+        if time > Instant::now() {
+            self.alarm.as_mut().reset(time);
+            ready!(self.alarm.as_mut().poll(context));
+        }
+        if let Some(error) = error {
+            connection.has_failed[self.side] = true;
+            return Poll::Ready(Err(error.into()));
+        }
+        let (_, bytes) = &connection.pipes[1 - self.side].segments[0];
+        buffer.put_slice(&bytes[..bytes.len().min(buffer.remaining())]);
+        Poll::Ready(Ok(()))
+    }
+
+    fn peer_address(&self) -> Option<SocketAddr> {
+        None
+    }
+}
+
+impl AsyncRead for End {
+    fn poll_read(
+        mut self: Pin<&mut Self>,
+        context: &mut Context,
+        buffer: &mut ReadBuf,
+    ) -> Poll<io::Result<()>> {
+        let before = buffer.filled().len();
+        ready!(self.poll_peek(context, buffer))?;
+        let count = buffer.filled().len() - before;
+        let pipe = &mut self.connection.lock().unwrap().pipes[1 - self.side];
+        pipe.bytes -= count;
+        pipe.segments[0].1.advance(count);
+        if count > 0 && pipe.segments[0].1.is_empty() {
+            pipe.segments.pop_front();
+        }
+        pipe.writer.take().into_iter().for_each(Waker::wake);
+        Poll::Ready(Ok(()))
+    }
+}
+
+impl AsyncWrite for End {
+    fn poll_write(
+        self: Pin<&mut Self>,
+        context: &mut Context,
+        bytes: &[u8],
+    ) -> Poll<io::Result<usize>> {
+        let mut connection = self.connection.lock().unwrap();
+        if connection.has_failed[self.side]
+            || connection.has_failed[1 - self.side] && !connection.route.is_cut
+        {
+            return Poll::Ready(Err(ErrorKind::BrokenPipe.into()));
+        }
+        let pipe = &mut connection.pipes[self.side];
+        let count = bytes.len().min(BUFFER_BYTES - pipe.bytes);
+        if count > 0 {
+            connection.send(self.side, &bytes[..count]);
+        } else if !bytes.is_empty() {
+            pipe.writer = Some(context.waker().clone());
+            return Poll::Pending;
+        }
+        Poll::Ready(Ok(count))
+    }
+
+    fn poll_flush(self: Pin<&mut Self>, _: &mut Context) -> Poll<io::Result<()>> {
+        Poll::Ready(Ok(()))
+    }
+
+    fn poll_shutdown(self: Pin<&mut Self>, _: &mut Context) -> Poll<io::Result<()>> {
+        self.connection.lock().unwrap().send(self.side, &[]);
+        Poll::Ready(Ok(()))
+    }
+}
+
+impl Drop for End {
+    fn drop(&mut self) {
+        let mut connection = self.connection.lock().unwrap();
+        connection.send(self.side, &[]);
+        let unread = &mut connection.pipes[1 - self.side];
+        unread.writer.take().into_iter().for_each(Waker::wake);
+        *unread = Pipe { has_no_reader: true, ..Pipe::default() };
+    }
+}
+
+/// The bytes that one side can write before the other one reads.
+const BUFFER_BYTES: usize = 2 << 20;

@@ -1,0 +1,154 @@
+//! The state of one seeded run, and its violations.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use epaxos_protocol::id::ReplicaId;
+use fastrand::Rng;
+use futures::FutureExt;
+use tokio::time::timeout;
+
+use crate::clients::{History, WatchedCopy, Worker};
+use crate::cluster::Cluster;
+use crate::faulty_disk::Image;
+use crate::network::Host;
+use crate::operator::Order;
+use crate::plan::{one_of, random_options};
+use crate::process::Process;
+
+/// What a run checks. `docs/testing.md` says what each one means.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Property {
+    Safety,
+    MajorityServes,
+    ReadyMeansServing,
+    WatchIsCurrent,
+    CommandsTellTheTruth,
+    Repair,
+}
+
+/// Why a run ends early.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Stop {
+    Violated(Property, String),
+    /// It has met a limit that the manual names.
+    Excused(&'static str),
+}
+
+impl Property {
+    pub fn violated(self, why: impl fmt::Display) -> Stop {
+        Stop::Violated(self, why.to_string())
+    }
+}
+
+pub struct Run {
+    pub cluster: Cluster,
+    pub rng: Rng,
+    pub history: History,
+    pub keys: usize,
+    /// The configuration that the operator has last written, and all earlier ones.
+    pub config: Arc<Mutex<Vec<String>>>,
+    pub configs: Vec<Vec<String>>,
+    /// The commands that have not ended.
+    pub orders: Vec<Order>,
+    /// The processes of the clients that write.
+    pub writers: Vec<Process>,
+    /// The process of all other clients.
+    pub observer: Process,
+    pub watches: BTreeMap<Host, WatchedCopy>,
+    /// Earlier contents of folders.
+    pub copies: BTreeMap<Host, Image>,
+    /// The mistake of the operator after which answers may be wrong, if there was one.
+    pub hazard: Option<&'static str>,
+    /// The longest time that a live majority has taken to serve.
+    pub longest_wait: Duration,
+}
+
+impl Run {
+    pub fn new(seed: u64) -> Self {
+        let mut rng = Rng::with_seed(seed);
+        let mut cluster = Cluster::start(random_options(&mut rng), rng.fork());
+        Self {
+            keys: one_of(&mut rng, &[1, 2, 4]),
+            config: Arc::new(cluster.founding.clone().into()),
+            configs: vec![cluster.founding.clone()],
+            observer: cluster.outsider(),
+            cluster,
+            rng,
+            history: History::default(),
+            orders: Vec::new(),
+            writers: Vec::new(),
+            watches: BTreeMap::new(),
+            copies: BTreeMap::new(),
+            hazard: None,
+            longest_wait: Duration::ZERO,
+        }
+    }
+
+    pub fn config(&self) -> Vec<String> {
+        self.config.lock().unwrap().clone()
+    }
+
+    pub fn write_config(&mut self, config: &[String]) {
+        *self.config.lock().unwrap() = config.to_vec();
+        self.configs.push(config.to_vec());
+    }
+
+    pub fn start_workers(&mut self) {
+        let ties_keys = self.rng.bool();
+        for number in 0..self.rng.usize(..=3) {
+            let id = ReplicaId::from_index(self.rng.usize(..self.cluster.founding.len()));
+            let worker = Worker {
+                name: format!("worker-{number}"),
+                at: self.rng.bool().then_some(id),
+                keys: self.keys,
+                pause: one_of(&mut self.rng, &[30, 200, 1000]),
+                ties_keys,
+                config: self.config.clone(),
+                history: self.history.clone(),
+            };
+            let task = worker.run(self.rng.fork());
+            self.start_writer(task);
+        }
+    }
+
+    pub fn start_writer(&mut self, task: impl Future<Output = ()> + Send + 'static) {
+        let process = self.cluster.outsider();
+        process.start(task);
+        self.writers.push(process);
+    }
+
+    /// Starts a watch at each host that has none.
+    pub fn start_watches(&mut self) {
+        for host in self.cluster.machines.keys() {
+            self.watches.entry(*host).or_insert_with(|| {
+                let copy = WatchedCopy::default();
+                self.observer.start(copy.clone().keep(*host));
+                copy
+            });
+        }
+    }
+
+    /// Waits up to `limit` for the end of the last command. Then checks all that have ended.
+    pub async fn await_orders(&mut self, limit: Duration) -> Result<(), Stop> {
+        let last = match self.orders.last_mut() {
+            Some(order) => timeout(limit, order.exit()).await.ok(),
+            None => None,
+        };
+        let mut last = Some(last);
+        for index in (0..self.orders.len()).rev() {
+            let order = &mut self.orders[index];
+            let Some(exit) = last.take().unwrap_or_else(|| order.exit().now_or_never()) else {
+                continue;
+            };
+            let order = self.orders.remove(index);
+            let success = exit.iter().try_for_each(|it| order.check_success(it, &self.cluster));
+            success
+                .and(order.check_steps())
+                .map_err(|why| Property::CommandsTellTheTruth.violated(why))?;
+        }
+        Ok(())
+    }
+}

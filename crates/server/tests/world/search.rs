@@ -1,0 +1,112 @@
+//! Plays seeds.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::sync::Mutex;
+use std::time::Duration;
+
+use tokio::time::sleep;
+
+use crate::log::{self, Log};
+use crate::run::{Property, Run, Stop};
+
+/// The result of a seed.
+#[derive(Debug, PartialEq, Eq)]
+struct Played {
+    end: Result<(), Stop>,
+    answers: usize,
+    epochs: u64,
+    longest_wait: Duration,
+}
+
+fn play(seed: u64) -> (Played, Log) {
+    let ((mut played, hazard), log) = log::record(async {
+        let mut run = Run::new(seed);
+        let end = phases(&mut run).await;
+        let end = match (run.history.check(), run.hazard) {
+            (Err(why), None) => Err(Property::Safety.violated(why)),
+            (Err(_), Some(hazard)) if end.is_ok() => Err(Stop::Excused(hazard)),
+            (Ok(false), _) if end.is_ok() => Err(Stop::Excused("the history is too hard to check")),
+            _ => end,
+        };
+        let (answers, epochs) =
+            (run.history.answers(), crate::truth::Truth::of(&run.cluster).epoch);
+        (Played { end, answers, epochs, longest_wait: run.longest_wait }, run.hazard)
+    });
+    if let Some(panic) = &log.panic {
+        played.end = Err(hazard.map_or(Property::Safety.violated(panic), Stop::Excused));
+    }
+    (played, log)
+}
+
+async fn phases(run: &mut Run) -> Result<(), Stop> {
+    // The handshake protects a cluster from the moment at which its founders have met.
+    sleep(Duration::from_millis(100)).await;
+    run.start_workers();
+    run.start_watches();
+    run.disturb().await?;
+    run.judge_lasting_faults().await?;
+    run.judge_repair().await
+}
+
+/// Plays seeds on all cores, prints a summary, and panics if one has a violation.
+fn search(seeds: Range<u64>) {
+    let (seeds, results) = (Mutex::new(seeds), Mutex::new(Vec::new()));
+    let next = || seeds.lock().unwrap().next();
+    let work = || {
+        while let Some(seed) = next() {
+            let (played, log) = play(seed);
+            if let Err(Stop::Violated(property, why)) = &played.end {
+                println!("seed {seed} violates {property:?}: {why}\n{}\n", log.story.join("\n"));
+            }
+            results.lock().unwrap().push(played);
+        }
+    };
+    std::thread::scope(|scope| {
+        (0..std::thread::available_parallelism().unwrap().get())
+            .for_each(|_| drop(scope.spawn(work)));
+    });
+    let (results, mut ends) = (results.into_inner().unwrap(), BTreeMap::<_, usize>::new());
+    for played in &results {
+        let end = match &played.end {
+            Ok(()) => "pass".to_owned(),
+            Err(Stop::Excused(reason)) => format!("are excused: {reason}"),
+            Err(Stop::Violated(property, _)) => format!("violate {property:?}"),
+        };
+        *ends.entry(end).or_default() += 1;
+    }
+    ends.iter().for_each(|(end, runs)| println!("{runs:7} runs {end}"));
+    let (answers, epochs) =
+        results.iter().fold((0, 0), |(a, e), it| (a + it.answers, e + it.epochs));
+    let longest = results.iter().map(|it| it.longest_wait).max().unwrap_or_default();
+    println!(
+        "{answers} answers, {epochs} changes of the members; the longest wait took {longest:?}"
+    );
+    assert!(!ends.keys().any(|it| it.starts_with("violate")), "SEED=N shows the log of a seed");
+    assert!(ends.get("pass") >= Some(&(results.len() * 3 / 4)), "too many runs are excused");
+}
+
+#[test]
+fn one_seed_gives_one_log() {
+    for seed in 100..104 {
+        assert!(play(seed) == play(seed), "seed {seed}");
+    }
+}
+
+/// `SEEDS=A..B` plays these seeds, and `TWICE=1` compares two runs of each. `SEED=N` prints the log of one,
+/// and with `STEPS=1` also the steps of its replicas.
+#[test]
+#[ignore = "plays the seeds in the environment"]
+fn chosen_seeds() {
+    if let Ok(seed) = std::env::var("SEED") {
+        let (played, log) = play(seed.parse().expect("SEED is a number"));
+        return println!("{}\n{played:?}", log.lines.join("\n"));
+    }
+    let seeds = std::env::var("SEEDS").expect("SEEDS or SEED is set");
+    let (first, end) = seeds.split_once("..").expect("SEEDS has the form A..B");
+    let seeds = first.parse().expect("a number")..end.parse().expect("a number");
+    if std::env::var_os("TWICE").is_some() {
+        return seeds.for_each(|seed| assert!(play(seed) == play(seed), "seed {seed}"));
+    }
+    search(seeds);
+}
