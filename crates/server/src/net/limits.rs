@@ -24,8 +24,8 @@ pub const SLOT_LIMIT: u64 = 1 << 48;
 /// Upper bound of ballot rounds.
 pub const ROUND_LIMIT: u32 = Ballot::ROUND_MAX + 1;
 
-/// Maximum number of conflicts in one reply.
-pub const CONFLICTS_MAX: usize = 100_000;
+/// Maximum number of conflicts in one reply: more than the undecided instances that fit into the memory of a replica.
+pub const CONFLICTS_MAX: usize = 500_000;
 
 /// Size limit of a message that a replica decodes, in bytes: a full batch and its overhead.
 pub const MESSAGE_MAX: usize = 2 * BATCH_BYTES_MAX;

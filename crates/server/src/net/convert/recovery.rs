@@ -1,14 +1,35 @@
 //! Conversion of the messages of recovery.
 
+use prost::Message as _;
+
 use crate::net::convert::MessageCodec;
 use crate::net::invalid_message::{InvalidMessage, present};
-use crate::net::limits::CONFLICTS_MAX;
+use crate::net::limits::{CONFLICTS_MAX, MESSAGE_MAX};
 use crate::net::wire;
 use epaxos_protocol::id::InstanceId;
 use epaxos_protocol::instance::{Phase, Proposal};
 use epaxos_protocol::message::{
     Conflict, Nack, Recover, RecoverReply, Validate, ValidateReply, Waiting,
 };
+
+/// The payload of a reply to Recover that has the commands of the leader's proposal.
+const SAME_AS_INITIAL: wire::Payload =
+    wire::Payload { kind: Some(wire::payload::Kind::Earlier(0)) };
+
+/// The most bytes that an envelope adds to its message.
+const ENVELOPE_BYTES: usize = 64;
+
+/// Returns the conflicts that a reply must name. A replica may retain any number of committed ones, but one of them
+/// decides the validation (rule V2). The memory of a replica limits the undecided ones.
+fn decisive(conflicts: &[Conflict], most: usize) -> &[Conflict] {
+    match conflicts.iter().find(|it| it.committed) {
+        Some(committed) if conflicts.len() > most => std::slice::from_ref(committed),
+        _ => conflicts,
+    }
+}
+
+/// The conflicts in a reply that the releases up to dc0d39c4 accept.
+const RELEASED_CONFLICTS_MAX: usize = 100_000;
 
 impl MessageCodec {
     pub(super) fn recover(self, message: wire::Recover) -> Result<Recover, InvalidMessage> {
@@ -36,15 +57,20 @@ impl MessageCodec {
         if phase == Phase::PreAccepted {
             present(message.initial.as_ref(), "proposal")?;
         }
-        let initial = message.initial.map(|initial| self.proposal(Some(initial), instance));
+        let initial =
+            message.initial.map(|initial| self.proposal(Some(initial), instance)).transpose()?;
+        let payload = match (message.payload, &initial) {
+            (Some(SAME_AS_INITIAL), Some(initial)) => Some(initial.payload.clone()),
+            (payload, _) => payload.map(|payload| self.payload(Some(payload))).transpose()?,
+        };
         Ok(RecoverReply {
             instance,
             ballot,
             phase,
             accepted_ballot: vote,
-            payload: message.payload.map(|payload| self.payload(Some(payload))).transpose()?,
+            payload,
             attributes: self.attributes(message.attributes, instance)?,
-            initial: initial.transpose()?,
+            initial,
         })
     }
 
@@ -107,7 +133,7 @@ impl MessageCodec {
     }
 
     pub(super) fn write_recover_reply(self, message: &RecoverReply) -> wire::RecoverReply {
-        wire::RecoverReply {
+        let mut reply = wire::RecoverReply {
             instance: Some(message.instance.into()),
             ballot: Some(message.ballot.into()),
             phase: wire::Phase::from(message.phase).into(),
@@ -115,7 +141,14 @@ impl MessageCodec {
             payload: message.payload.as_ref().map(Into::into),
             attributes: Some(self.write_attributes(&message.attributes)),
             initial: message.initial.as_ref().map(|initial| self.write_proposal(initial)),
+        };
+        // An earlier release cannot read the reference, so it stands only where that one would reject the message.
+        let is_repeated =
+            message.payload.as_ref() == message.initial.as_ref().map(|it| &it.payload);
+        if is_repeated && reply.encoded_len() > MESSAGE_MAX - ENVELOPE_BYTES {
+            reply.payload = Some(SAME_AS_INITIAL);
         }
+        reply
     }
 
     pub(super) fn write_proposal(self, proposal: &Proposal) -> wire::Proposal {
@@ -157,7 +190,10 @@ impl From<&ValidateReply> for wire::ValidateReply {
         Self {
             instance: Some(message.instance.into()),
             ballot: Some(message.ballot.into()),
-            conflicts: message.conflicts.iter().map(conflict).collect(),
+            conflicts: decisive(&message.conflicts, RELEASED_CONFLICTS_MAX)
+                .iter()
+                .map(conflict)
+                .collect(),
         }
     }
 }
