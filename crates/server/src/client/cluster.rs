@@ -107,9 +107,9 @@ impl ClusterClient {
         let (configured, known) = (self.configured.clone(), self.endpoints());
         let credentials = self.credentials.clone();
         async move {
-            Survey::take(&[&configured, &known], credentials.as_ref(), LOOKUP_TIMEOUT)
-                .await
-                .directory()
+            let survey =
+                Survey::take(&[&configured, &known], credentials.as_ref(), LOOKUP_TIMEOUT).await;
+            survey.latest().map(|_| survey.directory(&known))
         }
     }
 

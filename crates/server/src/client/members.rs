@@ -1,5 +1,8 @@
 //! Leads a cluster to the members of a goal. Each round begins with what the replicas say, so a repeated
 //! command continues where an interrupted one has stopped.
+//!
+//! Once a change may have begun, the command keeps the processes that it has chosen. If another change then
+//! leaves its goal unmet, it fails. It thus never undoes later work.
 
 mod plan;
 mod words;
@@ -9,7 +12,7 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
 pub use self::plan::Goal;
-use self::plan::not_joining;
+use self::plan::{Target, newcomer_at, not_joining};
 pub use self::words::{silence, state};
 use crate::client::survey::Survey;
 use crate::net::client::CallError;
@@ -17,18 +20,20 @@ use crate::net::handshake::history::Roster;
 use crate::net::members::{ANSWER_TIMEOUT, MemberState, MembersError, change};
 use crate::security::credentials::Credentials;
 use epaxos_protocol::epoch::{ChangeRequest, Member, member_list, member_name};
-use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::quorum::ReplicaSet;
 
 /// The state of one command.
 pub struct Change<'a> {
     goal: Goal,
     credentials: Option<&'a Credentials>,
-    /// The last change that the goal has needed.
+    /// The processes that the goal means, once they are final.
+    target: Option<Target>,
+    /// The last epoch that the command has seen, and the members that it wants next.
     wanted: Option<ChangeRequest>,
     /// Whether that change may have begun.
     has_begun: bool,
-    /// The IDs that get another incarnation.
+    /// The IDs that get another incarnation or endpoint.
     new: ReplicaSet,
     /// The identity of the cluster at the addresses of `--config`.
     founders: Option<Roster>,
@@ -54,7 +59,17 @@ impl<'a> Change<'a> {
         on_progress: &'a (dyn Fn(&str) + Sync),
     ) -> Self {
         let (wanted, has_begun, new, said) = Default::default();
-        Self { goal, credentials, wanted, has_begun, new, said, on_progress, founders: None }
+        Self {
+            goal,
+            credentials,
+            target: None,
+            wanted,
+            has_begun,
+            new,
+            said,
+            on_progress,
+            founders: None,
+        }
     }
 
     /// Returns the survey that shows the goal: its epoch is established, and its new members have started.
@@ -64,11 +79,11 @@ impl<'a> Change<'a> {
             let wanted = if let Goal::Apply(endpoints) = &self.goal { &endpoints[..] } else { &[] };
             let survey =
                 Survey::take(&[wanted, known, &found], self.credentials, ANSWER_TIMEOUT).await;
-            let round = if let Some(why) = self.doubt(known, &survey).await {
+            let round = if let Some(why) = self.doubt(known, &survey, start.elapsed()).await {
                 Round::Refused(why)
             } else {
                 found = survey.addresses().unwrap_or(found);
-                self.advance(&survey).await?
+                self.advance(known, &survey).await?
             };
             let is_late = start.elapsed() >= limit;
             match round {
@@ -104,17 +119,27 @@ impl<'a> Change<'a> {
     }
 
     /// Returns a reason to think that the operator means other replicas than those that have answered.
-    async fn doubt(&mut self, known: &[String], survey: &Survey) -> Option<String> {
+    async fn doubt(
+        &mut self,
+        known: &[String],
+        survey: &Survey,
+        elapsed: Duration,
+    ) -> Option<String> {
         let latest = survey.latest()?;
         let wanted = match &self.goal {
             Goal::Apply(wanted) => wanted,
+            Goal::Replace(_) if self.target.is_some() => return None,
             // The new replica may be about to start at the silent address.
             Goal::Replace(id) => {
-                let is_idle = self.new.is_empty()
-                    && survey.newcomer(*id).is_none()
-                    && survey.started().contains(*id);
                 let is_silent = survey.of(*id).any(|it| it.state.is_err());
-                return (is_idle && is_silent).then(|| not_joining(survey, *id));
+                let is_meant =
+                    known.get(id.index()).is_none_or(|at| newcomer_at(survey, *id, at).is_some());
+                let is_doubtful = match survey.newcomer(*id) {
+                    // Only after a while is the configuration more likely to be outdated.
+                    Some(_) => !is_meant && elapsed < GRACE / 2,
+                    None => survey.started().contains(*id),
+                };
+                return (is_doubtful && is_silent).then(|| not_joining(survey, *id));
             }
         };
         if self.founders.is_none() && !known.is_empty() {
@@ -135,13 +160,17 @@ impl<'a> Change<'a> {
         ))
     }
 
-    async fn advance(&mut self, survey: &Survey) -> Result<Round, String> {
+    async fn advance(&mut self, known: &[String], survey: &Survey) -> Result<Round, String> {
         let Some(latest) = survey.latest() else { return Ok(Round::Refused(silence(survey))) };
         let (epoch, present) = (latest.epoch(), latest.members());
-        let planned = self.goal.next_members(survey, latest);
-        if let Some(wanted) = self.wanted.take_if(|wanted| wanted.epoch < epoch)
-            && wanted.members != present
-            && planned.as_ref() != Ok(&present)
+        if self.wanted.as_ref().is_some_and(|wanted| wanted.epoch > epoch) {
+            return Ok(Round::Waiting(progress(survey, latest)));
+        }
+        let target =
+            self.target.clone().map_or_else(|| self.goal.resolve(known, survey, latest), Ok);
+        let planned = target.as_ref().ok().and_then(|it| it.next_members(&present));
+        if self.wanted.as_ref().is_some_and(|it| it.epoch < epoch && it.members != present)
+            && planned.as_ref() != Some(&present)
         {
             return Err(format!(
                 "a concurrent change has won: epoch {epoch} has the members {}; repeat this command if \
@@ -149,12 +178,27 @@ impl<'a> Change<'a> {
                 with_endpoints(&present)
             ));
         }
-        let members = match planned {
-            Ok(members) => members,
-            Err(why) => return Ok(Round::Refused(why)),
+        let (Some(members), Ok(target)) = (planned, target.clone()) else {
+            return Ok(Round::Refused(target.err().unwrap_or_default()));
         };
-        let ids = ReplicaId::all(present.len());
-        let states: Vec<_> = ids.clone().filter_map(|id| survey.member(id)).collect();
+        let is_same_step = self.wanted.as_ref().is_some_and(|it| it.epoch == epoch);
+        self.wanted = Some(ChangeRequest { epoch, members: members.clone() });
+        let round = self.take_step(survey, latest, members, is_same_step).await?;
+        self.target = matches!(round, Round::Waiting(_)).then_some(target).or(self.target.take());
+        Ok(round)
+    }
+
+    /// Begins the change to these members, or waits for it.
+    async fn take_step(
+        &mut self,
+        survey: &Survey,
+        latest: &MemberState,
+        members: Vec<Member>,
+        is_same_step: bool,
+    ) -> Result<Round, String> {
+        let (epoch, present) = (latest.epoch(), latest.members());
+        let states: Vec<_> =
+            ReplicaId::all(present.len()).filter_map(|id| survey.member(id)).collect();
         let is_sealed =
             |it: &MemberState| it.membership.number() == epoch && it.membership.seal.is_some();
         let is_changing = states.iter().any(|(_, it)| is_sealed(it))
@@ -166,24 +210,26 @@ impl<'a> Change<'a> {
         let kept: Vec<_> = states.iter().filter(|(_, it)| is_kept(&it.replica)).collect();
         let joining =
             kept.iter().filter(|(_, it)| it.is_joining()).map(|(_, it)| it.replica).collect();
-        self.new =
-            self.new | joining | ReplicaId::all(members.len()).filter(|id| !is_kept(id)).collect();
+        let differs = |id: &ReplicaId| present.get(id.index()) != Some(&members[id.index()]);
+        self.new = self.new | joining | ReplicaId::all(members.len()).filter(differs).collect();
         let waiting = Round::Waiting(progress(survey, latest));
-        if members == present {
-            let before = latest.latest.as_ref().map_or(REPLICAS_MAX, |it| it.previous_size);
-            let mut new = ids.filter(|id| self.new.contains(*id) || id.index() >= before);
-            let is_done =
-                !is_changing && (epoch == 0 || new.all(|id| survey.started().contains(id)));
+        // Before the first change, each replica has only its own configuration to go by.
+        let is_disputed =
+            epoch == 0 && states.iter().any(|(_, it)| it.endpoints != latest.endpoints);
+        if members == present && !is_disputed {
+            let is_done = self.have_all_started(survey, latest)? && !is_changing;
             return Ok(if is_done { Round::Done } else { waiting });
         }
         let request = ChangeRequest { epoch, members };
-        self.has_begun = is_changing || self.has_begun && self.wanted.is_some();
-        self.wanted = Some(request.clone());
-        if is_changing || !joining.is_empty() {
+        self.has_begun = is_changing || self.has_begun && is_same_step;
+        let has_moved = |id: usize| request.members[id] != present[id];
+        // A joining member may need the new endpoints to recognize its cluster.
+        if is_changing
+            || !joining.is_empty() && !kept.iter().any(|(_, it)| has_moved(it.replica.index()))
+        {
             return Ok(waiting);
         }
         // A replica that has moved hears no answers yet.
-        let has_moved = |id: usize| request.members[id] != present[id];
         let receiver = kept.iter().min_by_key(|(_, it)| {
             (it.trouble.is_some(), it.membership.number() < epoch, has_moved(it.replica.index()))
         });
@@ -191,6 +237,30 @@ impl<'a> Change<'a> {
             return Ok(Round::Refused("no member that would continue has answered".to_owned()));
         };
         self.request(address, receiver.replica, &request).await
+    }
+
+    /// Returns whether all new and moved members have started the latest epoch. Fails if one never will.
+    fn have_all_started(&self, survey: &Survey, latest: &MemberState) -> Result<bool, String> {
+        let Some(epoch) = &latest.latest else { return Ok(true) };
+        let mut have_all = true;
+        for id in ReplicaSet::all(epoch.members.len()).without(survey.started()).iter() {
+            let is_new = self.new.contains(id) || id.index() >= epoch.previous_size;
+            let is_meant = is_new || matches!(self.goal, Goal::Apply(_));
+            if let Some(why) =
+                survey.member(id).and_then(|(_, it)| it.old_copy()).filter(|_| is_meant)
+            {
+                return Err(format!("epoch {} has begun, but {why}", epoch.number));
+            }
+            let successor = newcomer_at(survey, id, &epoch.members[id.index()].endpoint);
+            if is_new && successor.is_some_and(|it| !epoch.names(id, it.membership.incarnation)) {
+                return Err(format!(
+                    "{id} has lost its data again before it could start epoch {}; repeat this command",
+                    epoch.number
+                ));
+            }
+            have_all &= !is_new;
+        }
+        Ok(have_all)
     }
 
     async fn request(

@@ -77,19 +77,20 @@ impl Survey {
                 .filter(|it| it.trouble.is_none() && it.founders.overlaps(&one.founders))
                 .count()
         };
+        // In epoch 0, a replica that has just moved has a configuration of its own.
+        let alike = |one: &MemberState| states().filter(|it| it.endpoints == one.endpoints).count();
         let informed = states().filter(|it| !it.is_joining() || it.latest.is_some());
-        informed
-            .rev()
-            .max_by_key(|it| (kin(it), it.epoch(), it.trouble.is_none(), it.membership.number()))
+        informed.rev().max_by_key(|it| {
+            (kin(it), it.epoch(), it.trouble.is_none(), it.membership.number(), alike(it))
+        })
     }
 
-    /// Returns the [addresses](Self::addresses), and the IDs whose address is foreign.
-    pub(super) fn directory(&self) -> Option<(Vec<String>, ReplicaSet)> {
-        let addresses = self.addresses()?;
-        let foreign = ReplicaId::all(addresses.len())
-            .filter(|id| self.is_foreign(&addresses[id.index()]))
-            .collect();
-        Some((addresses, foreign))
+    /// Returns the [addresses](Self::addresses) or else the `known` ones, and the IDs whose address is foreign.
+    pub(super) fn directory(&self, known: &[String]) -> (Vec<String>, ReplicaSet) {
+        let addresses = self.addresses().unwrap_or_else(|| known.to_vec());
+        let numbered = ReplicaId::all(REPLICAS_MAX).zip(&addresses);
+        let foreign = numbered.filter(|(_, at)| self.is_foreign(at)).map(|(id, _)| id).collect();
+        (addresses, foreign)
     }
 
     /// Returns the answers for one ID.
@@ -124,10 +125,15 @@ impl Survey {
         present.flat_map(|it| it.membership.started.without(it.replica.into()).iter()).collect()
     }
 
-    /// Whether the members have changed, and the replica at this address has other data than they.
+    /// Whether the replica at this address has other data than the members. In epoch 0 it must also belong to a
+    /// cluster that works: a founder that has met nobody shares no founder with the others either.
     pub fn is_foreign(&self, address: &str) -> bool {
-        let latest = self.latest().filter(|it| it.epoch() > 0);
-        latest.is_some_and(|it| self.strangers(&it.founders).any(|it| it.address == address))
+        let Some(latest) = self.latest() else { return false };
+        let works_elsewhere = |it: &MemberState| {
+            it.trouble.is_none() && it.founders.is_foreign_to(&latest.founders, it.endpoints.len())
+        };
+        let mut strangers = self.strangers(&latest.founders).filter(|it| it.address == address);
+        strangers.any(|it| latest.epoch() > 0 || it.state.as_ref().is_ok_and(works_elsewhere))
     }
 
     /// Returns the answers of replicas that neither have these founders nor wait to join.
@@ -156,8 +162,7 @@ pub async fn find_members_and_strangers(
     known: &[String],
     credentials: Option<&Credentials>,
 ) -> (Vec<String>, ReplicaSet) {
-    let survey = Survey::take(&[known], credentials, LOOKUP_TIMEOUT).await;
-    survey.directory().unwrap_or_else(|| (known.to_vec(), ReplicaSet::NONE))
+    Survey::take(&[known], credentials, LOOKUP_TIMEOUT).await.directory(known)
 }
 
 /// How long a client waits for the members that one replica knows.

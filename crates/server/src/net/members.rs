@@ -7,6 +7,7 @@ use tonic::Code;
 use tonic::transport::Channel;
 
 use crate::net::client::{CallError, send};
+use crate::net::handshake::OLD_COPY;
 use crate::net::handshake::history::Roster;
 use crate::net::liveness::{Dialer, Distance};
 use crate::net::wire;
@@ -59,6 +60,11 @@ impl MemberState {
     /// Whether the replica has never been in an epoch.
     pub fn is_joining(&self) -> bool {
         self.membership.standing == Standing::Joining
+    }
+
+    /// Returns its trouble if that is an old copy of its data. Waiting does not help then.
+    pub(crate) fn old_copy(&self) -> Option<&str> {
+        self.trouble.as_deref().filter(|why| why.contains(OLD_COPY))
     }
 
     /// Returns what [`ChangeRequest::admit`] needs to know. `None` if the replica takes no part.
