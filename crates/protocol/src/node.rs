@@ -20,15 +20,18 @@
 mod action;
 mod batcher;
 mod clients;
+mod epochs;
 mod gate;
 mod outbox;
 mod sweeps;
 mod watch_queue;
 mod watches;
+mod withheld;
 
 use std::collections::VecDeque;
 use std::sync::Arc;
 
+use crate::attributes::Dependencies;
 use crate::command::{Command, Key, Payload};
 use crate::epoch::{ChangeRequest, Incarnation};
 use crate::host::{HostError, Restartable};
@@ -76,6 +79,7 @@ impl Default for NodeOptions {
 /// A replica with its gate, its batcher, its clients, and the outputs that wait for the disk. `C` is the
 /// way back to a client.
 #[derive(Clone, Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub struct Node<C, G = OpenGate> {
     stepper: Stepper,
     gate: G,
@@ -86,6 +90,10 @@ pub struct Node<C, G = OpenGate> {
     permits_sweeps: bool,
     /// The last sweep that this node has proposed.
     last_sweep: Option<Command>,
+    /// The withheld instances on which a command of this node depends.
+    pointed_out: Dependencies,
+    /// Whether a joining replica may follow an epoch that names it.
+    may_enter: bool,
     /// `None` if the replica has no journal, or the disk has failed.
     outbox: Option<Outbox>,
     actions: VecDeque<Action<C>>,
@@ -124,6 +132,8 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
             watches: Watches::default(),
             permits_sweeps: false,
             last_sweep: None,
+            pointed_out: Dependencies::NONE,
+            may_enter: true,
             outbox,
             actions: VecDeque::new(),
             connected: ReplicaSet::default(),
@@ -139,6 +149,9 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
 
     /// Accepts a message of another replica.
     pub fn receive(&mut self, envelope: Envelope) {
+        if !self.may_enter && self.is_admitted_by(&envelope) {
+            return self.actions.push_back(Action::Report(NodeReport::Lost(envelope)));
+        }
         self.gate.arrive(envelope);
     }
 

@@ -32,6 +32,7 @@ pub enum NodeReport {
     Skipped,
     /// The gate holds a message.
     Held(Envelope, HeldBy),
-    /// The node does not send this message, because the other replicas reject it.
+    /// The node does not send this message, because the other replicas reject it. Or the message reports an epoch
+    /// that the replica may not enter yet.
     Lost(Envelope),
 }

@@ -90,7 +90,7 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
     }
 
     /// Ends all watches, and discards their updates.
-    pub(super) fn end_watches(&mut self, why: &Arc<str>) {
+    pub fn end_watches(&mut self, why: &Arc<str>) {
         let open = std::mem::take(&mut self.watches.open);
         self.watches.ended.extend(open.into_keys().map(|id| (id, why.clone())));
         self.restart_recording();

@@ -17,6 +17,25 @@ use crate::thresholds::Threshold;
 use crate::time::Time;
 
 impl<M: StateMachine> Replica<M> {
+    /// Returns the prefix of each row in which this replica has all decisions.
+    #[doc(hidden)]
+    pub fn committed_prefixes(&self) -> Dependencies {
+        Dependencies::from_prefixes(
+            |row| self.execution.committed(row),
+            self.options.quorums.replicas(),
+        )
+    }
+
+    /// Returns the rows whose first undecided slot is in use, or is needed for an execution.
+    #[doc(hidden)]
+    pub fn open_rows(&self) -> ReplicaSet {
+        let is_open = |row: &ReplicaId| {
+            let first = InstanceId::new(*row, self.execution.committed(*row));
+            self.durable.instances.get(first).is_some() || self.recoveries.contains(first)
+        };
+        ReplicaId::all(self.options.quorums.replicas()).filter(is_open).collect()
+    }
+
     /// Asks replicas whose messages may have been lost for their progress.
     pub(super) fn request_progress(&mut self, peers: ReplicaSet, out: &mut Vec<Output>) {
         if !self.rules.requests_progress() {
@@ -42,7 +61,7 @@ impl<M: StateMachine> Replica<M> {
         out: &mut Vec<Output>,
     ) {
         let replicas = self.options.quorums.replicas();
-        let decided = Dependencies::from_prefixes(|row| self.execution.committed(row), replicas);
+        let decided = self.committed_prefixes();
         // The sum over all rows. With large commands, replicas may retain fewer instances per row.
         // A replica ignores messages beyond its reach, so it must not wait for a larger gap.
         let reach = self.options.thresholds[Threshold::SlotsAhead];

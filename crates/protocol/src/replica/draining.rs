@@ -48,8 +48,7 @@ impl<M: StateMachine> Replica<M> {
     /// Whether this replica would take no part in the recovery of some instance during a drain.
     pub(crate) fn withholds(&self) -> bool {
         let (own, replicas) = (self.id(), self.options.quorums.replicas());
-        self.undecided()
-            .any(|id| could_hide_conflict(own, id, replicas) && self.may_hide_conflict(id))
+        self.withheld().any(|id| could_hide_conflict(own, id, replicas))
     }
 
     /// D3, D4: works on every undecided slot inside the cut, if the cut is known.

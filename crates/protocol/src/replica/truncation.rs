@@ -62,7 +62,8 @@ impl<M: StateMachine> Replica<M> {
 
     /// Returns, for each row, the prefix that ends with the last committed instance. It may contain
     /// undecided instances.
-    fn last_decided(&self) -> Dependencies {
+    #[doc(hidden)]
+    pub fn last_decided(&self) -> Dependencies {
         let last = |row: ReplicaId| {
             let prefix = self.execution.committed(row);
             let beyond = self.durable.instances.row_from(row, prefix);

@@ -154,6 +154,13 @@ impl<M: StateMachine> Replica<M> {
             && instances.get(id).is_some_and(|known| self.rules.may_hide_conflict(installed, known))
     }
 
+    /// Returns the undecided instances from whose recovery this replica withholds.
+    pub(crate) fn withheld(&self) -> impl Iterator<Item = InstanceId> {
+        let may_withhold = self.durable.installed != Dependencies::NONE;
+        let undecided = may_withhold.then(|| self.undecided()).into_iter().flatten();
+        undecided.filter(|id| self.may_hide_conflict(*id))
+    }
+
     /// Asks the replicas that may not have executed all installed instances for their progress. They
     /// reply with a report, or learn that they lag.
     pub(in crate::replica) fn ask_for_installed(&self, out: &mut Vec<Output>) {
