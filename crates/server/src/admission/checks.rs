@@ -1,31 +1,31 @@
 //! Which peers a replica accepts. `docs/admission.md` has the argument.
 
 use crate::admission::peers::{Introduction, Peers};
+use crate::net::handshake::Rejection;
 use crate::net::handshake::place::resembles;
-use crate::net::handshake::{Hello, Rejection};
 
 impl Peers {
     /// Checks whether a peer belongs to the cluster, with its latest data.
-    pub fn check(&self, me: &Hello, them: &Introduction) -> Result<(), Rejection> {
+    pub fn check(&self, them: &Introduction) -> Result<(), Rejection> {
         let id = them.hello.replica;
         if self.own.is_none() && them.history.place.is_none() {
-            self.check_configuration(me, them)?;
-            self.check_cluster(me, them)?;
-            return self.check_data(me, them);
+            self.check_configuration(them)?;
+            self.check_cluster(them)?;
+            return self.check_data(them);
         }
-        if id == me.replica {
+        if id == self.me.replica {
             return Err(Rejection::SameReplica(id));
         }
         if !them.follows_changes() {
             return Err(Rejection::Earlier(id));
         }
-        let (hello, roster) = (self.hello(me), self.roster(me));
+        let (hello, roster) = (self.hello(), self.roster());
         if roster.is_empty() || them.history.roster.is_empty() {
             let fits = self.is_embedded || resembles(&hello.endpoints, &them.hello.endpoints);
-            return if fits { self.check_data(me, them) } else { hello.check(&them.hello, None) };
+            return if fits { self.check_data(them) } else { hello.check(&them.hello, None) };
         }
-        self.check_cluster(me, them)?;
-        self.check_data(me, them)?;
+        self.check_cluster(them)?;
+        self.check_data(them)?;
         if self.is_embedded {
             return Ok(());
         }
@@ -38,16 +38,16 @@ impl Peers {
             });
         }
         // Without a common founder, one of the two starts for the first time.
-        if roster.overlaps(&them.history.roster) || self.is_denied_by(me, them) {
+        if roster.overlaps(&them.history.roster) || self.is_denied_by(them) {
             return Ok(());
         }
         hello.check(&them.hello, None)
     }
 
-    fn check_configuration(&self, me: &Hello, them: &Introduction) -> Result<(), Rejection> {
+    fn check_configuration(&self, them: &Introduction) -> Result<(), Rejection> {
         let id = them.hello.replica;
         let is_known = self.all[id.index()].incarnation == Some(them.hello.incarnation);
-        match me.check(&them.hello, None) {
+        match self.me.check(&them.hello, None) {
             Err(Rejection::Endpoint { replica, theirs, ours, .. }) if replica == id && is_known => {
                 Err(Rejection::Moved { replica, from: ours, to: theirs })
             }
@@ -55,26 +55,26 @@ impl Peers {
         }
     }
 
-    fn check_cluster(&self, me: &Hello, them: &Introduction) -> Result<(), Rejection> {
+    fn check_cluster(&self, them: &Introduction) -> Result<(), Rejection> {
         let id = them.hello.replica;
         if self.origin != them.history.origin {
-            let mut both = [(me.replica, self.origin), (id, them.history.origin)];
+            let mut both = [(self.me.replica, self.origin), (id, them.history.origin)];
             both.sort_unstable();
             return Err(Rejection::Origin(both));
         }
         let founders = match (&self.own, them.history.place) {
-            (None, _) => me.endpoints.len(),
+            (None, _) => self.me.endpoints.len(),
             (_, None) => them.hello.endpoints.len(),
             // Each of them has the roster of a majority, whatever its size.
             _ => 0,
         };
-        if self.roster(me).is_foreign_to(&them.history.roster, founders) {
-            return Err(Rejection::Stranger(id.min(me.replica), id.max(me.replica)));
+        if self.roster().is_foreign_to(&them.history.roster, founders) {
+            return Err(Rejection::Stranger(id.min(self.me.replica), id.max(self.me.replica)));
         }
         Ok(())
     }
 
-    fn check_data(&self, me: &Hello, them: &Introduction) -> Result<(), Rejection> {
+    fn check_data(&self, them: &Introduction) -> Result<(), Rejection> {
         let (id, place) = (them.hello.replica, them.place());
         if let Some(known) = self.all[id.index()].incarnation
             && place.is_founder()
@@ -85,7 +85,8 @@ impl Peers {
         }
         let starts = self.starts.as_ref().filter(|own| own.holder(id) == place.incarnation);
         if starts.is_some_and(|own| own.is_missing_in(id, &them.history.starts)) {
-            let evidence = format!("{} knows a start of it that the copy does not", me.replica);
+            let evidence =
+                format!("{} knows a start of it that the copy does not", self.me.replica);
             return Err(Rejection::Outdated(id, evidence));
         }
         Ok(())
@@ -103,19 +104,19 @@ impl Peers {
 
     /// Stops a founder whose cluster has grown without its data. Such founders may be a majority of their
     /// outdated configuration, and would take the true members for strangers.
-    pub fn note_displacement(&mut self, me: &Hello, them: &Introduction) -> Result<(), Rejection> {
-        let (listed, own) = (&them.hello.endpoints, me.replica.index());
+    pub fn note_displacement(&mut self, them: &Introduction) -> Result<(), Rejection> {
+        let (listed, own) = (&them.hello.endpoints, self.me.replica.index());
         let is_displaced = self.own.is_none()
             && self.origin.is_none()
             && !self.is_embedded
             && them.place().epoch > 0
-            && listed.len() > me.endpoints.len()
-            && (listed[own] == me.endpoints[own] || resembles(listed, &me.endpoints))
-            && self.is_denied_by(me, them);
+            && listed.len() > self.me.endpoints.len()
+            && (listed[own] == self.me.endpoints[own] || resembles(listed, &self.me.endpoints))
+            && self.is_denied_by(them);
         if !is_displaced {
             return Ok(());
         }
-        let rejection = Rejection::Displaced(me.replica, them.hello.replica);
+        let rejection = Rejection::Displaced(self.me.replica, them.hello.replica);
         self.all[them.hello.replica.index()].knows_more = Some(rejection.clone());
         Err(rejection)
     }
@@ -130,9 +131,9 @@ impl Peers {
     }
 
     /// Whether this replica claims to be a founder, and the peer knows better.
-    pub fn is_denied_by(&self, me: &Hello, them: &Introduction) -> bool {
-        let known = them.history.roster.0[me.replica.index()];
+    pub fn is_denied_by(&self, them: &Introduction) -> bool {
+        let known = them.history.roster.0[self.me.replica.index()];
         self.place().is_founder()
-            && known.map_or(them.expects_no_founder, |it| it != me.incarnation)
+            && known.map_or(them.expects_no_founder, |it| it != self.me.incarnation)
     }
 }

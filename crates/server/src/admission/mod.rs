@@ -18,11 +18,17 @@
 //! a moment. If a majority of the replicas keeps rejecting one replica, the cluster continues
 //! without it. The replica is then [excluded](MembershipStatus::Excluded), and its process should
 //! end.
+//!
+//! `Peers` makes all these decisions, and has no I/O: see `verdicts`, `checks` and `changes`. This file only
+//! shares it between tasks, and carries out its effects. `metadata` converts what it reads and says.
 
 mod changes;
 mod checks;
+mod metadata;
 mod peers;
+mod verdicts;
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
@@ -31,19 +37,17 @@ use futures::future::BoxFuture;
 use tokio::sync::watch;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
+use tonic::Status;
 use tonic::metadata::MetadataMap;
-use tonic::{Code, Status};
 use tracing::warn;
 
-use crate::admission::peers::{Introduction, Peer, PeerRejection, Peers, Stream};
-use crate::net::handshake::history::{FEATURES, Footprint, Starts};
-use crate::net::handshake::{
-    Admitted, AnswerError, COPY, Handshake, Hello, HelloError, KNOWN_AS, LogIncarnation, MOVED,
-    OUTDATED, REJECTION, REMOVED, REPLICAS, RESTARTED, Rejection, SECOND, insert,
-};
-use epaxos_protocol::epoch::Standing;
-use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
+use crate::admission::peers::{Effect, NoTransactions, Peers};
+use crate::net::handshake::history::{Footprint, Roster, Starts};
+use crate::net::handshake::{Admitted, AnswerError, Handshake, Hello, LogIncarnation};
+use epaxos_protocol::epoch::{self, Membership};
+use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::time::Time;
 
 pub use self::peers::MembershipStatus;
 
@@ -122,22 +126,25 @@ pub struct PeerAdmission(Arc<AdmissionState>);
 #[derive(Debug)]
 struct AdmissionState {
     identity: Hello,
+    start: Instant,
     report: RejectionReporter,
     record: PeerRecorder,
     peers: Mutex<Peers>,
+    /// What ends each open stream, by its number.
+    ends: Mutex<BTreeMap<u64, CancellationToken>>,
     /// `None` without a data folder.
     stored: OnceLock<StoredPast>,
     status: watch::Sender<MembershipStatus>,
-    /// See [`PeerAdmission::waiting`].
     waiting: watch::Sender<ReplicaSet>,
 }
 
 /// An open stream from a peer. Dropping it records the end of the stream.
-struct OpenStream(PeerAdmission, Arc<Introduction>);
+struct OpenStream(PeerAdmission, u64);
 
 impl Drop for OpenStream {
     fn drop(&mut self) {
-        self.0.peers().streams.retain(|stream| !Arc::ptr_eq(&stream.caller, &self.1));
+        self.0.peers().streams.retain(|stream| stream.number != self.1);
+        self.0.ends().remove(&self.1);
     }
 }
 
@@ -155,49 +162,33 @@ impl PeerAdmission {
         known: &[(ReplicaId, LogIncarnation)],
         record: PeerRecorder,
     ) -> Self {
-        // A peer with another configuration may have an id that this cluster does not have, such as
-        // R8.
-        let mut peers = vec![Peer::default(); REPLICAS_MAX];
-        for (id, incarnation) in known {
-            peers[id.index()].incarnation = Some(*incarnation);
-        }
-        let (status, _) = watch::channel(MembershipStatus::Member);
-        let peers = Mutex::new(Peers { all: peers, ..Peers::default() });
-        let (stored, waiting) = Default::default();
-        Self(Arc::new(AdmissionState { identity, report, record, peers, stored, status, waiting }))
+        Self(Arc::new(AdmissionState {
+            peers: Peers::new(identity.clone(), known).into(),
+            identity,
+            start: Instant::now(),
+            report,
+            record,
+            ends: Mutex::default(),
+            stored: OnceLock::new(),
+            status: watch::Sender::new(MembershipStatus::Member),
+            waiting: watch::Sender::default(),
+        }))
     }
 
     /// Lets the handshakes recognize old copies of data folders. `starts` are on the disk, and end with the
     /// present one. Call this once, before the first handshake.
     pub fn compare_past(&self, starts: Starts, past: StoredPast) {
-        self.peers().transacting = starts.transacting;
-        self.peers().origin = starts.origin;
-        self.peers().starts = Some(starts);
+        let mut peers = self.peers();
+        (peers.transacting, peers.origin) = (starts.transacting, starts.origin);
+        peers.starts = Some(starts);
+        peers.at_start = past.at_start.get(self.identity().replica.index()).copied();
         self.0.stored.set(past).expect("a replica has one data folder");
     }
 
     /// Takes over and stores the origin of a cluster. Call this only for a replica that executes nothing
     /// before it has installed a snapshot of that cluster.
     pub fn adopt_origin(&self, origin: Option<u64>) {
-        self.set_origin(&mut self.peers(), origin);
-    }
-
-    fn set_origin(&self, peers: &mut Peers, origin: Option<u64>) {
-        peers.origin = origin;
-        if let (Some(starts), Some(stored)) = (&mut peers.starts, self.0.stored.get()) {
-            starts.origin = origin;
-            (stored.record)(starts.clone());
-        }
-    }
-
-    /// Records that all peers run in this process, and so have the features of this program.
-    pub(crate) fn set_embedded(&self) {
-        self.peers().is_embedded = true;
-    }
-
-    /// Returns whether all peers run in this process.
-    pub(crate) fn is_embedded(&self) -> bool {
-        self.peers().is_embedded
+        self.decide(|peers| peers.set_origin(origin));
     }
 
     /// Returns the features of a peer. `None` before its first handshake.
@@ -210,83 +201,6 @@ impl PeerAdmission {
         self.0.status.send_replace(MembershipStatus::Excluded(reason));
     }
 
-    /// Records what an accepted peer has said.
-    fn learn(&self, peers: &mut Peers, them: &Introduction) {
-        let (id, history) = (them.hello.replica, &them.history);
-        peers.has_spoken = true;
-        // Until an epoch names a joining replica, it has nothing in common with the cluster.
-        if them.place().is_joining() || peers.roster(self.identity()).is_empty() {
-            return;
-        }
-        let supports: Vec<_> = history.supports.iter().cloned().collect();
-        let lacking: Vec<_> =
-            FEATURES.into_iter().filter(|it| !history.supports.contains(*it)).collect();
-        let before = peers.all[id.index()].supports.replace(supports.clone());
-        if before != Some(supports) && !lacking.is_empty() {
-            warn!(target: LOG_TARGET, "{id} runs an earlier release, without these features: {}", lacking.join(", "));
-        }
-        // The features reach the disk first: a stored incarnation without them means an earlier release.
-        if peers.learn_transacting(self.identity(), them)
-            && let (Some(starts), Some(stored)) = (&mut peers.starts, self.0.stored.get())
-        {
-            starts.transacting = peers.transacting;
-            (stored.record)(starts.clone());
-        }
-        self.learn_roster(peers, them);
-    }
-
-    fn learn_roster(&self, peers: &mut Peers, them: &Introduction) {
-        if peers.learn_roster(self.identity(), &them.history.roster) {
-            let known = ReplicaId::all(REPLICAS_MAX).zip(&peers.all);
-            let known = known.filter_map(|(id, peer)| Some((id, peer.incarnation?)));
-            (self.0.record.0)(known.collect());
-        }
-    }
-
-    /// Records the last start of a peer that has accepted this replica. Before that, the peer may still find
-    /// its data outdated. Its true folder would then lack the recorded start.
-    fn learn_start(&self, peers: &mut Peers, them: &Introduction) {
-        let (id, holder) = (them.hello.replica, them.place().incarnation);
-        if peers.holder(id) == Some(holder)
-            && let (Some(starts), Some(stored)) = (&mut peers.starts, self.0.stored.get())
-            && let Some(last) = them.history.starts.last()
-            && starts.set_holder(id, holder) | starts.learn(id, *last)
-        {
-            (stored.record)(starts.clone());
-        }
-    }
-
-    /// Checks a peer, and checks this replica against the footprint at the peer. `own` is the present
-    /// footprint of this replica, if it was taken after the peer's.
-    fn check(
-        &self,
-        peers: &mut Peers,
-        them: &Introduction,
-        own: Option<&Footprint>,
-    ) -> Result<(), Rejection> {
-        let (me, id) = (self.identity(), them.hello.replica);
-        peers.all[id.index()].introduced = Some(them.clone());
-        peers.note_displacement(me, them)?;
-        peers.check(me, them)?;
-        // The replica may have used slots again since its start, but no peer knows that yet.
-        let at_start = self.0.stored.get().filter(|_| !peers.has_spoken);
-        let own = at_start.map(|stored| &stored.at_start[me.replica.index()]).or(own);
-        let own = own.filter(|own| own.place.incarnation == peers.place().incarnation);
-        let knows_me = !peers.place().is_founder()
-            || them.history.roster.0[me.replica.index()] == Some(me.incarnation);
-        let footprints = own.zip(them.history.footprint.as_ref()).filter(|_| knows_me);
-        let evidence = footprints.and_then(|(own, known)| own.lacks(me.replica, id, known));
-        let knows_more = &mut peers.all[id.index()].knows_more;
-        *knows_more = knows_more.take().or(evidence.map(|it| Rejection::Outdated(me.replica, it)));
-        knows_more.clone().map_or(Ok(()), Err)
-    }
-
-    /// Returns the present footprints of all replicas. Empty without a data folder.
-    async fn footprints(&self) -> Vec<Footprint> {
-        let Some(stored) = self.0.stored.get() else { return Vec::new() };
-        (stored.footprints)().await.unwrap_or_default()
-    }
-
     /// Returns the data with which the replica identifies itself.
     pub fn identity(&self) -> &Hello {
         &self.0.identity
@@ -297,175 +211,187 @@ impl PeerAdmission {
         self.0.status.subscribe()
     }
 
+    /// Returns the present footprints of all replicas. Empty without a data folder.
+    async fn footprints(&self) -> Vec<Footprint> {
+        let Some(stored) = self.0.stored.get() else { return Vec::new() };
+        (stored.footprints)().await.unwrap_or_default()
+    }
+
     fn peers(&self) -> MutexGuard<'_, Peers> {
         self.0.peers.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Reports that `by` rejects `target`, unless the last report said the same.
-    fn report(&self, peer: &mut Peer, by: ReplicaId, target: ReplicaId, why: &dyn fmt::Display) {
-        let message = format!("{by} rejects {target}: {why}");
-        let reported = &mut peer.reported[usize::from(target == self.identity().replica)];
-        if reported.as_ref() != Some(&message) {
-            (self.0.report.0)(&message);
-            *reported = Some(message);
-        }
+    fn ends(&self) -> MutexGuard<'_, BTreeMap<u64, CancellationToken>> {
+        self.0.ends.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Rejects the replica `them`. Returns the status for the caller.
-    fn reject(&self, peers: &mut Peers, them: ReplicaId, rejection: &Rejection) -> Status {
-        let me = self.identity().replica;
-        let is_own = matches!(rejection, Rejection::Outdated(id, _) | Rejection::Displaced(id, _) if *id == me);
-        let (by, target) = if is_own { (them, me) } else { (me, them) };
-        self.report(&mut peers.all[them.index()], by, target, rejection);
-        self.update_status(peers);
-        let mut status = Status::failed_precondition(rejection.to_string());
-        *status.metadata_mut() = peers.metadata(self.identity(), None);
-        // The word of a replica that is no member must stop nobody.
-        if !is_own && peers.membership().is_member() {
-            insert(status.metadata_mut(), REJECTION, rejection.kind());
+    /// Makes a decision, and carries out its effects before any other task can make one.
+    fn decide<T>(&self, decision: impl FnOnce(&mut Peers) -> T) -> T {
+        let mut peers = self.peers();
+        let verdict = decision(&mut peers);
+        for effect in peers.effects.drain(..) {
+            match effect {
+                Effect::Report(sentence) => self.announce(&sentence),
+                Effect::Warn(sentence) => warn!(target: LOG_TARGET, "{sentence}"),
+                Effect::StorePeers(known) => (self.0.record.0)(known),
+                Effect::StoreStarts(starts) => {
+                    self.0.stored.get().inspect(|stored| (stored.record)(starts));
+                }
+                Effect::EndStream(number) => {
+                    self.ends().get(&number).inspect(|end| end.cancel());
+                }
+            }
         }
-        status
-    }
-
-    /// Updates the membership status.
-    fn update_status(&self, peers: &Peers) {
-        let status = peers.status(self.identity());
+        self.0
+            .waiting
+            .send_if_modified(|before| std::mem::replace(before, peers.waiting) != peers.waiting);
+        let status = peers.status();
         self.0.status.send_if_modified(|before| {
-            let changed = *before != status && !matches!(before, MembershipStatus::Excluded(_));
-            if changed {
+            let changes = *before != status && !matches!(before, MembershipStatus::Excluded(_));
+            if changes {
                 *before = status;
             }
-            changed
+            changes
         });
+        verdict
+    }
+}
+
+/// For the event loop. `Peers` says what each method means.
+impl PeerAdmission {
+    /// Records that all peers run in this process, and so have the features of this program.
+    pub(crate) fn set_embedded(&self) {
+        self.peers().is_embedded = true;
+    }
+
+    pub(crate) fn is_embedded(&self) -> bool {
+        self.peers().is_embedded
+    }
+
+    pub(crate) fn follow(&self, own: Arc<Membership>, endpoints: &[String]) -> ReplicaSet {
+        self.decide(|peers| peers.follow(own, endpoints))
+    }
+
+    pub(crate) fn enroll(&self, by: ReplicaId) -> Option<ReplicaSet> {
+        self.decide(|peers| peers.enroll(by))
+    }
+
+    pub(crate) fn forget(&self, id: ReplicaId) {
+        self.decide(|peers| peers.forget(id));
+    }
+
+    pub(crate) fn note_outdated(&self, by: ReplicaId, evidence: String) {
+        self.decide(|peers| peers.note_outdated(by, evidence));
+    }
+
+    /// Returns the endpoint that the last caller with this ID has named as its own. It must have the
+    /// incarnation `of`, if there is one.
+    pub(crate) fn claimed_endpoint(
+        &self,
+        id: ReplicaId,
+        of: Option<epoch::Incarnation>,
+    ) -> Option<String> {
+        let peers = self.peers();
+        let callers =
+            peers.callers(id).filter(|it| of.is_none_or(|of| it.place().incarnation == of));
+        callers.last().map(|it| it.hello.endpoints[id.index()].clone())
+    }
+
+    pub(crate) fn later_endpoint(&self, id: ReplicaId, epoch: u64) -> Option<String> {
+        self.peers().later_endpoint(id, epoch)
+    }
+
+    pub(crate) fn waiting(&self) -> watch::Receiver<ReplicaSet> {
+        self.0.waiting.subscribe()
+    }
+
+    /// Returns the identity of the cluster. It is empty until a joining replica is enrolled.
+    pub(crate) fn roster(&self) -> Roster {
+        self.peers().roster()
+    }
+
+    /// Returns the number of this start, or 0 without a data folder.
+    pub(crate) fn start(&self) -> u64 {
+        self.peers().starts.as_ref().and_then(|starts| starts.own.last().copied()).unwrap_or(0)
+    }
+
+    /// Whether the replica has left epoch 0. It then accepts only peers with all present features.
+    pub(crate) fn has_changed(&self) -> bool {
+        self.peers().place().epoch > 0
+    }
+
+    pub(crate) fn earlier_release(&self, kept: ReplicaSet) -> Option<ReplicaId> {
+        self.peers().earlier_release(kept)
+    }
+
+    /// Tells the user about a rejection, or about a change of the members.
+    pub(crate) fn announce(&self, sentence: &str) {
+        (self.0.report.0)(sentence);
+    }
+
+    /// Returns the handshakes of a link to a member that the present change replaces.
+    pub(crate) fn with_predecessor(
+        &self,
+        incarnation: epoch::Incarnation,
+    ) -> impl Handshake + use<> {
+        Predecessor(self.clone(), incarnation)
     }
 }
 
 #[tonic::async_trait]
 impl Handshake for PeerAdmission {
     async fn admit(&self, metadata: &MetadataMap) -> Result<Admitted, Status> {
-        let me = self.identity();
-        let malformed = |error: HelloError| Status::invalid_argument(error.to_string());
-        let them = Introduction::parse(metadata, me.replica).map_err(malformed)?;
+        let them = metadata::read(metadata, self.identity().replica);
+        let them = them.map_err(|error| Status::invalid_argument(error.to_string()))?;
         let (id, footprints) = (them.hello.replica, self.footprints().await);
-        let mut peers = self.peers();
-        // Only a later epoch can have news for a removed replica: it may name it again.
-        if let Standing::Removed(by) = &peers.membership().standing
-            && !peers.is_embedded
-            && them.place().epoch <= by.number
-        {
-            return Err(Status::failed_precondition(
-                Rejection::Removed(me.replica, by.number).to_string(),
-            ));
-        }
-        let checked = peers
-            .check_single(&them)
-            .and_then(|()| self.check(&mut peers, &them, footprints.get(me.replica.index())));
-        if let Err(rejection) = checked {
-            return Err(self.reject(&mut peers, id, &rejection));
-        }
-        if let Some(reason) = peers.outdated(me) {
-            return Err(Status::failed_precondition(&*reason));
-        }
-        if peers.is_denied_by(me, &them) {
-            // The caller will reject this replica when it reads the answer. Do not record its
-            // incarnation: the caller may be an old process from before a restart of the whole
-            // cluster.
-            let (answer, ends) = (peers.metadata(me, None), Box::pin(std::future::ready(Ok(()))));
-            return Ok(Admitted { from: Some(id), answer, ends, open: Box::new(()) });
-        }
-        self.learn(&mut peers, &them);
-        self.update_status(&peers);
-        let (caller, end) = (Arc::new(them), CancellationToken::new());
-        peers.streams.push(Stream { caller: caller.clone(), end: end.clone() });
-        let answer = peers.metadata(me, footprints.get(id.index()).copied());
-        let open = Box::new(OpenStream(self.clone(), caller));
-        Ok(Admitted { from: Some(id), answer, ends: end.cancelled_owned().map(Ok).boxed(), open })
+        let [own, theirs] =
+            [self.identity().replica, id].map(|it| footprints.get(it.index()).copied());
+        self.decide(|peers| {
+            let stream =
+                peers.admit(them, own).map_err(|it| metadata::refusal(peers, &it, theirs))?;
+            let answer = metadata::write(peers, stream.and(theirs));
+            let end = CancellationToken::new();
+            let open: Box<dyn std::any::Any + Send> = if let Some(number) = stream {
+                self.ends().insert(number, end.clone());
+                Box::new(OpenStream(self.clone(), number))
+            } else {
+                end.cancel();
+                Box::new(())
+            };
+            Ok(Admitted {
+                from: Some(id),
+                answer,
+                ends: end.cancelled_owned().map(Ok).boxed(),
+                open,
+            })
+        })
     }
 
     async fn introduce(&self, to: ReplicaId) -> MetadataMap {
         let footprint = self.footprints().await.get(to.index()).copied();
-        let mut peers = self.peers();
-        peers.all[to.index()].answered = None;
-        peers.end_former_streams();
-        let mut metadata = peers.metadata(self.identity(), footprint);
-        if let Some(incarnation) = peers.known_as(to) {
-            insert(&mut metadata, KNOWN_AS, &incarnation.to_string());
-        }
-        metadata
+        self.decide(|peers| {
+            peers.dial(to);
+            metadata::call(peers, to, footprint)
+        })
     }
 
     fn check_answer(&self, to: ReplicaId, answer: &MetadataMap) -> Result<(), AnswerError> {
-        let me = self.identity().replica;
-        let them = Introduction::parse(answer, me)?;
-        let (found, mut peers) = (them.hello.replica, self.peers());
-        let checked = if found == to {
-            self.check(&mut peers, &them, None)
-        } else {
-            let misdirected = Rejection::Misdirected { expected: to, found };
-            peers.hello(self.identity()).check(&them.hello, None).and(Err(misdirected))
-        };
-        if let Err(rejection) = checked {
-            self.reject(&mut peers, to, &rejection);
-            return Err(rejection.into());
-        }
-        self.learn(&mut peers, &them);
-        self.learn_start(&mut peers, &them);
-        // The process at the endpoint of the member is the true one.
-        for stream in
-            peers.streams.iter().filter(|it| peers.own.is_some() && it.caller.is_twin_of(&them))
-        {
-            stream.end.cancel();
-        }
-        let waits = them.place().is_joining() && peers.holder(to) != Some(them.place().incarnation);
-        self.set_waiting(to, waits && !peers.is_embedded);
-        let peer = &mut peers.all[to.index()];
-        (peer.reported, peer.accepted, peer.answered) = ([None, None], true, Some(them));
-        // An empty replica cannot refute the evidence of its predecessor.
-        if peer.rejection.take_if(|it| !(waits && it.is_outdated)).is_some() {
-            (self.0.report.0)(&format!("{to} accepts {me}"));
-        }
-        self.update_status(&peers);
-        Ok(())
+        let them = metadata::read(answer, self.identity().replica)?;
+        Ok(self.decide(|peers| peers.on_answer(to, them))?)
     }
 
     fn ended(&self, to: ReplicaId, status: &Status) {
-        let (metadata, me) = (status.metadata(), self.identity().replica);
-        let kind = metadata.get(REJECTION).and_then(|kind| kind.to_str().ok());
-        let (Code::FailedPrecondition, Some(kind)) = (status.code(), kind) else { return };
-        let replicas = metadata.get(REPLICAS).and_then(|it| it.to_str().ok()?.parse().ok());
-        let mut peers = self.peers();
-        let (has_changed, is_joining) = (peers.own.is_some(), peers.place().is_joining());
-        let by = Introduction::parse(metadata, me).ok();
-        if let Some(Err(own)) = by.as_ref().map(|by| peers.note_displacement(self.identity(), by)) {
-            self.reject(&mut peers, to, &own);
-            return;
+        if let Some(objection) = metadata::objection(status, self.identity().replica) {
+            let now = Time::default() + self.0.start.elapsed();
+            self.decide(|peers| peers.on_objection(now, to, objection));
         }
-        let peer = &mut peers.all[to.index()];
-        if has_changed && !by.as_ref().is_some_and(Introduction::follows_changes) {
-            return self.report(peer, me, to, &Rejection::Earlier(to));
-        }
-        self.report(peer, to, me, &status.message());
-        if is_joining && kind != OUTDATED {
-            return;
-        }
-        // A moved, removed or copied replica waits for its operator. A loop of restarts would not help.
-        let before = peer.rejection.as_ref().filter(|_| ![MOVED, REMOVED, COPY].contains(&kind));
-        let last = Instant::now();
-        peer.rejection = Some(PeerRejection {
-            reason: status.message().into(),
-            incarnation: [RESTARTED, SECOND, OUTDATED, REMOVED, COPY].contains(&kind),
-            is_outdated: kind == OUTDATED,
-            by: by.or(peer.introduced.clone()),
-            replicas: replicas.unwrap_or(usize::MAX),
-            first: before.map_or(last, |rejection| rejection.first),
-            last,
-        });
-        peer.accepted = false;
-        self.update_status(&peers);
     }
 
     fn check_transactions(&self) -> Result<(), Status> {
-        self.peers().check_transactions(self.identity())
+        self.peers().check_transactions().map_err(|refusal| match refusal {
+            NoTransactions::Earlier(why) => Status::unimplemented(why),
+            NoTransactions::Unknown(why) => Status::unavailable(why),
+        })
     }
 
     fn rejection(&self) -> Option<Arc<str>> {
@@ -475,6 +401,34 @@ impl Handshake for PeerAdmission {
                 Some(reason.clone())
             }
         }
+    }
+}
+
+/// See [`PeerAdmission::with_predecessor`]. What a replica records about an ID belongs to the successor, so these
+/// handshakes record nothing.
+#[derive(Debug)]
+struct Predecessor(PeerAdmission, epoch::Incarnation);
+
+#[tonic::async_trait]
+impl Handshake for Predecessor {
+    async fn admit(&self, metadata: &MetadataMap) -> Result<Admitted, Status> {
+        self.0.admit(metadata).await
+    }
+
+    async fn introduce(&self, to: ReplicaId) -> MetadataMap {
+        let footprint = self.0.footprints().await.get(to.index()).copied();
+        metadata::call(&self.0.peers(), to, footprint)
+    }
+
+    fn check_answer(&self, to: ReplicaId, answer: &MetadataMap) -> Result<(), AnswerError> {
+        let them = metadata::read(answer, self.0.identity().replica)?;
+        Ok(self.0.peers().check_predecessor(to, self.1, &them)?)
+    }
+
+    fn ended(&self, _: ReplicaId, _: &Status) {}
+
+    fn rejection(&self) -> Option<Arc<str>> {
+        self.0.rejection()
     }
 }
 

@@ -4,19 +4,13 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::time::Instant;
-use tokio_util::sync::CancellationToken;
-use tonic::Status;
-use tonic::metadata::MetadataMap;
-
-use crate::net::handshake::history::{
-    FEATURES, Footprint, MEMBERS, PeerHistory, Roster, Starts, TRANSACTIONS,
-};
+use crate::net::handshake::history::{FEATURES, Footprint, MEMBERS, PeerHistory, Roster, Starts};
 use crate::net::handshake::place::Place;
-use crate::net::handshake::{Hello, HelloError, LogIncarnation, Rejection, known_as};
+use crate::net::handshake::{Hello, LogIncarnation, Rejection};
 use epaxos_protocol::epoch::{self, Membership};
 use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::time::Time;
 
 /// Whether the other replicas accept this one.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -40,21 +34,6 @@ pub(super) struct Introduction {
 }
 
 impl Introduction {
-    /// Reads the metadata that the replica `to` has received.
-    pub fn parse(metadata: &MetadataMap, to: ReplicaId) -> Result<Self, HelloError> {
-        let (hello, mut history) = (Hello::parse(metadata)?, PeerHistory::parse(metadata)?);
-        let mut known = known_as(metadata)?;
-        let is_denial = known.take_if(|it| *it == NO_FOUNDER && history.place.is_some()).is_some();
-        let place = history.place.unwrap_or_default();
-        // An earlier release names only these two entries of its roster.
-        let Roster(roster) = &mut history.roster;
-        roster[to.index()] = known.or(roster[to.index()]);
-        if place.is_founder() {
-            roster[hello.replica.index()] = Some(hello.incarnation);
-        }
-        Ok(Self { hello, history, expects_no_founder: is_denial && !place.is_joining() })
-    }
-
     pub fn place(&self) -> Place {
         self.history.place.unwrap_or_default()
     }
@@ -71,20 +50,44 @@ impl Introduction {
     }
 }
 
-/// The value of [`KNOWN_AS`](crate::net::handshake::KNOWN_AS) that matches no founder. It keeps the called
-/// replica from taking over the caller's roster.
-const NO_FOUNDER: LogIncarnation = LogIncarnation(0);
+/// The [expected founder](Peers::known_as) that matches none. It keeps the called replica from taking over the
+/// caller's roster.
+pub(super) const NO_FOUNDER: LogIncarnation = LogIncarnation(0);
 
 /// An open stream from a peer.
 #[derive(Clone, Debug)]
 pub(super) struct Stream {
+    pub number: u64,
     pub caller: Arc<Introduction>,
-    pub end: CancellationToken,
 }
 
-/// The state of all peers.
-#[derive(Debug, Default)]
+/// What must follow from a verdict, in this order.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Effect {
+    /// Tell the user about a rejection, or about its end.
+    Report(String),
+    Warn(String),
+    /// Store the roster, without the own entry.
+    StorePeers(Vec<(ReplicaId, LogIncarnation)>),
+    StoreStarts(Starts),
+    /// End the stream with this number.
+    EndStream(u64),
+}
+
+/// The admission of one replica: introductions and epochs go in, verdicts and [effects](Effect) come out. It has
+/// no clock, no lock and no I/O.
+#[derive(Clone, Debug)]
 pub(super) struct Peers {
+    /// This replica, with its configuration.
+    pub me: Hello,
+    /// Its footprint in the stored state with which it has started.
+    pub at_start: Option<Footprint>,
+    /// The effects that the caller has not taken yet.
+    pub effects: Vec<Effect>,
+    /// The IDs whose links lead to a replica that waits to join. It answers probes, but never votes.
+    pub waiting: ReplicaSet,
+    /// The number of streams so far.
+    pub opened: u64,
     /// Each possible peer, by its number.
     pub all: Vec<Peer>,
     /// The known starts. `None` without a data folder.
@@ -138,11 +141,50 @@ pub(super) struct PeerRejection {
     pub by: Option<Introduction>,
     /// Number of replicas in the peer's configuration. `usize::MAX` if the peer did not send it.
     pub replicas: usize,
-    pub first: Instant,
-    pub last: Instant,
+    pub first: Time,
+    pub last: Time,
+}
+
+/// Why a replica proposes no transactions.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum NoTransactions {
+    Earlier(String),
+    Unknown(String),
 }
 
 impl Peers {
+    /// Returns the admission of a replica that knows these founders.
+    pub fn new(me: Hello, known: &[(ReplicaId, LogIncarnation)]) -> Self {
+        // A peer with another configuration may have an ID that this cluster does not have, such as R8.
+        let mut all = vec![Peer::default(); REPLICAS_MAX];
+        for (id, incarnation) in known {
+            all[id.index()].incarnation = Some(*incarnation);
+        }
+        Self {
+            me,
+            at_start: None,
+            effects: Vec::new(),
+            waiting: ReplicaSet::NONE,
+            opened: 0,
+            all,
+            starts: None,
+            origin: None,
+            has_spoken: false,
+            transacting: ReplicaSet::NONE,
+            is_embedded: false,
+            streams: Vec::new(),
+            own: None,
+            endpoints: None,
+        }
+    }
+
+    /// Ends the streams of these callers.
+    pub fn end_streams(&mut self, ends: impl Fn(&Self, &Introduction) -> bool) {
+        let ended = self.streams.iter().filter(|it| ends(self, &it.caller));
+        let ended: Vec<_> = ended.map(|it| Effect::EndStream(it.number)).collect();
+        self.effects.extend(ended);
+    }
+
     pub fn membership(&self) -> &Membership {
         static FOUNDER: Membership = Membership::FOUNDER;
         self.own.as_deref().unwrap_or(&FOUNDER)
@@ -165,10 +207,10 @@ impl Peers {
         self.streams.iter().map(|stream| &*stream.caller).filter(move |it| it.hello.replica == id)
     }
 
-    pub fn roster(&self, me: &Hello) -> Roster {
+    pub fn roster(&self) -> Roster {
         let mut roster = std::array::from_fn(|index| self.all[index].incarnation);
         if self.place().is_founder() {
-            roster[me.replica.index()] = Some(me.incarnation);
+            roster[self.me.replica.index()] = Some(self.me.incarnation);
         }
         Roster(roster)
     }
@@ -180,76 +222,52 @@ impl Peers {
     }
 
     /// Returns the identity of this replica, with the latest endpoints.
-    pub fn hello(&self, me: &Hello) -> Hello {
-        Hello { endpoints: self.endpoints.as_ref().unwrap_or(&me.endpoints).clone(), ..*me }
+    pub fn hello(&self) -> Hello {
+        Hello {
+            endpoints: self.endpoints.as_ref().unwrap_or(&self.me.endpoints).clone(),
+            ..self.me
+        }
     }
 
     /// Returns how many founders the cluster may have had.
-    fn founders(&self, me: &Hello) -> usize {
-        if self.own.is_some() { REPLICAS_MAX } else { me.endpoints.len() }
+    pub fn founders(&self) -> usize {
+        if self.own.is_some() { REPLICAS_MAX } else { self.me.endpoints.len() }
     }
 
-    /// Returns what this replica says about itself. `footprint` is that of the receiver.
-    pub fn metadata(&self, me: &Hello, footprint: Option<Footprint>) -> MetadataMap {
-        let mut metadata = MetadataMap::new();
-        self.hello(me).write(&mut metadata);
-        let history = PeerHistory {
+    /// Returns what this replica says about its past. `footprint` is that of the receiver.
+    pub fn history(&self, footprint: Option<Footprint>) -> PeerHistory {
+        PeerHistory {
             supports: FEATURES.map(str::to_owned).into(),
-            roster: self.roster(me),
+            roster: self.roster(),
             origin: self.origin,
             place: self.own.as_deref().map(Place::of),
             starts: self.starts.as_ref().map(|starts| starts.own.clone()).unwrap_or_default(),
             footprint,
             transacting: self.transacting,
-        };
-        history.write(self.founders(me), &mut metadata);
-        metadata
-    }
-
-    /// Takes over the roster of an accepted peer. Returns whether an entry is new.
-    pub fn learn_roster(&mut self, me: &Hello, Roster(roster): &Roster) -> bool {
-        let mut is_new = false;
-        let own = self.place().is_founder().then_some(me.replica);
-        for id in ReplicaId::all(self.founders(me)).filter(|id| Some(*id) != own) {
-            let known = &mut self.all[id.index()].incarnation;
-            is_new |= known.is_none() && roster[id.index()].is_some();
-            *known = known.or(roster[id.index()]);
         }
-        is_new
-    }
-
-    /// Updates the peers with transactions. A peer's own handshake counts more than the word of `them`.
-    /// Returns whether they have changed.
-    pub fn learn_transacting(&mut self, me: &Hello, them: &Introduction) -> bool {
-        let transacts = |id: &ReplicaId| match &self.all[id.index()].supports {
-            Some(features) => features.iter().any(|it| it == TRANSACTIONS),
-            None => self.transacting.contains(*id) || them.history.transacting.contains(*id),
-        };
-        let transacting = me.replica.successors(me.endpoints.len()).filter(transacts).collect();
-        std::mem::replace(&mut self.transacting, transacting) != transacting
     }
 
     /// Permits transactions if every replica that has ever taken part has them. The rosters of a
     /// majority name all those replicas.
-    pub fn check_transactions(&self, me: &Hello) -> Result<(), Status> {
+    pub fn check_transactions(&self) -> Result<(), NoTransactions> {
         // After a change, a replica accepts no earlier release.
         if self.is_embedded || self.own.is_some() {
             return Ok(());
         }
-        let (id, replicas) = (me.replica, me.endpoints.len());
+        let (id, replicas) = (self.me.replica, self.me.endpoints.len());
         let lacking = ReplicaId::all(replicas).filter(|peer| {
             self.all[peer.index()].incarnation.is_some() && !self.transacting.contains(*peer)
         });
         let lacking: Vec<_> = lacking.map(|peer| peer.to_string()).collect();
         if !lacking.is_empty() {
-            return Err(Status::unimplemented(format!(
+            return Err(NoTransactions::Earlier(format!(
                 "{id} refuses compare-and-swap, transactions, lists and watches: it last knew {} with an \
                  earlier release; upgrade and start all replicas",
                 lacking.join(", ")
             )));
         }
         if self.transacting.len() < replicas / 2 {
-            return Err(Status::unavailable(format!(
+            return Err(NoTransactions::Unknown(format!(
                 "{id} has not met a majority yet, and does not know whether the cluster supports transactions"
             )));
         }
@@ -258,34 +276,34 @@ impl Peers {
 
     /// Returns the rejection of this replica by a peer, if it is about the data and this replica accepts the
     /// peer.
-    fn trusted_rejection<'a>(&self, me: &Hello, peer: &'a Peer) -> Option<&'a PeerRejection> {
+    fn trusted_rejection<'a>(&self, peer: &'a Peer) -> Option<&'a PeerRejection> {
         peer.rejection.as_ref().filter(|rejection| {
             let by = rejection.by.as_ref().or(peer.introduced.as_ref());
-            rejection.incarnation && by.is_none_or(|them| self.check(me, them).is_ok())
+            rejection.incarnation && by.is_none_or(|them| self.check(them).is_ok())
         })
     }
 
     /// Returns the reason if this replica has an old copy of its data.
-    pub fn outdated(&self, me: &Hello) -> Option<Arc<str>> {
+    pub fn outdated(&self) -> Option<Arc<str>> {
         self.all.iter().find_map(|peer| {
-            let rejection = self.trusted_rejection(me, peer).filter(|it| it.is_outdated);
+            let rejection = self.trusted_rejection(peer).filter(|it| it.is_outdated);
             let found = peer.knows_more.as_ref().map(|outdated| outdated.to_string().into());
             found.or(rejection.map(|rejection| rejection.reason.clone()))
         })
     }
 
     /// Returns whether this replica takes part.
-    pub fn status(&self, me: &Hello) -> MembershipStatus {
+    pub fn status(&self) -> MembershipStatus {
         // It is never excluded: each new process would add a start, until the evidence is too old.
-        if let Some(reason) = self.outdated(me) {
+        if let Some(reason) = self.outdated() {
             return MembershipStatus::Rejected(reason);
         }
         let mut peers = self.all.clone();
         for peer in &mut peers {
-            let incarnation = self.trusted_rejection(me, peer).is_some();
+            let incarnation = self.trusted_rejection(peer).is_some();
             peer.rejection = peer.rejection.take().map(|it| PeerRejection { incarnation, ..it });
         }
-        let replicas = self.hello(me).endpoints.len();
+        let replicas = self.hello().endpoints.len();
         for (index, peer) in peers.iter_mut().enumerate() {
             peer.accepted &= index < replicas;
             peer.rejection.take_if(|it| index >= replicas && !it.incarnation);
@@ -309,7 +327,8 @@ pub(super) fn membership_status(peers: &[Peer], replicas: usize) -> MembershipSt
     let smallest = rejections.iter().map(|rejection| rejection.replicas).min();
     let majority = smallest.unwrap_or(replicas).min(replicas) / 2 + 1;
     let accepted = peers.iter().filter(|peer| peer.accepted).count();
-    let lasting = rejections.iter().filter(|it| it.last - it.first >= LASTING_REJECTION).count();
+    let lasting =
+        rejections.iter().filter(|it| it.last.since(it.first) >= LASTING_REJECTION).count();
     if lasting >= majority {
         MembershipStatus::Excluded(reason)
     } else if first.incarnation || accepted + 1 < replicas / 2 + 1 {

@@ -2,9 +2,12 @@ mod changes;
 
 use std::time::Duration;
 
-use super::peers::membership_status;
+use tonic::Code;
+
+use super::peers::{Peer, PeerRejection, membership_status};
 use super::*;
-use crate::net::handshake::LogIncarnation;
+use crate::net::handshake::insert;
+use epaxos_protocol::id::REPLICAS_MAX;
 
 /// Returns the handshakes of one of five replicas, and the reported sentences.
 fn replica(replica: u8, incarnation: u128) -> (PeerAdmission, Arc<Mutex<Vec<String>>>) {
@@ -134,7 +137,7 @@ async fn an_answer_must_come_from_the_dialled_replica() {
 /// rejects it: the number of replicas in the peer's configuration, and the duration in seconds. The
 /// other peers accept it.
 fn peers(count: usize, rejecting: &[(usize, u64)], incarnation: bool) -> Vec<Peer> {
-    let first = Instant::now();
+    let first = Time::default();
     let mut peers = vec![Peer::default(); REPLICAS_MAX];
     peers[rejecting.len()..count - 1].iter_mut().for_each(|peer| peer.accepted = true);
     for (peer, (replicas, seconds)) in peers.iter_mut().zip(rejecting) {

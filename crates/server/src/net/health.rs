@@ -9,6 +9,8 @@ use tonic::{Request, Response, Status};
 use tonic_health::pb::health_check_response::ServingStatus;
 use tonic_health::pb::{HealthCheckRequest, HealthCheckResponse, health_server};
 
+use crate::net::pulse::{self, LastPulse};
+
 /// Whether a replica works.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Health {
@@ -34,6 +36,7 @@ pub(super) struct ServiceNames {
 pub(super) struct HealthService {
     pub names: ServiceNames,
     pub health: watch::Receiver<Health>,
+    pub pulse: LastPulse,
 }
 
 impl ServiceNames {
@@ -58,7 +61,15 @@ impl health_server::Health for HealthService {
     ) -> Result<Response<HealthCheckResponse>, Status> {
         match self.names.status(&request.get_ref().service, &self.health.borrow()) {
             ServingStatus::ServiceUnknown => Err(Status::not_found("service not registered")),
-            status => Ok(Response::new(HealthCheckResponse { status: status.into() })),
+            status => {
+                let mut response = Response::new(HealthCheckResponse { status: status.into() });
+                if let Some(pulse) =
+                    self.pulse.get().filter(|_| request.metadata().contains_key(pulse::KEY))
+                {
+                    pulse.write(response.metadata_mut());
+                }
+                Ok(response)
+            }
         }
     }
 
@@ -93,7 +104,11 @@ mod tests {
     async fn a_watch_sends_each_change_of_its_status_and_stays_open() {
         use ServingStatus::{NotServing, ServiceUnknown, Serving};
         let (sender, health) = watch::channel(Health::Ready);
-        let service = HealthService { names: ServiceNames { clients: "c", peers: "p" }, health };
+        let service = HealthService {
+            names: ServiceNames { clients: "c", peers: "p" },
+            health,
+            pulse: LastPulse::default(),
+        };
         let request = |name: &str| Request::new(HealthCheckRequest { service: name.to_owned() });
         let mut watches = Vec::new();
         for name in ["c", "p", "other"] {

@@ -34,9 +34,10 @@ use tracing::{debug, info, warn};
 use crate::net::bytes::StreamEncoder;
 use crate::net::convert::MessageCodec;
 use crate::net::convert::stream_dictionary::DictionaryEncoder;
-use crate::net::handshake::Handshake;
+use crate::net::handshake::{Handshake, insert};
 use crate::net::link::queue::{CHUNK, LinkQueue, QueueEnd, QueuedMessages};
 use crate::net::liveness::{Dialer, Distance};
+use crate::net::pulse::{self, Pulse};
 use crate::net::reachability::Contact;
 use crate::net::wire;
 use crate::net::wire::replica_client::ReplicaClient;
@@ -358,8 +359,14 @@ impl LinkWriter {
         // An error of the peer shows that it runs, too. One of the transport also ends the stream.
         let probe = || {
             let mut client = HealthClient::new(channel.clone());
-            async move { drop(client.check(HealthCheckRequest::default()).await) }
+            let mut request = Request::new(HealthCheckRequest::default());
+            insert(request.metadata_mut(), pulse::KEY, "?");
+            async move {
+                let answer = client.check(request).await.ok();
+                contact.pulse().set(answer.and_then(|it| Pulse::read(it.metadata())));
+            }
         };
+        contact.pulse().set(None);
         contact.keep_probing(opening, probe).await;
     }
 

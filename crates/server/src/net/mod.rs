@@ -31,6 +31,7 @@ pub mod listen;
 pub mod liveness;
 pub mod members;
 pub mod monitor;
+pub(crate) mod pulse;
 pub mod reachability;
 mod retired;
 pub mod server;

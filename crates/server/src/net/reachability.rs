@@ -12,6 +12,7 @@ use std::time::Duration;
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, Interval, MissedTickBehavior, interval_at};
 
+use crate::net::pulse::LastPulse;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::quorum::ReplicaSet;
 
@@ -28,13 +29,15 @@ struct ContactState {
     is_heard: AtomicBool,
     /// Signals that the peer has opened a stream.
     connected: Notify,
+    /// What the peer has answered to the last probe on the present stream.
+    pulse: LastPulse,
 }
 
 impl Contact {
     /// Returns the contact with a peer. It keeps the peer's entry in `unreachable` up to date.
     pub fn new(peer: ReplicaId, unreachable: watch::Sender<ReplicaSet>) -> Self {
-        let (is_heard, connected) = Default::default();
-        Self(Arc::new(ContactState { peer, unreachable, is_heard, connected }))
+        let (is_heard, connected, pulse) = Default::default();
+        Self(Arc::new(ContactState { peer, unreachable, is_heard, connected, pulse }))
     }
 
     /// Records that a message of the peer has arrived.
@@ -45,6 +48,10 @@ impl Contact {
     /// Records that the peer has opened a stream. A link that waits to dial again does so at once.
     pub fn record_connection(&self) {
         self.0.connected.notify_one();
+    }
+
+    pub(crate) fn pulse(&self) -> &LastPulse {
+        &self.0.pulse
     }
 
     pub(super) async fn connected(&self) {
@@ -140,7 +147,7 @@ impl Patience {
 }
 
 /// The time between two probes.
-const PROBE_INTERVAL: Duration = Duration::from_millis(150);
+pub(crate) const PROBE_INTERVAL: Duration = Duration::from_millis(150);
 
 /// How long a peer may be silent during a probe, in addition to two round trips.
 const SILENCE_MAX: Duration = Duration::from_millis(500);

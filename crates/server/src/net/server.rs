@@ -59,6 +59,7 @@ use crate::net::health::{Health, HealthService, ServiceNames};
 use crate::net::limited_list::{LimitedList, Proposals};
 use crate::net::limits::MESSAGE_MAX;
 use crate::net::monitor::{MonitorHost, MonitorService};
+use crate::net::pulse::LastPulse;
 use crate::net::wire::diagnostics_server::DiagnosticsServer;
 use crate::net::wire::kv_server::KvServer;
 use crate::net::wire::members_server::MembersServer;
@@ -140,10 +141,21 @@ pub async fn serve<C: Send + 'static>(
     service: Service<C>,
     credentials: Option<Credentials>,
 ) {
+    serve_with_pulse(listener.into(), service, credentials, LastPulse::default()).await;
+}
+
+/// Like [`serve`], and answers the probes of peers with this pulse.
+pub(crate) async fn serve_with_pulse<C: Send + 'static>(
+    listener: Box<dyn Listener>,
+    service: Service<C>,
+    credentials: Option<Credentials>,
+    pulse: LastPulse,
+) {
     let (me, cancel) = (service.codec.me, service.cancel.clone());
     let (clients, peers) = (KvServer::<Service<C>>::NAME, ReplicaServer::<Service<C>>::NAME);
     let names = ServiceNames { clients, peers };
-    let health_service = HealthServer::new(HealthService { names, health: service.health.clone() });
+    let health_service =
+        HealthServer::new(HealthService { names, health: service.health.clone(), pulse });
     let reflection = || {
         tonic_reflection::server::Builder::configure()
             .register_encoded_file_descriptor_set(wire::FILES)
@@ -172,7 +184,7 @@ pub async fn serve<C: Send + 'static>(
         .layer(deadlines)
         .service(routes.prepare());
     let secure = credentials.map(|credentials| (credentials, Arc::from(&*name)));
-    let connections = accept::incoming(listener.into(), bounds.clone(), name, secure.is_some());
+    let connections = accept::incoming(listener, bounds.clone(), name, secure.is_some());
     let serving = connections::serve(connections, secure, layered, bounds.limits(), &cancel);
     let timeout = async {
         cancel.cancelled().await;
@@ -300,8 +312,7 @@ impl<C: Send + 'static> Service<C> {
             Ok(weight)
         };
         while let Some(StreamChunk { read, weight, error }) = envelopes.next(&mut read).await {
-            // A replica that the others reject must not vote.
-            if !read.is_empty() && self.handshake.rejection().is_none() {
+            if !read.is_empty() {
                 let charge = call.client().messages().take(weight).await;
                 call.settle();
                 let pushed = self.queue.send(Incoming::Peer(read, Some(charge))).await;

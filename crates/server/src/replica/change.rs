@@ -12,7 +12,7 @@ use crate::replica::handle::ReplicaHandle;
 use epaxos_core::control::error::ControlError;
 use epaxos_protocol::epoch::{ChangeRequest, Member};
 use epaxos_protocol::feasibility::Refusal;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_protocol::replica::Options;
 
@@ -47,7 +47,7 @@ impl ReplicaHandle {
         for (id, member) in ReplicaId::all(request.members.len()).zip(&mut request.members) {
             if member.endpoint.is_empty() {
                 let known = own.endpoints.get(id.index()).cloned();
-                let known = known.or_else(|| self.admission.claimed_endpoint(id));
+                let known = known.or_else(|| self.admission.claimed_endpoint(id, None));
                 member.endpoint = known.ok_or(refuse(Refusal::NotJoining(id)))?;
             }
         }
@@ -55,7 +55,7 @@ impl ReplicaHandle {
         check_endpoints(&wanted).map_err(MembersError::Refused)?;
 
         let (answers, moves) =
-            tokio::join!(self.ask_all(&own, &wanted, kept), self.check_moves(&own, &request, kept));
+            tokio::join!(self.ask_all(&own, &wanted), self.check_moves(&own, &request, kept));
         moves.map_err(MembersError::Refused)?;
         let earlier = answers.iter().position(|it| *it == Err(MembersError::Earlier));
         if let Some(id) =
@@ -69,7 +69,13 @@ impl ReplicaHandle {
             }
         }
         let report = |id: ReplicaId| {
-            let state = answers[id.index()].as_ref().ok()?;
+            let mut state = answers[id.index()].clone().ok()?;
+            // The seal ends this rejection.
+            let endpoints =
+                own.endpoints.get(id.index()).cloned().zip(wanted.get(id.index()).cloned());
+            let pending =
+                endpoints.map(|(from, to)| Rejection::Moved { replica: id, from, to }.to_string());
+            state.trouble.take_if(|why| Some(&*why) == pending.as_ref());
             state.report().filter(|_| state.is_joining() || state.founders.overlaps(&own.founders))
         };
         // A concurrent change may have begun meanwhile.
@@ -81,18 +87,14 @@ impl ReplicaHandle {
         describe(at, id, self.credentials.as_ref(), ANSWER_TIMEOUT).await
     }
 
-    /// Asks each ID. A member that has moved counts as failed: no link reaches it before the decision.
+    /// Asks each ID at its wanted endpoint, or at its present one if the change drops it.
     async fn ask_all(
         &self,
         own: &MemberState,
         wanted: &[String],
-        kept: ReplicaSet,
     ) -> Vec<Result<MemberState, MembersError>> {
-        let ask = |id: ReplicaId| match wanted.get(id.index()) {
-            Some(new) if !kept.contains(id) => self.ask(id, new),
-            _ => self.ask(id, &own.endpoints[id.index()]),
-        };
-        join_all(ReplicaId::all(wanted.len().max(own.endpoints.len())).map(ask)).await
+        let endpoints = wanted.iter().chain(own.endpoints.iter().skip(wanted.len()));
+        join_all(ReplicaId::all(REPLICAS_MAX).zip(endpoints).map(|(id, at)| self.ask(id, at))).await
     }
 
     /// Checks that each member with a new endpoint answers there.
@@ -109,7 +111,8 @@ impl ReplicaHandle {
             }
             let old = &own.endpoints[id.index()];
             let is_member = |it: &MemberState| {
-                it.membership.incarnation == *incarnation && it.founders.overlaps(&own.founders)
+                it.membership.incarnation == *incarnation
+                    && (it.is_joining() || it.founders.overlaps(&own.founders))
             };
             let why = match tokio::join!(self.ask(id, endpoint), self.ask(id, old)) {
                 (Ok(new), Ok(it)) if is_member(&new) && is_member(&it) && new.start != it.start => {
@@ -118,7 +121,10 @@ impl ReplicaHandle {
                          move the folder again"
                     ));
                 }
-                (Ok(new), _) if is_member(&new) => continue,
+                (Ok(new), _) if is_member(&new) => match new.old_copy() {
+                    Some(why) => return Err(why.to_owned()),
+                    None => continue,
+                },
                 (Ok(_), _) => "the replica there has other data".to_owned(),
                 (Err(error), _) => error.to_string(),
             };

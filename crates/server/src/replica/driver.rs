@@ -6,6 +6,7 @@ mod members;
 mod monitors;
 mod operation;
 mod reports;
+mod rounds;
 mod status;
 mod watchers;
 
@@ -30,9 +31,10 @@ use crate::replica::breakpoints::{Breakpoints, StopSignal};
 use crate::replica::clock::Clock;
 use crate::replica::driver::members::{Followed, for_all_ids};
 use crate::replica::driver::monitors::Monitors;
+use crate::replica::driver::rounds::Rounds;
 use crate::replica::driver::watchers::Watchers;
 use crate::replica::event_throttle::Subscriber;
-use crate::replica::links::Linker;
+use crate::replica::links::{Linker, OpenLink};
 use crate::replica::quota::StoreQuota;
 use crate::replica::stats::ReplicaStats;
 use crate::replica::storage_thread::StorageThread;
@@ -98,6 +100,8 @@ pub struct Driver {
     node: Node<Responder, NodeGate>,
     queue: mpsc::Receiver<Incoming<ControlRequest>>,
     links: Vec<Option<PeerLink>>,
+    /// The links to the members that the present drain replaces. They get each message for their IDs, too.
+    second_links: BTreeMap<ReplicaId, (PeerLink, OpenLink)>,
     /// `None` if the links are fixed.
     linker: Option<Linker>,
     followed: Followed,
@@ -113,9 +117,12 @@ pub struct Driver {
     is_stopped_at_breakpoint: bool,
     /// The peers that the links cannot reach. Within one process, there are none.
     unreachable: ReplicaSet,
+    /// The peers whose instances the replica should take over.
+    failed: ReplicaSet,
     /// Whether a user has told the replica otherwise. That lasts until they leave, or the links have news.
     is_overruled: bool,
     callers: members::Callers,
+    rounds: Rounds,
     monitors: Monitors,
     watchers: Watchers,
     quota: StoreQuota,
@@ -150,6 +157,7 @@ impl Driver {
             node: Node::new(host, gate, options),
             queue: config.queue,
             links: for_all_ids(config.links),
+            second_links: BTreeMap::new(),
             linker: None,
             followed: Followed::default(),
             storage: config.storage,
@@ -160,8 +168,10 @@ impl Driver {
             breakpoints: Breakpoints::new(config.stop_signal),
             is_stopped_at_breakpoint: false,
             unreachable: ReplicaSet::default(),
+            failed: ReplicaSet::default(),
             is_overruled: false,
             callers: members::Callers::default(),
+            rounds: Rounds::default(),
             monitors,
             watchers: Watchers::default(),
             quota: StoreQuota::default(),
@@ -205,7 +215,7 @@ impl Driver {
             }
             let due = self.node.next_wake().and_then(|time| self.clock.instant_of(time));
             let due = due.map(Instant::from_std).into_iter().chain(self.subscribers.next_check());
-            let due = due.min();
+            let due = due.chain(self.rounds.due).min();
             // Timers usually move to a later time. An alarm that fires too early is cheaper than
             // resetting it after every input.
             if let Some(due) = due.filter(|due| alarm.is_elapsed() || *due < alarm.deadline()) {
@@ -216,7 +226,7 @@ impl Driver {
                 () = &mut cancelled => break,
                 () = &mut alarm, if due.is_some() => self.on_alarm(),
                 Some(stored) = next_write(&mut self.storage), if !self.has_failed => match stored {
-                    Ok(count) => self.node.stored(count),
+                    Ok(count) => self.on_stored(count),
                     Err(reason) => self.fail_storage(&reason),
                 },
                 count = self.queue.recv_many(&mut read, READ_MAX), if self.node.has_room() => {
@@ -250,13 +260,16 @@ impl Driver {
     /// Passes an input to the node. Returns the charge for its memory, to keep until it is processed.
     fn on_incoming(&mut self, incoming: Incoming<ControlRequest>) -> Option<Charge> {
         match incoming {
-            Incoming::Peer(mut envelopes, charge) => {
+            Incoming::Peer(envelopes, charge) => {
                 if let Some(contact) = envelopes.first().and_then(|it| self.contact(it.id.sender)) {
                     contact.record_message();
                 }
                 self.last_arrived.extend(envelopes.last().map(|it| (it.id.sender, it.id)));
-                self.enroll(&mut envelopes);
+                self.follow_rejection();
                 for envelope in envelopes {
+                    if envelope.message.change().is_some() {
+                        self.inspect_change(&envelope);
+                    }
                     self.node.receive(envelope);
                 }
                 return charge;
@@ -289,7 +302,13 @@ impl Driver {
         self.node.request(requests, grouping);
     }
 
+    fn on_stored(&mut self, count: u64) {
+        (self.rounds.entries.1, self.rounds.is_writing) = (count, false);
+        self.node.stored(count);
+    }
+
     fn on_alarm(&mut self) {
+        self.act(Self::make_round).ok();
         self.act(|it, now| it.node.tick(now)).ok();
         self.act(|it, _| it.resume_reports()).ok();
     }
@@ -338,6 +357,7 @@ impl Driver {
                 Action::Refuse(mut responder, why) => responder.reject(&why),
                 Action::Store(entry) => {
                     self.storage.as_ref().expect("it has a journal").thread.append(*entry);
+                    self.rounds.entries.0 += 1;
                 }
                 Action::Report(report) => self.report(report),
             }

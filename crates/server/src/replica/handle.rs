@@ -20,7 +20,7 @@ use crate::net::server::Incoming;
 use crate::replica::driver::{ControlOperation, ControlRequest};
 use crate::replica::event_throttle::Subscriber;
 use crate::replica::metrics::ReplicaMetrics;
-use crate::replica::status::ReplicaStatus;
+use crate::replica::status::{ReplicaStatus, Vitals};
 use crate::replica::subscribers::LossSubscribers;
 use crate::replica::transfer_log::TransferLog;
 use crate::security::credentials::Credentials;
@@ -48,6 +48,7 @@ pub(crate) struct ReplicaHandle {
     /// The health that the replica reports. It stays the same unless [`ReplicaHandle::track_health`]
     /// runs.
     pub health: watch::Sender<Health>,
+    pub vitals: Vitals,
 }
 
 impl ReplicaHandle {
@@ -70,6 +71,7 @@ impl ReplicaHandle {
             credentials: None,
             expiry: None,
             health: watch::Sender::new(health),
+            vitals: Vitals::default(),
         }
     }
 
@@ -174,7 +176,10 @@ impl ReplicaHandle {
             Ok(Some(status)) => Ok(status),
             Ok(None) => Err(Health::Failed(format!("{} has stopped", self.id).into())),
             // The event loop does not read its queue while the disk is too slow.
-            Err(_) => Err(Health::Unready(format!("{} is busy", self.id).into())),
+            Err(_) => match &*self.vitals.while_busy.borrow() {
+                Some((status, _)) if status.health != Health::Ready => Ok(status.clone()),
+                _ => Err(Health::Unready(format!("{} is busy", self.id).into())),
+            },
         }
     }
 
@@ -192,7 +197,9 @@ impl ReplicaHandle {
             self.control(ControlOperation::Stats(sender)).await.ok()?;
             Some((self.status().await?, received.recv().await?))
         };
-        let (status, counters) = tokio::time::timeout(STATUS_TIMEOUT, read).await.ok()??;
+        let read = tokio::time::timeout(STATUS_TIMEOUT, read).await;
+        let (status, counters) =
+            read.unwrap_or_else(|_| self.vitals.while_busy.borrow().clone())?;
         Some(ReplicaMetrics {
             id: self.id,
             status,

@@ -21,7 +21,7 @@ use crate::net::listen::Port;
 use crate::net::liveness::Distance;
 use crate::net::members::is_dialable;
 use crate::net::monitor::MonitorHost;
-use crate::net::server::{Incoming, Service, serve};
+use crate::net::server::{Incoming, Service, serve_with_pulse};
 use crate::replica::breakpoints::StopSignal;
 use crate::replica::clock;
 use crate::replica::clock::Clock;
@@ -31,6 +31,7 @@ use crate::replica::driver::{
 use crate::replica::event_throttle::Subscriber;
 use crate::replica::handle::ReplicaHandle;
 use crate::replica::links::{Configured, Linker, UNKNOWN};
+use crate::replica::locator::Locator;
 use crate::replica::options::{ClusterOptions, StartError};
 use crate::replica::sessions::MonitorSessions;
 use crate::replica::storage_thread::StorageThread;
@@ -272,12 +273,15 @@ impl ClusterContext {
                 admission: handle.admission.clone(),
             }),
         });
-        driver.connect(self.linker(&handle, codec), joins_as);
+        let endpoint = self.configured.get(id).unwrap_or_default();
+        let ports: Vec<_> = [(listener, endpoint)].into_iter().chain(second).collect();
+        let listening =
+            ports.iter().filter(|_| self.listening.is_some()).map(|(_, at)| at.clone()).collect();
+        driver.connect(self.linker(&handle, codec, listening), handle.vitals.clone(), joins_as);
         tasks.track(supervise(driver.with_quota(self.max_store_bytes), tasks.cancel.clone()));
         tasks.spawn(handle.clone().track_rejections());
         tasks.spawn(handle.clone().track_features());
-        let endpoint = self.configured.get(id).unwrap_or_default();
-        for (listener, endpoint) in [(listener, endpoint)].into_iter().chain(second) {
+        for (listener, endpoint) in ports {
             info!(target: LOG_TARGET, "{id} listens at {endpoint}");
             let failed = |source| StartError::Listen { replica: id, endpoint, source };
             self.serve(&handle, codec, listener).map_err(failed)?;
@@ -317,12 +321,18 @@ impl ClusterContext {
         let monitors: Option<Arc<dyn MonitorHost>> = Some(Arc::new(sessions));
         let service =
             Service { codec, queue, handshake, rejected, bounds, monitors, health, group, cancel };
-        self.tasks.track(serve(listener, service, self.credentials.clone()));
+        let pulse = replica.vitals.pulse.clone();
+        self.tasks.track(serve_with_pulse(listener, service, self.credentials.clone(), pulse));
         Ok(())
     }
 
     /// Returns what a replica needs to open its links.
-    fn linker(&self, replica: &ReplicaHandle, codec: MessageCodec) -> Linker {
+    fn linker(
+        &self,
+        replica: &ReplicaHandle,
+        codec: MessageCodec,
+        listening: Vec<String>,
+    ) -> Linker {
         let (unreachable, changes) = watch::channel(ReplicaSet::default());
         self.tasks.spawn(replica.clone().track_unreachable(changes));
         Linker {
@@ -336,6 +346,8 @@ impl ClusterContext {
             tracker: self.tasks.tracker.clone(),
             cancel: self.tasks.cancel.clone(),
             open: Default::default(),
+            locator: Locator::default(),
+            listening,
         }
     }
 }

@@ -120,6 +120,8 @@ impl ReplicaMetrics {
             "Changes of the members that this replica has followed",
             self.status.epoch,
         );
+        let help = "Time for which a change of the members has held all commands back, or 0";
+        metrics.gauge("sealed_seconds", help, self.status.seal_wait.as_secs());
     }
 
     fn add_network(&self, metrics: &mut MetricList) {
@@ -150,6 +152,8 @@ impl ReplicaMetrics {
         metrics.latencies("journal_write_seconds", help, &storage.writes);
         let help = "Size of the journal since the last checkpoint";
         metrics.gauge("journal_bytes", help, storage.journal_bytes);
+        let help = "Time for which the disk has finished no write, although one is due, or 0";
+        metrics.gauge("journal_wait_seconds", help, self.status.disk_wait.as_secs());
     }
 }
 

@@ -19,7 +19,9 @@ pub mod event_throttle;
 pub(crate) mod handle;
 pub(crate) mod launch;
 mod links;
+mod locator;
 pub mod metrics;
+mod neighbours;
 pub(crate) mod options;
 #[cfg(feature = "otlp")]
 pub mod otlp;

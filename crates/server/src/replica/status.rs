@@ -1,9 +1,14 @@
 //! The state of a replica for health checks and metrics.
 
 use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::sync::watch;
 
 use crate::net::health::Health;
+use crate::net::pulse::LastPulse;
 use crate::replica::quota::QuotaStatus;
+use crate::replica::stats::ReplicaStats;
 use crate::replica::storage_stats::StorageStats;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::log_size::LogSize;
@@ -40,4 +45,16 @@ pub struct ReplicaStatus {
     pub epoch: u64,
     /// `None` if the replica keeps its state in memory.
     pub storage: Option<StorageStats>,
+    /// For how long a change of the members has kept the replica from leading commands.
+    pub seal_wait: Duration,
+    /// For how long its disk has finished no write, although one is due.
+    pub disk_wait: Duration,
+}
+
+/// What an event loop shows without being asked. Clones share it.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Vitals {
+    pub pulse: LastPulse,
+    /// Its state while it waits for the disk, and so reads no questions.
+    pub while_busy: watch::Sender<Option<(ReplicaStatus, ReplicaStats)>>,
 }

@@ -2,7 +2,7 @@
 
 use super::*;
 use epaxos_protocol::attributes::Dependencies;
-use epaxos_protocol::epoch::{self, Epoch, Member, Membership};
+use epaxos_protocol::epoch::{Epoch, Member, Standing};
 
 fn follow(replica: &PeerAdmission, own: Membership) -> ReplicaSet {
     replica.follow(Arc::new(own), &replica.identity().endpoints)

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use crate::net::handshake::Handshake;
 use crate::net::handshake::history::Footprint;
 use crate::replica::driver::Driver;
 use crate::replica::driver::operation::{ControlOperation, UserOperation};
@@ -24,6 +25,7 @@ impl Driver {
             ControlOperation::SetRejection(reason) => self.set_rejection(now, reason),
             ControlOperation::SetUnreachable(peers) => {
                 (self.unreachable, self.is_overruled) = (peers, false);
+                self.judge_peers();
                 self.close_unneeded();
             }
             ControlOperation::PermitSweeps(is_permitted) => self.node.permit_sweeps(is_permitted),
@@ -56,10 +58,7 @@ impl Driver {
             }
             // In the cases below, the requester may have stopped waiting.
             ControlOperation::Stats(sender) => {
-                self.stats.flush();
-                self.stats.messages = self.node.stepper().sent;
-                self.stats.led = host.durable().next_slot;
-                sender.send(self.stats.clone()).ok();
+                sender.send(self.statistics()).ok();
             }
             ControlOperation::Leave(sender) => {
                 let is_stuck = conditions.paused || !self.has_majority();
@@ -127,6 +126,16 @@ impl Driver {
         Ok(())
     }
 
+    /// Tells the node at once if the handshakes have found that it must not vote. A control operation might wait
+    /// behind messages.
+    pub(super) fn follow_rejection(&mut self) {
+        if self.node.exclusion().is_none()
+            && let Some(reason) = self.linker.as_ref().and_then(|it| it.admission.rejection())
+        {
+            self.node.set_rejection(Some(reason));
+        }
+    }
+
     fn set_rejection(&mut self, now: Time, reason: Option<Arc<str>>) {
         let was_excluded = self.node.exclusion().is_some();
         self.node.set_rejection(reason);
@@ -136,7 +145,7 @@ impl Driver {
         }
     }
 
-    /// Tells the replica which peers the links cannot reach, if that is news and the replica can act on it.
+    /// Tells the replica which peers have failed, if that is news and the replica can act on it.
     /// While a new cluster starts, peers come and go without any consequence.
     pub(super) fn report_unreachable(&mut self) {
         let host = self.node.host();
@@ -144,10 +153,10 @@ impl Driver {
         let Some(replica) = (if is_member { host.replica() } else { host.lagging() }) else {
             return;
         };
-        if self.unreachable == replica.unreachable() {
+        if self.failed == replica.unreachable() {
             return;
         }
-        let unreachable = self.unreachable & ReplicaSet::all(replica.durable().instances.rows());
+        let unreachable = self.failed & ReplicaSet::all(replica.durable().instances.rows());
         if unreachable != replica.unreachable()
             && !self.is_overruled
             && (replica.executed() > 0 || !is_member || !replica.durable().instances.is_empty())

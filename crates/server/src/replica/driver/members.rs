@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use tokio::time::Instant;
+
 use crate::net::handshake::Rejection;
 use crate::net::link::PeerLink;
 use crate::net::liveness::Distance;
@@ -9,9 +11,10 @@ use crate::net::members::MemberState;
 use crate::net::reachability::Contact;
 use crate::replica::driver::Driver;
 use crate::replica::links::{Linker, needed};
+use crate::replica::status::Vitals;
 use epaxos_protocol::epoch::{Epoch, Incarnation, Membership, Standing, member_list};
 use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
-use epaxos_protocol::message::{ChangeMessage, Envelope};
+use epaxos_protocol::message::Envelope;
 use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_protocol::replica::Replica;
 use epaxos_protocol::time::Time;
@@ -34,7 +37,14 @@ pub(super) struct Callers {
 impl Driver {
     /// Opens the links to the members, and lets them follow each change. With an incarnation, the replica
     /// discards its state, and waits to join.
-    pub(in crate::replica) fn connect(&mut self, linker: Linker, joins_as: Option<Incarnation>) {
+    pub(in crate::replica) fn connect(
+        &mut self,
+        linker: Linker,
+        vitals: Vitals,
+        joins_as: Option<Incarnation>,
+    ) {
+        self.rounds.due = (linker.distance == Distance::Network).then(Instant::now);
+        self.rounds.vitals = vitals;
         self.linker = Some(linker);
         if let Some(incarnation) = joins_as {
             self.node.wipe(self.clock.now(), incarnation);
@@ -67,23 +77,41 @@ impl Driver {
             linker.admission.announce(&sentence);
         }
         let needed = needed(host);
-        self.reopen(linker.admission.follow(Arc::new(own.clone()), &linker.endpoints(host)));
+        self.reopen(
+            linker.admission.follow(Arc::new(own.clone()), &linker.claimed_endpoints(host)),
+        );
         for peer in needed.iter() {
             self.relink(peer);
             // A peer that has rejected this replica may accept it now.
             self.contact(peer).into_iter().for_each(Contact::record_connection);
         }
+        self.second_links.retain(|id, _| needed.contains(*id));
         self.close_unneeded();
     }
 
-    /// Lets the link of an ID lead to its endpoint.
+    /// Lets the links of an ID lead to its member, and to the one that this replaces.
     fn relink(&mut self, to: ReplicaId) {
-        if let Some(linker) = self.linker.as_mut().filter(|_| to != self.node.id())
-            && let Some(endpoint) = linker.endpoint(self.node.host(), to)
-            && linker.target(to) != Some(&endpoint)
+        let Some(linker) = self.linker.as_mut().filter(|_| to != self.node.id()) else { return };
+        linker.renew(self.node.host(), to, &mut self.links[to.index()]);
+        let former = linker.predecessor(self.node.host(), to);
+        if self.second_links.get(&to).map(|(_, it)| &it.address)
+            != former.as_ref().map(|it| &it.endpoint)
         {
-            self.links[to.index()].iter_mut().for_each(PeerLink::flush);
-            self.links[to.index()] = linker.open(to, endpoint);
+            self.second_links.remove(&to);
+            self.second_links.extend(former.and_then(|it| Some((to, linker.open_second(to, it)?))));
+        }
+    }
+
+    /// Follows the members that have answered at another address, and looks for those that are unreachable.
+    pub(super) fn locate_unreachable(&mut self) {
+        for id in needed(self.node.host()).without(self.id().into()).iter() {
+            let Some(linker) = &mut self.linker else { return };
+            if let Some(address) = linker.locator.poll(id).cloned() {
+                linker.admission.announce(&format!("{} finds {id} at {address}", self.node.id()));
+                self.relink(id);
+            } else if self.unreachable.contains(id) {
+                linker.search(self.node.host(), id);
+            }
         }
     }
 
@@ -168,23 +196,22 @@ impl Driver {
         Ok(())
     }
 
-    /// Enrolls a joining replica in the cluster that names it, before it can store anything of that cluster.
-    /// Removes the reports of that epoch if their stream does not show the cluster. The replica asks again
-    /// when the next stream begins.
-    pub(super) fn enroll(&mut self, envelopes: &mut Vec<Envelope>) {
-        let (id, own) = (self.id(), self.node.host().membership());
-        let names = |it: &Envelope| match it.message.change() {
-            Some(ChangeMessage::Started { epoch, .. }) => epoch.names(id, own.incarnation),
-            _ => false,
-        };
-        if own.standing == Standing::Joining
-            && let Some(linker) = &self.linker
-            && let Some(started) = envelopes.iter().find(|it| names(it))
+    /// Shows the handshakes what a message of a change says about this replica, before the node acts on it.
+    #[cold]
+    pub(super) fn inspect_change(&mut self, envelope: &Envelope) {
+        let (Some(linker), sender) = (&self.linker, envelope.id.sender) else { return };
+        if self.node.is_admitted_by(envelope) {
+            // A joining replica must know its cluster before it stores anything of it. If the stream does not show
+            // the cluster, the replica asks again when the next one begins.
+            let foreign = linker.admission.enroll(sender);
+            self.node.permit_entry(foreign.is_some());
+            self.reopen(foreign.unwrap_or_default());
+        } else if let Some(instance) = self.node.forgotten_by(envelope)
+            && linker.distance == Distance::Network
+            && self.storage.is_some()
         {
-            match linker.admission.enroll(started.id.sender) {
-                Some(foreign) => self.reopen(foreign),
-                None => envelopes.extract_if(.., |it| names(it)).for_each(|it| self.lose(&it)),
-            }
+            let evidence = format!("{sender} knows its instance {instance}, and the copy does not");
+            linker.admission.note_outdated(sender, evidence);
         }
     }
 
@@ -193,6 +220,9 @@ impl Driver {
     pub(super) fn send(&mut self, envelope: Envelope) {
         if self.links[envelope.to.index()].is_none() {
             self.relink(envelope.to);
+        }
+        if let Some((second, _)) = self.second_links.get_mut(&envelope.to) {
+            second.send(envelope.clone());
         }
         match &mut self.links[envelope.to.index()] {
             Some(link) => link.buffer(envelope),

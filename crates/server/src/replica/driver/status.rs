@@ -1,11 +1,15 @@
 //! The state of the replica for health checks and metrics.
 
+use std::sync::Arc;
+
 use crate::net::health::Health;
 use crate::net::link::PeerLink;
 use crate::replica::driver::Driver;
+use crate::replica::stats::ReplicaStats;
 use crate::replica::status::ReplicaStatus;
 use epaxos_protocol::attributes::Dependencies;
 use epaxos_protocol::log_size::LogSize;
+use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_protocol::replica::Replica;
 
 impl Driver {
@@ -31,6 +35,8 @@ impl Driver {
             replicas: self.peers().len() + 1,
             epoch: durable.membership().number(),
             storage: self.storage.as_ref().map(|storage| storage.thread.stats()),
+            seal_wait: self.rounds.seal_wait(),
+            disk_wait: self.rounds.disk_wait(),
         }
     }
 
@@ -43,21 +49,38 @@ impl Driver {
             return Health::Unready(format!("{} is paused by {by}", self.id()).into());
         }
         match self.node.check_leads() {
-            Err(reason) if self.node.host().is_up() || self.node.exclusion().is_some() => {
-                return Health::Unready(reason);
+            Err(why) if !self.node.host().is_up() && self.node.exclusion().is_none() => {
+                Health::Failed(why)
             }
-            Err(reason) => return Health::Failed(reason),
-            Ok(()) => {}
+            Err(why) => Health::Unready(why),
+            Ok(()) => self.obstacle().map_or(Health::Ready, Health::Unready),
         }
-        if !self.has_majority() {
-            let (id, connected, needed) =
-                (self.id(), self.connected_peers(), self.peers().len() / 2);
-            let reason = format!(
-                "{id} reaches {connected} other replicas, and needs {needed} for a majority"
-            );
-            return Health::Unready(reason.into());
-        }
-        Health::Ready
+    }
+
+    /// Returns why the store of the replica does not follow its cluster.
+    pub(super) fn obstacle(&self) -> Option<Arc<str>> {
+        let (id, connected, needed) = (self.id(), self.connected_peers(), self.peers().len() / 2);
+        let why = if let Err(why) = self.node.host().check_serves() {
+            why.to_string()
+        } else if self.rounds.disk_hangs() {
+            format!(
+                "the disk of {id} has finished no write for {} s",
+                self.rounds.disk_wait().as_secs()
+            )
+        } else if !self.has_majority() {
+            format!("{id} reaches {connected} other replicas, and needs {needed} for a majority")
+        } else {
+            format!("{id} still waits for {}", self.rounds.overdue()?)
+        };
+        Some(why.into())
+    }
+
+    /// Returns the counters of the replica.
+    pub(super) fn statistics(&mut self) -> ReplicaStats {
+        self.stats.flush();
+        self.stats.messages = self.node.stepper().sent;
+        self.stats.led = self.node.host().durable().next_slot;
+        self.stats.clone()
     }
 
     /// Returns whether the replica reaches enough others to form a majority with them.
@@ -67,10 +90,15 @@ impl Driver {
 
     fn connected_peers(&self) -> usize {
         let own = self.node.host().membership();
-        let voters = if own.epoch.is_some() { own.started & self.peers() } else { self.peers() };
-        let reachable = voters.without(self.unreachable).iter();
+        let started = if own.epoch.is_some() { own.started & self.peers() } else { self.peers() };
+        self.rounds.neighbours.voters(self.linked() & started).len()
+    }
+
+    /// Returns the IDs to which a stream is open, and that answer.
+    pub(super) fn linked(&self) -> ReplicaSet {
+        let reachable = ReplicaSet::all(self.links.len()).without(self.unreachable).iter();
         reachable
             .filter(|id| self.links[id.index()].as_ref().is_some_and(PeerLink::is_open))
-            .count()
+            .collect()
     }
 }

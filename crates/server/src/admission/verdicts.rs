@@ -1,0 +1,280 @@
+//! The steps of a handshake: a peer calls, answers, or objects.
+
+use std::sync::Arc;
+
+use crate::admission::peers::{Effect, Introduction, PeerRejection, Peers, Stream};
+use crate::net::handshake::history::{FEATURES, Footprint, Roster, Starts, TRANSACTIONS};
+use crate::net::handshake::{COPY, MOVED, OUTDATED, REMOVED, RESTARTED, Rejection, SECOND};
+use epaxos_protocol::epoch::{Incarnation, Standing};
+use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::time::Time;
+
+/// Why a caller gets no stream.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Refusal {
+    /// This replica takes no part, for this reason.
+    Absent(Arc<str>),
+    /// A check has failed. The caller must heed that only if it `counts`.
+    Rejected { rejection: Rejection, counts: bool },
+}
+
+/// The rejection of this replica, as a peer has sent it.
+#[derive(Clone, Debug)]
+pub(super) struct Objection {
+    /// See [`Rejection::kind`].
+    pub kind: String,
+    pub reason: Arc<str>,
+    /// An earlier release sends no introduction with a rejection.
+    pub by: Option<Introduction>,
+    /// The number of replicas in the configuration of the peer.
+    pub replicas: Option<usize>,
+}
+
+impl Peers {
+    /// Decides on a caller. `own` is the footprint of this replica, taken after the call has arrived. Returns the
+    /// number of the new stream, or `None` if the caller only gets an answer.
+    pub fn admit(
+        &mut self,
+        them: Introduction,
+        own: Option<Footprint>,
+    ) -> Result<Option<u64>, Refusal> {
+        // Only a later epoch can have news for a removed replica: it may name it again.
+        if let Standing::Removed(by) = &self.membership().standing
+            && !self.is_embedded
+            && them.place().epoch <= by.number
+        {
+            return Err(Refusal::Absent(
+                Rejection::Removed(self.me.replica, by.number).to_string().into(),
+            ));
+        }
+        if let Err(rejection) = self.check_single(&them).and_then(|()| self.check_both(&them, own))
+        {
+            let is_own = self.report_rejection(them.hello.replica, &rejection);
+            // The word of a replica that is no member must stop nobody.
+            return Err(Refusal::Rejected {
+                rejection,
+                counts: !is_own && self.membership().is_member(),
+            });
+        }
+        if let Some(reason) = self.outdated() {
+            return Err(Refusal::Absent(reason));
+        }
+        if self.is_denied_by(&them) {
+            // The caller will reject this replica when it reads the answer. Do not record its incarnation: the
+            // caller may be an old process from before a restart of the whole cluster.
+            return Ok(None);
+        }
+        self.learn(&them);
+        self.opened += 1;
+        self.streams.push(Stream { number: self.opened, caller: Arc::new(them) });
+        Ok(Some(self.opened))
+    }
+
+    /// Records that the link to an ID dials again.
+    pub fn dial(&mut self, to: ReplicaId) {
+        self.all[to.index()].answered = None;
+        self.end_former_streams();
+    }
+
+    /// Decides on the replica that has answered a call of `to`.
+    pub fn on_answer(&mut self, to: ReplicaId, them: Introduction) -> Result<(), Rejection> {
+        let checked = self.check_id(to, &them).and_then(|()| self.check_both(&them, None));
+        checked.inspect_err(|rejection| _ = self.report_rejection(to, rejection))?;
+        self.learn(&them);
+        self.learn_start(&them);
+        // The process at the endpoint of the member is the true one.
+        self.end_streams(|peers, caller| peers.own.is_some() && caller.is_twin_of(&them));
+        let waits = them.place().is_joining() && self.holder(to) != Some(them.place().incarnation);
+        _ = if waits && !self.is_embedded {
+            self.waiting.insert(to)
+        } else {
+            self.waiting.remove(to)
+        };
+        let peer = &mut self.all[to.index()];
+        (peer.reported, peer.accepted, peer.answered) = ([None, None], true, Some(them));
+        // An empty replica cannot refute the evidence of its predecessor.
+        if peer.rejection.take_if(|it| !(waits && it.is_outdated)).is_some() {
+            self.effects.push(Effect::Report(format!("{to} accepts {}", self.me.replica)));
+        }
+        Ok(())
+    }
+
+    /// Checks that the member of the present epoch has answered, and not its successor.
+    pub fn check_predecessor(
+        &self,
+        to: ReplicaId,
+        incarnation: Incarnation,
+        them: &Introduction,
+    ) -> Result<(), Rejection> {
+        self.check_id(to, them)?;
+        self.check(them)?;
+        if them.place().incarnation == incarnation { Ok(()) } else { Err(Rejection::Restarted(to)) }
+    }
+
+    fn check_id(&self, expected: ReplicaId, them: &Introduction) -> Result<(), Rejection> {
+        let found = them.hello.replica;
+        if found == expected {
+            return Ok(());
+        }
+        self.hello().check(&them.hello, None).and(Err(Rejection::Misdirected { expected, found }))
+    }
+
+    /// Records that the replica `to` has rejected a call.
+    pub fn on_objection(&mut self, now: Time, to: ReplicaId, objection: Objection) {
+        let (Objection { kind, reason, by, replicas }, me) = (objection, self.me.replica);
+        if let Some(Err(own)) = by.as_ref().map(|by| self.note_displacement(by)) {
+            self.report_rejection(to, &own);
+            return;
+        }
+        if self.own.is_some() && !by.as_ref().is_some_and(Introduction::follows_changes) {
+            return self.report(to, [me, to], &Rejection::Earlier(to).to_string());
+        }
+        match by.as_ref().filter(|_| kind == MOVED).map(|by| self.check_footprint(by, None)) {
+            Some(Err(own)) => _ = self.report_rejection(to, &own),
+            _ => self.report(to, [to, me], &reason),
+        }
+        if self.place().is_joining() && kind != OUTDATED {
+            return;
+        }
+        let peer = &mut self.all[to.index()];
+        // A moved, removed or copied replica waits for its operator. A loop of restarts would not help.
+        let before = peer.rejection.as_ref().filter(|_| ![MOVED, REMOVED, COPY].contains(&&*kind));
+        peer.rejection = Some(PeerRejection {
+            reason,
+            incarnation: [RESTARTED, SECOND, OUTDATED, REMOVED, COPY].contains(&&*kind),
+            is_outdated: kind == OUTDATED,
+            by: by.or(peer.introduced.clone()),
+            replicas: replicas.unwrap_or(usize::MAX),
+            first: before.map_or(now, |rejection| rejection.first),
+            last: now,
+        });
+        peer.accepted = false;
+    }
+
+    /// Records that an accepted peer knows more about this replica than its folder does.
+    pub fn note_outdated(&mut self, by: ReplicaId, evidence: String) {
+        let rejection = Rejection::Outdated(self.me.replica, evidence);
+        let rejection = self.all[by.index()].knows_more.get_or_insert(rejection).clone();
+        self.report_rejection(by, &rejection);
+    }
+
+    /// Checks a peer, and this replica against what the peer knows about it.
+    fn check_both(&mut self, them: &Introduction, own: Option<Footprint>) -> Result<(), Rejection> {
+        self.all[them.hello.replica.index()].introduced = Some(them.clone());
+        self.note_displacement(them)?;
+        self.check(them)?;
+        self.check_footprint(them, own)
+    }
+
+    /// `own` is the present footprint of this replica, if it was taken after the peer's.
+    fn check_footprint(
+        &mut self,
+        them: &Introduction,
+        own: Option<Footprint>,
+    ) -> Result<(), Rejection> {
+        let (me, id) = (self.me.replica, them.hello.replica);
+        // The replica may have used slots again since its start, but no peer knows that yet.
+        let own = self.at_start.filter(|_| !self.has_spoken).or(own);
+        let own = own.filter(|own| own.place.incarnation == self.place().incarnation);
+        let knows_me = !self.place().is_founder()
+            || them.history.roster.0[me.index()] == Some(self.me.incarnation);
+        let footprints = own.zip(them.history.footprint).filter(|_| knows_me);
+        let evidence = footprints.and_then(|(own, known)| own.lacks(me, id, &known));
+        let knows_more = &mut self.all[id.index()].knows_more;
+        *knows_more = knows_more.take().or(evidence.map(|it| Rejection::Outdated(me, it)));
+        knows_more.clone().map_or(Ok(()), Err)
+    }
+
+    /// Reports that a check has failed. Returns whether this replica is at fault, and not the peer.
+    fn report_rejection(&mut self, peer: ReplicaId, rejection: &Rejection) -> bool {
+        let me = self.me.replica;
+        let is_own = matches!(rejection, Rejection::Outdated(id, _) | Rejection::Displaced(id, _) if *id == me);
+        self.report(peer, if is_own { [peer, me] } else { [me, peer] }, &rejection.to_string());
+        is_own
+    }
+
+    /// Reports that `by` rejects `target`, unless the last report about the peer said the same.
+    fn report(&mut self, peer: ReplicaId, [by, target]: [ReplicaId; 2], why: &str) {
+        let message = format!("{by} rejects {target}: {why}");
+        let reported = &mut self.all[peer.index()].reported[usize::from(target == self.me.replica)];
+        if reported.replace(message.clone()).as_ref() != Some(&message) {
+            self.effects.push(Effect::Report(message));
+        }
+    }
+
+    /// Records what an accepted peer has said.
+    pub fn learn(&mut self, them: &Introduction) {
+        let (id, history) = (them.hello.replica, &them.history);
+        self.has_spoken = true;
+        // Until an epoch names a joining replica, it has nothing in common with the cluster.
+        if them.place().is_joining() || self.roster().is_empty() {
+            return;
+        }
+        let supports: Vec<_> = history.supports.iter().cloned().collect();
+        let lacking: Vec<_> =
+            FEATURES.into_iter().filter(|it| !history.supports.contains(*it)).collect();
+        let before = self.all[id.index()].supports.replace(supports.clone());
+        if before != Some(supports) && !lacking.is_empty() {
+            let lacking = lacking.join(", ");
+            self.effects.push(Effect::Warn(format!(
+                "{id} runs an earlier release, without these features: {lacking}"
+            )));
+        }
+        // The features reach the disk first: a stored incarnation without them means an earlier release.
+        self.learn_transacting(them);
+        self.learn_roster(&history.roster);
+    }
+
+    /// Updates the peers with transactions. A peer's own handshake counts more than the word of `them`.
+    fn learn_transacting(&mut self, them: &Introduction) {
+        let transacts = |id: &ReplicaId| match &self.all[id.index()].supports {
+            Some(features) => features.iter().any(|it| it == TRANSACTIONS),
+            None => self.transacting.contains(*id) || them.history.transacting.contains(*id),
+        };
+        let transacting =
+            self.me.replica.successors(self.me.endpoints.len()).filter(transacts).collect();
+        self.transacting = transacting;
+        self.change_starts(|starts| {
+            std::mem::replace(&mut starts.transacting, transacting) != transacting
+        });
+    }
+
+    /// Takes over the roster of an accepted peer.
+    pub fn learn_roster(&mut self, Roster(roster): &Roster) {
+        let mut is_new = false;
+        let own = self.place().is_founder().then_some(self.me.replica);
+        for id in ReplicaId::all(self.founders()).filter(|id| Some(*id) != own) {
+            let known = &mut self.all[id.index()].incarnation;
+            is_new |= known.is_none() && roster[id.index()].is_some();
+            *known = known.or(roster[id.index()]);
+        }
+        if is_new {
+            let known = ReplicaId::all(REPLICAS_MAX).zip(&self.all);
+            let known = known.filter_map(|(id, peer)| Some((id, peer.incarnation?)));
+            self.effects.push(Effect::StorePeers(known.collect()));
+        }
+    }
+
+    /// Records the last start of a peer that has accepted this replica. Before that, the peer may still find
+    /// its data outdated. Its true folder would then lack the recorded start.
+    pub fn learn_start(&mut self, them: &Introduction) {
+        let (id, holder) = (them.hello.replica, them.place().incarnation);
+        if let Some(last) = them.history.starts.last().filter(|_| self.holder(id) == Some(holder)) {
+            self.change_starts(|starts| starts.set_holder(id, holder) | starts.learn(id, *last));
+        }
+    }
+
+    pub fn set_origin(&mut self, origin: Option<u64>) {
+        self.origin = origin;
+        self.change_starts(|starts| std::mem::replace(&mut starts.origin, origin) != origin);
+    }
+
+    /// Stores the starts of a replica with a data folder, if `change` says that they are new.
+    fn change_starts(&mut self, change: impl FnOnce(&mut Starts) -> bool) {
+        if let Some(starts) = &mut self.starts
+            && change(starts)
+        {
+            self.effects.push(Effect::StoreStarts(starts.clone()));
+        }
+    }
+}
