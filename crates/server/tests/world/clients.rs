@@ -55,7 +55,6 @@ impl History {
         *clock += 1;
         if *outcome != Outcome::Unknown {
             calls[place].call.answer = Some((*clock, outcome.clone()));
-            calls[place].call.hint = usize::try_from(*clock).unwrap();
         }
     }
 
@@ -92,8 +91,12 @@ impl History {
     }
 
     /// Returns whether the checker has found an order of all calls, or else the answer that none explains.
-    pub fn check(&self) -> Result<bool, String> {
-        let history = &self.0.lock().unwrap().1;
+    /// The ranks of the requests only speed the search up.
+    pub fn check(&self, ranks: &BTreeMap<RequestId, usize>) -> Result<bool, String> {
+        let history = &mut self.0.lock().unwrap().1;
+        for ClientCall { request, call, .. } in &mut history.calls {
+            call.hint = ranks.get(request).copied().unwrap_or(usize::MAX);
+        }
         let verdicts = history.verdicts();
         match verdicts.iter().find(|it| it.verdict == OrderVerdict::Violated) {
             Some(violated) => Err(history.describe(violated).join("\n")),

@@ -7,9 +7,12 @@ use std::time::Duration;
 
 use epaxos_core::control::request::Report;
 use epaxos_core::observe::cluster_event::ClusterEvent;
+use epaxos_protocol::command::RequestId;
+use epaxos_protocol::event::Event;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::message::Envelope;
 use epaxos_protocol::replica::HOLD_AFTER;
+use epaxos_protocol::step::{Effect, Step};
 use epaxos_server::admission::MembershipStatus;
 use epaxos_server::replica::event_throttle::Subscriber;
 use epaxos_server::replica::standalone::endpoints_in_place_of;
@@ -103,6 +106,8 @@ pub struct Cluster {
     pub founding: Vec<String>,
     pub options: ClusterOptions,
     pub rng: Rng,
+    /// For each request, how many others some replica had executed before it.
+    pub ranks: Arc<Mutex<BTreeMap<RequestId, usize>>>,
     hosts: usize,
     ambush: Arc<Mutex<Option<Ambush>>>,
 }
@@ -111,8 +116,9 @@ impl Cluster {
     /// Starts the founders: R0 on `h0`, and so on.
     pub fn start(options: ClusterOptions, rng: Rng) -> Self {
         let founding: Vec<_> = (0..options.replicas).map(address).collect();
-        let (network, machines, ambush) = Default::default();
-        let mut cluster = Self { network, machines, founding, options, rng, hosts: 0, ambush };
+        let (network, machines, ranks, ambush) = Default::default();
+        let mut cluster =
+            Self { network, machines, founding, options, rng, ranks, hosts: 0, ambush };
         for id in ReplicaId::all(cluster.founding.len()) {
             let host = cluster.new_host();
             cluster.install(
@@ -126,6 +132,11 @@ impl Cluster {
     pub fn new_host(&mut self) -> Host {
         self.hosts += 1;
         self.hosts - 1
+    }
+
+    /// Returns the hosts that have a folder.
+    pub fn hosts(&self) -> Vec<Host> {
+        self.machines.keys().copied().collect()
     }
 
     pub fn machine(&mut self, host: Host) -> &mut Machine {
@@ -161,13 +172,22 @@ impl Cluster {
         machine.started = Some((process.clone(), config.clone()));
         machine.terminate = CancellationToken::new();
         let options = ClusterOptions { join: joins, ..self.options.clone() };
-        let (terminate, ambush) = (machine.terminate.clone(), self.ambush.clone());
+        let (terminate, ranks, ambush) =
+            (machine.terminate.clone(), self.ranks.clone(), self.ambush.clone());
+        let shows_steps = std::env::var_os("STEPS").is_some();
+        let on_step = move |step: &Step| {
+            if let Some(envelope) = step.input.message()
+                && let Some((_, catcher)) = ambush.lock().unwrap().take_if(|it| it.0(envelope))
+            {
+                catcher.send((host, envelope.clone())).ok();
+            }
+            rank_executed(step, &mut ranks.lock().unwrap());
+            if shows_steps {
+                log::note(&format!("{:?} → {:?}", step.input, step.effects));
+            }
+        };
         process.clone().start(async move {
-            let on_delivery = |envelope: &Envelope| {
-                let caught = ambush.lock().unwrap().take_if(|(matches, _)| matches(envelope));
-                caught.map(|(_, sender)| sender.send((host, envelope.clone())));
-            };
-            if let Err(why) = replica((host, id), config, options, terminate, on_delivery).await {
+            if let Err(why) = replica((host, id), config, options, terminate, on_step).await {
                 tell(&format!("h{host} exits: {why}"));
             }
             process.kill();
@@ -249,7 +269,7 @@ async fn replica(
     config: Vec<String>,
     options: ClusterOptions,
     terminate: CancellationToken,
-    on_delivery: impl Fn(&Envelope),
+    on_step: impl Fn(&Step),
 ) -> Result<(), String> {
     let endpoints =
         endpoints_in_place_of(&config, (Path::new("data"), id), None, false).unwrap_or(config);
@@ -261,14 +281,11 @@ async fn replica(
     let replica =
         Standalone::start(&options, id, Some(counting), &runtime).map_err(|it| it.to_string())?;
     replica.serve_http(&format!("h{host}:80").parse()?, &runtime).map_err(|it| it.to_string())?;
-    let (mut standing, shows_steps) = (replica.standing(), std::env::var_os("STEPS").is_some());
+    let mut standing = replica.standing();
     let observing = async {
         while let Some(report) = inbox.recv().await {
             if let Report::Event(ClusterEvent::Step(step)) = report {
-                step.input.message().into_iter().for_each(&on_delivery);
-                if shows_steps {
-                    log::note(&format!("{:?} → {:?}", step.input, step.effects));
-                }
+                on_step(&step);
             }
         }
     };
@@ -282,6 +299,17 @@ async fn replica(
     };
     replica.shutdown().await;
     result
+}
+
+fn rank_executed(step: &Step, ranks: &mut BTreeMap<RequestId, usize>) {
+    for event in step.effects.iter().filter_map(Effect::event) {
+        if let Event::Executed { payload, .. } = event {
+            for command in payload.commands() {
+                let rank = ranks.len();
+                ranks.entry(command.request.clone()).or_insert(rank);
+            }
+        }
+    }
 }
 
 /// Writes a configuration as `h0 h1 h5`.

@@ -103,8 +103,7 @@ impl Run {
 
     /// Returns the host of a configured replica, or now and then any other.
     fn random_host(&mut self) -> Host {
-        let (config, mut hosts) =
-            (self.config(), Vec::from_iter(self.cluster.machines.keys().copied()));
+        let (config, mut hosts) = (self.config(), self.cluster.hosts());
         if self.rng.u8(..4) > 0 && hosts.iter().any(|it| config.contains(&address(*it))) {
             hosts.retain(|it| config.contains(&address(*it)));
         }
@@ -214,7 +213,9 @@ impl Run {
             }
             _ => {
                 let stopped = cluster.machines.iter().filter(|it| !it.1.works()).map(|it| *it.0);
-                rng.choice(Vec::from_iter(stopped)).into_iter().for_each(|it| cluster.revive(it));
+                rng.choice(stopped.collect::<Vec<_>>())
+                    .into_iter()
+                    .for_each(|it| cluster.revive(it));
             }
         }
     }
@@ -298,7 +299,8 @@ impl Run {
             Replace if id.index() < config.len() => self.replace(id, false).await,
             Move => self.relocate(&[host]).await,
             MoveAll => {
-                self.relocate(&Vec::from_iter(config.iter().filter_map(|it| host_of(it)))).await
+                self.relocate(&config.iter().filter_map(|it| host_of(it)).collect::<Vec<_>>())
+                    .await;
             }
             // One after another, all members that work go to new hosts.
             Migrate => {
@@ -336,7 +338,7 @@ impl Run {
         } else {
             self.rng.u8(..6)
         };
-        if matches!(fate, 1 | 2 | 3) {
+        if matches!(fate, 1..=3) {
             self.cluster.kill(old).await;
             self.copies.remove(&old);
         }

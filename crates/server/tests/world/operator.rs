@@ -11,8 +11,9 @@ use epaxos_server::net::health::Health;
 use futures::FutureExt;
 use tokio::sync::oneshot;
 
-use crate::cluster::{Cluster, short};
+use crate::cluster::{Cluster, Machine, Origin, short};
 use crate::log::{self, tell};
+use crate::network::address;
 use crate::process::Process;
 use crate::truth::Truth;
 
@@ -67,7 +68,14 @@ impl Order {
             exited.send(listing).ok();
         });
         let truth = Truth::of(cluster);
-        let before = (truth.epoch, truth.members().to_vec());
+        let mut before = (truth.epoch, truth.members().to_vec());
+        // The founders may all have moved to this configuration.
+        let has_moved = |it: &&Machine| {
+            it.origin == Origin::Founder && it.config.iter().zip(config).all(|(a, b)| a == b)
+        };
+        if truth.epoch == 0 && cluster.machines.values().filter(has_moved).count() > 1 {
+            before.1.iter_mut().zip(config).for_each(|(member, at)| member.endpoint.clone_from(at));
+        }
         Self { goal, config: config.to_vec(), before, process, begun, exit }
     }
 
@@ -102,10 +110,7 @@ impl Order {
             Goal::Replace(id) => {
                 let meant = &self.config[id.index()];
                 let is_there = cluster.machines.iter().any(|(host, it)| {
-                    crate::network::address(*host) == *meant
-                        && it.works()
-                        && it.joins
-                        && it.id == id
+                    address(*host) == *meant && it.works() && it.joins && it.id == id
                 });
                 members[id.index()].incarnation != Incarnation::FOUNDER
                     && (endpoints[id.index()] == *meant || !is_there)
@@ -123,7 +128,7 @@ impl Order {
         for (host, machine) in
             cluster.machines.iter().filter(|(host, _)| truth.claims(**host, members))
         {
-            let is_listed = members[machine.id.index()].endpoint == crate::network::address(*host);
+            let is_listed = members[machine.id.index()].endpoint == address(*host);
             if is_listed
                 && is_new(machine.id)
                 && is_own(machine.id)

@@ -203,6 +203,8 @@ fn in_order<T>(poll: impl FnOnce() -> T) -> T {
     let polled = std::panic::catch_unwind(AssertUnwindSafe(poll));
     let mut woken = WOKEN.take().unwrap_or_default();
     woken.sort_by_key(|it| it.0);
-    woken.iter().for_each(|it| it.1.wake_by_ref());
+    for it in woken {
+        it.1.wake_by_ref();
+    }
     polled.unwrap_or_else(|panic| std::panic::resume_unwind(panic))
 }

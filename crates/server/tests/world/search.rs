@@ -9,10 +9,12 @@ use tokio::time::sleep;
 
 use crate::log::{self, Log};
 use crate::run::{Property, Run, Stop};
+use crate::truth::Truth;
 
 /// The result of a seed.
 #[derive(Debug, PartialEq, Eq)]
 struct Played {
+    seed: u64,
     end: Result<(), Stop>,
     answers: usize,
     epochs: u64,
@@ -23,15 +25,14 @@ fn play(seed: u64) -> (Played, Log) {
     let ((mut played, hazard), log) = log::record(async {
         let mut run = Run::new(seed);
         let end = phases(&mut run).await;
-        let end = match (run.history.check(), run.hazard) {
+        let end = match (run.history.check(&run.cluster.ranks.lock().unwrap()), run.hazard) {
             (Err(why), None) => Err(Property::Safety.violated(why)),
             (Err(_), Some(hazard)) if end.is_ok() => Err(Stop::Excused(hazard)),
             (Ok(false), _) if end.is_ok() => Err(Stop::Excused("the history is too hard to check")),
             _ => end,
         };
-        let (answers, epochs) =
-            (run.history.answers(), crate::truth::Truth::of(&run.cluster).epoch);
-        (Played { end, answers, epochs, longest_wait: run.longest_wait }, run.hazard)
+        let (answers, epochs) = (run.history.answers(), Truth::of(&run.cluster).epoch);
+        (Played { seed, end, answers, epochs, longest_wait: run.longest_wait }, run.hazard)
     });
     if let Some(panic) = &log.panic {
         played.end = Err(hazard.map_or(Property::Safety.violated(panic), Stop::Excused));
@@ -75,15 +76,23 @@ fn search(seeds: Range<u64>) {
         };
         *ends.entry(end).or_default() += 1;
     }
-    ends.iter().for_each(|(end, runs)| println!("{runs:7} runs {end}"));
+    for (end, runs) in &ends {
+        println!("{runs:7} runs {end}");
+    }
     let (answers, epochs) =
         results.iter().fold((0, 0), |(a, e), it| (a + it.answers, e + it.epochs));
-    let longest = results.iter().map(|it| it.longest_wait).max().unwrap_or_default();
-    println!(
-        "{answers} answers, {epochs} changes of the members; the longest wait took {longest:?}"
-    );
+    println!("{answers} answers, {epochs} changes of the members");
+    if let Some(Played { seed, longest_wait, .. }) = results.iter().max_by_key(|it| it.longest_wait)
+    {
+        println!("a majority has served within {longest_wait:?}; seed {seed} took longest");
+    }
     assert!(!ends.keys().any(|it| it.starts_with("violate")), "SEED=N shows the log of a seed");
     assert!(ends.get("pass") >= Some(&(results.len() * 3 / 4)), "too many runs are excused");
+}
+
+#[test]
+fn a_live_majority_serves_in_seeded_runs() {
+    search(0..24);
 }
 
 #[test]

@@ -86,14 +86,6 @@ impl<'a> Truth<'a> {
         present.filter_map(|it| Some(&it.seal.as_ref()?.wanted))
     }
 
-    /// Whether a change has begun, and not all of these hosts are through with it.
-    pub fn is_changing(&self, hosts: &[Host]) -> bool {
-        hosts
-            .iter()
-            .map(|it| self.stored(*it))
-            .any(|it| it.number() < self.epoch || it.seal.is_some())
-    }
-
     fn is_majority(&self, hosts: &[Host], members: &[Member]) -> bool {
         hosts.iter().filter(|it| self.holds(**it, members)).count() > members.len() / 2
     }
@@ -126,6 +118,7 @@ impl<'a> Truth<'a> {
         } else {
             latest.into_iter().chain(self.wanted(group)).any(lists)
                 || config(from).get(index) == Some(&at)
+                    && [from, to].map(|it| self.stored(it).is_member()) == [true; 2]
         };
         knows && !self.cluster.network.route(from, to).is_cut
     }

@@ -16,6 +16,7 @@ use crate::faulty_disk::Image;
 use crate::log::tell;
 use crate::network::{Host, address};
 use crate::operator::{Order, status};
+use crate::process::Process;
 use crate::run::{Property, Run, Stop};
 use crate::truth::Truth;
 
@@ -32,9 +33,7 @@ impl Run {
     pub async fn judge_lasting_faults(&mut self) -> Result<(), Stop> {
         tell("the faults stay");
         let serving = self.await_service().await?;
-        for writer in &self.writers {
-            writer.kill();
-        }
+        self.writers.iter().for_each(Process::kill);
         self.check_readiness(&serving).await?;
         self.check_watches().await
     }
@@ -61,6 +60,10 @@ impl Run {
                         .violated(format!("h{host} does not serve: {health}")));
                 }
                 self.await_orders(Duration::ZERO).await?;
+                // With so low a limit, any writer outruns the snapshots of a distant replica.
+                if self.cluster.options.retention.max_lag < 100 && start.elapsed() > BOUND / 4 {
+                    self.writers.iter().for_each(Process::kill);
+                }
             }
         }
         Err(Property::MajorityServes.violated("its replicas keep exiting"))
@@ -73,7 +76,7 @@ impl Run {
 
     /// Undoes one random fault after another, until a majority runs and is connected.
     async fn restore_majority(&mut self) -> Result<Vec<Host>, Stop> {
-        let mut is_configured = false;
+        let (mut is_configured, mut revived) = (false, Vec::new());
         loop {
             let truth = Truth::of(&self.cluster);
             let (serving, mut stopped, cuts) =
@@ -84,10 +87,13 @@ impl Run {
             if !truth.can_lose(&[]) {
                 return Err(Stop::Excused("a majority of the folders is lost"));
             }
-            stopped.retain(|it| !self.cluster.machines[it].works());
+            stopped.retain(|it| !self.cluster.machines[it].works() && !revived.contains(it));
             let choice = self.rng.usize(..(stopped.len() + cuts.len()).max(1));
             if let Some(host) = stopped.get(choice) {
+                // With the wrong configuration, it exits at once.
                 self.cluster.revive(*host);
+                revived.push(*host);
+                sleep(Duration::from_millis(1)).await;
             } else if let Some((from, to)) = cuts.get(choice - stopped.len()) {
                 self.cluster.set_cut(*from, *to, false);
             } else if std::mem::replace(&mut is_configured, true) {
@@ -104,7 +110,9 @@ impl Run {
         let mut config: Vec<_> = truth.members().iter().map(|it| it.endpoint.clone()).collect();
         let holders: Vec<_> =
             ReplicaId::all(config.len()).filter_map(|id| Some((id, truth.holder(id)?))).collect();
-        holders.iter().for_each(|(id, host)| config[id.index()] = address(*host));
+        for (id, host) in &holders {
+            config[id.index()] = address(*host);
+        }
         for (_, host) in &holders {
             self.cluster.kill(*host).await;
         }
@@ -253,7 +261,7 @@ impl Run {
         let truth = Truth::of(&self.cluster);
         let holders: Vec<_> =
             ReplicaId::all(truth.members().len()).map(|id| truth.holder(id)).collect();
-        for host in Vec::from_iter(self.cluster.machines.keys().copied()) {
+        for host in self.cluster.hosts() {
             if !holders.contains(&Some(host)) {
                 self.cluster.kill(host).await;
             }
