@@ -217,6 +217,10 @@ impl PeerAdmission {
         (stored.footprints)().await.unwrap_or_default()
     }
 
+    fn now(&self) -> Time {
+        Time::default() + self.0.start.elapsed()
+    }
+
     fn peers(&self) -> MutexGuard<'_, Peers> {
         self.0.peers.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -278,6 +282,10 @@ impl PeerAdmission {
 
     pub(crate) fn forget(&self, id: ReplicaId) {
         self.decide(|peers| peers.forget(id));
+    }
+
+    pub(crate) fn expire(&self) {
+        self.decide(|peers| peers.expire(self.now()));
     }
 
     pub(crate) fn note_outdated(&self, by: ReplicaId, evidence: String) {
@@ -382,8 +390,7 @@ impl Handshake for PeerAdmission {
 
     fn ended(&self, to: ReplicaId, status: &Status) {
         if let Some(objection) = metadata::objection(status, self.identity().replica) {
-            let now = Time::default() + self.0.start.elapsed();
-            self.decide(|peers| peers.on_objection(now, to, objection));
+            self.decide(|peers| peers.on_objection(self.now(), to, objection));
         }
     }
 

@@ -137,6 +137,8 @@ pub(super) struct PeerRejection {
     pub incarnation: bool,
     /// Whether the data is an old copy.
     pub is_outdated: bool,
+    /// Whether the peer has seen a second process with the same data.
+    pub is_copy: bool,
     /// The process that has rejected this replica. Another one may run as the peer by now.
     pub by: Option<Introduction>,
     /// Number of replicas in the peer's configuration. `usize::MAX` if the peer did not send it.

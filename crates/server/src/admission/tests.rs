@@ -147,6 +147,7 @@ fn peers(count: usize, rejecting: &[(usize, u64)], incarnation: bool) -> Vec<Pee
             reason,
             incarnation,
             is_outdated: false,
+            is_copy: false,
             by: None,
             replicas,
             first,

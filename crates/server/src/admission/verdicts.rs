@@ -1,6 +1,7 @@
 //! The steps of a handshake: a peer calls, answers, or objects.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use crate::admission::peers::{Effect, Introduction, PeerRejection, Peers, Stream};
 use crate::net::handshake::history::{FEATURES, Footprint, Roster, Starts, TRANSACTIONS};
@@ -143,12 +144,21 @@ impl Peers {
             reason,
             incarnation: [RESTARTED, SECOND, OUTDATED, REMOVED, COPY].contains(&&*kind),
             is_outdated: kind == OUTDATED,
+            is_copy: kind == COPY,
             by: by.or(peer.introduced.clone()),
             replicas: replicas.unwrap_or(usize::MAX),
             first: before.map_or(now, |rejection| rejection.first),
             last: now,
         });
         peer.accepted = false;
+    }
+
+    /// Forgets each rejection as a copy that its peer no longer repeats. The other process may have been the last
+    /// one of this replica, whose end had not reached the peer yet.
+    pub fn expire(&mut self, now: Time) {
+        for peer in &mut self.all {
+            peer.rejection.take_if(|it| it.is_copy && now.since(it.last) >= COPY_REJECTION_MAX);
+        }
     }
 
     /// Records that an accepted peer knows more about this replica than its folder does.
@@ -278,3 +288,6 @@ impl Peers {
         }
     }
 }
+
+/// How long a rejection as a copy counts. A link dials at least once a second.
+const COPY_REJECTION_MAX: Duration = Duration::from_secs(10);

@@ -24,6 +24,8 @@ pub(crate) struct Pulse {
     pub reaches: ReplicaSet,
     /// Those of them that [serve](Role::Serves).
     pub vouches: ReplicaSet,
+    /// The members of its epoch of which it does not know that they have started it.
+    pub awaits: ReplicaSet,
     /// For each row, the slots up to the last decided one.
     pub decided: Dependencies,
 }
@@ -49,11 +51,12 @@ const ROLES: [(Role, &str); 4] = [
 ];
 
 impl fmt::Display for Pulse {
-    /// Writes words such as `serves 0 6 2 17 0 4 0 0 0 0 0 0`. A set is a number with one bit for each replica.
+    /// Writes words such as `serves 0 6 2 0 17 0 4 0 0 0 0 0 0`. A set is a number with one bit for each replica.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let bits = |set: ReplicaSet| set.iter().map(|id| 1_u64 << id.0).sum::<u64>();
-        let Self { role, epoch, reaches, vouches, decided } = *self;
-        write!(f, "{} {epoch} {} {}", ROLES[role as usize].1, bits(reaches), bits(vouches))?;
+        let Self { role, epoch, decided, .. } = *self;
+        let [reaches, vouches, awaits] = [self.reaches, self.vouches, self.awaits].map(bits);
+        write!(f, "{} {epoch} {reaches} {vouches} {awaits}", ROLES[role as usize].1)?;
         ReplicaId::all(REPLICAS_MAX).try_for_each(|row| write!(f, " {}", decided.prefix(row)))
     }
 }
@@ -67,7 +70,7 @@ impl Pulse {
     pub fn read(metadata: &MetadataMap) -> Option<Self> {
         let (role, numbers) = metadata.get(KEY)?.to_str().ok()?.split_once(' ')?;
         let numbers: Vec<u64> = numbers.split(' ').map_while(|it| it.parse().ok()).collect();
-        let (&[epoch, reaches, vouches], prefixes) = numbers.split_first_chunk()?;
+        let (&[epoch, reaches, vouches, awaits], prefixes) = numbers.split_first_chunk()?;
         let prefixes: &[u64; REPLICAS_MAX] = prefixes.first_chunk()?;
         let set =
             |bits: u64| ReplicaId::all(REPLICAS_MAX).filter(|id| bits >> id.0 & 1 == 1).collect();
@@ -76,6 +79,7 @@ impl Pulse {
             epoch,
             reaches: set(reaches),
             vouches: set(vouches),
+            awaits: set(awaits),
             decided: Dependencies::from_prefixes(|row| prefixes[row.index()], REPLICAS_MAX),
         })
     }
@@ -110,12 +114,15 @@ mod tests {
         let (reaches, vouches) = ([1, 8].map(ReplicaId).into_iter().collect(), ReplicaId(1).into());
         let decided = Dependencies::from_prefixes(|row| 10 * u64::from(row.0), 3);
         for (role, name) in ROLES {
-            let pulse = Pulse { role, epoch: 4, reaches, vouches, decided };
-            let text = format!("{name} 4 258 2 0 10 20 0 0 0 0 0 0");
+            let pulse =
+                Pulse { role, epoch: 4, reaches, vouches, awaits: ReplicaId(2).into(), decided };
+            let text = format!("{name} 4 258 2 4 0 10 20 0 0 0 0 0 0");
             assert_eq!(pulse.to_string(), text);
             assert_eq!([read(&text), read(&format!("{text} 7 more"))], [Some(pulse); 2]);
         }
-        for damaged in ["", "serves", "serves 4 258 2 0 10", "flies 4 258 2 0 10 20 0 0 0 0 0 0"] {
+        for damaged in
+            ["", "serves", "serves 4 258 2 4 0 10", "flies 4 258 2 4 0 10 20 0 0 0 0 0 0"]
+        {
             assert_eq!(read(damaged), None);
         }
     }

@@ -19,7 +19,8 @@ pub(super) struct Neighbours {
     useless: [u32; REPLICAS_MAX],
     /// For how many rounds others have vouched for each peer that no link reaches.
     vouched: [u32; REPLICAS_MAX],
-    /// For how many rounds a peer has been in a later epoch, and ahead in each row that has stood still here.
+    /// For how many rounds a peer has known more or less about the epoch, and been ahead in each row that has
+    /// stood still here.
     behind: (u32, [u32; REPLICAS_MAX]),
     /// The committed prefixes in the last round.
     committed: Dependencies,
@@ -83,12 +84,19 @@ impl Neighbours {
     }
 
     /// Returns a peer to ask for what this replica has missed, if it is time. Call this once in each round.
-    pub fn peer_to_ask(&mut self, epoch: u64, committed: &Dependencies) -> Option<ReplicaId> {
+    pub fn peer_to_ask(
+        &mut self,
+        me: ReplicaId,
+        epoch: u64,
+        committed: &Dependencies,
+    ) -> Option<ReplicaId> {
         let before = std::mem::replace(&mut self.committed, *committed);
         let with = |is_ahead: &dyn Fn(Pulse) -> bool| {
             all_with(|index| self.pulses[index].is_some_and(is_ahead))
         };
-        let mut asked = take_turns(&mut self.behind.0, with(&|it| it.epoch > epoch));
+        // The question also says that this replica has started its epoch.
+        let differs = |it: Pulse| it.epoch > epoch || it.epoch == epoch && it.awaits.contains(me);
+        let mut asked = take_turns(&mut self.behind.0, with(&differs));
         for (row, rounds) in ReplicaId::all(REPLICAS_MAX).zip(&mut self.behind.1) {
             if before.prefix(row) != committed.prefix(row) {
                 *rounds = 0;
@@ -182,10 +190,10 @@ mod tests {
         let mut neighbours = Neighbours::default();
         neighbours
             .observe(ME, set(&[1, 2]), |_| Some(Pulse { decided: prefixes(200), ..serving(&[0]) }));
-        assert!((0..100).all(|slots| neighbours.peer_to_ask(0, &prefixes(slots)).is_none()));
+        assert!((0..100).all(|slots| neighbours.peer_to_ask(ME, 0, &prefixes(slots)).is_none()));
         let asked = (1..=130)
-            .filter_map(|round| Some((round, neighbours.peer_to_ask(0, &prefixes(100))?.0)));
+            .filter_map(|round| Some((round, neighbours.peer_to_ask(ME, 0, &prefixes(100))?.0)));
         assert!(asked.eq([(2, 2), (4, 1), (8, 2), (16, 1), (32, 2), (64, 1), (96, 2), (128, 1)]));
-        assert!((0..100).all(|_| neighbours.peer_to_ask(0, &prefixes(200)).is_none()));
+        assert!((0..100).all(|_| neighbours.peer_to_ask(ME, 0, &prefixes(200)).is_none()));
     }
 }

@@ -81,6 +81,9 @@ impl Driver {
         self.judge_peers();
         self.count_waits();
         self.locate_unreachable();
+        if let Some(linker) = self.linker.as_ref().filter(|_| self.node.exclusion().is_some()) {
+            linker.admission.expire();
+        }
         if !self.node.gate().is_paused() {
             self.fetch_lost(now);
             if self.linker.as_ref().is_some_and(|it| it.admission.check_transactions().is_ok()) {
@@ -123,8 +126,8 @@ impl Driver {
     /// Asks a peer for the decisions or the epoch that its pulse shows. No replica repeats a Commit, and the
     /// stream on which it was lost may never come back.
     fn fetch_lost(&mut self, now: Time) {
-        let (epoch, committed) = &self.rounds.progress;
-        let peer = self.rounds.neighbours.peer_to_ask(*epoch, committed);
+        let (me, (epoch, committed)) = (self.id(), &self.rounds.progress);
+        let peer = self.rounds.neighbours.peer_to_ask(me, *epoch, committed);
         let (host, gate) = (self.node.host(), self.node.gate());
         // What a monitor holds or delays is not lost.
         let is_held = || gate.next_due().is_some() || !gate.held().is_empty();
@@ -161,6 +164,7 @@ impl Driver {
             epoch: host.membership().number(),
             reaches: self.linked(),
             vouches: self.rounds.neighbours.serving(),
+            awaits: self.peers().without(self.started_peers()),
             decided: host.replica().map_or(Dependencies::NONE, Replica::last_decided),
         }
     }

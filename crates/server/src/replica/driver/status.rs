@@ -89,9 +89,13 @@ impl Driver {
     }
 
     fn connected_peers(&self) -> usize {
+        self.rounds.neighbours.voters(self.linked() & self.started_peers()).len()
+    }
+
+    /// Returns the peers that are known to have started the present epoch.
+    pub(super) fn started_peers(&self) -> ReplicaSet {
         let own = self.node.host().membership();
-        let started = if own.epoch.is_some() { own.started & self.peers() } else { self.peers() };
-        self.rounds.neighbours.voters(self.linked() & started).len()
+        if own.epoch.is_some() { own.started & self.peers() } else { self.peers() }
     }
 
     /// Returns the IDs to which a stream is open, and that answer.
