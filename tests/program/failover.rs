@@ -1,5 +1,4 @@
-//! Replica processes that die, freeze, leave or come late. The timers are so long here that only the
-//! detection of the failure can help.
+//! A replica process leaves its cluster after SIGTERM.
 
 use std::io::{Read, Write};
 use std::net::TcpStream;
@@ -41,26 +40,6 @@ fn connected(options: &[&str]) -> ProcessCluster {
 }
 
 #[test]
-fn the_others_take_over_from_a_dead_or_frozen_leader() {
-    for signal in [Signal::KILL, Signal::STOP] {
-        // The Commit of R0 never arrives, and the timer for a recovery takes twice as long.
-        let cluster = connected(&["--commit-delay", "1h"]);
-        cluster.propose(0, &["put", "x", "1"]).unwrap();
-        process(&cluster, 0).signal(signal);
-        assert_eq!(cluster.propose(1, &["get", "x"]).unwrap(), "read \"x\": \"1\" from R1\n");
-    }
-}
-
-#[test]
-fn a_replica_is_not_ready_while_a_majority_is_frozen() {
-    let cluster = connected(&[]);
-    (1..3).for_each(|id| process(&cluster, id).signal(Signal::STOP));
-    wait_for_page(&cluster, 0, "/readyz", "R0 reaches 0 other replicas, and needs 1");
-    process(&cluster, 2).signal(Signal::CONT);
-    wait_for_page(&cluster, 0, "/readyz", "200 OK");
-}
-
-#[test]
 fn a_replica_finishes_its_instances_after_sigterm() {
     let folder = tempfile::tempdir().unwrap();
     let sites = folder.path().join("far.topology");
@@ -73,23 +52,4 @@ fn a_replica_finishes_its_instances_after_sigterm() {
         put.join().unwrap().unwrap();
     });
     assert_eq!(cluster.propose(1, &["get", "x"]).unwrap(), "read \"x\": \"1\" from R1\n");
-}
-
-#[test]
-fn a_replica_that_starts_late_catches_up_without_a_client() {
-    let truncating = ["--gossip-every", "1", "--retain", "0", "--max-lag", "2"];
-    for options in [&[][..], &truncating] {
-        let mut cluster = ProcessCluster::stopped(3);
-        (0..2).for_each(|id| start(&mut cluster, id, options));
-        for key in ["a", "b", "c", "d", "e", "f"] {
-            cluster.answer(0, &["put", key, "1"]);
-        }
-        // A link gives up its waiting messages with each failed dial, at least once a second.
-        std::thread::sleep(std::time::Duration::from_millis(1500));
-        start(&mut cluster, 2, options);
-        wait_for_page(&cluster, 2, "/metrics", "\nepaxos_store_keys 6\n");
-        if !options.is_empty() {
-            process(&cluster, 2).wait_for_line("R2 has installed a snapshot with 6 keys");
-        }
-    }
 }

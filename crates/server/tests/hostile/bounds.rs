@@ -370,31 +370,6 @@ async fn a_single_rejected_connection_receives_a_reason() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn idle_connections_are_closed_and_used_ones_stay_open() {
-    let short = Duration::from_millis(400);
-    let limits = Limits { handshake: short, idle: short, ..Limits::default() };
-    let mut cluster = TestCluster::with_limits(limits).await;
-    cluster.check().await;
-    let channel = cluster.channel(0).await;
-    // An open call keeps its connection open, even without messages.
-    let mut kept = open(&channel, &cluster.hello(1), STREAM, vec![]).await.unwrap();
-    let address = cluster.address(0);
-    let ends = tokio::task::spawn_blocking(move || {
-        let unused = TcpStream::connect(&address).unwrap();
-        let mut without_calls = TcpStream::connect(&address).unwrap();
-        without_calls.write_all(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0").unwrap();
-        (read_to_end(unused), read_to_end(without_calls))
-    });
-    let (unused, without_calls) = ends.await.unwrap();
-    println!("{unused:?}, {without_calls:?}");
-    cluster.wait_for("both connections are counted", |usage| usage.connections_idle >= 2).await;
-    assert!(kept.message().now_or_never().is_none(), "the stream is still open");
-    // The links between the replicas are still open, although they are idle most of the time.
-    cluster.check().await;
-    assert!(kept.message().now_or_never().is_none(), "the stream is still open");
-}
-
-#[tokio::test(flavor = "multi_thread")]
 async fn a_client_keeps_its_connection_after_it_cancels_many_calls() {
     let mut cluster = TestCluster::start(None).await;
     put(&cluster, "k", b"v".to_vec()).await;

@@ -2,9 +2,13 @@
 //!
 //! `network`, `process` and `cluster` are the world. `search` plays random runs in it: `plan` and `faults`
 //! disturb a cluster, and `verdict` compares it with the `truth`. `docs/testing.md` has the properties.
+//!
+//! The other tests each play one `scene`.
 
+mod changes;
 mod clients;
 mod cluster;
+mod failover;
 mod faults;
 #[path = "../../../../tests/support/faulty_disk.rs"]
 #[expect(dead_code, reason = "other tests use the rest")]
@@ -14,7 +18,9 @@ mod network;
 mod operator;
 mod plan;
 mod process;
+mod readiness;
 mod run;
+mod scene;
 mod search;
 mod truth;
 mod verdict;

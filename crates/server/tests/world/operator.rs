@@ -13,7 +13,7 @@ use tokio::sync::oneshot;
 
 use crate::cluster::{Cluster, Machine, Origin, short};
 use crate::log::{self, tell};
-use crate::network::address;
+use crate::network::{Host, address};
 use crate::process::Process;
 use crate::truth::Truth;
 
@@ -26,9 +26,11 @@ pub struct Order {
     pub config: Vec<String>,
     /// The members when it began.
     before: Listing,
+    /// The hosts that had a copy of a folder then.
+    copies: Vec<Host>,
     pub process: Process,
-    /// The members of each change that it has begun.
-    begun: Arc<Mutex<Vec<String>>>,
+    /// What it has printed.
+    lines: Arc<Mutex<Vec<String>>>,
     exit: oneshot::Receiver<Result<Listing, String>>,
 }
 
@@ -50,13 +52,12 @@ impl Order {
         };
         tell(&name);
         let (process, (exited, exit)) = (cluster.outsider(), oneshot::channel());
-        let begun = Arc::<Mutex<Vec<String>>>::default();
-        let (wanted, begins) = (goal.clone(), begun.clone());
+        let lines = Arc::<Mutex<Vec<String>>>::default();
+        let (wanted, printed) = (goal.clone(), lines.clone());
         process.start(async move {
             let say = |line: &str| {
                 log::note(&format!("{name}: {line}"));
-                let members = line.split_once("begins the change to ").map(|it| it.1.to_owned());
-                begins.lock().unwrap().extend(members);
+                printed.lock().unwrap().push(line.to_owned());
             };
             let survey = Change::new(wanted, None, &say).run(&known, Duration::from_mins(2)).await;
             let listing =
@@ -69,14 +70,17 @@ impl Order {
         });
         let truth = Truth::of(cluster);
         let mut before = (truth.epoch, truth.members().to_vec());
-        // The founders may all have moved to this configuration.
-        let has_moved = |it: &&Machine| {
-            it.origin == Origin::Founder && it.config.iter().zip(config).all(|(a, b)| a == b)
-        };
-        if truth.epoch == 0 && cluster.machines.values().filter(has_moved).count() > 1 {
-            before.1.iter_mut().zip(config).for_each(|(member, at)| member.endpoint.clone_from(at));
+        // The founders may have moved together, without a change.
+        let founders = || cluster.machines.values().filter(|it| it.origin == Origin::Founder);
+        for (index, (member, at)) in before.1.iter_mut().zip(config).enumerate() {
+            let knows = |it: &&Machine| it.config.get(index) == Some(at);
+            if truth.epoch == 0 && founders().filter(knows).count() > 1 {
+                member.endpoint.clone_from(at);
+            }
         }
-        Self { goal, config: config.to_vec(), before, process, begun, exit }
+        let copies = cluster.machines.iter().filter(|(_, it)| it.origin == Origin::Copy);
+        let copies = copies.map(|(host, _)| *host).collect();
+        Self { goal, config: config.to_vec(), before, copies, process, lines, exit }
     }
 
     /// Waits for the end of the command.
@@ -86,7 +90,9 @@ impl Order {
 
     /// Checks that the command has made each step once.
     pub fn check_steps(&self) -> Result<(), String> {
-        let mut begun = self.begun.lock().unwrap().clone();
+        let lines = self.lines.lock().unwrap();
+        let mut begun: Vec<_> =
+            lines.iter().filter_map(|it| Some(it.split_once("begins the change to ")?.1)).collect();
         begun.dedup();
         let grows =
             begun.is_sorted_by(|one, next| one.split(' ').count() < next.split(' ').count());
@@ -120,7 +126,8 @@ impl Order {
         if !is_met {
             return Err(format!("it has succeeded with the members {}", short(&endpoints)));
         }
-        if *epoch == self.before.0 || truth.epoch > *epoch {
+        let is_idle = self.lines.lock().unwrap().last().is_some_and(|it| it == "nothing to change");
+        if is_idle || *epoch == self.before.0 || truth.epoch > *epoch {
             return Ok(());
         }
         let is_new = |id: ReplicaId| self.before.1.get(id.index()) != members.get(id.index());
@@ -130,6 +137,7 @@ impl Order {
         {
             let is_listed = members[machine.id.index()].endpoint == address(*host);
             if is_listed
+                && (machine.origin != Origin::Copy || self.copies.contains(host))
                 && is_new(machine.id)
                 && is_own(machine.id)
                 && truth.stored(*host).number() < *epoch

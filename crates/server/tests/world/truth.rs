@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use epaxos_protocol::epoch::{Member, Membership, Standing};
 use epaxos_protocol::id::ReplicaId;
+use epaxos_server::net::handshake::place::resembles;
 use epaxos_server::storage::replica_storage::ReplicaStorage;
 use fastrand::Rng;
 
@@ -120,7 +121,12 @@ impl<'a> Truth<'a> {
                 || config(from).get(index) == Some(&at)
                     && [from, to].map(|it| self.stored(it).is_member()) == [true; 2]
         };
-        knows && !self.cluster.network.route(from, to).is_cut
+        // Only its configuration tells a joining replica who belongs to its cluster.
+        let waits = self.stored(to).standing == Standing::Joining;
+        let endpoints: Vec<_> = self.members().iter().map(|it| it.endpoint.clone()).collect();
+        knows
+            && (!waits || resembles(config(to), &endpoints))
+            && !self.cluster.network.route(from, to).is_cut
     }
 
     /// Returns the present members that belong to a group of working and connected replicas that suffices.

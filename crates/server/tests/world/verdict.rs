@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use epaxos_protocol::command::Operation;
+use epaxos_protocol::epoch::{Membership, Standing};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_server::net::backup::take_backup;
 use epaxos_server::net::backup_file::{BackupItem, BackupReader};
@@ -213,10 +214,12 @@ impl Run {
         }
         let serving = self.await_service().await?;
         self.check_strangers(&serving).await?;
-        let config = self.start_missing().await;
-        // A replica may need some time to catch up, and the command gives it 10 s.
-        let mut exit = Err(String::new());
+        // A replica may need some time to catch up, and the command gives it 10 s. An earlier change may win.
+        let (mut exit, mut config, mut epoch) = (Err(String::new()), Vec::new(), None);
         for _ in 0..6 {
+            if epoch.replace(Truth::of(&self.cluster).epoch) != epoch {
+                config = self.start_missing().await;
+            }
             exit = Order::apply(&mut self.cluster, &config).exit().await;
             if exit.is_ok() {
                 break;
@@ -270,12 +273,24 @@ impl Run {
             holders.iter().map(|it| it.unwrap_or_else(|| self.cluster.new_host())).collect();
         let config: Vec<_> = hosts.iter().copied().map(address).collect();
         for (id, host) in ReplicaId::all(hosts.len()).zip(hosts) {
-            match self.cluster.machines.get(&host) {
-                Some(_) => self.cluster.revive(host),
-                None => self
-                    .cluster
-                    .install(host, Machine::new(id, Origin::Joiner, &config, Image::default())),
+            let Some(machine) = self.cluster.machines.get(&host) else {
+                let machine = Machine::new(id, Origin::Joiner, &config, Image::default());
+                self.cluster.install(host, machine);
+                continue;
+            };
+            // These have said that their configuration is wrong.
+            let is_joining = Truth::of(&self.cluster).stored(host).standing == Standing::Joining;
+            if machine.process().is_none() || is_joining && machine.config != config {
+                self.cluster.kill(host).await;
+                // A founder that no change has reached needs the first size.
+                let (mut own, founding) = (config.clone(), &self.cluster.founding);
+                if Truth::of(&self.cluster).stored(host) == &Membership::FOUNDER {
+                    own.extend(founding.iter().skip(own.len()).cloned());
+                    own.truncate(founding.len());
+                }
+                self.cluster.machine(host).config = own;
             }
+            self.cluster.revive(host);
         }
         config
     }

@@ -1,4 +1,5 @@
 mod epochs;
+mod sizes;
 
 use std::collections::BTreeSet;
 

@@ -1,0 +1,162 @@
+//! Changes of the members and of their addresses, with one fault each.
+
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::message::MessageKind;
+use tokio::time::sleep;
+
+use crate::cluster::{Machine, Origin, default_options};
+use crate::faulty_disk::{FaultyDisk, Image};
+use crate::log;
+use crate::operator::status;
+use crate::scene::{millis, play, within};
+
+#[test]
+fn all_members_follow_new_addresses_after_a_change() {
+    play(default_options(3), async |scene| {
+        scene.put(0, "key", "1").await;
+        let third = scene.migrate(2).await;
+        for host in scene.relocate([0, 1, third]).await {
+            assert_eq!(within(3000, scene.get(host, "key")).await.unwrap(), "1");
+        }
+        let order = scene.apply();
+        assert_eq!(scene.succeed(order).await, 2);
+    });
+}
+
+#[test]
+fn the_replaced_member_helps_to_finish_its_epoch() {
+    use MessageKind::{Close, Closed, Seal};
+    for (kind, victim) in [Seal, Close, Closed].into_iter().flat_map(|it| [(it, 0), (it, 1)]) {
+        play(default_options(3), async |scene| {
+            let joiner = scene.add_joiner(2);
+            // The instances of the victim stay open for a while.
+            scene.set_delay(victim, 2, millis(20));
+            scene.network.change(1 - victim, victim, |route| route.delay = millis(20));
+            let _writers = [0, 1, 2].map(|host| scene.keep_writing(host, "key"));
+            let (message, _order) = (scene.next(kind), scene.replace(2));
+            message.await;
+            sleep(millis(3)).await;
+            scene.kill(victim).await;
+            for host in [1 - victim, joiner] {
+                within(10_000, scene.put(host, "other", "1")).await;
+            }
+        });
+    }
+}
+
+#[test]
+fn a_moved_member_helps_to_decide_its_move() {
+    play(default_options(3), async |scene| {
+        let [moved] = scene.relocate([2]).await;
+        let (seal, _order) = (scene.next(MessageKind::Seal), scene.apply());
+        seal.await;
+        sleep(millis(1)).await;
+        scene.kill(0).await;
+        for host in [1, moved] {
+            within(10_000, scene.put(host, "key", "1")).await;
+        }
+    });
+}
+
+#[test]
+fn a_member_is_found_that_moves_again_during_its_move() {
+    play(default_options(3), async |scene| {
+        let [moved] = scene.relocate([2]).await;
+        let (seal, _order) = (scene.next(MessageKind::Seal), scene.apply());
+        seal.await;
+        sleep(millis(1)).await;
+        scene.kill(0).await;
+        let [moved] = scene.relocate([moved]).await;
+        for host in [1, moved] {
+            within(10_000, scene.put(host, "key", "1")).await;
+        }
+    });
+}
+
+#[test]
+fn a_new_member_can_move_before_it_has_started() {
+    play(default_options(3), async |scene| {
+        scene.put(0, "key", "1").await;
+        scene.kill(2).await;
+        let joiner = scene.add_joiner(2);
+        let (seal, order) = (scene.next(MessageKind::Seal), scene.replace(2));
+        seal.await;
+        order.process.kill();
+        let [moved] = scene.relocate([joiner]).await;
+        sleep(millis(1000)).await;
+        let order = scene.apply();
+        assert_eq!(scene.succeed(order).await, 2);
+        assert_eq!(within(1000, scene.get(moved, "key")).await.unwrap(), "1");
+    });
+}
+
+#[test]
+fn apply_moves_a_member_that_no_peer_has_rejected_yet() {
+    for host in 0..3 {
+        play(default_options(3), async |scene| {
+            let [moved] = scene.relocate([host]).await;
+            (0..3).for_each(|peer| scene.set_delay(moved, peer, millis(20)));
+            let order = scene.apply();
+            assert_eq!(scene.succeed(order).await, 1);
+        });
+    }
+}
+
+#[test]
+fn a_move_with_an_old_copy_fails_and_says_why() {
+    for pause in [0, 1000] {
+        play(default_options(3), async |scene| {
+            scene.put(2, "key", "1").await;
+            let copy = scene.machines[&2].image();
+            for _ in 0..2000 {
+                scene.put(2, "key", "2").await;
+            }
+            scene.kill(2).await;
+            scene.machine(2).disk = FaultyDisk::new(copy);
+            let [moved] = scene.relocate([2]).await;
+            sleep(millis(pause)).await;
+            let old_copy = "R2 has an old copy of its data";
+            assert!(scene.apply().exit().await.unwrap_err().contains(old_copy));
+            assert!(scene.trouble(moved).await.contains(old_copy));
+            assert!(log::count(moved, old_copy) > 0);
+            let members = scene.client.run(status(scene.config.clone())).await;
+            assert!(members[2].1.as_ref().unwrap().contains(old_copy));
+            assert_eq!(within(1000, scene.get(0, "key")).await.unwrap(), "2");
+        });
+    }
+}
+
+#[test]
+fn replace_admits_the_configured_replica_once() {
+    for pause in [0, 10, 1000] {
+        play(default_options(3), async |scene| {
+            scene.migrate(1).await;
+            scene.kill(2).await;
+            let empty = Machine::new(ReplicaId(2), Origin::Joiner, &scene.config, Image::default());
+            scene.install(2, empty);
+            sleep(millis(pause)).await;
+            let joiner = scene.add_joiner(2);
+            let order = scene.replace(2);
+            assert_eq!(scene.succeed(order).await, 2);
+            within(1000, scene.put(joiner, "key", "1")).await;
+        });
+    }
+}
+
+#[test]
+fn a_lost_report_of_the_start_is_repeated() {
+    for (from, to) in [(0, 1), (1, 0)] {
+        play(default_options(3), async |scene| {
+            scene.kill(2).await;
+            let joiner = scene.add_joiner(2);
+            let (reply, _order) = (scene.next(MessageKind::CloseReply), scene.replace(2));
+            reply.await;
+            scene.set_cut(from, to, true);
+            scene.kill(joiner).await;
+            sleep(millis(10_000)).await;
+            scene.set_cut(from, to, false);
+            sleep(millis(10_000)).await;
+            assert_eq!([scene.trouble(0).await, scene.trouble(1).await], ["", ""]);
+        });
+    }
+}
