@@ -20,6 +20,52 @@ tests:
             exp_annotations:
               summary: The cluster serves no clients, because a majority of its replicas is not ready.
       - {eval_time: 15m, alertname: EpaxosNoMajority, exp_alerts: *no_majority}
+  - name: three members serve while four replicas wait to join, and then none serves
+    interval: 15s
+    input_series:
+      - {series: 'up{job="epaxos", instance="r0"}', values: 1x20}
+      - {series: 'epaxos_ready{job="epaxos", instance="r0"}', values: 1x10 0x10}
+      - {series: 'epaxos_cluster_replicas{job="epaxos", instance="r0"}', values: 3x20}
+      - {series: 'up{job="epaxos", instance="r1"}', values: 1x20}
+      - {series: 'epaxos_ready{job="epaxos", instance="r1"}', values: 1x10 0x10}
+      - {series: 'epaxos_cluster_replicas{job="epaxos", instance="r1"}', values: 3x20}
+      - {series: 'up{job="epaxos", instance="r2"}', values: 1x20}
+      - {series: 'epaxos_ready{job="epaxos", instance="r2"}', values: 1x10 0x10}
+      - {series: 'epaxos_cluster_replicas{job="epaxos", instance="r2"}', values: 3x20}
+      - {series: 'up{job="epaxos", instance="r3"}', values: 1x20}
+      - {series: 'epaxos_ready{job="epaxos", instance="r3"}', values: 0x20}
+      - {series: 'epaxos_cluster_replicas{job="epaxos", instance="r3"}', values: 7x20}
+      - {series: 'up{job="epaxos", instance="r4"}', values: 1x20}
+      - {series: 'epaxos_ready{job="epaxos", instance="r4"}', values: 0x20}
+      - {series: 'epaxos_cluster_replicas{job="epaxos", instance="r4"}', values: 7x20}
+      - {series: 'up{job="epaxos", instance="r5"}', values: 1x20}
+      - {series: 'epaxos_ready{job="epaxos", instance="r5"}', values: 0x20}
+      - {series: 'epaxos_cluster_replicas{job="epaxos", instance="r5"}', values: 7x20}
+      - {series: 'up{job="epaxos", instance="r6"}', values: 1x20}
+      - {series: 'epaxos_ready{job="epaxos", instance="r6"}', values: 0x20}
+      - {series: 'epaxos_cluster_replicas{job="epaxos", instance="r6"}', values: 7x20}
+    alert_rule_test:
+      - {eval_time: 2m, alertname: EpaxosNoMajority, exp_alerts: []}
+      - {eval_time: 4m, alertname: EpaxosNoMajority, exp_alerts: *no_majority}
+  - name: a change and a write first take a moment, and then do not end
+    interval: 15s
+    input_series:
+      - {series: 'epaxos_sealed_seconds{job="epaxos", instance="r0"}', values: 0 1 0 0+15x4}
+      - {series: 'epaxos_journal_wait_seconds{job="epaxos", instance="r1"}', values: 0 1 0 0+15x4}
+    alert_rule_test:
+      - {eval_time: 15s, alertname: EpaxosChangeStalls, exp_alerts: []}
+      - {eval_time: 15s, alertname: EpaxosDiskHangs, exp_alerts: []}
+      - eval_time: 1m
+        alertname: EpaxosChangeStalls
+        exp_alerts:
+          - exp_labels: {severity: critical, job: epaxos, instance: r0}
+            exp_annotations:
+              summary: A change of the members holds all commands back at r0. epaxos-tui members shows who is missing.
+      - eval_time: 1m
+        alertname: EpaxosDiskHangs
+        exp_alerts:
+          - exp_labels: {severity: critical, job: epaxos, instance: r1}
+            exp_annotations: {summary: "The disk of r1 finishes no write. Repair it, or replace the member."}
   - name: one replica vanishes from the service discovery
     interval: 15s
     input_series:
@@ -102,6 +148,7 @@ tests:
       - {series: 'epaxos_ready{job="epaxos", instance="r0"}', values: 1x20 0x20}
       - {series: 'epaxos_ready{job="epaxos", instance="r1"}', values: 1x40}
       - {series: 'epaxos_ready{job="epaxos", instance="r2"}', values: 1x8}
+      - {series: 'epaxos_cluster_replicas{job="epaxos", instance="r1"}', values: 3x40}
     alert_rule_test:
       - {eval_time: 4m, alertname: EpaxosNoMajority, exp_alerts: []}
       - eval_time: 5m

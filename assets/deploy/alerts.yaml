@@ -3,9 +3,12 @@ groups:
   - name: epaxos
     rules:
       - alert: EpaxosNoMajority
-        # A replica that is down has no series, and a sum over no series has no value.
+        # Only a ready replica knows the members: others may wait to join, or be removed. A replica that is down has
+        # no series, and a sum over no series has no value.
         expr: >-
-          sum by (job) (epaxos_ready{job="epaxos"}) <= count by (job) (up{job="epaxos"}) / 2
+          sum by (job) (epaxos_ready{job="epaxos"})
+          <= max by (job) (epaxos_cluster_replicas{job="epaxos"} and epaxos_ready == 1) / 2
+          or sum by (job) (epaxos_ready{job="epaxos"}) == 0
           or absent(epaxos_ready{job="epaxos"})
         for: 30s
         labels: {severity: critical}
@@ -63,6 +66,18 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} needs more than half a second for a write to its disk."
+      - alert: EpaxosDiskHangs
+        expr: epaxos_journal_wait_seconds > 10
+        labels: {severity: critical}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} finishes no write. Repair it, or replace the member."
+      - alert: EpaxosChangeStalls
+        expr: epaxos_sealed_seconds > 10
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            A change of the members holds all commands back at {{ $labels.instance }}. epaxos-tui members shows who
+            is missing.
       - alert: EpaxosCertificateExpires
         expr: (epaxos_certificate_expiry_timestamp_seconds > 0) - time() < 30 * 86400
         labels: {severity: warning}

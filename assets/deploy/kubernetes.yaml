@@ -4,6 +4,11 @@
 #
 # The image must be in a registry that the cluster reaches. It contains the names epaxos-0.epaxos to
 # epaxos-4.epaxos, so the names of the StatefulSet and of its service must stay as they are.
+#
+# Once all replicas are ready, set JOIN below to --join, and apply the file again. A replica that loses its volume
+# then waits until you admit it. If one has lost it before, also delete its pod.
+#
+#   kubectl exec epaxos-2 -- epaxos-tui members replace 2 --config /etc/epaxos/config.json
 apiVersion: v1
 kind: Service
 metadata:
@@ -63,6 +68,14 @@ spec:
       containers:
         - name: replica
           image: epaxos-tui
+          command: [sh, -c]
+          args:
+            - >-
+              exec epaxos-tui replica --id auto --config /etc/epaxos/config.json --data /data
+              --listen 9000 --metrics-listen 9090 --insecure $JOIN
+          env:
+            # Empty for a new cluster, and then --join.
+            - {name: JOIN, value: ""}
           ports:
             - {name: grpc, containerPort: 9000}
             - {name: metrics, containerPort: 9090}
