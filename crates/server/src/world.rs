@@ -7,6 +7,8 @@
 //! A run repeats only if the code around this module starts no task or thread by other means, and if every
 //! `select!` is `biased`.
 
+pub mod medium;
+
 use std::fmt;
 use std::io;
 use std::net::SocketAddr;
@@ -18,7 +20,7 @@ use futures::future::BoxFuture;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::{TcpListener, TcpStream};
 
-use crate::storage::medium::Medium;
+use self::medium::Medium;
 
 /// The surroundings of one process, in the place of the operating system.
 pub trait World: Send + Sync {

@@ -28,7 +28,6 @@ mod installation;
 pub mod invalid_part;
 pub mod journal;
 mod locked_file;
-pub mod medium;
 mod opening;
 pub mod record_file;
 pub mod replica_storage;
@@ -37,3 +36,5 @@ mod state_files;
 pub mod summary;
 pub mod survivor;
 mod v1;
+
+pub use crate::world::medium;
