@@ -217,6 +217,11 @@ impl<'a> Change<'a> {
         let is_disputed =
             epoch == 0 && states.iter().any(|(_, it)| it.endpoints != latest.endpoints);
         if members == present && !is_disputed {
+            // A minority may have missed a change.
+            if states.len() <= present.len() / 2 {
+                let progress = progress(survey, latest);
+                return Ok(Round::Refused(format!("no majority has answered ({progress})")));
+            }
             let is_done = self.have_all_started(survey, latest)? && !is_changing;
             return Ok(if is_done { Round::Done } else { waiting });
         }
