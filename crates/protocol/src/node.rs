@@ -38,7 +38,7 @@ use crate::host::{HostError, Restartable};
 use crate::id::ReplicaId;
 use crate::journal::JournalEntry;
 use crate::kv::Store;
-use crate::message::Envelope;
+use crate::message::{Envelope, Message};
 use crate::quorum::ReplicaSet;
 use crate::replica::{Replica, StoredState};
 use crate::step::{Effect, StepInput, Stepper};
@@ -94,6 +94,8 @@ pub struct Node<C, G = OpenGate> {
     pointed_out: Dependencies,
     /// Whether a joining replica may follow an epoch that names it.
     may_enter: bool,
+    /// Whether the program knows that the replica is connected to no majority.
+    is_isolated: bool,
     /// `None` if the replica has no journal, or the disk has failed.
     outbox: Option<Outbox>,
     actions: VecDeque<Action<C>>,
@@ -134,6 +136,7 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
             last_sweep: None,
             pointed_out: Dependencies::NONE,
             may_enter: true,
+            is_isolated: false,
             outbox,
             actions: VecDeque::new(),
             connected: ReplicaSet::default(),
@@ -320,10 +323,13 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
 
     /// Lets the outputs in `effects` leave.
     fn emit(&mut self) {
-        let Self { effects, actions, clients, rejection, .. } = self;
+        let Self { effects, actions, clients, rejection, is_isolated, .. } = self;
+        let disturbs = |it: &Envelope| matches!(it.message, Message::Recover(_) | Message::Nack(_));
         for effect in effects.drain(..) {
             match effect {
-                Effect::Send(envelope) if rejection.is_some() => {
+                Effect::Send(envelope)
+                    if rejection.is_some() || *is_isolated && disturbs(&envelope) =>
+                {
                     actions.push_back(Action::Report(NodeReport::Lost(envelope)));
                 }
                 Effect::Send(envelope) => actions.push_back(Action::Send(envelope)),
@@ -362,6 +368,13 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
     /// Tells the replica, which must be up, that exactly these peers are unreachable.
     pub fn set_unreachable(&mut self, now: Time, peers: ReplicaSet) {
         self.step(now, StepInput::Unreachable(peers));
+    }
+
+    /// Sets whether the replica is connected to no majority. It then keeps its Recover and Nack to itself: it can
+    /// finish no recovery, and its ever higher ballots would end those of the others.
+    #[doc(hidden)]
+    pub fn set_isolated(&mut self, is_isolated: bool) {
+        self.is_isolated = is_isolated;
     }
 
     /// Begins a change of the members that [`ChangeRequest::admit`] has accepted.

@@ -32,7 +32,7 @@ pub enum NodeReport {
     Skipped,
     /// The gate holds a message.
     Held(Envelope, HeldBy),
-    /// The node does not send this message, because the other replicas reject it. Or the message reports an epoch
-    /// that the replica may not enter yet.
+    /// The node does not send this message, because the other replicas reject it or it would only disturb them. Or
+    /// the message reports an epoch that the replica may not enter yet.
     Lost(Envelope),
 }

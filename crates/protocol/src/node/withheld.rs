@@ -4,6 +4,7 @@
 //! They may not know such an instance. It would then stay undecided until a command depends on it, and by that time
 //! too few of them may be left. The node therefore proposes such a command at once.
 
+use crate::attributes::Dependencies;
 use crate::command::{Command, Condition, Key, Operation, Payload, RequestId, Transaction};
 use crate::node::{MessageGate, Node, Requester};
 use crate::step::StepInput;
@@ -15,6 +16,8 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
     #[doc(hidden)]
     pub fn point_out_withheld(&mut self, now: Time) {
         let Some(replica) = self.host().replica().filter(|_| self.check_leads().is_ok()) else {
+            // A crash or a snapshot may drop the commands.
+            self.pointed_out = Dependencies::NONE;
             return;
         };
         let Some(id) = replica.withheld().find(|id| !self.pointed_out.contains(*id)) else {

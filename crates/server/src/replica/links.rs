@@ -165,15 +165,23 @@ impl Linker {
     pub fn search(&mut self, host: &Restartable<Store>, id: ReplicaId) {
         let Some(member) = self.member(host, id) else { return };
         let seal = host.membership().seal.as_ref();
+        let wanted = seal.and_then(|it| Some(it.wanted.get(id.index())?.endpoint.clone()));
+        let claimed =
+            seal.and_then(|_| self.admission.claimed_endpoint(id, Some(member.incarnation)));
+        // An outdated configuration may lead to the folder that a move has left behind, which would start the epoch
+        // a second time. That of a replica which has moved itself is newer than the epoch.
+        let me = host.id();
+        let is_newer = self.configured.get(me) != listed(host.membership().epoch.as_ref(), me);
+        let epoch = if is_newer { 0 } else { host.membership().number() };
         let named = [
-            seal.and_then(|it| Some(it.wanted.get(id.index())?.endpoint.clone())),
-            seal.and_then(|_| self.admission.claimed_endpoint(id, Some(member.incarnation))),
-            self.configured.get(id),
-            Some(member.endpoint.clone()),
+            (wanted, 0),
+            (Some(member.endpoint.clone()), 0),
+            (claimed, epoch),
+            (self.configured.get(id), epoch),
         ];
-        let mut others: Vec<_> =
-            named.into_iter().flatten().filter(|it| Some(it) != self.target(id)).collect();
-        others.dedup();
+        let named = named.into_iter().filter_map(|(at, epoch)| Some((at?, epoch)));
+        let mut others: Vec<_> = named.filter(|(at, _)| Some(at) != self.target(id)).collect();
+        others.dedup_by(|next, first| next.0 == first.0);
         self.locator.search(
             (id, member),
             others,

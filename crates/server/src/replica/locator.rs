@@ -41,10 +41,11 @@ impl Locator {
     }
 
     /// Asks at these addresses for a member of the cluster with this roster, unless a search for its ID runs.
+    /// Each address comes with the epoch that the process there must have started.
     pub fn search(
         &mut self,
         (id, member): (ReplicaId, Member),
-        addresses: Vec<String>,
+        addresses: Vec<(String, u64)>,
         roster: Roster,
         credentials: Option<Credentials>,
     ) {
@@ -52,9 +53,10 @@ impl Locator {
             return;
         }
         let search = async move {
-            for address in addresses {
+            for (address, epoch) in addresses {
                 if let Ok(it) = describe(&address, id, credentials.as_ref(), PAUSE).await
                     && it.membership.incarnation == member.incarnation
+                    && it.membership.number() >= epoch
                     && (it.is_joining() || it.founders.overlaps(&roster))
                 {
                     return Some((member, address));

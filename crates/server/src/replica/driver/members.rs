@@ -102,14 +102,15 @@ impl Driver {
         }
     }
 
-    /// Follows the members that have answered at another address, and looks for those that are unreachable.
+    /// Follows the members that have answered at another address, and looks for those that no link reaches.
     pub(super) fn locate_unreachable(&mut self) {
+        let reached = self.linked();
         for id in needed(self.node.host()).without(self.id().into()).iter() {
             let Some(linker) = &mut self.linker else { return };
             if let Some(address) = linker.locator.poll(id).cloned() {
                 linker.admission.announce(&format!("{} finds {id} at {address}", self.node.id()));
                 self.relink(id);
-            } else if self.unreachable.contains(id) {
+            } else if !reached.contains(id) {
                 linker.search(self.node.host(), id);
             }
         }
@@ -212,6 +213,7 @@ impl Driver {
         {
             let evidence = format!("{sender} knows its instance {instance}, and the copy does not");
             linker.admission.note_outdated(sender, evidence);
+            self.follow_rejection();
         }
     }
 
