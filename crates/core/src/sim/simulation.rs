@@ -1,5 +1,6 @@
-//! One simulated run. In the fault phase, random faults occur. In the settling phase, all messages
-//! arrive and the cluster must finish all work. The checkers check every step.
+//! One simulated run. In the fault phase, random faults occur. In some runs, a majority must then serve while
+//! the others keep theirs. In the settling phase, all messages arrive and the cluster must finish all work. The
+//! checkers check every step.
 //!
 //! The simulator drives the same [node](epaxos_protocol::node) as a live replica. It stands in for the
 //! network, the disks, the clocks and the clients.
@@ -12,6 +13,7 @@ mod changes;
 mod disks;
 mod flights;
 mod freezer;
+mod lasting;
 mod lists;
 mod machine;
 mod outputs;

@@ -23,6 +23,7 @@ impl Simulation<'_> {
             self.set_conditions(id, &NetworkConditions::default())?;
             self.end_action(id)?;
         }
+        self.lasting_phase()?;
         for id in ReplicaId::all(self.replica_count()) {
             if !self.is_up(id) && self.plan.all_restart {
                 self.restart(id)?;

@@ -1,0 +1,163 @@
+//! The phase between the faults and their end: a majority runs and is connected, and all other faults stay.
+//!
+//! The settling phase heals every link, so it cannot show that a majority waits for a replica that it does not need.
+
+use std::fmt::Write as _;
+
+use fastrand::Rng;
+
+use crate::sim::simulation::{Checked, LIVENESS, SETTLING_MAX, Simulation};
+use epaxos_protocol::attributes::Dependencies;
+use epaxos_protocol::command::Operation;
+use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
+use epaxos_protocol::kv::Store;
+use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::replica::Replica;
+
+/// The faults that stay.
+struct LastingFaults {
+    majority: ReplicaSet,
+    /// For each replica, those to which it cannot send.
+    cut: [ReplicaSet; REPLICAS_MAX],
+}
+
+impl LastingFaults {
+    /// Returns the faults of a seed. A quarter of the seeds have some.
+    fn of(seed: u64, replicas: usize) -> Option<Self> {
+        let mut rng = Rng::with_seed(seed ^ LASTING);
+        let mut ids: Vec<_> = ReplicaId::all(replicas).collect();
+        rng.shuffle(&mut ids);
+        let majority: ReplicaSet = ids.into_iter().take(replicas / 2 + 1).collect();
+        let mut cut = [ReplicaSet::NONE; REPLICAS_MAX];
+        for from in ReplicaId::all(replicas) {
+            let may_be_cut = |to: &ReplicaId| !(majority.contains(from) && majority.contains(*to));
+            cut[from.index()] =
+                from.successors(replicas).filter(may_be_cut).filter(|_| rng.bool()).collect();
+        }
+        (rng.u8(..4) == 0).then_some(Self { majority, cut })
+    }
+
+    fn is_cut(&self, from: ReplicaId, to: ReplicaId) -> bool {
+        self.cut[from.index()].contains(to)
+    }
+}
+
+impl Simulation<'_> {
+    /// Checks that each replica of a majority reads all keys. In runs with changes, replicas stay down instead.
+    pub(super) fn lasting_phase(&mut self) -> Checked {
+        let faults = LastingFaults::of(self.plan.seed, self.replica_count());
+        let Some(faults) = faults.filter(|_| self.plan.changes == 0) else { return Ok(()) };
+        for id in faults.majority.iter().filter(|id| !self.is_up(*id)).collect::<Vec<_>>() {
+            self.restart(id)?;
+        }
+        // A script has no words for these faults, and goes on with the settling phase.
+        let script = self.script.take();
+        let served = self.serve_despite(&faults);
+        self.script = script;
+        served?;
+        ReplicaId::all(self.replica_count())
+            .try_for_each(|id| self.call(id, |node| node.set_isolated(false)))
+    }
+
+    fn serve_despite(&mut self, faults: &LastingFaults) -> Checked {
+        self.probe(faults)?;
+        let end = self.clocks.into_iter().max().unwrap_or_default() + SETTLING_MAX;
+        let mut unasked = faults.majority;
+        loop {
+            self.deliver_despite(faults)?;
+            if let Some(id) = unasked.iter().find(|id| self.leads(*id)) {
+                unasked.remove(id);
+                self.propose(id, self.keys.iter().map(|key| Operation::get(key).into()).collect())?;
+                continue;
+            }
+            // A replica that begins to lag refuses its requests.
+            unasked = unasked | faults.majority.iter().filter(|id| !self.serves(*id)).collect();
+            let waits = |id: &ReplicaId| {
+                unasked.contains(*id) || !self.machines[id.index()].open.is_empty()
+            };
+            let Some(waiting) = faults.majority.iter().find(waits) else { return Ok(()) };
+            let timers = self.hosts().filter_map(|host| Some((host.next_timer()?.0, host.id())));
+            match timers.min().filter(|(due, _)| *due <= end) {
+                Some((_, id)) => self.wake(id)?,
+                None => return self.judge_waiting(waiting, faults),
+            }
+        }
+    }
+
+    /// Tells the replicas what their probes would find.
+    fn probe(&mut self, faults: &LastingFaults) -> Checked {
+        let all = ReplicaSet::all(self.replica_count());
+        let up: ReplicaSet = all.iter().filter(|id| self.is_up(*id)).collect();
+        for id in up.iter() {
+            let reached = up.without(faults.cut[id.index()]);
+            let mutual = reached.iter().filter(|peer| !faults.is_cut(*peer, id)).count();
+            self.call(id, |node| node.set_isolated(mutual <= all.len() / 2))?;
+            if self.plan.suspicions > 0 {
+                self.set_unreachable(id, all.without(reached))?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Delivers or loses all messages, and those that they cause.
+    fn deliver_despite(&mut self, faults: &LastingFaults) -> Checked {
+        while !self.flights.is_empty() {
+            let is_cut = faults.is_cut(self.flights[0].id.sender, self.flights[0].to);
+            if is_cut { self.drop(0) } else { self.deliver(0) }?;
+        }
+        Ok(())
+    }
+
+    fn judge_waiting(&self, waiting: ReplicaId, faults: &LastingFaults) -> Checked {
+        // After a snapshot, a replica may withhold from a recovery. And with a low limit, the few commands that a
+        // leader without a majority proposes again and again fill the memory of its peer.
+        let is_excused =
+            |it: &Replica<Store>| it.durable().installed != Dependencies::NONE || !it.has_room();
+        if faults
+            .majority
+            .iter()
+            .filter_map(|id| self.host(id).replica().or(self.host(id).lagging()))
+            .any(is_excused)
+        {
+            return Ok(());
+        }
+        // Each may have truncated what the other one lacks, so that only a third has a snapshot for them.
+        if faults.majority.iter().filter(|id| self.host(*id).lagging().is_some()).count() > 1 {
+            return Ok(());
+        }
+        let mut sentence =
+            format!("{waiting} does not answer, although {} is connected", faults.majority);
+        for (from, to) in ReplicaId::all(REPLICAS_MAX).zip(faults.cut).filter(|it| !it.1.is_empty())
+        {
+            write!(sentence, "; {from} cannot send to {to}").ok();
+        }
+        Err(self.finding(LIVENESS, sentence))
+    }
+}
+
+/// Makes the random numbers of [`LastingFaults`] differ from all others.
+const LASTING: u64 = 0x6c61_7374_696e_6721;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::sim::plan::Plan;
+    use crate::sim::simulation::RecordedParts;
+
+    #[test]
+    fn a_majority_must_answer_without_the_others() {
+        let (plan, all) = (Plan::basic(0, Some(3)), ReplicaSet::all(3));
+        let serve = |majority: ReplicaSet| {
+            let mut cut = [ReplicaSet::NONE; REPLICAS_MAX];
+            cut[..2].fill(ReplicaId(2).into());
+            let mut simulation = Simulation::new(&plan, RecordedParts::Nothing);
+            simulation.serve_despite(&LastingFaults { majority, cut }).map_err(|it| it.sentence)
+        };
+        assert_eq!(serve(all.without(ReplicaId(2).into())), Ok(()));
+        let sentence = serve(all).unwrap_err();
+        assert!(
+            sentence.contains(" does not answer") && sentence.ends_with("R1 cannot send to {R2}"),
+            "{sentence}"
+        );
+    }
+}
