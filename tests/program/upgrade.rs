@@ -2,6 +2,7 @@
 
 #![expect(clippy::disallowed_methods, reason = "lets clients work for real times")]
 
+use std::process::Command;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
@@ -71,7 +72,12 @@ fn upgrade(replicas: usize) {
     }
     (0..replicas).for_each(|id| drop(cluster.answer(id, &["get", "key-0"])));
     let log = cluster.processes[0].as_ref().unwrap().stderr();
-    assert!(log.contains("R1 runs an earlier release") && !log.contains("rejects"), "{log}");
+    // Only the release that brought the command `members` has all features.
+    let earlier =
+        Command::new(std::env::var_os("EARLIER").unwrap()).args(["help", "members"]).output();
+    let lacks_features = !earlier.unwrap().status.success();
+    assert_eq!(log.contains("R1 runs an earlier release"), lacks_features, "{log}");
+    assert!(!log.contains("rejects"), "{log}");
     cluster.kill_all();
     assert!(cluster.verify().1);
 

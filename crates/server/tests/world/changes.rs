@@ -4,7 +4,7 @@ use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::message::MessageKind;
 use tokio::time::sleep;
 
-use crate::cluster::{Machine, Origin, default_options};
+use crate::cluster::{Machine, OUTSIDE, Origin, default_options};
 use crate::faulty_disk::{FaultyDisk, Image};
 use crate::log;
 use crate::operator::status;
@@ -145,18 +145,67 @@ fn replace_admits_the_configured_replica_once() {
 
 #[test]
 fn a_lost_report_of_the_start_is_repeated() {
-    for (from, to) in [(0, 1), (1, 0)] {
-        play(default_options(3), async |scene| {
-            scene.kill(2).await;
-            let joiner = scene.add_joiner(2);
-            let (reply, _order) = (scene.next(MessageKind::CloseReply), scene.replace(2));
-            reply.await;
-            scene.set_cut(from, to, true);
-            scene.kill(joiner).await;
-            sleep(millis(10_000)).await;
-            scene.set_cut(from, to, false);
-            sleep(millis(10_000)).await;
-            assert_eq!([scene.trouble(0).await, scene.trouble(1).await], ["", ""]);
-        });
-    }
+    play(default_options(3), async |scene| {
+        // The link stays cut for longer than R0 asks who has started.
+        let (reply, joiner) = (scene.next(MessageKind::CloseReply), scene.add_joiner(2));
+        let _order = scene.replace(2);
+        reply.await;
+        scene.set_cut(joiner, 0, true);
+        sleep(millis(20)).await;
+        scene.kill(1).await;
+        sleep(millis(200_000)).await;
+        scene.set_cut(joiner, 0, false);
+        sleep(millis(10_000)).await;
+        assert_eq!(scene.trouble(0).await, "");
+    });
+}
+
+#[test]
+fn an_outdated_configuration_does_not_lead_to_the_folder_that_a_move_has_left_behind() {
+    play(default_options(3), async |scene| {
+        let left =
+            Machine::new(ReplicaId(2), Origin::Copy, &scene.config, scene.machines[&2].image());
+        let [moved] = scene.relocate([2]).await;
+        scene.cut(1, 2);
+        scene.cut(moved, 2);
+        let (seal, _order) = (scene.next(MessageKind::Seal), scene.apply());
+        seal.await;
+        scene.cut(0, moved);
+        sleep(millis(100)).await;
+        scene.cut(0, 1);
+        scene.install(2, left);
+        sleep(millis(10_000)).await;
+        assert_eq!([0, 2].map(|host| log::count(host, "is in epoch 1")), [1, 0]);
+        assert!(scene.trouble(0).await.contains("R0 reaches 0 other replicas"));
+    });
+}
+
+#[test]
+fn a_moved_member_is_found_while_its_messages_keep_arriving() {
+    play(default_options(3), async |scene| {
+        let second = scene.migrate(1).await;
+        scene.kill(second).await;
+        let [moved] = scene.relocate([2]).await;
+        scene.process(moved).freeze();
+        scene.kill(0).await;
+        scene.machine(0).config = scene.config.clone();
+        scene.restart(0);
+        sleep(millis(1500)).await;
+        scene.revive(moved);
+        let mut puts = Vec::new();
+        for number in 0..200 {
+            puts.push(scene.put(moved, &format!("key-{number}"), "1"));
+            sleep(millis(20)).await;
+        }
+        assert_eq!(log::count(0, "R0 finds R2"), 1);
+        within(5000, futures::future::join_all(puts)).await;
+    });
+}
+
+#[test]
+fn apply_does_not_succeed_on_the_word_of_a_minority() {
+    play(default_options(3), async |scene| {
+        (1..3).for_each(|host| scene.set_cut(OUTSIDE, host, true));
+        assert!(scene.apply().exit().await.unwrap_err().starts_with("no majority has answered"));
+    });
 }

@@ -30,9 +30,9 @@ fn the_others_take_over_from_a_dead_or_frozen_leader() {
         play(options, async |scene| {
             scene.put(0, "x", "1").await;
             if is_dead {
-                scene.kill(0).await
+                scene.kill(0).await;
             } else {
-                scene.process(0).freeze()
+                scene.process(0).freeze();
             }
             assert_eq!(within(limit, scene.get(1, "x")).await.unwrap(), "1");
         });
@@ -144,5 +144,18 @@ fn a_replica_outlasts_a_peer_that_has_taken_it_for_a_copy() {
         assert!(scene.trouble(0).await.contains("another process runs as R0"));
         scene.kill(1).await;
         within(15_000, scene.put(0, "key", "1")).await;
+    });
+}
+
+#[test]
+fn a_replica_without_a_majority_does_not_end_the_recoveries_of_others() {
+    play(default_options(5), async |scene| {
+        // R4 recovers R2.0 again and again. Only R0 hears of that, and tells the others in each Nack.
+        (1..4).for_each(|host| scene.set_cut(4, host, true));
+        scene.set_cut(0, 3, true);
+        sleep(millis(1000)).await;
+        scene.cut(0, 3);
+        let puts = (0..4).map(|host| scene.put(host, "key", "1"));
+        within(5000, futures::future::join_all(puts)).await;
     });
 }

@@ -164,7 +164,12 @@ impl Run {
         } else if CLIENTS.contains(&fault) {
             self.misbehave(fault, host);
         } else if MISTAKES.contains(&fault) {
-            self.blunder(fault, host).await;
+            // The operator may make a mistake twice, with the same file.
+            let config = one_of(&mut self.rng, &self.configs);
+            self.blunder(fault, host, &config).await?;
+            if fault == ForgetJoin && self.rng.bool() {
+                self.blunder(fault, other, &config).await?;
+            }
         } else {
             return self.operate(fault, host).await;
         }
@@ -239,24 +244,29 @@ impl Run {
     }
 
     /// Starts a replica with the wrong folder or configuration, unless its cluster needs the right folder.
-    async fn blunder(&mut self, fault: Fault, host: Host) {
+    async fn blunder(&mut self, fault: Fault, host: Host, earlier: &[String]) -> Result<(), Stop> {
         let Machine { id, joins, origin, .. } = self.cluster.machines[&host];
         let mut config = self.cluster.machines[&host].config.clone();
         if fault == OutdatedConfig {
             self.cluster.kill(host).await;
-            return self.cluster.restart_with(host, one_of(&mut self.rng, &self.configs));
+            self.cluster.restart_with(host, earlier.to_vec());
+            return Ok(());
         }
         if !Truth::of(&self.cluster).can_lose(&[host]) {
-            return;
+            return Ok(());
+        }
+        if fault == ForgetJoin && earlier.contains(&address(host)) {
+            config = earlier.to_vec();
         }
         let (origin, image) = match fault {
             LoseDisk => (Origin::Joiner, Image::default()),
             ForgetJoin => (Origin::Empty, Image::default()),
             ForeignFolder => (Origin::Foreign, self.foreign_folder(id, config.len())),
-            _ if !matches!(origin, Origin::Founder | Origin::Joiner) => return,
+            _ if !matches!(origin, Origin::Founder | Origin::Joiner) => return Ok(()),
             _ => (Origin::Copy, self.old_copy(host).await),
         };
-        let mut place = host;
+        let (mut place, is_second) =
+            (host, fault == SecondCopy && self.trouble(host).await.is_none());
         if fault == SecondCopy {
             place = self.cluster.new_host();
             config[id.index()] = address(place);
@@ -271,6 +281,7 @@ impl Run {
         if empty.filter(|it| it.config == config).count() > config.len() / 2 {
             self.hazard = Some("empty founders were a majority of their configuration");
         }
+        if is_second { self.check_twins([host, place]).await } else { Ok(()) }
     }
 
     /// Returns an earlier state of a folder.
@@ -325,6 +336,16 @@ impl Run {
         Ok(())
     }
 
+    /// Returns a new host. It may be far from the present machines.
+    fn rent_host(&mut self) -> Host {
+        let (host, delay) =
+            (self.cluster.new_host(), millis(&mut self.rng, &[0, 0, 0, 0, 40, 150]));
+        for other in self.cluster.hosts().into_iter().filter(|_| !delay.is_zero()) {
+            self.cluster.set_delay(host, other, delay);
+        }
+        host
+    }
+
     /// Replaces a member on its host, or on a new one. There it may keep running, or start again with `--join`.
     async fn replace(&mut self, id: ReplicaId, is_migration: bool) {
         let mut config = self.config();
@@ -345,7 +366,7 @@ impl Run {
         if fate == 2 {
             self.cluster.install(old, Machine::new(id, Origin::Joiner, &config, Image::default()));
         }
-        let host = if fate == 3 { old } else { self.cluster.new_host() };
+        let host = if fate == 3 { old } else { self.rent_host() };
         config[id.index()] = address(host);
         self.write_config(&config);
         self.cluster.install(host, Machine::new(id, Origin::Joiner, &config, Image::default()));
@@ -405,7 +426,7 @@ impl Run {
         let added: Vec<_> =
             ReplicaId::all(size).skip(config.len()).map(|id| (id, waiting(id))).collect();
         for (id, waiting) in added {
-            let host = waiting.unwrap_or_else(|| self.cluster.new_host());
+            let host = waiting.unwrap_or_else(|| self.rent_host());
             config.push(address(host));
             new.extend(waiting.is_none().then_some((id, host)));
         }

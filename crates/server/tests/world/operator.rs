@@ -53,11 +53,11 @@ impl Order {
         tell(&name);
         let (process, (exited, exit)) = (cluster.outsider(), oneshot::channel());
         let lines = Arc::<Mutex<Vec<String>>>::default();
-        let (wanted, printed) = (goal.clone(), lines.clone());
+        let (wanted, output) = (goal.clone(), lines.clone());
         process.start(async move {
             let say = |line: &str| {
                 log::note(&format!("{name}: {line}"));
-                printed.lock().unwrap().push(line.to_owned());
+                output.lock().unwrap().push(line.to_owned());
             };
             let survey = Change::new(wanted, None, &say).run(&known, Duration::from_mins(2)).await;
             let listing =

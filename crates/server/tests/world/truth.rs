@@ -114,12 +114,19 @@ impl<'a> Truth<'a> {
         let lists =
             |members: &Vec<Member>| self.holds(to, members) && members[index].endpoint == at;
         let latest = self.epochs.values().rfind(|it| self.holds(to, it));
+        let own = self
+            .stored(from)
+            .epoch
+            .as_ref()
+            .and_then(|it| it.members.get(machines[&from].id.index()));
+        let has_moved = own.is_some_and(|it| it.endpoint != address(from));
         let knows = if group.iter().all(|it| self.stored[it].is_none()) {
             config(from) == config(to)
         } else {
             latest.into_iter().chain(self.wanted(group)).any(lists)
                 || config(from).get(index) == Some(&at)
                     && [from, to].map(|it| self.stored(it).is_member()) == [true; 2]
+                    && (self.stored(to).number() >= self.stored(from).number() || has_moved)
         };
         // Only its configuration tells a joining replica who belongs to its cluster.
         let waits = self.stored(to).standing == Standing::Joining;

@@ -135,7 +135,7 @@ impl Run {
         })
     }
 
-    fn trouble(&self, host: Host) -> RemoteHandle<Option<String>> {
+    pub fn trouble(&self, host: Host) -> RemoteHandle<Option<String>> {
         self.observer.run(trouble(host, self.cluster.machines[&host].id))
     }
 
@@ -255,6 +255,18 @@ impl Run {
                     Property::Safety.violated(format!("h{host} is ready beside {serving:?}"))
                 );
             }
+        }
+        Ok(())
+    }
+
+    /// Checks that a copy does not become ready beside a ready replica.
+    pub async fn check_twins(&self, hosts: [Host; 2]) -> Result<(), Stop> {
+        sleep(8 * STEP).await;
+        let troubles = join_all(hosts.map(|it| self.trouble(it))).await;
+        if troubles.iter().all(Option::is_none) && self.cluster.network.cuts().is_empty() {
+            return Err(
+                Property::Safety.violated(format!("{hosts:?} are ready with the same data"))
+            );
         }
         Ok(())
     }
