@@ -1769,7 +1769,8 @@ pub struct RecoverReply {
     /// The ballot of the sender's last vote.
     #[prost(message, optional, tag = "4")]
     pub accepted_ballot: ::core::option::Option<Ballot>,
-    /// The recorded content, if any.
+    /// The recorded content, if any. If the message would otherwise exceed 16 MiB, earlier = 0 stands for the content
+    /// of initial.
     #[prost(message, optional, tag = "5")]
     pub payload: ::core::option::Option<Payload>,
     /// The recorded attributes.
@@ -1801,7 +1802,7 @@ pub struct ValidateReply {
     /// The ballot.
     #[prost(message, optional, tag = "2")]
     pub ballot: ::core::option::Option<Ballot>,
-    /// The instances that exclude a fast commit.
+    /// The instances that exclude a fast commit. Of more than 100,000, a committed one stands for all.
     #[prost(message, repeated, tag = "3")]
     pub conflicts: ::prost::alloc::vec::Vec<Conflict>,
 }
