@@ -73,8 +73,8 @@ impl Order {
         // The founders may have moved together, without a change.
         let founders = || cluster.machines.values().filter(|it| it.origin == Origin::Founder);
         for (index, (member, at)) in before.1.iter_mut().zip(config).enumerate() {
-            let knows = |it: &&Machine| it.config.get(index) == Some(at);
-            if truth.epoch == 0 && founders().filter(knows).count() > 1 {
+            let lists = |it: &&Machine| it.config.get(index) == Some(at);
+            if truth.epoch == 0 && founders().filter(lists).count() > 1 {
                 member.endpoint.clone_from(at);
             }
         }
