@@ -90,6 +90,8 @@ fn an_exported_diagram_has_the_zoom_of_the_screen() {
     terminal.start_at_home("");
     terminal.keys("2-:put x 1\r");
     terminal.wait("fast 1");
+    // A later answer would replace the name of the file.
+    terminal.wait("put x 1 = ok");
     terminal.keys("export space-time\r");
     terminal.wait("epaxos-1.svg");
     let svg = fs::read_to_string(terminal.home.path().join("epaxos-1.svg")).unwrap();
