@@ -45,32 +45,22 @@ fn the_replaced_member_helps_to_finish_its_epoch() {
 }
 
 #[test]
-fn a_moved_member_helps_to_decide_its_move() {
-    play(default_options(3), async |scene| {
-        let [moved] = scene.relocate([2]).await;
-        let (seal, _order) = (scene.next(MessageKind::Seal), scene.apply());
-        seal.await;
-        sleep(millis(1)).await;
-        scene.kill(0).await;
-        for host in [1, moved] {
-            within(10_000, scene.put(host, "key", "1")).await;
-        }
-    });
-}
-
-#[test]
-fn a_member_is_found_that_moves_again_during_its_move() {
-    play(default_options(3), async |scene| {
-        let [moved] = scene.relocate([2]).await;
-        let (seal, _order) = (scene.next(MessageKind::Seal), scene.apply());
-        seal.await;
-        sleep(millis(1)).await;
-        scene.kill(0).await;
-        let [moved] = scene.relocate([moved]).await;
-        for host in [1, moved] {
-            within(10_000, scene.put(host, "key", "1")).await;
-        }
-    });
+fn a_moved_member_helps_to_decide_its_move_even_if_it_moves_again() {
+    for moves_again in [false, true] {
+        play(default_options(3), async |scene| {
+            let [mut moved] = scene.relocate([2]).await;
+            let (seal, _order) = (scene.next(MessageKind::Seal), scene.apply());
+            seal.await;
+            sleep(millis(1)).await;
+            scene.kill(0).await;
+            if moves_again {
+                [moved] = scene.relocate([moved]).await;
+            }
+            for host in [1, moved] {
+                within(10_000, scene.put(host, "key", "1")).await;
+            }
+        });
+    }
 }
 
 #[test]
