@@ -170,9 +170,7 @@ impl Linker {
             seal.and_then(|_| self.admission.claimed_endpoint(id, Some(member.incarnation)));
         // An outdated configuration may lead to the folder that a move has left behind, which would start the epoch
         // a second time. That of a replica which has moved itself is newer than the epoch.
-        let me = host.id();
-        let is_newer = self.configured.get(me) != listed(host.membership().epoch.as_ref(), me);
-        let epoch = if is_newer { 0 } else { host.membership().number() };
+        let epoch = if self.has_moved(host) { 0 } else { host.membership().number() };
         let named = [
             (wanted, 0),
             (Some(member.endpoint.clone()), 0),
@@ -188,6 +186,13 @@ impl Linker {
             self.admission.roster(),
             self.credentials.clone(),
         );
+    }
+
+    /// Whether the replica has its configured endpoint, and could not take the one in its epoch. Another endpoint in
+    /// the configuration proves nothing by itself: it may be an earlier one.
+    fn has_moved(&self, host: &Restartable<Store>) -> bool {
+        let stored = listed(host.membership().epoch.as_ref(), host.id());
+        !self.listening.is_empty() && stored.is_some_and(|it| !self.listening.contains(&it))
     }
 
     /// Returns the member that the present drain replaces, with its address, unless its successor has taken that
