@@ -41,9 +41,11 @@ impl Goal {
                 );
                 let member = present.get(id.index()).ok_or(unknown)?;
                 let configured = known.get(id.index()).and_then(|at| newcomer_at(survey, *id, at));
-                if let Some(new) = configured.or(survey.newcomer(*id)) {
+                // The survey may also have asked at an address that the ID has left meanwhile.
+                let there = newcomer_at(survey, *id, &member.endpoint);
+                let successor = there.filter(|it| it.membership.incarnation != member.incarnation);
+                if let Some(new) = configured.or(successor) {
                     let incarnation = new.membership.incarnation;
-                    let there = newcomer_at(survey, *id, &member.endpoint);
                     let is_there = there.is_some_and(|it| it.membership.incarnation == incarnation);
                     let is_listed = is_there || incarnation == member.incarnation;
                     let own = new.endpoints.get(id.index()).filter(|_| !is_listed);
