@@ -92,6 +92,7 @@ pub const ALL: &[Rules] = &[
     RESERVE_BEFORE_WRITE,
     SPLIT_BATCHES,
     SAME_NAME,
+    ISOLATED_RECOVERS,
     UNORDERED_SWEEPS,
     SWEEP_FORGETS,
     FORGET_FAILED_SWAP,
@@ -585,6 +586,10 @@ pub const RESERVE_BEFORE_WRITE: Rules =
 /// The batcher divides the batch of a client between instances.
 pub const SPLIT_BATCHES: Rules =
     of_node("split-batches", NodeRules { keeps_batches: false, ..STANDARD.node });
+
+/// A replica without a majority sends its Recover and Nack.
+pub const ISOLATED_RECOVERS: Rules =
+    of_node("isolated-recovers", NodeRules { leaves_isolated: |_| true, ..STANDARD.node });
 
 /// The gate gives a duplicate the name of its original.
 pub const SAME_NAME: Rules =

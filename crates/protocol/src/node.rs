@@ -38,7 +38,7 @@ use crate::host::{HostError, Restartable};
 use crate::id::ReplicaId;
 use crate::journal::JournalEntry;
 use crate::kv::Store;
-use crate::message::{Envelope, Message};
+use crate::message::Envelope;
 use crate::quorum::ReplicaSet;
 use crate::replica::{Replica, StoredState};
 use crate::step::{Effect, StepInput, Stepper};
@@ -323,12 +323,13 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
 
     /// Lets the outputs in `effects` leave.
     fn emit(&mut self) {
+        let leaves_isolated = self.host().options().rules.node.leaves_isolated;
         let Self { effects, actions, clients, rejection, is_isolated, .. } = self;
-        let disturbs = |it: &Envelope| matches!(it.message, Message::Recover(_) | Message::Nack(_));
         for effect in effects.drain(..) {
             match effect {
                 Effect::Send(envelope)
-                    if rejection.is_some() || *is_isolated && disturbs(&envelope) =>
+                    if rejection.is_some()
+                        || *is_isolated && !leaves_isolated(&envelope.message) =>
                 {
                     actions.push_back(Action::Report(NodeReport::Lost(envelope)));
                 }

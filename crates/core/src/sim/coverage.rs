@@ -65,6 +65,13 @@ pub struct Coverage {
     pub suspicions: u64,
     /// Runs with a steady load.
     pub steady_loads: u64,
+    /// Runs in which a majority had to serve while the other faults stayed.
+    pub lasting: u64,
+    /// Those of them in which it did not, because a replica withholds, because one has reached its memory limit, and
+    /// because two lag.
+    pub excused: [u64; 3],
+    /// Withheld instances that a replica has pointed out to its peers.
+    pub pointed_out: u64,
     /// Runs that have established a new epoch.
     pub changed: u64,
     /// Those of them whose disks store changes late, and lose the rest in a crash.
@@ -153,6 +160,9 @@ impl Coverage {
         self.held_back += other.held_back;
         self.suspicions += other.suspicions;
         self.steady_loads += other.steady_loads;
+        self.lasting += other.lasting;
+        self.excused.iter_mut().zip(other.excused).for_each(|(mine, theirs)| *mine += theirs);
+        self.pointed_out += other.pointed_out;
         self.changed += other.changed;
         self.changed_with_late_disks += other.changed_with_late_disks;
         self.epochs += other.epochs;

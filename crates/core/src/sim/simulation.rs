@@ -143,6 +143,8 @@ struct Simulation<'a> {
     /// The number of the current action. An action that is impossible counts too.
     action_count: u16,
     after_faults: bool,
+    /// Whether the next proposal is that of a node which points out a withheld instance.
+    points_out: bool,
 }
 
 /// Executes the random run of a plan.
@@ -246,6 +248,7 @@ impl<'a> Simulation<'a> {
             tickets: 0,
             action_count: 0,
             after_faults: false,
+            points_out: false,
         }
     }
 

@@ -20,7 +20,8 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
             self.pointed_out = Dependencies::NONE;
             return;
         };
-        let Some(id) = replica.withheld().find(|id| !self.pointed_out.contains(*id)) else {
+        let next = replica.withheld().find(|id| !self.pointed_out.contains(*id));
+        let Some(id) = next.filter(|_| self.host().options().rules.node.points_out_withheld) else {
             return;
         };
         let commands =

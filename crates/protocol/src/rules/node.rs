@@ -1,5 +1,5 @@
-//! The rules of a [node](crate::node): when outputs leave, which requests share an instance, and how
-//! a gate names duplicates.
+//! The rules of a [node](crate::node): when outputs leave, which requests share an instance, how a gate
+//! names duplicates, and what keeps a majority serving.
 
 use crate::durable::Durable;
 use crate::journal::EarlyProposals;
@@ -20,6 +20,10 @@ pub struct NodeRules {
     pub keeps_batches: bool,
     /// A duplicate has the next unused copy number.
     pub next_copy: fn(last: u32) -> u32,
+    /// A replica without a majority keeps its Recover and Nack to itself.
+    pub leaves_isolated: fn(&Message) -> bool,
+    /// A replica makes its peers recover an instance from which it withholds.
+    pub points_out_withheld: bool,
 }
 
 impl NodeRules {
@@ -31,6 +35,8 @@ impl NodeRules {
         permits_early: |entry, stored| entry <= stored,
         keeps_batches: true,
         next_copy: |last| last + 1,
+        leaves_isolated: |it| !matches!(it, Message::Recover(_) | Message::Nack(_)),
+        points_out_withheld: true,
     };
 
     /// Returns the copy number of the duplicate after the one with the number `last`.

@@ -7,10 +7,8 @@ use std::fmt::Write as _;
 use fastrand::Rng;
 
 use crate::sim::simulation::{Checked, LIVENESS, SETTLING_MAX, Simulation};
-use epaxos_protocol::attributes::Dependencies;
 use epaxos_protocol::command::Operation;
 use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
-use epaxos_protocol::kv::Store;
 use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_protocol::replica::Replica;
 
@@ -47,6 +45,7 @@ impl Simulation<'_> {
     pub(super) fn lasting_phase(&mut self) -> Checked {
         let faults = LastingFaults::of(self.plan.seed, self.replica_count());
         let Some(faults) = faults.filter(|_| self.plan.changes == 0) else { return Ok(()) };
+        self.coverage.lasting += 1;
         for id in faults.majority.iter().filter(|id| !self.is_up(*id)).collect::<Vec<_>>() {
             self.restart(id)?;
         }
@@ -60,8 +59,10 @@ impl Simulation<'_> {
     }
 
     fn serve_despite(&mut self, faults: &LastingFaults) -> Checked {
+        // With a clock of its own, a replica that is seldom woken would win every race of two timers.
+        self.now = self.clocks.into_iter().fold(self.now, Ord::max);
         self.probe(faults)?;
-        let end = self.clocks.into_iter().max().unwrap_or_default() + SETTLING_MAX;
+        let end = self.now + SETTLING_MAX;
         let mut unasked = faults.majority;
         loop {
             self.deliver_despite(faults)?;
@@ -78,7 +79,10 @@ impl Simulation<'_> {
             let Some(waiting) = faults.majority.iter().find(waits) else { return Ok(()) };
             let timers = self.hosts().filter_map(|host| Some((host.next_timer()?.0, host.id())));
             match timers.min().filter(|(due, _)| *due <= end) {
-                Some((_, id)) => self.wake(id)?,
+                Some((due, id)) => {
+                    self.now = self.now.max(due);
+                    self.wake(id)?;
+                }
                 None => return self.judge_waiting(waiting, faults),
             }
         }
@@ -88,12 +92,20 @@ impl Simulation<'_> {
     fn probe(&mut self, faults: &LastingFaults) -> Checked {
         let all = ReplicaSet::all(self.replica_count());
         let up: ReplicaSet = all.iter().filter(|id| self.is_up(*id)).collect();
+        let reached = |id: ReplicaId| up.without(faults.cut[id.index()]);
+        let serves = |id: &ReplicaId| {
+            reached(*id).iter().filter(|peer| !faults.is_cut(*peer, *id)).count() > all.len() / 2
+        };
         for id in up.iter() {
-            let reached = up.without(faults.cut[id.index()]);
-            let mutual = reached.iter().filter(|peer| !faults.is_cut(*peer, id)).count();
-            self.call(id, |node| node.set_isolated(mutual <= all.len() / 2))?;
+            self.call(id, |node| node.set_isolated(!serves(&id)))?;
+            let mut failed = all.without(reached(id));
+            if failed.len() <= all.len() / 2 {
+                // The pulses of the reached peers vouch for those that serve through other links.
+                let vouched = reached(id).iter().flat_map(|peer| reached(peer).iter());
+                failed = failed.without(vouched.filter(serves).collect());
+            }
             if self.plan.suspicions > 0 {
-                self.set_unreachable(id, all.without(reached))?;
+                self.set_unreachable(id, failed)?;
             }
         }
         Ok(())
@@ -108,21 +120,19 @@ impl Simulation<'_> {
         Ok(())
     }
 
-    fn judge_waiting(&self, waiting: ReplicaId, faults: &LastingFaults) -> Checked {
-        // After a snapshot, a replica may withhold from a recovery. And with a low limit, the few commands that a
-        // leader without a majority proposes again and again fill the memory of its peer.
-        let is_excused =
-            |it: &Replica<Store>| it.durable().installed != Dependencies::NONE || !it.has_room();
-        if faults
-            .majority
-            .iter()
-            .filter_map(|id| self.host(id).replica().or(self.host(id).lagging()))
-            .any(is_excused)
-        {
-            return Ok(());
-        }
-        // Each may have truncated what the other one lacks, so that only a third has a snapshot for them.
-        if faults.majority.iter().filter(|id| self.host(*id).lagging().is_some()).count() > 1 {
+    fn judge_waiting(&mut self, waiting: ReplicaId, faults: &LastingFaults) -> Checked {
+        let hosts = || faults.majority.iter().map(|id| self.host(id));
+        let replicas = || hosts().filter_map(|it| it.replica().or(it.lagging()));
+        let excuses = [
+            hosts().any(|it| it.report().is_some_and(|it| it.withholds)),
+            // With a low limit, the few commands that a leader without a majority proposes again and again fill the
+            // memory of its peer.
+            !replicas().all(Replica::has_room),
+            // Each may have truncated what the other one lacks, so that only a third has a snapshot for them.
+            hosts().filter(|it| it.lagging().is_some()).count() > 1,
+        ];
+        if let Some(excuse) = excuses.iter().position(|applies| *applies) {
+            self.coverage.excused[excuse] += 1;
             return Ok(());
         }
         let mut sentence =

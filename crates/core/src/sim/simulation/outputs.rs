@@ -140,7 +140,8 @@ impl Simulation<'_> {
     fn check_batch(&mut self, id: ReplicaId, commands: &[Command]) -> Option<String> {
         let open = &mut self.machines[id.index()].open;
         let is_own = |it: &Command| it.is_sweep() && open.iter().all(|it| it.is_proposed);
-        if self.plan.sweeps && matches!(commands, [command] if is_own(command)) {
+        let is_sweep = self.plan.sweeps && matches!(commands, [command] if is_own(command));
+        if is_sweep || std::mem::take(&mut self.points_out) {
             // The node has used the number of a request.
             self.tickets += 1;
             return None;

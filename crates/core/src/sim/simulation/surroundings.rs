@@ -8,6 +8,7 @@ use crate::observe::network::NetworkConditions;
 use crate::sim::pairs::Forgetting;
 use crate::sim::simulation::disks::Disk;
 use crate::sim::simulation::{Checked, Simulation};
+use epaxos_protocol::attributes::Dependencies;
 use epaxos_protocol::host::Restartable;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::kv::Store;
@@ -25,6 +26,7 @@ impl Simulation<'_> {
     pub(super) fn end_action(&mut self, at: ReplicaId) -> Checked {
         if self.after_faults || !self.happens(self.habits.busy) {
             self.advance(at)?;
+            self.point_out_withheld(at)?;
         }
         if !self.after_faults && self.happens(self.habits.gate_changes) {
             self.change_gate(at)?;
@@ -35,6 +37,18 @@ impl Simulation<'_> {
                 let is_prompt = self.after_faults || self.happens(self.habits.promptness);
                 self.store(id, if is_prompt { waiting } else { 0 })?;
             }
+        }
+        Ok(())
+    }
+
+    /// In a run whose nodes propose commands of their own, lets one do what a process does in each round.
+    fn point_out_withheld(&mut self, id: ReplicaId) -> Checked {
+        if self.plan.sweeps && self.host(id).durable().installed != Dependencies::NONE {
+            let now = self.set_clock(id, self.now);
+            self.points_out = true;
+            self.call(id, |node| node.point_out_withheld(now))?;
+            self.coverage.pointed_out += u64::from(!std::mem::take(&mut self.points_out));
+            self.advance(id)?;
         }
         Ok(())
     }
