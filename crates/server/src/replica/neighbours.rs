@@ -192,6 +192,17 @@ mod tests {
     }
 
     #[test]
+    fn a_replica_tells_a_peer_that_has_missed_its_start() {
+        for (awaits, asked) in [([0], Some(ReplicaId(1))), ([2], None)] {
+            let (mut neighbours, awaits) = (Neighbours::default(), set(&awaits));
+            neighbours
+                .observe(ME, set(&[1]), |_| Some(Pulse { epoch: 1, awaits, ..serving(&[0]) }));
+            let rounds = [(); 2].map(|()| neighbours.peer_to_ask(ME, 1, &Dependencies::NONE));
+            assert_eq!(rounds, [None, asked]);
+        }
+    }
+
+    #[test]
     fn a_replica_asks_each_peer_in_turn_while_its_row_stands_still() {
         let prefixes = |slots| Dependencies::from_prefixes(|_| slots, 1);
         let mut neighbours = Neighbours::default();

@@ -5,7 +5,7 @@ use epaxos_protocol::message::MessageKind;
 use tokio::time::sleep;
 
 use crate::cluster::{Machine, OUTSIDE, Origin, default_options};
-use crate::faulty_disk::{FaultyDisk, Image};
+use crate::faulty_disk::Image;
 use crate::log;
 use crate::operator::status;
 use crate::scene::{millis, play, within};
@@ -102,7 +102,7 @@ fn a_move_with_an_old_copy_fails_and_says_why() {
                 scene.put(2, "key", "2").await;
             }
             scene.kill(2).await;
-            scene.machine(2).disk = FaultyDisk::new(copy);
+            scene.machine(2).restore(copy);
             let [moved] = scene.relocate([2]).await;
             sleep(millis(pause)).await;
             let old_copy = "R2 has an old copy of its data";
@@ -134,6 +134,26 @@ fn replace_admits_the_configured_replica_once() {
 }
 
 #[test]
+fn a_waiting_replace_does_not_undo_the_same_command_of_another_operator() {
+    play(default_options(3), async |scene| {
+        let second = scene.migrate(1).await;
+        scene.kill(second).await;
+        scene.kill(2).await;
+        let empty = Machine::new(ReplicaId(2), Origin::Joiner, &scene.config, Image::default());
+        scene.install(2, empty);
+        scene.add_joiner(2);
+        let waiting = scene.replace(2);
+        sleep(millis(1000)).await;
+        waiting.process.freeze();
+        scene.restart(second);
+        let quick = scene.replace(2);
+        assert_eq!(scene.succeed(quick).await, 2);
+        waiting.process.thaw();
+        assert_eq!(scene.succeed(waiting).await, 2);
+    });
+}
+
+#[test]
 fn a_lost_report_of_the_start_is_repeated() {
     play(default_options(3), async |scene| {
         // The link stays cut for longer than R0 asks who has started.
@@ -141,7 +161,8 @@ fn a_lost_report_of_the_start_is_repeated() {
         let _order = scene.replace(2);
         reply.await;
         scene.set_cut(joiner, 0, true);
-        sleep(millis(20)).await;
+        sleep(millis(30_000)).await;
+        assert_eq!(log::count(joiner, "is in epoch 1"), 1);
         scene.kill(1).await;
         sleep(millis(200_000)).await;
         scene.set_cut(joiner, 0, false);
@@ -152,21 +173,45 @@ fn a_lost_report_of_the_start_is_repeated() {
 
 #[test]
 fn an_outdated_configuration_does_not_lead_to_the_folder_that_a_move_has_left_behind() {
+    // The configuration may also have an earlier port of R0 itself.
+    for own in ["h0:7000", "h0:6000"] {
+        play(default_options(3), async |scene| {
+            let mut outdated = scene.config.clone();
+            let left =
+                Machine::new(ReplicaId(2), Origin::Copy, &outdated, scene.machines[&2].image());
+            let [moved] = scene.relocate([2]).await;
+            scene.cut(1, 2);
+            scene.cut(moved, 2);
+            let (seal, _order) = (scene.next(MessageKind::Seal), scene.apply());
+            seal.await;
+            scene.cut(0, moved);
+            sleep(millis(100)).await;
+            scene.cut(0, 1);
+            scene.kill(0).await;
+            own.clone_into(&mut outdated[0]);
+            scene.restart_with(0, outdated);
+            scene.install(2, left);
+            sleep(millis(10_000)).await;
+            assert_eq!([0, 2].map(|host| log::count(host, "is in epoch 1") > 0), [true, false]);
+            assert!(scene.trouble(0).await.contains("R0 reaches 0 other replicas"));
+        });
+    }
+}
+
+#[test]
+fn a_member_that_has_missed_a_change_follows_the_others_to_new_addresses() {
     play(default_options(3), async |scene| {
-        let left =
-            Machine::new(ReplicaId(2), Origin::Copy, &scene.config, scene.machines[&2].image());
-        let [moved] = scene.relocate([2]).await;
-        scene.cut(1, 2);
-        scene.cut(moved, 2);
-        let (seal, _order) = (scene.next(MessageKind::Seal), scene.apply());
+        let third = scene.add_joiner(2);
+        let (seal, order) = (scene.next(MessageKind::Seal), scene.replace(2));
         seal.await;
-        scene.cut(0, moved);
-        sleep(millis(100)).await;
-        scene.cut(0, 1);
-        scene.install(2, left);
-        sleep(millis(10_000)).await;
-        assert_eq!([0, 2].map(|host| log::count(host, "is in epoch 1")), [1, 0]);
-        assert!(scene.trouble(0).await.contains("R0 reaches 0 other replicas"));
+        scene.kill(1).await;
+        scene.succeed(order).await;
+        scene.put(0, "key", "1").await;
+        let [first, second, third] = scene.relocate([0, 1, third]).await;
+        scene.kill(third).await;
+        for host in [first, second] {
+            assert_eq!(within(10_000, scene.get(host, "key")).await.unwrap(), "1");
+        }
     });
 }
 

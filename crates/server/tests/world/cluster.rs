@@ -1,5 +1,6 @@
 //! The machines of a cluster, and what can happen to each.
 
+use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::{Arc, Mutex};
@@ -8,6 +9,7 @@ use std::time::Duration;
 use epaxos_core::control::request::Report;
 use epaxos_core::observe::cluster_event::ClusterEvent;
 use epaxos_protocol::command::RequestId;
+use epaxos_protocol::epoch::Membership;
 use epaxos_protocol::event::Event;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::message::Envelope;
@@ -16,6 +18,7 @@ use epaxos_protocol::step::{Effect, Step};
 use epaxos_server::admission::MembershipStatus;
 use epaxos_server::replica::event_throttle::Subscriber;
 use epaxos_server::replica::standalone::endpoints_in_place_of;
+use epaxos_server::storage::replica_storage::ReplicaStorage;
 use epaxos_server::{AccessPolicy, ClusterOptions, Standalone};
 use fastrand::Rng;
 use tokio::sync::{mpsc, oneshot};
@@ -67,6 +70,8 @@ pub struct Machine {
     /// Its last process, and the configuration of that one.
     pub started: Option<(Process, Vec<String>)>,
     pub terminate: CancellationToken,
+    /// The last result of [`Machine::membership`], and the operations that the disk had left then.
+    pub read: RefCell<Option<(u32, Option<Arc<Membership>>)>>,
 }
 
 impl Machine {
@@ -80,6 +85,7 @@ impl Machine {
             write_time: Duration::from_millis(1),
             started: None,
             terminate: CancellationToken::new(),
+            read: RefCell::default(),
         }
     }
 
@@ -93,6 +99,22 @@ impl Machine {
 
     pub fn image(&self) -> Image {
         self.disk.state().current.clone()
+    }
+
+    /// Replaces the contents of the folder.
+    pub fn restore(&mut self, image: Image) {
+        (self.disk, self.read) = (FaultyDisk::new(image), RefCell::default());
+    }
+
+    /// Returns what the folder has stored about the members. `None` if no change has reached it.
+    pub fn membership(&self) -> Option<Arc<Membership>> {
+        let (version, mut read) = (self.disk.state().remaining, self.read.borrow_mut());
+        read.take_if(|it| it.0 != version);
+        let inspect = || {
+            let reader = Process::new(0, &Network::default(), self.disk.clone(), Rng::with_seed(0));
+            reader.call(|| ReplicaStorage::inspect(Path::new("")).ok()?.membership().ok()?)
+        };
+        read.get_or_insert_with(|| (version, inspect())).1.clone()
     }
 }
 
@@ -235,7 +257,7 @@ impl Cluster {
         sleep(machine.write_time).await;
         machine.process().into_iter().for_each(Process::kill);
         let image = machine.disk.after_power_failure(&mut self.rng);
-        self.machine(host).disk = FaultyDisk::new(image);
+        self.machine(host).restore(image);
         sleep(Duration::from_millis(1)).await;
     }
 

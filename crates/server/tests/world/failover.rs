@@ -5,9 +5,11 @@ use std::time::Duration;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::message::MessageKind;
 use epaxos_protocol::retention::Retention;
+use epaxos_protocol::rules::Rules;
+use epaxos_protocol::rules::node::NodeRules;
 use epaxos_server::ClusterOptions;
 use epaxos_server::net::limits::{BATCH_BYTES_MAX, BATCH_MAX};
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 
 use crate::clients::{Contents, connect, large_batch};
 use crate::cluster::default_options;
@@ -109,7 +111,18 @@ fn a_lost_commit_is_fetched() {
 
 #[test]
 fn a_withheld_instance_is_decided_before_a_second_disk_is_lost() {
-    play(truncating(5), async |scene| {
+    lose_two_disks(&Rules::STANDARD);
+}
+
+#[test]
+#[should_panic(expected = "takes more than 1000 ms")]
+fn a_withheld_instance_that_nobody_points_out_blocks_its_key() {
+    let node = NodeRules { points_out_withheld: false, ..NodeRules::STANDARD };
+    lose_two_disks(Box::leak(Rules { name: "withhold-quietly", node, ..Rules::STANDARD }.into()));
+}
+
+fn lose_two_disks(rules: &'static Rules) {
+    play(ClusterOptions { rules, ..truncating(5) }, async |scene| {
         // Only R0 gets the proposal of R4.
         (1..4).for_each(|host| scene.set_cut(4, host, true));
         let (proposal, _put) = (scene.next(MessageKind::PreAccept), scene.put(4, "key", "1"));
@@ -157,5 +170,19 @@ fn a_replica_without_a_majority_does_not_end_the_recoveries_of_others() {
         scene.cut(0, 3);
         let puts = (0..4).map(|host| scene.put(host, "key", "1"));
         within(5000, futures::future::join_all(puts)).await;
+    });
+}
+
+#[test]
+fn a_replica_that_hears_nobody_begins_no_recovery_at_the_others() {
+    play(default_options(3), async |scene| {
+        // R1 has the proposal, and never learns the decision.
+        let (proposal, _put) = (scene.next(MessageKind::PreAccept), scene.put(0, "key", "1"));
+        proposal.await;
+        for host in [0, 2] {
+            scene.set_cut(host, 1, true);
+        }
+        let recover = scene.delivery(|it| it.message.kind() == MessageKind::Recover);
+        assert!(timeout(millis(60_000), recover).await.is_err());
     });
 }

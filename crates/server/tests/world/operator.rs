@@ -88,6 +88,12 @@ impl Order {
         (&mut self.exit).map(|exit| exit.unwrap_or(Err("it was interrupted".to_owned()))).await
     }
 
+    /// Returns the epoch that the first line of the command names, or 0.
+    fn first_epoch(&self) -> u64 {
+        let named = |line: &String| line.strip_prefix("epoch ")?.split_once(':')?.0.parse().ok();
+        self.lines.lock().unwrap().first().and_then(named).unwrap_or(0)
+    }
+
     /// Checks that the command has made each step once.
     pub fn check_steps(&self) -> Result<(), String> {
         let lines = self.lines.lock().unwrap();
@@ -128,6 +134,10 @@ impl Order {
         }
         let is_idle = self.lines.lock().unwrap().last().is_some_and(|it| it == "nothing to change");
         if is_idle || *epoch == self.before.0 || truth.epoch > *epoch {
+            return Ok(());
+        }
+        // It may have found the change of another command, which no disk had stored yet.
+        if self.first_epoch() > self.before.0 {
             return Ok(());
         }
         let is_new = |id: ReplicaId| self.before.1.get(id.index()) != members.get(id.index());

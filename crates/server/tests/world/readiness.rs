@@ -92,6 +92,25 @@ fn a_change_that_cannot_end_shows() {
 }
 
 #[test]
+fn a_lasting_seal_shows_although_a_majority_answers() {
+    play(default_options(3), async |scene| {
+        scene.kill(2).await;
+        scene.add_joiner(2);
+        let (seal, order) = (scene.next(MessageKind::Seal), scene.replace(2));
+        seal.await;
+        // Each write ends before the disk counts as hanging.
+        let set_disks = |scene: &Scene, time| {
+            (0..2).for_each(|host| scene.process(host).state().write_time = Some(millis(time)));
+        };
+        set_disks(scene, 2500);
+        sleep(millis(6000)).await;
+        assert_unready(scene, 0, "R0 still waits for the end of a change").await;
+        set_disks(scene, 1);
+        assert_eq!(scene.succeed(order).await, 1);
+    });
+}
+
+#[test]
 fn status_names_the_replica_of_another_cluster_before_any_change() {
     play(default_options(3), async |scene| {
         let hosts = [(); 3].map(|()| scene.new_host());

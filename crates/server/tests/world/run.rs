@@ -62,6 +62,8 @@ pub struct Run {
     pub copies: BTreeMap<Host, Image>,
     /// The mistake of the operator after which answers may be wrong, if there was one.
     pub hazard: Option<&'static str>,
+    /// Whether a majority with a low `max_lag` has served only after the writers were stopped.
+    pub has_stopped_writers: bool,
     /// The longest time that a live majority has taken to serve.
     pub longest_wait: Duration,
 }
@@ -83,6 +85,7 @@ impl Run {
             watches: BTreeMap::new(),
             copies: BTreeMap::new(),
             hazard: None,
+            has_stopped_writers: false,
             longest_wait: Duration::ZERO,
         }
     }

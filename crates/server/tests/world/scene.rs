@@ -55,7 +55,8 @@ pub fn play(options: ClusterOptions, story: impl AsyncFnOnce(&mut Scene)) {
         within(600_000, story(&mut scene)).await;
     };
     let (end, log) = log::record(AssertUnwindSafe(playing).catch_unwind());
-    assert!(end.is_ok() && log.panic.is_none(), "{}", log.lines.join("\n"));
+    let why = end.as_ref().err().and_then(|it| it.downcast_ref::<String>());
+    assert!(end.is_ok() && log.panic.is_none(), "{}\n{why:?}", log.lines.join("\n"));
 }
 
 pub const fn millis(millis: u64) -> Duration {

@@ -29,6 +29,9 @@ fn play(seed: u64) -> (Played, Log) {
             (Err(why), None) => Err(Property::Safety.violated(why)),
             (Err(_), Some(hazard)) if end.is_ok() => Err(Stop::Excused(hazard)),
             (Ok(false), _) if end.is_ok() => Err(Stop::Excused("the history is too hard to check")),
+            _ if end.is_ok() && run.has_stopped_writers => {
+                Err(Stop::Excused("with a low --max-lag, the writers had to stop"))
+            }
             _ => end,
         };
         let (answers, epochs) = (run.history.answers(), Truth::of(&run.cluster).epoch);
@@ -57,8 +60,15 @@ fn search(seeds: Range<u64>) {
     let work = || {
         while let Some(seed) = next() {
             let (played, log) = play(seed);
-            if let Err(Stop::Violated(property, why)) = &played.end {
-                println!("seed {seed} violates {property:?}: {why}\n{}\n", log.story.join("\n"));
+            match &played.end {
+                Ok(()) => {}
+                Err(Stop::Excused(reason)) => println!("seed {seed} is excused: {reason}"),
+                Err(Stop::Violated(property, why)) => {
+                    println!(
+                        "seed {seed} violates {property:?}: {why}\n{}\n",
+                        log.story.join("\n")
+                    );
+                }
             }
             results.lock().unwrap().push(played);
         }

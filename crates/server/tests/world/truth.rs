@@ -2,18 +2,14 @@
 //! any replica says.
 
 use std::collections::BTreeMap;
-use std::path::Path;
 use std::sync::Arc;
 
 use epaxos_protocol::epoch::{Member, Membership, Standing};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_server::net::handshake::place::resembles;
-use epaxos_server::storage::replica_storage::ReplicaStorage;
-use fastrand::Rng;
 
 use crate::cluster::{Cluster, Machine, Origin};
-use crate::network::{Host, Network, address};
-use crate::process::Process;
+use crate::network::{Host, address};
 
 /// The state of a cluster at one moment.
 pub struct Truth<'a> {
@@ -31,7 +27,7 @@ impl<'a> Truth<'a> {
         let founder = |it: &String| Member { endpoint: it.clone(), ..Member::default() };
         let mut epochs = BTreeMap::from([(0, cluster.founding.iter().map(founder).collect())]);
         let stored: BTreeMap<_, _> =
-            cluster.machines.iter().map(|(host, it)| (*host, read(it))).collect();
+            cluster.machines.iter().map(|(host, it)| (*host, it.membership())).collect();
         for own in stored.values().flatten() {
             let removal = if let Standing::Removed(by) = &own.standing { Some(by) } else { None };
             let known = own.epoch.iter().chain(own.decision()).chain(removal);
@@ -154,9 +150,4 @@ impl<'a> Truth<'a> {
         serving.dedup();
         serving
     }
-}
-
-fn read(machine: &Machine) -> Option<Arc<Membership>> {
-    let reader = Process::new(0, &Network::default(), machine.disk.clone(), Rng::with_seed(0));
-    reader.call(|| ReplicaStorage::inspect(Path::new("")).ok()?.membership().ok()?)
 }

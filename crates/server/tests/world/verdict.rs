@@ -64,6 +64,7 @@ impl Run {
                 // With so low a limit, any writer outruns the snapshots of a distant replica.
                 if self.cluster.options.retention.max_lag < 100 && start.elapsed() > BOUND / 4 {
                     self.writers.iter().for_each(Process::kill);
+                    self.has_stopped_writers = true;
                 }
             }
         }
@@ -173,7 +174,7 @@ impl Run {
     /// Checks that the watches of all replicas that are not frozen agree with each other, and then with a list.
     /// The list comes last, since it makes each replica look for all earlier writes.
     async fn check_watches(&mut self) -> Result<(), Stop> {
-        let (start, mut listed) = (Instant::now(), None);
+        let (mut start, mut listed) = (Instant::now(), None);
         loop {
             let truth = Truth::of(&self.cluster);
             let runs = |host: &Host| {
@@ -196,6 +197,10 @@ impl Run {
             if let Some(host) = truth.serving().first().filter(|_| agree) {
                 listed =
                     timeout(NOTICE, self.observer.run(self.history.clone().list(*host))).await.ok();
+                // A change may have removed the replica meanwhile.
+                if listed.is_none() && !self.serving().1.contains(host) {
+                    start = Instant::now();
+                }
             }
             sleep(STEP).await;
         }
