@@ -47,9 +47,12 @@ impl Peers {
     fn check_configuration(&self, them: &Introduction) -> Result<(), Rejection> {
         let id = them.hello.replica;
         let is_known = self.all[id.index()].incarnation == Some(them.hello.incarnation);
+        let [from, to] = [&self.me, &them.hello].map(|it| it.endpoints.get(id.index()));
         match self.me.check(&them.hello, None) {
-            Err(Rejection::Endpoint { replica, theirs, ours, .. }) if replica == id && is_known => {
-                Err(Rejection::Moved { replica, from: ours, to: theirs })
+            // Others may have moved with it.
+            Err(Rejection::Endpoint { .. }) if is_known && from != to => {
+                let [from, to] = [from, to].map(|it| it.cloned().unwrap_or_default());
+                Err(Rejection::Moved { replica: id, from, to })
             }
             checked => checked,
         }
