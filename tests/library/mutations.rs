@@ -72,7 +72,7 @@ const DETECTED: &[(Rules, usize, u64, &str)] = &[
     (mutations::FORGET_FAILED_SWAP, 5, 79, "once"),
     (mutations::OMIT_OTHER_BRANCH, 5, 34, "invariant"),
     (mutations::LIST_MISSES_NEW_KEY, 5, 606, "visibility"),
-    (mutations::ISOLATED_RECOVERS, 5, 68, "liveness"),
+    (mutations::RESTLESS_RECOVERY, 5, 68, "liveness"),
 ];
 
 /// Mutations that only runs with disks reveal, with the same columns.

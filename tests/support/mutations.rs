@@ -92,7 +92,7 @@ pub const ALL: &[Rules] = &[
     RESERVE_BEFORE_WRITE,
     SPLIT_BATCHES,
     SAME_NAME,
-    ISOLATED_RECOVERS,
+    RESTLESS_RECOVERY,
     UNORDERED_SWEEPS,
     SWEEP_FORGETS,
     FORGET_FAILED_SWAP,
@@ -587,9 +587,9 @@ pub const RESERVE_BEFORE_WRITE: Rules =
 pub const SPLIT_BATCHES: Rules =
     of_node("split-batches", NodeRules { keeps_batches: false, ..STANDARD.node });
 
-/// A replica without a majority sends its Recover and Nack.
-pub const ISOLATED_RECOVERS: Rules =
-    of_node("isolated-recovers", NodeRules { leaves_isolated: |_| true, ..STANDARD.node });
+/// A recovery without a quorum starts again and again, in ever higher ballots.
+pub const RESTLESS_RECOVERY: Rules =
+    of_node("restless-recovery", NodeRules { is_unattended: |_| false, ..STANDARD.node });
 
 /// The gate gives a duplicate the name of its original.
 pub const SAME_NAME: Rules =

@@ -215,6 +215,14 @@ impl<M: StateMachine + Default + Clone> Restartable<M> {
         }
     }
 
+    pub(crate) fn set_unattended(&mut self, is_unattended: bool) {
+        if std::mem::replace(&mut self.options.is_unattended, is_unattended) != is_unattended {
+            for replica in self.replicas_mut() {
+                replica.set_unattended(is_unattended);
+            }
+        }
+    }
+
     /// Returns the replica in a simulation: with events, and without a journal.
     #[must_use]
     #[doc(hidden)]

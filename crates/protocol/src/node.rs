@@ -94,8 +94,8 @@ pub struct Node<C, G = OpenGate> {
     pointed_out: Dependencies,
     /// Whether a joining replica may follow an epoch that names it.
     may_enter: bool,
-    /// Whether the program knows that the replica is connected to no majority.
-    is_isolated: bool,
+    /// See [`Node::leave_unattended`].
+    may_be_unattended: bool,
     /// `None` if the replica has no journal, or the disk has failed.
     outbox: Option<Outbox>,
     actions: VecDeque<Action<C>>,
@@ -136,7 +136,7 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
             last_sweep: None,
             pointed_out: Dependencies::NONE,
             may_enter: true,
-            is_isolated: false,
+            may_be_unattended: false,
             outbox,
             actions: VecDeque::new(),
             connected: ReplicaSet::default(),
@@ -266,6 +266,10 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
 
     /// Passes an input to the replica.
     fn step(&mut self, now: Time, input: StepInput) {
+        if self.may_be_unattended {
+            let rules = &self.host().options().rules.node;
+            self.stepper.host.set_unattended((rules.is_unattended)(self.gate.is_paused()));
+        }
         self.current = self.is_observed().then(|| (now, input.clone()));
         if let Some(key) = self.panic_key.take_if(|key| accesses(&input, key)) {
             self.stepper.step_without_effects(now, input);
@@ -323,14 +327,10 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
 
     /// Lets the outputs in `effects` leave.
     fn emit(&mut self) {
-        let leaves_isolated = self.host().options().rules.node.leaves_isolated;
-        let Self { effects, actions, clients, rejection, is_isolated, .. } = self;
+        let Self { effects, actions, clients, rejection, .. } = self;
         for effect in effects.drain(..) {
             match effect {
-                Effect::Send(envelope)
-                    if rejection.is_some()
-                        || *is_isolated && !leaves_isolated(&envelope.message) =>
-                {
+                Effect::Send(envelope) if rejection.is_some() => {
                     actions.push_back(Action::Report(NodeReport::Lost(envelope)));
                 }
                 Effect::Send(envelope) => actions.push_back(Action::Send(envelope)),
@@ -371,11 +371,10 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
         self.step(now, StepInput::Unreachable(peers));
     }
 
-    /// Sets whether the replica is connected to no majority. It then keeps its Recover and Nack to itself: it can
-    /// finish no recovery, and its ever higher ballots would end those of the others.
+    /// Lets the replica be [unattended](crate::replica::Options::is_unattended) while its gate is not paused.
     #[doc(hidden)]
-    pub fn set_isolated(&mut self, is_isolated: bool) {
-        self.is_isolated = is_isolated;
+    pub fn leave_unattended(&mut self) {
+        self.may_be_unattended = true;
     }
 
     /// Begins a change of the members that [`ChangeRequest::admit`] has accepted.

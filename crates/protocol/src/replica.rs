@@ -366,6 +366,10 @@ impl<M: StateMachine> Replica<M> {
         self.options.observed = observed;
     }
 
+    pub(crate) fn set_unattended(&mut self, is_unattended: bool) {
+        self.options.is_unattended = is_unattended;
+    }
+
     /// Replaces the rules and the thresholds.
     pub(super) fn follow(&mut self, rules: &'static Rules, thresholds: Thresholds) {
         (self.rules, self.options.rules, self.options.thresholds) = (rules, rules, thresholds);

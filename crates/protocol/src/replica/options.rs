@@ -132,6 +132,11 @@ pub struct Options {
     /// Whether the replica collects the changes of its durable state for the
     /// [journal](crate::journal) of its host.
     pub journaled: bool,
+    /// Whether no script or recording fixes the steps of the replica. It then keeps the ballot of a recovery that has
+    /// no quorum yet, and follows rule D6 before the first change of the members too.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub is_unattended: bool,
     /// The rules of the protocol.
     #[serde(skip, default = "Rules::standard")]
     pub rules: &'static Rules,
@@ -191,6 +196,7 @@ impl Options {
             thresholds: Thresholds::default(),
             observed: true,
             journaled: false,
+            is_unattended: false,
             rules: &Rules::STANDARD,
         }
     }

@@ -20,8 +20,8 @@ pub struct NodeRules {
     pub keeps_batches: bool,
     /// A duplicate has the next unused copy number.
     pub next_copy: fn(last: u32) -> u32,
-    /// A replica without a majority keeps its Recover and Nack to itself.
-    pub leaves_isolated: fn(&Message) -> bool,
+    /// A replica in its own process is [unattended](crate::replica::Options::is_unattended), unless it is paused.
+    pub is_unattended: fn(is_paused: bool) -> bool,
     /// A replica makes its peers recover an instance from which it withholds.
     pub points_out_withheld: bool,
 }
@@ -35,7 +35,7 @@ impl NodeRules {
         permits_early: |entry, stored| entry <= stored,
         keeps_batches: true,
         next_copy: |last| last + 1,
-        leaves_isolated: |it| !matches!(it, Message::Recover(_) | Message::Nack(_)),
+        is_unattended: |is_paused| !is_paused,
         points_out_withheld: true,
     };
 

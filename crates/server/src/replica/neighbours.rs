@@ -68,13 +68,6 @@ impl Neighbours {
             .without(all_with(|index| self.useless[index] >= PATIENCE) | self.in_role(Role::Hangs))
     }
 
-    /// Returns those of the `linked` peers whose replies may arrive.
-    pub fn mutual(&self, me: ReplicaId, linked: ReplicaSet) -> ReplicaSet {
-        linked.without(all_with(|index| {
-            self.pulses[index].is_some_and(|it| !it.reaches.contains(me))
-        }))
-    }
-
     /// Returns the peers that finish their own instances.
     pub fn serving(&self) -> ReplicaSet {
         self.in_role(Role::Serves)
@@ -127,7 +120,7 @@ fn take_turns(rounds: &mut u32, ahead: ReplicaSet) -> Option<ReplicaId> {
 
 /// The rounds after which a pulse cannot be from before the last failure. A peer takes one to notice it, one to
 /// answer, and this replica one to read that.
-pub(super) const PATIENCE: u32 = 5;
+const PATIENCE: u32 = 5;
 
 /// The most rounds between two questions.
 const PAUSE_MAX: u32 = 32;

@@ -93,6 +93,17 @@ fn apply_moves_a_member_that_no_peer_has_rejected_yet() {
 }
 
 #[test]
+fn two_founders_that_have_moved_together_wait_for_their_operator() {
+    play(default_options(5), async |scene| {
+        let moved = scene.relocate([0, 1]).await;
+        sleep(millis(10_000)).await;
+        let order = scene.apply();
+        assert_eq!(scene.succeed(order).await, 1);
+        within(1000, scene.put(moved[1], "key", "1")).await;
+    });
+}
+
+#[test]
 fn a_move_with_an_old_copy_fails_and_says_why() {
     for pause in [0, 1000] {
         play(default_options(3), async |scene| {

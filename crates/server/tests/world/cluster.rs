@@ -10,7 +10,7 @@ use epaxos_core::control::request::Report;
 use epaxos_core::observe::cluster_event::ClusterEvent;
 use epaxos_protocol::command::RequestId;
 use epaxos_protocol::epoch::Membership;
-use epaxos_protocol::event::Event;
+use epaxos_protocol::event::{Event, Reason};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::message::Envelope;
 use epaxos_protocol::replica::HOLD_AFTER;
@@ -22,7 +22,7 @@ use epaxos_server::storage::replica_storage::ReplicaStorage;
 use epaxos_server::{AccessPolicy, ClusterOptions, Standalone};
 use fastrand::Rng;
 use tokio::sync::{mpsc, oneshot};
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
 use crate::faulty_disk::{FaultyDisk, Image};
@@ -130,6 +130,8 @@ pub struct Cluster {
     pub rng: Rng,
     /// For each request, how many others some replica had executed before it.
     pub ranks: Arc<Mutex<BTreeMap<RequestId, usize>>>,
+    /// When the replica of each host has last withheld from a recovery.
+    pub withheld: Arc<Mutex<BTreeMap<Host, Instant>>>,
     hosts: usize,
     ambush: Arc<Mutex<Option<Ambush>>>,
 }
@@ -138,9 +140,9 @@ impl Cluster {
     /// Starts the founders: R0 on `h0`, and so on.
     pub fn start(options: ClusterOptions, rng: Rng) -> Self {
         let founding: Vec<_> = (0..options.replicas).map(address).collect();
-        let (network, machines, ranks, ambush) = Default::default();
+        let (network, machines, ranks, withheld, ambush) = Default::default();
         let mut cluster =
-            Self { network, machines, founding, options, rng, ranks, hosts: 0, ambush };
+            Self { network, machines, founding, options, rng, ranks, withheld, hosts: 0, ambush };
         for id in ReplicaId::all(cluster.founding.len()) {
             let host = cluster.new_host();
             cluster.install(
@@ -196,12 +198,18 @@ impl Cluster {
         let options = ClusterOptions { join: joins, ..self.options.clone() };
         let (terminate, ranks, ambush) =
             (machine.terminate.clone(), self.ranks.clone(), self.ambush.clone());
+        let withheld = self.withheld.clone();
         let shows_steps = std::env::var_os("STEPS").is_some();
         let on_step = move |step: &Step| {
             if let Some(envelope) = step.input.message()
                 && let Some((_, catcher)) = ambush.lock().unwrap().take_if(|it| it.0(envelope))
             {
                 catcher.send((host, envelope.clone())).ok();
+            }
+            let withholds =
+                |it| matches!(it, &Event::Ignored { reason: Reason::MayHideConflict, .. });
+            if step.effects.iter().filter_map(Effect::event).any(withholds) {
+                withheld.lock().unwrap().insert(host, Instant::now());
             }
             rank_executed(step, &mut ranks.lock().unwrap());
             if shows_steps {

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::message::MessageKind;
+use epaxos_protocol::message::{Message, MessageKind, Recover};
 use epaxos_protocol::retention::Retention;
 use epaxos_protocol::rules::Rules;
 use epaxos_protocol::rules::node::NodeRules;
@@ -121,6 +121,32 @@ fn a_withheld_instance_that_nobody_points_out_blocks_its_key() {
     lose_two_disks(Box::leak(Rules { name: "withhold-quietly", node, ..Rules::STANDARD }.into()));
 }
 
+#[test]
+fn a_leader_does_not_withhold_from_the_recovery_of_its_own_instance() {
+    play(truncating(5), async |scene| {
+        // Nobody gets the proposal of R0.
+        (1..5).for_each(|host| scene.set_cut(0, host, true));
+        let put = scene.put(0, "key", "1");
+        sleep(millis(50)).await;
+        drop(put);
+        scene.kill(0).await;
+        scene.kill(4).await;
+        for key in ["a", "b", "c", "d", "e", "f"] {
+            scene.put(1, key, "1").await;
+        }
+        sleep(millis(10_000)).await;
+        scene.kill(3).await;
+        // R0 learns that it lags before any of its messages arrives.
+        scene.restart(0);
+        sleep(millis(100)).await;
+        scene.set_cut(0, 1, false);
+        sleep(millis(5000)).await;
+        assert_eq!(log::count(0, "R0 has installed a snapshot"), 1);
+        scene.set_cut(0, 2, false);
+        within(30_000, scene.put(0, "key", "2")).await;
+    });
+}
+
 fn lose_two_disks(rules: &'static Rules) {
     play(ClusterOptions { rules, ..truncating(5) }, async |scene| {
         // Only R0 gets the proposal of R4.
@@ -174,7 +200,7 @@ fn a_replica_without_a_majority_does_not_end_the_recoveries_of_others() {
 }
 
 #[test]
-fn a_replica_that_hears_nobody_begins_no_recovery_at_the_others() {
+fn a_replica_that_hears_nobody_keeps_the_ballot_of_its_recovery() {
     play(default_options(3), async |scene| {
         // R1 has the proposal, and never learns the decision.
         let (proposal, _put) = (scene.next(MessageKind::PreAccept), scene.put(0, "key", "1"));
@@ -182,7 +208,11 @@ fn a_replica_that_hears_nobody_begins_no_recovery_at_the_others() {
         for host in [0, 2] {
             scene.set_cut(host, 1, true);
         }
-        let recover = scene.delivery(|it| it.message.kind() == MessageKind::Recover);
-        assert!(timeout(millis(60_000), recover).await.is_err());
+        let recover = |round| {
+            let is_in_round = move |it: &Recover| it.ballot.round == round;
+            scene.delivery(move |it| matches!(&it.message, Message::Recover(it) if is_in_round(it)))
+        };
+        within(10_000, recover(1)).await;
+        assert!(timeout(millis(60_000), recover(2)).await.is_err());
     });
 }

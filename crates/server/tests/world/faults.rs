@@ -18,7 +18,7 @@ use crate::log::tell;
 use crate::network::{Host, address, host_of};
 use crate::operator::Order;
 use crate::plan::{millis, one_of};
-use crate::run::{Run, Stop};
+use crate::run::{EMPTY_MAJORITY, Run, Stop};
 use crate::truth::Truth;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -277,9 +277,8 @@ impl Run {
         let machine = Machine::new(id, origin, &config, image);
         let joins = machine.joins || origin == Origin::Copy && joins;
         self.cluster.install(place, Machine { joins, ..machine });
-        let empty = self.cluster.machines.values().filter(|it| it.origin == Origin::Empty);
-        if empty.filter(|it| it.config == config).count() > config.len() / 2 {
-            self.hazard = Some("empty founders were a majority of their configuration");
+        if self.have_empty_majority(&config) {
+            self.hazard = Some(EMPTY_MAJORITY);
         }
         if is_second { self.check_twins([host, place]).await } else { Ok(()) }
     }

@@ -11,7 +11,7 @@ use futures::FutureExt;
 use tokio::time::timeout;
 
 use crate::clients::{History, WatchedCopy, Worker};
-use crate::cluster::Cluster;
+use crate::cluster::{Cluster, Origin};
 use crate::faulty_disk::Image;
 use crate::network::Host;
 use crate::operator::Order;
@@ -42,6 +42,8 @@ impl Property {
         Stop::Violated(self, why.to_string())
     }
 }
+
+pub const EMPTY_MAJORITY: &str = "empty founders were a majority of their configuration";
 
 pub struct Run {
     pub cluster: Cluster,
@@ -97,6 +99,12 @@ impl Run {
     pub fn write_config(&mut self, config: &[String]) {
         *self.config.lock().unwrap() = config.to_vec();
         self.configs.push(config.to_vec());
+    }
+
+    /// Whether most replicas of a configuration have started with an empty folder, and without `--join`.
+    pub fn have_empty_majority(&self, config: &[String]) -> bool {
+        let empty = self.cluster.machines.values().filter(|it| it.origin == Origin::Empty);
+        empty.filter(|it| it.config == config).count() > config.len() / 2
     }
 
     pub fn start_workers(&mut self) {

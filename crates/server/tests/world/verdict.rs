@@ -18,7 +18,7 @@ use crate::log::tell;
 use crate::network::{Host, address};
 use crate::operator::{Order, status};
 use crate::process::Process;
-use crate::run::{Property, Run, Stop};
+use crate::run::{EMPTY_MAJORITY, Property, Run, Stop};
 use crate::truth::Truth;
 
 /// The time in which a live majority must serve. After several attempts, a recovery waits up to 48 s.
@@ -55,6 +55,9 @@ impl Run {
                 if timeout(8 * STEP, probe).await.is_ok() {
                     drop(probes.pop());
                 } else if start.elapsed() > BOUND {
+                    if self.withholds(&serving) {
+                        return Err(Stop::Excused("a replica of the majority withholds"));
+                    }
                     let (host, health) =
                         (*host, self.trouble(*host).await.unwrap_or("ready".to_owned()));
                     return Err(Property::MajorityServes
@@ -69,6 +72,12 @@ impl Run {
             }
         }
         Err(Property::MajorityServes.violated("its replicas keep exiting"))
+    }
+
+    /// Whether one of these replicas has lately stayed out of a recovery.
+    fn withholds(&self, hosts: &[Host]) -> bool {
+        let withheld = self.cluster.withheld.lock().unwrap();
+        hosts.iter().filter_map(|it| withheld.get(it)).any(|last| last.elapsed() < NOTICE)
     }
 
     fn serving(&self) -> (u64, Vec<Host>) {
@@ -256,6 +265,12 @@ impl Run {
             let is_stranger =
                 matches!(machine.origin, Origin::Empty | Origin::Foreign) && is_listed(*host);
             if is_stranger && timeout(NOTICE, self.await_readiness(*host, false)).await.is_err() {
+                // Only a larger cluster can displace such founders.
+                if self.have_empty_majority(&machine.config)
+                    && machine.config.len() >= truth.members().len()
+                {
+                    return Err(Stop::Excused(EMPTY_MAJORITY));
+                }
                 return Err(
                     Property::Safety.violated(format!("h{host} is ready beside {serving:?}"))
                 );

@@ -6,6 +6,7 @@ use std::fmt::Write as _;
 
 use fastrand::Rng;
 
+use crate::sim::simulation::machine::SimulatedNode;
 use crate::sim::simulation::{Checked, LIVENESS, SETTLING_MAX, Simulation};
 use epaxos_protocol::command::Operation;
 use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
@@ -51,11 +52,23 @@ impl Simulation<'_> {
         }
         // A script has no words for these faults, and goes on with the settling phase.
         let script = self.script.take();
-        let served = self.serve_despite(&faults);
+        let served = self.serve_despite(&faults).and_then(|()| self.heal(&faults));
         self.script = script;
-        served?;
-        ReplicaId::all(self.replica_count())
-            .try_for_each(|id| self.call(id, |node| node.set_isolated(false)))
+        served
+    }
+
+    /// Opens a new stream on each link that was cut. Its receiver then asks for what it has missed.
+    fn heal(&mut self, faults: &LastingFaults) -> Checked {
+        let all = ReplicaSet::all(self.replica_count());
+        for id in all.iter() {
+            let senders: ReplicaSet = all.iter().filter(|from| faults.is_cut(*from, id)).collect();
+            if self.is_up(id) && !senders.is_empty() {
+                let now = self.set_clock(id, self.now);
+                self.call(id, |node| node.reconnect(now, senders))?;
+                self.end_action(id)?;
+            }
+        }
+        Ok(())
     }
 
     fn serve_despite(&mut self, faults: &LastingFaults) -> Checked {
@@ -97,7 +110,7 @@ impl Simulation<'_> {
             reached(*id).iter().filter(|peer| !faults.is_cut(*peer, *id)).count() > all.len() / 2
         };
         for id in up.iter() {
-            self.call(id, |node| node.set_isolated(!serves(&id)))?;
+            self.call(id, SimulatedNode::leave_unattended)?;
             let mut failed = all.without(reached(id));
             if failed.len() <= all.len() / 2 {
                 // The pulses of the reached peers vouch for those that serve through other links.
@@ -152,7 +165,22 @@ const LASTING: u64 = 0x6c61_7374_696e_6721;
 mod tests {
     use super::*;
     use crate::sim::plan::Plan;
-    use crate::sim::simulation::RecordedParts;
+    use crate::sim::simulation::{RecordedParts, check_random_run};
+
+    /// In the first run, an isolated replica has the highest ballot, and another one needs its vote. In the second,
+    /// a replica misses so much that it ignores a Commit. In the third, the clocks differ widely.
+    #[test]
+    fn runs_with_rare_lasting_faults_end() {
+        for (replicas, seed) in [(7, 652), (9, 6202), (3, 25_561)] {
+            let mut plan = Plan::from_seed(seed, Some(replicas));
+            plan.config.options.single_acceptor = replicas == 3;
+            let run = check_random_run(&plan);
+            assert_eq!(
+                (run.finding, run.coverage.lasting, run.coverage.excused),
+                (None, 1, [0; 3])
+            );
+        }
+    }
 
     #[test]
     fn a_majority_must_answer_without_the_others() {

@@ -149,8 +149,9 @@ impl<M: StateMachine> Replica<M> {
     pub(in crate::replica) fn may_hide_conflict(&self, id: InstanceId) -> bool {
         let Durable { instances, installed, membership, .. } = &self.durable;
         let replicas = self.options.quorums.replicas();
+        let follows_d6 = membership.is_some() || self.options.is_unattended;
         *installed != Dependencies::NONE
-            && (membership.is_none() || self.rules.membership.may_withhold(self.id(), id, replicas))
+            && (!follows_d6 || self.rules.membership.may_withhold(self.id(), id, replicas))
             && instances.get(id).is_some_and(|known| self.rules.may_hide_conflict(installed, known))
     }
 

@@ -43,7 +43,10 @@ impl Driver {
         vitals: Vitals,
         joins_as: Option<Incarnation>,
     ) {
-        self.rounds.due = (linker.distance == Distance::Network).then(Instant::now);
+        if linker.distance == Distance::Network {
+            self.rounds.due = Some(Instant::now());
+            self.node.leave_unattended();
+        }
         self.rounds.vitals = vitals;
         self.linker = Some(linker);
         if let Some(incarnation) = joins_as {

@@ -9,7 +9,7 @@ use crate::net::handshake::Handshake;
 use crate::net::pulse::{Pulse, Role};
 use crate::net::reachability::PROBE_INTERVAL;
 use crate::replica::driver::Driver;
-use crate::replica::neighbours::{Neighbours, PATIENCE, count};
+use crate::replica::neighbours::{Neighbours, count};
 use crate::replica::status::Vitals;
 use epaxos_protocol::attributes::Dependencies;
 use epaxos_protocol::id::{InstanceId, REPLICAS_MAX, ReplicaId};
@@ -35,7 +35,6 @@ pub(super) struct Rounds {
     /// The epoch and the committed prefixes in the last round.
     progress: (u64, Dependencies),
     unready: u32,
-    isolated: u32,
 }
 
 impl Rounds {
@@ -80,7 +79,6 @@ impl Driver {
         let pulses: Vec<_> = pulses.collect();
         self.rounds.neighbours.observe(me, linked, |id| pulses[id.index()]);
         self.judge_peers();
-        self.judge_isolation();
         self.count_waits();
         self.locate_unreachable();
         if let Some(linker) = self.linker.as_ref().filter(|_| self.node.exclusion().is_some()) {
@@ -103,13 +101,6 @@ impl Driver {
         let failed = self.rounds.neighbours.failed(self.unreachable & peers, tolerated);
         // A replica that fetches a snapshot of a later epoch may have further peers.
         self.failed = failed | self.unreachable.without(peers);
-    }
-
-    fn judge_isolation(&mut self) {
-        let mutual = self.rounds.neighbours.mutual(self.id(), self.linked() & self.peers());
-        // No probe shows whether a second link works.
-        let is_isolated = mutual.len() < self.peers().len() / 2 && self.second_links.is_empty();
-        self.node.set_isolated(count(&mut self.rounds.isolated, is_isolated) >= PATIENCE);
     }
 
     fn count_waits(&mut self) {
