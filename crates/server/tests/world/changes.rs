@@ -203,7 +203,8 @@ fn an_outdated_configuration_does_not_lead_to_the_folder_that_a_move_has_left_be
             scene.restart_with(0, outdated);
             scene.install(2, left);
             sleep(millis(10_000)).await;
-            assert_eq!([0, 2].map(|host| log::count(host, "is in epoch 1") > 0), [true, false]);
+            // R0 says so again after its restart.
+            assert_eq!([0, 2].map(|host| log::count(host, "is in epoch 1")), [2, 0]);
             assert!(scene.trouble(0).await.contains("R0 reaches 0 other replicas"));
         });
     }
