@@ -233,14 +233,15 @@ fn a_moved_member_is_found_while_its_messages_keep_arriving() {
         let second = scene.migrate(1).await;
         scene.kill(second).await;
         let [moved] = scene.relocate([2]).await;
-        scene.process(moved).freeze();
+        scene.set_cut(0, moved, true);
         scene.kill(0).await;
         scene.machine(0).config = scene.config.clone();
         scene.restart(0);
-        sleep(millis(1500)).await;
-        scene.revive(moved);
         let mut puts = Vec::new();
-        for number in 0..200 {
+        for number in 0..600 {
+            if number == 400 {
+                scene.set_cut(0, moved, false);
+            }
             puts.push(scene.put(moved, &format!("key-{number}"), "1"));
             sleep(millis(20)).await;
         }
