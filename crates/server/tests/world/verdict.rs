@@ -128,9 +128,19 @@ impl Run {
             self.cluster.kill(*host).await;
         }
         for (_, host) in holders {
-            self.cluster.machine(host).config.clone_from(&config);
+            self.configure(host, &config);
             self.cluster.restart(host);
         }
+    }
+
+    /// Sets the configuration for the next start. A founder that no change has reached needs the first size.
+    fn configure(&mut self, host: Host, config: &[String]) {
+        let (mut own, founding) = (config.to_vec(), &self.cluster.founding);
+        if Truth::of(&self.cluster).stored(host) == &Membership::FOUNDER {
+            own.extend(founding.iter().skip(own.len()).cloned());
+            own.truncate(founding.len());
+        }
+        self.cluster.machine(host).config = own;
     }
 
     /// Writes and reads each key at a host, and lists them. A list also waits for the writes of all other keys.
@@ -199,15 +209,22 @@ impl Run {
                 return Ok(());
             }
             if start.elapsed() > NOTICE {
+                // A new replica may have joined the cluster of those founders.
+                if !agree && self.hazard == Some(EMPTY_MAJORITY) {
+                    return Err(Stop::Excused(EMPTY_MAJORITY));
+                }
                 return Err(
                     Property::WatchIsCurrent.violated(format!("{copies:?}, and a list {listed:?}"))
                 );
             }
-            if let Some(host) = truth.serving().first().filter(|_| agree) {
+            // A replica with a current watch claims to serve, also if its majority needs an old copy.
+            let serving = truth.serving();
+            if let Some(host) = serving.first().or(copies.first().map(|it| &it.0)).filter(|_| agree)
+            {
                 listed =
                     timeout(NOTICE, self.observer.run(self.history.clone().list(*host))).await.ok();
                 // A change may have removed the replica meanwhile.
-                if listed.is_none() && !self.serving().1.contains(host) {
+                if listed.is_none() && serving.contains(host) && !self.serving().1.contains(host) {
                     start = Instant::now();
                 }
             }
@@ -314,13 +331,7 @@ impl Run {
             let is_joining = Truth::of(&self.cluster).stored(host).standing == Standing::Joining;
             if machine.process().is_none() || is_joining && machine.config != config {
                 self.cluster.kill(host).await;
-                // A founder that no change has reached needs the first size.
-                let (mut own, founding) = (config.clone(), &self.cluster.founding);
-                if Truth::of(&self.cluster).stored(host) == &Membership::FOUNDER {
-                    own.extend(founding.iter().skip(own.len()).cloned());
-                    own.truncate(founding.len());
-                }
-                self.cluster.machine(host).config = own;
+                self.configure(host, &config);
             }
             self.cluster.revive(host);
         }
