@@ -17,6 +17,8 @@ pub(super) struct Neighbours {
     pulses: [Option<Pulse>; REPLICAS_MAX],
     /// For how many rounds each peer has said that it cannot vote for this replica.
     useless: [u32; REPLICAS_MAX],
+    /// For how many rounds no link has reached each peer.
+    unlinked: [u32; REPLICAS_MAX],
     /// For how many rounds others have vouched for each peer that no link reaches.
     vouched: [u32; REPLICAS_MAX],
     /// For how many rounds a peer has known more or less about the epoch, and been ahead in each row that has
@@ -49,6 +51,7 @@ impl Neighbours {
             let is_useless =
                 pulse.is_some_and(|it| it.role < Role::Votes || !it.reaches.contains(me));
             count(&mut self.useless[id.index()], is_useless);
+            count(&mut self.unlinked[id.index()], !linked.contains(id));
             self.pulses[id.index()] = pulse;
         }
         let vouched =
@@ -71,6 +74,12 @@ impl Neighbours {
     /// Returns the peers that finish their own instances.
     pub fn serving(&self) -> ReplicaSet {
         self.in_role(Role::Serves)
+    }
+
+    /// Returns the peers that no link has reached for a while. Their own messages may still arrive, but they get no
+    /// reply, so their ballots only keep others from a recovery.
+    pub fn deaf(&self) -> ReplicaSet {
+        all_with(|index| self.unlinked[index] >= 2 * PATIENCE)
     }
 
     /// Returns the peers whose instances the replica should take over. A peer that serves through other links is

@@ -216,3 +216,19 @@ fn a_replica_that_hears_nobody_keeps_the_ballot_of_its_recovery() {
         assert!(timeout(millis(60_000), recover(2)).await.is_err());
     });
 }
+
+#[test]
+fn the_majority_takes_over_from_two_replicas_that_hear_only_each_other() {
+    play(default_options(5), async |scene| {
+        for (from, to) in (0..3).flat_map(|from| [(from, 3), (from, 4)]) {
+            scene.set_cut(from, to, true);
+        }
+        let mut puts = Vec::new();
+        for number in 0..300 {
+            let key = format!("key-{number}");
+            puts.extend([3, 4].map(|host| scene.put(host, &key, "1")));
+            sleep(millis(100)).await;
+        }
+        within(1000, scene.put(0, "key-299", "2")).await;
+    });
+}

@@ -98,7 +98,8 @@ impl Driver {
 
     pub(super) fn judge_peers(&mut self) {
         let (peers, tolerated) = (self.peers(), self.peers().len() / 2);
-        let failed = self.rounds.neighbours.failed(self.unreachable & peers, tolerated);
+        let deaf = self.rounds.neighbours.deaf().without(self.linked());
+        let failed = self.rounds.neighbours.failed((self.unreachable | deaf) & peers, tolerated);
         // A replica that fetches a snapshot of a later epoch may have further peers.
         self.failed = failed | self.unreachable.without(peers);
     }
