@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::admission::peers::{Introduction, Peer, Peers};
+use crate::admission::peers::{Peer, Peers, Stream};
 use crate::net::handshake::history::MEMBERS;
 use epaxos_protocol::epoch::Membership;
 use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
@@ -53,7 +53,7 @@ impl Peers {
         // One process contains no strangers.
         let mut trusted = callers.iter().filter(|it| self.is_embedded || it.hello.replica == by);
         let Some(member) = trusted.rfind(|it| !it.history.roster.is_empty()) else {
-            self.end_streams(|_, caller| caller.hello.replica == by);
+            self.end_streams(|_, it| it.caller.hello.replica == by);
             return None;
         };
         self.set_origin(member.history.origin);
@@ -63,7 +63,7 @@ impl Peers {
                 self.learn(caller);
             }
         }
-        self.end_streams(|peers, caller| peers.check(caller).is_err());
+        self.end_streams(|peers, it| peers.check(&it.caller).is_err());
         let is_foreign = |id: &ReplicaId| {
             self.all[id.index()].answered.iter().any(|them| self.check(them).is_err())
         };
@@ -97,13 +97,24 @@ impl Peers {
     /// Ends the streams of earlier releases, and of former members that no link reaches. They dial again,
     /// and the rejection tells them why.
     pub fn end_former_streams(&mut self) {
-        let is_former = |peers: &Self, them: &Introduction| {
+        let is_former = |peers: &Self, stream: &Stream| {
+            let them = &stream.caller;
             let answered = &peers.all[them.hello.replica.index()].answered;
             let hears = answered.iter().any(|it| it.hello.incarnation == them.hello.incarnation);
-            !them.follows_changes() || !hears && peers.established_without(them).is_some()
+            !them.follows_changes() || !hears && peers.may_be_replaced(stream)
         };
         if self.own.is_some() && !self.is_embedded {
             self.end_streams(is_former);
         }
+    }
+
+    /// Whether an established epoch lacks the caller. One that has called while it joined may have been a member
+    /// since, and only a new call shows that.
+    fn may_be_replaced(&self, Stream { epoch, caller, .. }: &Stream) -> bool {
+        let (own, place) = (self.membership(), caller.place());
+        let later = own.epoch.as_ref().filter(|it| own.is_established() && it.number > *epoch);
+        self.established_without(caller).is_some()
+            || place.is_joining()
+                && later.is_some_and(|it| !it.names(caller.hello.replica, place.incarnation))
     }
 }

@@ -58,6 +58,8 @@ pub(super) const NO_FOUNDER: LogIncarnation = LogIncarnation(0);
 #[derive(Clone, Debug)]
 pub(super) struct Stream {
     pub number: u64,
+    /// The epoch of this replica when the stream was opened.
+    pub epoch: u64,
     pub caller: Arc<Introduction>,
 }
 
@@ -180,9 +182,9 @@ impl Peers {
         }
     }
 
-    /// Ends the streams of these callers.
-    pub fn end_streams(&mut self, ends: impl Fn(&Self, &Introduction) -> bool) {
-        let ended = self.streams.iter().filter(|it| ends(self, &it.caller));
+    /// Ends these streams.
+    pub fn end_streams(&mut self, ends: impl Fn(&Self, &Stream) -> bool) {
+        let ended = self.streams.iter().filter(|it| ends(self, it));
         let ended: Vec<_> = ended.map(|it| Effect::EndStream(it.number)).collect();
         self.effects.extend(ended);
     }

@@ -67,7 +67,8 @@ impl Peers {
         }
         self.learn(&them);
         self.opened += 1;
-        self.streams.push(Stream { number: self.opened, caller: Arc::new(them) });
+        let epoch = self.place().epoch;
+        self.streams.push(Stream { number: self.opened, epoch, caller: Arc::new(them) });
         Ok(Some(self.opened))
     }
 
@@ -84,7 +85,7 @@ impl Peers {
         self.learn(&them);
         self.learn_start(&them);
         // The process at the endpoint of the member is the true one.
-        self.end_streams(|peers, caller| peers.own.is_some() && caller.is_twin_of(&them));
+        self.end_streams(|peers, it| peers.own.is_some() && it.caller.is_twin_of(&them));
         let waits = them.place().is_joining() && self.holder(to) != Some(them.place().incarnation);
         _ = if waits && !self.is_embedded {
             self.waiting.insert(to)

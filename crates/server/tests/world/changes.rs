@@ -257,3 +257,16 @@ fn apply_does_not_succeed_on_the_word_of_a_minority() {
         assert!(scene.apply().exit().await.unwrap_err().starts_with("no majority has answered"));
     });
 }
+
+#[test]
+fn a_member_that_has_joined_learns_that_it_is_replaced_although_no_link_reaches_it() {
+    play(default_options(3), async |scene| {
+        // Its streams are from the time when it joined.
+        let old = scene.migrate(2).await;
+        let (_, watch) = scene.watch(old);
+        (0..2).for_each(|host| scene.set_cut(host, old, true));
+        scene.migrate(2).await;
+        within(15_000, watch).await;
+        assert!(scene.trouble(old).await.contains("R2 is no longer a member"));
+    });
+}
