@@ -238,6 +238,7 @@ impl Run {
             }
             _ => {
                 tell(&format!("a client sends a large batch to h{host}"));
+                self.has_large_batch = true;
                 self.start_writer(be_greedy(host, rng));
             }
         }

@@ -64,8 +64,10 @@ pub struct Run {
     pub copies: BTreeMap<Host, Image>,
     /// The mistake of the operator after which answers may be wrong, if there was one.
     pub hazard: Option<&'static str>,
-    /// Whether a majority with a low `max_lag` has served only after the writers were stopped.
-    pub has_stopped_writers: bool,
+    /// The low limit because of which a majority has served late, if it has.
+    pub delay: Option<&'static str>,
+    /// Whether a client has sent a large batch.
+    pub has_large_batch: bool,
     /// The longest time that a live majority has taken to serve.
     pub longest_wait: Duration,
 }
@@ -87,7 +89,8 @@ impl Run {
             watches: BTreeMap::new(),
             copies: BTreeMap::new(),
             hazard: None,
-            has_stopped_writers: false,
+            delay: None,
+            has_large_batch: false,
             longest_wait: Duration::ZERO,
         }
     }

@@ -29,10 +29,7 @@ fn play(seed: u64) -> (Played, Log) {
             (Err(why), None) => Err(Property::Safety.violated(why)),
             (Err(_), Some(hazard)) if end.is_ok() => Err(Stop::Excused(hazard)),
             (Ok(false), _) if end.is_ok() => Err(Stop::Excused("the history is too hard to check")),
-            _ if end.is_ok() && run.has_stopped_writers => {
-                Err(Stop::Excused("with a low --max-lag, the writers had to stop"))
-            }
-            _ => end,
+            _ => end.and(run.delay.map_or(Ok(()), |why| Err(Stop::Excused(why)))),
         };
         let (answers, epochs) = (run.history.answers(), Truth::of(&run.cluster).epoch);
         (Played { seed, end, answers, epochs, longest_wait: run.longest_wait }, run.hazard)

@@ -5,6 +5,7 @@ use std::time::Duration;
 use epaxos_protocol::command::Operation;
 use epaxos_protocol::epoch::{Membership, Standing};
 use epaxos_protocol::id::ReplicaId;
+use epaxos_server::Limits;
 use epaxos_server::net::backup::take_backup;
 use epaxos_server::net::backup_file::{BackupItem, BackupReader};
 use futures::TryStreamExt;
@@ -54,6 +55,8 @@ impl Run {
                 };
                 if timeout(8 * STEP, probe).await.is_ok() {
                     drop(probes.pop());
+                } else if self.is_congested() && (BOUND..5 * BOUND).contains(&start.elapsed()) {
+                    self.delay = Some("with a low window, large batches took minutes");
                 } else if start.elapsed() > BOUND {
                     if self.withholds(&serving) {
                         return Err(Stop::Excused("a replica of the majority withholds"));
@@ -67,11 +70,17 @@ impl Run {
                 // With so low a limit, any writer outruns the snapshots of a distant replica.
                 if self.cluster.options.retention.max_lag < 100 && start.elapsed() > BOUND / 4 {
                     self.writers.iter().for_each(Process::kill);
-                    self.has_stopped_writers = true;
+                    self.delay = Some("with a low --max-lag, the writers had to stop");
                 }
             }
         }
         Err(Property::MajorityServes.violated("its replicas keep exiting"))
+    }
+
+    /// Whether the repetitions of a large message may fill a link. Each round trip carries one window.
+    fn is_congested(&self) -> bool {
+        self.has_large_batch
+            && self.cluster.options.limits.window_bytes < Limits::default().window_bytes
     }
 
     /// Whether one of these replicas has lately stayed out of a recovery.
