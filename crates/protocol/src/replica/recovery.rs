@@ -244,9 +244,12 @@ mod tests {
     use crate::message::Commit;
     use crate::replica::{Input, Options};
 
-    /// Returns the Commit of an instance of R0 that depends on the earlier ones.
-    fn commit(slot: u64) -> Input {
-        let leader = ReplicaId(0);
+    #[test]
+    fn a_replica_recovers_many_missed_instances_at_the_same_time() {
+        let options = Options::new(ReplicaId(2), 3);
+        let timeout = options.timeouts.recover.expect("recovery is on by default");
+        let mut replica = Replica::new(options, Store::default());
+        let (leader, slot) = (ReplicaId(0), 100);
         let request = RequestId::named("ann", slot);
         let command = Command { request, operation: Operation::put("x", "1") };
         let message = Message::Commit(Commit {
@@ -258,16 +261,8 @@ mod tests {
             },
             path: Path::Fast,
         });
-        Input::Receive { from: leader, message }
-    }
-
-    #[test]
-    fn a_replica_recovers_many_missed_instances_at_the_same_time() {
-        let options = Options::new(ReplicaId(2), 3);
-        let timeout = options.timeouts.recover.expect("recovery is on by default");
-        let mut replica = Replica::new(options, Store::default());
-        let (slot, mut out) = (100, Vec::new());
-        replica.step(Time(0), commit(slot), &mut out);
+        let mut out = Vec::new();
+        replica.step(Time(0), Input::Receive { from: leader, message }, &mut out);
         // Each delay is between one and two recovery timeouts.
         let mut asked = BTreeSet::new();
         replica.step(Time(0) + timeout * 2 + Duration::from_millis(1), Input::Wake, &mut out);
@@ -278,34 +273,5 @@ mod tests {
         }
         assert_eq!(asked, (0..slot).collect());
         replica.check_invariants();
-    }
-
-    #[test]
-    fn a_recovery_that_keeps_its_ballot_asks_a_replica_again_that_has_joined() {
-        let (own, other) = (ReplicaId(2), ReplicaId(1));
-        let [mut replica, mut peer] = [own, other].map(|id| {
-            Replica::new(Options { is_unattended: true, ..Options::new(id, 5) }, Store::default())
-        });
-        replica.step(Time(0), commit(1), &mut Vec::new());
-        let sent = |replica: &mut Replica<Store>, now, input, receiver| {
-            let mut out = Vec::new();
-            replica.step(now, input, &mut out);
-            out.into_iter().find_map(|output| match output {
-                Output::Send { to, message } if to == receiver => Some(message),
-                _ => None,
-            })
-        };
-        // Only these two reach each other.
-        let mut ballots = Vec::new();
-        for _ in 0..10 {
-            let now = replica.next_wake().expect("the recovery goes on");
-            if let Some(Message::Recover(recover)) = sent(&mut replica, now, Input::Wake, other) {
-                ballots.push(recover.ballot);
-                let request = Input::Receive { from: own, message: Message::Recover(recover) };
-                let message = sent(&mut peer, now, request, own).expect("the peer replies");
-                replica.step(now, Input::Receive { from: other, message }, &mut Vec::new());
-            }
-        }
-        assert!(ballots.len() > 1 && ballots.iter().all(|it| *it == ballots[0]), "{ballots:?}");
     }
 }

@@ -63,18 +63,15 @@ impl<M: StateMachine> Replica<M> {
             self.mark_silent(now, id, out);
             self.peers.extend_deadlines(now, &self.options);
             let most = self.options.thresholds[Threshold::RecoveryResends];
-            match self.attempts.stage(id).filter(|_| u64::from(resends) > most) {
-                // Before it has a quorum, a new ballot would only end the recoveries of those that can get one.
-                // A replica that has joined is asked too, since it may know the decision by now.
-                Some(Stage::Recovering(_)) if self.options.is_unattended => {
-                    let ballot = self.attempts.ballot(id).expect("the timer belongs to an attempt");
-                    let recover = Message::Recover(Recover { instance: id, ballot });
-                    self.send(self.others(), &recover, out);
-                }
+            // Before it has a quorum, a new ballot would only end the recoveries of those that can get one.
+            let keeps_ballot =
+                |it: &Stage| self.options.is_unattended && matches!(it, Stage::Recovering(_));
+            let may_restart = |it: &Stage| it.is_recovery() && !keeps_ballot(it);
+            if self.attempts.stage(id).is_some_and(may_restart) && u64::from(resends) > most {
                 // A member of the quorum may have failed. A new ballot can use another quorum.
-                Some(stage) if stage.is_recovery() => return self.recover_instance(now, id, out),
-                _ => self.resend(id, out),
+                return self.recover_instance(now, id, out);
             }
+            self.resend(id, out);
         }
         self.attempts.resend_at(id, self.resend_time(now, resends));
     }
