@@ -1,5 +1,7 @@
 //! The errors of the command line.
 
+use epaxos_protocol::command::shown;
+
 /// An error in the command line or in a file that it names. Exit status 2.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
@@ -33,7 +35,7 @@ pub fn error_message(error: &anyhow::Error) -> String {
             message = format!("{message}: {cause}");
         }
     }
-    message
+    shown::lines(&message).into_owned()
 }
 
 /// Returns the error for two options that exclude each other.

@@ -10,6 +10,7 @@ use crate::cli::arguments::members::{ChangeArguments, MembersArguments};
 use crate::cli::cluster_options::read_config;
 use crate::cli::output::{print, table};
 use crate::cli::resources;
+use epaxos_protocol::command::shown;
 use epaxos_protocol::epoch::Incarnation;
 use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
 use epaxos_server::client::Survey;
@@ -33,7 +34,7 @@ pub fn run(arguments: &MembersArguments) -> anyhow::Result<()> {
     };
     let (credentials, limit) = (credentials.as_ref(), ANSWER_TIMEOUT.min(*timeout));
     let runtime = resources::runtime_here(resources::client_files(2 * REPLICAS_MAX))?;
-    let say = |line: &str| drop(writeln!(io::stderr(), "{}", line.replace(char::is_control, " ")));
+    let say = |line: &str| drop(writeln!(io::stderr(), "{}", line.replace(shown::is_control, " ")));
     let survey = match goal {
         Some(goal) => runtime.block_on(Change::new(goal, credentials, &say).run(&known, *timeout)),
         None => Ok(runtime.block_on(Survey::take(&[&known], credentials, limit))),

@@ -4,15 +4,20 @@ use std::fmt::Display;
 use std::io::{self, Write};
 use std::path::Path;
 
+use rustix::event::{PollFd, PollFlags, poll};
+use rustix::io::retry_on_intr;
+
+use epaxos_protocol::command::shown;
+
 /// A failure to write to standard output.
 #[derive(Debug, thiserror::Error)]
 #[error("cannot write to standard output: {0}")]
 pub struct OutputError(#[source] pub io::Error);
 
-/// Writes text to standard output. Commands that report pass or fail must do so with their exit
-/// status even if this function fails.
+/// Writes text to standard output, so that it cannot control a terminal. Commands that report pass or fail
+/// must do so with their exit status even if this function fails.
 pub fn print(text: &str) -> Result<(), OutputError> {
-    print_bytes(text.as_bytes())
+    print_bytes(shown::lines(text).as_bytes())
 }
 
 /// Like [`print()`], for any bytes.
@@ -21,12 +26,26 @@ pub fn print_bytes(bytes: &[u8]) -> Result<(), OutputError> {
     out.write_all(bytes).and_then(|()| out.flush()).map_err(OutputError)
 }
 
+/// Completes when the other end of standard output has closed. Otherwise only the next write would show that.
+pub async fn reader_has_left() {
+    let waiting = tokio::task::spawn_blocking(|| {
+        let out = io::stdout();
+        // The system reports an error and a hang-up without being asked.
+        let mut asked = [PollFd::new(&out, PollFlags::empty())];
+        retry_on_intr(|| poll(&mut asked, None)).is_ok()
+            && asked[0].revents().intersects(PollFlags::ERR | PollFlags::HUP)
+    });
+    if !waiting.await.unwrap_or(false) {
+        std::future::pending::<()>().await;
+    }
+}
+
 /// Returns a table with aligned columns. Control characters become spaces.
 pub fn table<const N: usize>(
     headings: [&str; N],
     rows: impl IntoIterator<Item = [String; N]>,
 ) -> String {
-    let rows = rows.into_iter().map(|row| row.map(|cell| cell.replace(char::is_control, " ")));
+    let rows = rows.into_iter().map(|row| row.map(|cell| cell.replace(shown::is_control, " ")));
     let lines: Vec<_> = [headings.map(str::to_owned)].into_iter().chain(rows).collect();
     let width = |column: usize| lines.iter().map(|it| it[column].len()).max().unwrap_or(0);
     let line = |cells: &[String; N]| {
@@ -39,7 +58,8 @@ pub fn table<const N: usize>(
 /// Writes the warnings about a file to standard error.
 pub fn warn_about(file: &Path, warnings: &[impl Display]) {
     for warning in warnings {
-        writeln!(io::stderr(), "epaxos-tui: warning: {}: {warning}", file.display()).ok();
+        let line = format!("epaxos-tui: warning: {}: {warning}", file.display());
+        writeln!(io::stderr(), "{}", shown::lines(&line)).ok();
     }
 }
 

@@ -8,6 +8,7 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
 use crate::grade::processes::StartCommand;
+use epaxos_protocol::command::shown;
 
 /// The replica of one author.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -53,7 +54,7 @@ fn check_program(program: &Path) -> Result<(), String> {
 /// Makes names distinct: a repeated name gets a number. Replaces control characters, which could
 /// destroy a table.
 pub fn distinct(names: impl IntoIterator<Item = String>) -> Vec<String> {
-    let plain = |name: String| name.replace(char::is_control, "\u{fffd}");
+    let plain = |name: String| name.replace(shown::is_control, "\u{fffd}");
     let names: Vec<String> = names.into_iter().map(plain).collect();
     let mut taken: BTreeSet<String> = names.iter().cloned().collect();
     let mut seen = BTreeSet::new();

@@ -9,6 +9,7 @@ use epaxos_core::control::cluster::Cluster;
 use epaxos_core::observe::trace::TraceLine;
 use epaxos_core::script::file::Script;
 use epaxos_core::script::session::Session;
+use epaxos_protocol::command::shown;
 
 /// Prints the trace during the run, one event per line, as text or JSON.
 #[derive(Debug)]
@@ -62,7 +63,7 @@ impl<W: Write> TracePrinter<W> {
 
     fn print(&mut self, text: &str) {
         if self.failed.is_none() {
-            self.failed = writeln!(self.out, "{text}").err();
+            self.failed = writeln!(self.out, "{}", shown::lines(text)).err();
         }
     }
 

@@ -10,8 +10,13 @@ mod shiviz;
 mod table;
 mod typed;
 
+use epaxos_core::control::cluster::Cluster;
 use epaxos_core::export::{Format, export};
+use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::observe::view::View;
+use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::session::Session;
+use epaxos_core::sim::cluster::SimulatedCluster;
 
 /// Checks that all exports of a run match its view.
 fn check(name: &str, view: &View) {
@@ -106,4 +111,20 @@ fn long_exports_report_omitted_steps_and_instances() {
         let expected = "earlier instances are left out, with their edges";
         assert!(export(format, &view).contains(expected), "{format}");
     }
+}
+
+#[test]
+fn the_name_of_a_client_reorders_no_export_and_no_screen() {
+    let mut cluster = SimulatedCluster::new(ClusterConfig::new(3));
+    let mut session = Session::default();
+    for line in ["put x नमस्ते as=a\u{202e}b#1", "settle"] {
+        session.perform(&mut cluster, &ScriptCommand::parse(line).unwrap().unwrap()).unwrap();
+    }
+    let view = cluster.view();
+    let trace: Vec<_> = view.trace.iter().map(ToString::to_string).collect();
+    assert!(trace.iter().any(|line| line == r##"R0 reply "a\u{202e}b"#1: ok"##), "{trace:?}");
+    for text in Format::ALL.map(|format| export(format, view)) {
+        assert!(!text.contains('\u{202e}') && !text.contains("u{94d}"), "{text}");
+    }
+    assert_eq!(epaxos_screens::text::cut("a\u{202e}b", 9), "ab");
 }

@@ -4,6 +4,8 @@ mod key;
 mod listing;
 mod notation;
 mod operation;
+#[doc(hidden)]
+pub mod shown;
 
 use std::cmp::Ordering;
 use std::fmt;
@@ -56,10 +58,12 @@ impl PartialOrd for Client {
     }
 }
 
+/// With `{:#}`, a name has no quotation marks and no escapes.
 impl fmt::Display for Client {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Named(name) => f.write_str(name),
+            Self::Named(name) if f.alternate() => f.write_str(name),
+            Self::Named(name) => f.write_str(&shown::name(name)),
             Self::Anonymous(replica) => write!(f, "~{replica}"),
         }
     }
@@ -89,7 +93,8 @@ impl RequestId {
 
 impl fmt::Display for RequestId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}#{}", self.client, self.number)
+        self.client.fmt(f)?;
+        write!(f, "#{}", self.number)
     }
 }
 
@@ -109,11 +114,22 @@ impl Command {
         Self { request: RequestId::anonymous(replica, number), operation: Operation::delete("") }
     }
 
+    /// Creates a *forced* sweep, which has an effect however few records it finds.
+    #[doc(hidden)]
+    pub fn forced_sweep(replica: ReplicaId, number: u64) -> Self {
+        Self { operation: Operation::put("", ""), ..Self::sweep(replica, number) }
+    }
+
     /// Returns whether the command is a *sweep*, with which replicas forget the writes of deleted keys.
-    /// Its form is an anonymous delete of the empty key.
+    /// Its form is an anonymous delete of the empty key. A forced one is a put of the empty value instead,
+    /// and writes no value either.
     pub fn is_sweep(&self) -> bool {
-        matches!(&self.operation, Operation::Delete(key) if key.is_empty())
-            && matches!(self.request.client, Client::Anonymous(_))
+        let has_form = match &self.operation {
+            Operation::Delete(key) => key.is_empty(),
+            Operation::Put(key, value) => key.is_empty() && value.is_empty(),
+            _ => false,
+        };
+        has_form && matches!(self.request.client, Client::Anonymous(_))
     }
 
     /// Returns whether the command is a *scan*: a list or a sweep. A scan cannot name its keys, so it interferes

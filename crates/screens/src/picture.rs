@@ -14,6 +14,7 @@ use unicode_width::UnicodeWidthStr;
 use crate::app::App;
 use crate::render::render;
 use crate::theme::{Theme, fixed_color};
+use epaxos_protocol::command::shown;
 
 /// Draws the screen into a buffer.
 pub fn of(app: &App) -> Buffer {
@@ -263,7 +264,9 @@ fn escape(drawing: &mut String, c: char) {
         '<' => drawing.push_str("&lt;"),
         '>' => drawing.push_str("&gt;"),
         '"' => drawing.push_str("&quot;"),
-        c if c.is_control() || matches!(c, '\u{fffe}' | '\u{ffff}') => drawing.push('\u{fffd}'),
+        c if shown::is_control(c) || matches!(c, '\u{fffe}' | '\u{ffff}') => {
+            drawing.push('\u{fffd}');
+        }
         c => drawing.push(c),
     }
 }

@@ -8,6 +8,7 @@ use tui_input::{Input, InputRequest};
 
 use crate::completion;
 use crate::completion::KnownNames;
+use epaxos_protocol::command::shown;
 
 /// An input line with a history and completion.
 #[derive(Clone, Debug, Default)]
@@ -127,7 +128,7 @@ impl Prompt {
     pub fn insert(&mut self, text: &str) {
         self.replace_selection(text.chars().next());
         let free = LENGTH_MAX.saturating_sub(self.text().chars().count());
-        for c in text.chars().filter(|c| !c.is_control()).take(free) {
+        for c in text.chars().filter(|c| !shown::is_control(*c)).take(free) {
             self.input.handle(InputRequest::InsertChar(c));
         }
         self.error = None;
@@ -274,7 +275,7 @@ impl Prompt {
 pub fn pasted_lines(text: &str) -> Vec<String> {
     let clean = |line: &str| {
         let line = line.replace('\t', " ");
-        line.chars().filter(|c| !c.is_control()).collect::<String>()
+        line.chars().filter(|c| !shown::is_control(*c)).collect::<String>()
     };
     let lines = text.replace("\r\n", "\n").replace('\r', "\n");
     lines.split('\n').map(clean).filter(|line| !line.trim().is_empty()).collect()

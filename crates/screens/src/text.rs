@@ -9,6 +9,7 @@ use unicode_width::UnicodeWidthStr;
 
 use crate::glyphs;
 use epaxos_protocol::command::Operation;
+use epaxos_protocol::command::shown;
 use epaxos_protocol::id::InstanceId;
 use epaxos_protocol::message::Message;
 use epaxos_protocol::quorum::ReplicaSet;
@@ -33,7 +34,7 @@ pub fn width(text: &str) -> usize {
 /// Removes control characters and cuts the text to at most `columns`. A text that is cut ends in
 /// `…`.
 pub fn cut(text: &str, columns: usize) -> String {
-    let text: String = text.chars().filter(|c| !c.is_control()).collect();
+    let text: String = text.chars().filter(|c| !shown::is_control(*c)).collect();
     if text.width() <= columns {
         return text;
     }
@@ -180,7 +181,7 @@ pub fn wrap(text: &str, columns: usize) -> Vec<String> {
     let mut lines: Vec<String> = Vec::new();
     let (mut line, mut used) = (String::new(), 0);
     for word in text.split(' ') {
-        let word: String = word.chars().filter(|c| !c.is_control()).collect();
+        let word: String = word.chars().filter(|c| !shown::is_control(*c)).collect();
         let width = word.width();
         if !line.is_empty() && used + 1 + width > columns {
             lines.push(std::mem::take(&mut line));

@@ -20,6 +20,7 @@ use crate::grade::gradebook::Gradebook;
 use crate::grade::submission::{Submission, distinct, submissions_in};
 use crate::grade::{StartCommand, kill_all};
 use epaxos_core::observe::count::counted;
+use epaxos_protocol::command::shown;
 
 /// Runs all submissions through all scenarios, and prints and writes the gradebook.
 pub fn run(arguments: &GradeArguments) -> anyhow::Result<()> {
@@ -138,7 +139,12 @@ fn read_class(arguments: &GradeArguments) -> anyhow::Result<Class> {
         if submission.name != name {
             let before = std::mem::replace(&mut submission.name, name);
             let name = &submission.name;
-            writeln!(io::stderr(), "epaxos-tui: another submission is called {before:?}; this one is listed as {name:?}").ok();
+            let (before, name) = (shown::quoted(&before), shown::quoted(name));
+            writeln!(
+                io::stderr(),
+                "epaxos-tui: another submission is called {before}; this one is listed as {name}"
+            )
+            .ok();
         }
     }
     Ok(Class {

@@ -1,5 +1,6 @@
 //! The end of a replica's error output, which usually says why the replica has failed.
 
+use epaxos_protocol::command::shown;
 use std::fs::File;
 use std::io::{self, Read, Write};
 use std::sync::mpsc::{self, Receiver};
@@ -52,7 +53,7 @@ fn printable(line: &str) -> String {
     let first = parts.next().unwrap_or_default();
     let rest = parts.map(|part| part.split_once(char::is_alphabetic).map_or("", |(_, rest)| rest));
     let plain = std::iter::once(first).chain(rest).flat_map(str::chars);
-    let plain = plain.map(|c| if c.is_control() { ' ' } else { c }).take(LINE_MAX);
+    let plain = plain.map(|c| if shown::is_control(c) { ' ' } else { c }).take(LINE_MAX);
     plain.collect::<String>().trim().to_owned()
 }
 

@@ -234,7 +234,8 @@ impl Recording {
                 let commands = self.commands(line)?;
                 self.proposed.insert((self.epoch(), instance), Payload::Commands(commands.clone()));
                 if !self.is_present_form {
-                    let texts = |it: &Command| (it.request.to_string(), it.operation.to_string());
+                    let texts =
+                        |it: &Command| (format!("{:#}", it.request), format!("{:#}", it.operation));
                     self.operations.extend(commands.iter().map(texts));
                 }
                 let reproposed = line.get("instead_of").is_some_and(|noop| !noop.is_null());

@@ -6,6 +6,7 @@ use std::time::Duration;
 use crate::explain::evidence::Evidence;
 use crate::observe::interference::{AccessedKeys, Interference};
 use crate::observe::network::HeldBy;
+use epaxos_protocol::command::shown;
 use epaxos_protocol::command::{Key, Operation, Payload, text};
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_protocol::instance::Path;
@@ -193,7 +194,7 @@ pub(super) fn whereabouts(
 
 /// Replaces control characters with spaces, so the text stays on one line.
 pub(super) fn line(text: String) -> String {
-    if text.contains(char::is_control) { text.replace(char::is_control, " ") } else { text }
+    if text.contains(shown::is_control) { text.replace(shown::is_control, " ") } else { text }
 }
 
 /// The longest list of names, in names.

@@ -30,6 +30,7 @@ use crate::observe::cluster_event::{ClusterEvent, Effect, StepInput};
 use crate::observe::log::{Entry, EntryId, instance_of};
 use crate::observe::trace::TraceLine;
 use crate::observe::view::{ReplicaView, View};
+use epaxos_protocol::command::shown;
 use epaxos_protocol::command::{Key, text as readable};
 use epaxos_protocol::event::{ChangeEvent, Event};
 use epaxos_protocol::id::{InstanceId, MessageId, ReplicaId};
@@ -42,7 +43,8 @@ pub use crate::export::text::escape;
 pub fn page(title: &str, runs: &[(&str, &View)], lesson: &Value) -> String {
     let runs: Value = runs.iter().map(|(name, view)| run(name, view)).collect();
     // Keys and values come from clients. Without this sign, they cannot end the element.
-    let data = format!("{{\"lesson\":{lesson},\"runs\":{runs}}}").replace('<', "\\u003c");
+    let data =
+        shown::lines(&format!("{{\"lesson\":{lesson},\"runs\":{runs}}}")).replace('<', "\\u003c");
     let body = format!(
         "{}<script type=\"application/json\" id=\"data\">{data}</script>\n<script>\n{}</script>",
         include_str!("../../assets/web/run.html"),

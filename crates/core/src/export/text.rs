@@ -7,16 +7,13 @@ use crate::observe::count::counted;
 use crate::observe::log::Entry;
 use crate::observe::trace::TraceLine;
 use crate::observe::view::View;
-use epaxos_protocol::command::Payload;
+use epaxos_protocol::command::{Payload, shown};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::message::Envelope;
 
 /// Returns a text on one line, shortened to `most` characters.
 pub fn one_line(text: &str, most: usize) -> String {
-    let plain = |c: char| {
-        // Readers of lines treat the last two as line ends.
-        if c.is_control() || ['\u{2028}', '\u{2029}'].contains(&c) { ' ' } else { c }
-    };
+    let plain = |c: char| if shown::is_control(c) { ' ' } else { c };
     let mut line: String = text.chars().map(plain).take(most).collect();
     if text.chars().nth(most).is_some() {
         line.pop();

@@ -9,6 +9,7 @@ use crate::observe::fields::EventFields;
 use crate::observe::former_names::Named;
 use crate::observe::log::EntryId;
 use crate::observe::schema;
+use epaxos_protocol::command::shown::quoted;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_protocol::instance::{Path, Phase};
 use epaxos_protocol::message::MessageKind;
@@ -160,15 +161,18 @@ impl Test {
             _ => Relation::Equal,
         };
         if value.is_empty() {
-            return Err(format!("{word:?} needs a value"));
+            return Err(format!("{} needs a value", quoted(word)));
         }
         if relation != Relation::Equal && !["component", "seq"].contains(&name.as_str()) {
-            return Err(format!("{name:?} is not a number; > and < compare component or seq"));
+            return Err(format!(
+                "{} is not a number; > and < compare component or seq",
+                quoted(name)
+            ));
         }
         let lower = value.to_lowercase();
         let number = |unit: &str| {
             let digits = value.strip_prefix('#').unwrap_or(value);
-            digits.parse().map_err(|_| format!("{value:?} is not {unit}"))
+            digits.parse().map_err(|_| format!("{} is not {unit}", quoted(value)))
         };
         match name.as_str() {
             "kind" => {
@@ -190,7 +194,7 @@ impl Test {
                 number("a number of instances").map(|size| Self::Component(relation, size))
             }
             "seq" => number("a sequence number").map(|seq| Self::Sequence(relation, seq)),
-            _ => Err(format!("{name:?} is not a search term; the terms are {TERMS}")),
+            _ => Err(format!("{} is not a search term; the terms are {TERMS}", quoted(name))),
         }
     }
 
@@ -231,7 +235,7 @@ fn names<T: Copy>(
         return Ok(Names { word, matches });
     }
     let known: Vec<_> = all.iter().map(|one| name(*one)).collect();
-    Err(format!("{word:?} is not a {kind}; use {}", known.join(", ")))
+    Err(format!("{} is not a {kind}; use {}", quoted(word), known.join(", ")))
 }
 
 impl fmt::Display for Query {

@@ -399,8 +399,7 @@ fn event_fields(event: &Event, replicas: usize) -> Fields {
     match event {
         Event::Proposed { instance, commands, attributes, instead_of } => {
             let payload = Payload::Commands(commands.clone());
-            let requests: Vec<_> =
-                commands.iter().map(|command| command.request.to_string()).collect();
+            let requests: Vec<_> = commands.iter().map(|command| text(&command.request)).collect();
             let mut fields = vec![("instance", text(instance)), ("command", text(payload))];
             fields.push(("requests", json!(requests)));
             fields.push(("instead_of", instead_of.map_or(Value::Null, text)));
@@ -509,7 +508,7 @@ fn status_fields(change: &StatusChange, replicas: usize) -> Fields {
 }
 
 fn result_fields(results: &[CommandResult]) -> Fields {
-    let values: Vec<_> = results.iter().map(|result| result.outcome.to_string()).collect();
+    let values: Vec<_> = results.iter().map(|result| text(&result.outcome)).collect();
     let repeated: Vec<_> = results.iter().map(|result| result.repeated).collect();
     vec![("values", json!(values)), ("repeated", json!(repeated))]
 }
@@ -529,9 +528,8 @@ fn attribute_fields(attributes: &Attributes, replicas: usize) -> Fields {
     vec![("seq", json!(attributes.seq)), ("deps", slots(&attributes.deps, replicas))]
 }
 
-#[expect(clippy::needless_pass_by_value, reason = "names are small, and the calls are shorter")]
-fn text(value: impl ToString) -> Value {
-    Value::String(value.to_string())
+fn text(value: impl fmt::Display) -> Value {
+    Value::String(format!("{value:#}"))
 }
 
 fn names(replicas: ReplicaSet) -> Value {

@@ -8,6 +8,7 @@ mod tests;
 
 use crate::script::grammar::{ParseError, ScriptCommand};
 use crate::script::words::{ProposalWord, command_name};
+use epaxos_protocol::command::shown;
 use epaxos_protocol::id::ReplicaId;
 
 /// A command with a doubt about its line.
@@ -215,7 +216,7 @@ fn doubt(word: &str, command: &ScriptCommand) -> Option<String> {
     let odd = bare.chars().find(|c| c.is_whitespace() || is_invisible(*c));
     let reason = if let Some(odd) = odd {
         let kind = if odd.is_whitespace() { "special space" } else { "invisible character" };
-        format!("the {kind} U+{:04X} is part of {word:?}", u32::from(odd))
+        format!("the {kind} U+{:04X} is part of {}", u32::from(odd), shown::quoted(word))
     } else if word.starts_with(|c| closing_marks(c).is_some()) {
         format!("the typographic quotation mark is part of the text {word}")
     } else if word.ends_with(';') && bare.ends_with(';') {

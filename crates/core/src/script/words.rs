@@ -73,7 +73,7 @@ impl fmt::Display for ProposalWord {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::At(At(replica)) => write!(f, "@{replica}"),
-            Self::As(request) => write!(f, "as={request}"),
+            Self::As(request) => write!(f, "as={request:#}"),
         }
     }
 }

@@ -137,7 +137,7 @@ impl ScriptWriter {
     /// Adds proposals to a replica, as one instance.
     pub fn propose(&mut self, at: ReplicaId, proposals: &[ProposedOperation]) {
         let words = |ProposedOperation { operation, request }: &ProposedOperation| match request {
-            Some(request) => format!("{operation} as={request}"),
+            Some(request) => format!("{operation} as={request:#}"),
             None => operation.to_string(),
         };
         match proposals {

@@ -10,6 +10,7 @@ use crate::timeline::digest::Digests;
 use crate::timeline::packed::pack;
 use crate::timeline::recording::{CommandRecord, EndRecord, Header, StepRecord};
 use crate::timeline::tree::Ended;
+use epaxos_protocol::command::shown;
 use epaxos_protocol::id::MessageId;
 
 /// Turns the steps of one run, from its first step on, into the lines of a recording.
@@ -110,5 +111,5 @@ impl Recorder {
 }
 
 fn line(record: &impl Serialize) -> String {
-    serde_json::to_string(record).expect("plain data always serializes")
+    shown::lines(&serde_json::to_string(record).expect("plain data always serializes")).into_owned()
 }

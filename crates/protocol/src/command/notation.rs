@@ -9,14 +9,18 @@
 //!
 //! A condition is `KEY = VALUE`, `KEY != VALUE`, `KEY absent` or `KEY exists`. The word `and` separates
 //! conditions, and operations. The position of a word decides its meaning, so any text can be a key or a value.
+//!
+//! Operations and outcomes print for people. With `{:#}`, they print as in the JSON of a trace. The digests of
+//! recordings cover that form, so it must not change.
 
 use std::borrow::Cow;
 use std::fmt;
 
 use crate::command::{
     Condition, InvalidTransaction, Key, Listing, Operation, Outcome, PAGE_KEYS_MAX, Transaction,
-    Value,
+    Value, shown,
 };
+use crate::fnv::{OFFSET, fnv};
 
 /// Why words are no operation.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -241,8 +245,16 @@ impl fmt::Display for Operation {
 /// `{a=1 b=2}`, and ends with `...` if there is another one.
 impl fmt::Display for Outcome {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let is_stable = f.alternate();
+        let text = |value: &[u8]| {
+            if is_stable { format!("{:#}", Text(value)) } else { Text(value).to_string() }
+        };
         let entry = |key: &Key, value: &str| {
-            let key = if key.contains('=') { format!("{key:?}") } else { text(key.as_bytes()) };
+            let key = match (key.contains('='), is_stable) {
+                (true, true) => format!("{key:?}"),
+                (true, false) => shown::quoted(key.as_bytes()),
+                (false, _) => text(key.as_bytes()),
+            };
             format!("{key}={value}")
         };
         match self {
@@ -269,21 +281,29 @@ impl fmt::Display for Outcome {
     }
 }
 
-/// Formats a value on one line: as text, or as its length if it is not UTF-8.
+/// Formats a key or a value on one line. No other one has the same form.
 pub fn text(value: &[u8]) -> String {
-    Text(value).to_string()
+    shown::word(value)
 }
 
-/// A key or a value on one line. Quoted if a script would not read it as one word.
+/// A key or a value within a line. Quoted if a script would not read it as one word. Of a long value that is
+/// not text, it has the length and a hash.
 struct Text<'a>(&'a [u8]);
 
 impl fmt::Display for Text<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let plain = |c: char| c.is_alphanumeric() || "_-./:+,%&=~".contains(c);
+        let (len, is_stable) = (self.0.len(), f.alternate());
         match str::from_utf8(self.0) {
-            Ok(text) if !text.is_empty() && text.chars().all(plain) => f.write_str(text),
-            Ok(text) => write!(f, "{text:?}"),
-            Err(_) => write!(f, "<{} bytes>", self.0.len()),
+            Ok(text) if is_stable && len > 0 && text.chars().all(shown::is_plain) => {
+                f.write_str(text)
+            }
+            Ok(text) if is_stable => write!(f, "{text:?}"),
+            Err(_) if is_stable => write!(f, "<{len} bytes>"),
+            Err(_) if len > BINARY_SHOWN => write!(f, "<{len} bytes {:016x}>", fnv(OFFSET, self.0)),
+            _ => f.write_str(&shown::word(self.0)),
         }
     }
 }
+
+/// The most bytes that a line shows of a value that is not text.
+const BINARY_SHOWN: usize = 64;

@@ -155,5 +155,21 @@ fn clients_are_ordered_by_their_names_wherever_these_are_stored() {
 fn text_that_is_not_one_word_is_quoted() {
     assert_eq!(Operation::put("x", "hello world").to_string(), "put x \"hello world\"");
     assert_eq!(Operation::put("é", "").to_string(), "put é \"\"");
-    assert_eq!(text(&[0xff, 0xfe]), "<2 bytes>");
+    assert_eq!(text(&[0xff, 0xfe]), r#""\xff\xfe""#);
+    let [one, other] = [0xfe, 0xff].map(|byte| Outcome::Found(vec![byte; 65].into()).to_string());
+    assert!(one.starts_with("<65 bytes ") && one.len() == other.len() && one != other, "{one}");
+}
+
+/// The digests of released recordings cover these texts.
+#[test]
+fn the_stable_form_escapes_marks_and_omits_binary_values() {
+    let request = RequestId::named("a\u{202e}\"", 1);
+    let command =
+        Command { request, operation: Operation::Put("ते=".into(), vec![0xff].into()) };
+    assert_eq!(format!("{:#} {0}", command.request), "a\u{202e}\"#1 \"a\\u{202e}\\\"\"#1");
+    assert_eq!(format!("{:#}", Payload::one(command)), "put ते= <1 bytes>");
+    let reads = vec![("स्=".into(), Outcome::Found("स्".as_bytes().into()))];
+    let outcome = Outcome::Transacted(TransactionResult { succeeded: true, reads }.into());
+    assert_eq!(format!("{outcome:#}"), r#"succeeded {"स\u{94d}="="स\u{94d}"}"#);
+    assert_eq!(outcome.to_string(), r#"succeeded {"स्="=स्}"#);
 }

@@ -176,6 +176,13 @@ impl StoreColumns {
     }
 }
 
+/// Returns more of a value than so many columns hold, but not megabytes. It ends with a whole character.
+fn start_of(value: &[u8], columns: usize) -> &[u8] {
+    let continues = |byte: &&u8| **byte & 0xc0 == 0x80;
+    let end = value.len().min(32 * columns);
+    &value[..end + value[end..].iter().take(3).take_while(continues).count()]
+}
+
 fn row(cx: &Context, key: &Key, selected: bool, columns: &StoreColumns) -> Line<'static> {
     let theme = cx.theme();
     let known = cx.view.replicas.iter().filter(|it| it.knows_key(key) && it.membership.is_member());
@@ -193,7 +200,8 @@ fn row(cx: &Context, key: &Key, selected: bool, columns: &StoreColumns) -> Line<
     let usual = values.iter().max_by_key(|value| count(**value)).copied().flatten();
     for replica in &cx.view.replicas {
         let value = replica.store.get(key);
-        let shown = value.map_or_else(|| absent(replica, key).to_owned(), |it| command::text(it));
+        let start = |it: &Value| command::text(start_of(it, columns.value));
+        let shown = value.map_or_else(|| absent(replica, key).to_owned(), start);
         let style = match (value == usual || !replica.knows_key(key), value) {
             _ if !replica.membership.is_member() => theme.dim(),
             (false, _) => theme.notable().patch(theme.selection()),

@@ -24,6 +24,7 @@ use epaxos_core::control::error::ControlError;
 use epaxos_core::control::request::Report;
 use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent, Effect};
 use epaxos_core::observe::encoding::decode;
+use epaxos_protocol::command::shown;
 use epaxos_protocol::epoch::{ChangeRequest, Membership};
 use epaxos_protocol::event::Event;
 use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
@@ -251,7 +252,7 @@ impl MonitorSessions {
 
 /// Returns the name of a monitor in a form that fits into a log line, a label and a status.
 fn printable(name: &str) -> Arc<str> {
-    let is_plain = |c: char| !c.is_control() && !['"', '\\'].contains(&c);
+    let is_plain = |c: char| !shown::is_control(c) && !['"', '\\'].contains(&c);
     let name = name.chars().take(NAME_MAX).map(|c| if is_plain(c) { c } else { '?' });
     name.collect::<String>().into()
 }
