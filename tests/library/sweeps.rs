@@ -3,9 +3,10 @@
 use std::collections::VecDeque;
 
 use epaxos_core::sim::plan::Plan;
-use epaxos_protocol::command::{Command, Payload, RequestId};
+use epaxos_protocol::command::{Command, Payload, RequestId, Transaction};
+use epaxos_protocol::host::Restartable;
 use epaxos_protocol::kv::Store;
-use epaxos_protocol::replica::DurableStore;
+use epaxos_protocol::replica::{DurableStore, StoredState};
 use epaxos_protocol::rules::Rules;
 use epaxos_protocol::stored_writes::StoredWrites;
 use epaxos_protocol::thresholds::Thresholds;
@@ -224,4 +225,46 @@ fn a_sweep_has_a_name_and_interferes_with_writes() {
 #[test]
 fn an_eighth_of_the_random_runs_has_sweeps() {
     assert!((90..160).contains(&(0..1000).filter(|it| Plan::from_seed(*it, None).sweeps).count()));
+}
+
+#[test]
+fn two_forced_sweeps_drop_a_single_record_and_keep_its_numbers() {
+    let mut store = Direct::new(&[]);
+    store.write("ann", 1, Operation::put("kept", "1"));
+    store.write("ann", 2, Operation::put("x", "1"));
+    store.write("ann", 3, Operation::delete("x"));
+    for keys in [&["kept", "x"][..], &["kept"]] {
+        store.execute(Command::forced_sweep(ReplicaId(0), 0));
+        assert_eq!(store.keys(), keys);
+    }
+    store.write("ann", 2, Operation::put("x", "1"));
+    assert!(store.0.machine().keys().eq(["kept"]));
+}
+
+#[test]
+fn the_estimate_of_the_records_is_close_to_their_memory() {
+    let read = vec![Operation::get("read"), Operation::put("x", "")];
+    for (clients, operation) in [
+        (1, Operation::put("x", "1")),
+        (2000, Operation::put("x", "1")),
+        (1, Transaction::new(vec![], read, vec![]).unwrap().into()),
+    ] {
+        let mut store = Direct::new(&[]);
+        let measured = allocation_counter::measure(|| {
+            for number in 0..2000 {
+                let request = RequestId::anonymous(ReplicaId(0), 0);
+                store.execute(Command {
+                    request,
+                    operation: Operation::put("read", &"v".repeat(500)),
+                });
+                store.write(&format!("worker-{:030}", number % clients), number, operation.clone());
+            }
+        });
+        let state = StoredState { store: store.0, ..StoredState::new(ReplicaId(0), 3) };
+        let mut host = Restartable::stored(Options::new(ReplicaId(0), 3), state);
+        host.restart(Time(0), &mut Vec::new());
+        let estimate = i64::try_from(host.replica().unwrap().long_record_bytes()).unwrap();
+        let percent = 100 * estimate / measured.bytes_current;
+        assert!((85..150).contains(&percent), "{operation} by {clients} clients: {percent} %");
+    }
 }

@@ -20,7 +20,14 @@ const FIXED: &[(&str, &[&str])] = &[
         &["COUNT_MAX", "UNUSED_SLOTS_MAX", "DURATION_MAX", "REPETITIONS_MAX"],
     ),
     ("it only lets inputs wait, and runs delay them at random", &["WAITING_MAX", "ENTRIES_MAX"]),
-    ("it changes only what an observer sees", &["CONFLICTS_SHOWN", "NEIGHBOURS"]),
+    (
+        "it changes only what an observer sees",
+        &["CONFLICTS_SHOWN", "NEIGHBOURS", "BINARY_SHOWN", "MARKS_MAX"],
+    ),
+    (
+        "it estimates memory for the quota, and changes no step",
+        &["SHORT_BYTES", "WRITE_BYTES", "RESULT_BYTES", "CLIENT_BYTES", "RANGE_BYTES"],
+    ),
     (
         "it is the unit of a threshold in bytes",
         &["INSTANCE_BYTES", "ITEM_BYTES", "RECENT_WRITE_BYTES"],

@@ -194,7 +194,7 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
         } else if self.batcher.len() > 0 && (!self.is_leaving || self.clients.is_empty()) {
             self.propose(now);
         } else if self.needs_sweep() {
-            self.sweep(now);
+            self.sweep(now, Command::sweep);
         } else if self.store_due().is_some_and(|due| due <= now || self.gate.is_paused()) {
             self.store();
         } else {

@@ -68,7 +68,7 @@ pub use self::durable_store::DurableStore;
 pub(crate) use self::extent::Budget;
 pub use self::limits::{AHEAD_MAX, BACKLOG_BYTES_MAX, LAGGING_BYTES_MAX};
 pub use self::options::{HOLD_AFTER, HOLD_AFTER_MAX, Options, ReplyOn, Timeouts};
-pub use self::requests::REMEMBERED_WRITES;
+pub use self::requests::{REMEMBERED_WRITES, record_growth_max};
 pub use self::stored_state::{JournalError, StoredState};
 
 use crate::command::{Command, StateMachine};

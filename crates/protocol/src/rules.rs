@@ -131,6 +131,8 @@ pub struct Rules {
     pub precedes_scan: fn(known: &Payload) -> bool,
     /// A sweep keeps the request numbers of the records that it drops.
     pub keeps_swept_numbers: fn() -> bool,
+    /// So does a forced one.
+    pub keeps_forced_numbers: fn() -> bool,
 
     // Missed decisions and truncation.
     /// A replica that asks for missed decisions receives nothing else.
@@ -201,6 +203,7 @@ impl Rules {
         orders_scans: Dependencies::merge,
         precedes_scan: Payload::affects_scans,
         keeps_swept_numbers: || true,
+        keeps_forced_numbers: || true,
         decision,
         truncates: Dependencies::intersection,
         forgets_keys: Dependencies::intersection,

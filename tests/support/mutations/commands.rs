@@ -11,6 +11,9 @@ pub const UNORDERED_SWEEPS: Rules =
 pub const SWEEP_FORGETS: Rules =
     Rules { name: "sweep-forgets", keeps_swept_numbers: || false, ..STANDARD };
 
+pub const FORCED_SWEEP_FORGETS: Rules =
+    Rules { name: "forced-sweep-forgets", keeps_forced_numbers: || false, ..STANDARD };
+
 /// A failed transaction leaves no record, so its repetition may succeed.
 pub const FORGET_FAILED_SWAP: Rules =
     Rules { name: "forget-failed-swap", remembers_result: |result| result.succeeded, ..STANDARD };

@@ -5,14 +5,14 @@ use std::sync::Arc;
 use epaxos_protocol::command::{Command, Operation, Outcome, Page};
 use epaxos_protocol::event::CommandResult;
 
-/// Returns the puts and deletes with which a command has changed the store: none for a repeated request,
-/// and for a transaction those of the branch that it took.
+/// Returns the puts and deletes with which a command has changed the store: none for a repeated request
+/// or a sweep, and for a transaction those of the branch that it took.
 pub fn writes<'a>(
     command: &'a Command,
     result: &CommandResult,
 ) -> impl Iterator<Item = &'a Operation> + use<'a> {
     let executed = match (&command.operation, &result.outcome) {
-        _ if result.repeated => &[],
+        _ if result.repeated || command.is_sweep() => &[],
         (Operation::Transaction(it), Outcome::Transacted(done)) => it.branch(done.succeeded),
         (operation, _) => std::slice::from_ref(operation),
     };

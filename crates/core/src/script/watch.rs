@@ -88,7 +88,6 @@ impl Watch {
                 let Event::Executed { instance, payload, results, .. } = event else { continue };
                 let executed = payload.commands().iter().zip(results.iter());
                 let changes = executed
-                    .filter(|(command, _)| !command.is_sweep())
                     .flat_map(|(command, result)| writes(command, result))
                     .filter(|write| write.key().starts_with(&self.prefix));
                 lines

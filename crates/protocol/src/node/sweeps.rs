@@ -1,6 +1,7 @@
 //! Proposes a [sweep](Command::is_sweep) when most records of named writes belong to deleted keys.
 
 use crate::command::Command;
+use crate::id::ReplicaId;
 use crate::node::{MessageGate, Node, Requester};
 use crate::step::StepInput;
 use crate::thresholds::Threshold;
@@ -22,12 +23,24 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
         let spare = threshold + threshold * self.id().index() as u64 / 4;
         replica.unmarked_records() as u64 > 2 * replica.machine().len() as u64 + spare
             && (self.permits_sweeps || replica.has_swept())
-            && self.last_sweep.as_ref().is_none_or(|last| !replica.is_open(last))
-            && self.check_leads().is_ok()
+            && self.can_sweep()
     }
 
-    pub(super) fn sweep(&mut self, now: Time) {
-        let sweep = Command::sweep(self.id(), self.clients.take_number());
+    fn can_sweep(&self) -> bool {
+        let is_open = |last| self.host().replica().is_some_and(|it| it.is_open(last));
+        !self.last_sweep.as_ref().is_some_and(is_open) && self.check_leads().is_ok()
+    }
+
+    /// Proposes a forced sweep, unless one of its sweeps is open. All replicas must be able to execute it.
+    #[doc(hidden)]
+    pub fn force_sweep(&mut self, now: Time) {
+        if self.can_sweep() {
+            self.sweep(now, Command::forced_sweep);
+        }
+    }
+
+    pub(super) fn sweep(&mut self, now: Time, new: fn(ReplicaId, u64) -> Command) {
+        let sweep = new(self.id(), self.clients.take_number());
         self.last_sweep = Some(sweep.clone());
         self.step(now, StepInput::Propose(vec![sweep]));
     }

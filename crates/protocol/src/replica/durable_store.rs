@@ -88,11 +88,13 @@ impl<M: StateMachine> DurableStore<M> {
         {
             return (outcome, true);
         }
-        let outcome = self.machine.apply(&command.operation);
         if command.is_sweep() {
             let get = |key: &Key| self.machine.apply(&Operation::Get(key.clone()));
-            self.requests.sweep(get, rules, thresholds);
+            let is_forced = matches!(command.operation, Operation::Put(..));
+            self.requests.sweep(get, is_forced, rules, thresholds);
+            return (Outcome::Written, false);
         }
+        let outcome = self.machine.apply(&command.operation);
         if !matches!(&outcome, Outcome::Transacted(result) if !rules.remembers_result(result)) {
             self.requests.remember(command, &outcome, thresholds);
         }

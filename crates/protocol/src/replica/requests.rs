@@ -22,7 +22,7 @@ use crate::time::Time;
 
 use self::remembered::RequestOutcomes;
 
-pub use self::writes::REMEMBERED_WRITES;
+pub use self::writes::{REMEMBERED_WRITES, record_growth_max};
 
 /// The open and the past requests that a replica knows.
 ///
@@ -286,10 +286,11 @@ impl Requests {
     pub(super) fn sweep(
         &mut self,
         get: impl FnMut(&Key) -> Outcome,
+        is_forced: bool,
         rules: &Rules,
         thresholds: &Thresholds,
     ) {
-        self.remembered.sweep(get, rules, thresholds);
+        self.remembered.sweep(get, is_forced, rules, thresholds);
     }
 
     /// Records the outcome of a command, if its client can repeat it.

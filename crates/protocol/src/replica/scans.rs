@@ -4,6 +4,7 @@ use crate::attributes::Dependencies;
 use crate::command::{Command, StateMachine};
 use crate::id::{InstanceId, ReplicaId};
 use crate::instance::Instance;
+use crate::kv::Store;
 use crate::replica::Replica;
 
 impl<M: StateMachine> Replica<M> {
@@ -38,5 +39,24 @@ impl<M: StateMachine> Replica<M> {
     /// Returns whether a command arrived here and is not executed.
     pub(crate) fn is_open(&self, command: &Command) -> bool {
         self.store.requests.is_open(command)
+    }
+}
+
+/// The records of named writes.
+#[doc(hidden)]
+impl Replica<Store> {
+    /// Returns the approximate memory of all records beyond that of as many short ones, in bytes.
+    pub fn long_record_bytes(&self) -> u64 {
+        self.store.requests.remembered().excess()
+    }
+
+    /// Returns how many of these bytes two forced sweeps would free. Reads all records.
+    pub fn sweepable_bytes(&self) -> u64 {
+        self.store.requests.remembered().sweepable(|key| self.machine().get(key).is_some())
+    }
+
+    /// Returns a number up to `limit` under which the client of a write could send it as a new one.
+    pub fn next_number(&self, command: &Command, limit: u64) -> Option<u64> {
+        self.store.requests.remembered().next_number(command, limit)
     }
 }

@@ -67,6 +67,7 @@ methods! {
     remembers_result(result: &TransactionResult) -> bool;
     orders_scans(deps: &mut Dependencies, found: &Dependencies);
     keeps_swept_numbers() -> bool;
+    keeps_forced_numbers() -> bool;
 
     decision(id: InstanceId, known: &Instance) -> Option<Commit>;
     truncates(one: &Dependencies, other: &Dependencies) -> Dependencies;

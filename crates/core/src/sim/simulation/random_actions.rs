@@ -93,7 +93,8 @@ impl Simulation<'_> {
     /// Returns a command of a proposal. Some clients name their requests and repeat them.
     pub(super) fn random_command(&mut self) -> ProposedOperation {
         if self.plan.sweeps && self.percent(30) {
-            return Operation::delete("").into();
+            let is_forced = self.tickets.is_multiple_of(3);
+            return if is_forced { Operation::put("", "") } else { Operation::delete("") }.into();
         }
         let repeats =
             if self.plan.sweeps || self.plan.transactions { 40 } else { self.plan.repeats };

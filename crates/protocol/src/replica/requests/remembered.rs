@@ -23,6 +23,8 @@ pub(in crate::replica) struct RequestOutcomes {
     order: BTreeSet<Key>,
     /// The number of records in `writes` that a sweep has marked.
     marked: usize,
+    /// The sum of [`Writes::excess`].
+    excess: u64,
     /// What remains of the records that sweeps have dropped.
     swept: Swept,
     reads: Reads,
@@ -67,7 +69,9 @@ impl RequestOutcomes {
                 Writes::default()
             });
             self.marked -= usize::from(std::mem::take(&mut writes.is_marked));
+            self.excess -= writes.excess();
             writes.insert(client, request.number, operation, outcome, thresholds);
+            self.excess += writes.excess();
         } else {
             self.reads.insert(command, outcome.clone(), thresholds);
         }
@@ -78,6 +82,7 @@ impl RequestOutcomes {
     pub(super) fn sweep(
         &mut self,
         mut get: impl FnMut(&Key) -> Outcome,
+        is_forced: bool,
         rules: &Rules,
         thresholds: &Thresholds,
     ) {
@@ -89,7 +94,7 @@ impl RequestOutcomes {
             }
         }
         // Two replicas may propose a sweep at once. The second one must not drop the latest records.
-        if (unmarked.len() as u64) < thresholds[Threshold::SweptRecords] {
+        if !is_forced && (unmarked.len() as u64) < thresholds[Threshold::SweptRecords] {
             return;
         }
         self.marked = self.marked + unmarked.len() - marked.len();
@@ -100,8 +105,32 @@ impl RequestOutcomes {
             self.order.remove(key);
         }
         let dropped = marked.iter().filter_map(|key| self.writes.remove(key));
-        self.swept.add(dropped.filter(|_| rules.keeps_swept_numbers()), thresholds);
+        let dropped = dropped.inspect(|writes| self.excess -= writes.excess());
+        let keeps = rules.keeps_swept_numbers() && (!is_forced || rules.keeps_forced_numbers());
+        self.swept.add(dropped.filter(|_| keeps), thresholds);
         self.writes.shrink();
+    }
+
+    /// Returns the memory of all records beyond that of as many short ones.
+    pub(in crate::replica) fn excess(&self) -> u64 {
+        self.excess
+    }
+
+    /// Returns the part of [`excess`](Self::excess) that sweeps could free.
+    pub(in crate::replica) fn sweepable(&self, has_value: impl Fn(&Key) -> bool) -> u64 {
+        let long = self.writes.unordered().filter(|(_, it)| it.excess() > 0 && !it.has_floor());
+        long.filter(|(key, _)| !has_value(key)).map(|(_, it)| it.excess()).sum()
+    }
+
+    /// Returns a number up to `limit` under which a write would be new. If possible, it is above all that
+    /// clients have used for the key, so that it stays new while the record drops further clients.
+    pub(in crate::replica) fn next_number(&self, command: &Command, limit: u64) -> Option<u64> {
+        let Client::Named(client) = &command.request.client else { return None };
+        let of_key = self.writes.get(command.operation.key()).and_then(Writes::highest);
+        let highest = of_key.max(self.swept.highest(client))?;
+        let mut next = command.clone();
+        next.request.number = highest.saturating_add(1).min(limit);
+        self.get(&next).is_none().then_some(next.request.number)
     }
 
     /// Returns the number of records that no sweep has marked.
@@ -136,7 +165,7 @@ impl RequestOutcomes {
     /// Returns a copy without the reads.
     pub(super) fn without_reads(&self) -> Self {
         let (writes, order, swept) = (self.writes.clone(), self.order.clone(), self.swept.clone());
-        Self { writes, order, marked: self.marked, swept, reads: Reads::default() }
+        Self { writes, order, swept, reads: Reads::default(), ..*self }
     }
 
     /// Returns the number of keys with remembered writes.
@@ -182,7 +211,8 @@ impl RequestOutcomes {
             }
         }
         let marked = writes.unordered().filter(|(_, writes)| writes.is_marked).count();
-        Some(Self { writes, order, marked, swept, reads: Reads::default() })
+        let excess = writes.unordered().map(|(_, writes)| writes.excess()).sum();
+        Some(Self { writes, order, marked, excess, swept, reads: Reads::default() })
     }
 }
 

@@ -9,9 +9,11 @@ use crate::replica::requests::numbers::Numbers;
 use crate::stored_writes::KEPT_READ_BYTES_MAX;
 use crate::thresholds::{Threshold, Thresholds};
 
+mod memory;
 mod stored;
 mod swept;
 
+pub use self::memory::record_growth_max;
 pub(super) use self::swept::Swept;
 
 /// Whether a write of a named client has taken effect.
@@ -49,6 +51,8 @@ pub(super) struct Writes {
     older: Option<Box<Older>>,
     /// Whether a sweep has found the key without a value, and no named client has written it since.
     pub(super) is_marked: bool,
+    /// The sum of [`Write::memory`] in `recent`.
+    recent_memory: u64,
 }
 
 /// One write of the key.
@@ -86,6 +90,8 @@ struct Older {
     count: u64,
     /// The number of ranges in all sets.
     ranges: usize,
+    /// The bytes of all names in `clients`.
+    name_bytes: usize,
     /// The highest number of all clients that were dropped.
     floor: Option<u64>,
 }
@@ -134,8 +140,10 @@ impl Writes {
         thresholds: &Thresholds,
     ) {
         if self.recent.len() as u64 == thresholds[Threshold::RememberedWrites]
-            && let Some(Write { client, number, .. }) = self.recent.pop_front()
+            && let Some(oldest) = self.recent.pop_front()
         {
+            self.recent_memory -= oldest.memory();
+            let Write { client, number, .. } = oldest;
             let older = self.older.get_or_insert_default();
             older.insert(client, (number, number), thresholds);
             if older.excess(thresholds) > 0
@@ -152,7 +160,15 @@ impl Writes {
             Outcome::Transacted(result) => Some(Arc::clone(result)),
             _ => None,
         };
-        self.recent.push_back(Write { client: client.clone(), number, digest, result });
+        let write = Write { client: client.clone(), number, digest, result };
+        self.recent_memory += write.memory();
+        self.recent.push_back(write);
+    }
+
+    /// Returns the highest number of all clients.
+    pub(super) fn highest(&self) -> Option<u64> {
+        let older = self.older.as_ref().and_then(|older| older.highest());
+        self.recent.iter().map(|write| write.number).max().max(older)
     }
 
     /// Returns whether the record has dropped a client. It then stands for numbers of all clients.
@@ -169,6 +185,10 @@ impl Older {
         }
     }
 
+    fn highest(&self) -> Option<u64> {
+        self.clients.values().filter_map(|used| used.numbers.highest()).max().max(self.floor)
+    }
+
     /// Adds the numbers from `first` to `last`.
     fn insert(&mut self, client: Arc<str>, (first, last): (u64, u64), thresholds: &Thresholds) {
         self.count += 1;
@@ -179,6 +199,7 @@ impl Older {
         let used = self.clients.entry(client.clone()).or_insert_with(new);
         if used.since == 0 {
             self.ranges += used.numbers.ranges();
+            self.name_bytes += client.len();
         } else {
             self.by_age.remove(&used.since);
         }
@@ -204,6 +225,7 @@ impl Older {
         if let Some(used) = self.clients.remove(client) {
             self.by_age.remove(&used.since);
             self.ranges -= used.numbers.ranges();
+            self.name_bytes -= client.len();
             self.floor = self.floor.max(used.numbers.highest());
         }
     }

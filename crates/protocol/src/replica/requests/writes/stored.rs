@@ -59,11 +59,12 @@ impl Writes {
             result,
         });
         let recent: VecDeque<_> = recent.collect();
+        let recent_memory = recent.iter().map(Write::memory).sum();
         if count > COUNT_MAX {
             return None;
         }
         if count == 0 {
-            let record = Self { recent, older: None, is_marked };
+            let record = Self { recent, older: None, is_marked, recent_memory };
             return (older.is_empty() && floor.is_none()).then_some(record);
         }
         let (mut clients, mut by_age, mut ranges) = (BTreeMap::new(), BTreeMap::new(), 0);
@@ -75,7 +76,8 @@ impl Writes {
             }
             clients.insert(client, UsedNumbers { numbers, since });
         }
-        let older = Older { clients, by_age, count, ranges, floor };
-        Some(Self { recent, older: Some(Box::new(older)), is_marked })
+        let name_bytes = clients.keys().map(|name| name.len()).sum();
+        let older = Older { clients, by_age, count, ranges, name_bytes, floor };
+        Some(Self { recent, older: Some(Box::new(older)), is_marked, recent_memory })
     }
 }

@@ -25,6 +25,11 @@ impl Swept {
             && self.0.get(&group(client)).is_some_and(|it| it.may_contain(client, number))
     }
 
+    /// Returns the highest number in the group of a client.
+    pub fn highest(&self, client: &str) -> Option<u64> {
+        self.0.get(&group(client))?.highest()
+    }
+
     /// Adds all numbers of these records, which have no floor. Their order does not matter.
     pub fn add(&mut self, records: impl Iterator<Item = Writes>, thresholds: &Thresholds) {
         let mut ranges = Vec::new();
