@@ -11,13 +11,16 @@
 //!
 //! * [`accept`] admits connections, and closes unused ones.
 //! * [`secure`] completes the TLS handshakes of clients, if the server uses TLS.
-//! * [`calls`] admits calls, and charges the bytes that they send and receive.
+//! * [`calls`] admits calls, and charges the bytes of their answers.
+//! * `arrival` charges the bytes of their requests, and decides when a call may stop reading.
 //! * [`budget`] limits the charged bytes.
 //!
 //! Requests of clients and messages of replicas have separate budgets. A request waits for answers
 //! of other replicas, so their messages must never wait for requests.
 
 pub mod accept;
+mod admitted;
+mod arrival;
 pub mod budget;
 pub mod calls;
 mod handshakes;
@@ -29,6 +32,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use rustix::process::{Resource, getrlimit};
+use tokio::sync::Mutex;
 use tokio::time::Instant;
 
 use crate::net::bounds::budget::{Account, Budget};
@@ -68,8 +72,8 @@ pub struct Limits {
     /// Bytes of one connection. The limit applies separately to each state: partly received,
     /// received but not answered, and answered but not read.
     pub bytes_per_connection: usize,
-    /// Bytes of partly received messages, of all connections. The same limit applies to the first
-    /// frames of requests that wait for these bytes.
+    /// Bytes of partly received messages, of all connections. The same limit applies to the spare
+    /// bytes for messages that find no room there and cannot wait.
     pub arriving_bytes: usize,
     /// Bytes of requests without an answer, of all connections.
     pub request_bytes: usize,
@@ -150,7 +154,7 @@ pub struct Usage {
     pub handshakes_expired: u64,
     /// Failed attempts to accept a connection, usually because the process had no file left.
     pub accept_failures: u64,
-    /// Calls rejected because too many were open.
+    /// Calls rejected because too many were open, or too many large requests arrived at once.
     pub calls_rejected: u64,
     /// Calls rejected because the certificate of the client does not permit them.
     pub calls_forbidden: u64,
@@ -252,8 +256,8 @@ pub struct Bounds {
     /// The same budgets for messages of replicas.
     peers: [Arc<Budget>; 2],
     answers: Arc<Budget>,
-    /// The budget for the first frames of requests that wait.
-    frames: Arc<Budget>,
+    /// The budget for messages that find no room and cannot wait.
+    spare: Arc<Budget>,
     waits: Arc<AtomicU64>,
     connections_admitted: AtomicU64,
     connections_rejected: AtomicU64,
@@ -285,7 +289,7 @@ impl Bounds {
             clients: budgets(),
             peers: budgets(),
             answers: Budget::new(limits.answer_bytes),
-            frames: Budget::new(limits.arriving_bytes),
+            spare: Budget::new(limits.arriving_bytes),
             waits: Arc::default(),
             connections_admitted: AtomicU64::new(0),
             connections_rejected: AtomicU64::new(0),
@@ -306,7 +310,7 @@ impl Bounds {
     pub fn usage(&self) -> Usage {
         let count = |counter: &AtomicU64| counter.load(Ordering::Relaxed);
         let most = |gauge: &Gauge| gauge.most.load(Ordering::Relaxed) as u64;
-        let budgets = self.clients.iter().chain(&self.peers).chain([&self.answers, &self.frames]);
+        let budgets = self.clients.iter().chain(&self.peers).chain([&self.answers, &self.spare]);
         Usage {
             connections: count(&self.connections_admitted),
             connections_open: self.connections.now.load(Ordering::Relaxed) as u64,
@@ -364,7 +368,10 @@ impl Bounds {
             clients: traffic(&self.clients),
             peers: traffic(&self.peers),
             answers: account(&self.answers),
-            frames: account(&self.frames),
+            spare: account(&self.spare),
+            claimed: Gauge::default(),
+            gate: Mutex::default(),
+            unread: Arc::default(),
             calls: AtomicUsize::new(0),
             streams: Gauge::default(),
             dispatches: Gauge::default(),
@@ -372,7 +379,8 @@ impl Bounds {
             turns: Arc::default(),
             identity: OnceLock::new(),
             unused_since: AtomicU64::new(now),
-            last_progress: AtomicU64::new(now),
+            last_sent: AtomicU64::new(now),
+            last_read: AtomicU64::new(now),
             bounds: self.clone(),
         }))
     }
@@ -408,7 +416,13 @@ struct ConnectionState {
     clients: Traffic,
     peers: Traffic,
     answers: Account,
-    frames: Account,
+    spare: Account,
+    /// The bytes of the window that waiting calls may fill.
+    claimed: Gauge,
+    /// The queue of the calls that have not begun to read.
+    gate: Mutex<()>,
+    /// Each charged answer holds a clone while it waits for the client.
+    unread: Arc<()>,
     calls: AtomicUsize,
     streams: Gauge,
     dispatches: Gauge,
@@ -419,9 +433,10 @@ struct ConnectionState {
     identity: OnceLock<Option<PeerIdentity>>,
     /// When the last call ended, in milliseconds since the start.
     unused_since: AtomicU64,
-    /// When the client last sent a part of a message or read a part of an answer, in milliseconds
-    /// since the start.
-    last_progress: AtomicU64,
+    /// When the client last sent a part of a charged message. Other traffic does not hide a stall.
+    last_sent: AtomicU64,
+    /// When it last read a part of a charged answer.
+    last_read: AtomicU64,
 }
 
 impl<F: Future<Output = ()> + Send + 'static> hyper::rt::Executor<F> for ConnectionHandle {
@@ -459,14 +474,14 @@ impl ConnectionHandle {
         &self.0.answers
     }
 
-    /// Records that the client has sent or read data.
-    fn note_progress(&self) {
-        self.0.last_progress.store(self.0.bounds.now(), Ordering::Relaxed);
+    /// Sets one of the times of this connection to the present.
+    fn note(&self, time: &AtomicU64) {
+        time.store(self.0.bounds.now(), Ordering::Relaxed);
     }
 
     /// Returns why the server should close the connection, or `None`.
     fn close_reason(&self) -> Option<CloseReason> {
-        let ConnectionState { bounds, calls, unused_since, last_progress, .. } = &*self.0;
+        let ConnectionState { bounds, calls, unused_since, clients, peers, .. } = &*self.0;
         let (limits, now) = (&bounds.limits, bounds.now());
         let since = |time: &AtomicU64| {
             Duration::from_millis(now.saturating_sub(time.load(Ordering::Relaxed)))
@@ -476,10 +491,20 @@ impl ConnectionHandle {
             let limit = if speaks_http2 { limits.idle } else { limits.handshake };
             return (since(unused_since) >= limit).then_some(CloseReason::Idle);
         }
-        let keeps = |account: &Account| account.taken() > 0 && account.is_scarce();
-        let kept = [&self.0.clients.arriving, &self.0.peers.arriving, &self.0.answers];
-        let stalls = since(last_progress) >= limits.stall && kept.into_iter().any(keeps);
-        stalls.then_some(CloseReason::Stalled)
+        let stalls = |progress: &AtomicU64, is_due: bool, kept: &[&Account]| {
+            let mut kept = kept.iter().filter(|it| is_due && it.taken() > 0).peekable();
+            if kept.peek().is_none() {
+                self.note(progress);
+            }
+            since(progress) >= limits.stall && kept.any(|it| it.is_scarce())
+        };
+        let sending = [&clients.arriving, &peers.arriving, &self.0.spare];
+        // A request keeps its bytes until its answer is written.
+        let (reading, has_unread) =
+            ([&self.0.answers, &clients.waiting], Arc::strong_count(&self.0.unread) > 1);
+        (stalls(&self.0.last_sent, true, &sending)
+            || stalls(&self.0.last_read, has_unread, &reading))
+        .then_some(CloseReason::Stalled)
     }
 }
 

@@ -15,7 +15,7 @@ use tonic::codegen::http;
 use crate::net::limits::MESSAGE_MAX;
 
 /// The length of the flag and the length, in bytes.
-const HEADER: usize = 5;
+pub const HEADER: usize = 5;
 
 fn length([_, len @ ..]: [u8; HEADER]) -> usize {
     u32::from_be_bytes(len) as usize
@@ -133,9 +133,8 @@ pub struct Framing {
 }
 
 impl Framing {
-    /// Advances by `bytes`. Returns the length of the longest message that ends within them.
-    pub fn read(&mut self, mut bytes: &[u8]) -> usize {
-        let mut longest = 0;
+    /// Advances by `bytes`.
+    pub fn read(&mut self, mut bytes: &[u8]) {
         while !bytes.is_empty() {
             if self.left + self.has == 0
                 && let Some((head, rest)) = bytes.split_first_chunk()
@@ -153,12 +152,8 @@ impl Framing {
                 let taken = self.left.min(bytes.len());
                 bytes = &bytes[taken..];
                 self.left -= taken;
-                if self.left == 0 {
-                    longest = longest.max(self.len);
-                }
             }
         }
-        longest
     }
 }
 
@@ -191,8 +186,8 @@ pub(super) mod tests {
         let bytes = framed(&lens);
         for size in 1..bytes.len() {
             let mut framing = Framing::default();
-            let longest = bytes.chunks(size).map(|chunk| framing.read(chunk)).max();
-            assert_eq!((longest, framing.left, framing.has), (Some(1000), 0, 0), "{size}");
+            bytes.chunks(size).for_each(|chunk| framing.read(chunk));
+            assert_eq!((framing.len, framing.left, framing.has), (7, 0, 0), "{size}");
         }
     }
 

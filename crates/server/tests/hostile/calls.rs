@@ -1,9 +1,13 @@
 //! Calls that break the rules of gRPC, quote long texts, or begin and never end.
 
+use std::pin::Pin;
+use std::task::{Context, Poll};
+
 use epaxos_server::net::bounds::Limits;
 use futures::StreamExt;
 use futures::future::try_join_all;
 use futures::stream::FuturesUnordered;
+use http_body::Frame;
 use prost::Message as _;
 use prost::bytes::Bytes;
 use tokio::time::timeout;
@@ -100,20 +104,74 @@ async fn begun_calls_have_a_budget_and_leave_room_for_other_clients() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn calls_that_wait_hold_a_limited_number_of_frames() {
+async fn calls_without_room_hold_a_limited_number_of_frames() {
     let limits = Limits { bytes_per_connection: 1 << 20, ..Limits::default() };
     let mut cluster = TestCluster::with_limits(limits).await;
     let channel = cluster.channel(0).await;
     // Each call announces 1 MiB and sends a frame of 16 KiB, 16 MiB in all.
     let frame = [&[0, 0, 16, 0, 0][..], &vec![7; (16 << 10) - 5]].concat();
-    let calls = (0..1000).map(|_| channel.clone().oneshot(begun(&frame)));
-    let calls = tokio::spawn(futures::future::join_all(calls.collect::<Vec<_>>()));
-    cluster.wait_for("all calls have begun", |usage| usage.calls_most >= 1000).await;
+    let mut calls: FuturesUnordered<_> =
+        (0..1000).map(|_| channel.clone().oneshot(begun(&frame))).collect();
+    // One has room, one waits, and 63 frames fit into the spare bytes.
+    for _ in 0..930 {
+        let answer = timeout(TIMEOUT, calls.next()).await.expect("a rejection").unwrap().unwrap();
+        let end = Status::from_header_map(answer.headers()).expect("a status");
+        assert_eq!(end.code(), Code::ResourceExhausted, "{end:?}");
+    }
     cluster.check().await;
-    // The calls weigh 8 MiB, the first message 1 MiB, and the frames 1 MiB.
+    // The calls weigh at most 8 MiB, the first message 1 MiB, and the frames 1 MiB.
     let usage = cluster.usage();
-    assert!((10 << 20..11 << 20).contains(&usage.bytes_most), "{usage:?}");
-    calls.abort();
+    assert!((2 << 20..11 << 20).contains(&usage.bytes_most), "{usage:?}");
+}
+
+/// A body that sends a small frame in each turn, so that the calls of a connection take turns as in gRPC for Go.
+struct Interleaved(Bytes, bool);
+
+impl http_body::Body for Interleaved {
+    type Data = Bytes;
+    type Error = Status;
+
+    fn poll_frame(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+    ) -> Poll<Option<Result<Frame<Bytes>, Status>>> {
+        self.1 = !self.1;
+        if self.1 {
+            context.waker().wake_by_ref();
+            return Poll::Pending;
+        }
+        let len = self.0.len().min(4 << 10);
+        Poll::Ready((len > 0).then(|| Ok(Frame::data(self.0.split_to(len)))))
+    }
+}
+
+#[tokio::test]
+async fn interleaved_puts_succeed_or_are_refused() {
+    // A sixteenth of the defaults.
+    let limits = Limits {
+        bytes_per_connection: 2 << 20,
+        arriving_bytes: 4 << 20,
+        window_bytes: 128 << 10,
+        ..Limits::default()
+    };
+    let mut cluster = TestCluster::with_limits(limits).await;
+    let message = put("k", 62_500).encode_to_vec();
+    let length = u32::try_from(message.len()).unwrap().to_be_bytes();
+    let framed = Bytes::from([&[0], &length[..], &message].concat());
+    for (connections, calls, least) in [(1, 40, 40), (16, 30, 120)] {
+        let mut puts = Vec::new();
+        for _ in 0..connections {
+            let channel = cluster.channel(0).await;
+            let request = || begun(&[]).map(|_| Body::new(Interleaved(framed.clone(), false)));
+            puts.extend((0..calls).map(|_| channel.clone().oneshot(request())));
+        }
+        let (answers, ()) = tokio::join!(timeout(TIMEOUT, try_join_all(puts)), cluster.check());
+        let answers = answers.expect("all calls end").unwrap();
+        let ends = answers.iter().filter_map(|it| Status::from_header_map(it.headers()));
+        let refused: Vec<_> = ends.map(|it| it.code()).collect();
+        assert!(refused.iter().all(|it| *it == Code::ResourceExhausted), "{refused:?}");
+        assert!(answers.len() - refused.len() >= least, "{} are refused", refused.len());
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -6,6 +6,7 @@ use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 
 use http_body::Body as _;
+use tonic::Code;
 use tonic::body::Body;
 
 use crate::net::framing::MessageSplitter;
@@ -78,7 +79,13 @@ impl ChunkReader {
             }
             match ready!(Pin::new(body).poll_frame(context)) {
                 Some(Ok(frame)) => self.splitter.push(frame.into_data().unwrap_or_default()),
-                Some(Err(_)) => self.body = None,
+                Some(Err(status)) => {
+                    self.body = None;
+                    // The replica itself gives these. Others mean that the connection has broken.
+                    if matches!(status.code(), Code::ResourceExhausted | Code::InvalidArgument) {
+                        return Poll::Ready(Err(status.into()));
+                    }
+                }
                 None => {
                     self.body = None;
                     self.splitter.finish()?;
