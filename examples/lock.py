@@ -28,21 +28,36 @@ def put(key: str, value: str) -> Operation:
     return Operation(put=Put(key=key, value=value.encode()))
 
 
+def next_number(error: grpc.RpcError) -> int | None:
+    """Returns the number that a replica has proposed, if that of the request was too low."""
+    numbers = (int(it.value) for it in error.trailing_metadata() if it.key == "epaxos-next-number")
+    return next(numbers, None)
+
+
 class Client:
     def __init__(self, addresses: list[str]) -> None:
-        self.replicas = deque(KvStub(grpc.insecure_channel(it)) for it in addresses)
+        self.replicas = deque(grpc.insecure_channel(it) for it in addresses)
         self.name = f"worker-{uuid.uuid4()}"
-        self.number = time.time_ns() // 1000
+        self.number = 0
 
     def txn(self, transaction: Transaction) -> TxnResponse:
         """Executes a transaction at most once: all attempts have the same name and number."""
-        self.number += 1
-        request = TxnRequest(transaction=transaction, identity=self.name, number=self.number)
+        self.number = max(self.number + 1, time.time_ns() // 1000)
+        is_open = False  # Whether an earlier attempt may have taken effect, or may still do so.
         while True:
+            request = TxnRequest(transaction=transaction, identity=self.name, number=self.number)
             try:
-                return self.replicas[0].Txn(request, timeout=2)
+                grpc.channel_ready_future(self.replicas[0]).result(timeout=1)
+                return KvStub(self.replicas[0]).Txn(request, timeout=2)
+            except grpc.FutureTimeoutError:
+                pass  # A replica that cannot be reached has received nothing.
             except grpc.RpcError as error:
-                if error.code() not in MAY_PASS:
+                higher = next_number(error)
+                if error.code() in MAY_PASS:
+                    is_open = True
+                elif higher is not None and not is_open:
+                    self.number = higher
+                elif not (is_open and error.code() == grpc.StatusCode.RESOURCE_EXHAUSTED):
                     raise
             self.replicas.rotate(-1)
             time.sleep(PAUSE)

@@ -38,7 +38,7 @@ pub async fn work(addresses: &[String]) -> anyhow::Result<u64> {
     let mut client = Client {
         replicas: replicas.collect::<Result<_, _>>()?,
         name: format!("worker-{:x}", fastrand::u64(..)),
-        number: SystemTime::now().duration_since(UNIX_EPOCH)?.as_micros().try_into()?,
+        number: 0,
     };
     let fence = client.acquire().await?;
     let is_mine = vec![equals(FENCE, Some(&fence.to_string()))];
@@ -80,17 +80,31 @@ impl Client {
         conditions: Vec<Condition>,
         success: Vec<Operation>,
         failure: Vec<Operation>,
-    ) -> Result<TxnResponse, Status> {
-        self.number += 1;
+    ) -> anyhow::Result<TxnResponse> {
+        let now = SystemTime::now().duration_since(UNIX_EPOCH)?.as_micros().try_into()?;
+        self.number = (self.number + 1).max(now);
         let transaction = Some(Transaction { conditions, success, failure });
-        let request =
-            TxnRequest { transaction, identity: self.name.clone(), number: Some(self.number) };
+        let mut request = TxnRequest { transaction, identity: self.name.clone(), number: None };
+        // Whether an earlier attempt may have taken effect, or may still do so.
+        let mut is_open = false;
         loop {
-            let channel = self.replicas[0].clone().timeout(Duration::from_secs(2)).connect_lazy();
-            match KvClient::new(channel).txn(request.clone()).await {
-                Err(status) if may_pass(status.code()) => self.replicas.rotate_left(1),
-                answer => return answer.map(tonic::Response::into_inner),
+            request.number = Some(self.number);
+            let limit = Duration::from_secs(2);
+            let replica = self.replicas[0].clone().connect_timeout(limit).timeout(limit);
+            // A replica that cannot be reached has received nothing.
+            if let Ok(mut client) = KvClient::connect(replica).await {
+                let status = match client.txn(request.clone()).await {
+                    Ok(answer) => return Ok(answer.into_inner()),
+                    Err(status) => status,
+                };
+                match next_number(&status) {
+                    _ if may_pass(status.code()) => is_open = true,
+                    Some(higher) if !is_open => self.number = higher,
+                    _ if is_open && status.code() == Code::ResourceExhausted => {}
+                    _ => return Err(status.into()),
+                }
             }
+            self.replicas.rotate_left(1);
             tokio::time::sleep(PAUSE).await;
         }
     }
@@ -100,6 +114,11 @@ impl Client {
 /// time limit as cancelled.
 fn may_pass(code: Code) -> bool {
     matches!(code, Code::Unavailable | Code::DeadlineExceeded | Code::Unknown | Code::Cancelled)
+}
+
+/// Returns the number that a replica has proposed, if that of the request was too low.
+fn next_number(status: &Status) -> Option<u64> {
+    status.metadata().get("epaxos-next-number")?.to_str().ok()?.parse().ok()
 }
 
 fn equals(key: &str, value: Option<&str>) -> Condition {

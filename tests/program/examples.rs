@@ -1,21 +1,44 @@
-//! Clients of the examples compete for their lock, while the first replica that they ask is down.
+//! Clients of the examples compete for their lock, while the first replica that they ask is down. Other
+//! clients have written the lock under numbers that are far above the clock.
 
 use std::process::{Command, Stdio};
 
+use epaxos_protocol::command::{self, Operation, RequestId};
+use epaxos_server::net::client::Connection;
 use futures::future::try_join_all;
+use predicates::str::contains;
 use tokio::runtime::Runtime;
 
 use crate::support::process_cluster::ProcessCluster;
-use crate::support::waiting::TIMEOUT;
+use crate::support::processes::RUNTIME;
+use crate::support::waiting::{TIMEOUT, wait_for};
 
 #[path = "../../examples/lock.rs"]
 #[allow(dead_code, reason = "the test takes the place of `main`")]
 mod lock;
 
+/// Lets more clients write the first key of the lock than its record holds.
+fn raise_floor(cluster: &ProcessCluster) {
+    let _runtime = RUNTIME.enter();
+    let connection = Connection::new(&cluster.endpoint(1)).unwrap();
+    for batch in 0..2 {
+        let delete = |client| command::Command {
+            request: RequestId::named(&format!("{batch}-{client}"), (1 << 62) + batch),
+            operation: Operation::delete("lock/fence"),
+        };
+        let commands: Vec<_> = (0..600).map(delete).collect();
+        wait_for("an answer", || RUNTIME.block_on(connection.propose_batch(&commands)).ok());
+    }
+    let named = cluster.command("propose --at 1 --as ann#1 del lock/fence").assert();
+    named.code(1).stderr(contains(format!("under the number {}", (1_u64 << 62) + 2)));
+    cluster.answer(1, &["del", "lock/fence"]);
+}
+
 /// Checks the fencing numbers that `compete` returns for four clients.
 fn check(compete: impl FnOnce(&ProcessCluster) -> Vec<u64>) {
     let mut cluster = ProcessCluster::stopped(3);
     (1..3).for_each(|id| cluster.start_replica(id));
+    raise_floor(&cluster);
     let mut fences = compete(&cluster);
     fences.sort_unstable();
     assert_eq!(fences, [1, 2, 3, 4]);

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use crate::support::process_cluster::ProcessCluster;
 use crate::support::processes::Process;
-use crate::support::waiting::wait_for;
+use crate::support::waiting::{TIMEOUT, wait_for};
 use rustix::process::Signal;
 
 /// A running `propose watch`, and the number of its lines that the test has read.
@@ -69,4 +69,24 @@ fn a_watch_says_why_it_cannot_begin() {
     for options in ["--round-robin", "--count 2", "--as ann#1"] {
         watch(options).code(2).stderr(contains("watch cannot be used with --"));
     }
+}
+
+#[test]
+fn a_watch_leaves_a_frozen_replica() {
+    let cluster = ProcessCluster::start(3);
+    (0..3).for_each(|id| drop(cluster.answer(id, &["list"])));
+    let mut watcher = Watcher::start(&cluster, &[]);
+    assert_eq!(watcher.next(), ["reset\tR0\tstart", "current"]);
+    cluster.signal(0, Signal::STOP);
+    cluster.answer(1, &["put", "x", "1"]);
+    assert_eq!(watcher.next(), ["reset\tR1\tstart", "state\tx\t1", "current"]);
+}
+
+#[test]
+fn a_watch_ends_when_its_reader_has_left() {
+    let cluster = ProcessCluster::start(3);
+    let mut shell = assert_cmd::Command::new("bash");
+    let script = "set -o pipefail; \"$0\" propose watch --timeout 1m | grep -m1 current";
+    shell.current_dir(cluster.folder.path()).args(["-c", script]).arg(cargo_bin("epaxos-tui"));
+    shell.timeout(TIMEOUT).assert().success().stdout("current\n");
 }

@@ -8,6 +8,7 @@ use serde_json::{Value as Json, json};
 use crate::cli::error::ComparisonFailed;
 use crate::cli::output::{print, print_bytes};
 use epaxos_core::observe::count::counted;
+use epaxos_protocol::command::shown::quoted;
 use epaxos_protocol::command::{
     Command, Operation, Outcome, Page, Transaction, TransactionResult, Value, text,
 };
@@ -33,6 +34,8 @@ pub struct Answer {
     pub replica: ReplicaId,
     pub command: Command,
     pub outcome: Outcome,
+    /// A number that would do, if the outcome is unknown.
+    pub next_number: Option<u64>,
 }
 
 impl Answer {
@@ -40,27 +43,29 @@ impl Answer {
     /// is unknown.
     pub fn report(&self, form: Form) -> anyhow::Result<()> {
         let (id, key) = (self.replica, self.command.operation.key().as_str());
+        let name = quoted(key);
         let (lines, mut object, verdict) = match (&self.command.operation, &self.outcome) {
             (_, Outcome::Unknown) => bail!(
                 "{id} cannot tell whether the request took effect; read the keys that it writes, \
-                 and repeat it if necessary"
+                 and repeat it if necessary{}",
+                self.next_number.map(|it| format!(", under the number {it}")).unwrap_or_default()
             ),
             (Operation::Put(_, value), Outcome::Written) => {
                 let shown = if form == Form::Length { length(value) } else { quoted(value) };
-                (format!("wrote {key:?}: {shown} to {id}\n"), json!({"key": key}), Ok(()))
+                (format!("wrote {name}: {shown} to {id}\n"), json!({"key": key}), Ok(()))
             }
             (Operation::Delete(_), Outcome::Written) => {
-                (format!("deleted {key:?} at {id}\n"), json!({"key": key}), Ok(()))
+                (format!("deleted {name} at {id}\n"), json!({"key": key}), Ok(()))
             }
             (Operation::Get(_), Outcome::Found(value)) if form == Form::Raw => {
                 return Ok(print_bytes(value)?);
             }
             (Operation::Get(_), Outcome::Found(value)) => {
-                let line = format!("read {key:?}: {} from {id}\n", quoted(value));
+                let line = format!("read {name}: {} from {id}\n", quoted(value));
                 (line, entry(key, Some(value)), Ok(()))
             }
             (Operation::Get(_), Outcome::NotFound) => {
-                (String::new(), entry(key, None), Err(anyhow!("{id} has no value for {key:?}")))
+                (String::new(), entry(key, None), Err(anyhow!("{id} has no value for {name}")))
             }
             (Operation::Transaction(transaction), Outcome::Transacted(result)) => {
                 let (lines, verdict) = transaction_text(id, transaction, result);
@@ -69,7 +74,7 @@ impl Answer {
             _ => return Err(CallError::InvalidAnswer.into()),
         };
         object["replica"] = id.to_string().into();
-        object["request"] = self.command.request.to_string().into();
+        object["request"] = format!("{:#}", self.command.request).into();
         let printed = print(&if form == Form::Json { format!("{object}\n") } else { lines });
         // A closed pipe must not hide a failed comparison.
         verdict.and(printed.map_err(Into::into))
@@ -96,15 +101,16 @@ fn transaction_text(
             (format!("failed at {id}\n{reads}"), Err(why))
         };
     };
+    let name = quoted(key.as_bytes());
     let why = match (result.succeeded, expected, new) {
         (true, _, Some(new)) => {
-            return (format!("wrote {key:?}: {} to {id}\n", quoted(new)), Ok(()));
+            return (format!("wrote {name}: {} to {id}\n", quoted(new)), Ok(()));
         }
-        (true, _, None) => return (format!("deleted {key:?} at {id}\n"), Ok(())),
+        (true, _, None) => return (format!("deleted {name} at {id}\n"), Ok(())),
         (false, Some(expected), _) => format!("does not have the value {}", quoted(expected)),
         (false, None, _) => "already has a value".to_owned(),
     };
-    (String::new(), Err(ComparisonFailed(format!("{key:?} {why} at {id}"))))
+    (String::new(), Err(ComparisonFailed(format!("{name} {why} at {id}"))))
 }
 
 fn transaction_json(result: &TransactionResult) -> Json {
@@ -134,10 +140,6 @@ pub fn entry(key: &str, value: Option<&Value>) -> Json {
 
 fn line(key: &str, content: &str) -> String {
     format!("{}\t{content}\n", text(key.as_bytes()))
-}
-
-fn quoted(value: &[u8]) -> String {
-    format!("{:?}", String::from_utf8_lossy(value))
 }
 
 fn length(value: &[u8]) -> String {

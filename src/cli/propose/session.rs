@@ -29,6 +29,8 @@ pub struct Session {
     replica: usize,
     /// The name of the next request.
     request: RequestId,
+    /// Whether no earlier process can have used this name.
+    is_new: bool,
 }
 
 impl Session {
@@ -45,22 +47,27 @@ impl Session {
             None if arguments.round_robin => Recipient::RoundRobin,
             None => Recipient::Any,
         };
-        Ok(Self { client, recipient, replica: arguments.at.map_or(0, usize::from), request })
+        let (replica, is_new) = (arguments.at.map_or(0, usize::from), arguments.request.is_none());
+        Ok(Self { client, recipient, replica, request, is_new })
     }
 
     /// Proposes an operation under the next number.
     pub async fn propose(&mut self, operation: Operation) -> Result<Answer, ClientError> {
-        let command = Command { request: self.request.clone(), operation };
-        self.request.number = self.request.number.wrapping_add(1);
+        let mut command = Command { request: self.request.clone(), operation };
         let at = match self.recipient {
             Recipient::Any => None,
             Recipient::One => Some(self.replica),
             Recipient::RoundRobin => Some(self.replica % self.client.endpoints().len()),
         };
-        let (replica, outcome) =
-            self.client.propose(at.map(ReplicaId::from_index), &command).await?;
+        let at = at.map(ReplicaId::from_index);
+        let (replica, outcome) = if self.is_new {
+            self.client.propose_new(at, &mut command).await?
+        } else {
+            self.client.propose(at, &command).await?
+        };
+        self.request.number = command.request.number.wrapping_add(1);
         self.replica += usize::from(matches!(self.recipient, Recipient::RoundRobin));
-        Ok(Answer { replica, command, outcome })
+        Ok(Answer { replica, command, outcome, next_number: self.client.next_number() })
     }
 }
 

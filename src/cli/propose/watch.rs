@@ -10,7 +10,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use crate::cli::arguments::propose::ProposeArguments;
 use crate::cli::error::conflict;
-use crate::cli::output::print;
+use crate::cli::output::{print, reader_has_left};
 use crate::cli::propose::answer::{Form, entry};
 use epaxos_protocol::command::{Value, text};
 use epaxos_protocol::id::ReplicaId;
@@ -26,8 +26,23 @@ struct Candidate<'a> {
     connection: WatchConnection,
 }
 
-/// Prints the updates of a watch until it fails. Without `--at`, continues at another replica.
+/// Prints the updates of a watch until it fails, or nobody reads them. Without `--at`, continues at another
+/// replica.
 pub async fn run(
+    arguments: &ProposeArguments,
+    prefix: &str,
+    endpoints: &[String],
+    credentials: Option<&Credentials>,
+    form: Form,
+) -> anyhow::Result<()> {
+    tokio::select! {
+        biased;
+        end = follow(arguments, prefix, endpoints, credentials, form) => end,
+        () = reader_has_left() => Ok(()),
+    }
+}
+
+async fn follow(
     arguments: &ProposeArguments,
     prefix: &str,
     endpoints: &[String],

@@ -184,8 +184,9 @@ pub struct PutRequest {
     /// The numbers of a client must increase. If a client waits for each answer before its next
     /// request, replicas never mistake a new write for a repeated one, as long as no more than 1,000
     /// other named clients write its key. With more clients, a number must also be above those that
-    /// the others have used, so clients should derive their numbers from a clock, in microseconds.
-    /// Requests that are in
+    /// the others have used, so clients should take each number from a clock, in microseconds. So that
+    /// a higher number always exists, a write gets INVALID_ARGUMENT if its number exceeds
+    /// 2^64 - 2^53 - 1 plus the Unix time in microseconds. Requests that are in
     /// progress at the same time may execute in any order. A write may be rejected if more than 1,000
     /// later writes of the same key by the same client overtake it and their numbers have gaps.
     /// The writes of keys that were deleted long ago count as writes of every key, with a limit of about
@@ -432,16 +433,21 @@ pub mod kv_client {
     /// effect, or may still do so. The client may repeat it under the same identity and number, at any
     /// replica. A write takes effect at most once, however late it is repeated.
     ///
-    /// RESOURCE_EXHAUSTED means that the call had no effect, because the replica has reached a limit. If its
-    /// store is full, it still accepts gets, deletes, and puts that replace a value by one that is no longer.
+    /// RESOURCE_EXHAUSTED means that the replica has reached a limit, and has not proposed this call. It says
+    /// nothing about an earlier call under the same identity and number: that one may still take effect, so
+    /// the client should go on repeating it. If its store is full, a replica still accepts gets, deletes of
+    /// existing keys, and puts that replace a value by one that is no longer. It accepts the latter from named
+    /// clients until the records of their writes exceed the quota by a sixteenth.
     ///
-    /// UNIMPLEMENTED means that the call had no effect, because a replica of the cluster runs a release
-    /// that has only Put, Get and Delete. The message names that replica.
+    /// UNIMPLEMENTED means that the replica has not proposed this call, because a replica of the cluster runs
+    /// a release that has only Put, Get and Delete. The message names that replica.
     ///
-    /// FAILED_PRECONDITION means that a write had no effect, and that the replica no longer knows
+    /// FAILED_PRECONDITION means that this call had no effect, and that the replica no longer knows
     /// whether an earlier call under the same identity and number had one. Repeating the call does not
-    /// help. The client should read the keys that the call may write, and send what remains to be written
-    /// under a higher number. Below, the key of a transaction is the smallest one that any branch writes.
+    /// help. The message, and the metadata "epaxos-next-number", have a number that would do. If there was
+    /// no earlier call, the client may send the write under that number at once. Otherwise it should first
+    /// read the keys that the call may write. Below, the key of a transaction is the smallest one that any
+    /// branch writes.
     /// Replicas return this status for
     /// * a write that is repeated after more than 100 later writes of its key by named clients,
     /// * a write that is repeated after its key and more than 20,000 later ones were left without a value, and
@@ -650,9 +656,14 @@ pub mod kv_client {
         }
         /// Streams the keys with a prefix, and then the changes that this replica executes. The first state
         /// contains every write that was completed before the call. The changes of each key arrive in the
-        /// agreed order; across keys, two replicas may report different orders. A replica that is cut off
-        /// from the others reports nothing. The stream ends only with an error: after UNAVAILABLE, call
-        /// again at any replica. RESOURCE_EXHAUSTED means that the replica serves 256 watches.
+        /// agreed order; across keys, two replicas may report different orders. The stream ends only with an
+        /// error: after UNAVAILABLE, call again at any replica. RESOURCE_EXHAUSTED means that the replica
+        /// serves 256 watches.
+        ///
+        /// A replica that is cut off from the others ends the stream within seconds. A frozen one cannot. To
+        /// notice that, send the metadata "epaxos-heartbeat" with any value. A replica that returns the same key
+        /// sends "changes" without entries after every 0.5 s of silence, while it is ready. After 3 s without
+        /// a message, call another replica.
         pub async fn watch(
             &mut self,
             request: impl tonic::IntoRequest<super::WatchRequest>,
@@ -731,9 +742,14 @@ pub mod kv_server {
             + 'static;
         /// Streams the keys with a prefix, and then the changes that this replica executes. The first state
         /// contains every write that was completed before the call. The changes of each key arrive in the
-        /// agreed order; across keys, two replicas may report different orders. A replica that is cut off
-        /// from the others reports nothing. The stream ends only with an error: after UNAVAILABLE, call
-        /// again at any replica. RESOURCE_EXHAUSTED means that the replica serves 256 watches.
+        /// agreed order; across keys, two replicas may report different orders. The stream ends only with an
+        /// error: after UNAVAILABLE, call again at any replica. RESOURCE_EXHAUSTED means that the replica
+        /// serves 256 watches.
+        ///
+        /// A replica that is cut off from the others ends the stream within seconds. A frozen one cannot. To
+        /// notice that, send the metadata "epaxos-heartbeat" with any value. A replica that returns the same key
+        /// sends "changes" without entries after every 0.5 s of silence, while it is ready. After 3 s without
+        /// a message, call another replica.
         async fn watch(
             &self,
             request: tonic::Request<super::WatchRequest>,
@@ -747,16 +763,21 @@ pub mod kv_server {
     /// effect, or may still do so. The client may repeat it under the same identity and number, at any
     /// replica. A write takes effect at most once, however late it is repeated.
     ///
-    /// RESOURCE_EXHAUSTED means that the call had no effect, because the replica has reached a limit. If its
-    /// store is full, it still accepts gets, deletes, and puts that replace a value by one that is no longer.
+    /// RESOURCE_EXHAUSTED means that the replica has reached a limit, and has not proposed this call. It says
+    /// nothing about an earlier call under the same identity and number: that one may still take effect, so
+    /// the client should go on repeating it. If its store is full, a replica still accepts gets, deletes of
+    /// existing keys, and puts that replace a value by one that is no longer. It accepts the latter from named
+    /// clients until the records of their writes exceed the quota by a sixteenth.
     ///
-    /// UNIMPLEMENTED means that the call had no effect, because a replica of the cluster runs a release
-    /// that has only Put, Get and Delete. The message names that replica.
+    /// UNIMPLEMENTED means that the replica has not proposed this call, because a replica of the cluster runs
+    /// a release that has only Put, Get and Delete. The message names that replica.
     ///
-    /// FAILED_PRECONDITION means that a write had no effect, and that the replica no longer knows
+    /// FAILED_PRECONDITION means that this call had no effect, and that the replica no longer knows
     /// whether an earlier call under the same identity and number had one. Repeating the call does not
-    /// help. The client should read the keys that the call may write, and send what remains to be written
-    /// under a higher number. Below, the key of a transaction is the smallest one that any branch writes.
+    /// help. The message, and the metadata "epaxos-next-number", have a number that would do. If there was
+    /// no earlier call, the client may send the write under that number at once. Otherwise it should first
+    /// read the keys that the call may write. Below, the key of a transaction is the smallest one that any
+    /// branch writes.
     /// Replicas return this status for
     /// * a write that is repeated after more than 100 later writes of its key by named clients,
     /// * a write that is repeated after its key and more than 20,000 later ones were left without a value, and
@@ -1948,7 +1969,8 @@ pub struct KeyValue {
 }
 /// The writes of one key by named clients. A replica recognises repeated requests by them.
 /// The last recent write appears twice if a sweep has marked the record. Without a key and recent writes,
-/// it has numbers from records that sweeps have dropped. A sweep is an anonymous Delete of the empty key.
+/// it has numbers from records that sweeps have dropped. A sweep is an anonymous Delete of the empty key,
+/// and a forced sweep is an anonymous Put of the empty key and the empty value.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct KeyWrites {
     /// The key.
@@ -2306,7 +2328,8 @@ pub struct Written {}
 pub struct NotFound {}
 /// The write had no effect now, and the replica no longer knows whether an earlier one with the same
 /// identity and number had one. More than 100 later writes of the key by named clients have been
-/// executed, or the number is too low; see PutRequest of Kv.
+/// executed, or the number is too low; see PutRequest of Kv. The response metadata of Propose and
+/// ProposeBatch then has "epaxos-next-number", a number that would do for a new request.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Unknown {}
 /// Requests that become one instance.

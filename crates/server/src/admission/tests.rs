@@ -295,7 +295,11 @@ async fn a_replica_of_the_earlier_release_is_accepted_without_its_features() {
     let features = [1, 2, 3].map(|id| zero.features_of(ReplicaId(id)).map(|it| it.join(" ")));
     assert_eq!(
         features,
-        [Some(String::new()), Some("fence history members sweep transactions".to_owned()), None]
+        [
+            Some(String::new()),
+            Some("fence forced-sweep history members sweep transactions".to_owned()),
+            None
+        ]
     );
 
     insert(&mut earlier, "epaxos-roster", "- 12");

@@ -7,9 +7,10 @@ use futures::FutureExt;
 use futures::future::RemoteHandle;
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::client::failover::{PATIENCE, is_complete};
+use crate::client::failover::{PATIENCE, call_any, is_complete};
 use crate::client::survey::{LOOKUP_TIMEOUT, Survey};
-use crate::client::{ClientError, NamedClient, propose_at_any};
+use crate::client::{ClientError, NamedClient};
+use crate::net::client::Answered;
 use crate::security::credentials::Credentials;
 use crate::world;
 use epaxos_protocol::command::{Command, Outcome};
@@ -27,6 +28,7 @@ pub struct ClusterClient {
     strangers: ReplicaSet,
     /// The replica that has answered last.
     last: usize,
+    next_number: Option<u64>,
     /// When the last lookup in the background began, and its task.
     lookup: (Instant, Option<RemoteHandle<Option<Directory>>>),
 }
@@ -34,7 +36,7 @@ pub struct ClusterClient {
 /// The addresses of the members, and the IDs whose address is foreign.
 type Directory = (Vec<String>, ReplicaSet);
 
-type Answer = Result<(usize, Outcome), ClientError>;
+type Answer = Result<(usize, Answered), ClientError>;
 
 impl ClusterClient {
     /// Creates a client that begins with these endpoints, R0 first, and waits `timeout` for each answer. It
@@ -53,6 +55,7 @@ impl ClusterClient {
             clients: Vec::new(),
             strangers: ReplicaSet::NONE,
             last: 0,
+            next_number: None,
             lookup,
         };
         client.follow(&(endpoints.to_vec(), ReplicaSet::NONE))?;
@@ -64,28 +67,55 @@ impl ClusterClient {
         self.clients.iter().map(|client| client.endpoint.to_string()).collect()
     }
 
-    /// Proposes the command of a named client at one replica, or else [at any](propose_at_any). Returns the
+    /// Proposes the command of a named client at one replica, or else [at any](super::propose_at_any). Returns the
     /// replica that has answered, and the outcome.
     pub async fn propose(
         &mut self,
         at: Option<ReplicaId>,
         command: &Command,
     ) -> Result<(ReplicaId, Outcome), ClientError> {
+        let (index, answer) = self.call(at, command).await?;
+        Ok((ReplicaId::from_index(index), answer.outcome))
+    }
+
+    /// Like [`propose`](Self::propose), for a command that nobody has sent before. If its number is too low for
+    /// its key, and it certainly had no effect, raises that number and sends it again.
+    pub async fn propose_new(
+        &mut self,
+        at: Option<ReplicaId>,
+        command: &mut Command,
+    ) -> Result<(ReplicaId, Outcome), ClientError> {
+        loop {
+            let (index, Answered { outcome, next_number }) = self.call(at, command).await?;
+            match next_number.filter(|next| *next > command.request.number) {
+                Some(next) => command.request.number = next,
+                None => return Ok((ReplicaId::from_index(index), outcome)),
+            }
+        }
+    }
+
+    /// Returns a number that would do for a new request, if the last answer was unknown and has named one.
+    pub fn next_number(&self) -> Option<u64> {
+        self.next_number
+    }
+
+    async fn call(&mut self, at: Option<ReplicaId>, command: &Command) -> Answer {
         self.follow_in_background()?;
         let (known, last) = (self.clients.clone(), self.last);
         let mut first = pin!(attempt(&known, self.strangers, at, last, command));
-        let (index, outcome) = tokio::select! {
+        let (index, answer) = tokio::select! {
             biased;
             answer = &mut first => answer?,
             endpoints = self.other_members(at) => {
                 self.follow(&endpoints)?;
                 let second = pin!(attempt(&self.clients, self.strangers, at, last, command));
                 let (answer, other) = futures::future::select(first, second).await.factor_first();
-                better(answer, other, command).await?
+                let (index, answer) = better(answer, other, command).await?;
+                (index, answer.repeated_if(true))
             }
         };
-        self.last = index;
-        Ok((ReplicaId::from_index(index), outcome))
+        (self.last, self.next_number) = (index, answer.next_number);
+        Ok((index, answer))
     }
 
     /// Completes when the members have another address for a request.
@@ -158,22 +188,22 @@ async fn attempt(
         let usable: Vec<_> = ids.iter().map(|id| clients[*id].clone()).collect();
         let first = ids.partition_point(|id| *id < last).checked_rem(ids.len());
         let first = first.ok_or(ClientError::NoReplica(Vec::new()))?;
-        let (index, outcome) = propose_at_any(&usable, first, command).await?;
-        return Ok((ids[index], outcome));
+        let (index, answer) = call_any(&usable, first, command).await?;
+        return Ok((ids[index], answer));
     };
     let client = clients
         .get(id.index())
         .filter(|_| !strangers.contains(id))
         .ok_or(ClientError::NoMember(id))?;
-    Ok((id.index(), client.propose_as(command).await?))
+    Ok((id.index(), client.call(command).await?))
 }
 
 /// Returns the result of two attempts, of which one has ended.
 async fn better(answer: Answer, other: impl Future<Output = Answer>, command: &Command) -> Answer {
     match answer {
-        Ok((_, ref outcome)) if is_complete(outcome) => answer,
+        Ok((_, ref first)) if is_complete(&first.outcome) => answer,
         Ok(_) => match timeout(PATIENCE, other).await {
-            Ok(Ok(other)) if is_complete(&other.1) => Ok(other),
+            Ok(Ok(other)) if is_complete(&other.1.outcome) => Ok(other),
             _ => answer,
         },
         Err(ClientError::Unsure(_)) => answer,

@@ -10,7 +10,7 @@ use futures::stream::FuturesUnordered;
 use tokio::time::{Instant, sleep_until};
 
 use crate::client::{ClientError, NamedClient, RETRY};
-use crate::net::client::CallError;
+use crate::net::client::{Answered, CallError};
 use epaxos_protocol::command::{Command, Outcome};
 
 /// Proposes a command of a named client at `clients[first]`, and at the following replicas whenever
@@ -21,6 +21,14 @@ pub async fn propose_at_any(
     first: usize,
     command: &Command,
 ) -> Result<(usize, Outcome), ClientError> {
+    call_any(clients, first, command).await.map(|(index, answer)| (index, answer.outcome))
+}
+
+pub(super) async fn call_any(
+    clients: &[NamedClient],
+    first: usize,
+    command: &Command,
+) -> Result<(usize, Answered), ClientError> {
     let (start, timeout) = (Instant::now(), clients[first].timeout);
     let patience = PATIENCE.min(timeout / u32::try_from(clients.len()).unwrap_or(u32::MAX));
     let deadline = start + timeout;
@@ -40,8 +48,8 @@ pub async fn propose_at_any(
             biased;
             () = sleep_until(end) => break,
             Some((index, result)) = calls.next() => {
-                if let Ok(outcome) = &result && is_complete(outcome) {
-                    return Ok((index, outcome.clone()));
+                if let Ok(answer @ Answered { outcome, .. }) = &result && is_complete(outcome) {
+                    return Ok((index, Answered::clone(answer)));
                 }
                 attempts.close(index, result);
                 let now = Instant::now();
@@ -79,7 +87,7 @@ struct Attempts<'a> {
     /// The replica whose turn is next.
     turn: usize,
     /// The best answer so far.
-    answer: Option<(usize, Outcome)>,
+    answer: Option<(usize, Answered)>,
     /// Whether a failed call may have reached its replica.
     maybe_received: bool,
 }
@@ -128,11 +136,11 @@ impl<'a> Attempts<'a> {
         index
     }
 
-    fn close(&mut self, index: usize, result: Result<Outcome, CallError>) {
+    fn close(&mut self, index: usize, result: Result<Answered, CallError>) {
         self.open[index] = false;
         match result {
-            Ok(Outcome::Unknown) if self.answer.is_some() => {}
-            Ok(outcome) => self.answer = Some((index, outcome)),
+            Ok(Answered { outcome: Outcome::Unknown, .. }) if self.answer.is_some() => {}
+            Ok(answer) => self.answer = Some((index, answer)),
             Err(error) => {
                 self.maybe_received |= error.may_take_effect();
                 self.errors[index] = Some(error);
@@ -140,9 +148,10 @@ impl<'a> Attempts<'a> {
         }
     }
 
-    fn result(self, command: &Command, after: Duration) -> Result<(usize, Outcome), ClientError> {
-        if let Some(answer) = self.answer {
-            return Ok(answer);
+    fn result(self, command: &Command, after: Duration) -> Result<(usize, Answered), ClientError> {
+        let is_unsure = self.maybe_received || self.open.contains(&true);
+        if let Some((index, answer)) = self.answer {
+            return Ok((index, answer.repeated_if(is_unsure)));
         }
         let failure = |index: usize, error: Option<&CallError>| {
             let endpoint = self.clients[index].endpoint.to_string();
@@ -157,7 +166,6 @@ impl<'a> Attempts<'a> {
             let errors = self.errors.iter().enumerate();
             ClientError::NoReplica(errors.map(|(index, it)| failure(index, it.as_ref())).collect())
         };
-        let is_unsure = self.maybe_received || self.open.contains(&true);
         let is_unsure = is_unsure && command.operation.is_write();
         Err(if is_unsure { ClientError::Unsure(Box::new(error)) } else { error })
     }

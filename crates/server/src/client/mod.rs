@@ -18,7 +18,7 @@ pub use self::cluster::ClusterClient;
 pub use self::failover::propose_at_any;
 pub use self::survey::find_members_and_strangers;
 pub use self::survey::{Survey, SurveyAnswer, find_members};
-use crate::net::client::{CallError, Connection};
+use crate::net::client::{Answered, CallError, Connection};
 use crate::security::credentials::Credentials;
 use epaxos_protocol::command::{Command, Operation, Outcome, RequestId};
 use epaxos_protocol::id::ReplicaId;
@@ -123,6 +123,10 @@ impl NamedClient {
 
     /// Proposes a command under its existing identity.
     pub async fn propose_as(&self, command: &Command) -> Result<Outcome, ClientError> {
+        Ok(self.call(command).await?.outcome)
+    }
+
+    async fn call(&self, command: &Command) -> Result<Answered, ClientError> {
         let (endpoint, deadline) = (self.endpoint.to_string(), Instant::now() + self.timeout);
         let mut error = ClientError::TimedOut { endpoint: endpoint.clone(), after: self.timeout };
         // Whether the replica may have received the request.
@@ -132,7 +136,7 @@ impl NamedClient {
             let limit = self.tells_deadline.then(|| end.saturating_duration_since(Instant::now()));
             let source = match timeout_at(end, self.connection.propose_within(command, limit)).await
             {
-                Ok(Ok(outcome)) => return Ok(outcome),
+                Ok(Ok(answer)) => return Ok(answer.repeated_if(maybe_received)),
                 // The connection has a timer of its own for such a call.
                 Ok(Err(CallError::Unreachable(_))) if limit.is_some() && Instant::now() >= end => {
                     maybe_received = true;

@@ -7,7 +7,8 @@ use futures::stream::BoxStream;
 use futures::{Stream, StreamExt, TryStreamExt};
 use tonic::metadata::MetadataValue;
 use tonic::transport::Channel;
-use tonic::{Code, ConnectError, Response, Status};
+use tonic::{Code, ConnectError, Request, Response, Status};
+use tower::util::MapResponse;
 
 use crate::net::answer_size;
 use crate::net::batching::Batching;
@@ -17,9 +18,9 @@ use crate::net::limits::{BATCH_MAX, IDENTITY_MAX, VALUE_MAX};
 use crate::net::link::reason;
 use crate::net::liveness::{Dialer, Distance};
 use crate::net::tls::TrustError;
-use crate::net::wire;
 use crate::net::wire::kv_client::KvClient;
 use crate::net::wire::replica_client::ReplicaClient;
+use crate::net::{heartbeat, next_number, wire};
 use crate::security::credentials::Credentials;
 use epaxos_protocol::command::{Client, Command, Operation, Outcome, RequestId};
 use epaxos_protocol::node::WatchUpdate;
@@ -63,6 +64,21 @@ pub struct Connection {
     batching: Batching,
 }
 
+/// The answer to a request.
+#[derive(Clone, Debug)]
+pub(crate) struct Answered {
+    pub outcome: Outcome,
+    /// A number that would do for a new request, if the outcome is unknown and none of the calls had an effect.
+    pub next_number: Option<u64>,
+}
+
+impl Answered {
+    /// Returns the answer to a request that another call may have delivered, if `is_repeated`.
+    pub fn repeated_if(self, is_repeated: bool) -> Self {
+        Self { next_number: self.next_number.filter(|_| !is_repeated), ..self }
+    }
+}
+
 /// Answers in any order, each with the number of its request.
 pub type Answers = BoxStream<'static, Result<(u64, Outcome), CallError>>;
 
@@ -96,7 +112,7 @@ impl Connection {
 
     /// Proposes one command.
     pub async fn propose(&self, command: &Command) -> Result<Outcome, CallError> {
-        self.propose_within(command, None).await
+        Ok(self.propose_within(command, None).await?.outcome)
     }
 
     /// Proposes one command, and tells the replica the time limit, if there is one.
@@ -104,7 +120,7 @@ impl Connection {
         &self,
         command: &Command,
         limit: Option<Duration>,
-    ) -> Result<Outcome, CallError> {
+    ) -> Result<Answered, CallError> {
         let request = || {
             let mut request = self.batching.request(write(command));
             if let Some(limit) = limit {
@@ -113,7 +129,9 @@ impl Connection {
             request
         };
         let answer = self.call(|mut stub| async move { stub.propose(request()).await }).await?;
-        answer.outcome.map(Into::into).ok_or(CallError::InvalidAnswer)
+        let next_number = next_number::read(answer.metadata());
+        let outcome = answer.into_inner().outcome.ok_or(CallError::InvalidAnswer)?.into();
+        Ok(Answered { outcome, next_number })
     }
 
     /// Proposes several commands as one instance.
@@ -124,7 +142,7 @@ impl Connection {
             request.metadata_mut().insert(answer_size::KEY, MetadataValue::from(ANSWER_MAX));
             stub.propose_batch(request).await
         };
-        let answers = self.call(propose).await?.answers;
+        let answers = self.call(propose).await?.into_inner().answers;
         let outcomes: Option<Vec<_>> =
             answers.into_iter().map(|answer| answer.outcome.map(Into::into)).collect();
         outcomes.filter(|outcomes| outcomes.len() == commands.len()).ok_or(CallError::InvalidAnswer)
@@ -134,8 +152,8 @@ impl Connection {
     async fn call<T, F: Future<Output = Result<Response<T>, Status>>>(
         &self,
         attempt: impl Fn(ReplicaClient<Channel>) -> F,
-    ) -> Result<T, CallError> {
-        Ok(send(|| attempt(self.stub.clone())).await?.into_inner())
+    ) -> Result<Response<T>, CallError> {
+        Ok(send(|| attempt(self.stub.clone())).await?)
     }
 
     /// Proposes commands as one instance. Returns the outcome of each command, or why it failed.
@@ -180,21 +198,26 @@ pub type Updates = BoxStream<'static, Result<WatchUpdate, CallError>>;
 
 /// A connection for watches. It opens on first use, and again after it breaks.
 #[derive(Debug)]
-pub struct WatchConnection(KvClient<Channel>);
+pub struct WatchConnection(Channel);
 
 impl WatchConnection {
     /// Like [`Connection::with_tls`].
     pub fn new(address: &str, credentials: Option<&Credentials>) -> Option<Self> {
         let dialer = Dialer::new(address, Distance::Network)?.with_tls(credentials, None);
-        Some(Self(KvClient::new(dialer.connect_lazy())))
+        Some(Self(dialer.connect_lazy()))
     }
 
-    /// Begins to watch the keys with a prefix.
+    /// Begins to watch the keys with a prefix. The updates end with an error if the replica falls silent.
     pub async fn watch(&self, prefix: &str) -> Result<Updates, CallError> {
-        let request = || wire::WatchRequest { prefix: prefix.to_owned() };
-        let responses =
-            send(|| async { self.0.clone().watch(request()).await }).await?.into_inner();
-        Ok(responses.err_into().try_filter_map(|it| std::future::ready(Ok(it.read()))).boxed())
+        let call = || {
+            let mut request = Request::new(wire::WatchRequest { prefix: prefix.to_owned() });
+            heartbeat::name(request.metadata_mut());
+            let mut stub = KvClient::new(MapResponse::new(self.0.clone(), heartbeat::expect));
+            async move { stub.watch(request).await }
+        };
+        let is_news = |it: &WatchUpdate| !matches!(it, WatchUpdate::Changes(all) if all.is_empty());
+        let read = move |it: wire::WatchResponse| std::future::ready(Ok(it.read().filter(is_news)));
+        Ok(send(call).await?.into_inner().err_into().try_filter_map(read).boxed())
     }
 }
 

@@ -19,7 +19,7 @@ use crate::net::convert::operations::{check_key, check_operation, check_value};
 use crate::net::convert::stream_dictionary::{DictionaryDecoder, DictionaryEncoder};
 use crate::net::invalid_message::{present, within};
 use crate::net::limits::{IDENTITY_MAX, ROUND_LIMIT, SLOT_LIMIT};
-use crate::net::wire;
+use crate::net::{next_number, wire};
 use epaxos_protocol::attributes::{Attributes, Dependencies};
 use epaxos_protocol::command::{Client, Command, Operation, Payload, RequestId};
 use epaxos_protocol::durable::Durable;
@@ -403,7 +403,13 @@ impl ClientRequest {
             }
             _ => None,
         };
-        Ok(Self { id: request, operation: operation(unchecked)? })
+        let operation = operation(unchecked)?;
+        match &request {
+            Some(id) if operation.is_write() && !next_number::is_permitted(id.number) => {
+                Err(InvalidMessage::TooLarge { what: "number of the request", found: id.number })
+            }
+            _ => Ok(Self { id: request, operation }),
+        }
     }
 }
 

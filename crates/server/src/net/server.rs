@@ -25,6 +25,7 @@ use tokio::sync::oneshot;
 use tokio::sync::watch::Receiver;
 use tokio_util::sync::CancellationToken;
 use tonic::Code;
+use tonic::Extensions;
 use tonic::Request;
 use tonic::Response;
 use tonic::Status;
@@ -65,7 +66,7 @@ use crate::net::wire::kv_server::KvServer;
 use crate::net::wire::members_server::MembersServer;
 use crate::net::wire::monitor_server::MonitorServer;
 use crate::net::wire::replica_server::{Replica, ReplicaServer};
-use crate::net::{answer_size, wire};
+use crate::net::{answer_size, next_number, wire};
 use crate::security::credentials::Credentials;
 use crate::world::Listener;
 use epaxos_protocol::command::{Operation, Outcome, Payload};
@@ -215,6 +216,9 @@ impl<C: Send + 'static> Service<C> {
     }
 
     fn reject_chunk(&self, what: &str, error: &ChunkError) -> Status {
+        if let Some(status) = error.downcast_ref::<Status>() {
+            return status.clone();
+        }
         match error.downcast_ref() {
             Some(FramingError::TooLarge(_)) => self.reject_size(what, error),
             _ => self.reject(what, error),
@@ -289,10 +293,10 @@ impl<C: Send + 'static> Service<C> {
         call: &AdmittedCall,
         request: Result<ClientRequest, InvalidMessage>,
         batching: Batching,
-    ) -> Result<Outcome, Status> {
+    ) -> Result<Charged<Outcome>, Status> {
         let request = request.map_err(|error| self.reject("request", &error))?;
         let outcomes = self.propose_all(call, vec![request], batching).await?;
-        Ok(outcomes.into_iter().next().expect("one request has one outcome").it)
+        Ok(outcomes.into_iter().next().expect("one request has one outcome"))
     }
 
     /// Forwards the messages of a peer to the replica until the stream ends. If the handshake has
@@ -396,7 +400,9 @@ impl<C: Send + 'static> Replica for Service<C> {
         let request = request.into_inner();
         let (identity, number) = (request.identity.clone(), request.number);
         let outcome = self.propose_one(&call, read(request), batching).await?;
-        Ok(Response::new(response(identity, number, outcome)))
+        let metadata = next_number::metadata(outcome.next_number);
+        let answer = response(identity, number, outcome.it);
+        Ok(Response::from_parts(metadata, answer, Extensions::default()))
     }
 
     async fn propose_batch(
@@ -411,10 +417,12 @@ impl<C: Send + 'static> Replica for Service<C> {
         let named: Vec<_> = named.collect();
         let requests = read_batch(proposals).map_err(|error| self.reject("batch", &error))?;
         let outcomes = self.propose_all(&call, requests, Batching::read(&metadata)).await?;
+        let metadata = next_number::metadata(outcomes.iter().filter_map(|it| it.next_number).max());
         let answers = named.into_iter().zip(outcomes);
         let answers =
             answers.map(|((identity, number), outcome)| response(identity, number, outcome.it));
-        Ok(Response::new(wire::ProposeBatchResponse { answers: answers.collect() }))
+        let answer = wire::ProposeBatchResponse { answers: answers.collect() };
+        Ok(Response::from_parts(metadata, answer, Extensions::default()))
     }
 
     type ProposeStreamStream = Answers;

@@ -70,7 +70,7 @@ mod tests {
             decode_commands(&encode_commands(std::slice::from_ref(&it))) == Some([it].into())
         };
         let sweep = Command::sweep(ReplicaId(1), 7);
-        assert!(passes(sweep.clone()));
+        assert!(passes(sweep.clone()) && passes(Command::forced_sweep(ReplicaId(1), 7)));
         assert!(!passes(Command { request: RequestId::named("ann", 7), ..sweep.clone() }));
         assert!(!passes(Command { operation: Operation::get(""), ..sweep.clone() }));
         assert!(!passes(Command { operation: Operation::put("", "1"), ..sweep }));

@@ -23,10 +23,10 @@ use tracing::error;
 
 use crate::admission::PeerAdmission;
 use crate::net::bounds::budget::Charge;
-use crate::net::limits;
 use crate::net::link::PeerLink;
 use crate::net::reachability::Contact;
 use crate::net::server::{Incoming, PendingRequest, Responder};
+use crate::net::{limits, next_number};
 use crate::replica::breakpoints::{Breakpoints, StopSignal};
 use crate::replica::clock::Clock;
 use crate::replica::driver::members::{Followed, for_all_ids};
@@ -43,7 +43,7 @@ use crate::replica::subscribers::Subscribers;
 use epaxos_core::control::error::ControlError;
 use epaxos_core::control::node_gate::NodeGate;
 use epaxos_core::observe::network::NetworkConditions;
-use epaxos_protocol::command::Key;
+use epaxos_protocol::command::{Key, Outcome};
 use epaxos_protocol::host::{Restartable, panic_message};
 use epaxos_protocol::id::{MessageId, ReplicaId};
 use epaxos_protocol::kv::Store;
@@ -351,8 +351,12 @@ impl Driver {
                     if last_answered.as_ref() != Some(&reply.command) {
                         self.stats.answer(&reply);
                     }
+                    let replica = self.node.host().replica();
+                    let next = replica.filter(|_| matches!(reply.outcome, Outcome::Unknown));
+                    let next =
+                        next.and_then(|it| it.next_number(&reply.command, next_number::limit()));
                     last_answered = Some(reply.command);
-                    responder.answer(reply.outcome);
+                    responder.answer_with(reply.outcome, next);
                 }
                 Action::Refuse(mut responder, why) => responder.reject(&why),
                 Action::Store(entry) => {

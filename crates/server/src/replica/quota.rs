@@ -1,16 +1,19 @@
 //! The quota of the store. A replica checks the requests of its own clients before it proposes them. It
 //! executes every decided command, since replicas with different quotas must reach the same state.
 
+use std::iter::Sum;
+
 use tracing::warn;
 
 use crate::net::convert::ClientRequest;
 use crate::net::server::PendingRequest;
 use crate::net::throttle::Throttle;
+use crate::replica::neighbours::count;
 use epaxos_protocol::command::{Command, Operation, Value};
 use epaxos_protocol::host::Restartable;
 use epaxos_protocol::kv::Store;
 use epaxos_protocol::node::Grouping;
-use epaxos_protocol::replica::Replica;
+use epaxos_protocol::replica::{Replica, record_growth_max};
 
 const LOG_TARGET: &str = "epaxos_tui::node::quota";
 
@@ -22,6 +25,10 @@ pub(super) struct StoreQuota {
     admitted: u64,
     refused: u64,
     log: Throttle,
+    /// The rounds for which the records have taken much room.
+    crowded: u32,
+    /// The looks in a row that have found many of them without a key.
+    wasteful: u32,
 }
 
 /// The size of a store, and its limit.
@@ -61,19 +68,18 @@ impl StoreQuota {
         let replica = host.replica().filter(|_| host.check_leads().is_ok());
         let (Some(replica), Some(max_bytes)) = (replica, self.max_bytes) else { return };
         let used = store_bytes(replica) + replica.backlog_bytes() + self.admitted;
-        let mut room = max_bytes.saturating_sub(used);
 
         // Far below the limit, no key needs a lookup.
-        let most: u64 = requests.iter().map(|it| growth_max(&it.request)).sum();
-        if most <= room {
-            self.admitted += most;
+        let most: Growth = requests.iter().map(|it| growth_in(&it.request, |_| None)).sum();
+        if used + most.values + most.records <= max_bytes {
+            self.admitted += most.values + most.records;
             return;
         }
-        let mut take = |bytes: u64| {
-            let fits = bytes <= room;
-            if fits {
-                (room, self.admitted) = (room - bytes, self.admitted + bytes);
-            }
+        let mut taken = 0;
+        let mut take = |Growth { values, records }| {
+            let fits = (values == 0 || used + taken + values <= max_bytes)
+                && (records == 0 || used + taken + records <= max_bytes + max_bytes / SLACK);
+            taken += if fits { values + records } else { 0 };
             fits
         };
         let growth_of = |it: &PendingRequest| growth(replica, &it.request);
@@ -82,52 +88,89 @@ impl StoreQuota {
             _ if take(requests.iter().map(growth_of).sum()) => Vec::new(),
             Grouping::Together | Grouping::Alone => std::mem::take(requests),
         };
+        self.admitted += taken;
         if refused.is_empty() {
             return;
         }
+        let records = match replica.long_record_bytes() {
+            0 => String::new(),
+            bytes => format!(", and keeps {bytes} of them to recognize repeated writes"),
+        };
         let why = format!(
-            "the store of {} has no room for a write: it uses {} of {max_bytes} bytes; delete keys, or \
-             raise --max-store-bytes",
+            "the store of {} has no room for a write: it uses {} of {max_bytes} bytes{records}; delete \
+             keys, or raise --max-store-bytes",
             host.id(),
-            store_bytes(replica) + replica.backlog_bytes() + self.admitted,
+            used + taken,
         );
         self.log.log(|more| warn!(target: LOG_TARGET, "{why}{more}"));
         self.refused += refused.len() as u64;
-        for mut request in refused {
-            request.responder.reject_as_full(&why);
+        // Another replica may have the same request open.
+        let caveat = "an earlier call with the same identity and number may still take effect";
+        let for_named = format!("{why}; {caveat}");
+        for PendingRequest { request, mut responder } in refused {
+            responder.reject_as_full(if request.id.is_some() { &for_named } else { &why });
         }
+    }
+
+    /// Returns whether the replica should force a sweep now. Call this in each round. An ordinary sweep
+    /// needs thousands of deleted keys, and far fewer long records can fill the store.
+    pub fn needs_sweep(&mut self, replica: &Replica<Store>) -> bool {
+        let Some(max_bytes) = self.max_bytes else { return false };
+        let is_much = |bytes| bytes > max_bytes / SLACK;
+        let is_crowded =
+            store_bytes(replica) > max_bytes / 2 && is_much(replica.long_record_bytes());
+        if !count(&mut self.crowded, is_crowded).is_multiple_of(ROUNDS_PER_LOOK) {
+            return false;
+        }
+        // Each replica waits longer than the one before it, so that usually one proposes.
+        let looks = count(&mut self.wasteful, is_crowded && is_much(replica.sweepable_bytes()));
+        looks > 3 * u32::from(replica.id().0)
     }
 }
 
-/// Returns the approximate memory of the store, in bytes. Records beyond the keys do not count: sweeps
-/// bound them, and a store without room could never reach its next sweep.
+/// Returns the approximate memory of the store, in bytes. Short records beyond the keys do not count:
+/// sweeps bound them, and a store without room could never reach its next sweep.
 fn store_bytes(replica: &Replica<Store>) -> u64 {
     let store = replica.machine();
     let records = replica.write_records().min(store.len()) as u64;
-    store.bytes() + store.len() as u64 * KEY_BYTES + records * RECORD_BYTES
+    store.bytes()
+        + store.len() as u64 * KEY_BYTES
+        + records * RECORD_BYTES
+        + replica.long_record_bytes()
 }
 
-/// Returns the bytes that a request adds to the store if its keys are new.
-fn growth_max(request: &ClientRequest) -> u64 {
-    growth_in(request, |_| None)
+/// The most bytes that a request adds to the store.
+#[derive(Clone, Copy, Debug, Default)]
+struct Growth {
+    /// For keys and values.
+    values: u64,
+    /// For the record of a named write. These may exceed the quota a little, so that a full store still
+    /// accepts writes that do not let a value grow.
+    records: u64,
 }
 
-/// Returns the bytes that a request adds to the present store. A repetition adds none: its client must
-/// learn the outcome of the first request.
-fn growth(replica: &Replica<Store>, request: &ClientRequest) -> u64 {
-    let ClientRequest { id, operation } = request;
-    let bytes = growth_in(request, |key| replica.machine().get(key).map(Value::len));
-    let command = id.clone().map(|request| Command { request, operation: operation.clone() });
-    if bytes > 0 && command.is_some_and(|command| replica.is_repetition(&command)) {
-        0
-    } else {
-        bytes
+impl Sum for Growth {
+    fn sum<I: Iterator<Item = Self>>(all: I) -> Self {
+        all.fold(Self::default(), |sum, it| Self {
+            values: sum.values + it.values,
+            records: sum.records + it.records,
+        })
     }
 }
 
-/// Returns the most bytes that a request adds to a store whose values have these lengths. A transaction
-/// may take either branch.
-fn growth_in(request: &ClientRequest, length_of: impl Fn(&str) -> Option<usize>) -> u64 {
+/// Returns the growth of the present store. A repetition adds nothing: its client must learn the outcome of
+/// the first request.
+fn growth(replica: &Replica<Store>, request: &ClientRequest) -> Growth {
+    let ClientRequest { id, operation } = request;
+    let command = id.clone().map(|request| Command { request, operation: operation.clone() });
+    if command.is_some_and(|command| replica.is_repetition(&command)) {
+        return Growth::default();
+    }
+    growth_in(request, |key| replica.machine().get(key).map(Value::len))
+}
+
+/// Returns the growth of a store whose values have these lengths. A transaction may take either branch.
+fn growth_in(request: &ClientRequest, length_of: impl Fn(&str) -> Option<usize>) -> Growth {
     let record = if request.id.is_some() { RECORD_BYTES } else { 0 };
     let of_put = |operation: &Operation| {
         let Operation::Put(key, value) = operation else { return 0 };
@@ -136,12 +179,24 @@ fn growth_in(request: &ClientRequest, length_of: impl Fn(&str) -> Option<usize>)
             None => operation.size() as u64 + KEY_BYTES + record,
         }
     };
-    let Operation::Transaction(transaction) = &request.operation else {
-        return of_put(&request.operation);
+    let values = match &request.operation {
+        Operation::Transaction(it) => {
+            let of_branch = |succeeded| it.branch(succeeded).iter().map(&of_put).sum::<u64>();
+            of_branch(true).max(of_branch(false))
+        }
+        // This is how a client makes room.
+        Operation::Delete(key) if length_of(key).is_some() => return Growth::default(),
+        operation => of_put(operation),
     };
-    let of_branch = |succeeded| transaction.branch(succeeded).iter().map(&of_put).sum::<u64>();
-    of_branch(true).max(of_branch(false))
+    let records = request.id.as_ref().map_or(0, |id| record_growth_max(id, &request.operation));
+    Growth { values, records }
 }
+
+/// Records may exceed the quota by this part of it. Those of deleted keys may take as much without a sweep.
+const SLACK: u64 = 16;
+
+/// The rounds between two looks at the records, about a second. A look reads all of them.
+const ROUNDS_PER_LOOK: u32 = 7;
 
 /// The memory for a key in the store besides its text and its value, in bytes.
 const KEY_BYTES: u64 = 192;

@@ -170,11 +170,19 @@ impl Worker {
 /// Returns a batch of puts whose keys and values have `bytes` together. They are no part of the history.
 pub fn large_batch(count: usize, bytes: usize) -> Vec<Command> {
     let value = Value::from(vec![b'v'; bytes / count - "big0000".len()]);
-    let put = |number| Command {
-        request: RequestId::anonymous(ReplicaId(0), 0),
-        operation: Operation::Put(format!("big{number:04}").into(), value.clone()),
-    };
-    (0..count).map(put).collect()
+    let put = |number| Operation::Put(format!("big{number:04}").into(), value.clone());
+    (0..count).map(put).map(anonymous).collect()
+}
+
+pub fn anonymous(operation: Operation) -> Command {
+    Command { request: RequestId::anonymous(ReplicaId(0), 0), operation }
+}
+
+/// Sends puts at once on one connection. Returns how many succeed.
+pub async fn flood(host: Host, count: usize, bytes: usize) -> usize {
+    let (connection, put) = (connect(host), anonymous(Operation::put("flood", &"v".repeat(bytes))));
+    let answers = futures::future::join_all((0..count).map(|_| connection.propose(&put))).await;
+    answers.iter().flatten().count()
 }
 
 /// Sends a batch at or near the limits.

@@ -13,12 +13,14 @@ mod faults;
 #[path = "../../../../tests/support/faulty_disk.rs"]
 #[expect(dead_code, reason = "other tests use the rest")]
 mod faulty_disk;
+mod isolation;
 mod log;
 mod network;
 mod operator;
 mod plan;
 mod process;
 mod readiness;
+mod records;
 mod run;
 mod scene;
 mod search;

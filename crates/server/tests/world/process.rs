@@ -88,10 +88,6 @@ impl Process {
         self.state().tasks.is_some()
     }
 
-    pub fn is_frozen(&self) -> bool {
-        self.state().frozen.is_some()
-    }
-
     /// Whether it runs, and its disk too.
     pub fn works(&self) -> bool {
         let state = self.state();

@@ -25,6 +25,7 @@ pub enum Property {
     MajorityServes,
     ReadyMeansServing,
     WatchIsCurrent,
+    ClientsAreIsolated,
     CommandsTellTheTruth,
     Repair,
 }

@@ -199,7 +199,7 @@ impl Run {
         join_all(self.cluster.machines.iter().map(check)).await.into_iter().collect()
     }
 
-    /// Checks that the watches of all replicas that are not frozen agree with each other, and then with a list.
+    /// Checks that the watches of all running replicas agree with each other, and then with a list.
     /// The list comes last, since it makes each replica look for all earlier writes.
     async fn check_watches(&mut self) -> Result<(), Stop> {
         let (mut start, mut listed) = (Instant::now(), None);
@@ -207,7 +207,7 @@ impl Run {
             let truth = Truth::of(&self.cluster);
             let runs = |host: &Host| {
                 let machine = self.cluster.machines.get(host);
-                machine.and_then(Machine::process).is_some_and(|it| !it.is_frozen())
+                machine.and_then(Machine::process).is_some()
                     && !matches!(machine.map(|it| it.origin), Some(Origin::Empty))
             };
             let current = self.watches.iter().filter(|it| runs(it.0));
@@ -280,7 +280,8 @@ impl Run {
             return Err(Property::CommandsTellTheTruth
                 .violated(format!("all are ready, but only {serving:?} serve")));
         }
-        self.check_backup(serving[0]).await
+        self.check_backup(serving[0]).await?;
+        self.check_isolation(serving[0]).await
     }
 
     /// Checks that no replica with the wrong folder is ready where the members look for one.

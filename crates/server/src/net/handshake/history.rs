@@ -41,7 +41,7 @@ pub const TRANSACTING: &str = "epaxos-transacting";
 
 /// The features of this program. With `fence`, a replica covers the instances that it has forgotten.
 /// With `history`, it sends the keys of this module.
-pub const FEATURES: [&str; 5] = ["fence", "history", SWEEP, TRANSACTIONS, MEMBERS];
+pub const FEATURES: [&str; 6] = ["fence", "history", SWEEP, TRANSACTIONS, MEMBERS, FORCED_SWEEP];
 
 /// The feature of a replica that can take part in a change of the members.
 pub const MEMBERS: &str = "members";
@@ -51,6 +51,9 @@ pub const TRANSACTIONS: &str = "transactions";
 
 /// The feature of a replica that can execute sweeps.
 pub const SWEEP: &str = "sweep";
+
+/// The feature of a replica that can execute forced sweeps.
+pub(crate) const FORCED_SWEEP: &str = "forced-sweep";
 
 /// The incarnations of the founders of a cluster, as far as one replica knows. No change of the members
 /// alters it.

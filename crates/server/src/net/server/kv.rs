@@ -1,29 +1,30 @@
 //! The service `Kv`, for clients of the store.
 
-use tonic::{Request, Response, Status};
+use tonic::{Code, Request, Response, Status};
 
 use super::Incoming;
-use super::watch::{PendingWatch, WatchResponses};
+use super::responder::Charged;
+use super::watch::{PendingWatch, WatchReceiver, WatchResponses};
 use super::{Service, admitted_call};
 use crate::net::batching::Batching;
 use crate::net::bounds::calls::AdmittedCall;
 use crate::net::convert::{ClientRequest, InvalidMessage};
-use crate::net::wire;
 use crate::net::wire::kv_server::Kv;
-use epaxos_protocol::command::{Key, Listing, Operation, Outcome, Transaction, Value};
+use crate::net::{heartbeat, next_number, wire};
+use epaxos_protocol::command::{Key, Listing, Operation, Outcome, Transaction, Value, shown};
 use tokio::sync::oneshot;
 
 impl<C: Send + 'static> Service<C> {
     /// Reads through the log, so that the store has all completed writes, and then begins a watch.
-    async fn open_watch(&self, call: AdmittedCall, prefix: &str) -> Result<WatchResponses, Status> {
+    async fn open_watch(&self, call: &AdmittedCall, prefix: &str) -> Result<WatchReceiver, Status> {
         let barrier = Listing { limit: 1, ..Listing::of(prefix) };
         let barrier = ClientRequest::read(String::new(), None, Ok(barrier.into()));
-        self.propose_one(&call, barrier, Batching::Allowed).await?;
+        self.propose_one(call, barrier, Batching::Allowed).await?;
+        call.release_answer();
         let (answer, answered) = oneshot::channel();
         let pending = PendingWatch { prefix: prefix.into(), answer };
         self.queue.send(Incoming::Watch(pending)).await.map_err(|_| self.stopped())?;
-        let receiver = answered.await.map_err(|_| self.stopped())??;
-        Ok(receiver.into_responses(call, self.stopped()))
+        answered.await.map_err(|_| self.stopped())?
     }
 }
 
@@ -36,9 +37,7 @@ impl<C: Send + 'static> Kv for Service<C> {
         let call = admitted_call(&request);
         let wire::PutRequest { key, value, identity, number } = request.into_inner();
         let put = Operation::Put(key.into(), value.into());
-        let request = ClientRequest::read(identity, number, Ok(put.clone()));
-        let outcome = self.propose_one(&call, request, Batching::Allowed).await?;
-        check_known(&outcome, Some(put.key()))?;
+        self.write(&call, ClientRequest::read(identity, number, Ok(put))).await?;
         Ok(Response::new(wire::PutResponse {}))
     }
 
@@ -50,7 +49,7 @@ impl<C: Send + 'static> Kv for Service<C> {
         let wire::GetRequest { key, identity, number } = request.into_inner();
         let get = Operation::Get(key.into());
         let request = ClientRequest::read(identity, number, Ok(get.clone()));
-        match self.propose_one(&call, request, Batching::Allowed).await? {
+        match self.propose_one(&call, request, Batching::Allowed).await?.it {
             Outcome::Found(value) => Ok(Response::new(wire::GetResponse { value: value.to_vec() })),
             _ => Err(Status::not_found(format!("the key {} has no value", quoted(get.key())))),
         }
@@ -63,9 +62,7 @@ impl<C: Send + 'static> Kv for Service<C> {
         let call = admitted_call(&request);
         let wire::DeleteRequest { key, identity, number } = request.into_inner();
         let delete = Operation::Delete(key.into());
-        let request = ClientRequest::read(identity, number, Ok(delete.clone()));
-        let outcome = self.propose_one(&call, request, Batching::Allowed).await?;
-        check_known(&outcome, Some(delete.key()))?;
+        self.write(&call, ClientRequest::read(identity, number, Ok(delete))).await?;
         Ok(Response::new(wire::DeleteResponse {}))
     }
 
@@ -101,7 +98,7 @@ impl<C: Send + 'static> Kv for Service<C> {
         let wire::ListRequest { prefix, after, limit } = request.into_inner();
         let listing = Listing::from(wire::List { prefix, after, limit });
         let request = ClientRequest::read(String::new(), None, Ok(listing.into()));
-        let Outcome::Listed(page) = self.propose_one(&call, request, Batching::Allowed).await?
+        let Outcome::Listed(page) = self.propose_one(&call, request, Batching::Allowed).await?.it
         else {
             return Err(Status::unknown("the replica has answered a list without a page"));
         };
@@ -116,11 +113,32 @@ impl<C: Send + 'static> Kv for Service<C> {
         &self,
         request: Request<wire::WatchRequest>,
     ) -> Result<Response<WatchResponses>, Status> {
-        self.open_watch(admitted_call(&request), &request.get_ref().prefix).await.map(Response::new)
+        let receiver = self.open_watch(&admitted_call(&request), &request.get_ref().prefix).await?;
+        let has_heartbeats = heartbeat::is_named(request.metadata());
+        let mut response = Response::new(receiver.into_responses(has_heartbeats, self.stopped()));
+        if has_heartbeats {
+            heartbeat::name(response.metadata_mut());
+        }
+        Ok(response)
     }
 }
 
 impl<C: Send + 'static> Service<C> {
+    /// Proposes a request that may write, unless it is invalid, and waits for a known outcome.
+    async fn write(
+        &self,
+        call: &AdmittedCall,
+        request: Result<ClientRequest, InvalidMessage>,
+    ) -> Result<Outcome, Status> {
+        let key = request.as_ref().ok().and_then(|it| only_written_key(&it.operation)).cloned();
+        match self.propose_one(call, request, Batching::Allowed).await? {
+            Charged { it: Outcome::Unknown, next_number, .. } => {
+                Err(unknown(key.as_ref(), next_number))
+            }
+            known => Ok(known.it),
+        }
+    }
+
     /// Proposes a transaction, unless it is invalid, and waits for its result.
     async fn transact(
         &self,
@@ -130,10 +148,7 @@ impl<C: Send + 'static> Service<C> {
         transaction: Result<Transaction, InvalidMessage>,
     ) -> Result<wire::TransactionResult, Status> {
         let request = ClientRequest::read(identity, number, transaction.map(Operation::from));
-        let key = request.as_ref().ok().and_then(|it| only_written_key(&it.operation)).cloned();
-        let outcome = self.propose_one(call, request, Batching::Allowed).await?;
-        check_known(&outcome, key.as_ref())?;
-        match outcome {
+        match self.write(call, request).await? {
             Outcome::Transacted(result) => Ok((&*result).into()),
             _ => Err(Status::unknown("the replica has answered a transaction without a result")),
         }
@@ -146,26 +161,25 @@ fn only_written_key(operation: &Operation) -> Option<&Key> {
     operation.accesses().all(|(other, is_write)| !is_write || other == key).then_some(key)
 }
 
-/// Returns an error if the replica no longer knows whether a write took effect. Repeating the call
-/// does not help. `key` is the only key that would show the effect, if there is one.
-fn check_known(outcome: &Outcome, key: Option<&Key>) -> Result<(), Status> {
-    match outcome {
-        Outcome::Unknown => Err(Status::failed_precondition(format!(
-            "this call had no effect, and the replica no longer knows whether an earlier call with \
-             the same identity and number had one; read {}, and if the write is still needed, \
-             send it under a higher number",
-            key.map_or_else(|| "the keys that it writes".to_owned(), |key| quoted(key))
-        ))),
-        _ => Ok(()),
-    }
+/// Returns the error for a write of which the replica no longer knows whether it took effect. `key` is the
+/// only key that would show the effect, if there is one.
+fn unknown(key: Option<&Key>, next: Option<u64>) -> Status {
+    let text = format!(
+        "this call had no effect, and the replica no longer knows whether an earlier call with the same \
+         identity and number had one; if there was such a call, read {}, and if the write is still \
+         needed, send it {}",
+        key.map_or_else(|| "the keys that it writes".to_owned(), |key| quoted(key)),
+        next.map_or("without an identity".to_owned(), |it| format!("under a higher number: {it}"))
+    );
+    Status::with_metadata(Code::FailedPrecondition, text, next_number::metadata(next))
 }
 
 /// Quotes a key for a status message, and shortens a long one. Otherwise the status could exceed
 /// the client's size limit, and the client would report that limit instead.
 fn quoted(key: &str) -> String {
     match key.char_indices().nth(QUOTED_MAX) {
-        None => format!("{key:?}"),
-        Some((end, _)) => format!("{:?}...", &key[..end]),
+        None => shown::quoted(key),
+        Some((end, _)) => format!("{}...", shown::quoted(&key[..end])),
     }
 }
 
@@ -178,7 +192,7 @@ mod tests {
 
     #[test]
     fn an_unknown_outcome_quotes_the_start_of_its_key() {
-        let status = check_known(&Outcome::Unknown, Some(&"€".repeat(1365).into())).unwrap_err();
+        let status = unknown(Some(&"€".repeat(1365).into()), None);
         assert_eq!(status.message().matches('€').count(), QUOTED_MAX);
     }
 
@@ -189,7 +203,7 @@ mod tests {
             let then = vec![Operation::get("b"), Operation::put("z", "1")];
             let transaction = Transaction::new(vec![], then, vec![Operation::put(otherwise, "1")]);
             let operation = Operation::from(transaction.unwrap());
-            let status = check_known(&Outcome::Unknown, only_written_key(&operation)).unwrap_err();
+            let status = unknown(only_written_key(&operation), None);
             assert!(status.message().contains(advice), "{status}");
         }
     }

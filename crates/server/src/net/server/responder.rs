@@ -51,6 +51,8 @@ pub(super) type StreamAnswer = Result<(String, Option<u64>, Charged<Outcome>), S
 #[derive(Debug)]
 pub(super) struct Charged<T> {
     pub it: T,
+    /// If the outcome is unknown, a number that would do for a new request.
+    pub next_number: Option<u64>,
     /// For the request.
     _request: Arc<Charge>,
     /// For the value in the answer.
@@ -78,11 +80,17 @@ impl Responder {
     }
 
     /// Sends the answer, if the client still waits.
-    pub fn answer(mut self, outcome: Outcome) {
+    pub fn answer(self, outcome: Outcome) {
+        self.answer_with(outcome, None);
+    }
+
+    /// Like [`answer`](Self::answer), and names a number that would do for a new request.
+    pub(crate) fn answer_with(mut self, outcome: Outcome, next_number: Option<u64>) {
         let bytes = outcome.size();
         // The value is in memory already, so it is charged even if the budget is exhausted.
         let value = (bytes > UNCHARGED_MAX).then(|| self.client.requests().force(bytes));
-        let outcome = Charged { it: outcome, _request: self.charge.clone(), _value: value };
+        let outcome =
+            Charged { it: outcome, next_number, _request: self.charge.clone(), _value: value };
         match self.channel.take() {
             // Sending fails if the client has left.
             Some(AnswerChannel::Unary(sender)) => drop(sender.send(Ok(outcome))),
@@ -98,7 +106,7 @@ impl Responder {
         self.fail(Status::unavailable(why));
     }
 
-    /// Tells the client that the request has no effect, because the store is full.
+    /// Tells the client that this call has no effect, because the store is full.
     pub fn reject_as_full(&mut self, why: &str) {
         self.fail(Status::resource_exhausted(why));
     }

@@ -1,15 +1,19 @@
 //! `Kv.Watch`: a stream of the updates that the event loop offers.
+//!
+//! A watch takes nothing from the budgets, since its client may never read. It holds one update, and a replica
+//! has few watches.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use futures::StreamExt;
 use futures::stream::BoxStream;
 use tokio::sync::mpsc::error::TrySendError;
 use tokio::sync::{Notify, mpsc, oneshot};
+use tokio::time::timeout;
 use tonic::Status;
 
-use crate::net::bounds::calls::AdmittedCall;
-use crate::net::wire;
+use crate::net::{heartbeat, wire};
 use epaxos_protocol::command::Key;
 use epaxos_protocol::node::WatchUpdate;
 
@@ -35,9 +39,10 @@ impl PendingWatch {
     /// Opens the stream. It notifies `wake` when it has room again, or has ended.
     pub fn accept(self, wake: Arc<Notify>) -> WatchSender {
         let (sender, updates) = mpsc::channel(1);
+        let is_silent = Arc::<AtomicBool>::default();
         // If the client has left, this closes the stream.
-        self.answer.send(Ok(WatchReceiver { updates, wake })).ok();
-        WatchSender(sender)
+        self.answer.send(Ok(WatchReceiver { updates, wake, is_silent: is_silent.clone() })).ok();
+        WatchSender { sender, is_silent }
     }
 
     /// Ends the call with an error.
@@ -48,12 +53,15 @@ impl PendingWatch {
 
 /// The event loop's end of a watch.
 #[derive(Debug)]
-pub struct WatchSender(mpsc::Sender<Offered>);
+pub struct WatchSender {
+    sender: mpsc::Sender<Offered>,
+    is_silent: Arc<AtomicBool>,
+}
 
 impl WatchSender {
     /// Sends the result of `next` if the stream has room. Returns whether the watch continues.
     pub fn offer(&self, next: impl FnOnce() -> Option<Offered>) -> bool {
-        match self.0.try_reserve() {
+        match self.sender.try_reserve() {
             Ok(room) => next().is_none_or(|offered| {
                 let continues = offered.is_ok();
                 room.send(offered);
@@ -63,12 +71,18 @@ impl WatchSender {
             Err(TrySendError::Closed(())) => false,
         }
     }
+
+    /// Returns whether the client has become due for a heartbeat since the last call.
+    pub(crate) fn take_silence(&self) -> bool {
+        self.is_silent.swap(false, Ordering::Relaxed)
+    }
 }
 
 #[derive(Debug)]
 pub(super) struct WatchReceiver {
     updates: mpsc::Receiver<Offered>,
     wake: Arc<Notify>,
+    is_silent: Arc<AtomicBool>,
 }
 
 impl Drop for WatchReceiver {
@@ -80,17 +94,28 @@ impl Drop for WatchReceiver {
 
 impl WatchReceiver {
     /// Returns the responses. They end with `stopped` if the event loop does.
-    pub(super) fn into_responses(self, call: AdmittedCall, stopped: Status) -> WatchResponses {
-        let state = (self, call, stopped);
-        let responses = futures::stream::try_unfold(state, |(mut receiver, call, stopped)| async {
-            // The transport asks for the next response after it has passed on the previous one.
-            call.release_answer();
-            let offered = receiver.updates.recv().await.ok_or_else(|| stopped.clone())?;
-            receiver.wake.notify_one();
-            let update = offered.map_err(|why| Status::unavailable(&*why))?;
-            call.answer(update.size()).await;
-            Ok(Some((update.into(), (receiver, call, stopped))))
-        });
+    pub(super) fn into_responses(self, has_heartbeats: bool, stopped: Status) -> WatchResponses {
+        let responses =
+            futures::stream::try_unfold((self, stopped), move |(mut this, stopped)| async move {
+                let offered = this.next(has_heartbeats).await.ok_or_else(|| stopped.clone())?;
+                this.wake.notify_one();
+                let update = offered.map_err(|why| Status::unavailable(&*why))?;
+                Ok(Some((update.into(), (this, stopped))))
+            });
         responses.boxed()
+    }
+
+    /// Waits for an update. A heartbeat comes from the event loop too, so it shows that the loop runs.
+    async fn next(&mut self, has_heartbeats: bool) -> Option<Offered> {
+        if !has_heartbeats {
+            return self.updates.recv().await;
+        }
+        loop {
+            if let Ok(offered) = timeout(heartbeat::INTERVAL, self.updates.recv()).await {
+                return offered;
+            }
+            self.is_silent.store(true, Ordering::Relaxed);
+            self.wake.notify_one();
+        }
     }
 }

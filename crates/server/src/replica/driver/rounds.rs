@@ -6,6 +6,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use crate::net::handshake::Handshake;
+use crate::net::handshake::history::FORCED_SWEEP;
 use crate::net::pulse::{Pulse, Role};
 use crate::net::reachability::PROBE_INTERVAL;
 use crate::replica::driver::Driver;
@@ -90,6 +91,7 @@ impl Driver {
                 self.node.point_out_withheld(now);
             }
             self.end_stale_watches();
+            self.free_records(now);
         }
         self.rounds.vitals.pulse.set(Some(self.pulse()));
         let figures = (!self.node.has_room()).then(|| (self.status(), self.statistics()));
@@ -145,6 +147,18 @@ impl Driver {
         let waited = PROBE_INTERVAL * count(&mut self.rounds.unready, why.is_some());
         if let Some(why) = why.filter(|_| waited >= WATCH_WAIT_MAX) {
             self.node.end_watches(&why);
+        }
+    }
+
+    /// Forces a sweep if the records of deleted keys take room from the quota, and all peers can execute it.
+    fn free_records(&mut self, now: Time) {
+        let (Some(replica), Some(linker)) = (self.node.host().replica(), &self.linker) else {
+            return;
+        };
+        let can_execute =
+            |peer| linker.admission.features_of(peer).iter().flatten().any(|it| it == FORCED_SWEEP);
+        if self.quota.needs_sweep(replica) && self.peers().iter().all(can_execute) {
+            self.node.force_sweep(now);
         }
     }
 

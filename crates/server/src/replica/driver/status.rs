@@ -41,7 +41,7 @@ impl Driver {
     }
 
     /// Returns whether the replica serves clients. It needs a majority for that.
-    fn health(&self) -> Health {
+    pub(super) fn health(&self) -> Health {
         if let Some(by) = self.monitors.crashed_by() {
             return Health::Failed(format!("{} is crashed by monitor {by}", self.id()).into());
         }

@@ -5,9 +5,10 @@ use std::sync::Arc;
 use tokio::sync::Notify;
 use tonic::Status;
 
+use crate::net::health::Health;
 use crate::net::server::{PendingWatch, WatchSender};
 use crate::replica::driver::Driver;
-use epaxos_protocol::node::{WatchId, WatchRefusal};
+use epaxos_protocol::node::{WatchId, WatchRefusal, WatchUpdate};
 
 /// The streams of the watches.
 #[derive(Debug, Default)]
@@ -37,18 +38,23 @@ impl Driver {
         }
     }
 
-    /// Reads at most one page, and sends one update to each stream that has room.
+    /// Reads at most one page, and sends one update or heartbeat to each stream that has room.
     pub(super) fn serve_watchers(&mut self) {
-        let Self { node, watchers: Watchers { streams, wake }, clock, .. } = self;
-        if node.read_watched_page(clock.now()) {
-            wake.notify_one();
+        let mut streams = std::mem::take(&mut self.watchers.streams);
+        if self.node.read_watched_page(self.clock.now()) {
+            self.watchers.wake.notify_one();
         }
         streams.retain(|(id, stream)| {
-            let continues = stream.offer(|| node.next_update(*id).transpose());
+            let continues = stream.offer(|| {
+                let (update, is_silent) = (self.node.next_update(*id), stream.take_silence());
+                let is_due = is_silent && self.health() == Health::Ready;
+                update.transpose().or(is_due.then_some(Ok(WatchUpdate::Changes(Vec::new()))))
+            });
             if !continues {
-                node.unwatch(*id);
+                self.node.unwatch(*id);
             }
             continues
         });
+        self.watchers.streams = streams;
     }
 }

@@ -1,0 +1,139 @@
+//! The records of named writes: their memory, and the numbers that they permit.
+
+use std::time::Duration;
+
+use epaxos_protocol::command::{Command, Operation, Outcome, RequestId, Transaction};
+use epaxos_protocol::thresholds::Thresholds;
+use epaxos_server::net::client::CallError;
+use epaxos_server::{ClientError, ClusterClient, ClusterOptions};
+use tokio::time::sleep;
+
+use crate::clients::{anonymous, connect};
+use crate::cluster::default_options;
+use crate::network::Host;
+use crate::scene::{Scene, millis, play};
+
+const QUOTA: u32 = 200_000;
+
+fn named(client: &str, number: u64, operation: Operation) -> Command {
+    Command { request: RequestId::named(client, number), operation }
+}
+
+fn with_quota() -> ClusterOptions {
+    ClusterOptions { max_store_bytes: Some(QUOTA.into()), ..default_options(3) }
+}
+
+/// Returns options with which a record drops a client after two further writes.
+fn with_short_records() -> ClusterOptions {
+    let thresholds = Thresholds::from_named([("remembered-writes", 1), ("remembered-clients", 1)]);
+    ClusterOptions { thresholds: thresholds.unwrap(), ..default_options(3) }
+}
+
+impl Scene {
+    async fn send(&self, host: Host, command: Command) -> Result<Outcome, CallError> {
+        self.client.run(async move { connect(host).propose(&command).await }).await
+    }
+
+    /// Sends a command with a client of the whole cluster. Returns its last number, too.
+    async fn send_new(&self, mut command: Command) -> (Result<Outcome, ClientError>, u64) {
+        let config = self.config.clone();
+        let sending = self.client.run(async move {
+            let mut client = ClusterClient::connect(&config, None, Duration::from_secs(3)).unwrap();
+            (client.propose_new(None, &mut command).await.map(|it| it.1), command.request.number)
+        });
+        sending.await
+    }
+
+    /// Lets three clients write `x` under one number.
+    async fn raise_floor(&self, number: u64) {
+        for client in ["a", "b", "c"] {
+            let put = named(client, number, Operation::put("x", client));
+            assert_eq!(self.send(0, put).await, Ok(Outcome::Written));
+        }
+    }
+}
+
+/// Returns a transaction whose result takes 900 bytes, and that writes one of four keys.
+fn read_and_write(number: u64, round: u64) -> Command {
+    let write = Operation::put(&format!("{round}/{}", number % 4), "v");
+    let transaction = Transaction::new(Vec::new(), vec![Operation::get("read"), write], Vec::new());
+    named("ann", 1000 * round + number, transaction.unwrap().into())
+}
+
+#[test]
+fn records_count_towards_the_quota_until_their_keys_are_deleted() {
+    play(with_quota(), async |scene| {
+        scene.send(0, anonymous(Operation::put("read", &"v".repeat(900)))).await.unwrap();
+        for round in 0..2 {
+            let mut number = 0;
+            let refusal = loop {
+                match scene.send(0, read_and_write(number, round)).await {
+                    Ok(_) => number += 1,
+                    Err(refusal) => break refusal.to_string(),
+                }
+                assert!(number < 400, "the store refuses nothing");
+            };
+            assert!((140..190).contains(&number), "{number} writes fit");
+            assert!(refusal.contains("of them to recognize repeated writes"), "{refusal}");
+            let bytes = scene.metric(0, "epaxos_store_bytes").await / f64::from(QUOTA);
+            assert!((1.0..1.0625).contains(&bytes), "{bytes}");
+            for key in 0..4 {
+                let delete = Operation::delete(&format!("{round}/{key}"));
+                scene.send(0, named("bob", 10 * round + key, delete)).await.unwrap();
+            }
+            sleep(millis(3000)).await;
+            for host in 0..3 {
+                assert!(scene.metric(host, "epaxos_store_bytes").await < 2000.0);
+            }
+            assert_eq!(scene.send(1, read_and_write(0, round)).await, Ok(Outcome::Unknown));
+        }
+    });
+}
+
+#[test]
+fn a_full_replica_does_not_deny_the_effect_of_a_call_that_is_open_elsewhere() {
+    play(with_quota(), async |scene| {
+        // R0 learns nothing of this write, and R1 nothing of the swap.
+        (1..3).for_each(|host| scene.cut(0, host));
+        scene.send(1, anonymous(Operation::put("big", &"v".repeat(199_500)))).await.unwrap();
+        let swap = Transaction::swap("lock".into(), None, Some(b"ann".into()));
+        let swap = named("ann", 1, swap.into());
+        let (error, _) = scene.send_new(swap.clone()).await;
+        assert!(matches!(error, Err(ClientError::Unsure(_))), "{error:?}");
+        let refusal = scene.send(1, swap).await.unwrap_err().to_string();
+        assert!(refusal.ends_with("same identity and number may still take effect"), "{refusal}");
+        for (from, to) in scene.network.cuts() {
+            scene.set_cut(from, to, false);
+        }
+        sleep(millis(10_000)).await;
+        assert_eq!(scene.get(1, "lock").await.as_deref(), Some("ann"));
+    });
+}
+
+#[test]
+fn no_number_of_another_client_locks_a_writer_out() {
+    const HIGHEST: u64 = u64::MAX - (1 << 53) + 1_700_000_000_000_000;
+    play(with_short_records(), async |scene| {
+        let refusal = scene.send(0, named("eve", u64::MAX, Operation::put("x", "1"))).await;
+        assert!(refusal.unwrap_err().to_string().ends_with("18446744073709551615 is too large"));
+        for floor in [1000, HIGHEST] {
+            scene.raise_floor(floor).await;
+            let put = named("ann", 7, Operation::put("x", "ann"));
+            assert_eq!(scene.send(1, put.clone()).await, Ok(Outcome::Unknown));
+            assert_eq!(scene.send_new(put).await, (Ok(Outcome::Written), floor + 1));
+            assert_eq!(scene.get(2, "x").await.as_deref(), Some("ann"));
+        }
+    });
+}
+
+/// For all that the client knows, the frozen replica has executed its first call.
+#[test]
+fn a_client_keeps_its_number_if_another_call_may_have_had_an_effect() {
+    play(with_short_records(), async |scene| {
+        scene.raise_floor(1000).await;
+        sleep(millis(100)).await;
+        scene.process(0).freeze();
+        let put = named("ann", 7, Operation::put("x", "ann"));
+        assert_eq!(scene.send_new(put).await, (Ok(Outcome::Unknown), 7));
+    });
+}
