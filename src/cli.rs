@@ -1,6 +1,7 @@
 //! The command line: parses the arguments, runs the command, and reports errors.
 
 mod arguments;
+mod asked_help;
 // Opens the monitor of a cluster in other processes.
 mod attach;
 mod audiences;
@@ -65,7 +66,10 @@ use epaxos_protocol::rules::Rules;
 pub fn main() -> ExitCode {
     epaxos_server::version::set(env!("PROGRAM_VERSION"));
     let words = with_literal_value(std::env::args_os().collect());
-    let matches = with_audiences(with_former_flags(Arguments::command())).get_matches_from(words);
+    let command = || with_audiences(with_former_flags(Arguments::command()));
+    let matches = command().try_get_matches_from(&words);
+    let matches =
+        matches.unwrap_or_else(|error| asked_help::checked(error, &command(), &words).exit());
     let arguments = Arguments::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     ExitCode::from(exit_status(dispatch(arguments)))
 }

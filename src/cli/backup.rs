@@ -3,12 +3,14 @@
 mod download;
 mod progress;
 
+use std::fmt::Display;
 use std::fs::File;
 use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, anyhow, bail};
 
+use self::download::Target;
 use self::progress::Progress;
 use crate::cli::arguments::backup::{BackupArguments, RestoreArguments};
 use crate::cli::cluster_options::{check_listed, read_config};
@@ -25,22 +27,38 @@ use epaxos_server::storage::replica_storage::{has_data, replica_folder, replica_
 use epaxos_server::storage::restore;
 use epaxos_server::storage::survivor::Survivor;
 
-/// Writes a backup. The file gets its name only when it is complete and on the disk.
+/// Writes a backup. A file gets its name only when it is complete and on the disk.
 pub fn backup(arguments: &BackupArguments) -> anyhow::Result<()> {
     let path = &arguments.file;
-    if path.as_os_str() == "-" {
-        bail!(UsageError("a backup cannot go to standard output; name a file".to_owned()));
-    }
+    // This waits for the reader of a named pipe, so a signal must still end the process.
+    let stream = large::open_stream("the backup", path).map_err(write_error)?;
     let progress = Progress::new()?;
-    let new = NewFile::begin(path).map_err(write_error)?;
-    let written = match &arguments.data {
-        Some(data) => from_folder(data, new.file(), &progress),
-        None => download::from_cluster(arguments, new.file(), &progress),
+    let write = |target: Target<'_>| match &arguments.data {
+        Some(data) => from_folder(data, target.file(), &progress),
+        None => download::from_cluster(arguments, target, &progress),
     };
-    let (header, replica) = written.with_context(|| format!("{} not written", path.display()))?;
+    let summary = |name: &dyn Display, (header, replica)| {
+        format!("wrote {name} from {replica}: {}\n", describe(header))
+    };
+    if let Some(stream) = stream {
+        let name = name(path, "standard output");
+        let written = write(Target::Stream(&stream));
+        let written = written.with_context(|| format!("no whole backup written to {name}"))?;
+        drop(progress);
+        write!(io::stderr(), "{}", summary(&name, written)).ok();
+        return Ok(());
+    }
+    let new = NewFile::begin(path).map_err(write_error)?;
+    let written = write(Target::File(new.file()));
+    let written = written.with_context(|| format!("{} not written", path.display()))?;
     new.finish().map_err(write_error)?;
     drop(progress);
-    Ok(print(&format!("wrote {} from {replica}: {}\n", path.display(), describe(header)))?)
+    Ok(print(&summary(&path.display(), written))?)
+}
+
+/// Returns the name of a file for messages. `dash` is what `-` means.
+fn name(path: &Path, dash: &str) -> String {
+    if path == Path::new("-") { dash.to_owned() } else { path.display().to_string() }
 }
 
 fn from_folder(
@@ -113,9 +131,9 @@ pub fn restore(arguments: &RestoreArguments) -> anyhow::Result<()> {
     let replica = id.resolve(replicas)?;
     check_listed(&config, replica.0)?;
     let progress = Progress::new()?;
-    let unreadable = || format!("cannot read {}", file.display());
+    let unreadable = || format!("cannot read {}", name(file, "standard input"));
     // A pipe can be read only once. Its damage shows while the files are still staged.
-    if file.is_file() {
+    if file.is_file() && file != Path::new("-") {
         verify(file, &progress).with_context(unreadable)?;
     }
     let mut reader =

@@ -222,7 +222,7 @@ fn temporary(path: &Path) -> io::Result<NamedTempFile> {
     })
 }
 
-fn open_descriptor(number: u32) -> io::Result<File> {
+pub(super) fn open_descriptor(number: u32) -> io::Result<File> {
     match number {
         1 => io::stdout().as_fd().try_clone_to_owned().map(File::from),
         2 => io::stderr().as_fd().try_clone_to_owned().map(File::from),

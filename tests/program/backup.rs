@@ -259,3 +259,31 @@ fn the_documented_procedures_work() {
     let recovered = Assert::new(run_documented(&block, cluster.folder.path()));
     recovered.success().stdout(contains("x\tkept"));
 }
+
+#[test]
+fn a_backup_passes_through_pipes() {
+    let mut cluster = ProcessCluster::start(3);
+    cluster.answer_line(0, "put x 1");
+    let shell = |cluster: &ProcessCluster, script: &str| {
+        let restore = "restore() { \"$0\" restore - --config config.json --id 0 --data \"$(mktemp -d ./XXXXXX)\"; }";
+        let mut shell = assert_cmd::Command::new("bash");
+        shell.current_dir(cluster.folder.path()).arg("-c");
+        shell
+            .arg(format!("set -eo pipefail; {restore}; {script}"))
+            .arg(cargo_bin("epaxos-tui"))
+            .assert()
+    };
+    for script in [
+        "\"$0\" backup - | restore",
+        "\"$0\" backup /dev/stdout > copy; restore < copy",
+        "\"$0\" backup >(gzip) | gunzip | restore",
+        "mkfifo fifo; restore < fifo & \"$0\" backup fifo; wait $!",
+    ] {
+        shell(&cluster, script).success().stdout(contains(", 1 key\n")).stderr(contains("wrote "));
+    }
+    shell(&cluster, "head -c 70 copy | restore").code(1).stderr(contains("cut short"));
+    let closed = "mkfifo closed; exec 3<> closed 4> closed 3<&-; \"$0\" backup - >&4";
+    shell(&cluster, closed).code(1).stderr(contains("no whole backup written to standard output"));
+    cluster.stop(0);
+    shell(&cluster, "\"$0\" backup - --data data/replica-0 | restore").success();
+}

@@ -176,3 +176,46 @@ fn wrong_arguments_name_the_cause() {
         cluster.client(line).code(2).stderr(contains(cause));
     }
 }
+
+#[test]
+fn a_value_that_looks_like_the_help_is_written_or_refused() {
+    let cluster = ready();
+    for line in [
+        "cas --absent lock -hX9token",
+        "cas lock a -h",
+        "cas --absent -h ann",
+        "txn put k -high",
+        "txn put k --help",
+        "put k -h",
+        "put k --help",
+        "put put -hh",
+        "get -home",
+    ] {
+        cluster.client(line).code(2).stdout("").stderr(contains("write -- before it"));
+    }
+    cluster.command("backup -hourly").assert().code(2).stdout("");
+    for line in ["-h", "--help put k v", "put -h", "--at 1 txn --help", "cas --absent --help"] {
+        cluster.client(line).success().stdout(contains("Usage:"));
+    }
+    for line in ["cas --absent -- a -hX9", "txn -- put b -high", "put c -- -h", "put d -high"] {
+        cluster.client(line).success();
+    }
+    cluster.client("list").stdout("a\t-hX9\nb\t-high\nc\t-h\nd\t-high\n");
+}
+
+#[test]
+fn values_are_readable_and_differ_if_their_bytes_do() {
+    let cluster = ready();
+    for (value, shown) in [
+        ("नमस्ते ❤️".as_bytes(), "\"नमस्ते ❤️\""),
+        ("\u{202e}\u{9b}".as_bytes(), r#""\u{202e}\u{9b}""#),
+        (b"\xff", r#""\xff""#),
+        (b"\xfe", r#""\xfe""#),
+    ] {
+        cluster.command("propose put தமிழ்").write_stdin(value).assert().success();
+        cluster.client("get தமிழ் --at 1").stdout(format!("read \"தமிழ்\": {shown} from R1\n"));
+        cluster.client("list").stdout(format!("தமிழ்\t{shown}\n"));
+    }
+    let put = cluster.client("--json --as a\u{202e}#1 put k v").stdout(contains("\"a\\u202e#1\""));
+    assert_eq!(objects(&put)[0]["request"], "a\u{202e}#1");
+}

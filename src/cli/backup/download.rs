@@ -19,16 +19,31 @@ use epaxos_server::net::backup_file::{BackupHeader, BackupReader};
 use epaxos_server::net::client::CallError;
 use epaxos_server::security::credentials::Credentials;
 
-/// Writes a backup to `file`, and verifies it there. Returns its header and its sender.
+/// Where a backup goes.
+#[derive(Clone, Copy)]
+pub enum Target<'a> {
+    File(&'a File),
+    /// It takes no byte back.
+    Stream(&'a File),
+}
+
+impl<'a> Target<'a> {
+    pub fn file(self) -> &'a File {
+        let (Self::File(file) | Self::Stream(file)) = self;
+        file
+    }
+}
+
+/// Writes a backup, and verifies it if it is in a file. Returns its header and its sender.
 pub fn from_cluster(
     arguments: &BackupArguments,
-    mut file: &File,
+    target: Target<'_>,
     progress: &Progress,
 ) -> anyhow::Result<(BackupHeader, ReplicaId)> {
     let credentials = arguments.tls.credentials()?;
     let addresses = read_config(&arguments.config, arguments.first.replicas)?.addresses();
     let runtime = resources::runtime_here(resources::client_files(addresses.len()))?;
-    let download = Download { credentials, limit: arguments.timeout, file, progress };
+    let download = Download { credentials, limit: arguments.timeout, target, progress };
     let sender = runtime.block_on(async {
         tokio::select! {
             sender = download.ask_all(&addresses) => sender,
@@ -37,7 +52,8 @@ pub fn from_cluster(
     });
     // A name lookup may outlast the time limit.
     runtime.shutdown_background();
-    let sender = sender?;
+    let (header, sender) = sender?;
+    let Target::File(mut file) = target else { return Ok((header, sender)) };
     file.rewind()?;
     let mut reader = BackupReader::open(BufReader::new(file))?;
     progress.begin("verifying".to_owned(), reader.header().items());
@@ -51,13 +67,13 @@ struct Download<'a> {
     credentials: Option<Credentials>,
     /// The longest silence of a replica.
     limit: Duration,
-    file: &'a File,
+    target: Target<'a>,
     progress: &'a Progress,
 }
 
 impl Download<'_> {
     /// Asks each replica in turn. Begins again within the time limit, since a cluster may just be starting.
-    async fn ask_all(&self, addresses: &[String]) -> anyhow::Result<ReplicaId> {
+    async fn ask_all(&self, addresses: &[String]) -> anyhow::Result<(BackupHeader, ReplicaId)> {
         let (addresses, strangers) =
             &find_members_and_strangers(addresses, self.credentials.as_ref()).await;
         let start = Instant::now();
@@ -68,14 +84,20 @@ impl Download<'_> {
                     reasons.push(format!("{id} at {address}: it has the data of another cluster"));
                     continue;
                 }
-                let Err(error) = self.ask(id, address).await else {
-                    for reason in &reasons {
-                        self.progress.warn(&format!("skipped {reason}"));
+                let mut header = None;
+                let error: CallError = match self.ask(id, address, &mut header).await {
+                    Ok(header) => {
+                        for reason in &reasons {
+                            self.progress.warn(&format!("skipped {reason}"));
+                        }
+                        return Ok((header, id));
                     }
-                    return Ok(id);
+                    // Another replica does not help against a full disk.
+                    Err(error) => error.downcast()?,
                 };
-                // Another replica does not help against a full disk.
-                let error: CallError = error.downcast()?;
+                if header.is_some() && matches!(self.target, Target::Stream(_)) {
+                    bail!("{id} at {address}: {error}; discard the output, and begin again");
+                }
                 may_help |= !matches!(error, CallError::Untrusted(_) | CallError::Rejected(_));
                 reasons.push(format!("{id} at {address}: {error}"));
             }
@@ -93,23 +115,32 @@ impl Download<'_> {
         }
     }
 
-    async fn ask(&self, id: ReplicaId, address: &str) -> anyhow::Result<()> {
-        let Self { mut file, progress, .. } = *self;
-        file.set_len(0).and_then(|()| file.rewind())?;
+    /// Sets `header` when the first bytes arrive.
+    async fn ask(
+        &self,
+        id: ReplicaId,
+        address: &str,
+        header: &mut Option<BackupHeader>,
+    ) -> anyhow::Result<BackupHeader> {
+        let Self { target, progress, .. } = *self;
+        if let Target::File(mut file) = target {
+            file.set_len(0).and_then(|()| file.rewind())?;
+        }
         progress.begin(format!("asking {id}"), 1);
         let mut chunks = self.in_time(take_backup(address, id, self.credentials.as_ref())).await?;
         let mut left = None;
         while let Some((chunk, remaining)) = self.in_time(chunks.try_next()).await? {
-            file.write_all(&chunk)?;
+            if header.is_none() {
+                *header = Some(BackupReader::open(&chunk[..])?.header());
+            }
+            target.file().write_all(&chunk)?;
             match left.replace(remaining) {
                 None => progress.begin(format!("copying from {id}"), remaining),
                 Some(before) => progress.advance(before.saturating_sub(remaining))?,
             }
         }
-        if left != Some(0) {
-            bail!(CallError::Unreachable("the backup has ended early".to_owned()));
-        }
-        Ok(())
+        let early = || CallError::Unreachable("the backup has ended early".to_owned());
+        Ok(header.filter(|_| left == Some(0)).ok_or_else(early)?)
     }
 
     async fn in_time<T>(
