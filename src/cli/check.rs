@@ -58,6 +58,10 @@ fn report(file: &Path, initial: Option<&Value>) -> anyhow::Result<(CheckReport, 
         input.by_ref().take(1 << 16).read_to_end(&mut start).map_err(check::CheckError::from)?;
         let whole = start.as_slice().chain(input);
         if !jepsen::is_history(&start) {
+            anyhow::ensure!(
+                !jepsen::is_titled_text(&start),
+                "it is neither a trace, which 'run --json' writes, nor a history of Jepsen"
+            );
             let reason = "--initial is for histories of Jepsen; the keys of a trace begin empty";
             anyhow::ensure!(initial.is_none(), UsageError(reason.to_owned()));
             return anyhow::Ok((check::check(whole)?, ""));

@@ -2,12 +2,14 @@
 
 mod datum;
 mod entries;
+mod form;
 mod model;
 
 use std::collections::BTreeMap;
 
 use crate::tools::jepsen::datum::{Datum, read_edn};
 use crate::tools::jepsen::entries::Entry;
+use crate::tools::jepsen::form::{Form, without_title};
 use epaxos_core::check::client_history::{ClientCall, ClientHistory};
 use epaxos_core::check::linearization::Call;
 use epaxos_protocol::command::{Operation, Outcome, RequestId, Value};
@@ -16,13 +18,22 @@ use epaxos_protocol::id::ReplicaId;
 /// Returns whether a file that begins with these bytes is such a history, and not a trace.
 pub fn is_history(start: &[u8]) -> bool {
     let start = String::from_utf8_lossy(start);
-    let has_processes = start.contains(":process") || start.contains("\"process\"");
-    if entries::is_json(&start) {
-        // Either word may also be a key or a value. The first line of a trace has neither.
-        let first = start.trim_start().lines().next().unwrap_or_default();
-        return has_processes && (!first.contains("\"event\"") || first.contains("\"process\":"));
+    match Form::of(&start) {
+        Form::Json => {
+            // These words may also be keys or values. The first line of a trace has none.
+            let first = without_title(&start).lines().next().unwrap_or_default();
+            (start.contains("\"process\"") || start.contains("\"invoke\""))
+                && (!first.contains("\"event\"") || first.contains("\"process\":"))
+        }
+        Form::Edn | Form::Log => true,
+        Form::Other => start.contains(":process") || start.contains("jepsen."),
     }
-    has_processes || start.contains("jepsen.") || entries::is_log(&start)
+}
+
+/// Returns whether a file that begins with these bytes has comments, and after them no object of JSON or EDN.
+pub(crate) fn is_titled_text(start: &[u8]) -> bool {
+    let start = String::from_utf8_lossy(start);
+    without_title(&start) != start.trim_start() && Form::of(&start) == Form::Other
 }
 
 /// Reads a history of registers that are empty at first.

@@ -80,6 +80,52 @@ fn recorded_states() -> Vec<Vec<u8>> {
     released.into_iter().chain(new).flat_map(|recording| states_in(&recording)).collect()
 }
 
+fn released(name: &str) -> Vec<u8> {
+    fs::read(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released").join(name)).unwrap()
+}
+
+fn tokens() -> Vec<Vec<u8>> {
+    let mut inputs = Vec::new();
+    for name in ["a9f99f9/sim-11", "e2cf38e/continued", "dc0d39c4/continued", "dc0d39c4/members"] {
+        let text = String::from_utf8(released(&format!("{name}.rec"))).unwrap();
+        let start: String = text.split_inclusive('\n').take(16).collect();
+        inputs
+            .push([&[0][..], &miniz_oxide::deflate::compress_to_vec(start.as_bytes(), 9)].concat());
+        inputs.push([&[1], start.as_bytes()].concat());
+        let steps = text.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
+        for step in steps.filter(|it| it["event"] == "load" && it["replica"] == "R0").take(1) {
+            let (version, packed) = step["state"].as_str().unwrap().split_once(':').unwrap();
+            inputs.push(
+                [vec![2 + u8::from(version == "2")], STANDARD.decode(packed).unwrap()].concat(),
+            );
+        }
+    }
+    inputs
+}
+
+fn backups() -> Vec<Vec<u8>> {
+    let file = released("next/store.backup");
+    // Each block has a checksum of four bytes.
+    let (mut input, mut rest) = ([vec![1], piece(0, &file[22..54])].concat(), &file[58..]);
+    while let Some((length, _)) = rest.split_first_chunk() {
+        let end = 8 + u32::from_le_bytes(*length) as usize;
+        input.extend(piece(0, &rest[8..end]));
+        rest = &rest[end + 4..];
+    }
+    vec![input, [vec![0], file].concat()]
+}
+
+fn histories() -> Vec<Vec<u8>> {
+    let inputs = [
+        r#"; a title
+        [#op{:process 0, :type :invoke, :f :write, :value [1 #{"a\u0041" \b 5.0M}]} #_(x)
+         {:process :nemesis :type :info :f :kill} {:process 0 :type :ok :f :write :value [1 7N]}]"#,
+        r#"[{"process":0,"type":"invoke","f":"cas","value":["a",[1,2]]},{"process":0,"type":"fail","f":"cas"}]"#,
+        "# a title\nINFO jepsen.util - 0\t:invoke\t:read\tnil\nINFO jepsen.util - 0\t:ok\t:read\t##Inf",
+    ];
+    inputs.map(Vec::from).into()
+}
+
 /// Returns an input with a few changed bytes.
 fn changed(inputs: &[Vec<u8>], rng: &mut Rng) -> Vec<u8> {
     let mut input = inputs[rng.usize(..inputs.len())].clone();
@@ -99,6 +145,19 @@ fn changed_data_files_cause_no_panic() {
 }
 
 #[test]
+fn changed_tokens_backups_and_histories_cause_no_panic() {
+    let mut rng = Rng::with_seed(0);
+    let mut run = |inputs: Vec<Vec<u8>>, target: fn(&[u8]) -> bool| {
+        assert!(inputs.iter().all(|input| target(input)));
+        let valid = (0..300).filter(|_| target(&changed(&inputs, &mut rng))).count();
+        assert!((10..290).contains(&valid), "{valid} inputs are valid");
+    };
+    run(tokens(), |input| targets::tokens(input) > 0);
+    run(backups(), targets::backups);
+    run(histories(), targets::histories);
+}
+
+#[test]
 #[ignore = "long"]
 fn long_changed_states_cause_no_panic() {
     let (inputs, mut rng) = (recorded_states(), Rng::with_seed(0));
@@ -112,7 +171,13 @@ fn long_changed_states_cause_no_panic() {
 #[ignore = "writes the first inputs for .ci/fuzz"]
 fn write_corpus() {
     let corpus = std::env::var("CORPUS").unwrap();
-    for (target, inputs) in [("data-files", data_files()), ("recorded-states", recorded_states())] {
+    for (target, inputs) in [
+        ("data-files", data_files()),
+        ("recorded-states", recorded_states()),
+        ("tokens", tokens()),
+        ("backups", backups()),
+        ("histories", histories()),
+    ] {
         let folder = Path::new(&corpus).join(target);
         fs::create_dir_all(&folder).unwrap();
         for (number, input) in inputs.iter().enumerate() {

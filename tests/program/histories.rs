@@ -182,3 +182,29 @@ fn an_undecided_history_has_its_own_status() {
     }
     check(&lines.join("\n")).code(3).stdout(contains("undecided")).stderr(contains("undecided"));
 }
+
+#[test]
+fn an_error_is_about_the_form_that_the_file_has() {
+    let json = r#"{"process":0,"type":"invoke","f":"read"}"#;
+    for (file, reason) in [
+        ("{:type :invoke, :f :read}", "entry 0: the field process is missing"),
+        ("; run 1\n[#op{:type :invoke}]", "entry 0: the field process is missing"),
+        (r#"{"type":"invoke","f":"read"}"#, "entry 0: the field process is missing"),
+        (&format!("// run 1\n{json}"), "JSON has no comments; remove the comment at line 1"),
+        (&format!("# run 1\n[{json}]"), "JSON has no comments"),
+        (&format!("[/* run\n1 */ {json}]"), "JSON has no comments"),
+        (&format!("; run 1\n{json}"), "JSON has no comments"),
+        (&format!("```json\n{json}\n```"), "invalid JSON: expected value at line 1"),
+        ("0 :invoke :\x1b[2J\u{202e} 1", "not \\u001b[2J\\u202e"),
+        ("# run 1\n\n{:process 0", "invalid EDN at line 3"),
+        ("# run 1\nR0 propose R0.0 put x 1", "neither a trace"),
+    ] {
+        check(file).code(1).stderr(contains(reason));
+    }
+    for title in ["# Run 1 (etcd)\n", "#run\n\n", "// {x}\n"] {
+        check(&format!("{title}0 :invoke :write 1\n0 :ok :write 1"))
+            .success()
+            .stdout(contains("2 events"));
+        check(&format!("{title}{STALE_READ}")).code(1).stdout(contains("p2#5 get x = 1"));
+    }
+}

@@ -16,6 +16,7 @@ mod files;
 mod histories;
 mod hosts;
 mod interface;
+mod limits;
 mod live;
 mod members;
 mod membership;

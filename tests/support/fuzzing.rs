@@ -1,14 +1,15 @@
-//! The targets of fuzzing: each turns any bytes into files, and reads them. Neither may panic.
+//! The targets of fuzzing: each turns any bytes into files, and reads them. None may panic.
 //!
-//! The bytes are not the files themselves, whose checksums and compression would stop most changes.
+//! The bytes are mostly not the files themselves, whose checksums and compression would stop most changes.
 
 use std::io;
 use std::sync::{Arc, Mutex};
 
 use base64::Engine;
-use base64::engine::general_purpose::STANDARD;
+use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::observe::replay_step::{ReplayInput, ReplayStep};
+use epaxos_core::timeline::branch_format::of_token;
 use epaxos_core::timeline::reader::Recorded;
 use epaxos_core::timeline::recorder::Recorder;
 use epaxos_core::timeline::tree::BranchId;
@@ -17,10 +18,12 @@ use epaxos_protocol::host::Restartable;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::replica::Options;
 use epaxos_protocol::time::Time;
+use epaxos_server::net::backup_file::{BackupItem, BackupReader};
 use epaxos_server::storage::identity::StorageIdentity;
 use epaxos_server::storage::medium::Medium;
 use epaxos_server::storage::record_file::RecordFile;
 use epaxos_server::storage::replica_storage::ReplicaStorage;
+use epaxos_tui::tools::jepsen;
 use serde_json::json;
 
 /// Splits an input into pieces: a byte for the kind, two for the length, and the body.
@@ -147,4 +150,68 @@ pub fn recorded_states(input: &[u8]) -> u64 {
         cluster.replay(&ReplayStep { replica, now, input, unseen: None }).ok();
     }
     run.main().len()
+}
+
+/// Opens a token, and replays it. Returns the number of valid steps.
+///
+/// After the first byte comes the compressed recording if that is 0, the recording if it is 1, and otherwise
+/// one compressed state.
+pub fn tokens(input: &[u8]) -> u64 {
+    let pack = |recording: &[u8]| miniz_oxide::deflate::compress_to_vec(recording, 1);
+    let packed = match input {
+        [] => return 0,
+        [0, packed @ ..] => packed.to_vec(),
+        [1, recording @ ..] => pack(recording),
+        [form, packed @ ..] => {
+            let (version, event) = (
+                ["e034f277", "2"][usize::from(form % 2)],
+                ["show", "load"][usize::from(form / 2 % 2)],
+            );
+            let state = format!("{version}:{}", STANDARD.encode(packed));
+            let step = json!({"n": 0, "t_us": 0, "replica": "R0", "event": event, "state": state, "digest": "0"});
+            pack(format!("{}\n{step}\n", Recorder::new(&ClusterConfig::new(3)).1).as_bytes())
+        }
+    };
+    let recording = of_token(&format!("epaxos:{}", URL_SAFE_NO_PAD.encode(packed)));
+    let Some(mut recorded) = recording.ok().and_then(|it| Recorded::read(it).ok()) else {
+        return 0;
+    };
+    // Whoever writes a token can compute its digests.
+    recorded.has_comparable_digests = false;
+    recorded.verify().ok();
+    recorded.run_tree.main().len()
+}
+
+/// Reads a backup. Returns whether it is valid.
+///
+/// After the first byte comes the file if that is 0. Otherwise the first piece is the header, and each other
+/// one is an item.
+pub fn backups(input: &[u8]) -> bool {
+    let Some((form, input)) = input.split_first() else { return false };
+    let (mut file, mut checksum) = (Vec::new(), crc32fast::Hasher::new());
+    let mut add = |block: &[u8]| {
+        checksum.update(block);
+        file.extend([block, &checksum.clone().finalize().to_le_bytes()].concat());
+    };
+    add(b"epaxos-backup\n\x01\0\0\0");
+    for (index, (_, body)) in pieces(input).enumerate() {
+        (index > 0).then(|| add(&u32::try_from(body.len()).unwrap().to_le_bytes()));
+        add(body);
+    }
+    let Ok(mut reader) = BackupReader::open(if *form == 0 { input } else { &file }) else {
+        return false;
+    };
+    reader.header().time();
+    loop {
+        match reader.next_item() {
+            Ok(Some(BackupItem::Writes(record))) if !record.is_valid() => return false,
+            Ok(Some(_)) => {}
+            end => return end.is_ok(),
+        }
+    }
+}
+
+/// Reads a history. Returns whether it is valid.
+pub fn histories(input: &[u8]) -> bool {
+    jepsen::is_history(input) && jepsen::read(&String::from_utf8_lossy(input)).is_ok()
 }

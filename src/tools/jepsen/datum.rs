@@ -8,6 +8,8 @@ use clojure_reader::edn::{self, Edn};
 use clojure_reader::error::Code;
 use serde_json::Value;
 
+use epaxos_protocol::command::shown;
+
 /// A value of EDN or JSON.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Datum {
@@ -103,7 +105,7 @@ impl fmt::Display for Datum {
         match self {
             Self::Nil => f.write_str("nil"),
             Self::Literal(literal) => f.write_str(literal),
-            Self::Text(text) => write!(f, "{text:?}"),
+            Self::Text(text) => f.write_str(&shown::quoted(text)),
             Self::Keyword(name) => write!(f, ":{name}"),
             Self::Symbol(name) => write!(f, "'{name}"),
             Self::List(items) => write!(f, "[{}]", joined(items)),
@@ -118,7 +120,7 @@ impl fmt::Display for Datum {
 
 /// Reads up to `count` values of EDN. For errors, the text begins at the line `first_line`.
 pub(super) fn read_edn(text: &str, count: usize, first_line: usize) -> Result<Vec<Datum>, String> {
-    let text = respell(text);
+    let text = respell(text).ok_or(TOO_DEEP)?;
     let (mut rest, mut values) = (text.as_str(), Vec::new());
     while values.len() < count {
         let (value, after) = match edn::read(rest) {
@@ -131,7 +133,7 @@ pub(super) fn read_edn(text: &str, count: usize, first_line: usize) -> Result<Ve
                 return Err(format!("invalid EDN at line {line}: {}", describe(&error.code)));
             }
         };
-        values.push(Datum::of_edn(&value, 0).ok_or("the EDN is nested too deeply")?);
+        values.push(Datum::of_edn(&value, 0).ok_or(TOO_DEEP)?);
         rest = after;
     }
     Ok(values)
@@ -152,10 +154,12 @@ fn describe(code: &Code) -> String {
 }
 
 /// Rewrites the forms that the parser lacks: exact and infinite numbers, and escapes of characters.
-/// Every value stays on its line.
-fn respell(mut rest: &str) -> String {
+/// Every value stays on its line. Returns `None` if the brackets are nested too deeply: the parser would
+/// take quadratic time for sets.
+fn respell(mut rest: &str) -> Option<String> {
     let ends_word = |c: char| c.is_whitespace() || "\"\\;,()[]{}".contains(c);
     let (mut result, mut in_string) = (String::with_capacity(rest.len()), false);
+    let mut depth = 0_usize;
     while let Some(first) = rest.chars().next() {
         let until = |from: usize, ends: &dyn Fn(char) -> bool| {
             rest[from..].find(ends).map_or(rest.len(), |length| from + length)
@@ -177,18 +181,27 @@ fn respell(mut rest: &str) -> String {
             '\\' => until(two, &ends_word),
             '"' => 1,
             _ if in_string => until(0, &|c| c == '"' || c == '\\'),
-            ';' => until(0, &|c| c == '\n'),
+            ';' => until(0, &|c| c == '\n' || c == '\r'),
             _ => until(0, &ends_word).max(first.len_utf8()),
         };
         let word;
         (word, rest) = rest.split_at(length);
-        match (!in_string).then(|| literal(word)).flatten() {
+        // With spaces around a character, the parser agrees on where it ends, and so on where strings begin.
+        let character = || (first == '\\').then(|| word.to_owned());
+        match (!in_string).then(|| literal(word).or_else(character)).flatten() {
             Some(literal) => write!(result, " {literal} ").expect("infallible"),
             None => result.push_str(word),
         }
-        in_string ^= first == '"';
+        match first {
+            '"' => in_string = !in_string,
+            '(' | '[' | '{' if !in_string => {
+                depth = Some(depth + 1).filter(|it| *it <= DEPTH_MAX + 1)?;
+            }
+            ')' | ']' | '}' if !in_string => depth = depth.saturating_sub(1),
+            _ => {}
+        }
     }
-    result
+    Some(result)
 }
 
 /// Decodes `\b`, `\f`, `\uXXXX` or a surrogate pair at the start of a text. Also returns its length.
@@ -242,9 +255,25 @@ const LITERAL_MARK: char = '`';
 /// The deepest nesting of values. It bounds the stack.
 const DEPTH_MAX: usize = 64;
 
+const TOO_DEEP: &str = "the EDN is nested too deeply: the limit is 64 levels";
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_depth_is_checked_before_the_parser_runs() {
+        let nested = |depth: usize| format!("{}1{}", "#{".repeat(depth), "}".repeat(depth));
+        assert!(read_edn(&nested(DEPTH_MAX), 1, 1).is_ok());
+        assert_eq!(read_edn(&nested(DEPTH_MAX + 1), 1, 1), Err(TOO_DEEP.to_owned()));
+        for before in ["", r#"a\""#, r#"\a"" "#, "; \"\r"] {
+            assert_eq!(respell(&format!("{before}{}", nested(50_000))), None, "{before}");
+        }
+        let brackets = "[".repeat(100);
+        assert!(
+            read_edn(&format!("\"{brackets}\" ;{brackets}\n{}", r"\[".repeat(100)), 200, 1).is_ok()
+        );
+    }
 
     #[test]
     fn values_are_equal_exactly_if_they_are_in_one_row() {

@@ -1,6 +1,7 @@
 //! The entries of a history, from each of its forms: EDN, JSON, and the columns of a log.
 
 use crate::tools::jepsen::datum::{Datum, read_edn};
+use crate::tools::jepsen::form::{Form, is_operation, message, split, without_title};
 use epaxos_core::observe::json_error::name_comment;
 
 /// The request of an operation, its end, or a fault.
@@ -19,36 +20,23 @@ pub(super) struct Entry {
 
 /// Reads a sequence of entries, one list of them, or a log.
 pub(super) fn read(text: &str) -> Result<Vec<Entry>, String> {
-    let values = if is_json(text) {
-        let values = serde_json::Deserializer::from_str(text).into_iter();
-        let values: Result<_, _> = values.map(|value| value.map(Datum::of_json)).collect();
-        values.map_err(|error| format!("invalid JSON: {}", name_comment(error, text)))?
-    } else if is_log(text) {
-        return read_log(text);
-    } else {
-        read_edn(text, usize::MAX, 1)?
+    let values = match Form::of(text) {
+        Form::Json => {
+            let values = serde_json::Deserializer::from_str(text).into_iter();
+            let values: Result<_, _> = values.map(|value| value.map(Datum::of_json)).collect();
+            values.map_err(|error| format!("invalid JSON: {}", name_comment(error, text)))?
+        }
+        Form::Log => return read_log(text),
+        Form::Edn | Form::Other => {
+            let rest = without_title(text);
+            read_edn(rest, usize::MAX, 1 + text[..text.len() - rest.len()].matches('\n').count())?
+        }
     };
     let entries = values.into_iter().flat_map(|value| match untagged(value) {
         Datum::List(entries) => entries,
         entry => vec![entry],
     });
     entries.enumerate().map(|(number, it)| of_map(it, format!("entry {number}"))).collect()
-}
-
-pub(super) fn is_json(text: &str) -> bool {
-    let start = text.trim_start_matches(|c: char| c == '[' || c.is_whitespace());
-    start.strip_prefix('{').is_some_and(|rest| rest.trim_start().starts_with('"'))
-}
-
-/// Returns whether a text is Jepsen's log, or its table of operations.
-pub(super) fn is_log(text: &str) -> bool {
-    let Some(first) = text.lines().map(str::trim).find(|it| !it.is_empty() && !it.starts_with(';'))
-    else {
-        return false;
-    };
-    let is_edn = first.trim_start_matches(['[', '(', ' ']).starts_with(['{', '#']);
-    let is_row = |line| is_operation(line) && split(split(line).1).0.starts_with(':');
-    !is_edn && text.lines().any(|line| is_row(message(line).unwrap_or(line)))
 }
 
 /// Jepsen prints an entry as a record with the name of its class.
@@ -61,6 +49,9 @@ fn of_map(entry: Datum, place: String) -> Result<Entry, String> {
         return Err(format!("{place}: expected a map with process, type, f and value"));
     };
     let field = |name| fields.iter().find(|it| it.0.name() == Some(name)).map(|it| it.1);
+    if field("process").is_none() {
+        return Err(format!("{place}: the field process is missing"));
+    }
     let word = |name| match field(name) {
         Some(value) => value.name().map_or_else(|| value.to_string(), str::to_owned),
         None => "nil".to_owned(),
@@ -98,22 +89,4 @@ fn read_log(text: &str) -> Result<Vec<Entry>, String> {
         entries.push(Entry { place, process, kind, function, key: None, value });
     }
     Ok(entries)
-}
-
-/// Returns the message of a line from one of the loggers that print operations.
-fn message(line: &str) -> Option<&str> {
-    let (_, rest) = line.split_once("jepsen.util").or_else(|| line.split_once("jepsen.print"))?;
-    let (first, after) = split(rest);
-    Some(if first == "-" || first == ":" { after } else { rest })
-}
-
-fn is_operation(row: &str) -> bool {
-    let (process, _) = split(row);
-    process == ":nemesis" || process.parse::<u64>().is_ok()
-}
-
-/// Returns the first word of a text, and the rest.
-fn split(text: &str) -> (&str, &str) {
-    let text = text.trim_start();
-    text.split_once(char::is_whitespace).unwrap_or((text, ""))
 }

@@ -4,8 +4,10 @@
 //! [image](epaxos_protocol::image). `docs/recording.md` describes the encoding, and `docs/stability.md`
 //! says how it may change.
 
+use std::marker::PhantomData;
+
 use serde::Serialize;
-use serde::de::DeserializeOwned;
+use serde::de::{DeserializeOwned, DeserializeSeed};
 
 /// The version of the encoding. A new field with a default, or a new variant, does not change it.
 pub const FORMAT: &str = "2";
@@ -22,9 +24,16 @@ pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Option<T> {
 
 /// Like [`decode`], with the reason for a failure.
 pub fn try_decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, String> {
+    decode_with(PhantomData, bytes)
+}
+
+pub(crate) fn decode_with<'a, S: DeserializeSeed<'a>>(
+    seed: S,
+    bytes: &'a [u8],
+) -> Result<S::Value, String> {
     let mut decoder = rmp_serde::Deserializer::from_read_ref(bytes);
     decoder.set_max_depth(DEPTH_MAX);
-    T::deserialize(&mut decoder).map_err(|error| error.to_string())
+    seed.deserialize(&mut decoder).map_err(|error| error.to_string())
 }
 
 /// How deep values may be nested. The decoder uses the stack for each level.

@@ -12,12 +12,16 @@ pub fn name_comment(error: Error, text: impl AsRef<[u8]>) -> Error {
     });
     // An error within a string can stop at the same signs.
     let is_outside = error.is_syntax() && !error.to_string().contains("escape");
-    match rest {
-        Some([b'/', b'/' | b'*', ..] | [b'#', ..]) if is_outside => Error::custom(format!(
-            "JSON has no comments; remove the comment at line {line} column {column}"
-        )),
-        _ => error,
+    let is_comment = matches!(
+        (rest, column),
+        (Some([b'/', b'/' | b'*', ..] | [b'#', ..]), _) | (Some([b';', ..]), 1)
+    );
+    if !is_outside || !is_comment {
+        return error;
     }
+    Error::custom(format!(
+        "JSON has no comments; remove the comment at line {line} column {column}"
+    ))
 }
 
 #[cfg(test)]

@@ -48,16 +48,22 @@ pub fn name_of(topology: &Topology) -> Option<&'static str> {
 pub fn parse(text: &str) -> Result<Topology, String> {
     let lines = text.lines().map(|line| line.split('#').next().unwrap_or_default());
     let lines: Vec<_> = (1..).zip(lines).collect();
-    let mut builder = Builder::default();
-    if lines.iter().any(|(_, line)| line.contains('=') && !line.starts_with("sep=")) {
-        let words = lines.iter().flat_map(|(number, line)| {
-            pairs::words(line).into_iter().map(move |word| (format!("line {number}: "), word))
-        });
-        pairs::add(&mut builder, &words.collect::<Vec<_>>())?;
-    } else {
-        matrix::add(&mut builder, text)?;
+    let table = || {
+        let mut builder = Builder::default();
+        matrix::add(&mut builder, text).and_then(|()| complete(builder.topology))
+    };
+    if !lines.iter().any(|(_, line)| line.contains('=') && !line.starts_with("sep=")) {
+        return table();
     }
-    complete(builder.topology)
+    let words = lines.iter().flat_map(|(number, line)| {
+        pairs::words(line).into_iter().map(move |word| (format!("line {number}: "), word))
+    });
+    let mut builder = Builder::default();
+    match pairs::add(&mut builder, &words.collect::<Vec<_>>()) {
+        Ok(()) => complete(builder.topology),
+        // The sign may be part of a remark.
+        Err(reason) => table().or(Err(reason)),
+    }
 }
 
 /// Parses the arguments of the command `topology`. Returns `None` for the word `none`.

@@ -6,6 +6,7 @@ use std::fmt::Write;
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use miniz_oxide::inflate::TINFLStatus::HasMoreOutput;
 use strum::{EnumCount, EnumString, IntoStaticStr, VariantArray};
 
 use crate::control::cluster::{Cluster, Proposer};
@@ -16,9 +17,11 @@ use crate::script::grammar;
 use crate::script::session::Session;
 use crate::sim::cluster::SimulatedCluster;
 use crate::sim::schedule::flags;
+use crate::timeline::packed::Allowance;
+use crate::timeline::reader::Recorded;
 use crate::timeline::recorder::Recorder;
 use crate::timeline::tree::{BranchId, RunTree};
-use epaxos_protocol::command::{self, Client, Command, Operation};
+use epaxos_protocol::command::{Client, Command, Operation, Outcome, shown};
 use epaxos_protocol::epoch::ChangeRequest;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::retention::Retention;
@@ -252,7 +255,9 @@ fn proposal(at: ReplicaId, commands: &[Command]) -> Result<String, String> {
 fn word(text: &str) -> Result<String, String> {
     let fits = !text.contains(['\n', '\r', '\0']);
     let quoted = fits.then(|| shlex::try_quote(text).ok()).flatten();
-    quoted.map(Cow::into_owned).ok_or_else(|| format!("a line cannot contain {text:?}"))
+    quoted
+        .map(Cow::into_owned)
+        .ok_or_else(|| format!("a line cannot contain {}", shown::quoted(text)))
 }
 
 fn one_command(command: &Command) -> Result<String, String> {
@@ -264,7 +269,7 @@ fn one_command(command: &Command) -> Result<String, String> {
     match request.client {
         // The script chooses the same names for all other requests.
         Client::Named(_) if !Proposer::default().is_own(request) => {
-            Ok(format!("{typed} {}", word(&format!("as={request}"))?))
+            Ok(format!("{typed} {}", word(&format!("as={request:#}"))?))
         }
         _ => Ok(typed),
     }
@@ -302,21 +307,18 @@ fn longest_run_of_hashes(text: &str) -> usize {
     text.split(|c| c != '#').map(str::len).max().unwrap_or(0)
 }
 
-/// Lists each instance at each replica, and each replica's store, one per line.
+/// Lists each instance at each replica, and each replica's store, one per line. Exported tests contain these lines.
 pub fn known(view: &View) -> Vec<String> {
     let mut lines = Vec::new();
     for id in view.ids() {
         let replica = view.replica(id);
         for (instance, own) in replica.instances.iter() {
             let (phase, attributes, payload) = (own.phase, own.attributes, &own.payload);
-            lines.push(format!("{id} {instance} {phase} {attributes} {payload}"));
+            lines.push(format!("{id} {instance} {phase} {attributes} {payload:#}"));
         }
         for (key, value) in replica.store.iter() {
-            lines.push(format!(
-                "{id} {} = {}",
-                command::text(key.as_bytes()),
-                command::text(value)
-            ));
+            let [key, value] = [key.as_bytes(), value].map(|it| Outcome::Found(it.into()));
+            lines.push(format!("{id} {key:#} = {value:#}"));
         }
     }
     lines
@@ -332,7 +334,9 @@ pub fn token(run_tree: &RunTree, branch: BranchId) -> Result<String, String> {
     }
     let recording = recording(run_tree, branch)?;
     let packed = miniz_oxide::deflate::compress_to_vec(recording.as_bytes(), COMPRESSION);
-    Ok(format!("{TOKEN}{}", URL_SAFE_NO_PAD.encode(packed)))
+    let token = format!("{TOKEN}{}", URL_SAFE_NO_PAD.encode(packed));
+    let too_large = |_| "the run is too large for a token; use export recording FILE".to_owned();
+    of_token(&token).map(|_| token).map_err(too_large)
 }
 
 /// Whether a text starts like a token.
@@ -340,13 +344,23 @@ pub fn is_token(text: &str) -> bool {
     text.trim_start().starts_with(TOKEN)
 }
 
-/// Returns the recording in a token.
+/// Returns the recording in a token. Refuses one that is out of proportion to the length of the token.
 pub fn of_token(token: &str) -> Result<String, String> {
     let damaged = || "the token is damaged: it must be copied whole, as one line".to_owned();
     let packed = token.trim().strip_prefix(TOKEN).ok_or_else(damaged)?;
     let packed = URL_SAFE_NO_PAD.decode(packed).map_err(|_| damaged())?;
     let text = miniz_oxide::inflate::decompress_to_vec_with_limit(&packed, TOKEN_BYTES_MAX);
-    String::from_utf8(text.map_err(|_| damaged())?).map_err(|_| damaged())
+    let too_large = || "the token unpacks to more than a token may hold".to_owned();
+    let text =
+        text.map_err(|it| if it.status == HasMoreOutput { too_large() } else { damaged() })?;
+    let text = String::from_utf8(text).map_err(|_| damaged())?;
+    // The first and the last line are no steps.
+    if text.lines().count() as u64 > TOKEN_STEPS + 2 {
+        return Err(too_large());
+    }
+    let mut allowance = Allowance::of(token.trim().len());
+    Recorded::read_within(text.as_bytes(), &mut allowance).ok();
+    if allowance.is_exceeded { Err(too_large()) } else { Ok(text) }
 }
 
 /// Why no format contains a run that begins with stored state.

@@ -1,21 +1,25 @@
 //! States and messages in a recording, as text: the version of their encoding, a colon, and the
 //! compressed value in Base64.
 
+mod allowance;
 mod version_1;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use miniz_oxide::inflate::{TINFLStatus, decompress_to_vec_with_limit};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use crate::observe::cluster_event::ShownState;
-use crate::observe::encoding::{FORMAT, encode, try_decode};
+use crate::observe::encoding::{FORMAT, decode_with, encode, try_decode};
 use epaxos_protocol::durable::Durable;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::kv::Store;
 use epaxos_protocol::message::Envelope;
 use epaxos_protocol::replica::StoredState;
 use epaxos_protocol::validity::{COUNT_MAX, ClusterRange};
+
+pub(super) use self::allowance::Allowance;
 
 /// Writes a value as text.
 pub(super) fn pack(value: &impl Serialize) -> String {
@@ -24,9 +28,13 @@ pub(super) fn pack(value: &impl Serialize) -> String {
 }
 
 /// Reads the message of a step in a cluster of `replicas`.
-pub(super) fn unpack_message(text: &str, replicas: usize) -> Result<Envelope, String> {
+pub(super) fn unpack_message(
+    text: &str,
+    replicas: usize,
+    allowance: &mut Allowance,
+) -> Result<Envelope, String> {
     let is_valid = |envelope: &Envelope| ClusterRange(replicas).envelope(envelope);
-    unpack(text, "message", version_1::envelope, is_valid)
+    unpack(text, allowance, "message", version_1::envelope, is_valid)
 }
 
 /// Reads the state that the replica `id` of `replicas` has loaded.
@@ -34,8 +42,9 @@ pub(super) fn unpack_stored(
     text: &str,
     id: ReplicaId,
     replicas: usize,
+    allowance: &mut Allowance,
 ) -> Result<StoredState<Store>, String> {
-    unpack(text, "state", version_1::stored_state, |state: &StoredState<Store>| {
+    unpack(text, allowance, "state", version_1::stored_state, |state: &StoredState<Store>| {
         state.store.replica() == id && has_size(&state.durable, replicas)
     })
 }
@@ -45,8 +54,9 @@ pub(super) fn unpack_shown(
     text: &str,
     id: ReplicaId,
     replicas: usize,
+    allowance: &mut Allowance,
 ) -> Result<ShownState, String> {
-    unpack(text, "state", version_1::snapshot, |snapshot| {
+    unpack(text, allowance, "state", version_1::snapshot, |snapshot| {
         let ShownState { skipped, host, sent, held, excerpt } = snapshot;
         excerpt.is_none()
             && host.id() == id
@@ -63,14 +73,15 @@ fn has_size(durable: &Durable, replicas: usize) -> bool {
 
 fn unpack<T: DeserializeOwned>(
     text: &str,
+    allowance: &mut Allowance,
     name: &str,
-    read_version_1: fn(&[u8]) -> Result<T, String>,
+    read_version_1: fn(&[u8], &mut Allowance) -> Result<T, String>,
     fits_step: impl FnOnce(&T) -> bool,
 ) -> Result<T, String> {
     let damaged = |reason: &str| format!("the {name} is damaged: {reason}");
     let (version, packed) = text.split_once(':').ok_or_else(|| damaged("it has no version"))?;
     let read = match version {
-        FORMAT => try_decode,
+        FORMAT => read_counted,
         version_1::NAME => read_version_1,
         _ => {
             let version: String = version.chars().take(version_1::NAME.len()).collect();
@@ -80,10 +91,26 @@ fn unpack<T: DeserializeOwned>(
         }
     };
     let packed = STANDARD.decode(packed).map_err(|_| damaged("it is not Base64"))?;
-    let bytes = miniz_oxide::inflate::decompress_to_vec_with_limit(&packed, UNPACKED_BYTES_MAX);
-    let value = read(&bytes.map_err(|error| damaged(&error.to_string()))?);
+    let value = match decompress_to_vec_with_limit(&packed, allowance.bytes.min(UNPACKED_BYTES_MAX))
+    {
+        Ok(bytes) => {
+            allowance.bytes -= bytes.len();
+            read(&bytes, allowance)
+        }
+        Err(error) => {
+            allowance.is_exceeded = error.status == TINFLStatus::HasMoreOutput;
+            Err(error.to_string())
+        }
+    };
+    if allowance.is_exceeded {
+        return Err(format!("the {name} unpacks to more than a recording of this size may hold"));
+    }
     let value = value.map_err(|reason| damaged(&reason))?;
     if fits_step(&value) { Ok(value) } else { Err(damaged("it is impossible in this step")) }
+}
+
+fn read_counted<T: DeserializeOwned>(bytes: &[u8], allowance: &mut Allowance) -> Result<T, String> {
+    decode_with(allowance, bytes).and_then(|()| try_decode(bytes))
 }
 
 /// The level of compression, from 1 (fast) to 10.

@@ -13,7 +13,7 @@ use crate::observe::network::NetworkConditions;
 use crate::observe::replay_step::{ReplayInput, ReplayStep};
 use crate::script::conditions;
 use crate::timeline::digest::Digests;
-use crate::timeline::packed::{unpack_message, unpack_shown, unpack_stored};
+use crate::timeline::packed::{Allowance, unpack_message, unpack_shown, unpack_stored};
 use crate::timeline::recording::{EndRecord, Header, StepRecord, VERSION, replica};
 use crate::timeline::tree::{BranchId, RunTree};
 use epaxos_protocol::command::Command;
@@ -94,7 +94,14 @@ pub enum Difference {
 impl Recorded {
     /// Reads a file of any content. The run ends before the first line that is not valid.
     pub fn read(file: impl AsRef<[u8]>) -> Result<Self, NotARecording> {
-        let mut lines = (1..).zip(file.as_ref().split_inclusive(|byte| *byte == b'\n'));
+        Self::read_within(file.as_ref(), &mut Allowance::of(file.as_ref().len()))
+    }
+
+    pub(super) fn read_within(
+        file: &[u8],
+        allowance: &mut Allowance,
+    ) -> Result<Self, NotARecording> {
+        let mut lines = (1..).zip(file.split_inclusive(|byte| *byte == b'\n'));
         let (_, first) = lines.next().unwrap_or((1, b""));
         let first = as_text(first).map_err(NotARecording::Header)?;
         let (header, has_comparable_digests) = header(first)?;
@@ -111,7 +118,7 @@ impl Recorded {
         let (mut ended, mut last) = (false, 1);
         for (line, bytes) in lines {
             last = line;
-            let read = recorded.read_line(bytes, ended);
+            let read = recorded.read_line(bytes, ended, allowance);
             match read {
                 Ok(end) => ended = end,
                 Err(reason) => {
@@ -128,7 +135,12 @@ impl Recorded {
     }
 
     /// Reads one line. Returns whether it is the last one of the recording.
-    fn read_line(&mut self, bytes: &[u8], ended: bool) -> Result<bool, String> {
+    fn read_line(
+        &mut self,
+        bytes: &[u8],
+        ended: bool,
+        allowance: &mut Allowance,
+    ) -> Result<bool, String> {
         if ended {
             return Err("this line follows the last one of the recording".to_owned());
         }
@@ -160,7 +172,7 @@ impl Recorded {
         let replicas = if self.has_changes { REPLICAS_MAX } else { founders };
         let digest = u64::from_str_radix(&record.digest, 16);
         let digest = digest.map_err(|_| format!("\"{}\" is not a digest", record.digest))?;
-        let step = replay_step(&record, founders, replicas)?;
+        let step = replay_step(&record, founders, replicas, allowance)?;
         if let Some(lines) = &record.gates {
             let new: NetworkConditions = conditions::from_commands(lines, replicas)?;
             self.run_tree.record_event(BranchId::MAIN, &ClusterEvent::Conditions(new));
@@ -227,6 +239,7 @@ fn replay_step(
     record: &StepRecord,
     founders: usize,
     replicas: usize,
+    allowance: &mut Allowance,
 ) -> Result<ReplayStep, String> {
     let message = |name: &Option<String>| -> Result<MessageId, String> {
         let name = name.as_deref().ok_or("the step names no message")?;
@@ -272,12 +285,12 @@ fn replay_step(
             };
             input(peers.collect::<Result<_, _>>()?)
         }
-        "load" => ReplayInput::Load(Arc::new(unpack_stored(state()?, id, founders)?)),
-        "show" => ReplayInput::Show(Arc::new(unpack_shown(state()?, id, founders)?)),
+        "load" => ReplayInput::Load(Arc::new(unpack_stored(state()?, id, founders, allowance)?)),
+        "show" => ReplayInput::Show(Arc::new(unpack_shown(state()?, id, founders, allowance)?)),
         "panic" => ReplayInput::Panic(record.sentence.clone().unwrap_or_default()),
         other => return Err(format!("the event \"{other}\" is unknown")),
     };
-    let unseen = record.unseen.as_deref().map(|text| unpack_message(text, founders));
+    let unseen = record.unseen.as_deref().map(|text| unpack_message(text, founders, allowance));
     let unseen = unseen.transpose()?.map(Box::new);
     Ok(ReplayStep { replica: id, now: Time(record.t_us), input, unseen })
 }

@@ -60,7 +60,8 @@ impl<'de> Visitor<'de> for FieldsVisitor {
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Fields, A::Error> {
         let mut fields = Fields { all: Vec::new(), repeated: None };
         while let Some((name, value)) = map.next_entry::<String, Value>()? {
-            if fields.repeated.is_none() && fields.get(&name).is_some() {
+            // No event has so many fields, and each search reads all earlier ones.
+            if fields.repeated.is_none() && fields.all.len() < 100 && fields.get(&name).is_some() {
                 fields.repeated = Some(name.clone());
             }
             fields.all.push((name, value));

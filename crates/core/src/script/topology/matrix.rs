@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use super::builder::{Builder, time};
+use epaxos_protocol::quorum::CLUSTER_SIZES;
 
 /// Adds the times of a table. The sites have the order of the columns.
 pub(super) fn add(builder: &mut Builder, text: &str) -> Result<(), String> {
@@ -23,6 +24,7 @@ pub(super) fn add(builder: &mut Builder, text: &str) -> Result<(), String> {
     let has_corner =
         rows.iter().all(|(_, cells)| !name(&cells[0]).eq_ignore_ascii_case(&name(&heading[0])));
     let sites: Vec<_> = heading[usize::from(has_corner)..].iter().map(|cell| name(cell)).collect();
+    let (sites, rows) = without_remarks(&sites, rows);
     for (index, site) in sites.iter().enumerate() {
         let id = builder.site(site).map_err(|reason| format!("line {first}: {reason}"))?;
         if id.index() != index {
@@ -32,6 +34,42 @@ pub(super) fn add(builder: &mut Builder, text: &str) -> Result<(), String> {
     rows.iter().try_for_each(|(number, cells)| {
         add_row(builder, &sites, cells).map_err(|reason| format!("line {number}: {reason}"))
     })
+}
+
+/// The number of a line, and its cells.
+type Row = (usize, Vec<String>);
+
+/// Removes the columns of remarks: those that have no row, and something other than times. If the others
+/// would be no cluster, such a column is rather that of a site with a wrong time.
+fn without_remarks(columns: &[String], rows: &[Row]) -> (Vec<String>, Vec<Row>) {
+    let is_time = |cell: &String| milliseconds(cell).is_ok();
+    let is_remark = |index: usize| {
+        let cells = rows.iter().filter_map(|(_, cells)| cells.get(index + 1));
+        let mut cells = cells.filter(|cell| !is_empty(cell)).peekable();
+        rows.iter().all(|(_, cells)| !name(&cells[0]).eq_ignore_ascii_case(&columns[index]))
+            && (cells.peek().is_none() || !cells.all(is_time))
+    };
+    let mut kept: Vec<_> =
+        (0..columns.len()).take(COLUMNS_MAX).filter(|it| !is_remark(*it)).collect();
+    if !CLUSTER_SIZES.contains(&kept.len()) {
+        kept = (0..columns.len()).collect();
+    }
+    let ends_with_site = kept.last().is_some_and(|last| last + 1 == columns.len());
+    let row = |(number, cells): &Row| {
+        // A remark may also have no heading.
+        let further = cells.get(columns.len() + 1..).unwrap_or_default();
+        let times = further.iter().take_while(|cell| ends_with_site && is_time(cell));
+        let own = kept.iter().map_while(|index| cells.get(index + 1));
+        (*number, cells[..1].iter().chain(own).chain(times).cloned().collect())
+    };
+    (kept.iter().map(|index| columns[*index].clone()).collect(), rows.iter().map(row).collect())
+}
+
+/// Further columns can only be remarks. Each search for one reads all rows.
+const COLUMNS_MAX: usize = 32;
+
+fn is_empty(cell: &str) -> bool {
+    ["", "-", "–"].contains(&cell)
 }
 
 fn add_row(builder: &mut Builder, sites: &[String], cells: &[String]) -> Result<(), String> {
@@ -45,7 +83,7 @@ fn add_row(builder: &mut Builder, sites: &[String], cells: &[String]) -> Result<
         return Err(format!("{from} has {} times for {} sites", cells.len() - 1, sites.len()));
     }
     for (to, cell) in sites.iter().zip(&cells[1..]) {
-        if to != from && !["", "-", "–"].contains(&cell.as_str()) {
+        if to != from && !is_empty(cell) {
             let time = milliseconds(cell).map_err(|why| format!("\"{cell}\" for {to}: {why}"))?;
             builder.add(from, to, time)?;
         }

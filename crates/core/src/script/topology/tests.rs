@@ -27,6 +27,10 @@ fn a_table_gives_the_mean_of_both_directions() {
         "Times\nfrom;a-1;b;c;\n\nc;20;30 ms;1,2\n\"a-1\";-;10,5;20\nb;11,5;;30\n",
         "\ta-1\tb\tc\na-1\t\t11\t20\nb\t\t\t30\nc\n",
         "sep=,\n,a-1,b,c\nA-1,0,1.1E+01,20\nB,11,0,30 # far",
+        ",a-1,b,c,Remarks\na-1,0,11,20,\"p50, rtt=ping\"\nb,11,0,30,7\nc,20,30,0,\n",
+        ";city;a-1;b;c;notes (2024)\na-1;São Paulo;0;11;20\nb;Oslo;;;30\n",
+        ",a-1,b,c\na-1,0,11,20,near\nb,11,0,30\n",
+        "    a-1 b c note\na-1 0 11 20 in 2 racks\nb 11 0 30 far",
         "# rtt=ping\n    a-1 b c\na-1 0 11 20\nb 11 0 30\nc 20 30 0",
     ] {
         assert_eq!(words(text), "a-1/b=11ms a-1/c=20ms b/c=30ms", "{text}");

@@ -9,6 +9,7 @@ mod replica;
 
 use crate::observe::cluster_event::ShownState;
 use crate::observe::network::HeldBy;
+use crate::timeline::packed::Allowance;
 use crate::timeline::packed::version_1::cursor::PostcardCursor;
 use epaxos_protocol::kv::Store;
 use epaxos_protocol::message::Envelope;
@@ -17,12 +18,15 @@ use epaxos_protocol::replica::StoredState;
 /// The name of this version in a recording.
 pub(super) const NAME: &str = "e034f277";
 
-pub(super) fn envelope(bytes: &[u8]) -> Result<Envelope, String> {
-    PostcardCursor::read_all(bytes, PostcardCursor::envelope)
+pub(super) fn envelope(bytes: &[u8], allowance: &mut Allowance) -> Result<Envelope, String> {
+    PostcardCursor::read_all(bytes, allowance, PostcardCursor::envelope)
 }
 
-pub(super) fn stored_state(bytes: &[u8]) -> Result<StoredState<Store>, String> {
-    PostcardCursor::read_all(bytes, |cursor| {
+pub(super) fn stored_state(
+    bytes: &[u8],
+    allowance: &mut Allowance,
+) -> Result<StoredState<Store>, String> {
+    PostcardCursor::read_all(bytes, allowance, |cursor| {
         let mut image = cursor.durable()?;
         image.store = Some(cursor.store()?);
         image.progress.reserved = cursor.plain()?;
@@ -30,13 +34,13 @@ pub(super) fn stored_state(bytes: &[u8]) -> Result<StoredState<Store>, String> {
     })
 }
 
-pub(super) fn snapshot(bytes: &[u8]) -> Result<ShownState, String> {
+pub(super) fn snapshot(bytes: &[u8], allowance: &mut Allowance) -> Result<ShownState, String> {
     let held_by = |cursor: &mut PostcardCursor| match cursor.variant(3)? {
         0 => Ok(HeldBy::Pause),
         1 => Ok(HeldBy::Rule),
         _ => cursor.duration().map(HeldBy::Delay),
     };
-    PostcardCursor::read_all(bytes, |cursor| {
+    PostcardCursor::read_all(bytes, allowance, |cursor| {
         Ok(ShownState {
             skipped: cursor.plain()?,
             host: cursor.host()?,

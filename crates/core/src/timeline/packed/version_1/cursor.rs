@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use serde::Deserialize;
 
+use crate::timeline::packed::Allowance;
 use epaxos_protocol::attributes::{Attributes, Dependencies};
 use epaxos_protocol::command::{Client, Command, Key, Operation, Payload, RequestId, Value};
 use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};
@@ -14,13 +15,17 @@ use epaxos_protocol::time::Time;
 /// A value, or the reason why the bytes contain none.
 pub type Parsed<T> = Result<T, String>;
 
-/// The bytes that are not read yet.
-pub struct PostcardCursor<'a>(&'a [u8]);
+/// The bytes that are not read yet, and the elements that they may still have.
+pub struct PostcardCursor<'a>(&'a [u8], &'a mut Allowance);
 
 impl<'a> PostcardCursor<'a> {
     /// Reads a value that takes all bytes.
-    pub fn read_all<T>(bytes: &'a [u8], read: impl FnOnce(&mut Self) -> Parsed<T>) -> Parsed<T> {
-        let mut cursor = Self(bytes);
+    pub(in crate::timeline) fn read_all<T>(
+        bytes: &'a [u8],
+        allowance: &'a mut Allowance,
+        read: impl FnOnce(&mut Self) -> Parsed<T>,
+    ) -> Parsed<T> {
+        let mut cursor = Self(bytes, allowance);
         let value = read(&mut cursor)?;
         if cursor.0.is_empty() { Ok(value) } else { Err("bytes follow its end".to_owned()) }
     }
@@ -52,7 +57,12 @@ impl<'a> PostcardCursor<'a> {
         &mut self,
         mut read: impl FnMut(&mut Self) -> Parsed<T>,
     ) -> Parsed<C> {
-        (0..self.plain::<usize>()?).map(|_| read(self)).collect()
+        let count: usize = self.plain()?;
+        let next = |_| {
+            self.1.take_elements(1)?;
+            read(self)
+        };
+        (0..count).map(next).collect()
     }
 
     /// Reads a sequence, and discards it.
