@@ -502,7 +502,9 @@ impl ConnectionHandle {
         // A request keeps its bytes until its answer is written.
         let (reading, has_unread) =
             ([&self.0.answers, &clients.waiting], Arc::strong_count(&self.0.unread) > 1);
-        (stalls(&self.0.last_sent, true, &sending)
+        // While whole messages wait for the replica, it may have stopped reading the others.
+        let is_due = has_unread || !(clients.waiting.is_waiting() || peers.waiting.is_waiting());
+        (stalls(&self.0.last_sent, is_due, &sending)
             || stalls(&self.0.last_read, has_unread, &reading))
         .then_some(CloseReason::Stalled)
     }

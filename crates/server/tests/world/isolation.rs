@@ -82,6 +82,17 @@ fn large_puts_end_or_are_refused_beside_a_modest_client() {
 }
 
 #[test]
+fn calls_that_wait_for_a_majority_keep_their_connections() {
+    play(small_budgets(), async |scene| {
+        (1..3).for_each(|host| scene.process(host).freeze());
+        let floods = scene.client.run(join_all((0..2).map(|_| flood(0, 6, 300_000))));
+        sleep(millis(70_000)).await;
+        (1..3).for_each(|host| scene.revive(host));
+        assert_eq!(within(60_000, floods).await, [6, 6]);
+    });
+}
+
+#[test]
 fn unread_watches_delay_neither_reads_nor_other_watches() {
     play(small_budgets(), async |scene| {
         scene.fill().await;

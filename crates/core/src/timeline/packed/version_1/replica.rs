@@ -288,8 +288,7 @@ impl PostcardCursor<'_> {
             })?;
             it.plain::<bool>().map(|_| wait.flatten())
         })?;
-        let dependents: Vec<(usize, Vec<usize>)> =
-            self.list(|it| Ok((it.plain()?, it.list(PostcardCursor::plain)?)))?;
+        let dependents: Vec<(usize, Vec<usize>)> = self.plain()?;
         self.skip(Self::plain::<PlainRowWaiters>)?;
         let (_vacant, _tails): (Vec<u32>, (usize, Vec<u64>)) = self.plain()?;
         self.skip(Self::plain::<(Vec<AccessList>, usize)>)?;
