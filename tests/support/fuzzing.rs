@@ -129,7 +129,7 @@ pub fn recorded_states(input: &[u8]) -> u64 {
     }
     let run = Recorded::read(text + "\n").unwrap().run_tree;
     let mut cluster = run.start();
-    for step in run.steps(BranchId::MAIN, run.main().len()) {
+    for step in run.steps(BranchId::MAIN, 0) {
         let input =
             step.unseen.as_ref().map_or(step.input.clone(), |it| ReplayInput::Deliver(it.id));
         cluster.replay(&ReplayStep { input, ..step.clone() }).ok();
