@@ -6,8 +6,12 @@ use assert_cmd::Command;
 use assert_cmd::assert::Assert;
 use base64::Engine;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
+use epaxos_core::control::cluster::Cluster;
 use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_core::timeline::recorder::Recorder;
+use epaxos_protocol::command::{Listing, Operation};
+use epaxos_protocol::id::ReplicaId;
 use miniz_oxide::deflate::compress_to_vec;
 use predicates::str::contains;
 use serde_json::json;
@@ -72,6 +76,36 @@ fn a_token_has_a_limited_length_and_number_of_steps() {
     let endless = format!("epaxos:{}", URL_SAFE_NO_PAD.encode(bomb(b"{", b' ', 1000)));
     for token in [endless, token(&recording("2", &[], 303))] {
         run_capped("replay --check", &token).code(1).stderr(contains("more than a token may hold"));
+    }
+}
+
+#[test]
+fn the_first_encoding_has_the_same_limits() {
+    // A state begins with its rows. Each of these is empty.
+    let token = token(&recording("e034f277", &bomb(b"\xff\xff\xff\x7f", 0, 30), 1));
+    run_capped("replay --check", &token).code(1).stderr(contains("more than a token may hold"));
+}
+
+#[test]
+fn a_token_within_a_token_is_refused() {
+    let inner = token(&recording("2", &[], 0));
+    run_capped("replay --check", &token(&inner)).code(1).stderr(contains("the token is damaged"));
+}
+
+#[test]
+fn a_token_whose_trace_would_be_huge_is_refused() {
+    for (read, count) in [(Operation::get("x"), 1000), (Listing::of("y").into(), 2001)] {
+        let mut run = SimulatedCluster::new(ClusterConfig::new(3));
+        run.propose(ReplicaId(0), vec![Operation::put("x", "v")]).unwrap();
+        run.settle().unwrap();
+        run.propose(ReplicaId(0), vec![read; count]).unwrap();
+        run.settle().unwrap();
+        let (mut recorder, first) = Recorder::new(&ClusterConfig::new(3));
+        let text = [vec![first], recorder.lines(&run.view().log)].concat().join("\n") + "\n";
+        let text = text.replace("\"v\"", &format!("\"{}\"", "v".repeat(1 << 20)));
+        run_capped("replay --check", &token(&text))
+            .code(1)
+            .stderr(contains("more than a token may hold"));
     }
 }
 

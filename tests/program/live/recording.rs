@@ -315,6 +315,8 @@ fn invalid_recordings_are_rejected() {
     let duplicate = "\"replica\":\"R1\",\"event\":\"duplicate\",\"message\":\"R0-0\",\"copy\":\"R0-0/4294967295\"";
     assert!(read(deliver, duplicate).unwrap_err().contains("is not a valid name for a duplicate"));
     let number = "\"number\":1";
+    let high = read(number, "\"number\":18000000000000000000");
+    assert!(!high.is_err_and(|it| it.contains("is not a request number")));
     assert!(
         read(number, "\"number\":18446744073709551615")
             .unwrap_err()

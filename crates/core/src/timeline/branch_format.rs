@@ -20,6 +20,7 @@ use crate::sim::schedule::flags;
 use crate::timeline::packed::Allowance;
 use crate::timeline::reader::Recorded;
 use crate::timeline::recorder::Recorder;
+use crate::timeline::token_cost::is_cheap;
 use crate::timeline::tree::{BranchId, RunTree};
 use epaxos_protocol::command::{Client, Command, Operation, Outcome, shown};
 use epaxos_protocol::epoch::ChangeRequest;
@@ -353,14 +354,18 @@ pub fn of_token(token: &str) -> Result<String, String> {
     let too_large = || "the token unpacks to more than a token may hold".to_owned();
     let text =
         text.map_err(|it| if it.status == HasMoreOutput { too_large() } else { damaged() })?;
-    let text = String::from_utf8(text).map_err(|_| damaged())?;
+    // The limits of a token within a token would follow a length that nobody has passed.
+    let text = String::from_utf8(text).ok().filter(|it| !is_token(it)).ok_or_else(damaged)?;
     // The first and the last line are no steps.
     if text.lines().count() as u64 > TOKEN_STEPS + 2 {
         return Err(too_large());
     }
     let mut allowance = Allowance::of(token.trim().len());
-    Recorded::read_within(text.as_bytes(), &mut allowance).ok();
-    if allowance.is_exceeded { Err(too_large()) } else { Ok(text) }
+    let recorded = Recorded::read_within(text.as_bytes(), &mut allowance);
+    if allowance.is_exceeded || recorded.is_ok_and(|it| !is_cheap(&it.run_tree)) {
+        return Err(too_large());
+    }
+    Ok(text)
 }
 
 /// Why no format contains a run that begins with stored state.

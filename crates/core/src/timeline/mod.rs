@@ -25,5 +25,6 @@ pub mod recorder;
 pub mod recording;
 pub mod saved_run;
 pub mod search;
+mod token_cost;
 pub mod tree;
 pub mod what_if;

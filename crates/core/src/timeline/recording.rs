@@ -334,7 +334,9 @@ impl CommandRecord {
                 return Err("a command needs either \"client\" or \"via\"".to_owned());
             }
         };
-        if self.number > u64::MAX / 2 {
+        // A run that continues must have further numbers.
+        let highest = if self.client.is_some() { u64::MAX - (1 << 32) } else { u64::MAX / 2 };
+        if self.number > highest {
             return Err(format!("{} is not a request number", self.number));
         }
         let key = Key::from(self.key.as_str());

@@ -11,7 +11,7 @@ use serde::de::{DeserializeSeed, Deserializer, Error, MapAccess, SeqAccess, Visi
 #[derive(Debug)]
 pub(in crate::timeline) struct Allowance {
     pub(super) bytes: usize,
-    elements: usize,
+    pub(super) elements: usize,
     pub is_exceeded: bool,
 }
 

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use postcard::Error::DeserializeUnexpectedEnd;
 use serde::Deserialize;
 
 use crate::timeline::packed::Allowance;
@@ -30,10 +31,16 @@ impl<'a> PostcardCursor<'a> {
         if cursor.0.is_empty() { Ok(value) } else { Err("bytes follow its end".to_owned()) }
     }
 
-    /// Reads a value that consists of types of the standard library.
+    /// Reads a value that consists of types of the standard library. Each of its bytes may be an element.
     pub fn plain<T: Deserialize<'a>>(&mut self) -> Parsed<T> {
-        let (value, rest) = postcard::take_from_bytes(self.0).map_err(|it| it.to_string())?;
-        self.0 = rest;
+        let allowed = &self.0[..self.0.len().min(self.1.elements)];
+        let read = postcard::take_from_bytes(allowed);
+        if allowed.len() < self.0.len() && matches!(read, Err(DeserializeUnexpectedEnd)) {
+            self.1.take_elements(self.0.len())?;
+        }
+        let (value, rest) = read.map_err(|it| it.to_string())?;
+        self.1.take_elements(allowed.len() - rest.len())?;
+        self.0 = &self.0[allowed.len() - rest.len()..];
         Ok(value)
     }
 
@@ -57,12 +64,7 @@ impl<'a> PostcardCursor<'a> {
         &mut self,
         mut read: impl FnMut(&mut Self) -> Parsed<T>,
     ) -> Parsed<C> {
-        let count: usize = self.plain()?;
-        let next = |_| {
-            self.1.take_elements(1)?;
-            read(self)
-        };
-        (0..count).map(next).collect()
+        (0..self.plain::<usize>()?).map(|_| read(self)).collect()
     }
 
     /// Reads a sequence, and discards it.
@@ -123,7 +125,10 @@ impl<'a> PostcardCursor<'a> {
     }
 
     pub fn value(&mut self) -> Parsed<Value> {
-        self.plain::<&[u8]>().map(Value::from)
+        // Its bytes are no elements.
+        let length = self.plain()?;
+        let bytes = self.0.split_off(..length);
+        bytes.map(Value::from).ok_or_else(|| DeserializeUnexpectedEnd.to_string())
     }
 
     pub fn operation(&mut self) -> Parsed<Operation> {
