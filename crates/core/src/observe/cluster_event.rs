@@ -62,7 +62,7 @@ pub enum ClusterEvent {
     /// The breakpoints are armed again: the next step that matches one stops the cluster.
     Armed,
     /// The sender has given up a message before it reached the receiver's gate, because the link
-    /// was down or its queue full.
+    /// was down or its queue full. An attached monitor also counts those that a broken link has swallowed.
     Lost(MessageId),
     /// The monitor has fallen behind. The replica sends no more steps until a [`StepInput::Show`].
     Throttled {

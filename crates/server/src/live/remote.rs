@@ -10,12 +10,13 @@ mod found;
 mod members;
 mod merge;
 mod options;
+mod overdue;
 mod sessions;
 
 use std::fmt;
 use std::time::Duration;
 
-use futures::future::join_all;
+use futures::future::{OptionFuture, join_all};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, sleep_until, timeout};
 
@@ -24,6 +25,7 @@ use crate::live::remote::connection::{
 };
 use crate::live::remote::found::FoundMembers;
 use crate::live::remote::merge::{Merge, MergeItem};
+use crate::live::remote::overdue::Overdue;
 use crate::live::remote::sessions::Sessions;
 use crate::net::client::Connection;
 use crate::net::liveness::sleep_after_lookup;
@@ -74,14 +76,14 @@ impl RemoteCluster {
         let Welcome { mut config, conditions, .. } =
             first_answers(&found, &mut received, &mut merge).await?;
         // The first events are the states of the replicas. The caller finds them in the channel.
-        release(&mut merge, &subscriber);
-        while merge.holds_a_state() && pass_on(&mut merge, &mut received, &subscriber).await {}
+        let mut forwarder = Forwarder { received, merge, overdue: Overdue::default(), subscriber };
+        forwarder.release();
+        while forwarder.merge.holds_a_state() && forwarder.pass_on().await {}
         // The addresses in the configuration of the replicas may have no meaning here.
         let listed = std::mem::replace(&mut config.endpoints, found.addresses);
         config.options.quorums = Quorums::new(config.endpoints.len());
         let (epoch, listed) = found.latest.map_or((0, listed), |it| (it.epoch(), it.endpoints));
-        let forward = async move { while pass_on(&mut merge, &mut received, &subscriber).await {} };
-        sessions.tasks.spawn(forward);
+        sessions.tasks.spawn(async move { while forwarder.pass_on().await {} });
         Ok(Self { config, conditions, sessions, epoch, listed })
     }
 
@@ -227,46 +229,58 @@ async fn first_answers(
     first.ok_or(AttachError::Unreachable(failures))
 }
 
-/// Waits for the next item of a session, and passes events to the subscriber in an order that agrees with
-/// cause and effect. Returns false after the end of all sessions.
-async fn pass_on(
-    merge: &mut Merge<SessionItem>,
-    received: &mut Received,
-    subscriber: &Subscriber,
-) -> bool {
-    let deadline = merge.deadline();
-    let blocked = async {
-        match deadline {
-            Some(deadline) => sleep_until(deadline).await,
-            None => std::future::pending().await,
-        }
-    };
-    tokio::select! {
-        item = received.recv() => match item {
-            Some((id, SessionItem::Event(event))) => merge.push(id, MergeItem::Event(event)),
-            Some((id, SessionItem::Causes(causes))) => merge.push(id, MergeItem::Causes(causes)),
-            Some((id, SessionItem::Begin)) => merge.push(id, MergeItem::Begin),
-            Some((id, SessionItem::Expected(epoch))) => merge.expect(id, epoch),
-            Some((id, other)) => merge.push(id, MergeItem::Other(other)),
-            None => return false,
-        },
-        () = blocked => {}
-    }
-    release(merge, subscriber);
-    true
+/// Passes the items of all sessions to the subscriber, in an order that agrees with cause and effect.
+struct Forwarder {
+    received: Received,
+    merge: Merge<SessionItem>,
+    overdue: Overdue,
+    subscriber: Subscriber,
 }
 
-/// Passes on all events and results that need not wait.
-fn release(merge: &mut Merge<SessionItem>, subscriber: &Subscriber) {
-    while let Some(item) = merge.next(Instant::now()) {
-        match item {
-            // If the receiver is closed, the sessions end soon.
-            MergeItem::Event(event) => drop(subscriber.reports.send(Report::Event(event))),
-            // The requester may have stopped waiting.
-            MergeItem::Other(SessionItem::Result(done, result)) => drop(done.send(result)),
-            // The cluster was complete before.
-            MergeItem::Causes(_) | MergeItem::Begin | MergeItem::Other(_) => {}
+impl Forwarder {
+    /// Waits for the next item or deadline, and passes on what follows. Returns false after the end of all sessions.
+    async fn pass_on(&mut self) -> bool {
+        let Self { received, merge, overdue, .. } = self;
+        let deadline = merge.deadline().into_iter().chain(overdue.deadline()).min();
+        tokio::select! {
+            item = received.recv() => match item {
+                Some((id, SessionItem::Event(event))) => merge.push(id, MergeItem::Event(event)),
+                Some((id, SessionItem::Causes(causes))) => merge.push(id, MergeItem::Causes(causes)),
+                Some((id, SessionItem::Begin)) => merge.push(id, MergeItem::Begin),
+                Some((id, SessionItem::Expected(epoch))) => merge.expect(id, epoch),
+                Some((id, other)) => merge.push(id, MergeItem::Other(other)),
+                None => return false,
+            },
+            Some(()) = OptionFuture::from(deadline.map(sleep_until)) => {}
         }
+        self.release();
+        true
+    }
+
+    /// Passes on all events and results that need not wait, and the losses that no replica reports.
+    fn release(&mut self) {
+        let now = Instant::now();
+        while let Some(item) = self.merge.next(now) {
+            match item {
+                MergeItem::Event(event) => self.report(event, now),
+                // The requester may have stopped waiting.
+                MergeItem::Other(SessionItem::Result(done, result)) => drop(done.send(result)),
+                // The cluster was complete before.
+                MergeItem::Causes(_) | MergeItem::Begin | MergeItem::Other(_) => {}
+            }
+        }
+        for event in
+            self.overdue.check(self.merge.current(), now).into_iter().map(ClusterEvent::Lost)
+        {
+            self.subscriber.backlog.add(event.weight());
+            self.report(event, now);
+        }
+    }
+
+    fn report(&mut self, event: ClusterEvent, now: Instant) {
+        self.overdue.record(&event, now);
+        // If the receiver is closed, the sessions end soon.
+        self.subscriber.reports.send(Report::Event(event)).ok();
     }
 }
 

@@ -15,6 +15,7 @@ use tokio::time::Instant;
 use epaxos_core::observe::cluster_event::{ClusterEvent, Effect, StepInput};
 use epaxos_protocol::id::{MessageId, REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::message::{Envelope, MessageKind};
+use epaxos_protocol::quorum::ReplicaSet;
 
 /// Merges events and other items of type `T`, which wait only for the events before them.
 #[derive(Debug)]
@@ -96,6 +97,15 @@ impl<T> Merge<T> {
     /// Returns whether the state of a replica waits for its causes.
     pub fn holds_a_state(&self) -> bool {
         self.sessions.iter().any(|it| matches!(it.waiting.front(), Some(MergeItem::Causes(_))))
+    }
+
+    /// Returns the replicas that report every step, and of which no item waits.
+    pub fn current(&self) -> ReplicaSet {
+        let sessions = ReplicaId::all(REPLICAS_MAX).zip(&self.sessions);
+        sessions
+            .filter(|(_, it)| it.is_reporting && it.waiting.is_empty())
+            .map(|(id, _)| id)
+            .collect()
     }
 
     /// Removes the next item that may follow all earlier ones.
@@ -190,7 +200,7 @@ impl<T> Merge<T> {
 }
 
 /// Returns the message whose sending must come before an event.
-fn message_of(event: &ClusterEvent) -> Option<&Envelope> {
+pub(super) fn message_of(event: &ClusterEvent) -> Option<&Envelope> {
     match event {
         ClusterEvent::Step(step) => step.input.message(),
         ClusterEvent::Held(envelope, _) => Some(envelope),
