@@ -107,7 +107,9 @@ mod tests {
         let (mut overdue, mut now, mut found) = (Overdue::default(), Instant::now(), Vec::new());
         overdue.record(&step(0, StepInput::Wake, &[0, 1]), now);
         for check in 1..=10 {
-            events.iter().for_each(|event| overdue.record(event, now));
+            for event in events {
+                overdue.record(event, now);
+            }
             assert_eq!(overdue.check(current, now), [], "no check is due");
             // A monitor that has stood still makes only one check.
             now += CHECK_INTERVAL * 100;
