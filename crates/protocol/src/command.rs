@@ -123,6 +123,7 @@ impl Command {
     /// Returns whether the command is a *sweep*, with which replicas forget the writes of deleted keys.
     /// Its form is an anonymous delete of the empty key. A forced one is a put of the empty value instead,
     /// and writes no value either.
+    #[inline]
     pub fn is_sweep(&self) -> bool {
         let has_form = match &self.operation {
             Operation::Delete(key) => key.is_empty(),

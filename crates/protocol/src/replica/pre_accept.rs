@@ -108,7 +108,7 @@ impl<M: StateMachine> Replica<M> {
         mut attributes: Attributes,
     ) -> Attributes {
         attributes.merge(&self.conflicts.attributes(id, payload, &self.options));
-        if payload.has_scan() {
+        if self.conflicts.has_scan(id) {
             self.rules.orders_scans(&mut attributes.deps, &self.known_writes(id));
         }
         attributes.deps.merge(self.rules.fence(&self.durable));

@@ -61,6 +61,11 @@ impl Conflicts {
         attributes
     }
 
+    /// Returns whether an instance that has just received its [attributes](Self::attributes) has a scan.
+    pub fn has_scan(&self, id: InstanceId) -> bool {
+        matches!(self.undecided.get(id), Some(KeyAccesses::Scan(_)))
+    }
+
     /// Records an instance after a change. `before` is its payload before the change, if it had
     /// one, and its `seq`.
     pub fn record(&mut self, id: InstanceId, instance: &Instance, before: Option<(Payload, u64)>) {
