@@ -16,7 +16,7 @@ impl Form {
         loop {
             start = start.trim_start_matches(|c: char| "[(".contains(c) || c.is_whitespace());
             let Some(tagged) = start.strip_prefix('#') else { break };
-            start = tagged.trim_start_matches(|c: char| !"[({".contains(c) && !c.is_whitespace());
+            start = after_tag(tagged);
         }
         match without_title(start).strip_prefix('{').map(without_title) {
             Some(fields) if fields.starts_with('"') => Self::Json,
@@ -46,10 +46,14 @@ pub(super) fn without_title(mut text: &str) -> &str {
 /// In EDN, the same sign begins a tag, which a bracket follows.
 fn is_title(line: &str) -> bool {
     let Some(rest) = line.strip_prefix('#') else { return false };
-    let after_tag = rest.trim_start_matches(|c: char| !"[({".contains(c) && !c.is_whitespace());
-    let is_tag =
-        !rest.starts_with([' ', '\t', '#']) && after_tag.trim_start().starts_with(['[', '(', '{']);
+    let is_tag = !rest.starts_with([' ', '\t', '#'])
+        && after_tag(rest).trim_start().starts_with(['[', '(', '{']);
     !is_tag && !rest.starts_with('_')
+}
+
+/// Returns a text without the name of a tag at its start.
+fn after_tag(text: &str) -> &str {
+    text.trim_start_matches(|c: char| !"[({".contains(c) && !c.is_whitespace())
 }
 
 /// Returns whether a text has an operation in the columns of a log.

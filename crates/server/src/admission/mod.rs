@@ -196,6 +196,15 @@ impl PeerAdmission {
         self.peers().all[peer.index()].supports.clone()
     }
 
+    /// Returns whether each of these peers has named a feature.
+    pub(crate) fn all_support(
+        &self,
+        mut peers: impl Iterator<Item = ReplicaId>,
+        feature: &str,
+    ) -> bool {
+        peers.all(|peer| self.features_of(peer).iter().flatten().any(|it| it == feature))
+    }
+
     /// Excludes this replica from its cluster, for a reason of its own.
     pub fn exclude(&self, reason: Arc<str>) {
         self.0.status.send_replace(MembershipStatus::Excluded(reason));

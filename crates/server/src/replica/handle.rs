@@ -88,9 +88,8 @@ impl ReplicaHandle {
     pub async fn track_features(self) {
         let mut is_permitted = false;
         loop {
-            let mut peers = self.id.successors(self.admission.identity().endpoints.len());
-            let features = |peer| self.admission.features_of(peer).unwrap_or_default();
-            let all_sweep = peers.all(|peer| features(peer).iter().any(|it| it == SWEEP));
+            let peers = self.id.successors(self.admission.identity().endpoints.len());
+            let all_sweep = self.admission.all_support(peers, SWEEP);
             if (all_sweep || self.admission.has_changed()) != is_permitted {
                 is_permitted = !is_permitted;
                 self.control(ControlOperation::PermitSweeps(is_permitted)).await.ok();

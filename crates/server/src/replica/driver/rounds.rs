@@ -155,9 +155,9 @@ impl Driver {
         let (Some(replica), Some(linker)) = (self.node.host().replica(), &self.linker) else {
             return;
         };
-        let can_execute =
-            |peer| linker.admission.features_of(peer).iter().flatten().any(|it| it == FORCED_SWEEP);
-        if self.quota.needs_sweep(replica) && self.peers().iter().all(can_execute) {
+        if self.quota.needs_sweep(replica)
+            && linker.admission.all_support(self.peers().iter(), FORCED_SWEEP)
+        {
             self.node.force_sweep(now);
         }
     }
