@@ -182,7 +182,8 @@ impl HttpBody for RequestBody {
                 break this.pass(Bytes::new());
             }
             if this.rest.is_empty() {
-                if this.is_unary() && this.received == 0 {
+                // A client may send the first byte of each call long before the rest.
+                if this.is_unary() && this.received < HEADER {
                     ready!(this.poll_gate(context));
                 }
                 match ready!(Pin::new(&mut this.body).poll_frame(context)).transpose()? {

@@ -127,6 +127,21 @@ fn a_new_call_waits_while_a_whole_request_does() {
     assert_eq!(call.read, framed(&[2000]));
 }
 
+/// Clients built on hyper may send one byte of every call while their window is full.
+#[test]
+fn a_call_is_new_until_its_length_has_arrived() {
+    let client = client();
+    let mut call = Call::open(&client, CallKind::Unary, &[2000]);
+    call.send(1).unwrap();
+    let all = client.requests().force(20_000);
+    let next = client.requests().take_or_queue(100, || true).unwrap_err();
+    call.send(usize::MAX).unwrap();
+    assert_eq!((call.read.len(), call.body.call.arriving().taken()), (1, 0));
+    drop((all, next));
+    call.send(0).unwrap();
+    assert_eq!(call.read, framed(&[2000]));
+}
+
 proptest! {
     /// The clients send their frames in any order, but no more than a window that the calls have not read.
     #[test]
