@@ -41,8 +41,12 @@ fn messages_of_the_terminal_are_not_keys() {
     terminal.wait("Press : to type a command");
     terminal.wait("Enter deliver");
     // The replica computes the preview, so it may arrive in a later frame.
-    terminal.wait("replies to R0 with unchanged attributes. ");
-    let before = terminal.contents();
+    // Whether the blank end of a line was ever written depends on the earlier frames.
+    let trimmed = |text: String| text.lines().map(str::trim_end).collect::<Vec<_>>().join("\n");
+    terminal.wait_until("the preview", |screen| {
+        trimmed(screen.contents()).contains("replies to R0 with unchanged attributes.\n")
+    });
+    let before = trimmed(terminal.contents());
     for report in REPORTS {
         terminal.keys(report);
         for split in 1..report.len() {
@@ -55,7 +59,7 @@ fn messages_of_the_terminal_are_not_keys() {
     terminal.wait("stores");
     terminal.keys("1");
     terminal.wait_until(&format!("the earlier screen:\n{before}"), |screen| {
-        screen.contents() == before
+        trimmed(screen.contents()) == before
     });
     // Keys between such messages still arrive.
     terminal.keys(&format!(":pu{}t y{} 2\r", REPORTS[0], REPORTS[8]));
