@@ -36,6 +36,8 @@ impl From<Listing> for Operation {
 
 impl Operation {
     /// Returns the bytes of the keys and the values.
+    // Many loops over batches call this. In a debug build, their copies would not be optimized.
+    #[cfg_attr(not(debug_assertions), inline(always))]
     pub fn size(&self) -> usize {
         match self {
             Self::Put(key, value) => key.len() + value.len(),
@@ -267,6 +269,7 @@ impl Transaction {
     }
 
     /// Returns the bytes of all keys and values.
+    #[inline(never)]
     fn size(&self) -> usize {
         let compared = |it: &Condition| it.key.len() + it.value.as_ref().map_or(0, Value::len);
         self.conditions.iter().map(compared).chain(self.operations().map(Operation::size)).sum()
