@@ -79,12 +79,13 @@ const DETECTED: &[(Rules, usize, u64, &str)] = &[
 /// Mutations that only runs with disks reveal, with the same columns.
 const DETECTED_WITH_DISKS: &[(Rules, usize, u64, &str)] = &[
     (mutations::REUSE_RESERVED, 3, 95, "one-proposal"),
-    (mutations::OMIT_RESERVED, 3, 10_214, "visibility"),
+    (mutations::OMIT_RESERVED, 3, 24_320, "visibility"),
     (mutations::RELEASE_DURING_WRITE, 3, 0, "durability"),
     (mutations::ANSWER_EARLY, 3, 0, "durability"),
     (mutations::ALL_PROPOSALS_EARLY, 3, 0, "durability"),
     (mutations::RESERVE_BEFORE_WRITE, 3, 0, "durability"),
     (mutations::SPLIT_BATCHES, 3, 1, "node"),
+    (mutations::SPLIT_REORDERS, 7, 90, "node"),
     (mutations::SAME_NAME, 3, 6, "node"),
 ];
 

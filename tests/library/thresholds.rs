@@ -47,6 +47,10 @@ const FIXED: &[(&str, &[&str])] = &[
         &["WATCHES_MAX", "BACKLOG_MAX", "BACKLOGS_MAX", "CHANGE_WEIGHT"],
     ),
     ("it divides a backup, which changes no step; a property test varies it", &["PART_BYTES"]),
+    (
+        "it only divides requests among instances, and runs group them at random",
+        &["RECENT_ROUNDS", "ROUND_MIN", "PARTS_MAX", "PARTS_WHILE_HOLDING_MAX"],
+    ),
     ("it is retired", &["PREFETCHED"]),
     (
         "it chooses between searches for the same order, which an oracle compares",

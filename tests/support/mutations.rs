@@ -7,6 +7,8 @@
 mod commands;
 #[path = "mutations/members.rs"]
 pub mod members;
+#[path = "mutations/node.rs"]
+mod node;
 
 use std::collections::BTreeSet;
 
@@ -18,11 +20,11 @@ use epaxos_protocol::instance::{Instance, Path, Phase};
 use epaxos_protocol::keys::KeyAccess;
 use epaxos_protocol::message::{Commit, MessageKind, SnapshotContent};
 use epaxos_protocol::quorum::{PreAcceptTally, Quorums, ReplicaSet, Verdict};
-use epaxos_protocol::rules::node::NodeRules;
 use epaxos_protocol::rules::recovery::{RecoveredValue, Recovery};
 use epaxos_protocol::rules::{KnownInstances, Rules};
 
 pub use self::commands::*;
+pub use self::node::*;
 
 const STANDARD: Rules = Rules::STANDARD;
 
@@ -91,6 +93,7 @@ pub const ALL: &[Rules] = &[
     ALL_PROPOSALS_EARLY,
     RESERVE_BEFORE_WRITE,
     SPLIT_BATCHES,
+    SPLIT_REORDERS,
     SAME_NAME,
     RESTLESS_RECOVERY,
     UNORDERED_SWEEPS,
@@ -558,40 +561,3 @@ pub const NO_LATE_CONFLICTS: Rules = Rules {
     adds_late_conflict: Rules::UNSAFE_FORGETTING.adds_late_conflict,
     ..STANDARD
 };
-
-/// Returns the correct rules of the replica, with these rules of its node.
-const fn of_node(name: &'static str, node: NodeRules) -> Rules {
-    Rules { name, node, ..STANDARD }
-}
-
-/// An output leaves while the write that it waits for is still running.
-pub const RELEASE_DURING_WRITE: Rules = of_node(
-    "release-during-write",
-    NodeRules { is_stored: |entry, stored| entry <= stored + 1, ..STANDARD.node },
-);
-
-/// Answers do not wait for the disk.
-pub const ANSWER_EARLY: Rules =
-    of_node("answer-early", NodeRules { answer_waits: false, ..STANDARD.node });
-
-/// Every PreAccept leaves early, whatever the disk contains.
-pub const ALL_PROPOSALS_EARLY: Rules = of_node(
-    "all-proposals-early",
-    NodeRules { leaves_early: |_, sent, _| sent.kind() == MessageKind::PreAccept, ..STANDARD.node },
-);
-
-/// An entry permits early proposals before it is stored.
-pub const RESERVE_BEFORE_WRITE: Rules =
-    of_node("reserve-before-write", NodeRules { permits_early: |_, _| true, ..STANDARD.node });
-
-/// The batcher divides the batch of a client between instances.
-pub const SPLIT_BATCHES: Rules =
-    of_node("split-batches", NodeRules { keeps_batches: false, ..STANDARD.node });
-
-/// A recovery without a quorum starts again and again, in ever higher ballots.
-pub const RESTLESS_RECOVERY: Rules =
-    of_node("restless-recovery", NodeRules { is_unattended: |_| false, ..STANDARD.node });
-
-/// The gate gives a duplicate the name of its original.
-pub const SAME_NAME: Rules =
-    of_node("same-name", NodeRules { next_copy: |last| last, ..STANDARD.node });

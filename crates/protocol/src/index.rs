@@ -109,6 +109,21 @@ impl ConflictIndex {
         }
     }
 
+    /// Returns whether a recorded instance that is not in `old` interferes with an access.
+    pub(crate) fn has_beyond(&self, access: KeyAccess, old: &Dependencies) -> bool {
+        let has_later = |lasts: &ByKey<LastAccess>| {
+            let mut rows = ReplicaId::all(REPLICAS_MAX).zip(lasts.rows(access.key));
+            rows.any(|(row, last)| last.prefix > old.prefix(row))
+        };
+        has_later(&self.writes) || access.write && has_later(&self.reads)
+    }
+
+    /// Loads the writes of a key into the processor's cache.
+    pub(crate) fn prefetch_writes(&self, key: KeyId) {
+        let rows = self.writes.rows(key);
+        std::hint::black_box((rows.first().copied(), rows.last().copied()));
+    }
+
     /// Removes a key if `truncated` contains all its recorded instances. Returns whether it did.
     pub fn forget(&mut self, key: KeyId, truncated: &Dependencies) -> bool {
         let is_truncated = |(row, last): (usize, &LastAccess)| {

@@ -141,7 +141,7 @@ impl Keys {
         payload: &Payload,
         declares: fn(succeeded: bool) -> bool,
     ) -> KeyAccesses {
-        self.ids.prefetch(&payload.batch_keys(), |_| {});
+        self.prefetch_ids(&payload.batch_keys(), |_| {});
         let mut access = |key: &Key, write| KeyAccess { key: self.id(key), write };
         let has_one_key = |it: &Command| !it.operation.ties_keys() && !it.is_sweep();
         if payload.commands().iter().all(has_one_key) {
@@ -167,6 +167,11 @@ impl Keys {
             return KeyAccesses::Scan(KeyAccesses::distinct(accesses));
         }
         KeyAccesses::of(accesses)
+    }
+
+    /// Prepares the lookups of these keys; see [`KeyMap::prefetch`].
+    pub(crate) fn prefetch_ids(&self, keys: &[&Key], mut load: impl FnMut(KeyId)) {
+        self.ids.prefetch(keys, |id| load(*id));
     }
 
     /// Returns the id of a key. Assigns one if the key is new.

@@ -15,7 +15,8 @@
 //! 3. After each of these calls, carry out the actions from [`Node::next_action`].
 //!
 //! Requests that are passed together share an instance, and steps that are taken together share a
-//! write. A busy node thus forms batches without waiting for them.
+//! write. A busy node thus forms batches without waiting for them. It keeps requests that are likely to
+//! conflict out of the instance of the others.
 
 mod action;
 mod batcher;
@@ -23,6 +24,7 @@ mod clients;
 mod epochs;
 mod gate;
 mod outbox;
+mod split;
 mod sweeps;
 mod watch_queue;
 mod watches;
@@ -186,13 +188,15 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
         }
     }
 
-    /// Does the next piece of work: one message, else one instance, else the write for all of them.
+    /// Does the next piece of work: one message, else one batch, else the write for all of them.
     /// Returns `false` if there was none.
     pub fn advance(&mut self, now: Time) -> bool {
         if let Some(passage) = self.gate.next_passage(now) {
             self.pass(now, passage);
         } else if self.batcher.len() > 0 && (!self.is_leaving || self.clients.is_empty()) {
-            self.propose(now);
+            for count in self.batcher.arrange(now, self.stepper.host.replica()) {
+                self.propose(now, count);
+            }
         } else if self.needs_sweep() {
             self.sweep(now, Command::sweep);
         } else if self.store_due().is_some_and(|due| due <= now || self.gate.is_paused()) {
@@ -254,9 +258,10 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
         }
     }
 
-    fn propose(&mut self, now: Time) {
+    /// Proposes the first `count` waiting requests as one instance.
+    fn propose(&mut self, now: Time, count: usize) {
         let (id, refusal) = (self.id(), self.check_leads().err());
-        let requests = self.batcher.take();
+        let requests = self.batcher.take(count);
         if let Some(why) = refusal {
             return self.actions.extend(requests.map(|it| Action::Refuse(it.client, why.clone())));
         }

@@ -18,6 +18,7 @@
 //! | a request is stale or repeated | `ballots` | |
 //! | a reply is missing | `timers`, `silent`, `load` | `Attempts`, `Peers` |
 //! | conflicts never end | `holding` | `Held` |
+//! | a few commands of a batch conflict | `contention` | |
 //! | a peer is known to be down | `unreachable` | `Peers` |
 //! | a leader has crashed | `recovery`, `validation` | `Recoveries` |
 //! | a decision is missing | `catch_up` | `Fetches` |
@@ -34,6 +35,7 @@ mod accept;
 mod ballots;
 mod catch_up;
 mod commit;
+mod contention;
 mod copy;
 mod draft;
 mod draining;
@@ -63,6 +65,7 @@ mod unreachable;
 mod unstored;
 mod validation;
 
+pub(crate) use self::contention::Contention;
 pub use self::copy::{CopyOrder, CopySize};
 pub use self::durable_store::DurableStore;
 pub(crate) use self::extent::Budget;

@@ -151,6 +151,7 @@ fn rows(coverage: &Coverage) -> Vec<(String, u64)> {
         ("requests repeated", coverage.repeated),
         ("fetches", coverage.fetches),
         ("held back", coverage.held_back),
+        ("batches split", coverage.splits),
         ("unreachable reported", coverage.suspicions),
         ("steady loads", coverage.steady_loads),
         ("runs with lasting faults", coverage.lasting),

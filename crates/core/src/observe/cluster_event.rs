@@ -19,7 +19,7 @@ pub use epaxos_protocol::step::{Effect, ShownState, Snapshot, Step, StepInput};
 pub struct ClusterConfig {
     /// The initial options of every replica. Their `id` has no meaning here.
     pub options: Options,
-    /// Whether proposals that wait together become one instance.
+    /// Whether proposals that wait together form batches.
     pub batch: bool,
     /// The address of each replica, as `host:port`. Empty in a simulation.
     pub endpoints: Vec<String>,

@@ -61,6 +61,8 @@ pub struct Coverage {
     pub fetches: u64,
     /// Times that a leader held commands back.
     pub held_back: u64,
+    /// Batches that a node has split.
+    pub splits: u64,
     /// Reports of unreachable replicas.
     pub suspicions: u64,
     /// Runs with a steady load.
@@ -158,6 +160,7 @@ impl Coverage {
         self.repeated += other.repeated;
         self.fetches += other.fetches;
         self.held_back += other.held_back;
+        self.splits += other.splits;
         self.suspicions += other.suspicions;
         self.steady_loads += other.steady_loads;
         self.lasting += other.lasting;

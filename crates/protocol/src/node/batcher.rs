@@ -1,9 +1,15 @@
-//! Collects waiting requests into as few instances as possible.
+//! Collects waiting requests into batches. A batch becomes one instance, unless it is [split](super::split).
 
 use std::collections::VecDeque;
 
+use smallvec::{SmallVec, smallvec};
+
+use crate::kv::Store;
 use crate::node::clients::Request;
+use crate::node::split::{Member, Splitter};
+use crate::replica::Replica;
 use crate::rules::node::NodeRules;
+use crate::time::Time;
 
 /// How requests that arrive together become instances.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -45,11 +51,12 @@ pub(super) struct Batcher<C> {
     waiting: VecDeque<(Joins, Request<C>)>,
     /// Whether the last requests share their instance with no others.
     is_closed: bool,
+    splitter: Splitter,
 }
 
 impl<C> Batcher<C> {
     pub fn new(limits: BatchLimits) -> Self {
-        Self { limits, waiting: VecDeque::new(), is_closed: false }
+        Self { limits, waiting: VecDeque::new(), is_closed: false, splitter: Splitter::default() }
     }
 
     pub fn len(&self) -> usize {
@@ -72,9 +79,42 @@ impl<C> Batcher<C> {
         }
     }
 
-    /// Takes the requests of the next instance. The first request, with those that must stay with it,
-    /// is taken even if it exceeds the limits.
-    pub fn take(&mut self) -> impl ExactSizeIterator<Item = Request<C>> {
+    /// Puts the requests of the next batch in the order of their parts, and returns the size of each part.
+    /// `replica` is `None` if it is down.
+    pub fn arrange(&mut self, now: Time, replica: Option<&Replica<Store>>) -> SmallVec<[usize; 1]> {
+        let count = self.next_batch();
+        let members = self.waiting.range(..count).map(|(joins, request)| Member {
+            operation: &request.operation,
+            is_bound: *joins == Joins::Always,
+        });
+        let Some(parts) = replica.and_then(|it| self.splitter.split(now, it, members)) else {
+            return smallvec![count];
+        };
+        // Part 0 is usually most of the batch, so it needs no second buffer.
+        let mut later = Vec::new();
+        for part in parts {
+            let request = self.waiting.pop_front().expect("each request has a part");
+            match part {
+                0 => self.waiting.push_back(request),
+                _ => later.push((part, request)),
+            }
+        }
+        later.sort_by_key(|(part, _)| *part);
+        let sizes = later.chunk_by(|one, next| one.0 == next.0).map(<[_]>::len);
+        let sizes = [count - later.len()].into_iter().chain(sizes).filter(|it| *it > 0).collect();
+        self.waiting.extend(later.into_iter().map(|(_, request)| request));
+        self.waiting.rotate_right(count);
+        sizes
+    }
+
+    /// Takes the first requests.
+    pub fn take(&mut self, count: usize) -> impl ExactSizeIterator<Item = Request<C>> {
+        self.waiting.drain(..count).map(|(_, request)| request)
+    }
+
+    /// Returns the number of requests in the next batch. The first request, with those that must stay
+    /// with it, belongs to it even if it exceeds the limits.
+    fn next_batch(&self) -> usize {
         let (mut count, mut bytes) = (0, 0);
         while let Some((joins, _)) = self.waiting.get(count) {
             let bound = self.waiting.range(count + 1..).take_while(|it| it.0 == Joins::Always);
@@ -86,7 +126,7 @@ impl<C> Batcher<C> {
             }
             count = end;
         }
-        self.waiting.drain(..count).map(|(_, request)| request)
+        count
     }
 }
 
@@ -108,7 +148,10 @@ mod tests {
         for (grouping, sizes) in groups {
             batcher.add(sizes.iter().map(request), *grouping, &NodeRules::STANDARD);
         }
-        let next = || (batcher.len() > 0).then(|| batcher.take().map(|it| it.client).collect());
+        let next = || {
+            let count = batcher.next_batch();
+            (count > 0).then(|| batcher.take(count).map(|it| it.client).collect())
+        };
         std::iter::from_fn(next).collect()
     }
 

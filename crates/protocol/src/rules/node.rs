@@ -7,6 +7,7 @@ use crate::message::Message;
 
 /// The rules of a node. Tests replace single ones, like those of the replica.
 #[derive(Clone, Copy, Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "the rules are independent")]
 pub struct NodeRules {
     /// A message waits for the disk, unless the stored state permits it as an early proposal.
     pub leaves_early: fn(stored: &EarlyProposals, &Message, &Durable) -> bool,
@@ -18,6 +19,8 @@ pub struct NodeRules {
     pub permits_early: fn(entry: u64, stored: u64) -> bool,
     /// The requests that a client has sent as one batch become one instance, even a full one.
     pub keeps_batches: bool,
+    /// In a split batch, no request passes an earlier one with which it shares a key.
+    pub split_keeps_order: bool,
     /// A duplicate has the next unused copy number.
     pub next_copy: fn(last: u32) -> u32,
     /// A replica in its own process is [unattended](crate::replica::Options::is_unattended), unless it is paused.
@@ -34,6 +37,7 @@ impl NodeRules {
         is_stored: |entry, stored| entry <= stored,
         permits_early: |entry, stored| entry <= stored,
         keeps_batches: true,
+        split_keeps_order: true,
         next_copy: |last| last + 1,
         is_unattended: |is_paused| !is_paused,
         points_out_withheld: true,

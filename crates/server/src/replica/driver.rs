@@ -61,7 +61,7 @@ const LOG_TARGET: &str = "epaxos_tui::node::driver";
 pub struct DriverConfig {
     /// The options of the replica. The driver sets `observed` itself, from `subscriber`.
     pub options: Options,
-    /// Whether waiting proposals are combined into one instance.
+    /// Whether waiting proposals are combined into batches.
     pub batch: bool,
     /// The input queue.
     pub queue: mpsc::Receiver<Incoming<ControlRequest>>,

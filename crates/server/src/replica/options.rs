@@ -52,7 +52,7 @@ pub struct ClusterOptions {
     pub resumes_snapshots: bool,
     /// The sites of the replicas. The gates delay each message by the distance.
     pub topology: Option<Arc<Topology>>,
-    /// Whether waiting proposals are combined into one instance.
+    /// Whether waiting proposals form batches.
     pub batch: bool,
     /// Whether the commands of the monitor or the script get one instance each even so. A burst of more
     /// than a thousand commands is an exception.

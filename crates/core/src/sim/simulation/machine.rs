@@ -126,6 +126,28 @@ impl Machine {
         self.host().replica().map_or(0, Replica::known_keys)
     }
 
+    /// Records that the requests of these commands are proposed as one instance. An error says what the
+    /// node should not have proposed.
+    pub fn mark_proposed(&mut self, commands: &[Command]) -> Result<(), String> {
+        // The request that must be the next command.
+        let mut bound = None;
+        for command in commands {
+            let operation = &command.operation;
+            let mut waiting = self.open.iter().enumerate().filter(|(_, it)| !it.is_proposed);
+            let first = waiting
+                .find(|(index, it)| bound == Some(*index) || must_follow(operation, &it.operation));
+            let is_next = |(index, it): &(usize, &OpenRequest)| {
+                it.operation == *operation && bound == it.is_bound.then_some(*index)
+            };
+            let Some((index, _)) = first.filter(is_next) else {
+                return Err(format!("{command}, which is not the next request"));
+            };
+            self.open[index].is_proposed = true;
+            bound = Some(index + 1).filter(|it| self.open.get(*it).is_some_and(|it| it.is_bound));
+        }
+        bound.map_or(Ok(()), |it| Err(format!("a batch without its {}", self.open[it].operation)))
+    }
+
     /// Calls a method of the node and of its copy, and appends the node's actions. Returns `None` if the
     /// copy acts differently.
     pub fn call<T>(
@@ -154,6 +176,12 @@ impl Machine {
             host == *self.host()
         })
     }
+}
+
+/// Returns whether a node must propose two requests in the order of their arrival.
+fn must_follow(later: &Operation, earlier: &Operation) -> bool {
+    let is_shared = |(key, _)| earlier.accesses().any(|(other, _)| other == key);
+    later.interferes_with(earlier) || later.accesses().any(is_shared)
 }
 
 /// Compares the actions of a node and its copy. Whether an entry repeats the commands of an instance

@@ -17,7 +17,7 @@ use epaxos_protocol::node::{Action, NodeReport};
 use epaxos_protocol::step::{Effect, Step, StepInput};
 
 impl Simulation<'_> {
-    /// Calls a method of a node that takes at most one step, and carries out its actions.
+    /// Calls a method of a node that takes at most one step or proposes one batch, and carries out its actions.
     pub(super) fn call<T>(
         &mut self,
         id: ReplicaId,
@@ -34,6 +34,7 @@ impl Simulation<'_> {
         {
             self.confirm_steps(id)?;
         }
+        self.coverage.splits += u64::from(actions.iter().filter(|it| is_proposal(it)).count() > 1);
         for action in actions.drain(..) {
             match action {
                 Action::Report(NodeReport::Step(step)) => self.on_step(step)?,
@@ -138,7 +139,7 @@ impl Simulation<'_> {
 
     /// Returns what is wrong with the commands of a new instance.
     fn check_batch(&mut self, id: ReplicaId, commands: &[Command]) -> Option<String> {
-        let open = &mut self.machines[id.index()].open;
+        let open = &self.machines[id.index()].open;
         let is_own = |it: &Command| it.is_sweep() && open.iter().all(|it| it.is_proposed);
         let is_sweep = self.plan.sweeps && matches!(commands, [command] if is_own(command));
         if is_sweep || std::mem::take(&mut self.points_out) {
@@ -146,17 +147,8 @@ impl Simulation<'_> {
             self.tickets += 1;
             return None;
         }
-        let mut waiting = open.iter_mut().filter(|it| !it.is_proposed);
-        for command in commands {
-            match waiting.next() {
-                Some(open) if open.operation == command.operation => open.is_proposed = true,
-                _ => {
-                    return Some(format!("{id} proposes {command}, which is not the next request"));
-                }
-            }
-        }
-        let left = waiting.next().filter(|next| next.is_bound)?;
-        Some(format!("{id} proposes a batch without its {}", left.operation))
+        let marked = self.machines[id.index()].mark_proposed(commands);
+        marked.err().map(|wrong| format!("{id} proposes {wrong}"))
     }
 
     fn count_forgotten_keys(&mut self, step: &Step) {
@@ -266,4 +258,8 @@ impl Simulation<'_> {
     fn close(&mut self, id: ReplicaId, ticket: Ticket) {
         self.machines[id.index()].open.retain(|open| open.ticket != ticket);
     }
+}
+
+fn is_proposal(action: &Action<Ticket>) -> bool {
+    matches!(action, Action::Report(NodeReport::Step(Step { input: StepInput::Propose(_), .. })))
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::attributes::{Attributes, Dependencies};
-use crate::command::{Payload, SCANS};
+use crate::command::{Key, Payload, SCANS};
 use crate::id::InstanceId;
 use crate::image::{KeyImage, KeysImage};
 use crate::index::ConflictIndex;
@@ -117,6 +117,16 @@ impl Conflicts {
         let scans = self.keys.scans().filter(|_| payload.has_write());
         deps.merge(&self.index.interfering(scans.as_slice(), None).deps);
         deps
+    }
+
+    /// Returns whether an access interferes with a known instance that is not in `old`. Scans do not count.
+    pub fn interferes_beyond(&self, key: &Key, write: bool, old: &Dependencies) -> bool {
+        self.keys.get(key).is_some_and(|key| self.index.has_beyond(KeyAccess { key, write }, old))
+    }
+
+    /// Prepares the lookups of these keys.
+    pub fn prefetch(&self, keys: &[&Key]) {
+        self.keys.prefetch_ids(keys, |key| self.index.prefetch_writes(key));
     }
 
     /// Returns the number of known keys.

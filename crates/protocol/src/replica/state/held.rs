@@ -32,7 +32,7 @@ impl Held {
         }
         let mut keys = keys(commands);
         let first = keys.clone().next()?;
-        if self.is_full(now, &HeldFor::Batches, limit) && keys.clone().any(|key| key != first) {
+        if self.has_overdue_batch(now) && keys.clone().any(|key| key != first) {
             return Some(HeldFor::Batches);
         }
         keys.find(|key| self.count(key) >= limit).cloned().map(HeldFor::Key)
@@ -139,14 +139,20 @@ impl Held {
         self.bytes = self.groups().map(|(_, group)| size(group)).sum();
     }
 
-    fn count(&self, key: &Key) -> u64 {
+    /// Returns how much the own instances in a conflict count for a key.
+    pub fn count(&self, key: &Key) -> u64 {
         self.counts.get(key).copied().unwrap_or_default()
+    }
+
+    /// Returns whether an instance with several keys has counted for too long.
+    pub fn has_overdue_batch(&self, now: Time) -> bool {
+        self.batches.first().is_some_and(|(overdue, _)| *overdue <= now)
     }
 
     fn is_full(&self, now: Time, cause: &HeldFor, limit: u64) -> bool {
         match cause {
             HeldFor::Key(key) => self.count(key) >= limit,
-            HeldFor::Batches => self.batches.first().is_some_and(|(overdue, _)| *overdue <= now),
+            HeldFor::Batches => self.has_overdue_batch(now),
             HeldFor::Change => false,
         }
     }
