@@ -23,6 +23,7 @@ mod search;
 mod simulation;
 mod single_acceptor;
 mod slow_links;
+mod splitting;
 mod steady_load;
 mod sweeps;
 mod thresholds;

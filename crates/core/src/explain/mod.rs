@@ -45,6 +45,7 @@ mod rule;
 mod sentence;
 mod seq;
 mod slow_path;
+mod split;
 
 use crate::explain::answer::{Answer, AnswerBuilder};
 use crate::explain::evidence::Evidence;
@@ -114,7 +115,11 @@ pub fn explain(view: &View, question: &Question) -> Answer {
 /// Adds the clauses of the answer, and returns the question as a sentence.
 fn answer(builder: &mut AnswerBuilder<'_>, about: About) -> String {
     match about {
-        About::Instance(id) | About::Path(id) => path::explain(builder, id),
+        About::Instance(id) | About::Path(id) => {
+            let question = path::explain(builder, id);
+            split::explain_instance(builder, id);
+            question
+        }
         About::Dependency(id, on) => dependency::explain(builder, id, on),
         About::Seq(id) => seq::explain(builder, id),
         About::Executed(id) => execution::explain(builder, id),

@@ -11,6 +11,7 @@ use crate::explain::held;
 use crate::explain::ignored::why_ignored;
 use crate::explain::inferred;
 use crate::explain::phrase::{by_path, kind_for, line, names, short};
+use crate::explain::split;
 use crate::observe::cluster_event::{Effect, StepInput};
 use crate::observe::count::counted;
 use crate::observe::log::{Entry, EntryId};
@@ -100,6 +101,7 @@ pub(super) fn explain(builder: &mut AnswerBuilder<'_>, id: EntryId) -> String {
     if let Some(cause) = entry.cause {
         builder.add(format!("The message was sent at #{cause}."), ClauseLink::Entry(cause));
     }
+    split::explain(builder, entry);
     question
 }
 
