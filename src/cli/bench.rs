@@ -46,6 +46,8 @@ pub fn run(arguments: &BenchArguments) -> anyhow::Result<()> {
             let stats =
                 measure_virtually(&options, &plan.load, || interrupt.interrupted().is_some())?;
             let report = WideAreaReport::new(topology, arguments.conflict, &stats);
+            // Steps take no virtual time, so no two requests wait together.
+            let options = ClusterOptions { batch: false, ..options };
             output.sites(&report, &options, "in virtual time")?;
             Ok(interrupt.check()?)
         }
@@ -68,7 +70,8 @@ impl BenchOutput {
     ) -> anyhow::Result<()> {
         let (WideAreaReport { topology, conflict, .. }, order) = (report, options.quorum_order);
         let table = format!(
-            "{topology} {how}, {order} quorums, {conflict}% conflicts\n\n{}",
+            "{topology} {how}, {order} quorums, {conflict}% conflicts, {}\n\n{}",
+            batching(options),
             report.table()
         );
         self.write(&table, &serde_json::to_value(report)?, || plot::sites(report))
@@ -190,12 +193,16 @@ fn target(
         "{} replicas in this process, {}, {}, {}, answers on {}",
         options.replicas,
         if options.thrifty { "thrifty" } else { "not thrifty" },
-        if options.batch { "batched" } else { "not batched" },
+        batching(options),
         if options.data.is_some() { "on disk" } else { "in memory" },
         arguments.behaviour.reply_on.name(),
     );
     let cluster = EmbeddedCluster::start(options, None, runtime.handle())?;
     Ok((BenchmarkTarget::Embedded(cluster), description))
+}
+
+fn batching(options: &ClusterOptions) -> &'static str {
+    if options.batch { "batched" } else { "not batched" }
 }
 
 /// Returns the plan of the measurement. Rejects impossible combinations of arguments.

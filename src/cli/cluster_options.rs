@@ -109,8 +109,7 @@ pub fn cluster_options(
         single_acceptor: behaviour.single_acceptor,
         hold_after: behaviour.hold_after(None),
         resumes_snapshots: behaviour.resume_snapshots,
-        // One conflict sends a whole batch to the slow path, which is expensive between distant sites.
-        batch: behaviour.batch || !behaviour.no_batch && topology.is_none(),
+        batch: !behaviour.no_batch,
         topology,
         reply_on: behaviour.reply_on.into(),
         commit_delay: behaviour.commit_delay,

@@ -70,6 +70,19 @@ fn an_ordinary_benchmark_batches_by_default_and_has_a_plot() {
 }
 
 #[test]
+fn a_benchmark_of_sites_says_whether_it_batches_like_a_replica() {
+    let folder = tempfile::tempdir().unwrap();
+    let sites = "bench --topology sosp-3 --warm-up 0s";
+    for (options, expected) in [
+        ("--count 30", "0% conflicts, batched\n"),
+        ("--count 30 --no-batch", "0% conflicts, not batched\n"),
+        ("--duration 1s --virtual", "0% conflicts, not batched\n"),
+    ] {
+        run(folder.path(), &format!("{sites} {options}")).success().stdout(contains(expected));
+    }
+}
+
+#[test]
 fn contradictory_options_are_refused() {
     let folder = tempfile::tempdir().unwrap();
     fs::write(folder.path().join("t"), "A-B=20ms\nA-C").unwrap();

@@ -31,7 +31,7 @@ pub struct Behaviour {
     /// Commit conflicting commands in one round trip; for three replicas in memory
     #[arg(long, conflicts_with_all = ["data", "no_thrifty"], help_heading = "Cluster")]
     pub single_acceptor: bool,
-    /// Combine waiting proposals into one instance [default for clients, except with --topology; not for typed commands and scripts]
+    /// Combine waiting proposals into batches [default for clients; not for typed commands and scripts]
     #[arg(long, overrides_with = "no_batch", help_heading = "Cluster")]
     pub batch: bool,
     /// Give each proposal its own instance, unless it was held back
