@@ -30,7 +30,14 @@ const FIXED: &[(&str, &[&str])] = &[
     ),
     (
         "it is the unit of a threshold in bytes",
-        &["INSTANCE_BYTES", "ITEM_BYTES", "RECENT_WRITE_BYTES"],
+        &[
+            "INSTANCE_BYTES",
+            "ITEM_BYTES",
+            "RECENT_WRITE_BYTES",
+            "RECORDED_WRITE_BYTES",
+            "CLIENT_NUMBERS_BYTES",
+            "COMMAND_BYTES",
+        ],
     ),
     (
         "it is a time, and runs let clocks jump and timers fire at any moment",

@@ -34,6 +34,15 @@ fn the_server_names_the_target_of_each_line_of_its_log() {
     }
 }
 
+/// A recording must replay in a browser, where pointers have half the size. Only gates ask for the size of a message.
+#[test]
+fn no_step_depends_on_the_size_of_a_type() {
+    for (path, text) in sources("crates/protocol/src") {
+        let asks = code(&text).any(|(_, line)| line.contains("size_of::<"));
+        assert!(!asks || path.ends_with("message.rs"), "{}", path.display());
+    }
+}
+
 #[test]
 fn files_are_short() {
     let files = ["crates", "src", "tests"].into_iter().flat_map(sources);

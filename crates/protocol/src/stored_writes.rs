@@ -14,6 +14,9 @@ pub const KEPT_READ_BYTES_MAX: usize = 1 << 10;
 /// recordings, depend on it.
 const RECENT_WRITE_BYTES: usize = 32;
 
+/// The same for [`ClientNumbers`] without its name and ranges.
+const CLIENT_NUMBERS_BYTES: usize = 48;
+
 /// The writes of one key by named clients. A replica uses them to recognize repeated requests.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct StoredWrites {
@@ -68,7 +71,7 @@ impl StoredWrites {
         });
         let older = self.older.iter().map(|numbers| {
             let ranges = size_of_val(numbers.ranges.as_slice());
-            numbers.client.len() + size_of::<ClientNumbers>() + ranges
+            numbers.client.len() + CLIENT_NUMBERS_BYTES + ranges
         });
         (self.key.len() + recent.chain(older).sum::<usize>()) as u64
     }

@@ -126,7 +126,7 @@ impl Writes {
         let older = self.older.as_ref().map_or(0, |older| older.clients.len() + older.ranges);
         let name = self.recent.back().map_or(0, |write| write.client.len());
         let results = self.recent.iter().filter_map(|write| write.result.as_deref());
-        (self.recent.len() + older) * (size_of::<Write>() + name)
+        (self.recent.len() + older) * (RECORDED_WRITE_BYTES + name)
             + results.map(TransactionResult::size).sum::<usize>()
     }
 
@@ -247,6 +247,9 @@ fn digest(operation: &Operation) -> u64 {
 /// The default of [`Threshold::RememberedWrites`].
 #[expect(clippy::cast_possible_truncation, reason = "the value is small")]
 pub const REMEMBERED_WRITES: usize = Threshold::RememberedWrites.default_value() as usize;
+
+/// The approximate size of a [`Write`] without its name and result. It is the same on every platform, as a run must be.
+const RECORDED_WRITE_BYTES: usize = 40;
 
 #[cfg(test)]
 mod tests {

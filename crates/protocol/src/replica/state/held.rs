@@ -202,5 +202,8 @@ fn keys(commands: &[Command]) -> impl Iterator<Item = &Key> + Clone {
 }
 
 fn size(commands: &[Command]) -> u64 {
-    commands.iter().map(|command| (size_of::<Command>() + command.operation.size()) as u64).sum()
+    commands.iter().map(|command| (COMMAND_BYTES + command.operation.size()) as u64).sum()
 }
+
+/// The approximate size of a command without its keys and values. It is the same on every platform, as a run must be.
+const COMMAND_BYTES: usize = 72;
