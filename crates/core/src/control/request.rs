@@ -22,7 +22,10 @@ pub struct Request<Command> {
 
 /// A message from a cluster to its subscribers.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[expect(clippy::large_enum_variant, reason = "nearly every report is an event")]
+#[cfg_attr(
+    target_pointer_width = "64",
+    expect(clippy::large_enum_variant, reason = "nearly every report is an event")
+)]
 pub enum Report {
     /// An event in the cluster.
     Event(ClusterEvent),

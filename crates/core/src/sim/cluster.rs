@@ -1,5 +1,6 @@
 //! A cluster of replicas in one thread. Messages in flight are the only connection between them.
 
+pub mod paced;
 pub mod replay;
 
 use std::collections::BTreeMap;

@@ -4,9 +4,6 @@
 use std::borrow::Cow;
 use std::fmt::Write;
 
-use base64::Engine;
-use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use miniz_oxide::inflate::TINFLStatus::HasMoreOutput;
 use strum::{EnumCount, EnumString, IntoStaticStr, VariantArray};
 
 use crate::control::cluster::{Cluster, Proposer};
@@ -18,10 +15,9 @@ use crate::script::session::Session;
 use crate::sim::cluster::SimulatedCluster;
 use crate::sim::schedule::flags;
 use crate::timeline::packed::Allowance;
-use crate::timeline::reader::Recorded;
+use crate::timeline::packed_run::{self, Refusal, RunLimits};
 use crate::timeline::recorder::Recorder;
-use crate::timeline::token_cost::is_cheap;
-use crate::timeline::tree::{BranchId, RunTree};
+use crate::timeline::tree::{Branch, BranchId, RunTree};
 use epaxos_protocol::command::{Client, Command, Operation, Outcome, shown};
 use epaxos_protocol::epoch::ChangeRequest;
 use epaxos_protocol::id::ReplicaId;
@@ -81,6 +77,15 @@ impl BranchFormat {
 
 /// Returns a branch as a recording.
 pub fn recording(run_tree: &RunTree, branch: BranchId) -> Result<String, String> {
+    recording_of(run_tree, branch, run_tree.get(branch).map_or(0, Branch::len))
+}
+
+/// Returns the first steps of a branch as a recording.
+pub(super) fn recording_of(
+    run_tree: &RunTree,
+    branch: BranchId,
+    steps: u64,
+) -> Result<String, String> {
     run_tree.check_reproducible()?;
     let mut cluster = run_tree.start();
     cluster.record_events();
@@ -88,7 +93,7 @@ pub fn recording(run_tree: &RunTree, branch: BranchId) -> Result<String, String>
     let (mut recorder, mut text) = Recorder::new(config);
     text.push('\n');
     let mut view = View::new(config.clone());
-    for at in 0..run_tree.get(branch).map_or(0, crate::timeline::tree::Branch::len) {
+    for at in 0..steps {
         run_tree.replay_step(branch, at, &mut cluster).map_err(|it| it.to_string())?;
         for event in cluster.take_events() {
             // A recording does not say where messages are held.
@@ -327,15 +332,14 @@ pub fn known(view: &View) -> Vec<String> {
 
 /// Returns a short branch as one line, which people can paste anywhere.
 pub fn token(run_tree: &RunTree, branch: BranchId) -> Result<String, String> {
-    let len = run_tree.get(branch).map_or(0, crate::timeline::tree::Branch::len);
+    let len = run_tree.get(branch).map_or(0, Branch::len);
     if len > TOKEN_STEPS {
         return Err(format!(
             "a token holds {TOKEN_STEPS} steps, and the branch has {len}; use export recording FILE"
         ));
     }
     let recording = recording(run_tree, branch)?;
-    let packed = miniz_oxide::deflate::compress_to_vec(recording.as_bytes(), COMPRESSION);
-    let token = format!("{TOKEN}{}", URL_SAFE_NO_PAD.encode(packed));
+    let token = format!("{TOKEN}{}", packed_run::pack(&recording));
     let too_large = |_| "the run is too large for a token; use export recording FILE".to_owned();
     of_token(&token).map(|_| token).map_err(too_large)
 }
@@ -347,25 +351,11 @@ pub fn is_token(text: &str) -> bool {
 
 /// Returns the recording in a token. Refuses one that is out of proportion to the length of the token.
 pub fn of_token(token: &str) -> Result<String, String> {
-    let damaged = || "the token is damaged: it must be copied whole, as one line".to_owned();
-    let packed = token.trim().strip_prefix(TOKEN).ok_or_else(damaged)?;
-    let packed = URL_SAFE_NO_PAD.decode(packed).map_err(|_| damaged())?;
-    let text = miniz_oxide::inflate::decompress_to_vec_with_limit(&packed, TOKEN_BYTES_MAX);
-    let too_large = || "the token unpacks to more than a token may hold".to_owned();
-    let text =
-        text.map_err(|it| if it.status == HasMoreOutput { too_large() } else { damaged() })?;
-    // The limits of a token within a token would follow a length that nobody has passed.
-    let text = String::from_utf8(text).ok().filter(|it| !is_token(it)).ok_or_else(damaged)?;
-    // The first and the last line are no steps.
-    if text.lines().count() as u64 > TOKEN_STEPS + 2 {
-        return Err(too_large());
-    }
-    let mut allowance = Allowance::of(token.trim().len());
-    let recorded = Recorded::read_within(text.as_bytes(), &mut allowance);
-    if allowance.is_exceeded || recorded.is_ok_and(|it| !is_cheap(&it.run_tree)) {
-        return Err(too_large());
-    }
-    Ok(text)
+    let token = token.trim();
+    let allowance = Allowance::of(token.len());
+    let limits = RunLimits { steps: TOKEN_STEPS, bytes: TOKEN_BYTES_MAX, allowance };
+    let packed = token.strip_prefix(TOKEN).ok_or(Refusal::Damaged);
+    packed.and_then(|packed| packed_run::unpack(packed, limits)).map_err(|it| it.sentence("token"))
 }
 
 /// Why no format contains a run that begins with stored state.
@@ -380,6 +370,3 @@ const TOKEN_STEPS: u64 = 300;
 /// The largest recording that a token may hold, in bytes. The limit protects against decompression
 /// bombs.
 const TOKEN_BYTES_MAX: usize = 4_000_000;
-
-/// The compression level, from 0 to 10.
-const COMPRESSION: u8 = 9;

@@ -10,7 +10,8 @@
 //! identifies the effects of the steps by one number; [`what_if`] creates a branch in which one
 //! step differs; [`recording`] is the file format of a run, which [`recorder`] writes and
 //! [`reader`] reads; [`search`] looks for a run that reaches a [`goal`]; [`compare`](mod@compare)
-//! compares two runs by the [`equivalence`] of their steps; [`branch_format`] exports a branch as text.
+//! compares two runs by the [`equivalence`] of their steps; [`branch_format`] exports a branch as text,
+//! and [`link`] as a link; [`opened_run`] reads each form again.
 
 mod branch;
 pub mod branch_format;
@@ -19,7 +20,10 @@ pub mod compare;
 pub mod digest;
 pub mod equivalence;
 pub mod goal;
+pub mod link;
+pub mod opened_run;
 mod packed;
+mod packed_run;
 pub mod reader;
 pub mod recorder;
 pub mod recording;

@@ -189,7 +189,10 @@ fn default_fetch_after() -> u64 {
     FETCH_AFTER
 }
 
-#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
+#[cfg_attr(
+    target_pointer_width = "64",
+    expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")
+)]
 fn is_default_fetch_after(it: &u64) -> bool {
     *it == FETCH_AFTER
 }
