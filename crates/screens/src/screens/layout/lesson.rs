@@ -6,7 +6,7 @@ use ratatui::layout::Rect;
 
 use crate::area::{SizeClass, split, take_bottom, take_top};
 use crate::ids::PaneId;
-use crate::screens::layout::request::{LayoutRequest, Panes};
+use crate::screens::layout::request::{LayoutRequest, Panes, TALL};
 use epaxos_core::lesson::side_pane::SidePane;
 
 /// What the displayed step of a lesson asks of the layout.
@@ -53,11 +53,15 @@ pub(super) fn lesson_panes(
     let named = if lesson.panes.is_empty() { USUAL } else { lesson.panes };
     let order = focus_order(named);
     let focus = if order.contains(&request.focus) { request.focus } else { PaneId::Lesson };
-    if request.zoomed || matches!(size, SizeClass::Small | SizeClass::None) {
+    if request.zoomed || size == SizeClass::None || size == SizeClass::Small && area.height < TALL {
         return (order, vec![(focus, area)]);
     }
     let id = |named: &SidePane| SIDE.iter().find(|(side, _)| side == named).map(|(_, id)| *id);
-    let count = if size == SizeClass::Large { named.len() } else { 1 };
+    let count = match size {
+        SizeClass::Large => named.len(),
+        SizeClass::Small => 2,
+        _ => 1,
+    };
     let mut shown: Vec<PaneId> = named.iter().filter_map(id).take(count).collect();
     // A focused pane without a place takes that of the least important one.
     if focus != PaneId::Lesson && !shown.contains(&focus) {
@@ -66,6 +70,7 @@ pub(super) fn lesson_panes(
     }
     shown.sort_by_key(|pane| order.iter().position(|other| other == pane));
     let panes = match shown[..] {
+        _ if size == SizeClass::Small => tall(area, &shown, lesson),
         [other] if size == SizeClass::Compact => compact(area, other, request, lesson),
         _ => large(area, shown, request.replicas),
     };
@@ -116,6 +121,15 @@ fn large(mut area: Rect, mut side: Vec<PaneId>, replicas: u16) -> Vec<(PaneId, R
         panes.push((*pane, take_top(&mut right, height)));
     }
     panes.extend(logs);
+    panes
+}
+
+/// Puts the panes below the text, with equal heights. The question may take half of the rows.
+fn tall(mut area: Rect, below: &[PaneId], lesson: LessonNeeds) -> Vec<(PaneId, Rect)> {
+    let height = (lesson.height)(area.width).clamp(area.height * 2 / 5, area.height / 2);
+    let mut panes = vec![(PaneId::Lesson, take_top(&mut area, height))];
+    let height = area.height.div_ceil(if below.len() > 1 { 2 } else { 1 });
+    panes.extend(below.iter().map(|pane| (*pane, take_top(&mut area, height))));
     panes
 }
 

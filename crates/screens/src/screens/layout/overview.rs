@@ -5,7 +5,7 @@ use ratatui::layout::Rect;
 
 use crate::area::{SizeClass, split, take_bottom, take_top};
 use crate::ids::PaneId;
-use crate::screens::layout::request::{LayoutRequest, Panes, WIDE};
+use crate::screens::layout::request::{LayoutRequest, Panes, TALL, WIDE};
 
 /// The panes in the order of the focus. The last two are tables, which appear only with the focus.
 pub(super) const ORDER: &[PaneId] = &[
@@ -21,13 +21,18 @@ pub(super) const ORDER: &[PaneId] = &[
 ];
 
 pub(super) fn panes(area: Rect, size: SizeClass, request: LayoutRequest) -> Panes {
-    let order = if size == SizeClass::Large { ORDER } else { &ORDER[1..] };
+    let is_tall = size == SizeClass::Small && area.height >= TALL;
+    let order = if size == SizeClass::Large || is_tall { ORDER } else { &ORDER[1..] };
     let focus = if order.contains(&request.focus) { request.focus } else { PaneId::Logs };
-    if request.zoomed || matches!(size, SizeClass::Small | SizeClass::None) {
-        return (order, vec![(focus, area)]);
-    }
     let request = LayoutRequest { focus, ..request };
-    (order, if size == SizeClass::Large { large(area, request) } else { compact(area, request) })
+    let panes = match size {
+        _ if request.zoomed => vec![(focus, area)],
+        SizeClass::Large => large(area, request),
+        SizeClass::Compact => compact(area, request),
+        _ if is_tall => tall(area, request),
+        _ => vec![(focus, area)],
+    };
+    (order, panes)
 }
 
 /// Whether the list of held messages is visible.
@@ -96,6 +101,19 @@ fn compact(area: Rect, request: LayoutRequest) -> Vec<(PaneId, Rect)> {
         panes.push((PaneId::Graph, middle));
     }
     panes
+}
+
+/// Puts the cluster, the logs and one more pane above each other.
+fn tall(area: Rect, request: LayoutRequest) -> Vec<(PaneId, Rect)> {
+    let third = match request.focus {
+        PaneId::Cluster | PaneId::Logs if request.is_holding => PaneId::Messages,
+        PaneId::Cluster | PaneId::Logs => PaneId::Graph,
+        other => other,
+    };
+    let mut rest = area;
+    let (cluster, logs) =
+        (take_top(&mut rest, area.height / 3), take_top(&mut rest, area.height / 4));
+    vec![(PaneId::Cluster, cluster), (PaneId::Logs, logs), (third, rest)]
 }
 
 /// The width in which the log of one replica shows whole commands.

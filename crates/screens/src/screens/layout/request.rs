@@ -29,5 +29,8 @@ pub struct LayoutRequest {
 /// All panes of a screen in the order of the focus, and the visible ones with their areas.
 pub(super) type Panes = (&'static [PaneId], Vec<(PaneId, Rect)>);
 
+/// The height from which a narrow screen, such as that of a phone, has several panes above each other.
+pub(super) const TALL: u16 = 30;
+
 /// The number of columns from which screens have further panes at their side.
 pub(super) const WIDE: u16 = 160;
