@@ -157,7 +157,7 @@ pub enum CliCommand {
     /// Open a recording in the monitor, go to any step, and try alternatives
     #[command(after_help = REPLAY_EXAMPLES)]
     Replay {
-        /// Recording made with --record, or a token from the monitor; - for standard input
+        /// Recording made with --record, a token, or a link from share; - for standard input
         recording: PathBuf,
         /// Replay the recording in the simulator and compare every step, without the monitor
         #[arg(long)]

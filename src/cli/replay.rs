@@ -11,47 +11,41 @@ use crate::cli::preferences::Preferences;
 use crate::cli::{monitor, rerun};
 use crate::files::{FileKind, read_bytes};
 use epaxos_core::observe::count::counted;
-use epaxos_core::timeline::branch_format::{is_token, of_token};
-use epaxos_core::timeline::reader::Recorded;
+use epaxos_core::timeline::branch_format::is_token;
+use epaxos_core::timeline::link::Link;
+use epaxos_core::timeline::opened_run::OpenedRun;
 use epaxos_core::timeline::saved_run::SavedRun;
 use epaxos_screens::context::Severity;
 
-/// Reads a recording and replays it. Returns its valid part, and a description of each problem.
-fn read(file: &Path) -> anyhow::Result<(Recorded, Vec<String>)> {
-    let unpack = |token: &str| of_token(token).map_err(|reason| anyhow!(reason));
-    let bytes = match file.to_str().filter(|text| is_token(text)) {
-        Some(token) => unpack(token)?.into_bytes(),
+/// Reads a recording and replays it. The argument, a file or standard input may be a token or a link.
+fn read(file: &Path) -> anyhow::Result<OpenedRun> {
+    let bytes = match packed_kind(file) {
+        Some(_) => file.as_os_str().as_encoded_bytes().to_vec(),
         None => read_bytes(file, FileKind::Recording)?,
     };
-    // A file or standard input can also contain a token.
-    let bytes = match std::str::from_utf8(&bytes).ok().filter(|text| is_token(text)) {
-        Some(token) => unpack(token)?.into_bytes(),
-        None => bytes,
-    };
-    let mut recorded = Recorded::read(&bytes).with_context(|| name(file))?;
-    let difference = recorded.verify().err();
-    let mut problems: Vec<String> = recorded.damage.iter().map(ToString::to_string).collect();
-    problems.extend(difference.map(|difference| difference.to_string()));
-    Ok((recorded, problems))
+    OpenedRun::read(&name(file), &bytes).map_err(anyhow::Error::msg)
 }
 
-const NOT_COMPARED: &str = "the digests of the first release cannot be compared";
+/// Says what an argument is, if it contains the run itself.
+fn packed_kind(file: &Path) -> Option<&'static str> {
+    let text = file.to_str()?;
+    is_token(text).then_some("the token").or(Link::is_one(text).then_some("the link"))
+}
 
-/// Returns the name of a recording for messages. A token is too long to print.
+/// Returns the name of a recording for messages. A token or a link is too long to print.
 fn name(file: &Path) -> String {
-    let is_token = file.to_str().is_some_and(is_token);
-    if is_token { "the token".to_owned() } else { file.display().to_string() }
+    packed_kind(file).map_or_else(|| file.display().to_string(), str::to_owned)
 }
 
 /// Replays a recording in the simulator, and reports whether every step matches.
 pub fn check(file: &Path) -> anyhow::Result<()> {
-    let (recorded, problems) = read(file)?;
+    let OpenedRun { recorded, problems, .. } = read(file)?;
     let len = recorded.run_tree.main().len();
     let reason = recorded.why.map(|reason| format!("; the recording ends there, since {reason}"));
     let matches = match (recorded.has_comparable_digests, len) {
         (true, 1) => "matches the recording".to_owned(),
         (true, _) => "match the recording".to_owned(),
-        (false, _) => format!("replayed; {NOT_COMPARED}"),
+        (false, _) => format!("replayed; {}", OpenedRun::NOT_COMPARED),
     };
     let verdict = format!("{} {matches}{}", counted(len, "step"), reason.unwrap_or_default());
     let printed = print(&lines(problems.iter().chain([&verdict])));
@@ -61,7 +55,7 @@ pub fn check(file: &Path) -> anyhow::Result<()> {
 
 /// Replays a recording on a new gRPC cluster, and reports whether every step and state matches.
 pub fn rerun(file: &Path) -> anyhow::Result<()> {
-    let (recorded, problems) = read(file)?;
+    let OpenedRun { recorded, problems, .. } = read(file)?;
     let printed = print(&lines(&problems));
     let verdict = rerun::rerun(&recorded.run_tree).map_err(|reason| anyhow!(reason))?;
     let printed = printed.and_then(|()| print(&lines([&verdict])));
@@ -85,22 +79,9 @@ pub fn open(file: &Path, screen: &ScreenArguments) -> anyhow::Result<()> {
         let message = "the monitor cannot open standard input; use a file, --check or --live";
         return Err(UsageError(message.to_owned()).into());
     }
-    let (recorded, problems) = read(file)?;
-    let steps = counted(recorded.run_tree.main().len(), "step");
-    let mut message = format!("{}: {steps}; p and n step back and forth", name(file));
-    for sentence in problems.iter().chain(&recorded.why) {
-        message = format!("{message}; {sentence}");
-    }
-    if !recorded.has_comparable_digests {
-        message = format!("{message}; {NOT_COMPARED}");
-    }
-    let severity = if problems.is_empty() { Severity::Plain } else { Severity::Bad };
-    let run_tree = recorded.run_tree;
-    monitor::look_at(screen, run_tree.config().clone(), |app| {
-        let mut app = app.with_recording(run_tree);
-        app.context.notify(message, severity);
-        app
-    })
+    let run = read(file)?;
+    let config = run.recorded.run_tree.config().clone();
+    monitor::look_at(screen, config, |app| app.with_opened_run(&name(file), run))
 }
 
 /// Opens the run that the last monitor has saved.

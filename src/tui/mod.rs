@@ -55,7 +55,6 @@ use crate::tui::terminal::TerminalScreen;
 use crate::tui::workers::{WorkerResult, Workers};
 use epaxos_core::control::backlog::Backlog;
 use epaxos_core::control::request::Report;
-use epaxos_core::export::Format;
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::observe::view::View;
 use epaxos_core::script::session::ScriptRequest;
@@ -63,7 +62,6 @@ use epaxos_core::timeline::tree::RunTree;
 use epaxos_screens::app::{App, Mode};
 use epaxos_screens::context::{MonitorSettings, Severity};
 use epaxos_screens::effect::UiEffect;
-use epaxos_screens::exporting::ExportFormat;
 use epaxos_screens::keys::Keyboard;
 use epaxos_screens::screen_event::ScreenEvent;
 use epaxos_screens::theme::Theme;
@@ -432,37 +430,21 @@ impl Monitor<'_> {
                 let picture = picture::of(&self.app);
                 self.workers.save(save, picture, self.app.context.theme());
             }
-            UiEffect::Export(export) => match export.format {
-                ExportFormat::View(Format::SpaceTime) => {
-                    let cx = &self.app.context;
-                    self.workers.export_diagram(
-                        export,
-                        self.app.screens.diagram(cx),
-                        cx.view.clone(),
-                    );
-                }
-                ExportFormat::Comparison => {
-                    let timeline = &self.app.context.timeline;
-                    self.workers.export_comparison(
-                        export,
-                        timeline.run_tree.clone(),
-                        timeline.position().0,
-                    );
-                }
-                ExportFormat::View(format) => {
-                    self.workers.export_view(export, format, self.app.context.view.clone());
-                }
-                ExportFormat::Branch(format) => {
-                    self.workers.export_branch(export, format, self.branch());
-                }
-            },
+            UiEffect::Export(export) => {
+                let job = self.app.export_job(export.format);
+                self.workers.export(export, job);
+            }
             UiEffect::CopyToken => self.workers.copy_token(self.branch()),
             UiEffect::Find => match self.app.context.prepare_search() {
                 Ok((search, cancelled)) => self.workers.search(search, cancelled),
                 Err(sentence) => self.app.context.notify(sentence, Severity::Bad),
             },
             UiEffect::RunLive => self.workers.rerun(self.rerun, self.branch()),
-            UiEffect::Quit | UiEffect::Redraw | UiEffect::Reset | UiEffect::Demo => {}
+            UiEffect::Quit
+            | UiEffect::Redraw
+            | UiEffect::Reset
+            | UiEffect::Demo
+            | UiEffect::CopyLink(_) => {}
         }
         Ok(())
     }

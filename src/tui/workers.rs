@@ -15,14 +15,9 @@ use tokio::sync::mpsc;
 use crate::files::output::{Claim, IfExists, WriteError, write_numbered};
 use crate::tui::RerunFn;
 use crate::tui::clipboard::{copy_with_tool, osc52};
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::export::html;
-use epaxos_core::export::space_time::{self, DiagramPart};
-use epaxos_core::export::{Format, export};
 use epaxos_core::observe::count::counted;
-use epaxos_core::observe::view::View;
 use epaxos_core::sim::SLOW_BUILD;
-use epaxos_core::timeline::branch_format::{BranchFormat, token};
+use epaxos_core::timeline::branch_format::token;
 use epaxos_core::timeline::search::{ScheduleSearch, SearchOutcome};
 use epaxos_core::timeline::tree::{BranchId, RunTree};
 use epaxos_screens::context::Severity;
@@ -94,42 +89,9 @@ impl Workers {
         self.start(move || copy(&text));
     }
 
-    /// Exports a view of the cluster to a file.
-    pub fn export_view(&self, target: Export, format: Format, view: View) {
-        self.start(move || WorkerResult::new(write_export(&target, &export(format, &view))));
-    }
-
-    /// Exports a part of the space-time diagram to a file.
-    pub fn export_diagram(&self, target: Export, part: DiagramPart, view: View) {
-        self.start(move || {
-            WorkerResult::new(write_export(&target, &space_time::picture(&view, &part)))
-        });
-    }
-
-    /// Exports a branch and its parent to one web page.
-    pub fn export_comparison(&self, target: Export, mut tree: RunTree, branch: BranchId) {
-        let mut page = move || {
-            let fork = tree.get(branch).and_then(|branch| branch.fork);
-            let (parent, shared) =
-                fork.ok_or("a comparison needs a branch; switch to one first")?;
-            let [one, other] = [parent, branch].map(|id| {
-                let name = tree.get(id).map(|branch| branch.name.clone()).unwrap_or_default();
-                tree.at(id, u64::MAX).map(|end| (name, end)).map_err(|error| error.to_string())
-            });
-            let ends = [one?, other?];
-            let runs = ends.each_ref().map(|(name, end)| (name.as_str(), end.view()));
-            let title = format!("Two runs that differ from step #{shared} on");
-            write_export(&target, &html::page(&title, &runs, &serde_json::Value::Null))
-        };
-        self.start(move || WorkerResult::new(page()));
-    }
-
-    /// Exports the main branch of a run to a file.
-    pub fn export_branch(&self, target: Export, format: BranchFormat, run: RunTree) {
-        self.start(move || {
-            let text = format.write(&run, BranchId::MAIN);
-            WorkerResult::new(text.and_then(|text| write_export(&target, &text)))
-        });
+    /// Writes the text of an export to its file.
+    pub fn export(&self, target: Export, job: Box<dyn FnOnce() -> Result<String, String> + Send>) {
+        self.start(move || WorkerResult::new(job().and_then(|text| write_export(&target, &text))));
     }
 
     /// Copies the main branch of a run as a token, and shows the token.
@@ -231,9 +193,7 @@ fn save(target: &Save, screen: &Buffer, theme: Theme) -> Result<String, String> 
         None => write_numbered(Path::new("."), "epaxos", "svg", &picture::svg(screen, theme))
             .map_err(|error| error.to_string())?,
         Some(file) => {
-            let is_text = file.to_lowercase().ends_with(".txt");
-            let picture = if is_text { picture::text(screen) } else { picture::svg(screen, theme) };
-            write(file, target.replace, &picture, "save!")?
+            write(file, target.replace, &picture::for_file(file, screen, theme), "save!")?
         }
     };
     Ok(format!("saved the screen to {file}"))
@@ -276,7 +236,9 @@ const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
 #[cfg(test)]
 mod tests {
     use super::*;
+    use epaxos_core::export::{Format, export};
     use epaxos_core::observe::cluster_event::ClusterConfig;
+    use epaxos_core::observe::view::View;
     use epaxos_screens::exporting::ExportFormat;
 
     #[test]

@@ -30,9 +30,11 @@ use crate::screens::layout::PaneId;
 use crate::timeline_command::{Destination, TimelineCommand};
 use epaxos_core::lesson::Lesson;
 use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_core::observe::count::counted;
 use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::timeline::opened_run::OpenedRun;
 use epaxos_core::timeline::search::SearchOutcome;
-use epaxos_core::timeline::tree::RunTree;
+use epaxos_core::timeline::tree::{BranchId, RunTree};
 
 /// The destination of key presses while no window is open.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -89,6 +91,25 @@ impl App {
         self.context.open_recording(run_tree);
         self.settle();
         self
+    }
+
+    /// Like [`App::with_recording`], and says what the user has opened under this name.
+    #[must_use]
+    pub fn with_opened_run(self, name: &str, run: OpenedRun) -> Self {
+        let OpenedRun { recorded, problems, at, .. } = run;
+        let steps = recorded.run_tree.main().len();
+        let mut said =
+            vec![format!("{name}: {}; p and n step back and forth", counted(steps, "step"))];
+        let severity = if problems.is_empty() { Severity::Plain } else { Severity::Bad };
+        said.extend(problems.into_iter().chain(recorded.why));
+        said.extend((!recorded.has_comparable_digests).then(|| OpenedRun::NOT_COMPARED.to_owned()));
+        let mut app = self.with_recording(recorded.run_tree);
+        if at < steps {
+            app.context.go_to_and_report(BranchId::MAIN, at);
+            app.settle();
+        }
+        app.context.notify(said.join("; "), severity);
+        app
     }
 
     /// Replaces the live cluster by lessons, which have a name each. Starts the chosen one, or shows
@@ -168,6 +189,9 @@ impl App {
 
     /// Executes a command of a key, a click or the palette.
     pub(crate) fn execute(&mut self, command: UiCommand) {
+        if !self.context.settings.offers(command.name()) {
+            return;
+        }
         let is_typed = command == UiCommand::Enter && self.mode == Mode::Prompt;
         let quit = Some(PromptLine::Screen(ScreenCommand::Ui(UiCommand::Quit)));
         let is_typed_quit = is_typed && prompt_command::parse(self.prompt.text()) == Ok(quit);
@@ -205,7 +229,7 @@ impl App {
                 self.overlay = Some(Overlay::Palette(Box::new(palette)));
             }
             (UiCommand::Complete | UiCommand::CompleteBack, _) => {
-                self.prompt.complete(&KnownNames::of(&cx.view), command == UiCommand::Complete);
+                self.prompt.complete(&KnownNames::at(cx), command == UiCommand::Complete);
             }
             (UiCommand::HistoryBack, _) => self.prompt.back(),
             (UiCommand::HistoryForward, _) => self.prompt.forward(),
@@ -228,6 +252,9 @@ impl App {
     /// Whether a command has an effect now. The palette and the hints omit the others.
     pub fn can_execute(&self, command: UiCommand) -> bool {
         let cx = &self.context;
+        if !cx.settings.offers(command.name()) {
+            return false;
+        }
         if command == UiCommand::Copy {
             return self.text_to_copy().is_some();
         }
@@ -359,7 +386,7 @@ impl App {
         let line = self.prompt.text().trim().to_owned();
         let result = match line.strip_prefix('@') {
             Some(replica) => self.context.set_target(replica),
-            None => prompt_command::parse(&line).and_then(|line| match line {
+            None => self.parse(&line).and_then(|line| match line {
                 Some(line) => {
                     self.guard.check(&line, self.context.timeline.replay.is_none())?;
                     self.execute_line(line)
@@ -372,6 +399,15 @@ impl App {
                 self.context.feedback.warning = prompt_command::warning(&self.prompt.accept());
             }
             Err(sentence) => self.prompt.reject(sentence),
+        }
+    }
+
+    /// Parses a line. The parser alone knows only the built-in lessons.
+    fn parse(&self, line: &str) -> Result<Option<PromptLine>, String> {
+        let word = line.strip_prefix("learn ").map(str::trim);
+        match word.and_then(|word| self.context.settings.find_lesson(word)) {
+            Some(index) => Ok(Some(PromptLine::Screen(ScreenCommand::Learn(Some(index))))),
+            None => prompt_command::parse(line),
         }
     }
 

@@ -1,5 +1,7 @@
 //! Completes words at the prompt.
 
+use crate::command::UiCommand;
+use crate::context::Context;
 use crate::context::playback::rates;
 use crate::exporting::ExportFormat;
 use crate::ids::Screen;
@@ -26,6 +28,8 @@ pub struct KnownNames {
     pub messages: Vec<String>,
     /// The rules of `hold`.
     pub rules: Vec<String>,
+    /// The commands that the front end cannot execute.
+    pub withheld: &'static [&'static str],
 }
 
 impl KnownNames {
@@ -56,7 +60,13 @@ impl KnownNames {
             instances: latest.iter().map(|(id, _)| id.to_string()).collect(),
             messages: held.map(|flight| flight.envelope.id.to_string()).collect(),
             rules: view.conditions.holds.iter().map(ToString::to_string).collect(),
+            withheld: &[],
         }
+    }
+
+    /// Collects the names for the prompt of a monitor.
+    pub(crate) fn at(cx: &Context) -> Self {
+        Self { withheld: cx.settings.withheld(), ..Self::of(&cx.view) }
     }
 }
 
@@ -69,7 +79,7 @@ pub fn candidates(line: &str, known: &KnownNames) -> (usize, Vec<String>) {
     let word = &line[start..];
     let before: Vec<&str> = line[..start].split_whitespace().collect();
     let mut candidates = match before.as_slice() {
-        [] => command_names(),
+        [] => command_names(known),
         [command, given @ ..] => arguments(command, given, word, known),
     };
     candidates.retain(|candidate| candidate.starts_with(word) && candidate != word);
@@ -79,14 +89,19 @@ pub fn candidates(line: &str, known: &KnownNames) -> (usize, Vec<String>) {
 
 /// Returns the names of all commands, each once: first those of the script language, then those of
 /// the screen.
-fn command_names() -> Vec<String> {
+fn command_names(known: &KnownNames) -> Vec<String> {
     let mut names: Vec<String> = ScriptCommand::list().into_iter().map(|(name, _)| name).collect();
     for name in prompt_command::names() {
-        if !names.iter().any(|other| other == name) {
+        if !names.iter().any(|other| other == name) && !known.withheld.contains(&name) {
             names.push(name.to_owned());
         }
     }
     names
+}
+
+fn screen_names(known: &KnownNames) -> Vec<String> {
+    let is_offered = |screen: &Screen| !known.withheld.contains(&UiCommand::Show(*screen).name());
+    Screen::ALL.into_iter().filter(is_offered).map(|screen| screen.name().to_lowercase()).collect()
 }
 
 /// Returns the possible next arguments of a command after the arguments `given`. `word` is the
@@ -133,7 +148,7 @@ fn arguments(command: &str, given: &[&str], word: &str, known: &KnownNames) -> V
             let others = ["violation", "noop", "phase(R0.0)=noop"].map(str::to_owned);
             event_terms(word, known).into_iter().chain(others).collect()
         }
-        ("screen" | "show", 0) => Screen::ALL.map(|screen| screen.name().to_lowercase()).to_vec(),
+        ("screen" | "show", 0) => screen_names(known),
         ("observer", 0) => replicas("").into_iter().chain(["all".to_owned()]).collect(),
         ("export" | "export!", 0) => ExportFormat::names(),
         ("theme", 0) => Theme::ALL.map(|theme| theme.name().to_owned()).to_vec(),
@@ -144,7 +159,7 @@ fn arguments(command: &str, given: &[&str], word: &str, known: &KnownNames) -> V
             let numbers = (1..=LESSONS.len()).map(|number| number.to_string());
             LESSONS.iter().map(|lesson| lesson.name.to_owned()).chain(numbers).collect()
         }
-        ("help", 0) => command_names(),
+        ("help", 0) => command_names(known),
         ("deliver" | "drop" | "dup", 0) if !word.contains('=') => {
             conditions(word, known).into_iter().chain(known.messages.iter().cloned()).collect()
         }
@@ -266,6 +281,7 @@ mod tests {
 
     fn offered(line: &str) -> Vec<String> {
         let known = KnownNames {
+            withheld: &[],
             replicas: 3,
             keys: vec!["x".to_owned(), "xylophone".to_owned(), "ключ".to_owned()],
             instances: vec!["R0.1".to_owned(), "R0.0".to_owned()],

@@ -23,6 +23,8 @@ pub enum UiEffect {
     RunLive,
     /// Copy the displayed branch as one line of text, from which another monitor can open it.
     CopyToken,
+    /// Copy the address of the web page, followed by this text. Only a monitor in a browser requests it.
+    CopyLink(String),
     /// Search for a schedule of messages that reaches a condition, with the search of
     /// [`Context::prepare_search`](crate::context::Context::prepare_search).
     Find,

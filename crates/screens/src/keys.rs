@@ -58,6 +58,15 @@ impl KeyBindings {
         Self { bindings: bindings.collect() }
     }
 
+    /// Keeps the commands that a web page offers, and the keys that are no shortcuts of a browser.
+    pub(crate) fn for_browser(mut self, offers: impl Fn(UiCommand) -> bool) -> Self {
+        self.bindings.retain(|binding| offers(binding.command));
+        for binding in &mut self.bindings {
+            binding.keys.retain(|key| !key.is_shortcut());
+        }
+        self
+    }
+
     /// Returns all contexts with bindings, each once.
     pub fn contexts(&self) -> Vec<KeyContext> {
         let mut contexts: Vec<KeyContext> = Vec::new();
@@ -102,7 +111,7 @@ impl KeyBindings {
 
 #[cfg(test)]
 mod tests {
-    use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
+    use crate::input::{KeyCode, KeyEvent, KeyModifiers};
 
     use super::*;
     use crate::keys::table::{BACK_TAB, UP, char, ctrl};

@@ -10,8 +10,8 @@
 //!    a frame of any backend of ratatui. [`picture::of`] draws into memory.
 //!
 //! ```
-//! use crossterm::event::KeyCode;
 //! use epaxos_core::ClusterConfig;
+//! use epaxos_screens::input::KeyCode;
 //! use epaxos_screens::*;
 //!
 //! let settings = MonitorSettings::new(Theme::Dark, key_bindings());
@@ -40,7 +40,7 @@
 //
 // * What the user can say: `command`, `keys`, `prompt_command`, `timeline_command`,
 //   `exporting`, `saving`, their `usage`, and the `tasks` that group them.
-// * What enters and leaves: `screen_event`, `effect`.
+// * What enters and leaves: `input`, `screen_event`, `effect`.
 // * The parts of a picture: `theme`, `glyphs`, `text`, `area`, `list`, `graph`, `draw`.
 // * What all panes share: `context` has the displayed cluster, the run with its branches, and the
 //   selection.
@@ -49,7 +49,7 @@
 // * Around the panes: `prompt` with its `completion`, the windows of `overlay`, the `glossary`, and
 //   `typing`, which tells keys from text.
 // * The whole: `screens` arranges the panes by their `ids`, `app` has all state, `events` passes input
-//   on, and `render` draws, also into a `picture`.
+//   on, and `render` draws, also into a `picture`. `export_job` prepares the files of `export`.
 
 #[cfg_attr(doc, doc(hidden))]
 pub mod app;
@@ -71,6 +71,7 @@ pub mod exporting;
 pub mod glossary;
 #[cfg_attr(doc, doc(hidden))]
 pub mod glyphs;
+pub mod input;
 #[cfg_attr(doc, doc(hidden))]
 pub mod keys;
 #[cfg_attr(doc, doc(hidden))]
@@ -102,6 +103,7 @@ pub mod theme;
 pub mod timeline_command;
 
 mod events;
+mod export_job;
 mod graph;
 mod ids;
 mod retired;

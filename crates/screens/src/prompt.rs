@@ -2,12 +2,11 @@
 
 use std::collections::VecDeque;
 
-use crossterm::event::{Event, KeyCode, KeyEvent, KeyModifiers};
-use tui_input::backend::crossterm::to_input_request;
 use tui_input::{Input, InputRequest};
 
 use crate::completion;
 use crate::completion::KnownNames;
+use crate::input::{KeyCode, KeyEvent, KeyModifiers, edit_of};
 use epaxos_protocol::command::shown;
 
 /// An input line with a history and completion.
@@ -104,7 +103,7 @@ impl Prompt {
             KeyCode::Char(c) if !key.modifiers.intersects(command) => Some(c),
             _ => None,
         });
-        if let Some(request) = to_input_request(&Event::Key(key)) {
+        if let Some(request) = edit_of(key) {
             let changed = self.input.handle(request);
             self.completion = None;
             if changed.is_some_and(|changed| changed.value) {

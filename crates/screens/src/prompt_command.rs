@@ -107,7 +107,7 @@ const USAGES: [CommandUsage; 14] = [
 
 /// Returns all commands of the screen with arguments.
 pub fn usages() -> impl Iterator<Item = &'static CommandUsage> {
-    USAGES.iter().chain(&timeline_command::USAGES)
+    USAGES.iter().chain(&timeline_command::USAGES).chain([&timeline_command::SHARE])
 }
 
 /// Parses a line. Returns `None` for an empty line or a comment. The error is one sentence.

@@ -2,9 +2,8 @@
 
 use std::time::Duration;
 
-use crossterm::event::{KeyEvent, KeyEventKind, MouseEvent, MouseEventKind};
-
 use crate::command::UiCommand;
+use crate::input::{KeyEvent, KeyEventKind, MouseEvent, MouseEventKind};
 use epaxos_core::control::request::Report;
 
 /// An event for the screen.

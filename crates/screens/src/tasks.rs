@@ -75,7 +75,7 @@ const TASKS: [(&str, &str); 16] = [
          log-up log-down log-left log-right log-minus log-plus log-hide log-focus log-off \
          log-page-up log-page-down log-escape",
     ),
-    ("Save and share", "copy save save! export export! token"),
+    ("Save and share", "copy save save! export export! token share"),
     ("Control the monitor", "help palette prompt mouse redraw suspend exit"),
     (
         "Move",

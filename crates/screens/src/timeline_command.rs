@@ -37,6 +37,8 @@ pub enum TimelineCommand {
     Cancel,
     /// Copy the current branch as one line.
     Token,
+    /// Copy a link to the displayed position.
+    Share,
     /// Run until a condition is true.
     Until(String),
     /// Bookmark this step, with this name or a default one.
@@ -128,9 +130,16 @@ pub const USAGES: [CommandUsage; 14] = [
     },
 ];
 
+/// This command is not among [`USAGES`], whose length is part of its released type.
+pub(crate) const SHARE: CommandUsage = CommandUsage {
+    name: "share",
+    arguments: "",
+    about: "Copy a link that opens this run at this step, in the web page",
+};
+
 /// Parses a command. Returns `None` for the name of another command.
 pub fn parse(name: &str, rest: &str) -> Option<Result<TimelineCommand, String>> {
-    let usage = USAGES.iter().find(|usage| usage.name == name)?;
+    let usage = USAGES.iter().chain([&SHARE]).find(|usage| usage.name == name)?;
     // `shlex` would treat a leading `#` as the start of a comment.
     let escaped = rest.strip_prefix('#').map(|rest| format!("\\#{rest}"));
     let Some(words) = shlex::split(escaped.as_deref().unwrap_or(rest)) else {
@@ -152,6 +161,7 @@ pub fn parse(name: &str, rest: &str) -> Option<Result<TimelineCommand, String>> 
         ("find", _) => Goal::parse(rest).map(TimelineCommand::Find),
         ("until", _) => Goal::parse(rest).map(|_| TimelineCommand::Until(rest.to_owned())),
         ("token", []) => Ok(TimelineCommand::Token),
+        ("share", []) => Ok(TimelineCommand::Share),
         ("cancel", []) => Ok(TimelineCommand::Cancel),
         ("run-live", []) => Ok(TimelineCommand::RunLive),
         ("switch", [name]) => Ok(TimelineCommand::Switch((*name).to_owned())),

@@ -5,14 +5,13 @@
 
 use std::mem;
 
-use crossterm::event::KeyCode;
-
 use crate::app::guard::Guard;
 use crate::app::side::Side;
 use crate::app::{App, Mode};
 use crate::command::UiCommand;
 use crate::context::{Context, Severity, WayBack};
 use crate::effect::UiEffect;
+use crate::input::KeyCode;
 use crate::keys::{KeyContext, KeyPress};
 use crate::screen_event::ScreenEvent;
 use crate::screens::Screens;
@@ -23,6 +22,11 @@ impl App {
     fn home(&self) -> Option<&Context> {
         let hidden = self.hidden.as_ref().map(|side| &side.context);
         [&self.context].into_iter().chain(hidden).find(|cx| !cx.settings.has_lessons)
+    }
+
+    /// Whether the cluster or the recording has branches or bookmarks, which would end with this app.
+    pub fn has_work(&self) -> bool {
+        self.home().is_some_and(Context::has_work)
     }
 
     /// Exchanges the displayed side with another one.
@@ -58,8 +62,9 @@ impl App {
         self.context.settings.has_lessons
     }
 
-    /// Takes the built-in lesson with this index, or lists the lessons.
-    pub(crate) fn learn(&mut self, chosen: Option<usize>) {
+    /// Takes the lesson with this index, or lists the lessons: the built-in ones, and then those of the
+    /// settings. The cluster waits behind them.
+    pub fn learn(&mut self, chosen: Option<usize>) {
         if !self.return_to_lessons() {
             let way_back = self.way_here();
             self.show_side(self.new_side(ClusterConfig::new(self.context.view.config.replicas())));
@@ -148,7 +153,7 @@ impl App {
     }
 
     /// Starts the demo on an untouched cluster, or else requests another one for it.
-    pub(crate) fn demo(&mut self) -> Result<(), String> {
+    pub fn demo(&mut self) -> Result<(), String> {
         self.context.feedback.message = None;
         if self.context.is_untouched() {
             self.screens.show_overview();

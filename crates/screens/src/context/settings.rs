@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use crate::command::UiCommand;
 use crate::keys::{KeyBindings, KeyContext, KeyPress, Keyboard};
 use crate::theme::Theme;
+use epaxos_core::lesson::{LESSONS, Lesson, find_lesson};
 
 /// The settings of the monitor. They survive everything that the user does with the cluster.
 #[derive(Clone, Debug)]
@@ -43,6 +44,12 @@ pub struct MonitorSettings {
     /// Whether a person types, so that the monitor must tell keys from text that was meant for the
     /// prompt. This needs the [`Context::clock`](crate::context::Context::clock).
     pub guards_keys: bool,
+    /// Whether the monitor is a web page. Its cluster is then simulated, in slow motion.
+    pub is_in_browser: bool,
+    /// Whether messages stand on their links, and do not travel along them.
+    pub reduces_motion: bool,
+    /// The lessons that follow the built-in ones in the list, each with its name.
+    pub own_lessons: Vec<(String, Lesson)>,
 }
 
 /// How far the user has come in a lesson.
@@ -90,7 +97,36 @@ impl MonitorSettings {
             lessons: BTreeMap::new(),
             saves_runs: false,
             guards_keys: false,
+            is_in_browser: false,
+            reduces_motion: false,
+            own_lessons: Vec::new(),
         }
+    }
+
+    /// Creates the settings of a web page. It leaves function keys and Ctrl with a letter to the browser.
+    pub fn in_browser(theme: Theme, keys: KeyBindings) -> Self {
+        let keys = keys.for_browser(|command| !NOT_IN_BROWSER.contains(&command.name()));
+        let (starts_clusters, guards_keys, is_in_browser) = (true, true, true);
+        Self { starts_clusters, guards_keys, is_in_browser, ..Self::new(theme, keys) }
+    }
+
+    /// Returns the index of the lesson with this number or name, as the list has it.
+    pub fn find_lesson(&self, word: &str) -> Option<usize> {
+        let count = LESSONS.len() + self.own_lessons.len();
+        let numbered = word.parse().ok().filter(|number| (1..=count).contains(number));
+        let own = self.own_lessons.iter().position(|(name, _)| name == word);
+        let index = numbered.map(|number| number - 1).or(own.map(|index| LESSONS.len() + index));
+        index.or_else(|| find_lesson(&word.to_ascii_lowercase()))
+    }
+
+    /// Returns the names of the commands that this front end cannot execute.
+    pub(crate) fn withheld(&self) -> &'static [&'static str] {
+        if self.is_in_browser { NOT_IN_BROWSER } else { NOT_IN_TERMINAL }
+    }
+
+    /// Whether this front end can execute the command with this name.
+    pub(crate) fn offers(&self, name: &str) -> bool {
+        !self.withheld().contains(&name)
     }
 
     /// Returns the settings for another cluster in this process, without those that describe this one.
@@ -114,3 +150,14 @@ impl MonitorSettings {
         bound.or_else(|| self.keys.command(english()?, contexts))
     }
 }
+
+/// A page has no process, no log and no gRPC, and cannot replace a file.
+#[rustfmt::skip]
+const NOT_IN_BROWSER: &[&str] = &[
+    "quit", "exit", "suspend", "redraw", "run-live", "save!", "export!",
+    "show-log", "log-up", "log-down", "log-left", "log-right", "log-minus", "log-plus",
+    "log-hide", "log-focus", "log-off", "log-page-up", "log-page-down", "log-escape",
+];
+
+/// The program does not know the address of a page.
+const NOT_IN_TERMINAL: &[&str] = &["share"];

@@ -1,10 +1,9 @@
 //! Gives each key to the open window, to a text field or to the panes.
 
-use crossterm::event::{KeyCode, KeyEvent, KeyEventKind, KeyModifiers};
-
 use crate::app::{App, Mode};
 use crate::command::UiCommand;
 use crate::context::Severity;
+use crate::input::{KeyCode, KeyEvent, KeyEventKind, KeyModifiers};
 use crate::keys::{KeyContext, KeyPress};
 use crate::overlay::Overlay;
 use crate::screens::layout::Screen;

@@ -1,11 +1,11 @@
 //! Gives each click and each turn of the wheel to the part of the screen under the pointer.
 
-use crossterm::event::{MouseButton, MouseEvent, MouseEventKind};
 use ratatui::layout::Position;
 
 use crate::app::{App, Mode};
 use crate::command::{Movement, UiCommand};
 use crate::context::Navigation;
+use crate::input::{MouseButton, MouseEvent, MouseEventKind};
 use crate::overlay::WindowClick;
 use crate::render::{header, hints, timeline};
 

@@ -11,9 +11,8 @@
 use std::fmt;
 use std::str::FromStr;
 
-use crossterm::event::KeyCode;
-
 use crate::command::UiCommand;
+use crate::input::KeyCode;
 use crate::keys::{Binding, KeyBindings, KeyContext, KeyPress};
 
 /// An error in a key file.

@@ -2,8 +2,7 @@
 
 use std::fmt;
 
-use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
-
+use crate::input::{KeyCode, KeyEvent, KeyModifiers};
 use crate::keys::keyboard::Keyboard;
 
 /// A key with or without Ctrl. Shift is part of the character.
@@ -40,6 +39,11 @@ impl KeyPress {
     pub fn event(self) -> KeyEvent {
         let modifiers = if self.ctrl { KeyModifiers::CONTROL } else { KeyModifiers::NONE };
         KeyEvent::new(self.code, modifiers)
+    }
+
+    /// Whether a browser may have its own use for the key.
+    pub(super) fn is_shortcut(self) -> bool {
+        self.ctrl || matches!(self.code, KeyCode::F(_))
     }
 
     /// Whether the key types a character.

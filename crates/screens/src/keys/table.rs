@@ -1,9 +1,8 @@
 //! The default key bindings. The palette, the key bar and `help` show their texts.
 
-use crossterm::event::KeyCode;
-
 use crate::command::{Movement, UiCommand};
 use crate::ids::Screen;
+use crate::input::KeyCode;
 use crate::keys::context::KeyContext;
 use crate::keys::press::KeyPress;
 

@@ -2,10 +2,9 @@
 
 use std::fmt;
 
-use crossterm::event::KeyEvent;
-
 use crate::command::{Movement, UiCommand};
 use crate::context::Context;
+use crate::input::KeyEvent;
 use crate::keys::KeyContext;
 use crate::list::ListState;
 use crate::prompt::Prompt;
@@ -160,14 +159,13 @@ impl Palette {
             choice: PaletteChoice::Typed(name),
         }));
         let can_reset = cx.settings.has_lessons || cx.check_reset().is_ok();
-        entries.extend(usages().filter(|usage| usage.name != "reset" || can_reset).map(|usage| {
-            PaletteEntry {
-                keys: String::new(),
-                command: usage.name.to_owned(),
-                arguments: usage.arguments,
-                about: usage.about.to_owned(),
-                choice: PaletteChoice::Typed(usage.name.to_owned()),
-            }
+        let is_offered = |name| cx.settings.offers(name) && (name != "reset" || can_reset);
+        entries.extend(usages().filter(|usage| is_offered(usage.name)).map(|usage| PaletteEntry {
+            keys: String::new(),
+            command: usage.name.to_owned(),
+            arguments: usage.arguments,
+            about: usage.about.to_owned(),
+            choice: PaletteChoice::Typed(usage.name.to_owned()),
         }));
         let (of_keys, typed) = entries.split_at(places.len());
         places.extend(typed.iter().map(|PaletteEntry { command, .. }| {

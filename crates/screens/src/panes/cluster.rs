@@ -83,7 +83,8 @@ impl Pane for ClusterPane {
             self.topology.clone_from(topology);
         }
         self.selected = self.selected.min(cx.replicas() - 1);
-        self.traffic.sync(cx.clock.filter(|_| !place.area.is_empty()), cx);
+        let moves = !place.area.is_empty() && !cx.settings.reduces_motion;
+        self.traffic.sync(cx.clock.filter(|_| moves), cx);
         self.timers.sync(cx);
         let map = Map::of(&self.places, place.rows(0), cx);
         self.border.sync(reach::sides(&cx.view), &map);

@@ -217,7 +217,7 @@ impl Pane for FaultsPane {
         // The first line describes the selection, so it stays when the others do not fit.
         if lines.len() > height && height > 1 {
             lines.truncate(height - 1);
-            let advice = "  more faults; enlarge the terminal to see them";
+            let advice = "  more faults; enlarge the window to see them";
             lines.push(Line::styled(advice, theme.dim()));
         }
         draw_lines(frame, rest, lines);

@@ -81,11 +81,15 @@ impl LessonPane {
     /// ones there.
     pub(crate) fn choose_built_in(&mut self, chosen: Option<usize>, cx: &mut Context) {
         let entries = self.lessons.as_ref().map_or(&[][..], |lessons| &lessons.entries);
-        if entries.len() < LESSONS.len() {
+        let (listed, own) = (entries.iter().skip(LESSONS.len()), &cx.settings.own_lessons);
+        let is_current =
+            own.is_empty() || listed.map(|it| &it.lesson).eq(own.iter().map(|it| &it.1));
+        if entries.len() < LESSONS.len() || !is_current {
             let built_in = LESSONS.iter().map(|source| {
                 (source.name.to_owned(), Lesson::parse(source.text).expect("a test parses each"))
             });
-            let others = entries.iter().map(|entry| (entry.name.clone(), entry.lesson.clone()));
+            let opened = entries.iter().map(|entry| (entry.name.clone(), entry.lesson.clone()));
+            let others = if own.is_empty() { opened.collect() } else { own.clone() };
             return self.start(built_in.chain(others).collect(), chosen, cx);
         }
         self.list_lessons(cx);

@@ -30,7 +30,7 @@ impl Pane for SitesPane {
 
     fn text_to_copy(&self, cx: &Context) -> Option<String> {
         let mut lines = lines(cx, usize::MAX);
-        lines.extend(reason(&cx.view).map(Line::raw));
+        lines.extend(reason(cx).map(Line::raw));
         Some(plain(&lines))
     }
 
@@ -39,7 +39,7 @@ impl Pane for SitesPane {
         let remark = format!("median commit of commands, and round trips; {order} quorums");
         let rows = framed(frame, place, theme, "Sites", &remark);
         draw_lines(frame, rows, lines(cx, usize::from(rows.width)));
-        if let Some(reason) = reason(&cx.view) {
+        if let Some(reason) = reason(cx) {
             let mut border = take_bottom(&mut { place.area }, 1);
             (border.x, border.width) = (rows.x, rows.width);
             let reason = text::cut(&format!(" {reason} "), usize::from(rows.width));
@@ -80,7 +80,8 @@ fn asked_far(view: &View, topology: &Topology, leader: ReplicaId) -> (u64, u64) 
 }
 
 /// Returns why medians are clearly above the closed form. `None` if none is.
-fn reason(view: &View) -> Option<&'static str> {
+fn reason(cx: &Context) -> Option<&'static str> {
+    let view = &cx.view;
     let topology = view.conditions.topology.as_deref()?;
     let is_above = |id: &ReplicaId| {
         let ClosedForm { fast, slow } = topology.closed_form(*id, view.quorums());
@@ -100,6 +101,9 @@ fn reason(view: &View) -> Option<&'static str> {
     Some(match view.config.options.quorum_order {
         _ if above.is_empty() => return None,
         _ if has_faults => "above best: faults add to the distances",
+        QuorumOrder::Ring if is_far && cx.settings.is_in_browser => {
+            "above best: leaders ask in ring order"
+        }
         QuorumOrder::Ring if is_far => {
             "above best: leaders ask in ring order; try --quorum nearest"
         }

@@ -228,7 +228,7 @@ fn candidates(app: &App, prompt: &Prompt, room: usize) -> Vec<Span<'static>> {
     }
     let mut left = room;
     let mut spans = Vec::new();
-    for (candidate, shown) in prompt.candidates(&KnownNames::of(&app.context.view)) {
+    for (candidate, shown) in prompt.candidates(&KnownNames::at(&app.context)) {
         let needed = text::width(&candidate) + 1;
         if needed > left {
             break;

@@ -7,6 +7,7 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
+use crate::command::UiCommand;
 use crate::context::{Context, ShownCluster, reach};
 use crate::draw::members;
 use crate::draw::situation::spaced;
@@ -459,15 +460,17 @@ fn tabs(shown: Screen, area: Rect, cx: &Context) -> Vec<(Screen, String)> {
         let tab = if selected { format!("[{name}]") } else { format!("{space}{name}{space}") };
         (screen, tab)
     };
-    let mut tabs: Vec<_> = (1..).zip(Screen::ALL).map(tab).collect();
+    let is_offered = |screen| cx.settings.offers(UiCommand::Show(screen).name());
+    let numbered: Vec<_> = (1..).zip(Screen::ALL).filter(|(_, it)| is_offered(*it)).collect();
+    let mut tabs: Vec<_> = numbered.iter().copied().map(tab).collect();
     if !cx.settings.has_lessons {
         return tabs;
     }
     tabs.push(tab((9, Screen::Lesson)));
     // If the tabs do not fit, those from 8 down to 4 lose their names, except the selected one.
-    for number in (4..=8).rev() {
+    for (index, (number, _)) in numbered.into_iter().enumerate().skip(3).rev() {
         let width: usize = tabs.iter().map(|(_, tab)| text::width(tab) + 1).sum();
-        let (screen, name) = &mut tabs[number - 1];
+        let (screen, name) = &mut tabs[index];
         if width + 1 > usize::from(area.width) && *screen != shown {
             *name = number.to_string();
         }

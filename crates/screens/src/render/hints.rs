@@ -103,12 +103,14 @@ fn at_empty_prompt(app: &App) -> Vec<Hint> {
     let bindings =
         cx.settings.keys.of(KeyContext::Normal).filter(|it| shared.contains(&it.command));
     let is_letter = |key: &str| key.chars().count() == 1 && key.starts_with(char::is_alphabetic);
-    hints.extend(bindings.filter_map(|it| hint(app, it)).filter(|hint| !is_letter(&hint.key)));
+    let works =
+        |it: &Hint| !is_letter(&it.key) || it.command == UiCommand::Present && it.key == "V";
+    hints.extend(bindings.filter_map(|it| hint(app, it)).filter(works));
     hints.push(own(UiCommand::Back, "keys"));
     hints.push(own(UiCommand::Complete, "complete"));
     hints.push(own(UiCommand::HistoryBack, "history"));
     hints.push(Hint { key: "Ctrl-D".to_owned(), words: "quit", command: UiCommand::Quit });
-    hints.retain(|hint| !hint.key.is_empty());
+    hints.retain(|hint| !hint.key.is_empty() && cx.settings.offers(hint.command.name()));
     hints
 }
 

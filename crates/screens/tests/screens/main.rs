@@ -1,5 +1,6 @@
 //! Snapshots of the screens, and tests of keys, clicks and commands.
 
+mod browser;
 mod charts;
 mod checks;
 mod claims;

@@ -201,7 +201,11 @@ impl Context {
 
     fn toggle_mouse(&mut self) {
         self.settings.mouse = !self.settings.mouse;
-        let owner = if self.settings.mouse { "monitor" } else { "terminal" };
+        let owner = match (self.settings.mouse, self.settings.is_in_browser) {
+            (true, _) => "monitor",
+            (false, true) => "browser",
+            (false, false) => "terminal",
+        };
         self.notify(format!("the {owner} handles the mouse"), Severity::Plain);
         self.feedback.effects.push(UiEffect::CaptureMouse(self.settings.mouse));
     }

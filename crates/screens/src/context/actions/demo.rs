@@ -18,7 +18,11 @@ impl Context {
     /// Ends the demo, if it runs, and leaves a healthy and idle cluster.
     pub(crate) fn end_demo(&mut self) {
         let Some(demo) = self.demo.take() else { return };
-        self.play_lines(&["load off", "slow off"]);
+        self.play_lines(&["load off"]);
+        // A simulated message would take no time at all.
+        if !self.settings.is_in_browser {
+            self.play_lines(&["slow off"]);
+        }
         if let Some((DemoScene::Crash(_) | DemoScene::Recovery, _)) = demo.scene {
             self.play_lines(&[format!("restart {}", self.victim(&demo))]);
         }

@@ -32,7 +32,7 @@ impl Context {
             .then(|| "branches and bookmarks of this run are not saved; export them".to_owned())
     }
 
-    fn has_work(&self) -> bool {
+    pub(crate) fn has_work(&self) -> bool {
         self.timeline.run_tree.iter().count() > 1 || !self.timeline.bookmarks.is_empty()
     }
 
@@ -53,7 +53,7 @@ impl Context {
             "reset does not touch replicas in other processes; epaxos-tui alone starts a new cluster"
         } else if self.settings.has_data {
             "reset never deletes stored data; for an empty cluster, start without --data"
-        } else if !self.timeline.is_live() {
+        } else if !self.timeline.is_live() && !self.settings.is_in_browser {
             "a recording has no live cluster to reset; epaxos-tui alone starts one"
         } else {
             return Ok(());

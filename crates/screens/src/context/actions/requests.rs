@@ -165,7 +165,15 @@ impl Context {
     fn help(&mut self, name: Option<&str>) {
         let keys = &self.settings.keys;
         let output = match name {
-            None => Ok(prompt_command::help(keys)),
+            None => {
+                let mut lines = prompt_command::help(keys);
+                if self.settings.is_in_browser {
+                    lines.retain(|line| {
+                        self.settings.offers(line.split(' ').next().unwrap_or_default())
+                    });
+                }
+                Ok(lines)
+            }
             Some(name) => match prompt_command::explain(name, keys) {
                 Some(mut lines) => {
                     lines.splice(0..0, ScriptCommand::explain(name).unwrap_or_default());

@@ -15,6 +15,7 @@ use epaxos_core::observe::log::proposed_instance;
 use epaxos_core::observe::replay_step::ReplayInput;
 use epaxos_core::script::session::Session;
 use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_core::timeline::link;
 use epaxos_core::timeline::tree::{Branch, BranchId, RunTree};
 use epaxos_core::timeline::what_if::StepChange;
 
@@ -278,6 +279,19 @@ impl Context {
                 self.feedback.effects.push(UiEffect::CopyToken);
                 Ok(())
             }
+            TimelineCommand::Share if !self.settings.offers("share") => {
+                Err("only the web page has links; here, token copies this branch".to_owned())
+            }
+            TimelineCommand::Share => {
+                let (branch, at) = self.timeline.position();
+                let fragment = link::fragment_of(&self.timeline.run_tree, branch, at)?;
+                self.feedback.effects.push(UiEffect::CopyLink(fragment));
+                Ok(())
+            }
+            TimelineCommand::RunLive if !self.settings.offers("run-live") => {
+                Err("a web page has no gRPC; give the link of share to epaxos-tui replay --live"
+                    .into())
+            }
             TimelineCommand::RunLive => {
                 let name = self.timeline.branch().name.clone();
                 self.notify(format!("repeating {name} on a new cluster"), Severity::Plain);
@@ -351,6 +365,7 @@ impl Context {
             // The caller executes these.
             TimelineCommand::RunLive
             | TimelineCommand::Token
+            | TimelineCommand::Share
             | TimelineCommand::Find(_)
             | TimelineCommand::Until(_) => Ok(()),
         }
