@@ -1,0 +1,33 @@
+//! The functions of `page/host.js`.
+
+use wasm_bindgen::prelude::wasm_bindgen;
+
+#[wasm_bindgen(raw_module = "./host.js")]
+extern "C" {
+    /// Stops the page, and shows the reason.
+    pub fn fail(reason: &str);
+
+    /// Copies text to the clipboard, and then shows the message.
+    pub fn copy(text: &str, message: &str);
+
+    /// Puts a fragment into the address of the page, and copies that.
+    #[wasm_bindgen(js_name = copyLink)]
+    pub fn copy_link(fragment: &str);
+
+    /// Offers a file for download.
+    pub fn download(name: &str, text: &str);
+
+    /// Returns the stored progress in lessons.
+    #[wasm_bindgen(js_name = loadProgress)]
+    pub fn load_progress() -> Option<String>;
+
+    /// Replaces the stored progress, if the browser allows it.
+    #[wasm_bindgen(js_name = storeProgress)]
+    pub fn store_progress(json: &str);
+}
+
+#[wasm_bindgen]
+extern "C" {
+    /// Asks a question in a dialog of the browser.
+    pub fn confirm(question: &str) -> bool;
+}

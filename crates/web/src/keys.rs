@@ -1,0 +1,31 @@
+//! Converts the keys of a browser.
+
+use epaxos_screens::input::{KeyCode, KeyEvent, KeyModifiers};
+
+/// Returns the event for the `key` of a `KeyboardEvent`. `None` if the monitor has no such key.
+pub fn event(key: &str, shift: bool, control: bool) -> Option<KeyEvent> {
+    let code = match key {
+        "Enter" => KeyCode::Enter,
+        "Escape" => KeyCode::Esc,
+        "Tab" if shift => KeyCode::BackTab,
+        "Tab" => KeyCode::Tab,
+        "Backspace" => KeyCode::Backspace,
+        "Delete" => KeyCode::Delete,
+        "ArrowLeft" => KeyCode::Left,
+        "ArrowRight" => KeyCode::Right,
+        "ArrowUp" => KeyCode::Up,
+        "ArrowDown" => KeyCode::Down,
+        "Home" => KeyCode::Home,
+        "End" => KeyCode::End,
+        "PageUp" => KeyCode::PageUp,
+        "PageDown" => KeyCode::PageDown,
+        other => KeyCode::Char(other.parse().ok().filter(|typed: &char| !typed.is_control())?),
+    };
+    Some(KeyEvent::new(code, if control { KeyModifiers::CONTROL } else { KeyModifiers::NONE }))
+}
+
+/// Returns a typed character, and the letter that an English keyboard has at the place that `code` names.
+pub fn position(key: &str, code: &str, shift: bool) -> Option<(char, char)> {
+    let letter: char = code.strip_prefix("Key")?.parse().ok()?;
+    Some((key.parse().ok()?, if shift { letter } else { letter.to_ascii_lowercase() }))
+}

@@ -1,0 +1,201 @@
+//! The run of the user, the demo that may cover it, and the search in the background.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use crate::run::Run;
+use crate::{effects, host};
+use epaxos_core::ClusterConfig;
+use epaxos_core::timeline::opened_run::OpenedRun;
+use epaxos_core::timeline::search::ScheduleSearch;
+use epaxos_screens::app::Mode;
+use epaxos_screens::context::Severity;
+use epaxos_screens::{App, MonitorSettings, ScreenEvent, UiEffect};
+
+/// The size of a cluster, unless a link names another.
+const REPLICAS: usize = 5;
+
+pub struct Monitor {
+    own: Run,
+    demo: Option<Run>,
+    /// The size of the next cluster.
+    replicas: usize,
+    search: Option<Search>,
+    /// How often another app has taken the screen.
+    switches: u64,
+}
+
+struct Search {
+    states: ScheduleSearch,
+    cancelled: Arc<AtomicBool>,
+    /// The time since the last report of its progress.
+    silent: Duration,
+}
+
+impl Monitor {
+    pub fn new(settings: MonitorSettings) -> Self {
+        let own = Run::new(App::new(ClusterConfig::new(REPLICAS), settings));
+        let mut monitor = Self { own, demo: None, replicas: REPLICAS, search: None, switches: 0 };
+        monitor.open_cluster(REPLICAS);
+        monitor
+    }
+
+    /// Returns the app of the user.
+    pub fn app(&self) -> &App {
+        &self.own.app
+    }
+
+    pub fn app_mut(&mut self) -> &mut App {
+        &mut self.own.app
+    }
+
+    /// Returns the app on the screen.
+    pub fn shown(&self) -> &App {
+        &self.demo.as_ref().unwrap_or(&self.own).app
+    }
+
+    pub fn switches(&self) -> u64 {
+        self.switches
+    }
+
+    /// Replaces the run by an empty cluster.
+    pub fn open_cluster(&mut self, replicas: usize) {
+        if self.may_discard_run() {
+            self.replicas = replicas;
+            self.open(ClusterConfig::new(replicas), |app| app);
+            self.own.app.mode = Mode::Prompt;
+            self.own.start_cluster(ClusterConfig::new(replicas));
+        }
+    }
+
+    /// Replaces the run by a recorded one.
+    pub fn open_run(&mut self, name: &str, run: OpenedRun) {
+        if self.may_discard_run() {
+            self.open(run.recorded.run_tree.config().clone(), |app| app.with_opened_run(name, run));
+        }
+    }
+
+    /// Asks the visitor if more than the steps would be lost, as `reset` does.
+    fn may_discard_run(&self) -> bool {
+        !self.own.app.has_work() || host::confirm("Discard the branches and bookmarks of this run?")
+    }
+
+    fn open(&mut self, config: ClusterConfig, setup: impl FnOnce(App) -> App) {
+        let before = &self.own.app;
+        let settings = MonitorSettings { has_lessons: false, ..before.context.settings.clone() };
+        let mut app = App::new(config, settings);
+        app.update(ScreenEvent::Resize(before.context.area.width, before.context.area.height));
+        app.prompt = before.prompt.clone();
+        (self.own, self.demo, self.search) = (Run::new(setup(app)), None, None);
+        self.switches += 1;
+    }
+
+    /// Ends the demo, as any key does, and calls the app.
+    pub fn call(&mut self, call: impl FnOnce(&mut App)) {
+        self.send(ScreenEvent::Paste(String::new()));
+        call(&mut self.own.app);
+        self.send(ScreenEvent::Frame);
+    }
+
+    pub fn change_settings(&mut self, change: impl Fn(&mut MonitorSettings)) {
+        for run in self.demo.iter_mut().chain([&mut self.own]) {
+            change(&mut run.app.context.settings);
+        }
+        self.send(ScreenEvent::Frame);
+    }
+
+    /// Shows a message. The sentences of the demo would hide it.
+    pub fn notify(&mut self, message: String, severity: Severity) {
+        self.call(|app| app.context.notify(message, severity));
+    }
+
+    pub fn show_error(&mut self, result: Result<(), String>) {
+        if let Err(sentence) = result {
+            self.notify(sentence, Severity::Bad);
+        }
+    }
+
+    /// Processes an event. An input ends a demo that covers the run.
+    pub fn send(&mut self, event: ScreenEvent) {
+        let event = match &mut self.demo {
+            None => Some(event),
+            Some(_) if event.is_input() => {
+                (self.demo, self.switches) = (None, self.switches + 1);
+                self.own.app.return_from_demo(event)
+            }
+            Some(_) if matches!(event, ScreenEvent::Mouse(_)) => None,
+            Some(demo) => {
+                demo.update(event.clone());
+                Some(event)
+            }
+        };
+        let effects = event.map(|event| self.own.update(event));
+        self.perform(effects.unwrap_or_default());
+    }
+
+    pub fn advance(&mut self, elapsed: Duration) {
+        if let Some(demo) = &mut self.demo {
+            demo.advance(elapsed);
+        }
+        if let Some(search) = &mut self.search {
+            search.silent += elapsed;
+        }
+        let effects = self.own.advance(elapsed);
+        self.perform(effects);
+    }
+
+    /// Does a slice of the app's job, or of the search. Returns false if there is neither.
+    pub fn work(&mut self) -> bool {
+        if self.own.app.context.has_job() {
+            self.send(ScreenEvent::ContinueJob);
+            return true;
+        }
+        self.search.take_if(|it| it.cancelled.load(Ordering::Relaxed));
+        let Some(Search { states, cancelled, silent }) = &mut self.search else { return false };
+        if let Some(outcome) = states.advance(STATES_AT_ONCE) {
+            self.own.app.finish_search(cancelled, Ok(outcome));
+            self.search = None;
+        } else if *silent >= PROGRESS_INTERVAL {
+            *silent = Duration::ZERO;
+            let (goal, progress) = (states.goal(), states.progress());
+            let message = format!("searching for {goal}: {progress}; use cancel to stop");
+            self.own.app.context.notify(message, Severity::Plain);
+        }
+        true
+    }
+
+    fn perform(&mut self, effects: Vec<UiEffect>) {
+        for effect in effects {
+            let (app, config) = (&mut self.own.app, ClusterConfig::new(self.replicas));
+            match effect {
+                UiEffect::Reset => {
+                    app.open_cluster(config.clone(), Vec::new());
+                    self.own.start_cluster(config);
+                    // Pasted commands may have waited for the cluster.
+                    self.send(ScreenEvent::Frame);
+                }
+                UiEffect::Demo => {
+                    let (mut demo, area) =
+                        (Run::new(app.demo_beside(config.clone())), app.context.area);
+                    demo.start_cluster(config);
+                    demo.update(ScreenEvent::Resize(area.width, area.height));
+                    (self.demo, self.switches) = (Some(demo), self.switches + 1);
+                }
+                UiEffect::Find => match app.context.prepare_search() {
+                    Ok((states, cancelled)) => {
+                        self.search = Some(Search { states, cancelled, silent: Duration::ZERO });
+                    }
+                    Err(sentence) => app.context.notify(sentence, Severity::Bad),
+                },
+                effect => effects::perform(app, effect),
+            }
+        }
+    }
+}
+
+/// The number of states that a search visits before the page can draw again.
+const STATES_AT_ONCE: u64 = 5;
+
+/// The time between two reports of a search.
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);

@@ -1,0 +1,62 @@
+//! An app with its cluster, and the time for both.
+
+use std::time::Duration;
+
+use epaxos_core::ClusterConfig;
+use epaxos_core::observe::network::NetworkConditions;
+use epaxos_core::observe::slow_motion::SlowMotion;
+use epaxos_core::sim::cluster::paced::PacedCluster;
+use epaxos_screens::{App, ScreenEvent, UiEffect};
+
+pub struct Run {
+    pub app: App,
+    /// `None` for a recording.
+    cluster: Option<PacedCluster>,
+    clock: Duration,
+    last_tick: Option<Duration>,
+}
+
+impl Run {
+    /// Creates a run without a cluster.
+    pub fn new(app: App) -> Self {
+        Self { app, cluster: None, clock: Duration::ZERO, last_tick: None }
+    }
+
+    /// Replaces the cluster by an empty one in slow motion.
+    pub fn start_cluster(&mut self, config: ClusterConfig) {
+        let conditions =
+            NetworkConditions { slow: SlowMotion::USUAL, ..NetworkConditions::default() };
+        self.cluster = Some(PacedCluster::new(config, conditions));
+    }
+
+    /// Gives an event to the app. Returns its effects, except the requests to the cluster.
+    pub fn update(&mut self, event: ScreenEvent) -> Vec<UiEffect> {
+        self.app.context.clock = Some(self.clock);
+        let mut others = Vec::new();
+        for effect in self.app.update(event) {
+            match (effect, &mut self.cluster) {
+                (UiEffect::Request(request), Some(cluster)) => cluster.request(request),
+                (effect, _) => others.push(effect),
+            }
+        }
+        others
+    }
+
+    /// Lets time pass. Returns the same effects as [`Run::update`].
+    pub fn advance(&mut self, elapsed: Duration) -> Vec<UiEffect> {
+        self.clock += elapsed;
+        let reports = self.cluster.as_mut().map(|cluster| cluster.advance(elapsed));
+        let reports = reports.filter(|reports| !reports.is_empty()).map(ScreenEvent::Reports);
+        let frame = self.app.is_moving().then_some(ScreenEvent::Frame);
+        let interval = self.app.context.pace().map_or(TICK, |pace| pace.min(TICK));
+        let is_due = self.last_tick.is_none_or(|last| self.clock >= last + interval);
+        let tick = is_due.then_some(ScreenEvent::Tick(self.clock));
+        if is_due {
+            self.last_tick = Some(self.clock);
+        }
+        [reports, tick, frame].into_iter().flatten().flat_map(|event| self.update(event)).collect()
+    }
+}
+
+/// The longest time between two ticks.
+const TICK: Duration = Duration::from_millis(500);
