@@ -23,7 +23,7 @@ use crate::cli::files::open_output;
 use crate::cli::interrupt::Interrupt;
 use crate::cli::monitored_cluster::BenchmarkMonitor;
 use crate::cli::output::print;
-use crate::cli::resources::cluster_files;
+use crate::cli::resources::embedded_files;
 use crate::cli::{attach, resources, terminal};
 use crate::files::output::OutputFile;
 use crate::tui::headless::HeadlessReport;
@@ -100,7 +100,7 @@ fn measure(
     output: BenchOutput,
 ) -> anyhow::Result<()> {
     let clusters = 1 + u64::from(arguments.compare_transport) + u64::from(arguments.watch);
-    let files = clusters * (cluster_files(options.replicas) + 2 * plan.load.clients as u64);
+    let files = clusters * (embedded_files(options) + 2 * plan.load.clients as u64);
     let runtime = resources::runtime(files)?;
     // The monitored cluster runs on separate threads from the clients. For a fair comparison, the
     // other cluster needs separate threads too.

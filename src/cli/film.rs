@@ -190,7 +190,7 @@ fn animation(frames: &[(Duration, Buffer)], theme: Theme) -> anyhow::Result<Stri
 pub fn run(arguments: &FilmArguments) -> anyhow::Result<()> {
     let script = read_text(&arguments.script, FileKind::Script)?;
     let options = script_options(&arguments.cluster)?;
-    resources::require(resources::cluster_files(options.replicas), resources::processors())?;
+    resources::require(resources::embedded_files(&options), resources::processors())?;
     let output = open_output("--output", &arguments.output)?;
     let mut files = OutputFiles::create(&arguments.cluster.outputs, options.replicas)?;
     let mut live = LiveCluster::start(&options, false)?;

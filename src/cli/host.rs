@@ -131,6 +131,6 @@ fn default_options() -> anyhow::Result<ClusterOptions> {
 }
 
 fn start(options: &ClusterOptions) -> anyhow::Result<LiveCluster> {
-    resources::require(resources::cluster_files(options.replicas), resources::processors())?;
+    resources::require(resources::embedded_files(options), resources::processors())?;
     Ok(LiveCluster::start(options, false)?)
 }

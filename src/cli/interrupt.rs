@@ -6,7 +6,7 @@
 //! listens before it creates a file or starts a process.
 
 use std::fs;
-use std::process;
+use std::process::{self, Command};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI32, Ordering};
 use std::thread;
@@ -126,13 +126,44 @@ async fn next(signals: &mut [(i32, Signal)]) -> i32 {
     select_all(each).await.0
 }
 
-/// Returns whether the process ignores hangups, as with `nohup`. Works on Linux only.
+/// Returns whether the process ignores hangups, as with `nohup`.
 fn ignores_hangup() -> bool {
-    let status = fs::read_to_string("/proc/self/status").unwrap_or_default();
-    let ignored = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));
-    let ignored = ignored.and_then(|mask| u64::from_str_radix(mask.trim(), 16).ok());
-    ignored.is_some_and(|mask| mask & 1 << (SignalKind::hangup().as_raw_value() - 1) != 0)
+    status_ignores_hangup().unwrap_or_else(child_survives_hangup)
+}
+
+/// Reads the answer from `/proc`. `None` on a system without it, such as macOS.
+fn status_ignores_hangup() -> Option<bool> {
+    let status = fs::read_to_string("/proc/self/status").ok()?;
+    let ignored = status.lines().find_map(|line| line.strip_prefix("SigIgn:"))?;
+    let mask = u64::from_str_radix(ignored.trim(), 16).ok()?;
+    Some(mask & 1 << (SignalKind::hangup().as_raw_value() - 1) != 0)
+}
+
+/// Lets a shell hang up on itself. It inherits an ignored signal, and safe Rust cannot ask the system.
+fn child_survives_hangup() -> bool {
+    let shell = Command::new("/bin/sh").args(["-c", "kill -HUP $$"]).output();
+    shell.is_ok_and(|shell| shell.status.success())
 }
 
 /// Signals that follow the first one within this time count as the same interrupt.
 const SAME_INTERRUPT: Duration = Duration::from_secs(1);
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Runs itself again in a process that ignores hangups.
+    #[test]
+    fn a_child_shows_whether_hangups_are_ignored() {
+        let survives = child_survives_hangup();
+        assert!(status_ignores_hangup().is_none_or(|ignores| ignores == survives));
+        if std::env::var_os("IGNORES_HANGUP").is_some() {
+            return assert!(survives);
+        }
+        let line = "trap '' HUP; IGNORES_HANGUP=1 exec \"$0\" a_child_shows_whether_hangups";
+        let program = std::env::current_exe().unwrap();
+        let output = Command::new("sh").args(["-c", line]).arg(program).output().unwrap();
+        let printed = String::from_utf8_lossy(&output.stdout);
+        assert!(printed.contains("ok. 1 passed"), "{printed}");
+    }
+}

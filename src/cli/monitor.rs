@@ -51,7 +51,7 @@ fn open(cluster: &ClusterArguments, screen: &ScreenArguments, is_demo: bool) -> 
     else {
         return Ok(());
     };
-    resources::require(resources::cluster_files(options.replicas), MONITOR_THREADS)?;
+    resources::require(resources::embedded_files(&options), MONITOR_THREADS)?;
     if is_demo {
         monitor.screen.opening = tui::Opening::Demo;
         monitor.is_plain = false;

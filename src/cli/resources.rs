@@ -11,6 +11,8 @@ use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tokio::runtime;
 use tokio::runtime::Runtime;
 
+use epaxos_server::live::embedded::ClusterOptions;
+
 /// Creates a runtime with one thread per processor, for a command that opens `files` files.
 pub fn runtime(files: u64) -> anyhow::Result<Runtime> {
     require(files, processors())?;
@@ -48,9 +50,15 @@ pub fn cluster_files(replicas: usize) -> u64 {
     OWN_FILES + replicas + 2 * replicas * replicas
 }
 
+/// Returns the number of files that a cluster with these options opens, with those of its data folder.
+pub(super) fn embedded_files(options: &ClusterOptions) -> u64 {
+    let stored = if options.data.is_some() { DATA_FILES * options.replicas as u64 } else { 0 };
+    cluster_files(options.replicas) + stored
+}
+
 /// Returns the number of files that one replica of a cluster of `replicas` opens.
 pub fn replica_files(replicas: usize) -> u64 {
-    OWN_FILES + 2 * replicas as u64
+    OWN_FILES + DATA_FILES + 2 * replicas as u64
 }
 
 /// Returns the number of files that a client of `replicas` opens.
@@ -112,6 +120,9 @@ fn require_threads(needed: usize) -> anyhow::Result<()> {
 /// The number of files that every command opens: timers and signals of the runtime, input and
 /// output.
 const OWN_FILES: u64 = 24;
+
+/// The number of files that a replica opens in a data folder: two journals, two checkpoints, and the folder.
+const DATA_FILES: u64 = 5;
 
 /// The number of threads besides those of a runtime: for the log, the printer and signals.
 const OWN_THREADS: usize = 4;

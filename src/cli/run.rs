@@ -158,7 +158,7 @@ impl ScriptTarget {
     /// Checks the limits of the process. Returns the number of replicas.
     fn require_resources(&self) -> anyhow::Result<usize> {
         let (replicas, files) = match self {
-            Self::New(options) => (options.replicas, resources::cluster_files(options.replicas)),
+            Self::New(options) => (options.replicas, resources::embedded_files(options)),
             Self::Running(options, _) => {
                 let replicas = options.endpoints.len();
                 (replicas, resources::client_files(2 * replicas))

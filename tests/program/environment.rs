@@ -71,6 +71,7 @@ fn counters(output: &str) -> Value {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs /dev/full")]
 fn a_replica_with_a_full_disk_continues_and_counts_lost_lines() {
     let cluster = ProcessCluster::stopped(3);
     let mut command = cluster.replica(0, &["-d", "2"]);
@@ -196,6 +197,7 @@ fn run_into_file(arguments: &[&str], input: &str, out: File) -> (Option<i32>, St
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs /dev/full")]
 fn a_full_output_causes_an_error() {
     let script = "put x 1\nsettle\n";
     for arguments in [
@@ -255,6 +257,7 @@ fn processes_with(text: &str) -> Vec<String> {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs /proc")]
 fn graded_replicas_end_with_the_grader_however_it_ends() {
     for (signal, code) in [
         (Signal::HUP, Some(129)),
@@ -298,6 +301,7 @@ fn graded_replicas_end_with_the_grader_however_it_ends() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs /proc")]
 fn a_supervised_process_keeps_its_exit_code_and_ends_with_its_owner() {
     let supervised = |line: &str| {
         let mut command = Command::new(PROGRAM);

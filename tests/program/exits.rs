@@ -207,6 +207,7 @@ fn lessons_and_recordings_restore_the_terminal() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs /proc")]
 fn an_interrupted_simulation_reports_its_progress() {
     for json in [false, true] {
         let mut arguments = vec!["sim", "--replicas", "3", "--seeds", "0..100_000_000"];
@@ -234,6 +235,7 @@ fn an_interrupted_simulation_reports_its_progress() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs /proc")]
 fn an_interrupted_benchmark_prints_its_results_so_far() {
     for json in [false, true] {
         let mut arguments = vec!["bench", "--duration", "1h", "--warm-up", "0s"];

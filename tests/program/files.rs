@@ -151,6 +151,7 @@ fn an_output_cannot_overwrite_another_file() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs /dev/full")]
 fn a_full_disk_causes_an_error_and_other_files_are_still_written() {
     let folder = TempDir::new().unwrap();
     fs::write(folder.path().join("script"), "put x 1\nsettle\n").unwrap();
@@ -246,4 +247,15 @@ fn inherited_open_files_count_towards_the_limit() {
     assert_eq!((status, out.as_str()), (Some(1), ""), "{error}");
     assert!(error.contains("this process may open 220 files and needs "), "{error}");
     assert!(error.contains("too many open files"), "{error}");
+}
+
+/// The default limit of macOS is 256, which the program raises as far as it needs.
+#[test]
+fn the_files_of_a_data_folder_count_towards_the_limit() {
+    let folder = TempDir::new().unwrap();
+    fs::write(folder.path().join("script"), "burst 9\nsettle\nanswered\n").unwrap();
+    let line = "ulimit -Sn 64; exec \"$0\" run script --replicas 9 --data data";
+    let (status, _, error) =
+        execute(Command::new("sh").current_dir(folder.path()).args(["-c", line, PROGRAM]));
+    assert_eq!((status, error.as_str()), (Some(0), ""));
 }

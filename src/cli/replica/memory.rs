@@ -2,6 +2,7 @@
 
 use std::fs;
 use std::path::Path;
+use std::process::Command;
 
 use rustix::process::{Resource, getrlimit};
 
@@ -12,7 +13,18 @@ pub fn default_quota() -> Option<u64> {
     let limit = |resource| getrlimit(resource).current;
     let addresses = limit(Resource::As).map(|limit| usable_addresses(limit, processors()));
     let system = system_limit(|path| fs::read_to_string(path).ok());
+    let system =
+        system.or_else(|| printed_size(Command::new("/usr/sbin/sysctl").args(MACOS_MEMORY)));
     [addresses, limit(Resource::Data), system].into_iter().flatten().min().map(quota_for)
+}
+
+/// The arguments with which `sysctl` prints the physical memory of a Mac, in bytes.
+const MACOS_MEMORY: [&str; 2] = ["-n", "hw.memsize"];
+
+/// Returns the number that a program prints.
+fn printed_size(program: &mut Command) -> Option<u64> {
+    let output = program.output().ok().filter(|output| output.status.success())?;
+    String::from_utf8(output.stdout).ok()?.trim().parse().ok()
 }
 
 /// Returns the part of a limited address space that can hold data. The C library reserves 64 MiB of it
@@ -81,6 +93,18 @@ mod tests {
         };
         assert_eq!(first_version("3000\n"), Some(3000));
         assert_eq!(first_version("9223372036854771712\n"), Some(8192));
+    }
+
+    #[test]
+    fn a_program_can_name_the_size() {
+        let size = |line| printed_size(Command::new("sh").args(["-c", line]));
+        assert_eq!(size("echo 17179869184"), Some(16 << 30));
+        assert_eq!([size("echo unknown oid"), size("echo 1; exit 1")], [None, None]);
+    }
+
+    #[test]
+    fn this_system_has_a_quota() {
+        assert!(default_quota().is_some_and(|quota| quota >= 1 << 20));
     }
 
     #[test]

@@ -92,6 +92,7 @@ fn a_replacement_keeps_links_and_permissions() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs /dev/full")]
 fn a_full_disk_is_an_error_that_names_the_file() {
     let full = Path::new("/dev/full");
     let expected = "cannot write /dev/full: No space left on device (os error 28)";

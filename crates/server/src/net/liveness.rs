@@ -198,6 +198,7 @@ pub const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 pub const USER_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The same limit for accepted connections.
+#[cfg(target_os = "linux")]
 const ACCEPTED_USER_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Idle time before the operating system probes the remote system.

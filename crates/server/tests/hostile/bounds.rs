@@ -145,6 +145,7 @@ async fn many_small_frames_in_a_row_do_not_close_a_connection() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs /proc")]
 async fn unread_answers_use_little_memory() {
     const CALLS: u64 = 400;
     let mut cluster = TestCluster::start(None).await;
@@ -190,6 +191,7 @@ impl Body for OpenBody {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs /proc")]
 async fn an_open_stream_keeps_no_memory_for_a_past_message() {
     let mut cluster = TestCluster::start(None).await;
     let channel = cluster.channel(0).await;
@@ -408,6 +410,7 @@ async fn too_large_metadata_fails_and_keeps_the_connection() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs /proc")]
 async fn millions_of_empty_commands_use_little_memory() {
     let mut cluster = TestCluster::start(None).await;
     let channel = cluster.channel(0).await;
@@ -444,6 +447,7 @@ async fn millions_of_empty_commands_use_little_memory() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs /proc")]
 async fn a_stream_of_empty_proposals_uses_little_memory() {
     let mut cluster = TestCluster::start(None).await;
     let channel = cluster.channel(0).await;

@@ -49,6 +49,7 @@ async fn connections_cut_at_any_byte_affect_no_other_client() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs /proc")]
 async fn a_client_that_never_reads_its_answers_uses_little_memory() {
     let mut cluster = TestCluster::start(None).await;
     let mut client = ReplicaClient::new(cluster.channel(0).await);
@@ -95,6 +96,7 @@ fn idle(address: &str, silent: bool) -> TcpStream {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs /proc")]
 async fn a_thousand_idle_connections_use_little_memory() {
     const CONNECTIONS: usize = 1000;
     let limit = getrlimit(Resource::Nofile);

@@ -333,6 +333,7 @@ fn invalid_requests() -> Vec<(&'static str, Vec<u8>, &'static str)> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs /proc")]
 async fn invalid_requests_are_rejected_and_leave_no_memory_in_use() {
     let mut cluster = TestCluster::start(None).await;
     let channel = cluster.channel(0).await;
