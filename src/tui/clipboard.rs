@@ -16,17 +16,18 @@ type Tool = &'static [&'static str];
 /// to 2 seconds per tool.
 pub fn copy_with_tool(text: &str) -> Option<&'static str> {
     let has = |name: &str| env::var_os(name).is_some_and(|value| !value.is_empty());
-    tools(has, env::consts::OS).into_iter().find(|tool| run(tool, text)).map(|tool| tool[0])
+    tools(has, env::consts::OS, text).into_iter().find(|tool| run(tool, text)).map(|tool| tool[0])
 }
 
-/// Returns the tools that could exist on this system, the best first. `has` tells whether an
-/// environment variable is set.
-fn tools(has: impl Fn(&str) -> bool, system: &str) -> Vec<Tool> {
+/// Returns the tools that could exist on this system and can copy the text, the best first. `has` tells
+/// whether an environment variable is set.
+fn tools(has: impl Fn(&str) -> bool, system: &str, text: &str) -> Vec<Tool> {
     let mut tools: Vec<Tool> = Vec::new();
     if system == "macos" {
         tools.push(&["pbcopy"]);
     }
-    if has("WSL_DISTRO_NAME") || has("WSL_INTEROP") {
+    // This tool reads the code page of the console, and not UTF-8. Windows Terminal supports OSC 52.
+    if (has("WSL_DISTRO_NAME") || has("WSL_INTEROP")) && text.is_ascii() {
         tools.push(&["clip.exe"]);
     }
     if has("WAYLAND_DISPLAY") {
@@ -43,6 +44,10 @@ fn tools(has: impl Fn(&str) -> bool, system: &str) -> Vec<Tool> {
 fn run(tool: Tool, text: &str) -> bool {
     let mut command = Command::new(tool[0]);
     command.args(&tool[1..]).stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null());
+    // pbcopy takes the encoding from the locale.
+    if tool[0] == "pbcopy" {
+        command.env("LC_ALL", "en_US.UTF-8");
+    }
     // Some tools stay alive to serve the text. A signal to the monitor's process group must not end
     // them.
     #[cfg(unix)]
@@ -94,7 +99,7 @@ mod tests {
     #[test]
     fn the_environment_determines_the_tools() {
         let names = |set: &[&str], system| {
-            let tools = tools(|name| set.contains(&name), system);
+            let tools = tools(|name| set.contains(&name), system, "put x 1");
             tools.into_iter().map(|tool| tool[0]).collect::<Vec<_>>()
         };
         assert_eq!(names(&[], "linux"), Vec::<&str>::new());
@@ -102,6 +107,11 @@ mod tests {
         assert_eq!(names(&["DISPLAY", "WAYLAND_DISPLAY"], "linux"), ["wl-copy", "xclip", "xsel"]);
         assert_eq!(names(&["WSL_INTEROP"], "linux"), ["clip.exe"]);
         assert_eq!(names(&[], "macos"), ["pbcopy"]);
+    }
+
+    #[test]
+    fn on_windows_only_the_terminal_copies_more_than_ascii() {
+        assert_eq!(tools(|name| name == "WSL_INTEROP", "linux", "R0 → R1"), Vec::<Tool>::new());
     }
 
     #[test]
