@@ -13,24 +13,19 @@ jobs:
           # Cargo cannot fetch from a shallow clone.
           fetch-depth: 0
       - run: sudo apt-get update && sudo apt-get install -y groff-base python3-pexpect
-      - run: cargo package --locked --workspace
-      - run: .ci/install packages git
+      - run: cargo package --locked
+      - run: .ci/install packages git release
   archive:
     strategy:
       matrix:
-        runner: [ubuntu-22.04, ubuntu-22.04-arm]
+        include:
+          - { runner: ubuntu-24.04, system: linux }
+          - { runner: ubuntu-24.04-arm, system: linux }
+          - { runner: macos-latest, system: macos }
     runs-on: ${{ matrix.runner }}
     steps:
       - uses: actions/checkout@v4
-      - run: sudo apt-get update && sudo apt-get install -y groff-base python3-pexpect
-      - run: .ci/install release
-      - run: |
-          name="epaxos-tui-$GITHUB_REF_NAME-linux-$(uname -m)"
-          cargo install --locked --no-track --path . --root "$name"
-          "$name/bin/epaxos-tui" install-assets "$name"
-          .ci/licenses > "$name/DEPENDENCIES.txt"
-          cp README.md CHANGELOG.md LICENSE "$name"
-          tar czf "$name.tar.gz" "$name"
+      - run: .ci/archive "epaxos-tui-$GITHUB_REF_NAME-${{ matrix.system }}-$(uname -m)"
       - uses: actions/upload-artifact@v4
         with:
           name: ${{ matrix.runner }}

@@ -1,0 +1,61 @@
+"""Measures the monitor's web page that .ci/page has built, and with a file name also saves a picture of the demo."""
+
+import statistics
+import sys
+from itertools import pairwise
+
+from page_visitor import DESKTOP, Visitor
+
+# Notes when the browser has painted the first frame with cells.
+FIRST_PICTURE = """
+new MutationObserver((_, observer) => {
+  if (!document.querySelector("#screen pre")) return;
+  observer.disconnect();
+  requestAnimationFrame(() => setTimeout(() => (window.firstPicture = performance.now())));
+}).observe(document, { childList: true, subtree: true });
+"""
+
+# The times of the frames in 25 seconds, about one round of the demo.
+FRAMES = """
+new Promise((done) => {
+  const times = [];
+  const note = (now) => (times.push(now), now - times[0] < 25_000 ? requestAnimationFrame(note) : done(times));
+  requestAnimationFrame(note);
+})
+""".strip()
+
+
+def measure(page: Visitor) -> None:
+    page.send("Network.enable")
+    page.send("Network.setCacheDisabled", cacheDisabled=True)
+    page.send("Page.addScriptToEvaluateOnNewDocument", source=FIRST_PICTURE)
+    firsts = []
+    for _ in range(5):
+        page.open()
+        page.wait("the first picture", lambda: page.value("window.firstPicture"))
+        firsts.append(page.value("window.firstPicture"))
+    size = sum(page.value("performance.getEntries().map((it) => it.encodedBodySize ?? 0)"))
+    times = page.value(FRAMES)
+    gaps = [later - earlier for earlier, later in pairwise(times)]
+    print(f"download: {size / 1e6:.2f} MB")
+    print(f"first picture: {statistics.median(firsts):.0f} ms")
+    print(f"frames per second: {1000 / statistics.mean(gaps):.0f}")
+    print(f"one frame in twenty takes longer than: {statistics.quantiles(gaps, n=20)[-1]:.0f} ms")
+
+
+def main() -> None:
+    page = Visitor()
+    try:
+        page.use(DESKTOP)
+        page.prefer()
+        measure(page)
+        for file in sys.argv[1:]:
+            page.use((1200, 780))
+            page.open()
+            page.see("The others continue")
+            page.browser.save_screenshot(file)
+    finally:
+        page.leave()
+
+
+main()
