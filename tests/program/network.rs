@@ -140,7 +140,9 @@ fn a_link_recovers_soon_after_packet_loss() {
     let cut = Instant::now();
     // Messages are in flight in both directions when the packet loss starts.
     put_until_accepted("a put of the majority", HOSTS, 0, "2");
-    assert!(!put(2, 2, "3").status.success(), "R2 is isolated");
+    // This put gets no answer, so it may take effect even after a later one. It therefore has its own key.
+    let isolated = network.propose(2, &config, 2, &["put", "y", "3"]);
+    assert!(!isolated.status.success(), "R2 is isolated");
     // Each side closes its outgoing connections first, then the accepted ones.
     wait_for("R0 to close its connections to R2", || {
         (network.connections(0, 2) == 0).then_some(())
