@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use tokio::net::lookup_host;
 
-use crate::net::liveness::{Distance, enable_keep_alive};
+use crate::net::liveness::{Distance, WatchedListener};
 use crate::world::{self, Listener};
 
 /// A port that this process has taken, and does not serve yet.
@@ -44,8 +44,10 @@ impl Port {
         };
         listener.set_nonblocking(true)?;
         let listener = tokio::net::TcpListener::from_std(listener)?;
-        enable_keep_alive(&listener, distance)?;
-        Ok(listener.into())
+        Ok(match distance {
+            Distance::SameProcess => listener.into(),
+            Distance::Network => Box::new(WatchedListener(listener)),
+        })
     }
 }
 
@@ -125,6 +127,23 @@ const LOOKUP_INTERVAL: Duration = Duration::from_secs(1);
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[tokio::test]
+    #[cfg_attr(not(target_os = "linux"), ignore = "needs /proc")]
+    async fn a_connection_from_before_the_opening_is_probed() {
+        let port = Port::at("127.0.0.1:0").unwrap();
+        let client = std::net::TcpStream::connect(port.address().unwrap()).unwrap();
+        let _accepted = port.open(Distance::Network).unwrap().accept().await.unwrap();
+        let [local, remote] =
+            [client.peer_addr(), client.local_addr()].map(|it| it.unwrap().port());
+        let ends = format!(":{local:04X} 0100007F:{remote:04X} ");
+        // The table can skip a line while other tests open connections.
+        let timer = (0..100).find_map(|_| {
+            let table = std::fs::read_to_string("/proc/net/tcp").unwrap();
+            Some(table.split_once(&ends)?.1.split(' ').nth(2)?.to_owned())
+        });
+        assert!(timer.as_ref().is_some_and(|it| it.starts_with("02:")), "no keep-alive: {timer:?}");
+    }
 
     #[test]
     fn an_address_is_a_port_or_a_host_with_a_port() {

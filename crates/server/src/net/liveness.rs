@@ -20,6 +20,7 @@
 
 use std::io;
 use std::net::SocketAddr;
+use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use futures::future::BoxFuture;
@@ -172,16 +173,28 @@ async fn sleep_after_any<T>(
     tokio::time::sleep(limit).await;
 }
 
-/// Makes the operating system close connections to `listener` whose remote end is dead. Accepted
-/// connections inherit the setting.
-///
+/// Makes the operating system close future connections to `listener` whose remote end is dead. They
+/// inherit the setting.
+pub fn enable_keep_alive(listener: &tokio::net::TcpListener, distance: Distance) -> io::Result<()> {
+    if distance == Distance::SameProcess { Ok(()) } else { watch(&SockRef::from(listener)) }
+}
+
+/// A listener whose connections close if their remote end is dead. It sets this on each one, since a
+/// peer may have connected while the process was still loading its data.
+pub(super) struct WatchedListener(pub tokio::net::TcpListener);
+
+impl world::Listener for WatchedListener {
+    fn poll_accept(&mut self, context: &mut Context) -> Poll<io::Result<Box<dyn Socket>>> {
+        let (stream, _) = ready!(self.0.poll_accept(context))?;
+        // This fails only if the client has left, which the first read shows.
+        stream.set_nodelay(true).and_then(|()| watch(&SockRef::from(&stream))).ok();
+        Poll::Ready(Ok(Box::new(stream)))
+    }
+}
+
 /// The time limit is longer than that of the dialling side: a server cannot dial again, and a
 /// client that was stopped while answers were on their way should keep its connection.
-pub fn enable_keep_alive(listener: &tokio::net::TcpListener, distance: Distance) -> io::Result<()> {
-    if distance == Distance::SameProcess {
-        return Ok(());
-    }
-    let socket = SockRef::from(listener);
+fn watch(socket: &SockRef) -> io::Result<()> {
     let keep_alive = TcpKeepalive::new().with_time(KEEP_ALIVE);
     socket.set_tcp_keepalive(&keep_alive.with_interval(KEEP_ALIVE_INTERVAL))?;
     #[cfg(target_os = "linux")]
