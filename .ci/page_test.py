@@ -102,6 +102,7 @@ class Monitor(Page):
             ("replace R1", "epoch 1"),
             ("put x 1 @R0", "put x 1 = ok"),
             ("present", "leave stage"),
+            ("present", "Dependencies"),
             ("demo", "Any key returns to your live cluster"),
             ("reset", "this is a new, empty cluster"),
         ]:
