@@ -403,7 +403,7 @@ impl App {
     }
 
     /// Parses a line. The parser alone knows only the built-in lessons.
-    fn parse(&self, line: &str) -> Result<Option<PromptLine>, String> {
+    pub(crate) fn parse(&self, line: &str) -> Result<Option<PromptLine>, String> {
         let word = line.strip_prefix("learn ").map(str::trim);
         match word.and_then(|word| self.context.settings.find_lesson(word)) {
             Some(index) => Ok(Some(PromptLine::Screen(ScreenCommand::Learn(Some(index))))),

@@ -93,7 +93,7 @@ impl App {
     fn paste_commands(&mut self, lines: &[String]) {
         let mut commands = Vec::new();
         for (index, line) in lines.iter().enumerate() {
-            match prompt_command::parse(line) {
+            match self.parse(line) {
                 Ok(command) => commands.extend(command),
                 Err(sentence) => {
                     self.mode = Mode::Prompt;

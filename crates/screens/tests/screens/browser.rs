@@ -84,6 +84,8 @@ fn own_lessons_follow_the_built_in_ones_and_can_change() {
         enter(&mut user, "learn mine");
         assert!(screen(&user).contains(text), "{}", screen(&user));
     }
+    user.send(ScreenEvent::Paste("learn 1\nlearn mine\n".to_owned()));
+    assert!(screen(&user).contains("The second text."), "{}", screen(&user));
     user.press("l");
     assert!(screen(&user).contains(&format!("{} lessons", LESSONS.len() + 1)));
 }
