@@ -186,9 +186,9 @@ pub(super) fn whereabouts(
             Some(rule) => format!("held by the rule \"{rule}\""),
             None => "held by a rule".to_owned(),
         },
-        Some(HeldBy::Delay(_)) => "delayed".to_owned(),
+        Some(HeldBy::Delay(_)) if !gate.is_only_slowed(envelope) => "delayed".to_owned(),
         Some(HeldBy::Pause) if gate.paused => "held because the cluster is paused".to_owned(),
-        Some(HeldBy::Pause) | None => "on its way".to_owned(),
+        Some(HeldBy::Pause | HeldBy::Delay(_)) | None => "on its way".to_owned(),
     }
 }
 

@@ -208,6 +208,7 @@ fn explain_count(
     let Some(replies) = counted else {
         let text = format!("{needs}; so far {} {done}.", have(holders));
         builder.add(text, link);
+        explain_changed_attributes(builder, attempt, holders);
         if is_unknown && !others.is_empty() {
             let text = format!(
                 "Only replies that have reached {proposer} count. The log no longer shows which were lost."
@@ -238,6 +239,28 @@ fn explain_count(
     if !unknown.is_empty() {
         let text = format!("{} also {done}, but {proposer} does not know that.", have(&unknown));
         builder.add(text, unknown.first().map(|at| ClauseLink::Instance(id, Some(*at))));
+        explain_changed_attributes(builder, attempt, &unknown);
+    }
+}
+
+/// Names the replicas that have pre-accepted other attributes than those of the proposal.
+fn explain_changed_attributes(
+    builder: &mut AnswerBuilder<'_>,
+    BallotAttempt { id, stage, .. }: BallotAttempt,
+    replicas: &[ReplicaId],
+) {
+    let evidence = builder.evidence;
+    let own = evidence.instance(id.replica, id).filter(|_| stage == PROPOSING);
+    let Some(proposal) = own.map(|it| it.attributes) else { return };
+    let differs =
+        |at: &ReplicaId| evidence.instance(*at, id).is_some_and(|it| it.attributes != proposal);
+    let changed: Vec<_> = replicas.iter().copied().filter(differs).collect();
+    if let Some(first) = changed.first() {
+        let text = format!(
+            "But {} changed the attributes, and cannot be part of a fast quorum.",
+            have(&changed)
+        );
+        builder.add(text, ClauseLink::Instance(id, Some(*first)));
     }
 }
 
