@@ -69,7 +69,7 @@ pub(super) async fn monitor(
                 }
                 // The sentence of a step names a successful answer.
                 Some(Report::Answer(answer)) => if let Err(error) = answer.result {
-                    say(&format!("Request {} failed: {error}", answer.request))?;
+                    say(&format!("Request {} has an unknown outcome: {error}", answer.request))?;
                 },
             },
         }

@@ -8,6 +8,7 @@ use crate::control::pending_input::PendingInput;
 use crate::control::request::{Request, ScriptResult};
 use crate::explain::question::Question;
 use crate::explain::{explain, is_known, sentence, waits_for};
+use crate::observe::cluster_event::StepInput;
 use crate::observe::filter::Filter;
 use crate::observe::log::Log;
 use crate::observe::network::NetworkConditions;
@@ -330,6 +331,9 @@ impl Session {
             let Some(operation) = self.open.remove(&answer.request) else { continue };
             lines.push(match answer.result {
                 Ok(outcome) => format!("{operation} = {outcome}"),
+                Err(error) if was_received(cluster.view(), &answer.request) => {
+                    format!("{operation} failed: {error}; its outcome is unknown")
+                }
                 Err(error) => format!("{operation} failed: {error}"),
             });
         }
@@ -519,6 +523,17 @@ fn order(view: &View) -> Vec<String> {
     };
     view.ids().map(line).collect()
 }
+
+/// Whether one of the latest steps has given a request to a replica, which may then still execute it.
+fn was_received(view: &View, request: &RequestId) -> bool {
+    view.log.iter().rev().take(SEARCHED_STEPS).any(|entry| match &entry.step.input {
+        StepInput::Propose(commands) => commands.iter().any(|it| it.request == *request),
+        _ => false,
+    })
+}
+
+/// The longest search for a request, in steps.
+const SEARCHED_STEPS: usize = 10_000;
 
 /// Formats a question and its answer.
 fn why(view: &View, question: &Question) -> ScriptResult {
