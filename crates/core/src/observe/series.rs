@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use crate::observe::cluster_event::{Effect, Step, StepInput};
 use crate::observe::counters::{commit_sample, measured};
+use crate::observe::slow_motion::SlowMotion;
 use epaxos_protocol::event::{Cause, Event};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::instance::Path;
@@ -26,8 +27,10 @@ pub struct Series {
     pub slow_commands: u64,
     /// The number of answers without a commit latency, because the clocks stood still.
     pub untimed: u64,
-    /// The latest time, in microseconds.
+    /// The latest time on the clocks of the replicas, in microseconds.
     now: u64,
+    /// The time that this has taken for the user. It is longer in slow motion.
+    elapsed: Duration,
     /// How far the clock of a replica in another process is from that time, modulo 2^64.
     offsets: BTreeMap<ReplicaId, u64>,
 }
@@ -61,12 +64,15 @@ impl MeanLatency {
 
 impl Series {
     /// Adds a step. `paused_at` is the latest time at which the clock of its replica stood still.
-    pub(super) fn add(&mut self, step: &Step, paused_at: Option<Time>) {
+    pub(super) fn add(&mut self, step: &Step, paused_at: Option<Time>, slow: SlowMotion) {
         if matches!(step.input, StepInput::Show(_) | StepInput::Load(_)) {
             self.offsets.insert(step.replica, self.now.wrapping_sub(step.now.0));
         }
         let offset = self.offsets.get(&step.replica).copied().unwrap_or(0);
-        self.now = self.now.max(step.now.0.wrapping_add(offset));
+        let passed = step.now.0.wrapping_add(offset).saturating_sub(self.now);
+        self.now += passed;
+        self.elapsed =
+            self.elapsed.saturating_add(slow.in_real_time(Duration::from_micros(passed)));
         for effect in &step.effects {
             match effect {
                 Effect::Event(event) => self.add_event(event, step.now, paused_at),
@@ -109,14 +115,16 @@ impl Series {
 
     /// Returns the present second, and forgets those that it pushes out of the period.
     fn second(&mut self) -> &mut Second {
-        let now = self.now / 1_000_000;
-        while let Some(old) = self.seconds.first_entry().filter(|it| it.key() + SECONDS < now) {
+        let now = self.elapsed.as_secs();
+        while let Some(old) =
+            self.seconds.first_entry().filter(|it| *it.key() < now.saturating_sub(SECONDS))
+        {
             old.remove();
         }
         self.seconds.entry(now).or_default()
     }
 
-    /// Returns the seconds of the replicas' clocks that the charts show.
+    /// Returns the seconds that the charts show. They are those of the user, like the rate of a load.
     pub fn period(&self) -> RangeInclusive<u64> {
         let last = self.seconds.keys().next_back().copied().unwrap_or(0).max(10);
         last.saturating_sub(SECONDS)..=last

@@ -206,7 +206,7 @@ impl View {
         }
         // The clock of a new process begins again.
         replica.paused_at = replica.paused_at.filter(|paused| *paused <= entry.step.now);
-        self.series.add(&entry.step, replica.paused_at);
+        self.series.add(&entry.step, replica.paused_at, self.conditions.slow);
         let epoch = replica.membership.number();
         replica.apply(&entry);
         self.epoch_history.record(&entry, epoch, &replica.membership);
