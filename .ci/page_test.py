@@ -68,7 +68,11 @@ class Page(unittest.TestCase):
 class Monitor(Page):
     def test_it_opens_on_the_demo_and_a_key_takes_over(self):
         page.open()
-        page.see("DEMO Any key takes over")
+        page.see("DEMO Space pause Any other key takes over")
+        page.see("crashes before it commits")
+        page.press(" ")
+        page.see("DEMO Space run")
+        page.press(" ")
         page.see("The demo skips to the end of its recovery timer")
         page.see("and decided the instance of")
         page.enter("put x 1")
@@ -105,7 +109,7 @@ class Monitor(Page):
             ("put x 1 @R0", "put x 1 = ok"),
             ("present", "leave stage"),
             ("present", "Dependencies"),
-            ("demo", "Any key returns to your live cluster"),
+            ("demo", "Any other key returns to your live cluster"),
             ("reset", "this is a new, empty cluster"),
         ]:
             page.enter(line)
@@ -339,10 +343,10 @@ class Browser(Page):
 
     def test_the_mouse_clicks_selects_and_seeks(self):
         page.open("#replicas=3")
-        start, end = page.place("write a value"), page.place("value")
+        start, end = page.place("Each instance"), page.place("appears here, with")
         page.drag({**start, "x": start["x"] - 3}, {**end, "x": end["x"] - 12})
-        self.assertEqual(page.value("getSelection().toString()"), "write a")
-        page.enter("put x 1")
+        self.assertEqual(page.value("getSelection().toString()"), "Each instance")
+        page.drag(page.place("write a value"), page.place("write a value"))
         page.see("5 steps 0 in flight")
         timeline = page.place("Timeline")
         page.drag({**timeline, "x": 700}, {**timeline, "x": 90})

@@ -62,7 +62,7 @@ impl ProgramLog for LogWidget {
             .border_style(theme.dim())
             .highlight_style(theme.selection())
             .title_target(" Targets ")
-            .title_log(" Log ")
+            .title_log(" Debug log ")
             .output_separator(' ')
             .output_timestamp(Some(time.to_owned()))
             .output_level(Some(level))

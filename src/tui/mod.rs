@@ -380,6 +380,10 @@ impl Monitor<'_> {
     ) -> Option<ScreenEvent> {
         match event {
             _ if self.demo.is_none() => {}
+            _ if self.shown().pauses_demo(&event) => {
+                self.update_demo(event);
+                return None;
+            }
             _ if event.is_input() => {
                 (self.demo, *drawn) = (None, None);
                 return self.app.return_from_demo(event);

@@ -7,6 +7,7 @@ mod attach;
 mod external;
 mod first;
 mod itself;
+mod mouse;
 mod remembered;
 mod stored;
 mod switching;

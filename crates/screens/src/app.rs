@@ -4,9 +4,11 @@
 //! The [`Context`] holds what all panes share, and [`Screens`] holds the panes. [`App::update`] gives
 //! a key or a click to the open window first, then to the text field, the panes, and the shared state.
 
+mod clicks;
 mod guard;
 mod side;
 mod switching;
+mod words;
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
@@ -15,6 +17,7 @@ use crate::app::guard::Guard;
 use crate::app::side::Side;
 use crate::command::UiCommand;
 use crate::completion::KnownNames;
+use crate::context::key_route::{KeyHolder, KeyRoute};
 use crate::context::{Context, MonitorSettings, Navigation, Severity, WayBack};
 use crate::effect::UiEffect;
 use crate::glossary;
@@ -62,6 +65,8 @@ pub struct App {
     pub prompt: Prompt,
     /// The item of the last click. A second click opens it.
     pub(crate) clicked: Option<(PaneId, usize)>,
+    /// The commands that the last click stands for, until the next input.
+    pub(crate) echoed: Option<String>,
     pub(crate) guard: Guard,
     /// The cluster while the screen shows lessons, and the lessons afterwards.
     pub(crate) hidden: Option<Box<Side>>,
@@ -79,6 +84,7 @@ impl App {
             mode: Mode::default(),
             prompt: Prompt::default(),
             clicked: None,
+            echoed: None,
             guard: Guard::default(),
             hidden: None,
             after_reset: Vec::new(),
@@ -127,6 +133,7 @@ impl App {
         // A request for another position concerns the panes that show it.
         self.screens.follow_display(&self.context);
         self.follow_navigation();
+        self.context.key_route = self.key_route();
         self.screens.sync(&mut self.context);
         if let Some(overlay) = &mut self.overlay {
             overlay.sync(&self.context);
@@ -176,6 +183,18 @@ impl App {
             None => self.key_contexts_below(),
         };
         std::iter::once(KeyContext::Always).chain(here).collect()
+    }
+
+    /// Returns where keys go now.
+    pub(crate) fn key_route(&self) -> KeyRoute {
+        let holder = match (&self.overlay, self.mode) {
+            (Some(overlay), _) => KeyHolder::Other(overlay.key_context()),
+            (None, Mode::Normal) => KeyHolder::Panes,
+            (None, Mode::Prompt) if self.is_at_empty_prompt() => KeyHolder::EmptyPrompt,
+            (None, Mode::Prompt) => KeyHolder::Other(KeyContext::Prompt),
+            (None, Mode::Filter(_)) => KeyHolder::Other(KeyContext::Filter),
+        };
+        KeyRoute { holder, panes: self.screens.key_contexts(&self.context) }
     }
 
     /// Returns the key contexts as if no window was open.
@@ -386,13 +405,18 @@ impl App {
         let line = self.prompt.text().trim().to_owned();
         let result = match line.strip_prefix('@') {
             Some(replica) => self.context.set_target(replica),
-            None => self.parse(&line).and_then(|line| match line {
-                Some(line) => {
-                    self.guard.check(&line, self.context.timeline.replay.is_none())?;
-                    self.execute_line(line)
+            None => match self.parse(&line) {
+                Ok(Some(line)) => {
+                    let checked = self.guard.check(&line, self.context.timeline.replay.is_none());
+                    checked.and_then(|()| self.execute_line(line))
                 }
-                None => Ok(()),
-            }),
+                Ok(None) => Ok(()),
+                Err(sentence) => {
+                    let followed = self.follow_words(&line);
+                    self.guard.has_strayed &= followed.is_none();
+                    followed.unwrap_or(Err(sentence))
+                }
+            },
         };
         match result {
             Ok(()) => {

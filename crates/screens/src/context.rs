@@ -26,10 +26,14 @@ pub mod timeline;
 pub(crate) mod actions;
 mod addressees;
 mod demo;
+mod doubts;
 mod feedback;
+pub(crate) mod key_route;
+mod offers;
 mod outage;
 pub(crate) mod reach;
 mod settings;
+mod subject;
 mod watching;
 
 use std::time::Duration;
@@ -42,11 +46,14 @@ use crate::context::demo::Demo;
 use crate::context::digests::StoreDigests;
 use crate::context::held::HeldMessages;
 use crate::context::jobs::Jobs;
+use crate::context::key_route::KeyRoute;
 use crate::context::neighbourhood::Neighbourhood;
+use crate::context::offers::DrawnOffers;
 use crate::context::playback::Playback;
 use crate::context::questions::QuestionSelection;
 use crate::context::requests::PendingCommands;
 use crate::context::selection::Selection;
+use crate::context::subject::Subject;
 use crate::context::timeline::Timeline;
 use crate::context::watching::Watching;
 use crate::keys::KeyContext;
@@ -55,6 +62,7 @@ use crate::theme::Theme;
 use epaxos_core::control::request::ScriptResult;
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::observe::view::View;
+use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_protocol::id::ReplicaId;
 
 pub use crate::context::actions::comparing;
@@ -99,6 +107,14 @@ pub struct Context {
     pub(crate) way_back: Option<WayBack>,
     /// The watch of a prefix.
     pub(crate) watching: Watching,
+    /// The story of the selected instance.
+    subject: Subject,
+    /// Where keys go, for the hints.
+    pub(crate) key_route: KeyRoute,
+    /// The hints of the frame that is being drawn.
+    pub(crate) offers: DrawnOffers,
+    /// The script commands that the present event has caused.
+    pub(crate) submitted: Vec<ScriptCommand>,
 }
 
 impl Context {
@@ -123,6 +139,10 @@ impl Context {
             demo: None,
             way_back: None,
             watching: Watching::default(),
+            subject: Subject::default(),
+            key_route: KeyRoute::default(),
+            offers: DrawnOffers::default(),
+            submitted: Vec::new(),
         }
     }
 
@@ -226,6 +246,8 @@ impl Context {
         self.held.sync(&self.view);
         self.watching.sync(&self.view, self.timeline.switches);
         self.selection.sync(&self.view);
+        self.sync_subject();
+        self.report_fates();
         self.neighbourhood.follow(&self.view, self.selection.instance, self.selection.observer);
     }
 

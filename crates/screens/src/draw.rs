@@ -5,9 +5,12 @@ pub mod dependencies;
 pub mod instance;
 pub(crate) mod legend;
 pub(crate) mod members;
+pub(crate) mod offers;
 pub mod phases;
 pub mod reason;
 pub(crate) mod situation;
+pub(crate) mod story;
+pub(crate) mod things;
 pub(crate) mod welcome;
 
 use ratatui::Frame;
@@ -16,6 +19,9 @@ use ratatui::text::{Line, Span};
 use ratatui::widgets::{Block, Paragraph};
 
 use crate::area::inner;
+use crate::command::{Movement, UiCommand};
+use crate::context::Context;
+use crate::offer::Offer;
 use crate::pane::Placement;
 use crate::theme::Theme;
 
@@ -44,6 +50,23 @@ pub fn framed(
     }
     frame.render_widget(block, area);
     inner(area)
+}
+
+/// Like [`framed`], for a list of events. Its remark ends with whether it follows new ones, or else with
+/// the offer to do so.
+pub(crate) fn framed_list(
+    frame: &mut Frame,
+    place: Placement,
+    cx: &Context,
+    [title, remark]: [&str; 2],
+    follows: bool,
+) -> Rect {
+    let follow = UiCommand::Go(Movement::Bottom);
+    let offer = (!follows).then(|| cx.offer_in_pane(place.focused, follow, "follow"));
+    let state = offer.as_ref().map_or_else(|| "following".to_owned(), Offer::text);
+    let rows = framed(frame, place, cx.theme(), title, &format!("{remark}  {state}"));
+    offers::mark_in_title(frame, place.area, offer, cx);
+    rows
 }
 
 /// Draws lines from the top of an area.

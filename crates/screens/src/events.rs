@@ -6,6 +6,7 @@ mod mouse;
 use ratatui::layout::Rect;
 
 use crate::app::{App, Mode};
+use crate::command::UiCommand;
 use crate::context::Severity;
 use crate::effect::UiEffect;
 use crate::overlay::Overlay;
@@ -18,6 +19,7 @@ impl App {
     /// Processes an event, and returns the actions to perform outside the screen.
     pub fn update(&mut self, event: ScreenEvent) -> Vec<UiEffect> {
         let before = self.context.feedback.revision;
+        self.context.submitted.clear();
         let mut hidden = self.hidden.as_deref_mut().filter(|side| side.is_home());
         match (event, &mut hidden) {
             (ScreenEvent::Reports(reports), Some(cluster)) => cluster.on_reports(reports),
@@ -43,16 +45,36 @@ impl App {
         contexts.flat_map(|cx| std::mem::take(&mut cx.feedback.effects)).collect()
     }
 
+    /// Whether an input pauses or resumes the demo. Any other input ends it.
+    pub fn pauses_demo(&self, event: &ScreenEvent) -> bool {
+        if !self.context.is_in_demo() || !event.is_input() {
+            return false;
+        }
+        let command = match event {
+            ScreenEvent::Key(key) => self.key_route().command(key, &self.context.settings),
+            _ => mouse::clicked_offer(self, event).and_then(|offer| offer.command()),
+        };
+        command == Some(UiCommand::PauseOrRun)
+    }
+
     fn process(&mut self, event: ScreenEvent) {
+        if self.pauses_demo(&event) {
+            return self.context.pause_or_resume_demo();
+        }
+        // The user has aimed at the screen as it was before the input.
+        let offer = mouse::clicked_offer(self, &event);
+        let has_ended_demo = event.is_input() && self.context.end_demo();
         if event.is_input() {
-            self.context.end_demo();
-            self.context.feedback.warning = None;
+            (self.context.feedback.warning, self.echoed) = (None, None);
         }
         match event {
             ScreenEvent::Key(key) => keys::on_key(self, key),
+            // The end of the demo rearranges the screen.
+            ScreenEvent::Mouse(_) if has_ended_demo && offer.is_none() => {}
             ScreenEvent::Mouse(mouse) => {
                 keys::interrupt(self);
-                mouse::on_mouse(self, mouse);
+                self.context.submitted.clear();
+                mouse::on_mouse(self, mouse, offer);
             }
             ScreenEvent::Paste(text) => {
                 keys::interrupt(self);

@@ -20,6 +20,14 @@ impl Term {
         self.panes.split(", ").filter(|pane| !pane.is_empty())
     }
 
+    /// Whether a word in lower case is the term, or a part of it.
+    fn has_word(&self, word: &str) -> bool {
+        let name = self.term.to_lowercase();
+        name.split(", ").any(|part| part == word)
+            || name.split([' ', ',']).any(|part| part == word)
+            || name == word
+    }
+
     /// Returns the entry as one line of text.
     fn line(&self) -> String {
         format!("{}: {}", self.term, self.meaning)
@@ -52,13 +60,9 @@ pub fn explain(titles: &[&str]) -> Vec<String> {
 /// the protocol. The error is a sentence for the prompt.
 pub fn find(word: &str) -> Result<Vec<String>, String> {
     let word = word.trim().to_lowercase();
-    let is_word = |term: &Term| {
-        let name = term.term.to_lowercase();
-        name == word || name.split([' ', ',']).any(|part| part == word)
-    };
     let tests: [&dyn Fn(&Term) -> bool; 4] = [
         &|term| word.is_empty() && term.panes().next().is_none(),
-        &is_word,
+        &|term| term.has_word(&word),
         &|term| term.panes().any(|pane| pane.to_lowercase() == word),
         &|term| term.line().to_lowercase().contains(&word),
     ];
@@ -68,6 +72,13 @@ pub fn find(word: &str) -> Result<Vec<String>, String> {
         format!("unknown term \"{word}\"; 'glossary' lists the terms of the protocol")
     })?;
     Ok(found.iter().map(Term::line).collect())
+}
+
+/// Whether a word is a term, part of one, or the title of a pane.
+pub(crate) fn has(word: &str) -> bool {
+    let word = word.trim().to_lowercase();
+    let is_title = |term: &Term| term.panes().any(|pane| pane.to_lowercase() == word);
+    !word.is_empty() && terms().any(|term| term.has_word(&word) || is_title(&term))
 }
 
 /// The title that stands for every pane.

@@ -47,7 +47,7 @@ impl Screen {
             Self::Graph => "Graph",
             Self::Metrics => "Metrics",
             Self::Store => "Store",
-            Self::Log => "Log",
+            Self::Log => "Debug",
             Self::Faults => "Faults",
             Self::Checks => "Checks",
             Self::Lesson => "Lesson",
@@ -56,7 +56,8 @@ impl Screen {
 
     /// Returns the screen with this name. Ignores case.
     pub fn parse(name: &str) -> Option<Self> {
-        let name = Named::Screen.present(name);
+        let name = name.to_ascii_lowercase();
+        let name = Named::Screen.present(&name);
         Self::ALL.into_iter().find(|screen| screen.name().eq_ignore_ascii_case(name))
     }
 }

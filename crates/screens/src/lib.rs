@@ -39,9 +39,10 @@
 // The modules in reading order:
 //
 // * What the user can say: `command`, `keys`, `prompt_command`, `timeline_command`,
-//   `exporting`, `saving`, their `usage`, and the `tasks` that group them.
+//   `exporting`, `saving`, their `usage`, and the `tasks` that group them. An `offer` is a hint that
+//   a key or a click can follow.
 // * What enters and leaves: `input`, `screen_event`, `effect`.
-// * The parts of a picture: `theme`, `glyphs`, `text`, `area`, `list`, `graph`, `draw`.
+// * The parts of a picture: `theme`, `glyphs`, `text`, `area`, `list`, `graph`, `story`, `draw`.
 // * What all panes share: `context` has the displayed cluster, the run with its branches, and the
 //   selection.
 // * The panes: each module of `panes` is a `pane` with its state, its keys and its picture.
@@ -77,6 +78,8 @@ pub mod keys;
 #[cfg_attr(doc, doc(hidden))]
 pub mod list;
 #[cfg_attr(doc, doc(hidden))]
+pub mod offer;
+#[cfg_attr(doc, doc(hidden))]
 pub mod overlay;
 #[cfg_attr(doc, doc(hidden))]
 pub mod pane;
@@ -107,6 +110,7 @@ mod export_job;
 mod graph;
 mod ids;
 mod retired;
+mod story;
 mod tasks;
 mod typing;
 mod usage;

@@ -11,9 +11,10 @@ use ratatui::widgets::{Block, Clear};
 use crate::area::{inner, take_top, window};
 use crate::command::{Movement, UiCommand};
 use crate::context::Context;
-use crate::draw::{answer, draw_lines, row_of};
+use crate::draw::{answer, draw_lines, offers, row_of};
 use crate::glyphs;
 use crate::keys::KeyContext;
+use crate::offer::Offer;
 use crate::overlay::output::CommandOutput;
 use crate::overlay::palette::{MARK, Palette};
 use crate::text;
@@ -108,24 +109,33 @@ impl Overlay {
     }
 }
 
-fn framed(frame: &mut Frame, area: Rect, cx: &Context, title: &str, remark: &str) -> Rect {
+/// Draws the frame of a window. Its lower edge has a remark, followed by the offers and the way out.
+fn framed(
+    frame: &mut Frame,
+    area: Rect,
+    cx: &Context,
+    [title, remark]: [&str; 2],
+    mut own: Vec<Offer>,
+) -> Rect {
     frame.render_widget(Clear, area);
+    own.push(cx.offer(UiCommand::Back, "close"));
+    let remark = format!("{remark}  {}", offers::joined(&own));
+    let remark = remark.trim_start();
     let title = text::cut(title, usize::from(area.width).saturating_sub(8));
     let block = Block::bordered()
         .border_style(cx.theme().border(true))
         .title(Line::styled(format!(" {title} "), cx.theme().title(true)))
         .title_bottom(Line::styled(format!(" {remark} "), cx.theme().dim()).right_aligned());
     frame.render_widget(block, area);
+    offers::mark(frame, area.rows().next_back().unwrap_or_default(), own, cx);
     inner(area)
 }
 
 fn render_palette(frame: &mut Frame, area: Rect, cx: &Context, palette: &Palette) {
     let theme = cx.theme();
-    let key = |command| cx.key(KeyContext::Palette, command);
-    let (up, down) = (key(UiCommand::Go(Movement::Up)), key(UiCommand::Go(Movement::Down)));
-    let (enter, back) = (key(UiCommand::Enter), key(UiCommand::Back));
-    let remark = format!("type to filter  {up}{down} select  {enter} run  {back} close");
-    let mut rows = framed(frame, area, cx, "Available commands", &remark);
+    let own =
+        vec![cx.offer(UiCommand::Go(Movement::Down), "select"), cx.offer(UiCommand::Enter, "run")];
+    let mut rows = framed(frame, area, cx, ["Available commands", "type to filter"], own);
     let mut typed = take_top(&mut rows, 1);
     draw_lines(
         frame,
@@ -180,21 +190,13 @@ fn render_why(frame: &mut Frame, screen: Rect, cx: &Context) {
     let area = window(screen);
     let width = usize::from(area.width).saturating_sub(2);
     let needed =
-        answer::lines(cx, answer.as_ref(), width, usize::from(area.height), true).len() + 3;
+        answer::lines(cx, answer.as_ref(), width, usize::from(area.height), true).len() + 2;
     let height = u16::try_from(needed).unwrap_or(u16::MAX).min(area.height);
     // The place above the prompt hides the least.
     let area = Rect { y: area.bottom() - height, height, ..area };
-    let key = |command| cx.key(KeyContext::Why, command);
-    let movement = |to| key(UiCommand::Go(to));
-    let (enter, back) = (key(UiCommand::FollowLink), key(UiCommand::Back));
-    let remark = format!(
-        "{}{} clause  {enter} show evidence  {}{} question  {back} close",
-        movement(Movement::Up),
-        movement(Movement::Down),
-        movement(Movement::Left),
-        movement(Movement::Right),
-    );
-    let rows = framed(frame, area, cx, "Why", &remark);
+    let mut own = vec![cx.offer(UiCommand::Go(Movement::Down), "next clause")];
+    own.extend(answer::offers(cx, answer.as_ref(), |command, label| cx.offer(command, label)));
+    let rows = framed(frame, area, cx, ["Why", ""], own);
     let (width, height) = (usize::from(rows.width), usize::from(rows.height));
     draw_lines(frame, rows, answer::lines(cx, answer.as_ref(), width, height, true));
 }
@@ -204,9 +206,8 @@ fn render_output(frame: &mut Frame, area: Rect, cx: &Context, output: &CommandOu
     let shown = output.shown();
     let offset = output.place.offset.min(shown.len().saturating_sub(height));
     let last = (offset + height).min(shown.len());
-    let back = cx.key(KeyContext::Output, UiCommand::Back);
-    let remark = format!("{}-{last} of {}  {back} close", offset + 1, shown.len());
-    let rows = framed(frame, area, cx, &output.title, &remark);
+    let remark = format!("{}-{last} of {}", offset + 1, shown.len());
+    let rows = framed(frame, area, cx, [&output.title, &remark], Vec::new());
     let seen = shown.iter().skip(offset).take(height);
     draw_lines(frame, rows, seen.map(|line| Line::raw(line.clone())).collect());
 }

@@ -9,6 +9,7 @@ use crate::command::UiCommand;
 use crate::context::selection::FocusedItem;
 use crate::context::{Context, Navigation, Severity, Ticked};
 use crate::keys::KeyContext;
+use crate::offer::Thing;
 use crate::prompt::Prompt;
 use epaxos_core::observe::query::Query;
 
@@ -63,6 +64,11 @@ pub trait Pane {
     /// Returns the items that the pane selects, for commands that name none.
     fn focused_item(&self, _cx: &Context) -> FocusedItem {
         FocusedItem::default()
+    }
+
+    /// Returns the replica, message or link that the pane selects, if that should offer its actions.
+    fn selected_thing(&self, _cx: &Context) -> Option<Thing> {
+        None
     }
 
     /// Whether a tick changes what the pane shows.

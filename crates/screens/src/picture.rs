@@ -5,24 +5,18 @@
 
 use std::fmt::Write;
 
-use ratatui::Terminal;
-use ratatui::backend::TestBackend;
 use ratatui::buffer::{Buffer, Cell};
 use ratatui::style::{Color, Modifier};
 use unicode_width::UnicodeWidthStr;
 
 use crate::app::App;
-use crate::render::render;
+use crate::render::to_buffer;
 use crate::theme::{Theme, fixed_color};
 use epaxos_protocol::command::shown;
 
 /// Draws the screen into a buffer.
 pub fn of(app: &App) -> Buffer {
-    let area = app.context.area;
-    let backend = TestBackend::new(area.width, area.height);
-    let mut terminal = Terminal::new(backend).expect("a buffer never fails");
-    terminal.draw(|frame| render(frame, app)).expect("a buffer never fails");
-    terminal.backend().buffer().clone()
+    to_buffer(app)
 }
 
 /// Returns the screen as plain text: one line per row, without trailing spaces.

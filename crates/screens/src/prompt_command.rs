@@ -37,7 +37,7 @@ pub enum ScreenCommand {
     Theme(Theme),
     /// Filter the list that has the focus.
     Filter(String),
-    /// Play this number of steps per second.
+    /// Play this number of steps per second, or `faster` or `slower` than so far.
     Speed(String),
     /// Save a picture of the screen.
     Save(Save),
@@ -148,8 +148,6 @@ fn screen_command(name: &str, rest: &str) -> Option<Result<ScreenCommand, String
         ("theme", theme) => parse_theme(theme).map(ScreenCommand::Theme),
         ("filter", text) if !text.is_empty() => Ok(ScreenCommand::Filter(text.to_owned())),
         ("glossary", word) => Ok(ScreenCommand::Glossary(word.to_owned())),
-        ("speed", "faster") => Ok(ScreenCommand::Ui(UiCommand::Faster)),
-        ("speed", "slower") => Ok(ScreenCommand::Ui(UiCommand::Slower)),
         ("speed", rate) => Ok(ScreenCommand::Speed(rate.to_owned())),
         ("save" | "save!", file) if !file.is_empty() => {
             Save::parse(file, name == "save!").map(ScreenCommand::Save)
@@ -325,7 +323,7 @@ mod tests {
             ScreenCommand::Filter("key:x  !Commit".to_owned())
         );
         assert_eq!(parsed("filter"), ScreenCommand::Ui(UiCommand::OpenFilter));
-        assert_eq!(parsed("speed slower"), ScreenCommand::Ui(UiCommand::Slower));
+        assert_eq!(parsed("speed slower"), ScreenCommand::Speed("slower".to_owned()));
         assert_eq!(
             [parsed("q"), parsed("quit")],
             [ScreenCommand::Ui(UiCommand::Quit), ScreenCommand::Ui(UiCommand::Quit)]
@@ -338,7 +336,7 @@ mod tests {
     fn errors_name_the_problem_and_the_alternatives() {
         assert_eq!(
             error("screen moon"),
-            "unknown screen \"moon\"; use overview, space-time, graph, metrics, store, log, \
+            "unknown screen \"moon\"; use overview, space-time, graph, metrics, store, debug, \
              faults, checks"
         );
         assert_eq!(error("theme"), "theme needs a name; use dark, light, mono, contrast");

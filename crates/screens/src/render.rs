@@ -3,15 +3,21 @@
 pub mod bottom;
 pub mod header;
 pub(crate) mod hints;
+mod narration;
+mod prompt_row;
 pub mod timeline;
 
-use ratatui::Frame;
-use ratatui::layout::Rect;
+use ratatui::backend::TestBackend;
+use ratatui::buffer::Buffer;
+use ratatui::layout::{Position, Rect};
 use ratatui::widgets::{Paragraph, Wrap};
+use ratatui::{Frame, Terminal};
 
 use crate::app::{App, Mode};
 use crate::area::SizeClass;
+use crate::command::UiCommand;
 use crate::glyphs;
+use crate::offer::Offer;
 use crate::screens::layout::MIN_SIZE;
 
 /// Draws the whole screen.
@@ -19,6 +25,7 @@ pub fn render(frame: &mut Frame, app: &App) {
     let area = frame.area();
     let cx = &app.context;
     let layout = app.screens.layout_of(area, cx);
+    cx.offers.take();
     if layout.size == SizeClass::None {
         too_small(frame, area);
     } else {
@@ -28,7 +35,11 @@ pub fn render(frame: &mut Frame, app: &App) {
         app.screens.render(frame, &layout, !has_keys, cx);
         timeline::render(frame, layout.timeline, cx);
         bottom::render_message(frame, layout.message, app);
-        bottom::render(frame, layout.prompt, app);
+        prompt_row::render(frame, layout.prompt, app);
+        // Only the key bar works beside a window.
+        if app.overlay.is_some() {
+            cx.offers.take();
+        }
         hints::render_hints(frame, layout.hints, app);
         if let Some(overlay) = &app.overlay {
             overlay.render(frame, area, cx);
@@ -37,6 +48,31 @@ pub fn render(frame: &mut Frame, app: &App) {
     if cx.settings.ascii {
         glyphs::to_ascii(frame.buffer_mut());
     }
+}
+
+/// Draws the whole screen into memory.
+pub(crate) fn to_buffer(app: &App) -> Buffer {
+    let area = app.context.area;
+    let backend = TestBackend::new(area.width, area.height);
+    let mut terminal = Terminal::new(backend).expect("a buffer never fails");
+    terminal.draw(|frame| render(frame, app)).expect("a buffer never fails");
+    terminal.backend().buffer().clone()
+}
+
+/// Returns all offers on the screen, in the order of drawing. This takes as long as a frame.
+pub fn offers(app: &App) -> Vec<Offer> {
+    to_buffer(app);
+    app.context.offers.take()
+}
+
+/// Returns the offer at a position.
+pub(crate) fn offer_at(at: Position, app: &App) -> Option<Offer> {
+    offers(app).into_iter().rfind(|offer| offer.area.contains(at))
+}
+
+/// Returns the command whose hint is at a position.
+pub fn hint_at(at: Position, app: &App) -> Option<UiCommand> {
+    offer_at(at, app)?.command()
 }
 
 fn too_small(frame: &mut Frame, area: Rect) {

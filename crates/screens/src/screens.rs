@@ -2,6 +2,7 @@
 //! its layout name the panes.
 
 pub mod layout;
+mod titles;
 
 use std::collections::BTreeMap;
 
@@ -217,7 +218,15 @@ impl Screens {
         };
         let lesson = &self.panes.lesson;
         let height = &|width| lesson.height_needed(width, cx);
-        Layout::with_lesson(area, request, LessonNeeds { panes: lesson.side_panes(), height })
+        let needs = LessonNeeds { panes: lesson.side_panes(), height };
+        let of = |request| Layout::with_needs(area, request, needs, cx.running_story().is_some());
+        match of(request) {
+            // The demo is about the cluster, which a small overview lacks.
+            usual if cx.is_in_demo() && usual.pane(PaneId::Cluster).is_none() => {
+                of(LayoutRequest { presenting: true, ..request })
+            }
+            usual => usual,
+        }
     }
 
     /// Returns the visible part of the space-time diagram, or the last steps if it is not visible.

@@ -116,10 +116,14 @@ impl Monitor {
         }
     }
 
-    /// Processes an event. An input ends a demo that covers the run.
+    /// Processes an event. An input ends or pauses a demo that covers the run.
     pub fn send(&mut self, event: ScreenEvent) {
         let event = match &mut self.demo {
             None => Some(event),
+            Some(demo) if demo.app.pauses_demo(&event) => {
+                demo.update(event);
+                None
+            }
             Some(_) if event.is_input() => {
                 (self.demo, self.switches) = (None, self.switches + 1);
                 self.own.app.return_from_demo(event)

@@ -27,7 +27,7 @@ fn the_log_fits_every_size() {
     for width in [1, 59, 60, 61, 78, 99, 100, 110, 200] {
         for height in [1, 15, 16, 17, 22, 34, 60] {
             user.resize(width, height);
-            assert_eq!(user.text().contains("┌ Log "), width >= 60 && height >= 16);
+            assert_eq!(user.text().contains("┌ Debug log "), width >= 60 && height >= 16);
         }
     }
 }

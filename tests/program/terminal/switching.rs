@@ -58,7 +58,7 @@ fn reset_and_the_demo_leave_stored_data_alone() {
     terminal.launch("--replicas 3 --data data", "R0>");
     terminal.enter("put colour blue", "put colour blue = ok");
     terminal.enter("reset", "reset never deletes stored data");
-    terminal.enter("demo", "Any key returns to your live cluster");
+    terminal.enter("demo", "Any other key returns to your live cluster");
     terminal.wait("R1.0");
     terminal.enter("get colour", "get colour = blue");
     assert!(!terminal.contents().contains("R1.0"), "{}", terminal.contents());
@@ -76,7 +76,7 @@ fn the_live_cluster_waits_behind_a_lesson_and_the_demo() {
     terminal.wait("$ back to live");
     terminal.keys("$");
     terminal.wait("this is your live cluster");
-    terminal.enter("demo", "Any key returns");
+    terminal.enter("demo", "Any other key returns");
     terminal.wait("R1.0");
     terminal.keys(" ");
     terminal.wait("the demo has ended");
@@ -110,7 +110,7 @@ fn the_command_learn_leads_to_a_live_cluster() {
 fn the_demo_of_the_first_screen_ends_with_a_takeover() {
     let mut terminal = Terminal::without_settings(80, 24);
     terminal.launch("", "watch it run");
-    terminal.enter("demo", "Any key takes over");
+    terminal.enter("demo", "Any other key takes over");
     terminal.wait("R1.0");
     terminal.enter("reset", "this is a new, empty cluster");
     terminal.wait("RUN  0 steps");

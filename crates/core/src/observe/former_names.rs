@@ -46,6 +46,7 @@ const RENAMED: &[(Named, &str, &str)] = &[
     (Named::KeyCommand, "until-quiet", "step-all"),
     (Named::KeyCommand, "walk-on", "walk-forward"),
     (Named::Screen, "cockpit", "overview"),
+    (Named::Screen, "log", "debug"),
     (Named::Event, "recover", "restart"),
     (Named::Event, "let-go", "truncate"),
     (Named::Event, "left-behind", "lagging"),

@@ -2,6 +2,7 @@
 
 use crate::command::UiCommand;
 use crate::context::actions::viewpoint::Viewpoint;
+use crate::offer::Offer;
 use crate::prompt_command::{PromptLine, ScreenCommand};
 use crate::typing::Typing;
 
@@ -13,6 +14,8 @@ pub(crate) struct Guard {
     pub before: Option<(Viewpoint, bool)>,
     /// The command about which the monitor has just asked.
     pub asked: Option<UiCommand>,
+    /// The offer about which the monitor has just asked.
+    pub asked_about_click: Option<Offer>,
     /// Whether the last command was `reset`, and the monitor has asked about it.
     pub asked_to_reset: bool,
     /// Whether the line at the prompt began in the panes.

@@ -6,12 +6,14 @@ pub mod comparing;
 mod demo;
 mod jobs;
 mod leaving;
+mod offers;
 mod playback;
 mod preview;
 mod questions;
 mod requests;
 mod run_until;
 mod schedule_search;
+mod subject;
 mod timeline;
 mod typed;
 pub(crate) mod viewpoint;
@@ -52,6 +54,7 @@ impl Context {
         self.check_until_idle();
         self.play_next_step(now);
         self.advance_demo(now);
+        self.sync_subject();
         Ticked { now, stores, checks }
     }
 }

@@ -11,6 +11,10 @@ pub struct Demo {
     pub(super) scene: Option<(DemoScene, Duration)>,
     /// The number of completed rounds of all scenes.
     pub(super) round: usize,
+    /// The time of the last tick.
+    pub(super) ticked: Duration,
+    /// Whether the user has paused it.
+    pub(super) is_paused: bool,
     /// What happens now.
     pub sentence: String,
 }

@@ -10,3 +10,9 @@ pub fn is_faulty(conditions: &NetworkConditions, link: LinkId) -> bool {
         || conditions.duplicates.of(link) > 0
         || !conditions.link_delays.of(link).is_none()
 }
+
+/// Whether the network has a fault or a hold rule. Distances, slow motion and a pause are none.
+pub(crate) fn has_any(conditions: &NetworkConditions) -> bool {
+    let (topology, slow, paused) = Default::default();
+    !NetworkConditions { topology, slow, paused, ..conditions.clone() }.is_open()
+}

@@ -10,7 +10,7 @@ pub struct QuestionSelection {
     /// The question that the user typed. It precedes the suggested ones.
     pub(super) typed: Option<Question>,
     /// The index of the question.
-    pub(super) question: usize,
+    pub(crate) question: usize,
     /// The index of the clause.
     pub clause: usize,
     /// The selected items for which the questions were suggested.

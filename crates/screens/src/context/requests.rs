@@ -3,9 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use crate::context::addressees::Addressees;
+use crate::context::doubts::Doubt;
 use crate::context::outage::Outage;
 use crate::context::preview::Preview;
 use epaxos_protocol::command::{Command, RequestId};
+use epaxos_protocol::id::InstanceId;
 
 /// The commands on their way to the live cluster.
 #[derive(Debug, Default)]
@@ -19,8 +21,10 @@ pub struct PendingCommands {
     oldest: Option<u64>,
     /// Whether the cluster is busy in this sense.
     busy: bool,
-    /// The latest proposals, to show them with their answers.
-    pub(super) recent_proposals: VecDeque<Command>,
+    /// The latest proposals with their instances, to show them with their answers.
+    pub(super) recent_proposals: VecDeque<(InstanceId, Command)>,
+    /// The latest commands whose outcome is still unknown.
+    pub(super) doubts: VecDeque<Doubt>,
     /// The requests below this number come from the demo.
     pub(super) demo_end: u64,
     /// The proposals of the demo without an answer. Their answers would replace those of the user.

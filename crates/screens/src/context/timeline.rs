@@ -105,7 +105,7 @@ impl Timeline {
     }
 
     /// Whether a branch belongs to the active lesson.
-    pub(super) fn is_of_lesson(&self, branch: BranchId) -> bool {
+    pub(crate) fn is_of_lesson(&self, branch: BranchId) -> bool {
         self.lesson.is_some_and(|(lesson, _)| lesson == branch)
     }
 

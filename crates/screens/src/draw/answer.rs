@@ -1,11 +1,11 @@
-//! The text of an answer, with a selected clause, and the keys for other questions.
+//! The text of an answer, with a selected clause, and the offers of other questions.
 
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
 use crate::command::{Movement, UiCommand};
 use crate::context::Context;
-use crate::keys::KeyContext;
+use crate::offer::Offer;
 use crate::text;
 use epaxos_core::explain::answer::Answer;
 
@@ -28,18 +28,24 @@ pub fn lines(
     let room = rows.saturating_sub(lines.len()).max(1);
     let hidden = (row + 1).saturating_sub(room);
     lines.extend(paragraph.into_iter().skip(hidden));
-    if focused && lines.len() + 1 < rows {
-        let clause = answer.clauses.get(cx.questions.clause);
-        let key = |command| cx.key(KeyContext::Why, command);
-        let (left, right) =
-            (key(UiCommand::Go(Movement::Left)), key(UiCommand::Go(Movement::Right)));
-        let mut leads = format!("{left} {right} other questions");
-        if clause.is_some_and(|clause| clause.link.is_some()) {
-            leads = format!("{} evidence   {leads}", key(UiCommand::FollowLink));
-        }
-        lines.push(Line::styled(text::cut(&leads, columns), theme.dim()));
-    }
     lines
+}
+
+/// Returns the ways on from an answer: to the evidence of its selected clause, and to the other questions.
+pub(crate) fn offers(
+    cx: &Context,
+    answer: Option<&Answer>,
+    offer: impl Fn(UiCommand, &str) -> Offer,
+) -> Vec<Offer> {
+    let clause = answer.and_then(|answer| answer.clauses.get(cx.questions.clause));
+    let (question, count) = (cx.questions.question, cx.suggested_questions().len());
+    let ways = [
+        (clause.is_some_and(|it| it.link.is_some()), UiCommand::FollowLink, "evidence"),
+        (question > 0, UiCommand::Go(Movement::Left), "previous"),
+        (question + 1 < count, UiCommand::Go(Movement::Right), "next question"),
+    ];
+    let open = ways.into_iter().filter(|(is_open, ..)| *is_open);
+    open.map(|(_, command, label)| offer(command, label)).collect()
 }
 
 /// Returns the clauses as a paragraph, and the line in which the selected clause begins.

@@ -1,6 +1,7 @@
 //! A sentence about a fault that stops the cluster or a replica, or about a load without effect, with the way on.
 
 use crate::context::{Context, ShownCluster, reach};
+use crate::offer::Offer;
 use crate::text::{self, listed};
 use epaxos_core::observe::epochs::MemberState;
 use epaxos_core::observe::view::View;
@@ -9,12 +10,30 @@ use epaxos_protocol::quorum::ReplicaSet;
 
 /// Returns the sentence, if the cluster needs one.
 pub fn sentence(cx: &Context) -> Option<String> {
-    let fault = no_majority(&cx.view).or_else(|| cut_off(&cx.view));
-    let Some((cause, remedy)) = fault.or_else(|| empty_disks(&cx.view)) else {
+    let Some((cause, _)) = fault(&cx.view) else {
         return lacks_overlap(cx).then(|| NO_OVERLAP.to_owned());
     };
-    let remedy = remedy.filter(|_| !cx.is_read_only() && !cx.timeline.is_in_lesson());
-    Some(remedy.map_or_else(|| format!("{cause}."), |it| format!("{cause}. Type {it} to go on.")))
+    Some(
+        remedy(cx)
+            .map_or_else(|| format!("{cause}."), |it| format!("{cause}. Type {it} to go on.")),
+    )
+}
+
+/// Returns the command that the sentence suggests.
+pub fn remedy(cx: &Context) -> Option<String> {
+    match fault(&cx.view) {
+        Some((_, remedy)) => remedy.filter(|_| !cx.is_read_only() && !cx.timeline.is_in_lesson()),
+        None => lacks_overlap(cx).then(|| "slow".to_owned()),
+    }
+}
+
+/// Returns the offer that the sentence makes.
+pub fn offer(cx: &Context) -> Option<Offer> {
+    remedy(cx).map(|line| Offer::typed(format!("Type {line}"), [line]))
+}
+
+fn fault(view: &View) -> Option<Fault> {
+    no_majority(view).or_else(|| cut_off(view)).or_else(|| empty_disks(view))
 }
 
 /// Whether a load asks for conflicts, but its messages are so fast that it has had no slow path.

@@ -4,65 +4,84 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 
+use crate::area::{split, take_top};
 use crate::command::UiCommand;
 use crate::context::Context;
 use crate::draw::draw_lines;
 use crate::glyphs;
-use crate::keys::KeyContext;
+use crate::offer::Offer;
 use crate::text::{self, cell};
 
-/// Draws what a person can do with a new cluster: as a list, or in two columns if that is too high.
-pub(crate) fn render(frame: &mut Frame, area: Rect, cx: &Context) {
-    let theme = cx.theme();
-    if cx.timeline.replay.is_some() || cx.is_read_only() {
-        return draw_lines(frame, area, vec![Line::styled(" No instances yet.", theme.dim())]);
-    }
-    // Not every keyboard has function keys.
-    let key = |command| {
-        let bindings = cx.settings.keys.of(KeyContext::Normal).filter(|it| it.command == command);
-        let keys = bindings.flat_map(|binding| &binding.keys);
-        keys.min_by_key(|key| !key.is_text()).map(ToString::to_string).unwrap_or_default()
-    };
-    let (stage, help) = (key(UiCommand::Present), key(UiCommand::OpenPalette));
-    let keys = [(&*stage, "stage for a projector"), (&*help, "help")];
-    let keys: Vec<_> = keys.into_iter().filter(|(key, _)| !key.is_empty()).collect();
-    let height = usize::from(area.height);
-    let mut lines = if height > FIRST.len() + SLOW.len() + keys.len() {
-        column(&[&FIRST[..], &SLOW, &keys].concat(), cx)
-    } else {
-        let keys = keys.iter().flat_map(|key| column(&[*key], cx)).flatten();
-        let right = column(&SLOW, cx).into_iter().chain([keys.collect()]);
-        column(&FIRST, cx)
-            .into_iter()
-            .zip(right)
-            .map(|(left, right)| [left, right].concat())
-            .collect()
-    };
-    if height > lines.len() {
-        lines.insert(0, vec![Span::raw(" The logs are empty. Type a command, and press Enter:")]);
-    }
-    draw_lines(frame, area, lines.into_iter().map(Line::from).collect());
+/// An offer, with what the user types for it, and its effect.
+struct Invitation {
+    offer: Offer,
+    typed: String,
+    effect: &'static str,
 }
 
-/// Returns rows of equal width, each with something to type and its effect.
-fn column(offers: &[(&str, &str)], cx: &Context) -> Vec<Vec<Span<'static>>> {
-    let theme = cx.theme();
-    let lines = text::column(offers.iter().map(|(line, _)| line), 0) + 1;
-    let effects = text::column(offers.iter().map(|(_, effect)| effect), 0);
-    let row = |(line, effect): &(&str, &str)| {
-        let mark = Span::styled(format!(" {} ", glyphs::TO), theme.dim());
-        vec![mark, cell(line, lines, theme.accent()), cell(effect, effects, theme.text())]
+/// Draws what a person can do with a new cluster: as a list, or in two columns if that is too high.
+pub(crate) fn render(frame: &mut Frame, mut area: Rect, cx: &Context) {
+    if cx.timeline.replay.is_some() || cx.is_read_only() {
+        return draw_lines(frame, area, vec![Line::styled(" No instances yet.", cx.theme().dim())]);
+    }
+    let line = |(line, effect): (&str, _)| Invitation {
+        offer: Offer::line(line),
+        typed: line.to_owned(),
+        effect,
     };
-    offers.iter().map(row).collect()
+    let key = |(command, effect)| {
+        let offer = cx.offer(command, effect);
+        Invitation { typed: offer.key_names(), offer, effect }
+    };
+    let (first, slow, keys) = (FIRST.map(line), SLOW.map(line), KEYS.map(key));
+    let is_list = usize::from(area.height) > FIRST.len() + SLOW.len() + KEYS.len();
+    if usize::from(area.height) > FIRST.len() {
+        let advice = " The logs are empty. Click a command, or type it and press Enter:";
+        frame.render_widget(Line::raw(advice), take_top(&mut area, 1));
+    }
+    if is_list {
+        render_column(frame, area, first.into_iter().chain(slow).chain(keys).collect(), cx);
+        return;
+    }
+    let mut right = render_column(frame, area, first.into(), cx);
+    render_column(frame, take_top(&mut right, 2), slow.into(), cx);
+    for key in keys {
+        right = render_column(frame, right, vec![key], cx);
+    }
+}
+
+/// Draws a row for each invitation. Returns the area to the right of them.
+fn render_column(frame: &mut Frame, area: Rect, rows: Vec<Invitation>, cx: &Context) -> Rect {
+    let (theme, mark) = (cx.theme(), format!(" {} ", glyphs::TO));
+    let typed = text::column(rows.iter().map(|row| &row.typed), 0) + 1;
+    let effects = text::column(rows.iter().map(|row| row.effect), 0);
+    let width = text::width(&mark) + typed + effects;
+    let (own, rest) = split(area, u16::try_from(width).unwrap_or(u16::MAX));
+    for (row, cells) in rows.into_iter().zip(own.rows()) {
+        let spans = vec![
+            Span::styled(mark.clone(), theme.dim()),
+            cell(&row.typed, typed, theme.accent()),
+            cell(row.effect, effects, theme.text()),
+        ];
+        frame.render_widget(Line::from(spans), cells);
+        cx.offers.add(row.offer, cells);
+    }
+    rest
 }
 
 /// Commands that each work alone.
 const FIRST: [(&str, &str); 3] =
-    [("put x 1", "write a value"), ("learn", "take a lesson"), ("demo", "watch it run")];
+    [(WRITE, "write a value"), ("learn", "take a lesson"), ("demo", "watch it run")];
 
 /// The way to a slow path. Commands conflict only if their messages take time.
 const SLOW: [(&str, &str); 2] =
     [("slow", "first slow motion, then"), (LOAD, "slow paths, until load off")];
 
+const KEYS: [(UiCommand, &str); 2] =
+    [(UiCommand::Present, "stage for a projector"), (UiCommand::OpenPalette, "help")];
+
+/// The first command to try.
+pub(crate) const WRITE: &str = "put x 1";
+
 /// The load that shows slow paths and a cycle in slow motion.
-const LOAD: &str = "load 3/s conflict=80";
+pub(crate) const LOAD: &str = "load 3/s conflict=80";

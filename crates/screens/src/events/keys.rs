@@ -3,8 +3,8 @@
 use crate::app::{App, Mode};
 use crate::command::UiCommand;
 use crate::context::Severity;
+use crate::context::key_route::KeyHolder;
 use crate::input::{KeyCode, KeyEvent, KeyEventKind, KeyModifiers};
-use crate::keys::{KeyContext, KeyPress};
 use crate::overlay::Overlay;
 use crate::screens::layout::Screen;
 use crate::typing::{Risk, Stroke, StrokeVerdict};
@@ -13,7 +13,7 @@ pub(super) fn on_key(app: &mut App, event: KeyEvent) {
     if event.kind == KeyEventKind::Release {
         return;
     }
-    app.clicked = None;
+    (app.clicked, app.guard.asked_about_click) = (None, None);
     if event.modifiers.contains(KeyModifiers::ALT) {
         return on_alt(app, event);
     }
@@ -36,11 +36,11 @@ pub(super) fn on_key(app: &mut App, event: KeyEvent) {
     {
         return follow(app, vec![text]);
     }
-    let to_panes = is_for_panes(app, &event);
+    let to_panes = app.key_route().reaches_panes(&event, &app.context.settings);
     if guarded.is_none() || !to_panes {
         interrupt(app);
     }
-    let command = bound_command(app, &event, to_panes);
+    let command = bound_command(app, &event);
     let is_step = command == Some(UiCommand::Enter) && app.is_at_empty_prompt();
     if !is_step && !matches!(command, Some(UiCommand::Step | UiCommand::StepAll)) {
         app.context.playback.release_step_key();
@@ -98,39 +98,14 @@ fn on_alt(app: &mut App, event: KeyEvent) {
     }
 }
 
-/// Whether a key acts on the panes. At an empty prompt, those do that begin no line.
-fn is_for_panes(app: &App, event: &KeyEvent) -> bool {
-    if !app.is_at_empty_prompt() {
-        return app.mode == Mode::Normal && app.overlay.is_none();
-    }
-    let key = KeyPress::pressed(event);
-    let command = |contexts: &[KeyContext]| app.context.settings.command(key?, contexts);
-    let begins_line = match event.code {
-        // The first screen offers this key, and no command begins with it.
-        KeyCode::Char('V') if command(&[KeyContext::Normal]) == Some(UiCommand::Present) => false,
-        KeyCode::Char(typed) => typed.is_alphabetic() || ['@', '#'].contains(&typed),
-        _ => false,
-    };
-    !begins_line && command(&app.key_contexts()).is_none()
-}
-
 /// Returns the command of a key.
-fn bound_command(app: &mut App, event: &KeyEvent, to_panes: bool) -> Option<UiCommand> {
-    let key = KeyPress::pressed(event)?;
-    let contexts = if to_panes {
-        std::iter::once(KeyContext::Always).chain(app.screens.key_contexts(&app.context)).collect()
-    } else {
-        app.key_contexts()
-    };
-    let bound = app.context.settings.command(key, &contexts);
-    if let (None, KeyCode::Char(typed), Mode::Normal, true) =
-        (bound, event.code, app.mode, to_panes)
-    {
+fn bound_command(app: &mut App, event: &KeyEvent) -> Option<UiCommand> {
+    let route = app.key_route();
+    let bound = route.command(event, &app.context.settings);
+    if let (None, KeyCode::Char(typed), KeyHolder::Panes) = (bound, event.code, route.holder) {
         app.context.explain_keyboard(typed);
     }
-    // As in a shell, Ctrl-D ends the input. In a line, it deletes a character.
-    let is_end = event.code == KeyCode::Char('d') && event.modifiers == KeyModifiers::CONTROL;
-    if is_end && app.is_at_empty_prompt() { bound.or(Some(UiCommand::Quit)) } else { bound }
+    bound
 }
 
 fn risk(app: &App, command: UiCommand) -> Risk {

@@ -6,10 +6,23 @@ use crate::app::{App, Mode};
 use crate::command::{Movement, UiCommand};
 use crate::context::Navigation;
 use crate::input::{MouseButton, MouseEvent, MouseEventKind};
+use crate::offer::Offer;
 use crate::overlay::WindowClick;
-use crate::render::{header, hints, timeline};
+use crate::render::{offer_at, timeline};
+use crate::screen_event::ScreenEvent;
 
-pub(super) fn on_mouse(app: &mut App, event: MouseEvent) {
+/// Returns the offer under the pointer, if the event is a click.
+pub(super) fn clicked_offer(app: &App, event: &ScreenEvent) -> Option<Offer> {
+    let ScreenEvent::Mouse(mouse) = event else { return None };
+    let is_click = mouse.kind == MouseEventKind::Down(MouseButton::Left);
+    is_click.then(|| offer_at(Position::new(mouse.column, mouse.row), app))?
+}
+
+pub(super) fn on_mouse(app: &mut App, event: MouseEvent, offer: Option<Offer>) {
+    if let Some(offer) = offer {
+        app.clicked = None;
+        return app.accept(&offer);
+    }
     let at = Position::new(event.column, event.row);
     match event.kind {
         MouseEventKind::ScrollUp => scroll(app, at, Movement::Up),
@@ -30,6 +43,8 @@ fn seek_at(app: &mut App, at: Position) -> bool {
     };
     let (branch, _) = cx.timeline.position();
     cx.go_to_and_report(branch, step);
+    let destination = step.checked_sub(1).map_or("start".to_owned(), |last| format!("#{last}"));
+    app.echoed = Some(format!("goto {destination}"));
     true
 }
 
@@ -55,9 +70,7 @@ fn scroll(app: &mut App, at: Position, to: Movement) {
 
 /// Selects what is at this position. A second click on the same item opens it.
 fn click(app: &mut App, at: Position) {
-    if let Some(command) = hints::hint_at(at, app) {
-        return app.execute(command);
-    }
+    app.guard.asked_about_click = None;
     let cx = &mut app.context;
     if let Some(overlay) = &mut app.overlay {
         return match overlay.click(at, cx) {
@@ -74,11 +87,7 @@ fn click(app: &mut App, at: Position) {
         return;
     }
     app.mode = Mode::Normal;
-    if layout.tabs.contains(at) {
-        if let Some(screen) = header::tab_at(app.screens.shown, at.x, layout.tabs, cx) {
-            app.screens.shown = screen;
-        }
-    } else if !seek_at(app, at) {
+    if !seek_at(app, at) {
         let item = app.screens.click(at, &mut app.context);
         // A click beside all items separates two clicks on the same item.
         let last = std::mem::replace(&mut app.clicked, item);
@@ -86,6 +95,7 @@ fn click(app: &mut App, at: Position) {
             app.clicked = None;
             app.execute(UiCommand::Open);
         }
+        app.echo_submitted();
     }
 }
 

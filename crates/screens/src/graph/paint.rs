@@ -63,9 +63,9 @@ pub fn as_text(picture: &GraphPicture, (columns, rows): (u16, u16), ascii: bool)
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum EdgeRole {
     Other,
-    /// The line comes from an instance that waits for the selected one.
+    /// The line comes from an instance that depends on the selected one.
     Dependent,
-    /// The line leads to an instance that the selected one waits for.
+    /// The line leads to an instance that the selected one depends on.
     Dependency,
 }
 

@@ -118,8 +118,8 @@ pub const GLOBAL: &[TableRow] = &[
     ),
     bind(Normal, &[char('T')], StepAll, "", "Deliver messages until none is left"),
     bind(Normal, &[char('s')], Play, "play", "Step automatically, or stop"),
-    bind(Normal, &[char('>')], Faster, "", "Play faster"),
-    bind(Normal, &[char('<')], Slower, "", "Play slower"),
+    bind(Normal, &[char('<')], Slower, "slower", "Slow down the cluster, or the automatic steps"),
+    bind(Normal, &[char('>')], Faster, "faster", "Speed up the cluster, or the automatic steps"),
     bind(
         Normal,
         &[key(KeyCode::F(5)), char('V')],
@@ -174,7 +174,7 @@ pub const GLOBAL: &[TableRow] = &[
     ),
     bind(Normal, &[char('4')], Show(Screen::ALL[3]), "", "Go to the metrics"),
     bind(Normal, &[char('5')], Show(Screen::ALL[4]), "", "Go to the stores"),
-    bind(Normal, &[char('6')], Show(Screen::ALL[5]), "", "Go to the log"),
+    bind(Normal, &[char('6')], Show(Screen::ALL[5]), "", "Go to the debug log of this program"),
     bind(Normal, &[char('7')], Show(Screen::ALL[6]), "", "Go to the faults of links and replicas"),
     bind(
         Normal,

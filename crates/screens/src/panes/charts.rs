@@ -13,8 +13,7 @@ use ratatui::widgets::{Axis, Bar, BarChart, Chart, Dataset, GraphType};
 use crate::area::take_top;
 use crate::command::UiCommand;
 use crate::context::Context;
-use crate::draw::framed;
-use crate::keys::KeyContext;
+use crate::draw::{framed, legend, offers};
 use crate::pane::{Pane, Placement};
 use crate::text;
 use epaxos_core::observe::count::counted;
@@ -42,6 +41,7 @@ impl Pane for ChartsPane {
         let (theme, plots, inner) = (cx.theme(), Self::plots(cx), place.rows(0));
         let columns = usize::from((inner.width + 2) / 25).clamp(1, 3);
         let rows = usize::from(inner.height / 5).clamp(1, plots.len().div_ceil(columns));
+        let numbers = cx.offer_in_pane(place.focused, UiCommand::FocusNext, "shows numbers");
         let remark = match plots.len().saturating_sub(rows * columns) {
             _ if cx.view.replicas.iter().any(|it| it.counters.skipped > 0) => {
                 "without skipped steps".to_owned()
@@ -50,13 +50,12 @@ impl Pane for ChartsPane {
                 "{} untimed: the clocks stood still",
                 counted(cx.view.series.untimed, "command")
             ),
-            0 if place.focused => {
-                format!("{} shows numbers", cx.key(KeyContext::Normal, UiCommand::FocusNext))
-            }
-            0 => String::new(),
+            0 => numbers.text(),
             hidden => format!("{hidden} more with more room"),
         };
         framed(frame, place, theme, "Charts", &remark);
+        offers::mark_in_title(frame, place.area, [numbers], cx);
+        legend::render(frame, place.area, legend::clock(cx));
         let gap = u16::from(usize::from(inner.height) >= 7 * rows);
         let rows = Layout::vertical(vec![Constraint::Fill(1); rows]).spacing(gap).split(inner);
         let across = Layout::horizontal(vec![Constraint::Fill(1); columns]).spacing(2);
@@ -83,7 +82,7 @@ impl ChartsPane {
         let (theme, total) = (cx.theme(), cx.view.total());
         let plain = theme.accent();
         // Both paths have the same classes, so that a reader can compare them.
-        let limits = latency_limits(&total.commit_latency);
+        let limits = latency_limits(&total);
         let latencies = |path, committed: u64| {
             let timed = &total.commit_latency_by_path[path as usize];
             let mut counts = classes(values(timed), &limits);
@@ -176,7 +175,7 @@ fn bars(
             }
             ..=2 => name.trim_start_matches('R').to_owned(),
             room if text::width(name) < usize::from(room) => name.clone(),
-            _ => name.trim_start_matches("<=").split(' ').next().unwrap_or_default().to_owned(),
+            _ => name.split([' ', '-']).next().unwrap_or_default().to_owned(),
         };
         Bar::with_label(label, *count).text_value("")
     });
@@ -201,7 +200,7 @@ fn paths(total: &Counters, recovered: u64) -> Plot {
 
 fn values(histogram: &Histogram<u64>) -> impl Iterator<Item = (u64, u64)> {
     let recorded = histogram.iter_recorded();
-    recorded.map(|it| (histogram.lowest_equivalent(it.value_iterated_to()), it.count_at_value()))
+    recorded.map(|it| (it.value_iterated_to(), it.count_at_value()))
 }
 
 /// Adds the count of each value to the first class whose limit includes it.
@@ -217,12 +216,46 @@ fn classes(
     counts
 }
 
-/// Returns four round limits that cover the latencies, in microseconds.
-fn latency_limits(latencies: &Histogram<u64>) -> [(u64, String); 4] {
-    let round = |index: u32| [1, 2, 5][index as usize % 3] * 10_u64.pow(index / 3);
-    let index = |value| (0..48).find(|index| round(*index) >= value).unwrap_or(48);
-    let (first, last) = (index(latencies.min()), index(latencies.max()));
-    let stride = last.saturating_sub(first).div_ceil(3).max(1);
-    let limits = [0, 1, 2, 3].map(|class| round(first + class * stride));
-    limits.map(|it| (it, format!("<={}", text::micros(it))))
+/// Returns the limits of four classes of latencies, in microseconds. They are round and evenly spaced. If
+/// both paths occur, their medians lie in different classes, and else the classes cover most values.
+fn latency_limits(total: &Counters) -> [(u64, String); 4] {
+    let mut rounds = (0..48_u32).map(|index| [1, 2, 5][index as usize % 3] * 10_u64.pow(index / 3));
+    let median = |path: Path| {
+        let latencies = &total.commit_latency_by_path[path as usize];
+        (!latencies.is_empty()).then(|| latencies.value_at_quantile(0.5))
+    };
+    let (lowest, step) = match (median(Path::Fast), median(Path::Slow)) {
+        (Some(fast), Some(slow)) if slow > fast + fast / 10 => {
+            (fast, rounds.rfind(|step| *step <= (slow - fast).div_ceil(2)))
+        }
+        _ => {
+            let (least, most) =
+                (total.commit_latency.min(), total.commit_latency.value_at_quantile(0.95));
+            (least, rounds.find(|step| *step >= (most.saturating_sub(least) / 3).max(most / 10)))
+        }
+    };
+    let step = step.unwrap_or(1);
+    let [first, second, third] = [1, 2, 3].map(|class| (lowest / step + class) * step);
+    let range = |from, to| {
+        let (from, to) = (round_time(from), round_time(to));
+        let unit = to.trim_start_matches(|sign: char| !sign.is_alphabetic());
+        let number = from.strip_suffix(unit).filter(|it| !it.ends_with(char::is_alphabetic));
+        format!("{}-{to}", number.unwrap_or(&from))
+    };
+    [
+        (first - 1, format!("<{}", round_time(first))),
+        (second - 1, range(first, second)),
+        (third - 1, range(second, third)),
+        (u64::MAX, format!("{}+", round_time(third))),
+    ]
+}
+
+/// Formats a round number of microseconds exactly.
+#[expect(clippy::cast_precision_loss, reason = "a round number has few digits")]
+fn round_time(micros: u64) -> String {
+    match micros {
+        0..1_000 => format!("{micros}µs"),
+        1_000..1_000_000 => format!("{}ms", micros as f64 / 1e3),
+        _ => format!("{}s", micros as f64 / 1e6),
+    }
 }

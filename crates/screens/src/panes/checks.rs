@@ -8,11 +8,12 @@ use crate::area::take_bottom;
 use crate::command::UiCommand;
 use crate::context::checks::PropertyStatus;
 use crate::context::{Context, Navigation, Severity, Ticked};
-use crate::draw::{draw_lines, framed, row_of};
+use crate::draw::{draw_lines, framed, offers, row_of};
 use crate::glyphs;
 use crate::keys::KeyContext;
 use crate::keys::table::{ENTER, TableRow, bind};
 use crate::list::ListState;
+use crate::offer::Offer;
 use crate::pane::{Handled, ListFilter, Pane, Placement};
 use crate::text;
 use crate::text::{cell, whole};
@@ -181,6 +182,7 @@ impl Pane for ChecksPane {
         draw_lines(frame, rows, lines.collect());
         let (columns, height) = (usize::from(detail.width), usize::from(detail.height));
         draw_lines(frame, detail, about(self.selected(cx), cx, columns, height));
+        offers::mark(frame, detail, [selection(cx)], cx);
     }
 }
 
@@ -250,12 +252,17 @@ fn about(property: Property, cx: &Context, columns: usize, rows: usize) -> Vec<L
 
 /// Returns the step, the replica and the instance that reveal a violation.
 fn found_at(cx: &Context, violation: &Violation) -> String {
-    let open = cx.key(CONTEXT, UiCommand::Open);
     // `at` counts the steps up to the violation; the numbers of steps start at 0.
     let step = Some(format!("#{}", violation.at.saturating_sub(1)));
     let replica = violation.replica.map(|replica| replica.to_string());
-    let instance = violation.instance.map(|instance| format!("{instance} ({open} selects it)"));
+    let instance =
+        violation.instance.map(|instance| format!("{instance} ({})", selection(cx).text()));
     [step, replica, instance].into_iter().flatten().collect::<Vec<_>>().join(", ")
+}
+
+/// Offers to go to the instance of the first violation.
+fn selection(cx: &Context) -> Offer {
+    cx.offer_in_pane(true, UiCommand::Open, "selects it")
 }
 
 const MARK: usize = 2;

@@ -48,7 +48,7 @@ struct ClientActivity {
     /// How many requests were received more than once.
     repeated: u64,
     /// How many requests remained unanswered, because their replica crashed.
-    failed: u64,
+    unknown: u64,
     /// The last answers with their latencies, the newest first. The steps of another implementation
     /// have only the times at which the monitor relayed them, so their latencies are unknown.
     answers: VecDeque<(Option<Duration>, String)>,
@@ -72,7 +72,7 @@ impl ClientActivity {
     fn crash(&mut self, replica: ReplicaId) {
         let before = self.waiting.len();
         self.waiting.retain(|_, (receiver, _)| *receiver != replica);
-        self.failed += u64::try_from(before - self.waiting.len()).unwrap_or(0);
+        self.unknown += u64::try_from(before - self.waiting.len()).unwrap_or(0);
     }
 
     /// Returns the latencies of the last answers.
@@ -194,7 +194,7 @@ impl Pane for ClientsPane {
         let remark = format!("{}, {waiting} waiting", counted(listed.len(), "client"));
         let mut rows = framed(frame, place, theme, &self.filter.title("Clients"), &remark);
         let heading = take_top(&mut rows, HEADINGS);
-        let title = " client         at  waiting answered repeated failed  last answers took";
+        let title = " client         at  waiting answered repeated unknown  last answers took";
         draw_lines(frame, heading, vec![Line::styled(title, theme.heading())]);
         if listed.is_empty() {
             let hint = " No client has sent a request yet.";
@@ -216,7 +216,7 @@ impl Pane for ClientsPane {
                 count(waiting, 9, theme.notable()),
                 count(history.answered, 9, theme.text()),
                 count(history.repeated, 9, theme.notable()),
-                count(history.failed, 7, theme.bad()),
+                count(history.unknown, 8, theme.notable()),
                 whole("  ", 2, theme.text()),
                 cell(&history.latencies(), 30, theme.text()),
             ];

@@ -23,10 +23,11 @@ use crate::context::selection::FocusedItem;
 use crate::context::{Context, Ticked, reach};
 use crate::draw::members;
 use crate::draw::phases::kind_style;
-use crate::draw::{framed, legend};
+use crate::draw::{framed, legend, offers};
 use crate::glyphs;
 use crate::keys::KeyContext;
 use crate::keys::table::{ENTER, TableRow, bind};
+use crate::offer::{Offer, Thing};
 use crate::pane::{Handled, Pane, Placement};
 use crate::panes::cluster::attempts::Attempts;
 use crate::panes::cluster::border::Border;
@@ -38,6 +39,7 @@ use crate::panes::cluster::timers::Timers;
 use crate::panes::cluster::traffic::{Marker, MovingMessages};
 use crate::text;
 use epaxos_core::control::pending_input::PendingInput;
+use epaxos_core::observe::links::LinkId;
 use epaxos_core::observe::topology::Topology;
 use epaxos_protocol::id::ReplicaId;
 
@@ -56,6 +58,8 @@ pub const KEYS: &[TableRow] = &[bind(
 #[derive(Clone, Debug, Default)]
 pub struct ClusterPane {
     selected: usize,
+    /// The link that the user has clicked. It is selected in place of the replica.
+    link: Option<LinkId>,
     /// The place of each replica, and the topology for which they are computed.
     places: Vec<Point>,
     topology: Option<Arc<Topology>>,
@@ -83,6 +87,7 @@ impl Pane for ClusterPane {
             self.topology.clone_from(topology);
         }
         self.selected = self.selected.min(cx.replicas() - 1);
+        self.link.take_if(|link| link.from.max(link.to) > cx.last_replica());
         let moves = !place.area.is_empty() && !cx.settings.reduces_motion;
         self.traffic.sync(cx.clock.filter(|_| moves), cx);
         self.timers.sync(cx);
@@ -105,6 +110,7 @@ impl Pane for ClusterPane {
     fn handle(&mut self, command: UiCommand, _place: Placement, cx: &mut Context) -> Handled {
         match command {
             UiCommand::Go(to) => {
+                self.link = None;
                 self.selected =
                     self.selected.saturating_add_signed(to.by(1)).min(cx.replicas() - 1);
             }
@@ -130,8 +136,10 @@ impl Pane for ClusterPane {
             cx.pick_message(label.marker.id);
             return None;
         }
-        self.selected = map.replicas().position(|cells| cells.contains(at))?;
-        Some(self.selected)
+        let replica = map.replicas().position(|cells| cells.contains(at));
+        self.link = links::at(at, &map, cx).filter(|_| replica.is_none());
+        self.selected = replica?;
+        replica
     }
 
     fn focused_item(&self, _cx: &Context) -> FocusedItem {
@@ -141,23 +149,32 @@ impl Pane for ClusterPane {
         }
     }
 
+    fn selected_thing(&self, _cx: &Context) -> Option<Thing> {
+        Some(self.link.map_or(Thing::Replica(ReplicaId::from_index(self.selected)), Thing::Link))
+    }
+
     fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
         let theme = cx.theme();
         let area = framed(frame, place, theme, "Cluster", &self.remark(cx));
+        let slow = Offer::typed("type slow", ["slow".to_owned()]);
+        offers::mark_in_title(frame, place.area, (!cx.is_read_only()).then_some(slow), cx);
         if area.is_empty() || self.places.len() != cx.replicas() {
             return;
         }
         let map = Map::of(&self.places, area, cx);
-        legend::render(frame, place.area, self.legend(place, cx));
+        legend::render(frame, place.area, self.legend(cx));
         let markers = self.markers(&map, cx);
-        links::render(frame, &map, &markers, cx);
+        links::render(frame, &map, &markers, self.link.filter(|_| place.framed), cx);
         self.border.render(frame, theme.bad());
         for Label { marker, text, cells } in labels::of(&map, &markers, &self.border, cx) {
             let is_next =
                 cx.stands_still() && cx.selection.input == Some(PendingInput::Deliver(marker.id));
             let style = kind_style(theme, marker.kind).patch(theme.strong());
-            let style =
-                if is_next && self.has_cards { style.patch(theme.selection()) } else { style };
+            let style = match () {
+                () if marker.is_background(cx) => theme.dim(),
+                () if is_next && self.has_cards => style.patch(theme.selection()),
+                () => style,
+            };
             frame.render_widget(Clear, cells);
             frame.render_widget(Line::styled(text, style), cells);
         }
@@ -178,6 +195,10 @@ impl ClusterPane {
                     .unwrap_or(1.0);
             }
         }
+        // The messages of the subject get their room first, and then those of its rival.
+        if let Some(story) = cx.running_story() {
+            markers.sort_by_key(|marker| (marker.instance != story.id, marker.is_background(cx)));
+        }
         markers
     }
 
@@ -192,31 +213,14 @@ impl ClusterPane {
         }
     }
 
-    /// Returns the meaning of the signs, or the keys for the selected replica.
-    fn legend(&self, place: Placement, cx: &Context) -> Line<'static> {
-        let (theme, id) = (cx.theme(), ReplicaId::from_index(self.selected));
-        if !self.has_cards {
-            return Line::styled(" ● request  ○ reply ", theme.dim());
-        }
-        if !place.framed || cx.is_read_only() {
-            return Line::styled(" ■ vote  ≠ differing reply  □ missing ", theme.dim());
-        }
-        let replica = cx.view.replica(id);
-        let offers = [
-            replica.up.then_some((CONTEXT, UiCommand::Open, "propose")),
-            Some((
-                KeyContext::Normal,
-                UiCommand::CrashOrRestart,
-                if replica.up { "crash" } else { "restart" },
-            )),
-            replica.timer.map(|_| (KeyContext::Normal, UiCommand::Wake, "fire the timer")),
-        ];
-        let mut line = Line::styled(format!(" {id}:"), theme.text());
-        for (context, command, words) in offers.into_iter().flatten() {
-            line.push_span(Span::styled(format!(" {}", cx.key(context, command)), theme.accent()));
-            line.push_span(format!(" {words} "));
-        }
-        line
+    /// Returns the meaning of the signs.
+    fn legend(&self, cx: &Context) -> Line<'static> {
+        let signs = match (self.has_cards, cx.running_story()) {
+            (false, _) => " ● request  ○ reply ",
+            (true, None) => " ■ vote  ≠ differing reply  □ missing ",
+            (true, Some(_)) => " • other commands  ■ vote  ≠ differing reply  □ missing ",
+        };
+        Line::styled(signs, cx.theme().dim())
     }
 
     fn render_replicas(&self, frame: &mut Frame, map: &Map, place: Placement, cx: &Context) {
@@ -229,7 +233,8 @@ impl ClusterPane {
             map.put(frame, point, Line::styled(state.to_string(), members::style(cx, state)));
         }
         for (id, cells) in cx.view.ids().zip(map.replicas()) {
-            let name = label(cx, id, place.framed && id.index() == self.selected, map.site);
+            let is_selected = place.framed && self.link.is_none() && id.index() == self.selected;
+            let name = label(cx, id, is_selected, map.site);
             match map.card {
                 Some(_) => Card { id, attempts: &self.attempts, timers: &self.timers, cx }
                     .render(frame, cells, name),

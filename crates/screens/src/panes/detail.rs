@@ -11,13 +11,13 @@ use crate::command::UiCommand;
 use crate::context::Context;
 use crate::context::neighbourhood::observer;
 use crate::context::selection::FocusedItem;
-use crate::draw::{dependencies, draw_lines, framed, instance, reason};
+use crate::draw::{dependencies, draw_lines, framed, instance, reason, story};
 use crate::list::ListState;
 use crate::pane::{Handled, Pane, Placement};
 use crate::text;
 use crate::text::{cell, column, number, whole};
 use epaxos_core::explain::question::Question;
-use epaxos_core::explain::{explain, is_known};
+use epaxos_core::explain::{explain, is_known, proposal};
 use epaxos_core::observe::view::InstanceView;
 use epaxos_protocol::attributes::Attributes;
 use epaxos_protocol::event::{Cause, Event};
@@ -107,7 +107,13 @@ fn lines(cx: &Context, place: Placement, width: usize) -> Vec<Line<'static>> {
         return vec![Line::styled("Select an instance, or propose a command.", theme.dim())];
     };
     let known = cx.view.instance(id);
+    // The full reasons change with every message, so they wait until the user opens the pane.
+    let story = cx.running_story().filter(|_| !place.framed && !place.elsewhere.answer);
+    let story = story.map(|it| story::lines(it, width.min(TABLE_MOST), usize::MAX, theme));
     let Some(best) = cx.view.best_known(id) else {
+        if let Some(story) = story {
+            return story;
+        }
         if cx.view.epoch().is_some() && is_known(&cx.view, id) {
             let answer = explain(&cx.view, &Question::suggested(&cx.view, id, None)).paragraph();
             return text::wrap(&answer, width).into_iter().map(Line::raw).collect();
@@ -115,11 +121,13 @@ fn lines(cx: &Context, place: Placement, width: usize) -> Vec<Line<'static>> {
         return vec![Line::styled(format!("No replica knows {id} yet."), theme.dim())];
     };
     let mut lines = summary(cx, id, best, width);
-    lines.extend(agreement(cx, id, &known));
     // Longer rows are hard to read.
     let columns = width.min(TABLE_MOST);
-    if !place.elsewhere.answer {
-        lines.extend(why(cx, id, columns));
+    if let Some(story) = story {
+        lines.extend(story);
+    } else {
+        lines.extend(agreement(cx, id, &known));
+        lines.extend((!place.elsewhere.answer).then(|| why(cx, id, columns)).into_iter().flatten());
     }
     let table = ReplicaTable::of(&known, columns);
     lines.push(table.heading(cx));
@@ -319,7 +327,7 @@ fn why(cx: &Context, id: InstanceId, columns: usize) -> Vec<Line<'static>> {
         let question = Question::suggested(&cx.view, id, cx.selection.observer);
         let answer = explain(&cx.view, &question);
         say(&mut lines, &answer.question, theme.strong());
-        say(&mut lines, &answer.paragraph(), theme.text());
+        say(&mut lines, &with_listed_deps(cx, id, answer.paragraph()), theme.text());
     }
     if let Some(on) = instance.blocked_on {
         let sentence = format!("{replica} cannot execute it until it has committed {on}.");
@@ -329,6 +337,18 @@ fn why(cx: &Context, id: InstanceId, columns: usize) -> Vec<Line<'static>> {
         say(&mut lines, &executed(replica, order, instance), theme.text());
     }
     lines
+}
+
+/// Writes the dependencies of an instance in an answer as the table of this pane does.
+fn with_listed_deps(cx: &Context, id: InstanceId, mut answer: String) -> String {
+    let known = cx.view.ids().zip(cx.view.instance(id));
+    let held = known.filter_map(|(at, known)| Some((at, &known?.attributes)));
+    let proposed = proposal(&cx.view, id).map(|it| (id.replica, it));
+    for (at, Attributes { deps, .. }) in held.chain(proposed) {
+        let listed = dependencies::listed(&cx.view, at, deps);
+        answer = answer.replace(&format!("deps={deps}"), &format!("deps={listed}"));
+    }
+    answer
 }
 
 /// Returns the votes that led to the slow path. They come from the log, because the instance keeps
@@ -360,6 +380,9 @@ fn vote_lines(
     let proposal = votes.iter().find(|(replica, _)| *replica == id.replica);
     let proposal = proposal.map(|(_, attributes)| *attributes).unwrap_or_default();
     let mut union = proposal;
+    let listed = |at, Attributes { seq, deps }: &Attributes| {
+        format!("seq={seq} deps={}", dependencies::listed(&cx.view, at, deps))
+    };
     let margin = "               ";
     let room = columns.saturating_sub(margin.len() + " DIFFERENT".len());
     let mut lines = Vec::new();
@@ -370,7 +393,7 @@ fn vote_lines(
             (false, true) => ("replied", "same", theme.good()),
             (false, false) => ("replied", "DIFFERENT", theme.notable()),
         };
-        let mut attributes = text::wrap(&attributes.to_string(), room).into_iter();
+        let mut attributes = text::wrap(&listed(*replica, attributes), room).into_iter();
         let first = text::left(&attributes.next().unwrap_or_default(), room);
         lines.push(Line::from(vec![
             Span::raw(format!("  {replica} {role:<9} {first} ")),
@@ -378,7 +401,7 @@ fn vote_lines(
         ]));
         lines.extend(attributes.map(|rest| Line::raw(format!("{margin}{rest}"))));
     }
-    for (index, attributes) in text::wrap(&union.to_string(), room).iter().enumerate() {
+    for (index, attributes) in text::wrap(&listed(id.replica, &union), room).iter().enumerate() {
         let start = if index == 0 { "  union        " } else { margin };
         lines.push(Line::styled(format!("{start}{attributes}"), theme.dim()));
     }

@@ -133,8 +133,8 @@ fn of_flight(cx: &Context, flight: &Flight, columns: usize) -> Vec<Line<'static>
     let held = match flight.held {
         Some(HeldBy::Pause) => "held by the pause",
         Some(HeldBy::Rule) => "held by a rule",
-        Some(HeldBy::Delay(_)) => "delayed",
-        None => "in flight",
+        Some(HeldBy::Delay(_)) if !cx.view.conditions.is_only_slowed(&flight.envelope) => "delayed",
+        Some(HeldBy::Delay(_)) | None => "in flight",
     };
     let facts = [
         format!("sent #{}", flight.entry),

@@ -29,14 +29,14 @@ use crate::command::{Movement, UiCommand};
 use crate::context::faults::is_faulty;
 use crate::context::selection::FocusedItem;
 use crate::context::{Context, Navigation, Severity};
-use crate::draw::{draw_lines, framed};
+use crate::draw::{draw_lines, framed, offers};
 use crate::keys::KeyContext;
+use crate::offer::{Offer, Thing};
 use crate::pane::{Handled, Pane, Placement};
 use crate::panes::faults::keys::CONTEXT;
 use crate::panes::faults::matrix::LinkMatrix;
 use crate::text;
 use crate::text::{cell, left};
-use crate::theme::Theme;
 use epaxos_core::observe::links::{Delay, LinkId};
 use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::script::words::{DupTarget, ScopeWord};
@@ -103,6 +103,22 @@ impl FaultsPane {
             _ => ScriptCommand::Heal { from: ends.0, to: ends.1 },
         };
         cx.submit(command);
+    }
+
+    /// Returns what the selected link offers, for each letter of the legend.
+    fn offers(&self, cx: &Context) -> [Option<Offer>; 5] {
+        let is_cut = cx.view.conditions.cuts.contains(&self.link_cell);
+        let commands = [
+            (UiCommand::HealLink, "heal the link"),
+            (UiCommand::Cut, if is_cut { "uncut it" } else { "cut it" }),
+            (UiCommand::LoseMore, "lose more"),
+            (UiCommand::DelayMore, "delay more"),
+            (UiCommand::DuplicateMore, "duplicate more"),
+        ];
+        commands.map(|(command, label)| {
+            let works = self.can_handle(command, cx) == Some(true) && !cx.is_read_only();
+            works.then(|| cx.offer_in_pane(true, command, label))
+        })
     }
 
     /// Returns a command for the selected link or replica, for the user to complete. If the link
@@ -190,6 +206,10 @@ impl Pane for FaultsPane {
         FocusedItem { replica: Some(self.link_cell.from), ..FocusedItem::default() }
     }
 
+    fn selected_thing(&self, _cx: &Context) -> Option<Thing> {
+        self.selected_link().is_none().then_some(Thing::Replica(self.link_cell.from))
+    }
+
     fn text_to_copy(&self, cx: &Context) -> Option<String> {
         Some(words::selected(self.link_cell, cx))
     }
@@ -205,9 +225,11 @@ impl Pane for FaultsPane {
         let width = usize::from(rest.width).saturating_sub(4);
         let height = usize::from(rest.height);
         let loose = describe(self.link_cell, cx, width, true);
-        let legend = legend(theme, height.saturating_sub(loose.len()), width);
-        let bottom = u16::try_from(legend.len()).unwrap_or(u16::MAX);
-        draw_lines(frame, take_bottom(&mut rest, bottom), legend);
+        let own = self.offers(cx);
+        let legend = legend(cx, &own, height.saturating_sub(loose.len()), width);
+        let bottom = take_bottom(&mut rest, u16::try_from(legend.len()).unwrap_or(u16::MAX));
+        draw_lines(frame, bottom, legend);
+        offers::mark(frame, bottom, own.into_iter().flatten(), cx);
         let height = usize::from(rest.height);
         let mut lines =
             if loose.len() <= height { loose } else { describe(self.link_cell, cx, width, false) };
@@ -284,21 +306,22 @@ fn describe(selected: LinkId, cx: &Context, width: usize, loose: bool) -> Vec<Li
     lines
 }
 
-/// Returns the legend: a line for each letter with the key that causes it, or a single line if
+/// Returns the legend: a line for each letter with the offer that causes it, or a single line if
 /// there is less room.
-fn legend(theme: Theme, room: usize, width: usize) -> Vec<Line<'static>> {
+fn legend(cx: &Context, own: &[Option<Offer>], room: usize, width: usize) -> Vec<Line<'static>> {
+    let theme = cx.theme();
     let styles = [theme.text(), theme.bad(), theme.notable(), theme.notable(), theme.notable()];
     let letters = [
-        ("·", "ok", "the link works", "0 heals the link"),
-        ("X", "cut", "the link loses every message", "x, b both ways"),
-        ("L", "loses", "the link loses some messages", "L, next level"),
-        ("D", "delays", "messages take longer and overtake each other", "D, next level"),
-        ("U", "duplicates", "some messages arrive twice", "U, next level"),
+        ("·", "ok", "the link works"),
+        ("X", "cut", "the link loses every message"),
+        ("L", "loses", "the link loses some messages"),
+        ("D", "delays", "messages take longer and overtake each other"),
+        ("U", "duplicates", "some messages arrive twice"),
     ];
     let letters = letters.into_iter().zip(styles);
     if room < LEGEND + 2 {
         let mut spans = vec![Span::raw("  ")];
-        for ((letter, brief, ..), style) in letters {
+        for ((letter, brief, _), style) in letters {
             spans.push(Span::styled(letter, style));
             spans.push(Span::styled(format!(" {brief}  "), theme.dim()));
         }
@@ -306,20 +329,21 @@ fn legend(theme: Theme, room: usize, width: usize) -> Vec<Line<'static>> {
         spans.push(Span::styled(" held", theme.dim()));
         return vec![Line::from(spans)];
     }
-    let explained = |letter: &'static str, about: &str, key: &str, style: Style| {
+    let explained = |letter: &'static str, about: &str, offer: Option<&Offer>, style: Style| {
         let about = left(about, 48.min(width));
         Line::from(vec![
             Span::raw("  "),
             cell(letter, 3, style),
             Span::styled(about, theme.dim()),
-            Span::styled(key.to_owned(), theme.accent()),
+            Span::styled(offer.map(Offer::text).unwrap_or_default(), theme.dim()),
         ])
     };
     let mut lines: Vec<_> = letters
-        .map(|((letter, _, about, key), style)| explained(letter, about, key, style))
+        .zip(own)
+        .map(|(((letter, _, about), style), offer)| explained(letter, about, offer.as_ref(), style))
         .collect();
     let waiting = "number of messages held on the link";
-    lines.push(explained("3", waiting, "Space, n: pause, step", theme.strong()));
+    lines.push(explained("3", waiting, None, theme.strong()));
     lines
 }
 

@@ -12,7 +12,7 @@ use ratatui::text::{Line, Span};
 use crate::command::{Movement, UiCommand};
 use crate::context::Context;
 use crate::context::selection::FocusedItem;
-use crate::draw::{COPIED_COLUMNS, COPIED_ROWS, draw_lines, framed, plain};
+use crate::draw::{COPIED_COLUMNS, COPIED_ROWS, draw_lines, framed, offers, plain};
 use crate::graph::order::InstanceOrder;
 use crate::keys::KeyContext;
 use crate::keys::table::{ENTER, LEFT, RIGHT, TableRow, bind, char};
@@ -170,15 +170,19 @@ impl Pane for GraphPane {
 
     fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
         let seen = cx.selection.order_observer();
+        let moves = [(UiCommand::WalkBack, "back"), (UiCommand::WalkForward, "next")];
+        // The keys of the graph work on its whole screen.
+        let moves = moves.map(|(command, label)| cx.offer_in_pane(true, command, label));
         let (title, remark) = match self.state.shown {
-            GraphView::Picture => {
-                return self.diagram.render(frame, place, &cx.key(CONTEXT, UiCommand::Open), cx);
-            }
+            GraphView::Picture => return self.diagram.render(frame, place, cx),
             GraphView::Matrix => ("Component", format!("row depends on column, at {seen}")),
             GraphView::Waiting => ("Waiting", "blocked instances".to_owned()),
-            GraphView::Walk => ("Search for components", format!("at {seen}  , . move")),
+            GraphView::Walk => {
+                ("Search for components", format!("at {seen}  {}", offers::joined(&moves)))
+            }
         };
         let rows = framed(frame, place, cx.theme(), title, &remark);
+        offers::mark_in_title(frame, place.area, moves, cx);
         let height = usize::from(rows.height);
         let lines = self.lines(cx, usize::from(rows.width), height);
         let offset = self.state.place.offset.min(lines.len().saturating_sub(height));
@@ -326,8 +330,10 @@ fn missing(cx: &Context, replica: ReplicaId, on: InstanceId) -> String {
         Some(flight) => {
             let held = match flight.held {
                 Some(HeldBy::Pause | HeldBy::Rule) => "held at the gate",
-                Some(HeldBy::Delay(_)) => "late",
-                None => "in flight",
+                Some(HeldBy::Delay(_)) if !cx.view.conditions.is_only_slowed(&flight.envelope) => {
+                    "late"
+                }
+                Some(HeldBy::Delay(_)) | None => "in flight",
             };
             format!("{phase}; Commit {} is {held}", flight.envelope.id)
         }

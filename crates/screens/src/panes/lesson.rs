@@ -37,7 +37,7 @@ pub const KEYS: &[TableRow] = &[
         "back",
         "Go one step back in the lesson",
     ),
-    bind(CONTEXT, &[char('a')], UiCommand::Answer(0), "answer", "Answer the question with a"),
+    bind(CONTEXT, &[char('a')], UiCommand::Answer(0), "", "Answer the question with a"),
     bind(CONTEXT, &[char('b')], UiCommand::Answer(1), "", "Answer the question with b"),
     bind(CONTEXT, &[char('c')], UiCommand::Answer(2), "", "Answer the question with c"),
     bind(CONTEXT, &[char('d')], UiCommand::Answer(3), "", "Answer the question with d"),

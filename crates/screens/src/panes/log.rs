@@ -122,7 +122,7 @@ impl Pane for LogPane {
     }
 
     fn titles(&self) -> &'static [&'static str] {
-        &["Log"]
+        &["Debug log"]
     }
 
     fn handle(&mut self, command: UiCommand, _place: Placement, _cx: &mut Context) -> Handled {
@@ -146,7 +146,7 @@ impl Pane for LogPane {
         if let Some(log) = &self.log {
             log.render(frame, place.area, cx.theme());
         } else {
-            let rows = framed(frame, place, cx.theme(), "Log", "");
+            let rows = framed(frame, place, cx.theme(), "Debug log", "");
             frame.render_widget(Line::styled("This program keeps no log.", cx.theme().dim()), rows);
         }
     }

@@ -18,6 +18,7 @@ use crate::draw::members;
 use crate::draw::{draw_lines, framed, instance, legend, welcome};
 use crate::keys::KeyContext;
 use crate::keys::table::{ENTER, RIGHT, TableRow, bind};
+use crate::offer::Thing;
 use crate::pane::{Handled, Pane, Placement};
 use crate::panes::logs::column::{Column, tops};
 use crate::panes::logs::conflicts::Conflicts;
@@ -75,8 +76,8 @@ impl Pane for LogsPane {
 
     fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<usize> {
         let above = bounds::rows_above(&cx.view, place.rows(HEADINGS).height);
-        let index =
-            (0..cx.replicas()).find(|it| share(place.rows(HEADINGS), *it, cx).contains(at))?;
+        let index = (0..cx.replicas()).find(|it| share(place.rows(0), *it, cx).contains(at))?;
+        self.chosen = Some(ReplicaId::from_index(index));
         let ended = bounds::ended(cx, &cx.view.replicas[index], above.saturating_sub(1));
         let id = if let Some(entries) = ended {
             entries.get(place.row_at(at, HEADINGS)?)?.0
@@ -84,13 +85,16 @@ impl Pane for LogsPane {
             let (row, rows) = (place.row_at(at, HEADINGS + above)?, place.rows(HEADINGS + above));
             *visible(cx, rows.height)[index].instances.get(row)?
         };
-        self.chosen = Some(ReplicaId::from_index(index));
         cx.selection.select(id);
         Some(usize::try_from(id.slot).ok()?.wrapping_mul(cx.replicas()) + id.replica.index())
     }
 
     fn focused_item(&self, cx: &Context) -> FocusedItem {
         FocusedItem { replica: Some(self.replica(cx)), ..FocusedItem::default() }
+    }
+
+    fn selected_thing(&self, cx: &Context) -> Option<Thing> {
+        Some(Thing::Replica(self.replica(cx)))
     }
 
     fn text_to_copy(&self, cx: &Context) -> Option<String> {
@@ -208,7 +212,8 @@ fn visible(cx: &Context, rows: u16) -> Vec<Visible<'_>> {
     let has_ends = cx.view.replicas.iter().any(|it| it.limit().is_some());
     let rows = u64::from(rows.saturating_sub(has_ends.into()));
     let columns: Vec<_> = cx.view.replicas.iter().map(Column::of).collect();
-    let kept = cx.selection.instance.filter(|_| !cx.selection.follow);
+    let kept =
+        cx.selection.instance.filter(|_| !cx.selection.follow || cx.running_story().is_some());
     let tops = tops(&columns, rows, kept, !cx.view.config.external);
     let parts = columns.iter().zip(tops).map(|(column, top)| {
         let count = column.count_from(top);

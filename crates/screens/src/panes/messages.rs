@@ -3,7 +3,7 @@
 pub mod deliverables;
 
 use ratatui::Frame;
-use ratatui::layout::Position;
+use ratatui::layout::{Position, Rect};
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
@@ -12,10 +12,11 @@ use crate::command::UiCommand;
 use crate::context::selection::FocusedItem;
 use crate::context::{Context, Navigation, Severity};
 use crate::draw::phases::kind_style;
-use crate::draw::{draw_lines, framed, row_of};
+use crate::draw::{draw_lines, framed, offers, row_of, welcome};
 use crate::glyphs;
 use crate::keys::KeyContext;
 use crate::keys::table::{ENTER, TableRow, bind, char};
+use crate::offer::{Offer, Thing};
 use crate::pane::{Handled, ListFilter, Pane, Placement};
 use crate::panes::messages::deliverables::{Deliverable, Deliverables};
 use crate::text::{self, brief, cell, column, number, right, whole};
@@ -146,6 +147,10 @@ impl Pane for MessagesPane {
         FocusedItem { replica, entry: None, previews: true }
     }
 
+    fn selected_thing(&self, _cx: &Context) -> Option<Thing> {
+        self.list.selected().map(|selected| Thing::Input(selected.input()))
+    }
+
     fn text_to_copy(&self, cx: &Context) -> Option<String> {
         Some(match self.list.selected()? {
             Deliverable::Message(id) => cx.view.in_flight.get(id)?.envelope.to_string(),
@@ -166,7 +171,7 @@ impl Pane for MessagesPane {
         }
         let mut rows = framed(frame, place, theme, &self.filter.title("Deliverable"), &remark);
         if self.list.rows().is_empty() {
-            return draw_lines(frame, rows, nothing(cx));
+            return render_nothing(frame, rows, cx);
         }
         let heading = take_top(&mut rows, HEADINGS);
         let position = self.list.place;
@@ -199,20 +204,24 @@ impl MessagesPane {
     }
 }
 
-/// Returns the text of an empty list, with the way to fill it.
-fn nothing(cx: &Context) -> Vec<Line<'static>> {
-    let pause = cx.key(KeyContext::Normal, UiCommand::PauseOrRun);
-    let lines = match (cx.view.conditions.paused, cx.is_read_only()) {
-        (_, true) => vec!["Nothing is held.".to_owned()],
-        (true, _) => vec![
-            "Nothing is held yet.".to_owned(),
-            "Propose a command, such as put x 1.".to_owned(),
-        ],
+/// Draws the text of an empty list, with the way to fill it.
+fn render_nothing(frame: &mut Frame, area: Rect, cx: &Context) {
+    let (state, advice, offer) = match (cx.view.conditions.paused, cx.is_read_only()) {
+        (_, true) => ("Nothing is held.", "", None),
+        (true, _) => (
+            "Nothing is held yet.",
+            "Propose a command, such as ",
+            Some(Offer::line(welcome::WRITE)),
+        ),
         (false, _) => {
-            vec!["Nothing is held.".to_owned(), format!("{pause} holds every message from now on.")]
+            let pause = cx.offer(UiCommand::PauseOrRun, "holds every message");
+            ("Nothing is held.", "", Some(pause))
         }
     };
-    lines.into_iter().map(|line| Line::styled(line, cx.theme().dim())).collect()
+    let advice = offer.as_ref().map(|offer| format!("{advice}{}.", offer.text()));
+    let lines = [state.to_owned()].into_iter().chain(advice);
+    draw_lines(frame, area, lines.map(|line| Line::styled(line, cx.theme().dim())).collect());
+    offers::mark(frame, area, offer, cx);
 }
 
 /// The widths of the columns. They fit the visible rows, so that long names never touch.

@@ -9,7 +9,7 @@ use ratatui::text::{Line, Span};
 
 use crate::command::UiCommand;
 use crate::context::{Context, Ticked};
-use crate::draw::{COPIED_COLUMNS, draw_lines, framed, plain};
+use crate::draw::{COPIED_COLUMNS, draw_lines, framed, legend, plain};
 use crate::glyphs;
 use crate::list::ListState;
 use crate::pane::{Handled, Pane, Placement};
@@ -80,6 +80,7 @@ impl Pane for MetricsPane {
             below => format!("{below} more below"),
         };
         let rows = framed(frame, place, cx.theme(), "Metrics", &remark);
+        legend::render(frame, place.area, legend::clock(cx));
         draw_lines(frame, rows, lines.into_iter().skip(offset).take(height).collect());
     }
 }

@@ -15,6 +15,7 @@ use crate::glyphs;
 use crate::keys::KeyContext;
 use crate::keys::table::{ENTER, TableRow, bind};
 use crate::list::ListState;
+use crate::offer::Thing;
 use crate::pane::{Handled, Pane, Placement};
 use crate::text::{brief, cell, left, listed, number, whole};
 use epaxos_core::explain::answer::ClauseLink;
@@ -93,6 +94,10 @@ impl Pane for ReplicasPane {
 
     fn focused_item(&self, _cx: &Context) -> FocusedItem {
         FocusedItem { replica: Some(self.selected()), ..FocusedItem::default() }
+    }
+
+    fn selected_thing(&self, _cx: &Context) -> Option<Thing> {
+        Some(Thing::Replica(self.selected()))
     }
 
     fn changes_with(&mut self, ticked: Ticked, _cx: &Context) -> bool {

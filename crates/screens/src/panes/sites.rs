@@ -6,12 +6,11 @@ use ratatui::Frame;
 use ratatui::text::{Line, Span};
 
 use crate::area::take_bottom;
-use crate::context::Context;
+use crate::context::{Context, faults};
 use crate::draw::{draw_lines, framed, plain};
 use crate::pane::{Pane, Placement};
 use crate::text;
 use epaxos_core::observe::count::counted;
-use epaxos_core::observe::network::NetworkConditions;
 use epaxos_core::observe::topology::{ClosedForm, Topology};
 use epaxos_core::observe::view::View;
 use epaxos_core::script::topology::table;
@@ -96,8 +95,8 @@ fn reason(cx: &Context) -> Option<&'static str> {
         let (far, all) = asked_far(view, topology, *id);
         far > 0 && 3 * far >= all
     });
-    let faults = NetworkConditions { topology: None, paused: false, ..view.conditions.clone() };
-    let has_faults = !faults.is_open() || view.replicas.iter().any(|replica| !replica.up);
+    let has_faults =
+        faults::has_any(&view.conditions) || view.replicas.iter().any(|replica| !replica.up);
     Some(match view.config.options.quorum_order {
         _ if above.is_empty() => return None,
         _ if has_faults => "above best: faults add to the distances",

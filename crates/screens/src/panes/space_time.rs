@@ -29,9 +29,10 @@ use crate::area::{SizeClass, take_top};
 use crate::command::{Movement, UiCommand};
 use crate::context::selection::{FocusedItem, SelectedEvent};
 use crate::context::{Context, Navigation};
-use crate::draw::framed;
+use crate::draw::framed_list;
 use crate::keys::KeyContext;
 use crate::keys::table::{ENTER, LEFT, RIGHT, TableRow, bind, char};
+use crate::offer::Thing;
 use crate::pane::{Handled, ListFilter, Pane, Placement};
 use crate::panes::space_time::diagram::Diagram;
 use crate::panes::space_time::lanes::Lanes;
@@ -230,7 +231,6 @@ impl SpaceTimePane {
             Zoom::Three => "1:3",
         };
         parts.push(zoom.to_owned());
-        parts.push(if list.follow { "following" } else { "G follows" }.to_owned());
         parts.join("  ")
     }
 }
@@ -343,13 +343,19 @@ impl Pane for SpaceTimePane {
         cx.selection.event_item(&cx.view)
     }
 
+    fn selected_thing(&self, cx: &Context) -> Option<Thing> {
+        let held = cx.selection.flight(&cx.view).filter(|flight| flight.held.is_some())?;
+        Some(Thing::Input(PendingInput::Deliver(held.envelope.id)))
+    }
+
     fn text_to_copy(&self, cx: &Context) -> Option<String> {
         cx.selection.event_text(&cx.view)
     }
 
     fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
         let title = self.filter.title("Space-time");
-        let mut body = framed(frame, place, cx.theme(), &title, &self.remark(&cx.view));
+        let remark = self.remark(&cx.view);
+        let mut body = framed_list(frame, place, cx, [&title, &remark], self.rows.follow);
         // The names of the lanes stay in place while the rows scroll.
         let heading = take_top(&mut body, HEADINGS);
         let (rows, focused) = (&self.rows, place.focused);

@@ -10,7 +10,7 @@ use ratatui::text::Line;
 use crate::command::UiCommand;
 use crate::context::selection::FocusedItem;
 use crate::context::{Context, Navigation, Severity};
-use crate::draw::{draw_lines, framed, row_of};
+use crate::draw::{draw_lines, framed_list, row_of};
 use crate::glyphs;
 use crate::keys::KeyContext;
 use crate::keys::table::{ENTER, TableRow, bind};
@@ -115,7 +115,7 @@ impl Pane for TracePane {
 
     fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
         let title = self.list.filter.title("Trace");
-        let rows = framed(frame, place, cx.theme(), &title, &self.remark(cx));
+        let rows = framed_list(frame, place, cx, [&title, &self.remark(cx)], self.list.follow);
         if cx.view.trace_len == 0 {
             let advice = " Each step of each replica appears here.";
             return draw_lines(frame, rows, vec![Line::styled(advice, cx.theme().dim())]);
@@ -135,7 +135,7 @@ impl Pane for TracePane {
 }
 
 impl TracePane {
-    /// Returns the number of lines, and whether the list follows new ones.
+    /// Returns the number of lines.
     fn remark(&self, cx: &Context) -> String {
         let count = self.list.len(&cx.view);
         let mut remark = if self.list.is_filtered() {
@@ -147,7 +147,6 @@ impl TracePane {
         if truncated > 0 {
             remark = format!("{remark}, {truncated} truncated");
         }
-        remark.push_str(if self.list.follow { "  following" } else { "  G follows" });
         remark
     }
 }

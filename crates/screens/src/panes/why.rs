@@ -4,7 +4,7 @@ use ratatui::Frame;
 
 use crate::command::UiCommand;
 use crate::context::Context;
-use crate::draw::{answer, draw_lines, framed};
+use crate::draw::{answer, draw_lines, framed, offers};
 use crate::keys::KeyContext;
 use crate::pane::{Handled, Pane, Placement};
 
@@ -44,6 +44,15 @@ impl Pane for WhyPane {
         let rows = framed(frame, place, cx.theme(), "Why", &remark);
         let (width, height) = (usize::from(rows.width), usize::from(rows.height));
         let answer = answer.map(|(.., answer)| answer);
-        draw_lines(frame, rows, answer::lines(cx, answer.as_ref(), width, height, place.framed));
+        let lines = answer::lines(cx, answer.as_ref(), width, height, place.framed);
+        let below = rows.rows().nth(lines.len()).filter(|_| place.framed);
+        draw_lines(frame, rows, lines);
+        let offer = |command, label: &str| cx.offer_in_pane(place.focused, command, label);
+        offers::render_row(
+            frame,
+            below.unwrap_or_default(),
+            answer::offers(cx, answer.as_ref(), offer),
+            cx,
+        );
     }
 }

@@ -1,16 +1,15 @@
 //! The two lines at the top: the state of the cluster, and the tabs of the screens.
 
-use std::time::Duration;
-
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
+use crate::area::split;
 use crate::command::UiCommand;
 use crate::context::{Context, ShownCluster, reach};
-use crate::draw::members;
 use crate::draw::situation::spaced;
+use crate::draw::{legend, members, offers};
 use crate::glyphs;
 use crate::screens::layout::Screen;
 use crate::text;
@@ -147,6 +146,9 @@ fn checks(cx: &Context, wide: bool) -> (String, Style) {
 fn place(cx: &Context, wide: bool) -> Option<String> {
     cx.timeline.replay.as_ref()?;
     let (branch, steps) = cx.timeline.position();
+    if cx.timeline.is_in_lesson() {
+        return Some("LESSON".to_owned());
+    }
     let name = &cx.timeline.branch().name;
     let shown = match (branch == BranchId::MAIN, wide) {
         // The list of lessons stands over an empty run.
@@ -156,6 +158,7 @@ fn place(cx: &Context, wide: bool) -> Option<String> {
         (true, true) if cx.timeline.is_live() => "LOOKING BACK".to_owned(),
         (true, true) => "RECORDED".to_owned(),
         (true, false) => "BACK".to_owned(),
+        (false, _) if cx.timeline.is_of_lesson(branch) => "LESSON".to_owned(),
         (false, true) => format!("BRANCH {name}"),
         (false, false) => name.clone(),
     };
@@ -239,12 +242,11 @@ fn facts(cx: &Context, wide: bool) -> Vec<HeaderFact> {
 /// Returns what the state of the cluster does not say about its slow motion.
 fn slow_motion(cx: &Context) -> Vec<HeaderFact> {
     let (theme, slow, mut facts) = (cx.theme(), cx.view.conditions.slow, Vec::new());
-    if !slow.is_off() && (cx.stands_still() || cx.playback.on) {
+    if cx.is_speed_of_cluster() && cx.view.conditions.paused {
         facts.push(HeaderFact::new(Rank::Condition, format!("SLOW {slow}"), theme.accent()));
     }
     // Latencies are times on these clocks, and shorter than the user's wait.
-    let factor = slow.in_real_time(Duration::from_secs(1)).as_secs_f64();
-    if factor > 1.0 {
+    if let Some(factor) = legend::slowdown(cx).filter(|_| cx.timeline.replay.is_none()) {
         facts.push(HeaderFact::new(Rank::Detail, format!("clocks {factor}× slower"), theme.dim()));
     }
     facts
@@ -441,14 +443,17 @@ fn name(rule: &Filter) -> String {
 /// Draws the tabs of the screens.
 pub fn render_tabs(frame: &mut Frame, area: Rect, shown: Screen, cx: &Context) {
     let theme = cx.theme();
-    let mut spans = vec![Span::raw(" ")];
+    let mut rest = area;
     for (screen, tab) in tabs(shown, area, cx) {
         let selected = screen == shown;
         let style = if selected { theme.accent().patch(theme.strong()) } else { theme.dim() };
-        spans.push(Span::styled(tab, style));
-        spans.push(Span::raw(" "));
+        let own;
+        (own, rest) = split(split(rest, 1).1, offers::columns(&tab));
+        frame.render_widget(Line::styled(tab, style), own);
+        let command =
+            if screen == Screen::Lesson { UiCommand::Lesson } else { UiCommand::Show(screen) };
+        cx.offers.add(cx.offer(command, screen.name()), own);
     }
-    frame.render_widget(Line::from(spans), area);
 }
 
 /// Returns the tabs as shown. They are closer together on a narrow screen.

@@ -1,131 +1,136 @@
 //! The key bar: the keys that work now, as many as fit.
 
 use ratatui::Frame;
-use ratatui::layout::{Position, Rect};
+use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 
 use crate::app::App;
+use crate::area::split;
 use crate::command::UiCommand;
 use crate::context::WayBack;
+use crate::context::key_route::END_OF_INPUT;
+use crate::draw::offers;
 use crate::keys::{Binding, KeyContext};
-use crate::text;
-
-/// A key, and one or two words about its command.
-struct Hint {
-    key: String,
-    words: &'static str,
-    command: UiCommand,
-}
-
-impl Hint {
-    fn width(&self) -> usize {
-        text::width(&self.key) + text::width(self.words) + 3
-    }
-
-    /// Hints of a lower rank get their room first.
-    fn rank(&self) -> u8 {
-        match self.command {
-            // The palette lists all other keys.
-            UiCommand::OpenPalette | UiCommand::Now | UiCommand::Present => 0,
-            UiCommand::PauseOrRun | UiCommand::Step | UiCommand::FocusNext | UiCommand::Quit => 1,
-            _ => 2,
-        }
-    }
-}
+use crate::offer::{Offer, OfferAction};
+use crate::render::prompt_row;
+use crate::screens::layout::PaneId;
 
 /// Draws the available keys, as many as fit.
 pub fn render_hints(frame: &mut Frame, area: Rect, app: &App) {
-    let theme = app.context.theme();
-    let mut line = Line::from(" ");
+    let area = split(area, 1).1;
     if app.context.is_in_demo() {
-        line.push_span(Span::styled("DEMO", theme.title(true)));
-        let effect = app.context.way_back.map(|back| format!("returns to {}", back.name()));
-        let effect = effect.as_deref().unwrap_or("takes over");
-        line.push_span(Span::styled(format!("  Any key {effect}."), theme.dim()));
+        return render_demo(frame, area, app);
     }
-    for Hint { key, words, .. } in fitting(area, app) {
-        line.push_span(Span::styled(key, theme.accent()));
-        line.push_span(Span::styled(format!(" {words}  "), theme.dim()));
-    }
-    frame.render_widget(line, area);
+    offers::render_row(frame, area, fitting(area, app), &app.context);
 }
 
-/// Returns the command whose hint is at a position.
-pub fn hint_at(at: Position, app: &App) -> Option<UiCommand> {
-    let area = Some(app.screens.layout(&app.context).hints).filter(|area| area.contains(at))?;
-    let mut end = usize::from(area.x);
-    let clicked = fitting(area, app).into_iter().find(|hint| {
-        end += hint.width();
-        usize::from(at.x) < end
-    });
-    clicked.map(|hint| hint.command)
+fn render_demo(frame: &mut Frame, area: Rect, app: &App) {
+    let (cx, theme) = (&app.context, app.context.theme());
+    let pause = if cx.view.conditions.paused { "run" } else { "pause" };
+    let pause = cx.offer(UiCommand::PauseOrRun, pause);
+    let effect = cx.way_back.map(|back| format!("returns to {}", back.name()));
+    let rest =
+        format!("  {}  Any other key {}.", pause.text(), effect.as_deref().unwrap_or("takes over"));
+    let spans = vec![Span::styled("DEMO", theme.title(true)), Span::styled(rest, theme.dim())];
+    frame.render_widget(Line::from(spans), area);
+    offers::mark(frame, area, [pause], cx);
 }
 
 /// Returns the hints that the key bar shows, in order.
-fn fitting(area: Rect, app: &App) -> Vec<Hint> {
-    if app.context.is_in_demo() {
-        return Vec::new();
-    }
+fn fitting(area: Rect, app: &App) -> Vec<Offer> {
     let mut hints = if app.is_at_empty_prompt() { at_empty_prompt(app) } else { of_contexts(app) };
+    // The row above has the offers of the selection.
+    let (_, above) = prompt_row::of_selection(app).unwrap_or_default();
+    hints.retain(|hint| above.iter().all(|other| other.action != hint.action));
     // The way back to the live cluster comes first, and the palette last.
-    hints.sort_by_key(|it| (it.command != UiCommand::Now, it.command == UiCommand::OpenPalette));
-    let mut left = usize::from(area.width).saturating_sub(1);
-    for rank in 0..=2 {
+    let is = |hint: &Offer, command| hint.command() == Some(command);
+    hints.sort_by_key(|it| (!is(it, UiCommand::Now), is(it, UiCommand::OpenPalette)));
+    let mut left = usize::from(area.width);
+    for wanted in 0..=3 {
         hints.retain(|hint| {
-            let fits = hint.rank() != rank || hint.width() <= left;
-            left -= if fits && hint.rank() == rank { hint.width() } else { 0 };
+            if rank(hint, app) != wanted {
+                return true;
+            }
+            let fits = offers::width(hint) <= left;
+            left -= if fits { offers::width(hint) } else { 0 };
             fits
         });
     }
     hints
 }
 
-fn of_contexts(app: &App) -> Vec<Hint> {
-    let (keys, contexts) = (&app.context.settings.keys, app.key_contexts());
-    let narrow = contexts.iter().filter(|context| **context != KeyContext::Always);
-    // Another context may bind the same key to another command, which takes precedence.
-    let works = |binding: &&Binding| {
-        binding.keys.first().and_then(|key| keys.command(*key, &contexts)) == Some(binding.command)
+/// Hints of a lower rank get their room first.
+fn rank(hint: &Offer, app: &App) -> u8 {
+    use UiCommand::{
+        Branch, ExplainPane, FocusNext, Lesson, Now, Observer, Open, OpenFilter, OpenPalette,
+        OpenPrompt, PauseOrRun, Play, Present, Quit, Release, Step, Wake, Zoom,
     };
-    let bindings = narrow.flat_map(|context| keys.of(*context)).filter(works);
-    bindings.filter_map(|binding| hint(app, binding)).collect()
+    let cx = &app.context;
+    match hint.command() {
+        // The palette lists all other keys.
+        Some(OpenPalette | Now | Present) => 0,
+        Some(FocusNext) if cx.settings.presenting => 3,
+        Some(PauseOrRun | Step | FocusNext | Quit) => 1,
+        Some(Open) if app.screens.focused(cx) == PaneId::Logs => 3,
+        Some(
+            Play | OpenPrompt | OpenFilter | ExplainPane | Wake | Branch | Release | Observer
+            | Zoom | Lesson,
+        ) => 3,
+        _ => 2,
+    }
 }
 
-/// Returns the keys of the prompt, and those of the panes that begin no line.
-fn at_empty_prompt(app: &App) -> Vec<Hint> {
-    let cx = &app.context;
-    let own = |command, words| Hint { key: cx.key(KeyContext::Prompt, command), words, command };
-    let step = Hint { command: UiCommand::Step, ..own(UiCommand::Enter, "step") };
-    let chosen = cx.chosen_input().map(|_| own(UiCommand::Enter, "deliver"));
-    let mut hints = Vec::from_iter(chosen.or(app.can_execute(UiCommand::Step).then_some(step)));
-    let shared =
-        [UiCommand::Now, UiCommand::PauseOrRun, UiCommand::Present, UiCommand::OpenPalette];
-    let bindings =
-        cx.settings.keys.of(KeyContext::Normal).filter(|it| shared.contains(&it.command));
-    let is_letter = |key: &str| key.chars().count() == 1 && key.starts_with(char::is_alphabetic);
-    let works =
-        |it: &Hint| !is_letter(&it.key) || it.command == UiCommand::Present && it.key == "V";
-    hints.extend(bindings.filter_map(|it| hint(app, it)).filter(works));
-    hints.push(own(UiCommand::Back, "keys"));
-    hints.push(own(UiCommand::Complete, "complete"));
-    hints.push(own(UiCommand::HistoryBack, "history"));
-    hints.push(Hint { key: "Ctrl-D".to_owned(), words: "quit", command: UiCommand::Quit });
-    hints.retain(|hint| !hint.key.is_empty() && cx.settings.offers(hint.command.name()));
+fn of_contexts(app: &App) -> Vec<Offer> {
+    let narrow = app.key_contexts().into_iter().filter(|context| *context != KeyContext::Always);
+    let bindings = narrow.flat_map(|context| app.context.settings.keys.of(context));
+    let mut hints: Vec<Offer> = Vec::new();
+    for hint in bindings.filter_map(|binding| hint(app, binding)) {
+        if hints.iter().all(|other| other.action != hint.action) {
+            hints.push(hint);
+        }
+    }
     hints
 }
 
-/// Returns the hint of a binding, if its command has an effect now.
-fn hint(app: &App, binding: &Binding) -> Option<Hint> {
+/// Returns the keys of the prompt, and those of the panes that begin no line.
+fn at_empty_prompt(app: &App) -> Vec<Offer> {
+    use UiCommand::{Back, Complete, Enter, Faster, HistoryBack, Now, OpenPalette, PauseOrRun};
+    use UiCommand::{Present, Quit, Slower, Step};
+    let cx = &app.context;
+    let step = Offer { action: OfferAction::Execute(Step), ..cx.offer(Enter, "step") };
+    let chosen = cx.chosen_input().map(|_| cx.offer(Enter, "deliver"));
+    let mut hints = Vec::from_iter(chosen.or(app.can_execute(Step).then_some(step)));
+    let shared = [Now, PauseOrRun, Slower, Faster, Present, OpenPalette];
+    let bindings =
+        cx.settings.keys.of(KeyContext::Normal).filter(|it| shared.contains(&it.command));
+    hints.extend(bindings.filter_map(|it| hint(app, it)));
+    let own = [(Back, "keys"), (Complete, "complete"), (HistoryBack, "history")];
+    hints.extend(own.map(|(command, words)| cx.offer(command, words)));
+    if cx.settings.offers(Quit.name()) {
+        hints.push(Offer::new("quit", vec![END_OF_INPUT], OfferAction::Execute(Quit)));
+    }
+    hints.retain(|hint| hint.keys.len() == 1);
+    hints
+}
+
+/// Returns the hint of a binding, if its command has an effect now, and one of its keys executes it.
+fn hint(app: &App, binding: &Binding) -> Option<Offer> {
     let (cx, command) = (&app.context, binding.command);
+    let is_cut = || cx.view.conditions.cuts.contains(&app.screens.panes.faults.link_cell);
     let words = match command {
         UiCommand::Present if cx.settings.presenting => "leave stage",
         _ if binding.hint.is_empty() => return None,
         UiCommand::Open if cx.selection.flight(&cx.view).is_some() => "deliver",
         UiCommand::PauseOrRun if cx.view.conditions.paused => "run",
+        UiCommand::Play if cx.playback.on => "stop",
+        UiCommand::Cut if is_cut() => "uncut",
+        UiCommand::Slower | UiCommand::Faster if !cx.shows_speed() => return None,
         UiCommand::Now if cx.way_back == Some(WayBack::Recording) => "back to the recording",
         UiCommand::Now if !cx.timeline.is_live() && cx.way_back.is_none() => return None,
         UiCommand::Lesson if !cx.settings.has_lessons && app.hidden.is_none() => return None,
         _ => binding.hint,
     };
-    app.can_execute(command).then(|| Hint { key: binding.key(), words, command })
+    // Another context may bind the same key to another command, which takes precedence.
+    let key = cx.key_route.key_for(command, &cx.settings).filter(|it| binding.keys.contains(it))?;
+    app.can_execute(command).then(|| Offer::new(words, vec![key], OfferAction::Execute(command)))
 }

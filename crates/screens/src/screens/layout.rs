@@ -31,7 +31,7 @@ pub struct Layout {
     pub order: &'static [PaneId],
     /// The timeline.
     pub timeline: Rect,
-    /// The last message to the user.
+    /// The last message to the user, and the narration above it.
     pub message: Rect,
     /// The prompt.
     pub prompt: Rect,
@@ -42,11 +42,17 @@ pub struct Layout {
 impl Layout {
     /// Computes the layout of `area`.
     pub fn of(area: Rect, request: LayoutRequest) -> Self {
-        Self::with_lesson(area, request, LessonNeeds::NONE)
+        Self::with_needs(area, request, LessonNeeds::NONE, false)
     }
 
-    /// Computes the layout of `area`, for the displayed step of a lesson.
-    pub(super) fn with_lesson(area: Rect, request: LayoutRequest, lesson: LessonNeeds) -> Self {
+    /// Computes the layout of `area`, for the displayed step of a lesson, and for a story that goes on
+    /// without the user.
+    pub(super) fn with_needs(
+        area: Rect,
+        request: LayoutRequest,
+        lesson: LessonNeeds,
+        has_story: bool,
+    ) -> Self {
         let size = match (area.width, area.height) {
             (110.., 34..) => SizeClass::Large,
             (78.., 22..) => SizeClass::Compact,
@@ -59,12 +65,15 @@ impl Layout {
         let hints = take_bottom(&mut rest, 1);
         let prompt = take_bottom(&mut rest, 1);
         let is_overview = request.screen == Screen::Overview;
-        let message = match (request.presenting, size) {
-            (true, _) if is_overview => take_bottom(&mut rest, STAGE_SENTENCE),
-            (true, SizeClass::Large) => take_bottom(&mut rest, 5),
-            (true, _) => take_bottom(&mut rest, 4),
-            (false, _) => take_bottom(&mut rest, 1),
+        let narration = match (request.presenting, size) {
+            (true, _) if is_overview => stage::narration_rows(area.height, request.is_replay),
+            (true, SizeClass::Large) => 5,
+            (true, _) => 4,
+            // A larger overview has the story in the pane Instance.
+            (false, SizeClass::Compact) => u16::from(is_overview && has_story),
+            (false, _) => 0,
         };
+        let message = take_bottom(&mut rest, narration + 1);
         let timeline = match size {
             _ if request.presenting && !request.is_replay => Rect::ZERO,
             SizeClass::Large if is_overview => take_bottom(&mut rest, 1),
@@ -192,6 +201,3 @@ pub const MIN_SIZE: (u16, u16) = (MIN_WIDTH, MIN_HEIGHT);
 const MIN_WIDTH: u16 = 60;
 
 const MIN_HEIGHT: u16 = 16;
-
-/// The rows of the sentence below the stage.
-const STAGE_SENTENCE: u16 = 2;

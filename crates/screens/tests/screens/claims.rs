@@ -24,7 +24,7 @@ fn perform(run: &mut RandomRun, line: &str) {
 }
 
 /// Takes a step of the run. Sometimes adds a fault that the run does not have by itself.
-fn advance(run: &mut RandomRun) {
+pub fn advance(run: &mut RandomRun) {
     run.advance();
     let faults = [
         "partition R0",

@@ -86,6 +86,9 @@ impl DrawnGraph {
     /// Returns the dependencies that the frame names, without a cause, and the number of further ones.
     pub fn stubs(&self) -> (Vec<InstanceId>, usize) {
         let footer = self.footer();
+        let footer = footer.split_once(" waits for ").map_or(footer, |(before, _)| {
+            before.rsplit_once(' ').expect("the name of the instance that waits").0
+        });
         let list = footer.split_once("instances: ").or_else(|| footer.split_once("→ "));
         let list = list.map(|(_, list)| list).filter(|it| it.starts_with('R') && !it.contains(':'));
         let Some(list) = list.filter(|_| !footer.contains("what") && !footer.contains('←'))

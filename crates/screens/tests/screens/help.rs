@@ -70,7 +70,7 @@ fn the_key_of_the_stage_works_at_the_empty_prompt() {
     let mut user = User::new(SMALL);
     user.press(": V");
     assert!(user.app.context.settings.presenting);
-    assert!(user.text().contains("F5 leave stage"), "{}", user.text());
+    assert!(user.text().contains("V leave stage"), "{}", user.text());
     user.type_in("put V");
     assert_eq!((user.app.mode, user.app.prompt.text()), (Mode::Prompt, "put V"));
 }

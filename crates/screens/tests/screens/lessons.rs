@@ -365,5 +365,5 @@ fn a_saved_answer_follows_its_choice_if_the_author_reorders_them() {
     user.press("a");
     let saved = user.app.context.settings.lessons.get("T").cloned();
     assert_shows(&open_text(&lesson("- that\n+ this"), saved.clone(), LARGE), "score 1 of 1");
-    assert_shows(&open_text(&lesson("- that\n+ another"), saved, LARGE), "Press a letter");
+    assert_shows(&open_text(&lesson("- that\n+ another"), saved, LARGE), "or press its letter");
 }

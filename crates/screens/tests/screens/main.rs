@@ -10,6 +10,7 @@ mod content;
 mod contrast;
 mod drawn_graph;
 mod excerpt;
+mod false_pictures;
 mod faults;
 mod filter;
 mod finding;
@@ -32,6 +33,7 @@ mod metrics;
 #[path = "../../../../tests/support/mutations.rs"]
 mod mutations;
 mod neighbourhood;
+mod offers;
 mod overview;
 mod picture;
 mod preview;
@@ -42,8 +44,10 @@ mod scripted_cluster;
 mod sites;
 mod sizes;
 mod space_time;
+mod speed;
 mod stage;
 mod stepping;
+mod story;
 mod switching;
 mod times;
 mod traced_logs;
@@ -51,7 +55,9 @@ mod transactions;
 mod traps;
 mod typing;
 mod user;
+mod viewer;
 mod why;
+mod words;
 
 use std::time::Duration;
 

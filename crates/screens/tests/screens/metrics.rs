@@ -15,7 +15,7 @@ use crate::user::User;
 const ROOMY: (u16, u16) = (150, 60);
 
 /// Returns the rows of the chart with this title, with single spaces and without bars.
-fn chart(user: &User, title: &str) -> Vec<String> {
+pub fn chart(user: &User, title: &str) -> Vec<String> {
     let (x, y) = user.find(title).expect(title);
     let text = user.text();
     let rows = text.lines().skip(usize::from(y) + 1).take(12).map(|line| {
@@ -32,8 +32,19 @@ fn bars(user: &User, title: &str, names: &[&str]) -> Vec<u64> {
     matching.filter_map(|row| row.rsplit(' ').next()?.parse().ok()).collect()
 }
 
+/// Returns the name and the count of each bar in the chart of a path's latencies.
+pub fn latency_bars(user: &User, path: &str) -> Vec<(String, u64)> {
+    let rows = chart(user, &format!("{path} commands by latency"));
+    let is_class = |name: &str| name == "untimed" || name.contains(['<', '-', '+']);
+    let bar = |row: &String| {
+        let (name, count) = row.split_once(' ').filter(|(name, _)| is_class(name))?;
+        Some((name.to_owned(), count.parse().ok()?))
+    };
+    rows.iter().filter_map(bar).collect()
+}
+
 /// Returns the numbers in the row of the table that begins with this name.
-fn numbers(user: &User, name: &str) -> Vec<u64> {
+pub fn numbers(user: &User, name: &str) -> Vec<u64> {
     let text = user.text();
     let row = text.lines().find_map(|line| line.trim_start_matches(['│', '┃']).strip_prefix(name));
     row.unwrap_or_default().split_whitespace().filter_map(|word| word.parse().ok()).collect()
@@ -119,8 +130,8 @@ fn check(run: &mut RandomRun) -> Traced {
     paths.resize(3, 0);
     assert_eq!(paths, traced.instances, "{run}");
     for (path, commands) in ["fast", "slow"].into_iter().zip(traced.commands) {
-        let bars = bars(&run.user, &format!("{path} commands by latency"), &["<=", "untimed"]);
-        assert_eq!(bars.iter().sum::<u64>(), commands, "{path}: {run}");
+        let bars = latency_bars(&run.user, path).into_iter().map(|(_, count)| count);
+        assert_eq!(bars.sum::<u64>(), commands, "{path}: {run}");
     }
     run.user.resize(70, 140);
     run.user.focus(PaneId::Metrics);

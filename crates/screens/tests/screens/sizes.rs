@@ -103,7 +103,7 @@ pub fn view_keys() -> Vec<&'static str> {
 }
 
 fn users() -> Vec<User> {
-    let clusters = [
+    let clusters = vec![
         ScriptedCluster::new(5),
         ScriptedCluster::conflict(),
         ScriptedCluster::held(),

@@ -128,7 +128,7 @@ fn scrolling_back_stops_following_and_the_end_resumes_it() {
         place.selected,
         "the selection stays"
     );
-    assert!(user.text().contains("G follows"));
+    assert!(user.text().contains("G follow "));
     user.press("1 2");
     assert_eq!(user.panes().space_time.rows.place().selected, place.selected, "on return too");
     user.press("G");

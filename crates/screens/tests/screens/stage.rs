@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use epaxos_screens::area::inner;
 use epaxos_screens::screen_event::ScreenEvent;
 use epaxos_screens::screens::layout::PaneId;
 use epaxos_screens::theme::Theme;
@@ -24,11 +23,7 @@ fn stage(replicas: usize, script: &[&str], size: (u16, u16)) -> User {
 
 /// Returns the text in the picture of the cluster.
 fn picture(user: &User) -> String {
-    let area = user.app.screens.layout(&user.app.context).pane(PaneId::Cluster).unwrap();
-    let buffer = user.buffer();
-    let rows =
-        inner(area).rows().map(|row| row.positions().map(|at| buffer[at].symbol()).collect());
-    rows.collect::<Vec<String>>().join("\n")
+    user.rows_of(PaneId::Cluster).unwrap().join("\n")
 }
 
 /// Returns the text in the box of a replica, with its edges.
@@ -79,7 +74,7 @@ fn every_size_has_a_box_for_each_replica_the_logs_and_a_sentence() {
         let fast = user.view().quorums().fast();
         assert_card(&user, 0, &["put x 1", &"■".repeat(fast), &format!("{fast}/{fast}")]);
         assert!(
-            user.text().contains("R0.0 X") && user.text().contains("commits"),
+            user.text().contains("R0.0 X") && user.text().contains("committed it: fast path"),
             "{}",
             user.text()
         );
@@ -229,7 +224,7 @@ fn a_click_catches_a_travelling_message_and_offers_its_keys() {
     user.wait(0);
     enter(&mut user, "put x 1");
     pass(&mut user, 200);
-    let (x, y) = user.find("▼ PreAccept put x 1").unwrap();
+    let (x, y) = user.find("PreAccept put x 1 ►").unwrap();
     user.click(x + 3, y);
     for text in ["PAUSED", "if R0-1 is delivered: R2 pre-accepts", "Enter deliver", "d drop"] {
         assert!(user.text().contains(text), "{text}\n{}", user.text());
@@ -244,7 +239,7 @@ fn a_click_on_a_box_selects_the_replica_and_offers_its_keys() {
     let mut user = stage(5, &[], PROJECTOR);
     let (x, y) = user.find("╭ R3").unwrap();
     user.click(x + 10, y + 1);
-    assert!(user.text().contains("R3: Enter propose  c crash"), "{}", user.text());
+    assert!(user.text().contains("R3: write  read  conflict  c crash"), "{}", user.text());
     user.press("c");
     assert_card(&user, 3, &["DOWN"]);
     assert!(user.text().contains("R3: c restart"), "{}", user.text());

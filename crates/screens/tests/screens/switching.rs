@@ -258,7 +258,7 @@ fn the_demo_plays_on_an_untouched_cluster() {
     user.type_in("demo");
     user.press("Enter");
     user.tick(1);
-    assert_shows(&user, "Any key takes over");
+    assert_shows(&user, "Any other key takes over");
     assert_eq!((user.shown(), &user.effects[..]), (Screen::Overview, &[][..]));
     assert!(!user.cluster.view().log.is_empty());
 }
@@ -281,7 +281,8 @@ fn the_demo_leaves_a_used_cluster_alone() {
         let mut demo = user.app.demo_beside(ClusterConfig::new(5));
         demo.update(ScreenEvent::Resize(LARGE.0, LARGE.1));
         assert!(
-            picture::text(&picture::of(&demo)).contains("Any key returns to your live cluster")
+            picture::text(&picture::of(&demo))
+                .contains("Any other key returns to your live cluster")
         );
         for (name, is_passed) in [("Space", false), ("Enter", false), ("p", true), ("C-c", true)] {
             let passed = user.app.return_from_demo(ScreenEvent::Key(key(name)));

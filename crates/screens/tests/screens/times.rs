@@ -181,8 +181,8 @@ fn every_screen_shows_the_selected_position() {
         user.press("$");
         command(&mut user, &format!("screen {}", screen.name().to_lowercase()));
         command(&mut user, "goto start");
-        (0..4).for_each(|_| drop(command(&mut user, "step")));
-        let stepped = user.text();
+        (0..3).for_each(|_| drop(command(&mut user, "step")));
+        let stepped = command(&mut user, "step");
         user.press("$");
         let jumped = command(&mut user, "goto #3");
         // Compare the rows above the prompt, whose text does not depend on the position.

@@ -6,6 +6,7 @@ use std::time::Duration;
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers, MouseButton, MouseEvent, MouseEventKind};
 use epaxos_core::observe::view::View;
 use epaxos_screens::app::App;
+use epaxos_screens::area::inner;
 use epaxos_screens::context::MonitorSettings;
 use epaxos_screens::effect::UiEffect;
 use epaxos_screens::render::render;
@@ -16,6 +17,7 @@ use epaxos_screens::theme::Theme;
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
 
 use super::picture;
 use super::scripted_cluster::ScriptedCluster;
@@ -156,6 +158,17 @@ impl User {
     /// Returns the screen as text, followed by its styles.
     pub fn picture(&self) -> String {
         picture::with_styles(&self.buffer())
+    }
+
+    /// Returns the rows within the frame of a visible pane.
+    pub fn rows_of(&self, pane: PaneId) -> Option<Vec<String>> {
+        let area = self.app.screens.layout(&self.app.context).pane(pane)?;
+        Some(self.rows_in(inner(area)))
+    }
+
+    pub fn rows_in(&self, area: Rect) -> Vec<String> {
+        let buffer = self.buffer();
+        area.rows().map(|row| row.positions().map(|at| buffer[at].symbol()).collect()).collect()
     }
 
     /// Returns the column and row of the first occurrence of a text on the screen.

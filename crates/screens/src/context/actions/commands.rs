@@ -25,7 +25,9 @@ impl Context {
             UiCommand::StepAll => self.submit(ScriptCommand::Step { count: StepCount::All }),
             UiCommand::Round => self.submit(ScriptCommand::Round),
             UiCommand::Play => self.play_or_stop(),
-            UiCommand::Faster | UiCommand::Slower => self.change_rate(command == UiCommand::Faster),
+            UiCommand::Faster | UiCommand::Slower => {
+                self.change_speed(command == UiCommand::Faster);
+            }
             UiCommand::Present => self.toggle_presentation(),
             UiCommand::Release => self.submit(ScriptCommand::Release { which: Vec::new() }),
             UiCommand::Wake => {
@@ -100,10 +102,13 @@ impl Context {
             UiCommand::HealAll => {
                 LinkId::all(self.replicas()).any(|link| is_faulty(conditions, link))
             }
-            UiCommand::PauseOrRun
-            | UiCommand::Play
-            | UiCommand::Faster
+            UiCommand::Faster | UiCommand::Slower if self.is_speed_of_cluster() => {
+                self.next_slow_motion(command == UiCommand::Faster).is_some()
+            }
+            UiCommand::Faster
             | UiCommand::Slower
+            | UiCommand::PauseOrRun
+            | UiCommand::Play
             | UiCommand::Present
             | UiCommand::CrashOrRestart
             | UiCommand::Observer

@@ -1,5 +1,5 @@
 //! The demo: a slow load, and now and then a conflict, a crash and a recovery, each with a sentence. It
-//! sends the commands that a person could type, and ends with the first key.
+//! sends the commands that a person could type, and ends with the first key that does not pause it.
 
 use std::time::Duration;
 
@@ -15,10 +15,23 @@ impl Context {
         self.demo = Some(Demo::default());
     }
 
-    /// Ends the demo, if it runs, and leaves a healthy and idle cluster.
-    pub(crate) fn end_demo(&mut self) {
-        let Some(demo) = self.demo.take() else { return };
+    /// Pauses the demo as it is, or lets it continue.
+    pub(crate) fn pause_or_resume_demo(&mut self) {
+        let Some(demo) = &mut self.demo else { return };
+        demo.is_paused = !demo.is_paused;
+        let line = if demo.is_paused { "pause" } else { "run" };
+        self.play_lines(&[line]);
+    }
+
+    /// Ends the demo, and returns whether it ran. It leaves a healthy and idle cluster, unless the user has
+    /// paused it to have a closer look.
+    pub(crate) fn end_demo(&mut self) -> bool {
+        let Some(demo) = self.demo.take() else { return false };
         self.play_lines(&["load off"]);
+        if demo.is_paused {
+            self.notify("the demo has ended; the paused cluster is yours", Severity::Plain);
+            return true;
+        }
         // A simulated message would take no time at all.
         if !self.settings.is_in_browser {
             self.play_lines(&["slow off"]);
@@ -28,11 +41,18 @@ impl Context {
         }
         self.selection.follow_again();
         self.notify("the demo has ended; the cluster is yours", Severity::Plain);
+        true
     }
 
     /// Begins the next scene if the present one is over.
     pub(super) fn advance_demo(&mut self, now: Duration) {
         let Some(mut demo) = self.demo.take() else { return };
+        let passed = now.saturating_sub(std::mem::replace(&mut demo.ticked, now));
+        if demo.is_paused {
+            demo.scene = demo.scene.map(|(scene, since)| (scene, since + passed));
+            self.demo = Some(demo);
+            return;
+        }
         let next = match demo.scene {
             None => Some(DemoScene::Load),
             Some((scene, since)) => self.scene_after(scene, now.saturating_sub(since), &demo),
@@ -101,25 +121,22 @@ impl Context {
         match scene {
             DemoScene::Load => {
                 if demo.round == 0 {
-                    self.play_lines(&[SLOW, LOAD, "put v 1 @R1"]);
+                    self.play_lines(&[SLOW, LOAD]);
                 }
+                self.play_lines(&["put v 1 @R1"]);
                 "Every replica leads commands. Without a conflict, one round trip commits them: the \
                  fast path."
                     .to_owned()
             }
             DemoScene::Conflict => {
-                self.play_lines(&[format!("put z 1 @{last}"), "put z 2 @R0".to_owned()]);
+                // The screen follows the last write, whose leader asks R0.
+                self.play_lines(&["put z 1 @R0".to_owned(), format!("put z 2 @{last}")]);
                 format!(
                     "R0 and {last} write z at once. A reply that names the other write costs a second \
                      round trip: the slow path."
                 )
             }
             DemoScene::Order => {
-                let mut row = self.view.replica(last).instances.row(last).rev();
-                let own = row.find(|(_, it)| it.payload.operations().any(|it| it.key() == "z"));
-                if let Some(id) = own.map(|(slot, _)| InstanceId::new(last, slot)) {
-                    self.selection.select_for_program(id);
-                }
                 "Dependencies, the arrows of the graph, give the two writes the same order in every log.".to_owned()
             }
             DemoScene::Proposal => {

@@ -1,7 +1,7 @@
 //! The end of the monitor, or of its cluster. Replicas in other processes continue without the monitor,
 //! under the conditions that it leaves behind.
 
-use crate::context::{Context, Severity, ShownCluster};
+use crate::context::{Context, Severity, ShownCluster, faults};
 use crate::effect::UiEffect;
 use epaxos_core::observe::count::counted;
 use epaxos_core::observe::network::NetworkConditions;
@@ -153,7 +153,11 @@ fn disturbance(view: &View) -> Option<String> {
     if conditions.is_open() {
         return None;
     }
-    let state = if conditions.paused { "the cluster stays paused" } else { "the faults remain" };
+    let state = match () {
+        () if conditions.paused => "the cluster stays paused",
+        () if faults::has_any(&conditions) => "the faults remain",
+        () => "the cluster stays in slow motion",
+    };
     Some(match view.in_flight.held().count() as u64 {
         0 => state.to_owned(),
         held => format!("{state}, with {}", counted(held, "held message")),

@@ -2,11 +2,10 @@
 
 use std::time::Duration;
 
-use crate::command::UiCommand;
 use crate::context::playback::{DEFAULT_RATE, PRESENTATION_RATE, RATES, rates};
 use crate::context::{Context, Navigation, Severity};
-use crate::keys::KeyContext;
 use epaxos_core::observe::log::EntryId;
+use epaxos_core::observe::slow_motion::SlowMotion;
 use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::script::words::DupTarget;
 use epaxos_protocol::id::ReplicaId;
@@ -22,13 +21,7 @@ impl Context {
         self.playback.on = !self.playback.on;
         self.playback.last = None;
         if self.playback.on {
-            let rate = self.playback.rate();
-            let key = |command| self.settings.keys.key(KeyContext::Normal, command);
-            let (slower, faster) = (key(UiCommand::Slower), key(UiCommand::Faster));
-            self.notify(
-                format!("playing at {rate}; {slower} and {faster} change the rate"),
-                Severity::Plain,
-            );
+            self.report_rate();
             if !self.view.conditions.paused && !self.has_next_step() {
                 self.submit(ScriptCommand::Pause);
             }
@@ -37,16 +30,53 @@ impl Context {
         }
     }
 
+    /// Whether the header shows a speed: that of the live cluster, or the rate of the playback.
+    pub(crate) fn shows_speed(&self) -> bool {
+        self.playback.on || self.is_speed_of_cluster()
+    }
+
+    /// Whether the speed on the screen is that of the live cluster. In the past and in a branch, messages
+    /// take no time.
+    pub(crate) fn is_speed_of_cluster(&self) -> bool {
+        let conditions = &self.view.conditions;
+        let is_live = self.timeline.replay.is_none() && !self.playback.on;
+        is_live && !(conditions.paused && conditions.slow.is_off())
+    }
+
+    /// Returns the next faster or slower motion of the live cluster, if there is one.
+    pub(super) fn next_slow_motion(&self, faster: bool) -> Option<SlowMotion> {
+        let now = self.view.conditions.slow.hop().unwrap_or_default();
+        // In a browser, a message at full speed would take no time at all.
+        let hops = &HOPS[usize::from(self.settings.is_in_browser)..];
+        let mut hops = hops.iter().map(|millis| Duration::from_millis(*millis));
+        let next = if faster { hops.rfind(|hop| *hop < now) } else { hops.find(|hop| *hop > now) };
+        next.filter(|_| !self.is_read_only()).map(SlowMotion::new)
+    }
+
+    /// Changes the speed that the header shows. Without one, it changes the rate of the next playback.
+    pub(super) fn change_speed(&mut self, faster: bool) {
+        if !self.is_speed_of_cluster() {
+            self.change_rate(faster);
+            self.report_rate();
+        } else if let Some(slow) = self.next_slow_motion(faster) {
+            self.feedback.message = None;
+            self.submit(ScriptCommand::Slow { duration: Some(slow) });
+        }
+    }
+
     /// Selects the next higher or lower rate.
-    pub(super) fn change_rate(&mut self, faster: bool) {
+    fn change_rate(&mut self, faster: bool) {
         let rate = self.playback.rate;
         self.playback.rate =
             if faster { (rate + 1).min(RATES.len() - 1) } else { rate.saturating_sub(1) };
-        self.report_rate();
     }
 
-    /// Sets the rate, in steps per second.
+    /// Sets the rate, in steps per second or as `faster` or `slower`.
     pub(super) fn set_rate(&mut self, steps: &str) -> Result<(), String> {
+        if let "faster" | "slower" = steps {
+            self.change_rate(steps == "faster");
+            return Ok(());
+        }
         let named = RATES.iter().position(|(.., name)| *name == steps);
         let known = rates().join(", ");
         let known = || format!("speed needs faster, slower, or steps per second: {known}");
@@ -97,7 +127,8 @@ impl Context {
         } else {
             self.playback.rate = DEFAULT_RATE;
         }
-        self.feedback.message = None;
+        // Answers and errors stay. A remark may be the sentence of a step, which the narration has too.
+        self.feedback.message.take_if(|(_, severity)| *severity == Severity::Plain);
     }
 
     /// Starts a new set of change marks if the command causes steps. Resumes following if the
@@ -149,6 +180,9 @@ impl Context {
         self.view.conditions.paused || self.timeline.replay.is_some()
     }
 }
+
+/// The times of a message through which the keys for the speed go, in milliseconds. 0 is full speed.
+const HOPS: [u64; 7] = [0, 100, 200, 400, 800, 1_600, 3_200];
 
 /// How early a tick may arrive.
 const TICK_TOLERANCE: Duration = Duration::from_millis(5);

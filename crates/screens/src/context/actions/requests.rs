@@ -1,9 +1,10 @@
 //! Sends commands to the cluster, and processes its reports.
 
 use crate::context::addressees::Addressees;
+use crate::context::doubts::Doubt;
 use crate::context::outage::Outage;
 use crate::context::{Context, Navigation, Severity, ShownCluster};
-use crate::prompt_command;
+use crate::{glossary, prompt_command};
 use epaxos_core::control::cluster::ProposalResult;
 use epaxos_core::control::load::is_of_load;
 use epaxos_core::control::request::Report;
@@ -16,13 +17,15 @@ use epaxos_core::observe::results::{ENTRIES_SHOWN, brief};
 use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::script::load::LoadWord;
 use epaxos_core::script::session;
-use epaxos_protocol::command::{Command, Outcome, text};
+use epaxos_protocol::command::{Outcome, text};
 use epaxos_protocol::event::Event;
+use epaxos_protocol::id::InstanceId;
 
 impl Context {
     /// Executes a script command on the displayed cluster: sends it to the live one, or executes it on
     /// a branch. Panes need not know which one is displayed.
     pub fn submit(&mut self, command: ScriptCommand) {
+        self.submitted.push(command.clone());
         // The help includes the commands of the screen, which the cluster does not know.
         if let ScriptCommand::Help { command } = &command {
             self.help(command.as_deref());
@@ -35,6 +38,7 @@ impl Context {
             return self.show_result(command.to_string(), output);
         }
         self.mark_step_start(&command);
+        self.await_proposal(&command);
         let live = self.timeline.replay.as_ref().and_then(|replay| replay.live());
         let ends_live_load =
             matches!(command, ScriptCommand::Load { rate: Some(LoadWord::Off), .. })
@@ -143,9 +147,7 @@ impl Context {
             let Some(Event::Proposed { instance, commands, .. }) = effect.event() else {
                 continue;
             };
-            if self.selection.follow || self.selection.instance.is_none() {
-                self.selection.instance = Some(*instance);
-            }
+            self.follow_proposal(*instance, commands);
             let answered = commands.iter().filter(|command| !is_of_load(&command.request));
             // The events of a request come before its result, so this one is of the oldest request.
             let oldest = self.requests.pending.keys().next();
@@ -153,14 +155,15 @@ impl Context {
                 self.requests.of_demo.extend(answered.map(|command| command.request.clone()));
                 continue;
             }
-            self.requests.recent_proposals.extend(answered.take(RECENT_PROPOSALS_MAX).cloned());
+            let answered = answered.take(RECENT_PROPOSALS_MAX).map(|it| (*instance, it.clone()));
+            self.requests.recent_proposals.extend(answered);
             while self.requests.recent_proposals.len() > RECENT_PROPOSALS_MAX {
                 self.requests.recent_proposals.pop_front();
             }
         }
     }
 
-    /// Lists all commands of the script language and of the screen, or explains one.
+    /// Lists all commands of the script language and of the screen, or explains one, or a term.
     fn help(&mut self, name: Option<&str>) {
         let keys = &self.settings.keys;
         let output = match name {
@@ -177,6 +180,9 @@ impl Context {
                 Some(mut lines) => {
                     lines.splice(0..0, ScriptCommand::explain(name).unwrap_or_default());
                     Ok(lines)
+                }
+                None if ScriptCommand::explain(name).is_none() && glossary::has(name) => {
+                    glossary::find(name)
                 }
                 None => session::help(Some(name)),
             },
@@ -218,8 +224,9 @@ impl Context {
             return;
         }
         let mut proposals = self.requests.recent_proposals.iter().rev();
-        let proposal = proposals.find(|command| command.request == answer.request);
-        let proposal = proposal.map(Command::to_string);
+        let proposal = proposals.find(|(_, command)| command.request == answer.request);
+        let instance = proposal.map(|(instance, _)| *instance);
+        let proposal = proposal.map(|(_, command)| command.to_string());
         // In a branch, a request can have the identifier of another one in the live cluster.
         let in_replay = self.timeline.replay.as_ref().and_then(|_| self.find_request(answer));
         let name = in_replay.or(proposal).unwrap_or_else(|| answer.request.to_string());
@@ -242,13 +249,45 @@ impl Context {
             }
             Ok(outcome) => self.notify(format!("{name} = {outcome}{source}"), Severity::Good),
             Err(error) => {
-                let error = format!("{name} failed: {error}{source}");
+                // A process may end before the monitor hears of its last proposal.
+                let error = if instance.is_some() || self.is_elsewhere() {
+                    format!("{name}: outcome unknown, it may still be executed: {error}{source}")
+                } else {
+                    format!("{name} failed: {error}{source}")
+                };
                 self.requests.outage = Some(Outage::of_answer(&error, &self.view));
                 self.notify(error, Severity::Bad);
+                if let Some(instance) = instance {
+                    self.doubt(answer, name, instance, is_simulated);
+                }
+            }
+        }
+    }
+
+    /// Remembers a command whose outcome is unknown.
+    fn doubt(&mut self, answer: &ProposalResult, name: String, id: InstanceId, is_simulated: bool) {
+        let (doubts, request) = (&mut self.requests.doubts, answer.request.clone());
+        let simulated_at = is_simulated.then_some(self.timeline.switches);
+        doubts.push_back(Doubt { request, name, instance: id, simulated_at });
+        if doubts.len() > DOUBTS_MAX {
+            doubts.pop_front();
+        }
+    }
+
+    /// Says what has become of the commands of the displayed cluster whose outcome was unknown.
+    pub(crate) fn report_fates(&mut self) {
+        let shown = self.timeline.replay.as_ref().map(|_| self.timeline.switches);
+        for doubt in std::mem::take(&mut self.requests.doubts) {
+            match (doubt.simulated_at == shown).then(|| doubt.fate(&self.view)).flatten() {
+                Some(fate) => self.notify(fate, Severity::Plain),
+                None => self.requests.doubts.push_back(doubt),
             }
         }
     }
 }
+
+/// How many commands with an unknown outcome are followed.
+const DOUBTS_MAX: usize = 16;
 
 /// How many of the latest log entries are searched for the proposal of an answer.
 const SEARCHED_ENTRIES: usize = 2_000;

@@ -262,6 +262,8 @@ impl Context {
         let sentence = sentence.map(|entry| epaxos_core::explain::sentence(&self.view, entry));
         let sentence = sentence.unwrap_or_else(|| "before the first step".to_owned());
         self.notify(sentence, Severity::Plain);
+        // The narration has this sentence already.
+        self.feedback.message.take_if(|_| self.settings.presenting);
         self.navigate(Navigation::LastStep);
     }
 

@@ -9,8 +9,8 @@ use ratatui::text::{Line, Span};
 use ratatui::widgets::{Block, BorderType, Clear, Paragraph};
 
 use crate::context::Context;
-use crate::draw::members;
 use crate::draw::phases::kind_style;
+use crate::draw::{dependencies, members};
 use crate::panes::cluster::attempts::{Attempt, Attempts, Round};
 use crate::panes::cluster::timers::Timers;
 use crate::text;
@@ -33,8 +33,7 @@ impl Card<'_> {
         let (cx, theme) = (self.cx, self.cx.theme());
         let (columns, rows) = (usize::from(area.width) - 2, usize::from(area.height) - 2);
         let (replica, state) = (cx.view.replica(self.id), self.state());
-        let featured = self.attempts.featured(&cx.view, self.id, cx.selection.instance);
-        let featured = featured.filter(|_| replica.is_available() && !replica.is_removed());
+        let featured = self.featured().filter(|_| replica.is_available() && !replica.is_removed());
         let featured = featured.and_then(|id| Some((id, replica.instance(id)?)));
         let (mut lines, mut border, mut below) = (Vec::new(), theme.dim(), self.timer(columns));
         if let Some((id, instance)) = featured {
@@ -46,7 +45,8 @@ impl Card<'_> {
                 Some(attempt) => self.quorums(attempt, columns, rows.max(1)),
                 None => vec![phase(id, instance, columns, cx)],
             };
-            let deps = text::cut(&format!("deps {}", instance.attributes.deps), columns - 1);
+            let deps = dependencies::listed(&cx.view, self.id, &instance.attributes.deps);
+            let deps = text::cut(&format!("deps {deps}"), columns - 1);
             lines.push(Line::styled(format!(" {deps}"), theme.dim()));
             border = if attempt.is_some() { theme.phase(instance.phase) } else { border };
             let path = instance.path.filter(|_| attempt.is_some());
@@ -63,6 +63,19 @@ impl Card<'_> {
         let block = block.title(name).title_bottom(below.unwrap_or_default());
         frame.render_widget(Clear, area);
         frame.render_widget(Paragraph::new(lines).block(block), area);
+    }
+
+    /// Returns the instance that the box shows. During a story, that is its subject, unless the replica leads
+    /// the rival. The commands of a load are only background.
+    fn featured(&self) -> Option<InstanceId> {
+        let (view, selected) = (&self.cx.view, self.cx.selection.instance);
+        let usual = || self.attempts.featured(view, self.id, selected);
+        let Some(story) = self.cx.running_story() else { return usual() };
+        let leads = |id: &InstanceId| self.attempts.of(view, self.id, *id).is_some();
+        let knows = |id: &InstanceId| view.replica(self.id).instance(*id).is_some();
+        let cast = || [story.id].into_iter().chain(story.rival);
+        let own = cast().find(leads).or_else(|| cast().find(knows));
+        own.or_else(|| usual().filter(|_| view.load.is_none()))
     }
 
     /// Returns why the replica does not simply work.
@@ -124,6 +137,13 @@ impl Card<'_> {
     )]
     fn timer(&self, columns: usize) -> Option<Line<'static>> {
         let (timer, left, share) = self.timers.of(self.id)?;
+        // Under a load, a timer runs at every moment. It matters only to a subject that has lost its leader.
+        let (view, story) = (&self.cx.view, self.cx.story());
+        let is_awaited =
+            |id: InstanceId| id == timer.instance && !view.replica(id.replica).is_available();
+        if view.load.is_some() && story.is_some_and(|story| !is_awaited(story.id)) {
+            return None;
+        }
         let left = self.cx.view.conditions.slow.in_real_time(left);
         let left = match left.as_secs() {
             0..2 => format!("{:.1}s ", left.as_secs_f64()),

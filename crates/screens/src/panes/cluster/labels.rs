@@ -19,8 +19,8 @@ pub(super) struct Label<'a> {
     pub cells: Rect,
 }
 
-/// Places the messages. In a crowd or in a small picture, they have signs in place of names. Among boxes,
-/// nothing covers anything else, and a message without any room is left out.
+/// Places the messages. In a crowd or in a small picture, they have signs in place of names. Those of the
+/// background are dots. Among boxes, nothing covers anything else, and a message without any room is left out.
 pub(super) fn of<'a>(
     map: &Map,
     markers: &'a [Marker],
@@ -29,8 +29,14 @@ pub(super) fn of<'a>(
 ) -> Vec<Label<'a>> {
     let mut taken: Vec<Rect> = map.replicas().collect();
     let has_names = (map.card.is_some() || map.area.width >= NAMES_WIDTH_MIN)
-        && markers.len() * CELLS_PER_NAME <= map.area.area() as usize;
+        && markers.iter().filter(|it| !it.is_background(cx)).count() * CELLS_PER_NAME
+            <= map.area.area() as usize;
     let place = |marker: &'a Marker| {
+        if marker.is_background(cx) {
+            let cells = map.cells(map.on(marker.link, marker.along), Size::new(1, 1));
+            let is_free = taken.iter().all(|other| !other.intersects(cells));
+            return is_free.then(|| Label { marker, text: DOT.to_owned(), cells });
+        }
         let free = |text: String, [x, y]: Point| {
             let size = Size::new(u16::try_from(text::width(&text)).ok()?, 1);
             let mut rows = [0.0, -1.0, 1.0].into_iter().map(|by| map.cells([x, y + by], size));
@@ -113,6 +119,9 @@ fn sign(kind: MessageKind) -> String {
     let name = kind.name();
     format!("{}{}", if name.ends_with("Reply") { '○' } else { '●' }, &name[..1])
 }
+
+/// A message of the background.
+const DOT: &str = "•";
 
 const SIGN: Size = Size::new(2, 1);
 

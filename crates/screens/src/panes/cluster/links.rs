@@ -1,6 +1,7 @@
 //! Draws the links and their cuts.
 
 use ratatui::Frame;
+use ratatui::layout::Position;
 use ratatui::style::{Color, Style};
 use ratatui::symbols;
 use ratatui::text::Line;
@@ -9,11 +10,18 @@ use ratatui::widgets::canvas::{self, Canvas};
 use crate::context::{Context, reach};
 use crate::draw::phases::kind_style;
 use crate::panes::cluster::map::Map;
+use crate::panes::cluster::places::between;
 use crate::panes::cluster::traffic::{Marker, cut_at};
 use epaxos_core::observe::links::LinkId;
 
 /// Draws the links. Those between the sides of a partition are absent, and any other cut breaks its link once.
-pub(super) fn render(frame: &mut Frame, map: &Map, markers: &[Marker], cx: &Context) {
+pub(super) fn render(
+    frame: &mut Frame,
+    map: &Map,
+    markers: &[Marker],
+    selected: Option<LinkId>,
+    cx: &Context,
+) {
     let (sides, cuts) = (reach::sides(&cx.view), &cx.view.conditions.cuts);
     let side = |id| sides.iter().position(|side| side.contains(id));
     let exists = |link: &LinkId| {
@@ -21,15 +29,23 @@ pub(super) fn render(frame: &mut Frame, map: &Map, markers: &[Marker], cx: &Cont
         is_used && side(link.from) == side(link.to)
     };
     let links: Vec<LinkId> = LinkId::all(map.points.len()).filter(exists).collect();
-    render_lines(frame, map, &links, markers, cx);
+    render_lines(frame, map, &links, markers, selected, cx);
     for link in links.into_iter().filter(|link| cuts.contains(link)) {
         map.put(frame, map.on(link, cut_at(link, cuts)), Line::styled("✗", cx.theme().bad()));
     }
 }
 
-/// Draws the links, and the trail of each message. Of many replicas, an idle link has no line.
-fn render_lines(frame: &mut Frame, map: &Map, links: &[LinkId], markers: &[Marker], cx: &Context) {
+/// Draws the links, and the trail of each message of the story. Of many replicas, an idle link has no line.
+fn render_lines(
+    frame: &mut Frame,
+    map: &Map,
+    links: &[LinkId],
+    markers: &[Marker],
+    selected: Option<LinkId>,
+    cx: &Context,
+) {
     let (view, cuts) = (&cx.view, &cx.view.conditions.cuts);
+    let markers: Vec<&Marker> = markers.iter().filter(|it| !it.is_background(cx)).collect();
     let (width, height) = (f64::from(map.area.width), f64::from(map.area.height));
     let line = |link, from: f64, to, style: Style| {
         let ([x1, y1], [x2, y2]) = (map.on(link, from.max(0.0)), map.on(link, to));
@@ -51,12 +67,37 @@ fn render_lines(frame: &mut Frame, map: &Map, links: &[LinkId], markers: &[Marke
                     context.draw(&line(*link, 0.0, end, cx.theme().faint()));
                 }
             }
-            for Marker { link, kind, along, .. } in markers {
+            if let Some(link) = selected {
+                context.draw(&line(link, 0.0, 1.0, cx.theme().accent()));
+            }
+            for Marker { link, kind, along, .. } in &markers {
                 context.draw(&line(*link, along - TRAIL, *along, kind_style(cx.theme(), *kind)));
             }
         });
     frame.render_widget(canvas, map.area);
 }
+
+/// Returns the link that passes nearest to a cell, if one touches it. The link need not have a line.
+pub(super) fn at(cell: Position, map: &Map, cx: &Context) -> Option<LinkId> {
+    let x = f64::from(cell.x) - f64::from(map.area.x) + 0.5;
+    let y = f64::from(cell.y) - f64::from(map.area.y) + 0.5;
+    let distance = |link: LinkId| {
+        let (from, to) = (map.point(link.from), map.point(link.to));
+        // A cell is twice as high as wide.
+        let way = [to[0] - from[0], 2.0 * (to[1] - from[1])];
+        let along = (x - from[0]) * way[0] + 2.0 * (y - from[1]) * way[1];
+        let share = along / way[0].hypot(way[1]).powi(2).max(f64::EPSILON);
+        let nearest = between(from, to, share.clamp(0.0, 1.0));
+        (x - nearest[0]).hypot(2.0 * (y - nearest[1]))
+    };
+    let is_used = |link: &LinkId| link.from < link.to && !cx.view.replica(link.to).is_removed();
+    let links = LinkId::all(map.points.len()).filter(is_used).map(|link| (distance(link), link));
+    let (distance, link) = links.min_by(|one, other| one.0.total_cmp(&other.0))?;
+    (distance <= REACH).then_some(link)
+}
+
+/// How far a click may be from a link, in columns.
+const REACH: f64 = 2.0;
 
 /// The most replicas whose links are all drawn.
 const MESH_MAX: usize = 5;

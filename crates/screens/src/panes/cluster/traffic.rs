@@ -48,6 +48,14 @@ impl Marker {
         let (kind, instance) = (envelope.message.kind(), envelope.message.instance());
         Self { id: envelope.id, link: LinkId::of(envelope), kind, instance, entry, along: 0.0 }
     }
+
+    /// Whether the message has no part in the story. A change of the members concerns every command.
+    /// The broadcast of the rival's decision would only cover the subject.
+    pub fn is_background(&self, cx: &Context) -> bool {
+        let Some(story) = cx.running_story() else { return false };
+        let is_of_rival = story.rival == Some(self.instance) && self.kind != MessageKind::Commit;
+        !(self.kind.is_change() || self.instance == story.id || is_of_rival)
+    }
 }
 
 impl MovingMessages {

@@ -2,12 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use crate::command::UiCommand;
 use crate::context::Context;
 use crate::context::faults::is_faulty;
 use crate::draw::reason;
-use crate::keys::KeyContext;
-use crate::panes::faults::keys::CONTEXT;
 use epaxos_core::observe::count::counted;
 use epaxos_core::observe::filter::Filter;
 use epaxos_core::observe::links::{Delay, LinkId};
@@ -61,14 +58,10 @@ fn of_link(cx: &Context, link: LinkId) -> String {
 fn replica(cx: &Context, id: ReplicaId) -> String {
     let replica = cx.view.replica(id);
     if !replica.up {
-        let key = cx.key(CONTEXT, UiCommand::CrashOrRestart);
-        return format!("{}; {key} restarts it.", reason::down(&cx.view, id));
+        return format!("{}.", reason::down(&cx.view, id));
     }
     let timer = match replica.timer {
-        Some((_, timer)) => {
-            let key = cx.key(KeyContext::Normal, UiCommand::Wake);
-            format!("next timer {timer}, {key} fires it")
-        }
+        Some((_, timer)) => format!("next timer {timer}"),
         None if cx.view.config.external => "its timers are unknown".to_owned(),
         None => "no timer".to_owned(),
     };

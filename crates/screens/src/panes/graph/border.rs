@@ -83,9 +83,15 @@ pub(super) fn render_footer(frame: &mut Frame, row: Rect, picture: &GraphPicture
         let legends = if picture.stubs.is_empty() { legends(picture, cx) } else { Vec::new() };
         Some((ends, legends.into_iter().find(|it| room(ends) >= Some(it.width()))))
     };
-    let Some((ends, middle)) = fitting(stubs).or_else(|| fitting(partial)).or_else(legend) else {
-        return;
-    };
+    let waiting = waiting(picture, cx);
+    // The list of dependencies stays whole, and the reason for the wait follows it.
+    let with_wait = stubs.iter().filter_map(|(_, stubs)| {
+        Some((true, stubs.spans.iter().cloned().chain([waiting.clone()?]).collect::<Line>()))
+    });
+    let alone = waiting.clone().filter(|_| picture.stubs.is_empty()).map(|it| (true, it.into()));
+    let with_wait = with_wait.chain(alone).collect();
+    let found = fitting(with_wait).or_else(|| fitting(stubs)).or_else(|| fitting(partial));
+    let Some((ends, middle)) = found.or_else(legend) else { return };
     let [left, right] = ends.clone().map(|it| Line::styled(it, cx.theme().dim()));
     let (start, end) = (left.width(), columns - right.width());
     let middle = middle.map(|it| (((columns - it.width()) / 2).clamp(start, end - it.width()), it));
@@ -95,6 +101,15 @@ pub(super) fn render_footer(frame: &mut Frame, row: Rect, picture: &GraphPicture
             frame.buffer_mut().set_line(row.x + column, row.y, &line, row.width - column);
         }
     }
+}
+
+/// Says which instance keeps the selected one from executing. It need not have an arrow: a replica cannot
+/// tell whether an undecided instance conflicts.
+fn waiting(picture: &GraphPicture, cx: &Context) -> Option<Span<'static>> {
+    let node = picture.selected_node()?;
+    let (at, _) = node.source.as_ref()?;
+    let awaited = cx.view.replica(*at).waits_for(node.id)?;
+    Some(Span::styled(format!(" {} waits for {awaited} to commit ", node.id), cx.theme().strong()))
 }
 
 /// Returns the forms of the numbers of instances outside the picture, the longest first. Each has a text
@@ -194,7 +209,7 @@ fn legends(picture: &GraphPicture, cx: &Context) -> Vec<Line<'static>> {
     };
     let mut legends = causes(picture, id, cx);
     legends.extend([
-        both(format!("{id} → what it waits for"), format!("what waits for it → {id}")),
+        both(format!("{id} → what it depends on"), format!("what depends on it → {id}")),
         both("→ dependency".to_owned(), "dependent →".to_owned()),
     ]);
     legends

@@ -7,13 +7,14 @@ use ratatui::Frame;
 use ratatui::layout::{Position, Rect};
 use ratatui::text::Line;
 
-use crate::command::Movement;
+use crate::command::{Movement, UiCommand};
 use crate::context::{Context, Severity};
-use crate::draw::{draw_lines, framed};
+use crate::draw::{draw_lines, framed, offers};
 use crate::graph::geometry::point;
 use crate::graph::order::InstanceOrder;
 use crate::graph::paint::{as_text, paint};
 use crate::graph::picture::{GraphPicture, PictureAnchor, PictureRequest, PlacedNode};
+use crate::offer::Offer;
 use crate::pane::Placement;
 use crate::panes::graph::border;
 use crate::text;
@@ -137,8 +138,8 @@ impl GraphDiagram {
         )
     }
 
-    /// Draws the picture and its frame. `key` opens and closes a ring.
-    pub fn render(&self, frame: &mut Frame, place: Placement, key: &str, cx: &Context) {
+    /// Draws the picture and its frame.
+    pub fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
         let theme = cx.theme();
         let picture = self.picture(size(place), cx);
         let observer = cx.selection.observer.filter(|_| !cx.view.config.external);
@@ -147,10 +148,12 @@ impl GraphDiagram {
         let is_told = paint(&picture, frame.buffer_mut(), area, theme, cx.settings.ascii);
         let title = format!("Dependencies{at}{}", border::component(&picture, is_told));
         let room = usize::from(place.area.width).saturating_sub(text::width(&title) + 7);
-        let is_offered = place.framed && !key.is_empty() && self.has_component(cx);
-        let offer =
-            is_offered.then(|| format!("{key} {}", if picture.is_ring { "lanes" } else { "ring" }));
-        framed(frame, place, theme, &title, &border::remark(&picture, offer, room));
+        let label = if picture.is_ring { "lanes" } else { "ring" };
+        let is_offered = place.framed && self.has_component(cx);
+        let offer = is_offered.then(|| cx.offer_in_pane(true, UiCommand::Open, label));
+        let remark = border::remark(&picture, offer.as_ref().map(Offer::text), room);
+        framed(frame, place, theme, &title, &remark);
+        offers::mark_in_title(frame, place.area, offer, cx);
         if picture.nodes.is_empty() {
             let lines = text::wrap(EMPTY, usize::from(area.width)).into_iter();
             draw_lines(frame, area, lines.map(|line| Line::styled(line, theme.dim())).collect());
@@ -175,4 +178,5 @@ fn above_or_below(picture: &GraphPicture, is_below: bool) -> Option<InstanceId> 
 }
 
 /// The text of a picture without nodes.
-const EMPTY: &str = "Each instance appears here, with an arrow to each conflict that it waits for.";
+const EMPTY: &str =
+    "Each instance appears here, with an arrow to each conflict that it depends on.";

@@ -3,28 +3,35 @@
 use std::ops::Range;
 
 use ratatui::Frame;
+use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
-use crate::command::UiCommand;
+use crate::area::split;
+use crate::command::{Movement, UiCommand};
 use crate::context::Context;
-use crate::draw::{draw_lines, framed, row_of};
+use crate::draw::{draw_lines, framed, offers, row_of};
 use crate::glyphs;
-use crate::keys::KeyContext;
+use crate::offer::{Offer, OfferAction};
 use crate::pane::Placement;
 use crate::panes::lesson::active::ActiveLesson;
-use crate::panes::lesson::list::{CONTEXT, LessonEntry, Lessons};
+use crate::panes::lesson::list::{LessonEntry, Lessons};
 use crate::text;
 use crate::text::cell;
 use epaxos_core::lesson::{LessonQuestion, LessonStep};
 use epaxos_core::observe::count::counted;
 
 /// The whole text of the pane.
+#[derive(Default)]
 pub(super) struct Page {
     pub lines: Vec<Line<'static>>,
     /// The lines of the question, with its choices and its explanation. They stay on the screen while
     /// the text above them scrolls.
     question: Range<usize>,
+    /// The lines of each choice of an open question, with the offer to choose it.
+    choices: Vec<(Range<usize>, Offer)>,
+    /// The offers that the text makes, each with the lines that contain it.
+    offers: Vec<(Range<usize>, Offer)>,
 }
 
 impl Page {
@@ -51,17 +58,42 @@ impl Page {
         self.lines.len().min(self.question.len() + 1 + text)
     }
 
-    /// Returns the lines that `height` rows show, from the line `offset` on.
-    fn visible(mut self, offset: usize, height: usize, style: Style) -> Vec<Line<'static>> {
+    /// Adds a sentence with offers.
+    fn offer(&mut self, sentence: &str, own: Vec<Offer>, columns: usize, style: Style) {
+        let start = self.lines.len();
+        self.lines.extend(wrapped(sentence, columns, style));
+        self.offers.extend(own.into_iter().map(|offer| (start..self.lines.len(), offer)));
+    }
+
+    /// Keeps the lines that `height` rows show, from the line `offset` on.
+    fn crop(&mut self, offset: usize, height: usize) {
         let scrolling = self.scrolling_rows(height);
         if scrolling < height && offset + height < self.question.end {
             // The empty line before the question does not count.
             let hidden = offset + scrolling..self.question.start;
-            let more = format!("↓ {}", counted(hidden.len() - 1, "more line"));
-            self.lines.splice(hidden, [Line::styled(more, style)]);
+            let more = scroll(&counted(hidden.len() - 1, "more line"));
+            self.remove(hidden.start + 1..hidden.end);
+            self.lines[hidden.start] = Line::raw(more.text());
+            self.offers.push((hidden.start..hidden.start + 1, more));
         }
-        self.lines.into_iter().skip(offset).take(height).collect()
+        self.remove(0..offset.min(self.lines.len()));
+        self.lines.truncate(height);
     }
+
+    /// Removes lines, and moves the later offers up.
+    fn remove(&mut self, lines: Range<usize>) {
+        let moved = |line: usize| line - (line.clamp(lines.start, lines.end) - lines.start);
+        for (own, _) in self.choices.iter_mut().chain(&mut self.offers) {
+            *own = moved(own.start)..moved(own.end);
+        }
+        self.lines.drain(lines);
+    }
+}
+
+/// Offers the next page of the text.
+fn scroll(label: &str) -> Offer {
+    let action = OfferAction::ExecuteInPane(UiCommand::Go(Movement::PageDown));
+    Offer::new(format!("↓ {label}"), Vec::new(), action)
 }
 
 /// Draws the pane.
@@ -74,13 +106,28 @@ pub(super) fn render(frame: &mut Frame, place: Placement, lessons: &Lessons, cx:
         None => ("Lessons".to_owned(), counted(lessons.entries.len(), "lesson")),
         Some(active) => (format!("Lesson {}", active.index + 1), standing(active)),
     };
-    let more = if below { "↓ more, " } else { "" };
-    let rows = framed(frame, place, cx.theme(), &title, &format!("{more}{remark}"));
+    let more = below.then(|| scroll("more"));
+    let remark = more.iter().map(Offer::text).chain([remark]).collect::<Vec<_>>().join(", ");
+    let rows = framed(frame, place, cx.theme(), &title, &remark);
+    offers::mark_in_title(frame, place.area, more, cx);
     if lessons.listing {
         let all = lessons.entries.len();
-        page.lines.drain(all.min(lessons.scroll.offset + list_rows(place))..all);
+        page.remove(all.min(lessons.scroll.offset + list_rows(place))..all);
     }
-    draw_lines(frame, rows, page.visible(lessons.scroll.offset, height, cx.theme().notable()));
+    page.crop(lessons.scroll.offset, height);
+    draw_lines(frame, rows, page.lines);
+    let cells = |lines: Range<usize>| {
+        rows.rows().take(lines.end).skip(lines.start).reduce(Rect::union).unwrap_or_default()
+    };
+    for (lines, offer) in page.offers {
+        offers::mark(frame, cells(lines), [offer], cx);
+    }
+    for (lines, offer) in page.choices {
+        let own = cells(lines);
+        // The letter follows the place of the mark.
+        frame.buffer_mut().set_style(split(own, 3).0, cx.theme().accent());
+        cx.offers.add(offer, own);
+    }
 }
 
 /// Returns how many lessons the list shows at once. It leaves room for the summary.
@@ -100,14 +147,13 @@ fn standing(active: &ActiveLesson) -> String {
 
 /// Returns the whole text, in lines of at most `columns`.
 pub(super) fn of(lessons: &Lessons, cx: &Context, columns: usize) -> Page {
-    let lines = match lessons.shown() {
+    match lessons.shown() {
         None => list(cx, lessons, columns),
         Some(active) => match active.step() {
-            Some(step) => return step_page(cx, active, step, columns),
+            Some(step) => step_page(cx, active, step, columns),
             None => end(cx, lessons, active, columns),
         },
-    };
-    Page { lines, question: 0..0 }
+    }
 }
 
 /// Breaks a text into lines of one style.
@@ -125,8 +171,9 @@ fn hanging(sign: &str, words: &str, columns: usize, style: Style) -> Vec<Line<'s
     lines.into_iter().enumerate().map(line).collect()
 }
 
-fn key(cx: &Context, command: UiCommand) -> String {
-    cx.key(CONTEXT, command)
+/// Only this pane binds the commands of a lesson, so they have no keys while another one has the focus.
+fn offer(cx: &Context, command: UiCommand, label: &str) -> Offer {
+    cx.offer_in_pane(true, command, label)
 }
 
 /// Returns a heading with the title of the lesson beside it, or below it if the line is too short.
@@ -154,29 +201,42 @@ fn step_page(cx: &Context, active: &ActiveLesson, step: &LessonStep, columns: us
     }
     lines.extend(done(cx, active, columns));
     let start = lines.len() + 1;
+    let mut page = Page { lines, ..Page::default() };
     if let Some((question, answered)) = active.question() {
-        lines.push(Line::default());
-        lines.extend(wrapped(&question.text, columns, theme.strong()));
-        lines.extend(choices(cx, question, answered, columns));
+        page.lines.push(Line::default());
+        page.lines.extend(wrapped(&question.text, columns, theme.strong()));
+        add_choices(&mut page, cx, question, answered, columns);
     }
-    let question = start..lines.len().max(start);
-    let on = key(cx, UiCommand::NextPart);
-    // The first step has no previous one.
-    let back = match active.page {
-        0 => String::new(),
-        _ => format!("   {} back", key(cx, UiCommand::PreviousPart)),
-    };
-    let leads = match active.question() {
+    page.question = start..page.lines.len().max(start);
+    let (advice, on) = match active.question() {
         _ if !cx.timeline.is_in_lesson() => {
-            let name = &cx.timeline.branch().name;
-            format!("You are on your own branch, {name}. {on} returns to the lesson.")
+            let advice = format!("You are on your own branch, {}.", cx.timeline.branch().name);
+            (advice, Some(offer(cx, UiCommand::NextPart, "back to the lesson")))
         }
-        Some((_, None)) => format!("Press a letter to answer.{back}"),
-        _ => format!("{on} continue{back}"),
+        Some((_, None)) => (how_to_answer(cx).to_owned(), None),
+        _ => (String::new(), Some(offer(cx, UiCommand::NextPart, "continue"))),
     };
-    lines.push(Line::default());
-    lines.extend(wrapped(&leads, columns, theme.dim()));
-    Page { lines, question }
+    let has_previous = active.page > 0 && cx.timeline.is_in_lesson();
+    let back = has_previous.then(|| offer(cx, UiCommand::PreviousPart, "back"));
+    let own: Vec<Offer> = on.into_iter().chain(back).collect();
+    let sentence = format!("{advice}  {}", offers::joined(&own));
+    page.lines.push(Line::default());
+    if text::width(&sentence) <= columns {
+        page.offer(sentence.trim(), own, columns, theme.dim());
+    } else {
+        // A line break must not split an offer.
+        page.offer(&advice, Vec::new(), columns, theme.dim());
+        page.offer(&offers::joined(&own), own, columns, theme.dim());
+    }
+    page
+}
+
+/// The letters answer only while this pane has the keys.
+fn how_to_answer(cx: &Context) -> &'static str {
+    match offer(cx, UiCommand::Answer(0), "").keys.len() {
+        1 => "Click a choice, or press its letter.",
+        _ => "Click a choice.",
+    }
 }
 
 /// Returns the commands of a step with their output. Commands without output share a line.
@@ -207,23 +267,28 @@ fn done(cx: &Context, active: &ActiveLesson, columns: usize) -> Vec<Line<'static
     lines
 }
 
-/// Returns the choices. After an answer, it marks the right ones and adds the explanation.
-fn choices(
+/// Adds the choices. After an answer, it marks the right ones and adds the explanation.
+fn add_choices(
+    page: &mut Page,
     cx: &Context,
     question: &LessonQuestion,
     answered: Option<usize>,
     columns: usize,
-) -> Vec<Line<'static>> {
-    let theme = cx.theme();
-    let mut lines = Vec::new();
-    for ((index, choice), letter) in question.choices.iter().enumerate().zip('a'..) {
+) {
+    let (theme, lines) = (cx.theme(), &mut page.lines);
+    for ((index, choice), letter) in (0..=u8::MAX).zip(&question.choices).zip('a'..) {
         let (mark, style) = match answered {
             None => (" ", theme.text()),
             Some(_) if choice.right => ("✓", theme.good()),
-            Some(chosen) if chosen == index => ("✗", theme.bad()),
+            Some(chosen) if chosen == usize::from(index) => ("✗", theme.bad()),
             Some(_) => (" ", theme.dim()),
         };
+        let start = lines.len();
         lines.extend(hanging(&format!("{mark} {letter}  "), &choice.text, columns, style));
+        let answer = UiCommand::Answer(index);
+        if answered.is_none() && UiCommand::all().any(|it| it == answer) {
+            page.choices.push((start..lines.len(), offer(cx, answer, &choice.text)));
+        }
     }
     if let Some(chosen) = answered {
         let right = question.choices.get(chosen).is_some_and(|choice| choice.right);
@@ -232,16 +297,10 @@ fn choices(
         lines.push(Line::default());
         lines.extend(wrapped(&format!("{word}{}", question.explanation), columns, style));
     }
-    lines
 }
 
 /// Returns the last page: the score and the answers.
-fn end(
-    cx: &Context,
-    lessons: &Lessons,
-    active: &ActiveLesson,
-    columns: usize,
-) -> Vec<Line<'static>> {
+fn end(cx: &Context, lessons: &Lessons, active: &ActiveLesson, columns: usize) -> Page {
     let theme = cx.theme();
     let questions = active.lesson.questions();
     let score = format!("The end. Your score: {} of {questions}", active.score());
@@ -258,25 +317,28 @@ fn end(
         lines.extend(hanging(mark, &question.text, columns, style));
     }
     lines.push(Line::default());
-    let (on, back) = (key(cx, UiCommand::NextPart), key(cx, UiCommand::PreviousPart));
-    let all = key(cx, UiCommand::Lessons);
-    let next = match lessons.entries.get(active.index + 1) {
-        Some(next) => format!("{on} starts the next lesson: {}.", next.lesson.title),
-        None => format!("{on} lists all lessons."),
+    let mut page = Page { lines, ..Page::default() };
+    let (label, title) = match lessons.entries.get(active.index + 1) {
+        Some(next) => ("starts the next lesson", format!(": {}", next.lesson.title)),
+        None => ("lists all lessons", String::new()),
     };
-    lines.extend(wrapped(&next, columns, theme.text()));
+    let on = offer(cx, UiCommand::NextPart, label);
+    page.offer(&format!("{}{title}.", on.text()), vec![on], columns, theme.text());
     if let Some(way_back) = cx.way_back {
-        let (now, cluster) = (cx.key(KeyContext::Normal, UiCommand::Now), way_back.name());
-        lines.extend(wrapped(&format!("{now} goes to {cluster}."), columns, theme.text()));
+        let home = cx.offer(UiCommand::Now, format!("goes to {}", way_back.name()));
+        page.offer(&format!("{}.", home.text()), vec![home], columns, theme.text());
     }
-    lines.push(Line::default());
-    let leads = format!("{back} back   {all} all lessons");
-    lines.extend(wrapped(&leads, columns, theme.dim()));
-    lines
+    page.lines.push(Line::default());
+    let own = vec![
+        offer(cx, UiCommand::PreviousPart, "back"),
+        offer(cx, UiCommand::Lessons, "all lessons"),
+    ];
+    page.offer(&offers::joined(&own), own, columns, theme.dim());
+    page
 }
 
 /// Returns the list of lessons, with a summary of the selected one.
-fn list(cx: &Context, lessons: &Lessons, columns: usize) -> Vec<Line<'static>> {
+fn list(cx: &Context, lessons: &Lessons, columns: usize) -> Page {
     let theme = cx.theme();
     let row = |(index, entry): (usize, &LessonEntry)| {
         let selected = index == lessons.place.selected;
@@ -297,7 +359,8 @@ fn list(cx: &Context, lessons: &Lessons, columns: usize) -> Vec<Line<'static>> {
         lines.extend(wrapped(&entry.lesson.about, columns, theme.text()));
     }
     lines.push(Line::default());
-    let leads = format!("{} starts it", key(cx, UiCommand::NextPart));
-    lines.extend(wrapped(&leads, columns, theme.dim()));
-    lines
+    let (mut page, start) =
+        (Page { lines, ..Page::default() }, offer(cx, UiCommand::NextPart, "starts it"));
+    page.offer(&start.text(), vec![start], columns, theme.dim());
+    page
 }

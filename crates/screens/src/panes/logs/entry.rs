@@ -58,8 +58,9 @@ impl<'a> Form<'a> {
             cx.selection.instance == Some(id) && cx.view.epoch_of(id).is_none_or(|it| it == epoch);
         let phase = theme.phase(known.phase);
         let is_marked = self.conflicts.is_marked(id, known);
+        // In this pane, the colours of text stand for phases.
         let (name, words) = match (known.phase == Phase::Executed && !is_selected, is_marked) {
-            (true, true) => (theme.notable(), theme.notable()),
+            (true, true) => (theme.text(), theme.text()),
             (true, false) => (theme.dim(), theme.text()),
             (false, _) => (phase, phase),
         };
@@ -69,7 +70,7 @@ impl<'a> Form<'a> {
         let next = cx.view.epochs().find(|it| it.number == epoch + 1);
         let mark = match next {
             Some(next) if !next.cut().contains(id) => whole("×", 1, theme.membership()),
-            _ if is_marked => whole(MARK, 1, theme.notable()),
+            _ if is_marked => whole(MARK, 1, theme.strong()),
             _ => whole(if is_selected { glyphs::SELECTED } else { " " }, 1, theme.accent()),
         };
         let [first, more] = command(&known.payload, self.is_short);

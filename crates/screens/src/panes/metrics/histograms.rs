@@ -8,6 +8,7 @@ use crate::text::{self, cell, number};
 use crate::theme::Theme;
 use epaxos_core::observe::count::noun;
 use epaxos_core::observe::counters::Counters;
+use epaxos_protocol::instance::Path;
 
 /// Returns the table. Only its leader measures a command, so the latencies are those of all replicas.
 /// Every replica executes each component, so the sizes are those of one replica.
@@ -31,6 +32,8 @@ pub fn lines(cx: &Context, total: &Counters) -> Vec<Line<'static>> {
     let mut lines = vec![
         Line::from(heading),
         latency("commit latency", &total.commit_latency),
+        latency("  fast path", &total.commit_latency_by_path[Path::Fast as usize]),
+        latency("  slow path", &total.commit_latency_by_path[Path::Slow as usize]),
         latency("execute latency", &total.execute_latency),
         row(theme, "component size", &sizes, &noun(&sizes.len(), "component"), Some("instances")),
         row(theme, "chain depth", chain_depth, &steps, Some("components")),
@@ -40,7 +43,7 @@ pub fn lines(cx: &Context, total: &Counters) -> Vec<Line<'static>> {
         let why = format!(" {}: the clocks stood still, as in a pause", noun(&untimed, "command"));
         let count = number(&text::brief(untimed, COUNT), COUNT, theme.text());
         lines.insert(
-            3,
+            5,
             Line::from(vec![
                 cell("untimed", NAME, theme.text()),
                 count,

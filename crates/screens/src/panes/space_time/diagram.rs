@@ -153,6 +153,7 @@ impl Diagram<'_> {
         }
         let by = match flight.held {
             Some(HeldBy::Rule) => "rule",
+            Some(HeldBy::Delay(_)) if self.cx.view.conditions.is_only_slowed(envelope) => "slow",
             Some(HeldBy::Delay(_)) => "late",
             Some(HeldBy::Pause) => "held",
             None => "",

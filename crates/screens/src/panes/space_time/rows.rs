@@ -254,15 +254,11 @@ impl SpaceTime {
     pub fn move_by(&mut self, by: isize) {
         let length = self.rows.len() + self.flights.len();
         let mut place = self.place();
-        // A jump to the end stops at the last event first, and reaches the messages in flight from
+        // A jump to the end follows the last event first, and reaches the messages in flight from
         // there.
-        let events = if by == isize::MAX && place.selected + 1 < self.rows.len() {
-            self.rows.len()
-        } else {
-            length
-        };
+        let events = if by == isize::MAX && !self.follow { self.rows.len() } else { length };
         place.go(by, events);
-        self.follow = place.selected + 1 == self.rows.len() && by > 0;
+        self.follow = place.selected + 1 == self.rows.len().max(1) && by > 0;
         self.follow_suspended = false;
         self.set_selected(place.selected);
     }

@@ -1,0 +1,69 @@
+//! Performs the offers that the user clicks, and says which command each click stands for.
+
+use ratatui::layout::Position;
+
+use crate::app::{App, Mode};
+use crate::command::UiCommand;
+use crate::context::Severity;
+use crate::offer::{Offer, OfferAction};
+use crate::prompt_command::PromptLine;
+
+impl App {
+    /// Performs an offer. On a cluster in other processes, one that writes or breaks something needs a
+    /// second click.
+    pub(crate) fn accept(&mut self, offer: &Offer) {
+        let lines: Vec<PromptLine> = match &offer.action {
+            OfferAction::Type(lines) => {
+                lines.iter().filter_map(|it| self.parse(it).ok()?).collect()
+            }
+            _ => Vec::new(),
+        };
+        let changes = |line: &_| matches!(line, PromptLine::Cluster(it) if !it.is_read_only());
+        let is_harmful =
+            lines.iter().any(changes) || offer.command() == Some(UiCommand::CrashOrRestart);
+        let is_live = self.context.timeline.replay.is_none();
+        let is_confirmed = self.guard.asked_about_click.take().as_ref() == Some(offer);
+        if is_harmful && is_live && self.context.is_elsewhere() && !is_confirmed {
+            self.guard.asked_about_click = Some(offer.clone());
+            let question = "the cluster runs in other processes; click again to go ahead";
+            return self.context.notify(question, Severity::Bad);
+        }
+        match &offer.action {
+            OfferAction::Execute(command) => self.execute_clicked(*command),
+            OfferAction::ExecuteInPane(command) => {
+                self.mode = Mode::Normal;
+                self.screens.focus_at(Position::new(offer.area.x, offer.area.y), &self.context);
+                self.settle();
+                self.execute_clicked(*command);
+            }
+            OfferAction::Type(typed) => {
+                self.execute_lines(lines);
+                self.echo(typed);
+            }
+        }
+    }
+
+    /// Executes the command of a click.
+    pub(crate) fn execute_clicked(&mut self, command: UiCommand) {
+        self.execute(command);
+        // Nobody would type the commands that edit a line or move in a list.
+        if !self.echo_submitted() && !command.leads_to_a_line() {
+            self.echoed = Some(command.name().to_owned());
+        }
+    }
+
+    /// Shows the script commands that the present click has caused. Returns whether there are any.
+    pub(crate) fn echo_submitted(&mut self) -> bool {
+        let lines: Vec<String> = self.context.submitted.iter().map(ToString::to_string).collect();
+        self.echo(&lines);
+        !lines.is_empty()
+    }
+
+    /// Shows the lines that a click stands for, and adds them to the history.
+    fn echo(&mut self, lines: &[String]) {
+        for line in lines {
+            self.prompt.remember(line);
+        }
+        self.echoed = (!lines.is_empty()).then(|| lines.join("; "));
+    }
+}

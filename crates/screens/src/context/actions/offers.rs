@@ -1,0 +1,30 @@
+//! Creates offers, with the keys that perform them at the moment.
+
+use crate::command::UiCommand;
+use crate::context::Context;
+use crate::context::key_route::KeyHolder;
+use crate::keys::KeyContext;
+use crate::offer::{Offer, OfferAction};
+
+impl Context {
+    /// Returns the offer of a command.
+    pub(crate) fn offer(&self, command: UiCommand, label: impl Into<String>) -> Offer {
+        let keys = self.key_route.keys_for(command, &self.settings);
+        Offer::new(label, keys, OfferAction::Execute(command))
+    }
+
+    /// Returns the offer of a command that acts on the pane that draws it. The keys reach only the
+    /// focused pane, and none behind a window.
+    pub(crate) fn offer_in_pane(
+        &self,
+        is_focused: bool,
+        command: UiCommand,
+        label: impl Into<String>,
+    ) -> Offer {
+        let is_covered =
+            matches!(self.key_route.holder, KeyHolder::Other(it) if it != KeyContext::Prompt);
+        let Offer { label, keys, .. } = self.offer(command, label);
+        let keys = if is_focused && !is_covered { keys } else { Vec::new() };
+        Offer::new(label, keys, OfferAction::ExecuteInPane(command))
+    }
+}

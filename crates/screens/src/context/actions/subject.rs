@@ -1,0 +1,71 @@
+//! Chooses the subject while the cluster runs: the user's selection, else the command that they typed last,
+//! else one that the monitor picks.
+
+use crate::context::Context;
+use crate::story::Story;
+use epaxos_core::control::load::is_of_load;
+use epaxos_core::script::grammar::{BatchWord, ScriptCommand};
+use epaxos_protocol::command::Command;
+use epaxos_protocol::id::InstanceId;
+
+impl Context {
+    /// Returns the story of the selected instance. `None` while the cluster stands still, since each step
+    /// then has a sentence of its own.
+    pub(crate) fn story(&self) -> Option<&Story> {
+        self.subject.story.as_ref()
+    }
+
+    /// Returns the story, if the cluster keeps changing without the user: in slow motion, under a load, or
+    /// through other clients.
+    pub(crate) fn running_story(&self) -> Option<&Story> {
+        let has_clients = self.view.load.is_some() || self.is_elsewhere() && self.subject.is_picked;
+        self.story().filter(|_| has_clients || !self.view.conditions.slow.is_off())
+    }
+
+    /// Remembers a proposal of the user, which will be the next subject.
+    pub(super) fn await_proposal(&mut self, command: &ScriptCommand) {
+        let proposal = match command {
+            ScriptCommand::Batch { parts } => parts.iter().find_map(|part| match part {
+                BatchWord::Operation(first) => Some(first.clone()),
+                BatchWord::At(_) => None,
+            }),
+            command => command.proposal().map(|(proposal, _)| proposal),
+        };
+        if let Some(proposal) = proposal {
+            self.subject.awaited = Some(proposal.operation);
+        }
+    }
+
+    /// Selects a new instance, if it is the user's. Without a time to read, the selection follows all.
+    pub(super) fn follow_proposal(&mut self, id: InstanceId, commands: &[Command]) {
+        let is_awaited = |awaited: &mut _| {
+            commands.iter().any(|it| it.operation == *awaited && !is_of_load(&it.request))
+        };
+        let is_typed = self.subject.awaited.take_if(is_awaited).is_some();
+        let is_next = if self.selection.follow {
+            is_typed || self.clock.is_none() || self.stands_still()
+        } else {
+            self.selection.instance.is_none()
+        };
+        if is_next {
+            (self.selection.instance, self.subject.is_picked) = (Some(id), false);
+        }
+    }
+
+    /// Continues the story, and begins the next one when it is due.
+    pub(crate) fn sync_subject(&mut self) {
+        if self.stands_still() {
+            return self.subject.rest(&self.view);
+        }
+        let now = self.clock.unwrap_or_default();
+        let mut has_changed = self.subject.tell(&self.view, self.selection.instance, now);
+        if self.selection.follow
+            && self.clock.is_some()
+            && let Some(next) = self.subject.successor(&self.view, now)
+        {
+            (self.selection.instance, self.subject.is_picked) = (Some(next), true);
+            has_changed |= self.subject.tell(&self.view, Some(next), now);
+        }
+        self.feedback.revision += u64::from(has_changed);
+    }
+}

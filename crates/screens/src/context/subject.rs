@@ -1,0 +1,145 @@
+//! The subject: the one instance that all panes show while the cluster runs. A person reads about four words
+//! a second, so the subject stays until its story is told and read.
+
+use std::time::Duration;
+
+use crate::story::{Story, StoryLine, rival, stall};
+use epaxos_core::observe::log::EntryId;
+use epaxos_core::observe::view::View;
+use epaxos_protocol::command::Operation;
+use epaxos_protocol::event::Event;
+use epaxos_protocol::id::InstanceId;
+use epaxos_protocol::instance::{Path, Phase};
+
+/// The story of the selected instance, and the time for the next one.
+#[derive(Debug, Default)]
+pub(crate) struct Subject {
+    /// `None` while the cluster stands still.
+    pub story: Option<Story>,
+    /// The operation that the user has submitted last, until a replica proposes it.
+    pub awaited: Option<Operation>,
+    /// Whether the monitor has picked the subject.
+    pub is_picked: bool,
+    /// The story without the reason for a stall, and the version of the view that it describes.
+    told: Option<(Story, u64)>,
+    /// When the story began, and when its last turning point appeared.
+    began: Duration,
+    turned: Duration,
+    is_stalled: bool,
+    /// The first step that may bring the next subject.
+    unread: EntryId,
+}
+
+impl Subject {
+    /// Forgets the story.
+    pub fn rest(&mut self, view: &View) {
+        let awaited = self.awaited.take();
+        *self = Self { awaited, unread: view.log.len(), ..Self::default() };
+    }
+
+    /// Brings the story of an instance up to date. Returns whether it has changed.
+    pub fn tell(&mut self, view: &View, id: Option<InstanceId>, now: Duration) -> bool {
+        let before = self.told.take().filter(|(story, _)| Some(story.id) == id);
+        let is_fresh = before.as_ref().is_some_and(|(_, version)| *version == view.version);
+        let before = before.map(|(story, _)| story);
+        let rival = before.as_ref().and_then(|story| story.rival);
+        // Under a load, the replicas may truncate the instance before its story is read.
+        let fresh = id.filter(|_| !is_fresh).and_then(|id| Story::of(view, id, rival));
+        let is_gone = !is_fresh && fresh.is_none();
+        let kept = before.clone().filter(|it| is_fresh || view.load.is_some() || it.is_over);
+        let Some(mut story) = fresh.or(kept) else { return self.story.take().is_some() };
+        story.is_over |= is_gone;
+        if before.is_none() {
+            (self.began, self.unread) = (now, view.log.len());
+        }
+        if before.is_none_or(|before| before.lines != story.lines) {
+            self.turned = now;
+        }
+        self.told = Some((story.clone(), view.version));
+        self.is_stalled = !story.is_over && now >= self.stalls_at(view);
+        if self.is_stalled {
+            story.lines.push(StoryLine { text: stall::reason(view, story.id), is_reason: true });
+        }
+        self.story.replace(story) != self.story
+    }
+
+    /// Returns the next subject, if the present one has been read and another one is worth telling.
+    pub fn successor(&self, view: &View, now: Duration) -> Option<InstanceId> {
+        let due = self.read_at(view).filter(|due| now >= *due)?;
+        let present = self.story.as_ref().map(|story| story.id);
+        let first = self.unread.max(view.log.len().saturating_sub(STEPS_MAX));
+        let steps = (first..view.log.len()).rev().filter_map(|step| view.log.get(step));
+        let begun = steps.flat_map(|entry| entry.events()).filter_map(|event| match event {
+            Event::Proposed { instance, .. } | Event::Recovering { instance, .. } => {
+                Some(*instance)
+            }
+            _ => None,
+        });
+        let candidates = begun.filter(|id| Some(*id) != present).take(CANDIDATES_MAX);
+        let rated = candidates.filter_map(|id| Some((Appeal::of(view, id)?, id)));
+        // Of equals, the newest comes first.
+        let (appeal, id) = rated.min_by_key(|(appeal, _)| std::cmp::Reverse(*appeal))?;
+        let may_wait = view.load.is_some() && present.is_some() && now < due + PATIENCE;
+        (appeal.is_recovered || appeal.is_timely && appeal.conflicts || !may_wait).then_some(id)
+    }
+
+    /// Returns when the next turning point is overdue.
+    fn stalls_at(&self, view: &View) -> Duration {
+        let hop = view.conditions.slow.hop().unwrap_or_default();
+        self.turned.saturating_add(STALL).saturating_add(hop.saturating_mul(2))
+    }
+
+    /// Returns when a person has read the story. `None` while it goes on.
+    fn read_at(&self, view: &View) -> Option<Duration> {
+        let Some(story) = &self.story else { return Some(Duration::ZERO) };
+        let last = match (story.is_over, self.is_stalled) {
+            (true, _) => self.turned,
+            (false, true) => self.stalls_at(view),
+            (false, false) => return None,
+        };
+        let lines = u32::try_from(story.lines.len()).unwrap_or(u32::MAX);
+        Some((self.began + LINE * lines).max(last + LINGER))
+    }
+}
+
+/// What makes an instance a good subject, the most important property first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Appeal {
+    is_recovered: bool,
+    /// Whether it has just begun. If messages are too fast for the eye, whether it has ended.
+    is_timely: bool,
+    conflicts: bool,
+}
+
+impl Appeal {
+    fn of(view: &View, id: InstanceId) -> Option<Self> {
+        let known = view.best_known(id)?;
+        let phase =
+            if view.conditions.slow.is_off() { Phase::Executed } else { Phase::PreAccepted };
+        let mut ballots = view.instance(id).into_iter().flatten().map(|it| it.ballot);
+        Some(Self {
+            is_recovered: ballots.any(|ballot| !ballot.is_initial()),
+            is_timely: known.phase == phase,
+            conflicts: match known.path {
+                Some(path) => path == Path::Slow,
+                None => rival::of(view, id).is_some(),
+            },
+        })
+    }
+}
+
+/// The time to read one sentence.
+const LINE: Duration = Duration::from_secs(2);
+
+/// How long a story stays after its last sentence, at least.
+const LINGER: Duration = Duration::from_secs(3);
+
+/// How much longer than a round trip a story may take for its next turning point.
+const STALL: Duration = Duration::from_secs(2);
+
+/// How long the monitor waits for a conflict under a load, before it takes any instance.
+const PATIENCE: Duration = Duration::from_secs(3);
+
+/// The most steps, and the most instances in them, among which the next subject is chosen.
+const STEPS_MAX: u64 = 500;
+const CANDIDATES_MAX: usize = 16;

@@ -1,0 +1,122 @@
+//! What the selected replica, message or link offers, and what a person can try next.
+
+use crate::command::UiCommand;
+use crate::context::Context;
+use crate::draw::{situation, welcome};
+use crate::glyphs;
+use crate::offer::{Offer, Thing};
+use epaxos_core::control::pending_input::PendingInput;
+use epaxos_core::observe::links::LinkId;
+use epaxos_core::observe::view::View;
+use epaxos_protocol::command::Operation;
+use epaxos_protocol::id::ReplicaId;
+
+/// Returns the name of a thing, and its offers. The keys are those of the pane that has selected it.
+pub fn offers(thing: Thing, cx: &Context) -> (String, Vec<Offer>) {
+    match thing {
+        Thing::Replica(id) => (id.to_string(), of_replica(id, cx)),
+        Thing::Input(PendingInput::Wake(id)) => {
+            (id.to_string(), vec![cx.offer(UiCommand::Open, "fire the timer")])
+        }
+        Thing::Input(PendingInput::Deliver(id)) => {
+            let offers = vec![
+                cx.offer(UiCommand::Open, "deliver"),
+                cx.offer(UiCommand::Drop, "drop"),
+                cx.offer(UiCommand::Duplicate, "duplicate"),
+                Offer::typed("why", [format!("why {id}")]),
+            ];
+            (id.to_string(), offers)
+        }
+        Thing::Link(link) => (format!("link {} {}", link.from, link.to), of_link(link, cx)),
+    }
+}
+
+/// The row of these offers ends at the edge of the screen. The timer comes and goes, so it stands first,
+/// where it moves no other offer.
+fn of_replica(id: ReplicaId, cx: &Context) -> Vec<Offer> {
+    let replica = cx.view.replica(id);
+    if replica.is_removed() || replica.unreachable.is_some() {
+        return Vec::new();
+    }
+    if !replica.up {
+        return vec![cx.offer(UiCommand::CrashOrRestart, "restart")];
+    }
+    let has_timer = replica.timer.is_some() && (cx.view.load.is_none() || cx.stands_still());
+    let mut offers = Vec::from_iter(has_timer.then(|| cx.offer(UiCommand::Wake, "fire timer")));
+    if replica.serves(id) {
+        let value = next_value(&cx.view);
+        offers.push(Offer::typed("write", [format!("put {KEY} {value} @{id}")]));
+        offers.push(Offer::typed("read", [format!("get {KEY} @{id}")]));
+        offers.extend(conflict(id, value, cx));
+    }
+    offers.push(cx.offer(UiCommand::CrashOrRestart, "crash"));
+    offers
+}
+
+/// Offers two writes at once: at a replica, and at the first one that it asks. Their messages must take
+/// time, or the first would commit before the second begins.
+fn conflict(id: ReplicaId, value: u64, cx: &Context) -> Option<Offer> {
+    let view = &cx.view;
+    let other = id.successors(view.replicas.len()).find(|it| view.replica(*it).serves(*it))?;
+    let brake = match () {
+        () if view.conditions.paused => None,
+        () if cx.timeline.replay.is_some() => Some("pause"),
+        () => (!view.conditions.delays_any()).then_some("slow"),
+    };
+    // The last write is the one that the screen follows.
+    let writes = [(value, other), (value.saturating_add(1), id)];
+    let writes = writes.map(|(value, at)| format!("put {KEY} {value} @{at}"));
+    Some(Offer::typed("conflict", brake.map(str::to_owned).into_iter().chain(writes)))
+}
+
+/// Returns a number above those that the key has, and those that are on their way to it.
+fn next_value(view: &View) -> u64 {
+    let number = |value: &[u8]| str::from_utf8(value).ok()?.parse::<u64>().ok();
+    let mut highest = None;
+    for replica in &view.replicas {
+        highest = highest.max(replica.store.get(KEY).and_then(|value| number(value)));
+        let open = replica.open.iter().rev().take(OPEN_MAX).filter_map(|id| replica.instance(*id));
+        for operation in open.filter_map(|it| it.payload.operations().next()) {
+            if let Operation::Put(key, value) = operation
+                && **key == *KEY
+            {
+                highest = highest.max(number(value));
+            }
+        }
+    }
+    highest.unwrap_or(0).saturating_add(1)
+}
+
+fn of_link(link: LinkId, cx: &Context) -> Vec<Offer> {
+    let is_cut = |link: &LinkId| cx.view.conditions.cuts.contains(link);
+    let (cut, working): (Vec<_>, Vec<_>) = [link, link.reversed()].into_iter().partition(is_cut);
+    let offer = |label, verb, links: Vec<LinkId>| {
+        let lines = links.iter().map(|link| format!("{verb} {} {}", link.from, link.to));
+        (!links.is_empty()).then(|| Offer::typed(label, lines))
+    };
+    offer("cut", "cut", working).into_iter().chain(offer("heal", "heal", cut)).collect()
+}
+
+/// Returns what a person can try next with the live cluster, the most important step first.
+pub fn next_steps(cx: &Context) -> Vec<Offer> {
+    if cx.settings.has_lessons || cx.timeline.replay.is_some() {
+        return Vec::new();
+    }
+    let experiment = match () {
+        () if cx.is_elsewhere() || cx.view.conditions.paused => None,
+        () if cx.view.conditions.slow.is_off() => Some("slow"),
+        () if cx.view.load.is_none() => Some(welcome::LOAD),
+        () => Some("load off"),
+    };
+    let remedy = situation::remedy(cx);
+    let lines = remedy.as_deref().or(experiment).into_iter().chain(["learn"]);
+    let typed = lines.map(|line| Offer::typed(format!("{} {line}", glyphs::TO), [line.to_owned()]));
+    let stage = (!cx.settings.presenting).then(|| cx.offer(UiCommand::Present, "stage"));
+    typed.chain(stage).collect()
+}
+
+/// The key of the commands that need no typing.
+const KEY: &str = "x";
+
+/// The most unexecuted instances of a replica that are searched for a value.
+const OPEN_MAX: usize = 20;

@@ -1,0 +1,82 @@
+//! What the screen offers to do. Whatever draws a hint registers it as an offer, so a click and the named
+//! key cannot mean different things.
+
+use ratatui::layout::Rect;
+
+use crate::command::UiCommand;
+use crate::keys::KeyPress;
+use epaxos_core::control::pending_input::PendingInput;
+use epaxos_core::observe::links::LinkId;
+use epaxos_protocol::id::ReplicaId;
+
+/// A hint on the screen: its label, its keys, and what these or a click do.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Offer {
+    /// A few words about the action.
+    pub label: String,
+    /// The keys that perform the action now, one after the other. Empty if only a click does.
+    pub keys: Vec<KeyPress>,
+    /// The action.
+    pub action: OfferAction,
+    /// The cells that a click may hit. Empty until the offer is drawn.
+    pub area: Rect,
+}
+
+/// What an [`Offer`] does.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum OfferAction {
+    /// Execute a command.
+    Execute(UiCommand),
+    /// Focus the pane that shows the offer, and execute a command.
+    ExecuteInPane(UiCommand),
+    /// Execute these lines, as if the user had typed them.
+    Type(Vec<String>),
+}
+
+impl Offer {
+    pub(crate) fn new(label: impl Into<String>, keys: Vec<KeyPress>, action: OfferAction) -> Self {
+        Self { label: label.into(), keys, action, area: Rect::ZERO }
+    }
+
+    /// Returns the offer to execute lines.
+    pub(crate) fn typed(label: impl Into<String>, lines: impl IntoIterator<Item = String>) -> Self {
+        Self::new(label, Vec::new(), OfferAction::Type(lines.into_iter().collect()))
+    }
+
+    /// Returns the offer to execute the line that is its label.
+    pub(crate) fn line(line: &str) -> Self {
+        Self::typed(line, [line.to_owned()])
+    }
+
+    /// Returns the command, unless the offer executes lines.
+    pub fn command(&self) -> Option<UiCommand> {
+        match self.action {
+            OfferAction::Execute(command) | OfferAction::ExecuteInPane(command) => Some(command),
+            OfferAction::Type(_) => None,
+        }
+    }
+
+    /// Returns the names of the keys.
+    pub(crate) fn key_names(&self) -> String {
+        self.keys.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ")
+    }
+
+    /// Returns the keys, followed by the label.
+    pub(crate) fn text(&self) -> String {
+        format!("{} {}", self.key_names(), self.label).trim().to_owned()
+    }
+}
+
+/// A part of the cluster that offers actions of its own while it is selected.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Thing {
+    /// A replica.
+    Replica(ReplicaId),
+    /// A held message, or the next timer of a replica.
+    Input(PendingInput),
+    /// Both directions of a link.
+    Link(LinkId),
+}

@@ -1,0 +1,92 @@
+//! The narration above the last message: the story of the subject while the cluster runs, and else the whole
+//! sentence of the last step.
+
+use ratatui::Frame;
+use ratatui::layout::{Margin, Rect};
+use ratatui::text::Line;
+use ratatui::widgets::{Block, Clear};
+
+use crate::app::App;
+use crate::area::{inner, split, take_bottom};
+use crate::context::Context;
+use crate::draw::{draw_lines, offers, situation, story};
+use crate::screens::layout::Screen;
+use crate::story::Story;
+use crate::text;
+use epaxos_core::explain::sentence;
+use epaxos_core::observe::epochs::ChangePhase;
+
+/// Draws the narration. On the screens beside the stage, it has a frame.
+pub(super) fn render(frame: &mut Frame, area: Rect, app: &App) {
+    let cx = &app.context;
+    frame.render_widget(Clear, area);
+    cx.offers.cover(area);
+    let mut rows = area.inner(Margin::new(1, 0));
+    if app.screens.shown != Screen::Overview {
+        let last = cx.view.log.iter().next_back().filter(|_| cx.story().is_none());
+        let title = last.map(|entry| format!(" #{} ", entry.id)).unwrap_or_default();
+        frame.render_widget(Block::bordered().border_style(cx.theme().accent()).title(title), area);
+        rows = inner(area);
+    }
+    // A single row belongs to the story. The line of the messages has the notice then.
+    let notice = notice(cx).filter(|_| rows.height > 1);
+    if let Some(notice) = &notice {
+        let needed = text::wrap(notice, usize::from(rows.width)).len();
+        let own = take_bottom(&mut rows, u16::try_from(needed).unwrap_or(u16::MAX));
+        draw_lines(
+            frame,
+            own,
+            fitted(notice, own).map(|it| it.style(cx.theme().notable())).collect(),
+        );
+        offers::mark(frame, own, situation::offer(cx), cx);
+    }
+    match cx.story() {
+        Some(story) => render_story(frame, rows, story, cx),
+        None if notice.is_none() => render_step(frame, rows, cx),
+        None => {}
+    }
+}
+
+/// Returns what matters more than any one command: the effect of the message that the user has chosen, a
+/// fault that stops a running cluster, or a change of its members.
+fn notice(cx: &Context) -> Option<String> {
+    let preview = cx.chosen_input().and_then(|_| cx.preview(false));
+    if cx.stands_still() {
+        return preview;
+    }
+    let change = cx.view.change_phase().map(|phase| match phase {
+        ChangePhase::Sealing => "The members change: they seal their logs, and agree on the cut.",
+        ChangePhase::Draining => "The members change: they execute everything inside the cut.",
+        ChangePhase::Starting => "The members change: the new ones start the next epoch.",
+    });
+    preview.or_else(|| situation::sentence(cx)).or(change.map(str::to_owned))
+}
+
+/// Draws the command and its instance, and the sentences beside them.
+fn render_story(frame: &mut Frame, area: Rect, story: &Story, cx: &Context) {
+    let theme = cx.theme();
+    let place = format!("{} at {}", story.id, story.id.replica);
+    let width = offers::columns(&story.command).max(offers::columns(&place));
+    let (heading, rest) = split(area, width + 1);
+    let heading_lines =
+        vec![Line::styled(story.command.clone(), theme.strong()), Line::styled(place, theme.dim())];
+    draw_lines(frame, heading, heading_lines);
+    let (columns, rows) = (usize::from(rest.width), usize::from(rest.height));
+    draw_lines(frame, rest, story::lines(story, columns, rows, theme));
+}
+
+fn render_step(frame: &mut Frame, area: Rect, cx: &Context) {
+    let last = cx.view.log.iter().next_back();
+    let said =
+        last.map_or_else(|| "Nothing has happened yet.".to_owned(), |it| sentence(&cx.view, it));
+    draw_lines(frame, area, fitted(&said, area).map(|it| it.style(cx.theme().strong())).collect());
+}
+
+/// Breaks a sentence into the rows of an area. The last row says if the sentence goes on.
+fn fitted(sentence: &str, area: Rect) -> impl Iterator<Item = Line<'static>> {
+    let columns = usize::from(area.width);
+    let mut lines = text::wrap(sentence, columns);
+    let rest = lines.split_off(lines.len().min(usize::from(area.height).saturating_sub(1)));
+    lines.push(text::cut(&rest.join(" "), columns));
+    lines.into_iter().map(Line::raw)
+}

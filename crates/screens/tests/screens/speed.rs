@@ -1,0 +1,111 @@
+//! The one speed on the screen, the clocks of the charts, and the pause of the demo.
+
+use epaxos_screens::screens::layout::PaneId;
+
+use crate::metrics::{chart, latency_bars};
+use crate::stage::card;
+use crate::viewer::Viewer;
+use crate::{LARGE, SMALL};
+
+fn header(viewer: &Viewer) -> String {
+    viewer.user.text().lines().next().unwrap().to_owned()
+}
+
+#[test]
+fn the_keys_change_the_speed_that_the_header_shows() {
+    let mut viewer = Viewer::new(5, LARGE, &["slow", "put x 1"]);
+    let steps = [
+        ("<", "▶ SLOW 800ms"),
+        (">", "▶ SLOW 400ms"),
+        ("Space", "SLOW 400ms"),
+        (">", "SLOW 200ms"),
+        ("Esc", "SLOW 200ms"),
+        ("s", "PLAY 2 steps/s"),
+        ("<", "PLAY 1 step/s"),
+        ("s", "SLOW 200ms"),
+        ("Space", "▶ SLOW 200ms"),
+        (">", "▶ SLOW 100ms"),
+        (">", "▶ RUN"),
+        (">", "▶ RUN"),
+        ("<", "▶ SLOW 100ms"),
+    ];
+    for (key, speed) in steps {
+        viewer.press(key);
+        let header = header(&viewer);
+        let speeds = ["SLOW", "PLAY", "RUN"].iter().filter(|it| header.contains(*it)).count();
+        assert!(header.contains(speed) && speeds == 1, "{key}: {header}");
+    }
+}
+
+#[test]
+fn the_charts_show_what_the_slow_path_costs() {
+    let mut viewer = Viewer::new(5, (150, 60), &["slow", "load 3/s conflict=80", "screen metrics"]);
+    viewer.watch(20);
+    let filled = |path| {
+        let bars = latency_bars(&viewer.user, path).into_iter();
+        let timed = bars.filter(|(name, count)| *count > 0 && name != "untimed");
+        timed.map(|(name, _)| name).collect::<Vec<_>>()
+    };
+    assert_eq!([filled("fast"), filled("slow")], [["<300ms"], ["400-500ms"]]);
+    assert!(
+        viewer.user.text().contains("latencies: replicas' clocks, 4× slower; rates: your clock")
+    );
+    let seconds = &viewer.user.view().series.seconds;
+    let answers: u32 = seconds.values().map(|it| it.answers).sum();
+    assert!((40..80).contains(&answers) && seconds.keys().next_back() >= Some(&18), "{seconds:?}");
+    let most = seconds.values().map(|it| it.answers).max().unwrap();
+    assert!(
+        most < 10 && chart(&viewer.user, "commands per second")[0].starts_with(&format!("{most}│"))
+    );
+    viewer.enter("next-pane");
+    let rows = viewer.user.rows_of(PaneId::Metrics).unwrap();
+    for (path, time) in [("  fast path", " 200."), ("  slow path", " 400.")] {
+        assert!(rows.iter().any(|row| row.starts_with(path) && row.contains(time)), "{rows:#?}");
+    }
+}
+
+fn demo_after_the_crash() -> Viewer {
+    let mut viewer = Viewer::new(5, LARGE, &["demo"]);
+    viewer.watch_for("crashes before it commits", 20);
+    viewer.watch(1);
+    viewer.press("Space");
+    viewer
+}
+
+#[test]
+fn space_pauses_the_demo_as_it_is() {
+    let mut viewer = demo_after_the_crash();
+    let steps = viewer.user.view().log.len();
+    viewer.watch(40);
+    let text = viewer.user.text();
+    for part in ["PAUSED", "R2 DOWN", "crashes before it commits", "DEMO  Space run"] {
+        assert!(text.contains(part), "{part}\n{text}");
+    }
+    assert_eq!(viewer.user.view().log.len(), steps);
+    viewer.press("Space");
+    viewer.watch(2);
+    assert!(viewer.user.text().contains("crashes before"), "the scene continues where it was");
+    viewer.watch_for("a recovery.", 10);
+    viewer.watch_for("restarts with its log", 10);
+}
+
+#[test]
+fn another_key_takes_over_the_paused_demo_as_it_is() {
+    let mut viewer = demo_after_the_crash();
+    viewer.press("Esc");
+    viewer.watch(1);
+    let header = header(&viewer);
+    assert!(header.contains("PAUSED") && header.contains("R2 DOWN"), "{header}");
+    assert!(!viewer.user.app.context.is_in_demo() && viewer.user.view().load.is_none());
+}
+
+#[test]
+fn the_demo_shows_the_cluster_and_a_story_at_every_size() {
+    for size in [(60, 16), SMALL, (100, 30), (120, 33), LARGE] {
+        let mut viewer = Viewer::new(5, size, &["demo"]);
+        viewer.watch_for("knew a conflict, put z 1", 10);
+        let text = viewer.user.text();
+        assert!(text.contains("┌ Cluster") && text.contains("write z at once"), "{text}");
+        assert!(size.0 < 80 || size == LARGE || card(&viewer.user, 4).is_some(), "{text}");
+    }
+}

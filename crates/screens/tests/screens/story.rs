@@ -1,0 +1,284 @@
+//! One subject at a time while the cluster runs, and the answers beside its story.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use epaxos_protocol::id::InstanceId;
+use epaxos_protocol::instance::{Path, Phase};
+use epaxos_screens::context::Severity;
+use epaxos_screens::screens::layout::PaneId;
+
+use crate::random_run::seeds;
+use crate::stage::card;
+use crate::viewer::Viewer;
+use crate::{LARGE, SMALL, assert_screen};
+
+const LOAD: &str = "load 3/s conflict=80";
+
+fn on_stage(replicas: usize, size: (u16, u16), lines: &[&str]) -> Viewer {
+    let mut viewer = Viewer::new(replicas, size, lines);
+    viewer.press("V");
+    viewer
+}
+
+fn subject(viewer: &Viewer) -> InstanceId {
+    viewer.user.app.context.selection.instance.expect("a subject")
+}
+
+fn phase(viewer: &Viewer, id: InstanceId) -> Phase {
+    viewer.user.view().best_known(id).unwrap().phase
+}
+
+/// Watches for 20 seconds. Returns each subject with its sentences, in the order in which they appeared.
+fn stories(viewer: &mut Viewer) -> Vec<(InstanceId, Vec<String>)> {
+    let mut stories: Vec<(InstanceId, Vec<String>)> = Vec::new();
+    for _ in 0..200 {
+        viewer.glance();
+        if stories.last().is_none_or(|(id, _)| *id != subject(viewer)) {
+            stories.push((subject(viewer), Vec::new()));
+        }
+        let (_, told) = stories.last_mut().unwrap();
+        for sentence in viewer.sentences() {
+            if !told.contains(&sentence) {
+                told.push(sentence);
+            }
+        }
+    }
+    stories
+}
+
+#[test]
+fn twenty_seconds_of_a_load_tell_a_slow_path_in_twelve_sentences() {
+    for seed in seeds(6) {
+        let (replicas, size) = [(5, LARGE), (5, SMALL), (9, LARGE)][(seed % 3) as usize];
+        let mut viewer = on_stage(replicas, size, &[&format!("seed {seed}"), "slow", LOAD]);
+        let stories = stories(&mut viewer);
+        let sentences: usize = stories.iter().map(|(_, told)| told.len()).sum();
+        assert!(sentences <= 12, "seed {seed}: {stories:#?}");
+        let parts = [" asked ", " knew a conflict, ", "executed it", "committed it"];
+        // If one step commits and executes, two rows have no room for the commit.
+        let parts = &parts[..if size == SMALL { 3 } else { 4 }];
+        let is_whole = |told: &[String]| parts.iter().all(|part| told.concat().contains(part));
+        let whole = stories.iter().find(|(_, told)| is_whole(told));
+        let (id, _) = whole.unwrap_or_else(|| panic!("seed {seed}: {stories:#?}"));
+        assert_eq!(viewer.user.view().best_known(*id).unwrap().path, Some(Path::Slow));
+    }
+}
+
+#[test]
+fn the_reason_of_a_slow_path_stays_for_two_glances_at_every_size() {
+    for (size, is_stage) in [(LARGE, true), (SMALL, true), (LARGE, false), (SMALL, false)] {
+        let mut viewer = Viewer::new(5, size, &["slow", LOAD]);
+        if is_stage {
+            viewer.press("V");
+        }
+        viewer.watch_for("knew a conflict", 20);
+        let id = subject(&viewer);
+        for _ in 0..40 {
+            viewer.glance();
+            assert!(viewer.user.text().contains("knew a conflict"), "{}", viewer.user.text());
+            assert_eq!(subject(&viewer), id);
+        }
+    }
+}
+
+#[test]
+fn the_rival_in_the_picture_is_the_one_that_the_story_names() {
+    let mut viewer = on_stage(5, LARGE, &["slow", LOAD]);
+    let (mut rivals, mut checked) = (BTreeMap::new(), BTreeSet::new());
+    for _ in 0..400 {
+        viewer.glance();
+        let id = subject(&viewer);
+        let own = viewer.user.view().payload(id).unwrap().to_string();
+        let cards = (0..5).map(|at| card(&viewer.user, at).unwrap());
+        let mut titles = cards
+            .map(|it| it.split(['─', '╮']).next().unwrap().chars().skip(5).collect::<String>());
+        if let Some(other) = titles.find(|it| !it.trim().is_empty() && it.trim() != own) {
+            rivals.entry(id).or_insert(other);
+        }
+        let reason = viewer.sentences().into_iter().find(|it| it.contains("knew a conflict"));
+        if let Some((reason, rival)) = reason.zip(rivals.get(&id)) {
+            assert!(reason.contains(&format!(", {},", rival.trim())), "{rival}: {reason}");
+            checked.insert(id);
+        }
+    }
+    assert!(checked.len() >= 3, "{checked:?}");
+}
+
+#[test]
+fn the_stage_of_a_slow_path_under_a_load() {
+    for (replicas, size, name) in [(5, LARGE, "120x40"), (5, SMALL, "80x24"), (9, LARGE, "nine")] {
+        let mut viewer = on_stage(replicas, size, &["slow", LOAD]);
+        viewer.watch_for("knew a conflict", 20);
+        (0..2).for_each(|_| viewer.glance());
+        assert_screen!(format!("story_{name}"), viewer.user);
+    }
+}
+
+#[test]
+fn only_the_subject_and_its_rival_have_labels_and_boxes() {
+    let lines = ["slow", "put other 9 @R2", "put x 1 @R0", "put x 2 @R4"];
+    let mut viewer = on_stage(5, LARGE, &lines);
+    (0..2).for_each(|_| viewer.glance());
+    let picture = viewer.user.rows_of(PaneId::Cluster).unwrap().join("\n");
+    assert!(picture.contains("PreAccept put x 1") && picture.contains("PreAccept put x 2"));
+    assert!(!picture.contains("PreAccept put other") && picture.contains('•'), "{picture}");
+    // A pause is for looking at everything.
+    viewer.press("Space");
+    assert!(viewer.user.text().contains("PreAccept put other 9"), "{}", viewer.user.text());
+
+    let mut viewer = on_stage(5, LARGE, &["slow", "load 10/s"]);
+    viewer.watch(2);
+    viewer.enter("put mine 1 @R1");
+    for _ in 0..30 {
+        viewer.glance();
+        for card in (0..5).map(|id| card(&viewer.user, id).unwrap()) {
+            assert!(card.contains("put mine 1") || !card.contains("deps"), "{card}");
+        }
+    }
+}
+
+#[test]
+fn all_panes_of_the_overview_keep_the_subject_until_it_is_executed() {
+    let mut viewer = Viewer::new(5, LARGE, &["slow", LOAD]);
+    let (mut before, mut subjects) = (subject(&viewer), BTreeSet::new());
+    for _ in 0..300 {
+        viewer.glance();
+        let (id, text) = (subject(&viewer), viewer.user.text());
+        assert!(id == before || phase(&viewer, before) == Phase::Executed, "{text}");
+        assert!(text.contains(&format!("Instance {id} ")) && !text.contains("not decided yet"));
+        for pane in [PaneId::Logs, PaneId::Graph] {
+            let rows = viewer.user.rows_of(pane).unwrap().concat();
+            let mut words = rows.split(|sign: char| !sign.is_ascii_alphanumeric() && sign != '.');
+            assert!(words.any(|word| word == id.to_string()), "{id} in {pane:?}\n{text}");
+        }
+        for pane in [PaneId::Trace, PaneId::Counters] {
+            assert!(viewer.user.rows_of(pane).is_some());
+        }
+        subjects.insert(id);
+        before = id;
+    }
+    assert!((3..=5).contains(&subjects.len()), "{subjects:?}");
+}
+
+#[test]
+fn the_selection_comes_before_the_typed_command_and_that_before_a_pick() {
+    let mut viewer = Viewer::new(5, LARGE, &["slow", LOAD]);
+    viewer.watch(1);
+    viewer.enter("put mine 1 @R2");
+    let typed = subject(&viewer);
+    assert_eq!(viewer.user.view().payload(typed).unwrap().to_string(), "put mine 1");
+    viewer.watch(4);
+    assert_eq!(subject(&viewer), typed);
+    viewer.enter("batch 'put a 1' 'put b 2' @R3");
+    assert_eq!(viewer.user.view().payload(subject(&viewer)).unwrap().commands().len(), 2);
+    viewer.press("Esc");
+    viewer.press("g");
+    let selected = subject(&viewer);
+    viewer.watch(20);
+    assert!(selected != typed && subject(&viewer) == selected);
+}
+
+#[test]
+fn at_full_speed_each_story_has_just_ended() {
+    let mut viewer = on_stage(5, LARGE, &["load 20/s conflict=50"]);
+    let stories = stories(&mut viewer);
+    assert!((2..=4).contains(&stories.len()), "{stories:#?}");
+    assert!(stories.iter().all(|(_, told)| told.concat().contains("executed it")), "{stories:#?}");
+}
+
+#[test]
+fn a_stuck_subject_says_why_and_gives_way() {
+    let cases: [(&[&str], &str); 3] = [
+        (&["hold from=R4 kind=PreAccept"], "A hold rule keeps its PreAccept back."),
+        (&["partition R4"], "R4 gets too few replies, and keeps asking."),
+        (&["hold instance=R3.0", "put mine 0 @R3", "put y 1 @R3", "put y 2 @R3", "sleep 2s"], ""),
+    ];
+    for (faults, reason) in cases {
+        let mut viewer = on_stage(5, LARGE, &["slow"]);
+        for line in faults {
+            viewer.enter(line);
+        }
+        if reason.is_empty() {
+            viewer.watch_for("R3 waits until R3.0, put mine 0, is committed.", 8);
+        } else {
+            viewer.enter("put mine 1 @R4");
+            viewer.watch_for(reason, 4);
+        }
+        let stuck = subject(&viewer);
+        viewer.enter("load 3/s");
+        viewer.watch(2);
+        assert_eq!(subject(&viewer), stuck, "the reason needs time to be read");
+        viewer.watch(10);
+        assert!(subject(&viewer) != stuck && phase(&viewer, stuck) < Phase::Executed);
+    }
+}
+
+#[test]
+fn a_pause_keeps_the_whole_sentence_of_each_step() {
+    let mut viewer = on_stage(5, LARGE, &["pause", "put x 1", "step"]);
+    viewer.watch(5);
+    let text = viewer.user.text();
+    assert!(viewer.sentences().is_empty() && text.contains("R1 pre-accepts R0.0"), "{text}");
+}
+
+#[test]
+fn answers_and_errors_stand_beside_the_story() {
+    for (size, screen) in [(LARGE, "1"), (SMALL, "1"), (LARGE, "2"), (SMALL, "3")] {
+        let mut viewer = on_stage(5, size, &["put mine 4", "load 20/s"]);
+        viewer.press(screen);
+        viewer.watch(1);
+        viewer.enter("get mine");
+        viewer.watch(8);
+        assert!(viewer.user.text().contains("get mine = 4"), "{}", viewer.user.text());
+        viewer.user.app.context.notify("wrote counters.csv", Severity::Good);
+        assert!(viewer.user.text().contains("wrote counters.csv"));
+        let error = format!("{}an error of several rows", "x ".repeat(60));
+        viewer.user.app.context.notify(error, Severity::Bad);
+        let text = viewer.user.text();
+        assert!(text.contains("several rows") && text.contains(": fast path."), "{text}");
+    }
+}
+
+#[test]
+fn a_write_whose_leader_crashes_has_an_unknown_outcome_and_then_its_fate() {
+    for lines in [&["slow", "put x 1", "crash R0"][..], &["slow", LOAD, "put x 1", "crash R0"]] {
+        let mut viewer = on_stage(5, LARGE, lines);
+        viewer.watch_for("put x 1: outcome unknown", 0);
+        assert!(!viewer.user.text().contains("failed"));
+        viewer.watch_for("R0 went down before it could commit.", 0);
+        viewer.watch_for("The others wait for a timeout, and will then recover it.", 4);
+        viewer.watch_for("began a recovery", 40);
+        viewer.watch_for("put x 1 was ", 10);
+    }
+    let mut viewer = on_stage(5, LARGE, &["slow", "put x 1", "crash R0"]);
+    viewer
+        .watch_for("put x 1 was executed, after a recovery, although its client got no answer", 30);
+    assert_screen!("story_recovery_120x40", viewer.user);
+}
+
+#[test]
+fn a_write_that_a_recovery_replaces_is_called_not_executed() {
+    let lines =
+        ["pause", "put x 2 @R1", "put x 1", "drop from=R0 to=R2", "deliver from=R0", "crash R0"];
+    let mut viewer = on_stage(5, LARGE, &lines);
+    viewer.watch_for("outcome unknown", 0);
+    viewer.enter("run");
+    viewer.watch_for("put x 1 was not executed: R0.0 became a no-op", 30);
+    viewer.watch_for("proposed a no-op", 0);
+    viewer.watch(5);
+    assert!(
+        viewer
+            .user
+            .view()
+            .replicas
+            .iter()
+            .all(|it| it.store.get("x").is_none_or(|it| **it == *b"2"))
+    );
+}
+
+#[test]
+fn a_write_that_no_replica_accepts_is_not_unknown() {
+    let viewer = on_stage(5, LARGE, &["crash R0", "put x 1"]);
+    let text = viewer.user.text();
+    assert!(text.contains("R0 is down") && !text.contains("unknown"), "{text}");
+}
