@@ -106,6 +106,7 @@ fn the_demo_shows_the_cluster_and_a_story_at_every_size() {
         viewer.watch_for("knew a conflict, put z 1", 10);
         let text = viewer.user.text();
         assert!(text.contains("┌ Cluster") && text.contains("write z at once"), "{text}");
+        assert!(size.0 < 80 || text.contains("X executed ─┘"), "no pane is covered\n{text}");
         assert!(size.0 < 80 || size == LARGE || card(&viewer.user, 4).is_some(), "{text}");
     }
 }
