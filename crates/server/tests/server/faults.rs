@@ -172,7 +172,10 @@ fn clients_of_a_replica_that_panics_receive_an_error() {
     let mut live = start_with_panic(None);
     live.run("put boom 1 @R2");
     wait_for_line(&mut live, FAILED);
-    assert_eq!(wait_for_answers(&mut live, 1), ["put boom 1 failed: R2 is down"]);
+    assert_eq!(
+        wait_for_answers(&mut live, 1),
+        ["put boom 1 failed: R2 is down; its outcome is unknown"]
+    );
     let lines: Vec<_> = live.cluster.view().trace.iter().map(ToString::to_string).collect();
     assert_eq!(lines, [FAILED], "the interrupted step sends nothing");
 
