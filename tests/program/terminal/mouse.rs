@@ -2,6 +2,8 @@
 
 use crate::support::terminal::Terminal;
 
+const END_OF_FRAME: &[u8] = b"\x1b[?2026l";
+
 impl Terminal {
     /// Starts the monitor as a newcomer has it: at the prompt.
     fn for_mouse(columns: u16, rows: u16) -> Self {
@@ -18,8 +20,10 @@ impl Terminal {
             let rows = screen.rows(0, screen.size().1.into()).enumerate();
             let found =
                 rows.filter_map(|(y, row)| Some((row[..row.find(text)?].chars().count(), y)));
-            place.set(found.last());
-            place.get().is_some()
+            // In the middle of a frame, the lower rows are still those of the previous one.
+            let is_whole = self.written.lock().expect("the output").ends_with(END_OF_FRAME);
+            let found = found.last().filter(|_| is_whole);
+            place.replace(found) == found && found.is_some()
         });
         place.get().expect("the wait has ended")
     }
@@ -40,7 +44,8 @@ impl Terminal {
     }
 
     fn select(&mut self, text: &str, thing: &str) {
-        self.click(text);
+        let (x, y) = self.place_of(text);
+        self.click_at((x + 2, y));
         self.wait(&format!(" {thing}: "));
     }
 }
@@ -50,11 +55,10 @@ fn the_main_job_needs_no_key() {
     for (columns, rows) in [(120, 40), (80, 24)] {
         let mut terminal = Terminal::for_mouse(columns, rows);
         terminal.click_for("→ put x 1", "put x 1", "put x 1 = ok");
-        terminal.select("at R3", "R3");
+        terminal.select("  at R3", "R3");
         terminal.click_for("write  read", "put x 2 @R3", "put x 2 = ok");
         terminal.click_for("read  conflict", "get x @R3", "get x = 2");
-        terminal.click_for("c crash", "crash R3", "R3 DOWN");
-        terminal.click_for("c restart", "restart R3", "c crash");
+        terminal.wait(" 0 in flight");
         terminal.click_for("< slower", "slow 100ms", "SLOW 100ms");
         terminal.click_for("> faster", "slow off", "▶ RUN");
         terminal.click_for("Space pause", "pause", "PAUSED");
@@ -69,14 +73,20 @@ fn the_main_job_needs_no_key() {
         terminal.wait(" R4-");
         terminal.click_for("d drop", "drop R4-", "3 messages");
         terminal.click_for("Space run", "run", "▶ RUN");
-        terminal.wait(" 0 in flight");
+        // The dropped request is repeated after a timeout, and only then can both writes execute.
+        terminal.wait("same order in every log");
 
-        terminal.select("at R0", "R0");
+        terminal.select("  at R1", "R1");
+        terminal.wait("Enter open");
         terminal.click_for("w why", "why", "Why did");
         terminal.click("Esc close");
         terminal.wait_gone("┌ Why ─");
         terminal.click_for("p back", "step-back", "BACK");
         terminal.click_for("$ back to live", "now", "▶ RUN");
+
+        terminal.select("  at R3", "R3");
+        terminal.click_for("c crash", "crash R3", "R3 DOWN");
+        terminal.click_for("c restart", "restart R3", "c crash");
 
         terminal.click("7 Faults");
         terminal.click_for("x cut", "cut R0 R1", "R0→R1 cut");
