@@ -65,7 +65,8 @@ impl App {
         let offer = mouse::clicked_offer(self, &event);
         let has_ended_demo = event.is_input() && self.context.end_demo();
         if event.is_input() {
-            (self.context.feedback.warning, self.echoed) = (None, None);
+            self.context.feedback.warning = None;
+            self.echoed = None;
         }
         match event {
             ScreenEvent::Key(key) => keys::on_key(self, key),

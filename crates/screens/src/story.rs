@@ -65,7 +65,8 @@ impl Story {
 
     /// Adds the turning points of a step. Returns whether it executes the instance.
     fn read(&mut self, entry: &Entry, view: &View) -> bool {
-        let (at, mut is_executed) = (entry.step.replica, false);
+        let at = entry.step.replica;
+        let mut is_executed = false;
         for event in entry.events() {
             match event {
                 Event::Proposed { instance, commands, .. } if *instance == self.id => {
@@ -196,7 +197,8 @@ impl Story {
 
     /// A crash concerns no instance, so the steps of the instance lack it.
     fn add_fall_of_leader(&mut self, view: &View) {
-        let (id, leader) = (self.id.replica, view.replica(self.id.replica));
+        let id = self.id.replica;
+        let leader = view.replica(id);
         let is_open = leader.instance(self.id).is_some_and(|it| !it.phase.is_committed());
         if is_open && !leader.is_available() {
             self.say(format!("{id} went down before it could commit."));

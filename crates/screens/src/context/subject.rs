@@ -50,7 +50,8 @@ impl Subject {
         let Some(mut story) = fresh.or(kept) else { return self.story.take().is_some() };
         story.is_over |= is_gone;
         if before.is_none() {
-            (self.began, self.unread) = (now, view.log.len());
+            self.began = now;
+            self.unread = view.log.len();
         }
         if before.is_none_or(|before| before.lines != story.lines) {
             self.turned = now;

@@ -38,7 +38,8 @@ pub(crate) fn offers(
     offer: impl Fn(UiCommand, &str) -> Offer,
 ) -> Vec<Offer> {
     let clause = answer.and_then(|answer| answer.clauses.get(cx.questions.clause));
-    let (question, count) = (cx.questions.question, cx.suggested_questions().len());
+    let question = cx.questions.question;
+    let count = cx.suggested_questions().len();
     let ways = [
         (clause.is_some_and(|it| it.link.is_some()), UiCommand::FollowLink, "evidence"),
         (question > 0, UiCommand::Go(Movement::Left), "previous"),

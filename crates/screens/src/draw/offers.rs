@@ -34,7 +34,8 @@ pub fn render_row(frame: &mut Frame, mut row: Rect, offers: Vec<Offer>, cx: &Con
 pub fn mark(frame: &mut Frame, area: Rect, offers: impl IntoIterator<Item = Offer>, cx: &Context) {
     let area = area.intersection(frame.area());
     for offer in offers {
-        let (wanted, buffer) = (offer.text(), &*frame.buffer_mut());
+        let wanted = offer.text();
+        let buffer = &*frame.buffer_mut();
         let width = columns(&wanted);
         let mut places = area.positions().map(|at| Rect::new(at.x, at.y, width, 1));
         let shows_it = |place: &Rect| {

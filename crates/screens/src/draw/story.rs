@@ -14,7 +14,8 @@ pub fn lines(story: &Story, columns: usize, rows: usize, theme: Theme) -> Vec<Li
     let mut by_need: Vec<(usize, &StoryLine)> = story.lines.iter().enumerate().rev().collect();
     let reason = story.lines.iter().rposition(|line| line.is_reason);
     by_need.sort_by_key(|(index, line)| (Some(*index) != reason, *index != last, !line.is_reason));
-    let (mut shown, mut left) = (Vec::new(), rows);
+    let mut shown = Vec::new();
+    let mut left = rows;
     for (index, line) in by_need {
         let wrapped = text::wrap(&line.text, columns.saturating_sub(MARK));
         if wrapped.len() <= left {

@@ -33,7 +33,9 @@ pub(crate) fn render(frame: &mut Frame, mut area: Rect, cx: &Context) {
         let offer = cx.offer(command, effect);
         Invitation { typed: offer.key_names(), offer, effect }
     };
-    let (first, slow, keys) = (FIRST.map(line), SLOW.map(line), KEYS.map(key));
+    let first = FIRST.map(line);
+    let slow = SLOW.map(line);
+    let keys = KEYS.map(key);
     let is_list = usize::from(area.height) > FIRST.len() + SLOW.len() + KEYS.len();
     if usize::from(area.height) > FIRST.len() {
         let advice = " The logs are empty. Click a command, or type it and press Enter:";
@@ -52,7 +54,8 @@ pub(crate) fn render(frame: &mut Frame, mut area: Rect, cx: &Context) {
 
 /// Draws a row for each invitation. Returns the area to the right of them.
 fn render_column(frame: &mut Frame, area: Rect, rows: Vec<Invitation>, cx: &Context) -> Rect {
-    let (theme, mark) = (cx.theme(), format!(" {} ", glyphs::TO));
+    let theme = cx.theme();
+    let mark = format!(" {} ", glyphs::TO);
     let typed = text::column(rows.iter().map(|row| &row.typed), 0) + 1;
     let effects = text::column(rows.iter().map(|row| row.effect), 0);
     let width = text::width(&mark) + typed + effects;

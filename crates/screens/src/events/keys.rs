@@ -13,7 +13,8 @@ pub(super) fn on_key(app: &mut App, event: KeyEvent) {
     if event.kind == KeyEventKind::Release {
         return;
     }
-    (app.clicked, app.guard.asked_about_click) = (None, None);
+    app.clicked = None;
+    app.guard.asked_about_click = None;
     if event.modifiers.contains(KeyModifiers::ALT) {
         return on_alt(app, event);
     }

@@ -30,10 +30,12 @@ pub fn render_message(frame: &mut Frame, mut area: Rect, app: &App) {
     let mut lines = text::wrap(&sentence, usize::from(own.width).saturating_sub(2));
     lines.truncate(SENTENCE_ROWS);
     let extra = u16::try_from(lines.len()).unwrap_or(1).saturating_sub(1).min(area.y);
-    (own.y, own.height) = (own.y - extra, own.height + extra);
+    own.y -= extra;
+    own.height += extra;
     // The sentences of the demo are always long, and would cover a pane for good.
     let yielded = if cx.is_in_demo() { extra.min(area.height.saturating_sub(1)) } else { 0 };
-    (area.y, area.height) = (area.y - (extra - yielded), area.height - yielded);
+    area.y -= extra - yielded;
+    area.height -= yielded;
     if !area.is_empty() {
         narration::render(frame, area, app);
     }

@@ -25,7 +25,8 @@ pub fn render_hints(frame: &mut Frame, area: Rect, app: &App) {
 }
 
 fn render_demo(frame: &mut Frame, area: Rect, app: &App) {
-    let (cx, theme) = (&app.context, app.context.theme());
+    let cx = &app.context;
+    let theme = cx.theme();
     let pause = if cx.view.conditions.paused { "run" } else { "pause" };
     let pause = cx.offer(UiCommand::PauseOrRun, pause);
     let effect = cx.way_back.map(|back| format!("returns to {}", back.name()));

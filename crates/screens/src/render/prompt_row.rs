@@ -17,7 +17,8 @@ use crate::text;
 
 /// Draws the prompt, or the filter while one is typed.
 pub fn render(frame: &mut Frame, area: Rect, app: &App) {
-    let (cx, theme) = (&app.context, app.context.theme());
+    let cx = &app.context;
+    let theme = cx.theme();
     if area.is_empty() {
         return;
     }

@@ -266,7 +266,8 @@ impl Context {
 
     /// Remembers a command whose outcome is unknown.
     fn doubt(&mut self, answer: &ProposalResult, name: String, id: InstanceId, is_simulated: bool) {
-        let (doubts, request) = (&mut self.requests.doubts, answer.request.clone());
+        let doubts = &mut self.requests.doubts;
+        let request = answer.request.clone();
         let simulated_at = is_simulated.then_some(self.timeline.switches);
         doubts.push_back(Doubt { request, name, instance: id, simulated_at });
         if doubts.len() > DOUBTS_MAX {

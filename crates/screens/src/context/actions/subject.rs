@@ -48,7 +48,8 @@ impl Context {
             self.selection.instance.is_none()
         };
         if is_next {
-            (self.selection.instance, self.subject.is_picked) = (Some(id), false);
+            self.selection.instance = Some(id);
+            self.subject.is_picked = false;
         }
     }
 
@@ -63,7 +64,8 @@ impl Context {
             && self.clock.is_some()
             && let Some(next) = self.subject.successor(&self.view, now)
         {
-            (self.selection.instance, self.subject.is_picked) = (Some(next), true);
+            self.selection.instance = Some(next);
+            self.subject.is_picked = true;
             has_changed |= self.subject.tell(&self.view, Some(next), now);
         }
         self.feedback.revision += u64::from(has_changed);

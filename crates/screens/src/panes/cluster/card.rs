@@ -68,7 +68,8 @@ impl Card<'_> {
     /// Returns the instance that the box shows. During a story, that is its subject, unless the replica leads
     /// the rival. The commands of a load are only background.
     fn featured(&self) -> Option<InstanceId> {
-        let (view, selected) = (&self.cx.view, self.cx.selection.instance);
+        let view = &self.cx.view;
+        let selected = self.cx.selection.instance;
         let usual = || self.attempts.featured(view, self.id, selected);
         let Some(story) = self.cx.running_story() else { return usual() };
         let leads = |id: &InstanceId| self.attempts.of(view, self.id, *id).is_some();
@@ -138,7 +139,8 @@ impl Card<'_> {
     fn timer(&self, columns: usize) -> Option<Line<'static>> {
         let (timer, left, share) = self.timers.of(self.id)?;
         // Under a load, a timer runs at every moment. It matters only to a subject that has lost its leader.
-        let (view, story) = (&self.cx.view, self.cx.story());
+        let view = &self.cx.view;
+        let story = self.cx.story();
         let is_awaited =
             |id: InstanceId| id == timer.instance && !view.replica(id.replica).is_available();
         if view.load.is_some() && story.is_some_and(|story| !is_awaited(story.id)) {

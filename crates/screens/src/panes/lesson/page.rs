@@ -275,7 +275,8 @@ fn add_choices(
     answered: Option<usize>,
     columns: usize,
 ) {
-    let (theme, lines) = (cx.theme(), &mut page.lines);
+    let theme = cx.theme();
+    let lines = &mut page.lines;
     for ((index, choice), letter) in (0..=u8::MAX).zip(&question.choices).zip('a'..) {
         let (mark, style) = match answered {
             None => (" ", theme.text()),
@@ -359,8 +360,8 @@ fn list(cx: &Context, lessons: &Lessons, columns: usize) -> Page {
         lines.extend(wrapped(&entry.lesson.about, columns, theme.text()));
     }
     lines.push(Line::default());
-    let (mut page, start) =
-        (Page { lines, ..Page::default() }, offer(cx, UiCommand::NextPart, "starts it"));
+    let mut page = Page { lines, ..Page::default() };
+    let start = offer(cx, UiCommand::NextPart, "starts it");
     page.offer(&start.text(), vec![start], columns, theme.dim());
     page
 }
