@@ -122,6 +122,20 @@ impl Expectation {
         };
         Ok(Err(found + &not))
     }
+
+    /// Returns the few lines of a step that share the most words with the expected text, in their
+    /// order. They show what happened in its place.
+    pub fn nearest_lines(&self, output: &[String], trace: &[String]) -> Vec<String> {
+        let lines = if self.source == LineSource::Trace { trace } else { output };
+        let shared = |line: &String| {
+            let is_in_line = |word: &&str| line.split_whitespace().any(|own| own == *word);
+            // A long word, such as the kind of a message, says more than an arrow.
+            self.text.split_whitespace().filter(is_in_line).map(|word| word.chars().count()).sum()
+        };
+        let most: usize = lines.iter().map(shared).max().unwrap_or_default();
+        let nearest = lines.iter().filter(|line| 3 * shared(line) >= 2 * most);
+        nearest.take(NEAREST_MAX).map(|line| line.trim().to_owned()).collect()
+    }
 }
 
 impl fmt::Display for Expectation {
@@ -150,6 +164,8 @@ impl fmt::Display for LineSource {
         }
     }
 }
+
+const NEAREST_MAX: usize = 8;
 
 const SYNTAX: &str = "write an expectation as: expect [no|NUMBER] SOURCE: TEXT, where SOURCE is \
                       said, trace, or a read-only command such as status R0.0";

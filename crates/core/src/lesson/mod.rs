@@ -5,11 +5,13 @@
 //! choices of its questions. `docs/lessons.md` explains how to write a lesson.
 //!
 //! - [`parse`]: parses the text, before anything runs.
+//! - `near_miss`: finds prose that was meant as something else.
 //! - [`expectation`]: claims about the run.
 //! - [`side_pane`]: the panes beside a lesson.
 //! - [`play`]: plays a lesson step by step and checks it.
 
 pub mod expectation;
+mod near_miss;
 pub mod parse;
 pub mod play;
 mod saved_answers;
@@ -33,7 +35,7 @@ pub struct Lesson {
     pub points: u32,
     /// The steps, at least one.
     pub steps: Vec<LessonStep>,
-    /// The valid commands that may not do what their author meant.
+    /// The valid lines that may not do what their author meant.
     pub warnings: Vec<LessonError>,
 }
 

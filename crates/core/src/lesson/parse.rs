@@ -3,6 +3,7 @@
 use std::num::NonZeroU64;
 
 use crate::lesson::expectation::Expectation;
+use crate::lesson::near_miss::near_miss;
 use crate::lesson::side_pane::{self, SidePane};
 use crate::lesson::{CHOICES_MAX, Lesson, LessonChoice, LessonError, LessonQuestion, LessonStep};
 use crate::observe::cluster_event::ClusterConfig;
@@ -92,10 +93,12 @@ impl LessonParser {
             {
                 return self.set(name, value);
             }
+            self.warnings.extend(near_miss(text).map(|reason| LessonError::new(number, reason)));
             join(&mut self.about, text);
             self.continues = Continuation::About;
             return Ok(());
         }
+        self.warnings.extend(near_miss(text).map(|reason| LessonError::new(number, reason)));
         let indented = line.starts_with(char::is_whitespace);
         let in_question = matches!(
             self.continues,

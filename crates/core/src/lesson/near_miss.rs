@@ -1,0 +1,96 @@
+//! Finds lines of prose that their author probably meant as an expectation, a setting or a command.
+
+use crate::lesson::expectation::Expectation;
+use crate::script::grammar::ScriptCommand;
+
+/// Returns a warning about a line that the parser takes for prose.
+pub(super) fn near_miss(text: &str) -> Option<String> {
+    let advice = if is_like_expectation(text) {
+        "an expectation is written as: expect [no|NUMBER] SOURCE: TEXT".to_owned()
+    } else if let Some(name) = like_setting(text) {
+        format!(
+            "a setting is written as \"{name}: VALUE\", before the first step and not within a paragraph"
+        )
+    } else if is_like_command(text) {
+        "a command needs a space after >".to_owned()
+    } else if text.strip_prefix("##").is_some_and(|rest| rest.starts_with(char::is_alphanumeric)) {
+        "a step needs a space after ##".to_owned()
+    } else {
+        return None;
+    };
+    Some(format!("this line counts as text; {advice}"))
+}
+
+fn is_like_expectation(text: &str) -> bool {
+    let end = text.find([' ', '\t', ':']).unwrap_or(text.len());
+    let (first, rest) = text.split_at(end);
+    let distance = strsim::damerau_levenshtein(&first.to_lowercase(), "expect");
+    let claim = rest.trim_start_matches([' ', '\t', ':']);
+    // The source may be capitalized too, or lack the space after its colon.
+    let tidied = claim.split_once(':').map(|(of, text)| format!("{}: {text}", of.trim()));
+    let parses = |claim: &str| Expectation::parse(0, claim).is_ok();
+    let has_claim = tidied.is_some_and(|claim| parses(&claim) || parses(&claim.to_lowercase()));
+    distance <= 2 && has_claim || distance == 0 && rest.starts_with(':')
+}
+
+/// Returns the name of the setting that a line resembles: a name and one word.
+fn like_setting(text: &str) -> Option<&'static str> {
+    let (name, value) = text.split_once([':', '='])?;
+    let name = name.trim().to_lowercase().replace([' ', '_'], "-");
+    let is_word = |value: &str| !value.is_empty() && value.chars().all(char::is_alphanumeric);
+    let known = SETTINGS.into_iter().find(|known| strsim::damerau_levenshtein(known, &name) <= 1);
+    known.filter(|_| is_word(value.trim()))
+}
+
+fn is_like_command(text: &str) -> bool {
+    text.strip_prefix('>').is_some_and(|rest| matches!(ScriptCommand::parse(rest), Ok(Some(_))))
+}
+
+/// The settings that change a run or its points.
+const SETTINGS: [&str; 7] =
+    ["replicas", "thrifty", "quorum", "reply-on", "max-lag", "hold-after", "points"];
+
+#[cfg(test)]
+mod tests {
+    use crate::lesson::{LESSONS, Lesson};
+
+    /// Parses a lesson with a line in its introduction and in its step.
+    fn with_line(line: &str) -> Lesson {
+        Lesson::parse(&format!("# Title\n\nAbout.\n{line}\n\n## Step\n\nText.\n{line}\n")).unwrap()
+    }
+
+    #[test]
+    fn a_near_miss_stays_text_and_gets_a_warning() {
+        for (line, advice) in [
+            ("Expect said: get x = 1", "an expectation"),
+            ("EXPECT NO TRACE: Commit", "an expectation"),
+            ("expect: get x = 1", "an expectation"),
+            ("expects 2 trace:Commit", "an expectation"),
+            ("exepct status R0.0: executed", "an expectation"),
+            ("Replicas: 3", "\"replicas: VALUE\""),
+            ("replicas: 3", "\"replicas: VALUE\""),
+            ("replica = 3", "\"replicas: VALUE\""),
+            ("Reply on : commit", "\"reply-on: VALUE\""),
+            (">put x 1", "a space after >"),
+            ("##Next", "a space after ##"),
+        ] {
+            let lesson = with_line(line);
+            let lines: Vec<_> = lesson.warnings.iter().map(|warning| warning.line).collect();
+            assert_eq!(lines, [4, 9], "{line}");
+            assert!(lesson.warnings[0].reason.contains(advice), "{}", lesson.warnings[0]);
+            assert_eq!(lesson.steps[0].narration, [format!("Text. {line}")]);
+            assert_eq!(lesson.config.replicas(), 5);
+        }
+    }
+
+    #[test]
+    fn prose_gets_no_warning() {
+        let prose = ["Expect a conflict: R1 knows more.", "Quorum: three of five.", ">3 is rare."];
+        for line in prose {
+            assert_eq!(with_line(line).warnings, [], "{line}");
+        }
+        for lesson in LESSONS {
+            assert_eq!(Lesson::parse(lesson.text).unwrap().warnings, [], "{}", lesson.name);
+        }
+    }
+}
