@@ -79,6 +79,18 @@ impl Answered {
     }
 }
 
+/// An answer as another implementation has sent it, which may be incomplete or meant for another client.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct VerbatimAnswer {
+    /// The identity that the answer names.
+    pub identity: String,
+    /// The number that the answer names.
+    pub number: Option<u64>,
+    /// The outcome.
+    pub outcome: Option<Outcome>,
+}
+
 /// Answers in any order, each with the number of its request.
 pub type Answers = BoxStream<'static, Result<(u64, Outcome), CallError>>;
 
@@ -136,16 +148,44 @@ impl Connection {
 
     /// Proposes several commands as one instance.
     pub async fn propose_batch(&self, commands: &[Command]) -> Result<Vec<Outcome>, CallError> {
+        let answers = self.call_batch(commands).await?;
+        let outcomes: Option<Vec<_>> =
+            answers.into_iter().map(|answer| answer.outcome.map(Into::into)).collect();
+        outcomes.filter(|outcomes| outcomes.len() == commands.len()).ok_or(CallError::InvalidAnswer)
+    }
+
+    /// Proposes commands as one instance, and returns the answers without checking them.
+    pub async fn propose_verbatim(
+        &self,
+        commands: &[Command],
+    ) -> Result<Vec<VerbatimAnswer>, CallError> {
+        let answers = match commands {
+            [command] => {
+                let request = || self.batching.request(write(command));
+                let answer = self.call(|mut stub| async move { stub.propose(request()).await });
+                vec![answer.await?.into_inner()]
+            }
+            _ => self.call_batch(commands).await?,
+        };
+        let verbatim = |wire::ProposeResponse { identity, number, outcome }| VerbatimAnswer {
+            identity,
+            number,
+            outcome: outcome.map(Into::into),
+        };
+        Ok(answers.into_iter().map(verbatim).collect())
+    }
+
+    async fn call_batch(
+        &self,
+        commands: &[Command],
+    ) -> Result<Vec<wire::ProposeResponse>, CallError> {
         let propose = |mut stub: ReplicaClient<Channel>| async move {
             let proposals = commands.iter().map(write).collect();
             let mut request = self.batching.request(LimitedList(proposals));
             request.metadata_mut().insert(answer_size::KEY, MetadataValue::from(ANSWER_MAX));
             stub.propose_batch(request).await
         };
-        let answers = self.call(propose).await?.into_inner().answers;
-        let outcomes: Option<Vec<_>> =
-            answers.into_iter().map(|answer| answer.outcome.map(Into::into)).collect();
-        outcomes.filter(|outcomes| outcomes.len() == commands.len()).ok_or(CallError::InvalidAnswer)
+        Ok(self.call(propose).await?.into_inner().answers)
     }
 
     /// Makes a call, and returns its answer.

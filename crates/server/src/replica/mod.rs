@@ -36,3 +36,5 @@ mod storage_writer;
 mod subscribers;
 pub(crate) mod tasks;
 mod transfer_log;
+
+pub use self::sessions::packing::{pack_events, unpack_events};

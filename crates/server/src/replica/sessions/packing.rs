@@ -48,6 +48,17 @@ pub(crate) fn unpack(bytes: &[u8]) -> Option<Vec<MonitorReport>> {
     Some(reports)
 }
 
+/// Encodes events as a session of a monitor carries them.
+pub fn pack_events(events: impl Iterator<Item = ClusterEvent>) -> Vec<u8> {
+    pack(events.map(MonitorReport::Event).collect())
+}
+
+/// Decodes the result of [`pack_events`]. Returns `None` for invalid bytes.
+pub fn unpack_events(bytes: &[u8]) -> Option<Vec<ClusterEvent>> {
+    let event = |report| if let MonitorReport::Event(event) = report { Some(event) } else { None };
+    unpack(bytes)?.into_iter().map(event).collect()
+}
+
 /// Returns the batches in the steps, except in the rare messages of a recovery.
 fn mentions(reports: &mut [MonitorReport]) -> impl Iterator<Item = &mut Arc<[Command]>> {
     let steps = reports.iter_mut().filter_map(|report| match report {
