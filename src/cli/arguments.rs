@@ -26,7 +26,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::builder::{OsStringValueParser, PathBufValueParser, TypedValueParser};
-use clap::{ArgGroup, Args, Parser, Subcommand, ValueHint};
+use clap::{ArgAction, ArgGroup, Args, Parser, Subcommand, ValueHint};
 use clap_complete::Shell;
 
 use crate::cli::arguments::attach::AttachArguments;
@@ -36,7 +36,7 @@ use crate::cli::arguments::bench::BenchArguments;
 use crate::cli::arguments::certs::CertsArguments;
 use crate::cli::arguments::class::ClassArguments;
 use crate::cli::arguments::first::FirstReplicas;
-use crate::cli::arguments::known::{KnownValues, SIZES, lessons, parse_cluster_size};
+use crate::cli::arguments::known::{KnownValues, SIZES, lessons, parse_cluster_size, scenarios};
 use crate::cli::arguments::members::MembersArguments;
 use crate::cli::arguments::outputs::OutputArguments;
 use crate::cli::arguments::propose::ProposeArguments;
@@ -176,6 +176,8 @@ pub enum CliCommand {
     Learn(LearnArguments),
     /// Test another implementation of a replica with scenarios
     ///
+    /// The built-in suites grade a course, and --starter writes its assignment.
+    ///
     /// The replicas must implement the gRPC API epaxos.v1. With --start, grade starts new replicas
     /// for each scenario and relays their messages. Without --start, it uses replicas that already
     /// run, and judges only the answers to clients.
@@ -284,11 +286,15 @@ pub struct LearnArguments {
 #[derive(Clone, Debug, Args)]
 #[command(group(ArgGroup::new("started").args(["start", "submission", "submissions"]).multiple(true)))]
 pub struct GradeArguments {
-    /// Scenarios: files in the format of lessons, or numbers or names of lessons
-    #[arg(required = true, value_parser = KnownValues::new(PathBufValueParser::new(), lessons()), hide_possible_values = true, value_hint = ValueHint::AnyPath)]
+    /// Suites (part-a, part-b, part-c, efficiency, faults), files in the format of lessons, or numbers or
+    /// names of lessons
+    #[arg(required_unless_present = "starter", value_parser = KnownValues::new(PathBufValueParser::new(), scenarios()), hide_possible_values = true, value_hint = ValueHint::AnyPath)]
     pub scenario: Vec<PathBuf>,
-    /// Read the addresses of the replicas from FILE
-    #[arg(long, value_name = "FILE", required_unless_present_any = ["submission", "submissions"])]
+    /// Write the assignment and a skeleton of a replica to FOLDER; LANGUAGE is go or python
+    #[arg(long, num_args = 2, value_names = ["LANGUAGE", "FOLDER"], action = ArgAction::Set, exclusive = true, value_hint = ValueHint::DirPath)]
+    pub starter: Vec<OsString>,
+    /// Read the addresses of the replicas from FILE [default: free ports, if grade starts them]
+    #[arg(long, value_name = "FILE", required_unless_present_any = ["start", "submission", "submissions", "starter"])]
     pub config: Option<PathBuf>,
     /// The part of the configuration that the cluster uses.
     #[command(flatten)]
@@ -302,7 +308,10 @@ pub struct GradeArguments {
     /// The submissions of a class.
     #[command(flatten)]
     pub class: ClassArguments,
-    /// Write the output of the replicas to files in FOLDER
+    /// Choose the requests and the delays of the suites with seed S
+    #[arg(long, value_name = "S", default_value_t = 0)]
+    pub seed: u64,
+    /// Write the output of the replicas, and each failed run, to files in FOLDER
     #[arg(long, value_name = "FOLDER", requires = "started")]
     pub logs: Option<PathBuf>,
     /// Consider the cluster idle after TIME without a message
@@ -317,7 +326,7 @@ pub struct GradeArguments {
     /// Print one JSON object per scenario
     #[arg(long)]
     pub json: bool,
-    /// Stop at the first step that fails, and open the monitor on the replicas
+    /// Stop at the first step or test that fails, and open the monitor on the replicas
     #[arg(long, requires = "start", conflicts_with_all = ["class", "json"])]
     pub watch: bool,
     /// The screen for `watch`.
@@ -474,13 +483,15 @@ Exit status: 0 for success, 1 if a lesson cannot be played or a claim is false."
 
 const GRADE_EXAMPLES: &str = "\
 Examples:
-  epaxos-tui grade mine.lesson --config config.json
+  epaxos-tui grade --starter go lab
+  epaxos-tui grade part-a --start './run {id} {config}'
+  epaxos-tui grade part-a part-b part-c --submissions class/ --csv points.csv
   epaxos-tui grade fast-path conflict --config config.json \\
       --start './replica -id {id} -config {config}'
-  epaxos-tui grade fast-path conflict --submissions class/ --csv points.csv
+  epaxos-tui grade mine.lesson --config config.json
 
-Exit status: 0 if every scenario passes, 1 if one fails, 2 if a scenario needs another number of
-replicas than the configuration lists.";
+Exit status: 0 if every scenario passes, 1 if one fails, 2 if one cannot be graded or needs another
+number of replicas than the configuration lists.";
 
 const SIM_EXAMPLES: &str = "\
 Examples:

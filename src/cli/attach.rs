@@ -23,7 +23,7 @@ pub fn run(arguments: &AttachArguments) -> anyhow::Result<()> {
         return Ok(());
     };
     if let Some(line) = arguments.start.clone() {
-        resources::require(resources::cluster_files(replicas), replicas)?;
+        resources::require(resources::external_files(replicas), replicas)?;
         let config = ClusterConfig { endpoints: options.endpoints, ..ClusterConfig::new(replicas) };
         let options = ExternalClusterOptions {
             endpoints: listed.endpoints,

@@ -1,6 +1,8 @@
 //! `epaxos-tui grade`: tests another implementation of a replica with scenarios.
 
 mod class;
+mod scenarios;
+mod starter;
 
 use std::path::Path;
 
@@ -14,42 +16,33 @@ use crate::cli::error::UsageError;
 use crate::cli::interrupt::Interrupt;
 use crate::cli::monitor::MonitorSetup;
 use crate::cli::preferences::Preferences;
-use crate::cli::{learn, resources, terminal};
-use crate::config::Config;
-use crate::grade::external_cluster::{ExternalCluster, ExternalClusterOptions};
+use crate::cli::{resources, terminal};
+use crate::grade::external_cluster::ExternalCluster;
+use crate::grade::marks::Marks;
+use crate::grade::scenario::Scenario;
 use crate::grade::submission::folder_names;
-use crate::grade::{GradeReport, StartCommand, grade, grade_to_first_failure, kill_all};
+use crate::grade::{Setup, StartCommand, kill_all};
 use epaxos_core::control::cluster::Cluster;
-use epaxos_core::lesson::Lesson;
-use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::observe::network::NetworkConditions;
 
 /// Runs the scenarios, and prints a report for each or the gradebook of a class.
 pub fn run(arguments: &GradeArguments) -> anyhow::Result<()> {
-    if arguments.class.is_given() { class::run(arguments) } else { run_one(arguments) }
+    match &arguments.starter[..] {
+        [language, folder] => starter::write(language, Path::new(folder)),
+        _ if arguments.class.is_given() => class::run(arguments),
+        _ => run_one(arguments),
+    }
 }
 
-/// Runs the scenarios on the replicas of a configuration, and prints a report for each.
+/// Runs the scenarios on the replicas of one author, and prints a report for each.
 fn run_one(arguments: &GradeArguments) -> anyhow::Result<()> {
-    if arguments.tls.ca.is_some() && arguments.start.is_some() {
-        // The replicas exchange their messages through proxies, which have no certificates.
-        return Err(UsageError("--tls-ca does not work with --start".to_owned()).into());
-    }
-    let path = arguments.config.as_ref().context("--config is missing")?;
-    let config = read_config(path, arguments.first.replicas)?;
+    let setup = setup(arguments)?;
     // Parses all scenarios before it starts any replica.
-    let scenarios = arguments.scenario.iter().map(|word| read(word, &config));
+    let scenarios = arguments.scenario.iter().map(|word| read(word, &setup));
     let scenarios: Vec<_> = scenarios.collect::<anyhow::Result<_>>()?;
-    let folders = folder_names(arguments.scenario.iter().map(|word| class::stem(word)));
-    let options = ExternalClusterOptions {
-        endpoints: config.endpoints.clone(),
-        start: arguments.start.clone().map(|line| StartCommand { line, folder: None }),
-        credentials: arguments.tls.credentials()?,
-        logs: arguments.logs.clone(),
-        quiet: arguments.idle_timeout,
-    };
-    let replicas = config.endpoints.len();
-    resources::require(resources::cluster_files(replicas), replicas)?;
+    let folders = folder_names(arguments.scenario.iter().map(|word| scenarios::stem(word)));
+    let replicas = scenarios.iter().map(Scenario::replicas).max().unwrap_or_default();
+    resources::require(resources::external_files(replicas), replicas)?;
     if arguments.watch && !Preferences::of(&arguments.screen)?.plain {
         terminal::require_screen()?;
     }
@@ -57,37 +50,15 @@ fn run_one(arguments: &GradeArguments) -> anyhow::Result<()> {
     let mut failed = 0;
     // A failure to print must not hide the verdict.
     let mut printed = Ok(());
-    let mut print = |text: String| {
-        if printed.is_ok() {
-            printed = crate::cli::output::print(&text);
-        }
-    };
     for ((word, scenario), folder) in arguments.scenario.iter().zip(&scenarios).zip(&folders) {
-        let endpoints = config.addresses();
-        let config = ClusterConfig { endpoints, ..scenario.config.clone() };
-        let logs = options.logs.as_ref().map(|logs| logs.join(folder));
-        let options = ExternalClusterOptions { logs, ..options.clone() };
+        let logs = setup.logs.as_ref().map(|logs| logs.join(folder));
         let name = &word.display().to_string();
-        let mut cluster =
-            ExternalCluster::start(&options, config).map_err(|error| anyhow!("{name}: {error}"))?;
-        let grade = if arguments.watch { grade_to_first_failure } else { grade };
-        let report = grade(scenario, &mut cluster);
-        failed += usize::from(!report.is_passed());
-        if arguments.trace {
-            for (heading, lines) in &report.trace {
-                print(format!("  {heading}\n"));
-                for line in lines {
-                    print(format!("    {line}\n"));
-                }
-            }
-        }
-        if arguments.json {
-            print(format!("{}\n", report.to_json(name)));
-        } else {
-            print(format!("{name}: {}\n{report}\n", report.title));
-        }
-        if arguments.watch && !report.is_passed() {
-            watch(&arguments.screen, &report, cluster)?;
+        let result = scenario.run(&Setup { logs, ..setup.clone() });
+        let (marks, cluster) = result.map_err(|error| anyhow!("{name}: {error}"))?;
+        failed += usize::from(!marks.report.is_passed());
+        printed = printed.and_then(|()| crate::cli::output::print(&text(arguments, name, &marks)));
+        if arguments.watch && !marks.report.is_passed() {
+            cluster.map_or(Ok(()), |cluster| watch(&arguments.screen, &marks, cluster))?;
             return Err(anyhow!("{name} failed"));
         }
     }
@@ -98,19 +69,67 @@ fn run_one(arguments: &GradeArguments) -> anyhow::Result<()> {
     }
 }
 
+fn setup(arguments: &GradeArguments) -> anyhow::Result<Setup> {
+    if arguments.tls.ca.is_some() && arguments.start.is_some() {
+        // The replicas exchange their messages through proxies, which have no certificates.
+        return Err(UsageError("--tls-ca does not work with --start".to_owned()).into());
+    }
+    if arguments.config.is_none() && arguments.first.replicas.is_some() {
+        let message = "--replicas selects endpoints of --config; each scenario has its own size";
+        return Err(UsageError(message.to_owned()).into());
+    }
+    let config = arguments.config.as_ref().map(|path| read_config(path, arguments.first.replicas));
+    Ok(Setup {
+        endpoints: config.transpose()?.map(|config| config.endpoints).unwrap_or_default(),
+        start: arguments.start.clone().map(|line| StartCommand { line, folder: None }),
+        credentials: arguments.tls.credentials()?,
+        logs: arguments.logs.clone(),
+        quiet: arguments.idle_timeout,
+        seed: arguments.seed,
+        stops_at_failure: arguments.watch,
+    })
+}
+
+/// Returns what `grade` prints about a scenario.
+fn text(arguments: &GradeArguments, name: &str, marks: &Marks) -> String {
+    if arguments.json {
+        return format!("{}\n", marks.to_json(name));
+    }
+    let steps = marks.report.trace.iter().filter(|_| arguments.trace);
+    let trace = steps.flat_map(|(heading, lines)| {
+        let lines = lines.iter().map(|line| format!("    {line}\n"));
+        std::iter::once(format!("  {heading}\n")).chain(lines)
+    });
+    trace.chain([format!("{name}: {}\n{marks}\n", marks.report.title)]).collect()
+}
+
 /// Pauses the replicas that have failed a scenario, and shows them with the reason.
 fn watch(
     screen: &ScreenArguments,
-    report: &GradeReport,
+    marks: &Marks,
     mut cluster: ExternalCluster,
 ) -> anyhow::Result<()> {
-    let conditions = NetworkConditions { paused: true, ..cluster.view().conditions.clone() };
+    let mut conditions = NetworkConditions { paused: true, ..cluster.view().conditions.clone() };
+    if marks.is_suite {
+        // A suite holds every message by a rule. From now on the pause does.
+        conditions.holds.clear();
+    }
     cluster.set_conditions(conditions)?;
+    let step = marks.report.trace.last().map_or("", |(heading, _)| heading);
+    show_failure(screen, step, marks.reason(), cluster)
+}
+
+/// Opens the monitor on a cluster, with the reason why it has failed a step or a test.
+pub(super) fn show_failure(
+    screen: &ScreenArguments,
+    title: &str,
+    reason: Option<String>,
+    cluster: ExternalCluster,
+) -> anyhow::Result<()> {
     let replicas = cluster.view().config.replicas();
     let monitor = MonitorSetup::prepare(screen, &OutputArguments::default(), replicas)?;
     let Some(mut monitor) = monitor else { return Ok(()) };
-    let step = report.trace.last().map_or("", |(heading, _)| heading);
-    monitor.screen.window = Some((format!("failed: {step}"), Vec::from_iter(report.reason())));
+    monitor.screen.window = Some((format!("failed: {title}"), Vec::from_iter(reason)));
     monitor.show_external(cluster)
 }
 
@@ -127,15 +146,20 @@ fn kill_replicas_on_signal() -> anyhow::Result<()> {
     thread.map(drop).context("cannot start a thread")
 }
 
-/// Reads a scenario, and checks that it fits the number of replicas in the configuration.
-fn read(word: &Path, config: &Config) -> anyhow::Result<Lesson> {
-    let scenario = learn::read(word)?;
-    let (needed, listed) = (scenario.config.replicas(), config.endpoints.len());
-    if needed != listed {
-        let word = word.display();
-        let message =
-            format!("{word} needs {needed} replicas, but the configuration lists {listed}");
-        return Err(UsageError(message).into());
-    }
-    Ok(scenario)
+/// Reads a scenario, and checks that it fits the replicas.
+fn read(word: &Path, setup: &Setup) -> anyhow::Result<Scenario> {
+    let scenario = scenarios::read(word)?;
+    let needed = scenario.replicas();
+    let listed = setup.endpoints.len();
+    let word = word.display();
+    let message = match scenario {
+        Scenario::Suite(_) if setup.start.is_none() => {
+            format!("{word} must see the messages between the replicas; start them with --start")
+        }
+        Scenario::Lesson(..) if ![0, needed].contains(&listed) => {
+            format!("{word} needs {needed} replicas, but the configuration lists {listed}")
+        }
+        _ => return Ok(scenario),
+    };
+    Err(UsageError(message).into())
 }

@@ -8,8 +8,10 @@ use crate::cli::arguments::screen::ScreenArguments;
 use crate::cli::error::UsageError;
 use crate::cli::output::print;
 use crate::cli::preferences::Preferences;
-use crate::cli::{monitor, rerun};
+use crate::cli::{grade, monitor, rerun};
 use crate::files::{FileKind, read_bytes};
+use crate::grade::external_cluster::ExternalCluster;
+use crate::grade::saved_failure::SavedFailure;
 use epaxos_core::observe::count::counted;
 use epaxos_core::timeline::branch_format::is_token;
 use epaxos_core::timeline::link::Link;
@@ -19,11 +21,24 @@ use epaxos_screens::context::Severity;
 
 /// Reads a recording and replays it. The argument, a file or standard input may be a token or a link.
 fn read(file: &Path) -> anyhow::Result<OpenedRun> {
-    let bytes = match packed_kind(file) {
+    replay(file, &bytes_of(file)?)
+}
+
+fn bytes_of(file: &Path) -> anyhow::Result<Vec<u8>> {
+    Ok(match packed_kind(file) {
         Some(_) => file.as_os_str().as_encoded_bytes().to_vec(),
         None => read_bytes(file, FileKind::Recording)?,
-    };
-    OpenedRun::read(&name(file), &bytes).map_err(anyhow::Error::msg)
+    })
+}
+
+fn replay(file: &Path, bytes: &[u8]) -> anyhow::Result<OpenedRun> {
+    if SavedFailure::is_one(bytes) {
+        let name = name(file);
+        let message =
+            format!("{name} is a run of another implementation; only the monitor opens it");
+        return Err(UsageError(message).into());
+    }
+    OpenedRun::read(&name(file), bytes).map_err(anyhow::Error::msg)
 }
 
 /// Says what an argument is, if it contains the run itself.
@@ -79,7 +94,14 @@ pub fn open(file: &Path, screen: &ScreenArguments) -> anyhow::Result<()> {
         let message = "the monitor cannot open standard input; use a file, --check or --live";
         return Err(UsageError(message.to_owned()).into());
     }
-    let run = read(file)?;
+    let bytes = bytes_of(file)?;
+    if SavedFailure::is_one(&bytes) {
+        let SavedFailure { title, reason, config, events } =
+            SavedFailure::read(&bytes).with_context(|| name(file))?;
+        let cluster = ExternalCluster::ended(config, events).map_err(anyhow::Error::msg)?;
+        return grade::show_failure(screen, &title, Some(reason), cluster);
+    }
+    let run = replay(file, &bytes)?;
     let config = run.recorded.run_tree.config().clone();
     monitor::look_at(screen, config, |app| app.with_opened_run(&name(file), run))
 }

@@ -50,6 +50,13 @@ pub fn cluster_files(replicas: usize) -> u64 {
     OWN_FILES + replicas + 2 * replicas * replicas
 }
 
+/// Returns the number of files for replicas in other processes: per link, a listener and two
+/// connections; per replica, a client connection, a reserved port, three pipes and a log.
+pub(super) fn external_files(replicas: usize) -> u64 {
+    let replicas = replicas as u64;
+    OWN_FILES + 3 * replicas * replicas.saturating_sub(1) + 6 * replicas
+}
+
 /// Returns the number of files that a cluster with these options opens, with those of its data folder.
 pub(super) fn embedded_files(options: &ClusterOptions) -> u64 {
     let stored = if options.data.is_some() { DATA_FILES * options.replicas as u64 } else { 0 };

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use crate::grade::finding::Finding;
 use epaxos_core::check::Property;
 use epaxos_core::check::client_history::{ClientCall, ClientHistory};
 use epaxos_core::check::history::describe_violation;
@@ -41,18 +42,18 @@ impl Calls {
     }
 
     /// Returns the violations of linearizability: histories that no single store could produce.
-    pub fn violations(&self) -> Vec<String> {
+    pub fn violations(&self) -> Vec<Finding> {
         let property = Property::Linearizability.name();
         let mut operations =
             self.of.values().flat_map(BTreeMap::values).map(|call| &call.operation);
         if operations.any(Operation::ties_keys) {
-            return self.violations_across_keys();
+            return self.violations_across_keys().into_iter().map(Finding::from).collect();
         }
         let wrong = |(key, calls): (&Key, &BTreeMap<RequestId, Call>)| {
             let calls: Vec<_> = calls.values().cloned().collect();
             let wrong = verdict(&calls) == OrderVerdict::Violated;
             let found = || describe_violation(key, &calls, first_unexplained(&calls));
-            wrong.then(|| format!("{property}: {}", found()))
+            wrong.then(|| Finding::about(key, format!("{property}: {}", found())))
         };
         self.of.iter().filter_map(wrong).collect()
     }
@@ -117,10 +118,10 @@ mod tests {
         call(&mut calls, Operation::put("x", "1"), Outcome::Written);
         call(&mut calls, Operation::put("x", "2"), Outcome::Written);
         call(&mut calls, Operation::get("x"), Outcome::Found(b"2".into()));
-        assert_eq!(calls.violations(), Vec::<String>::new());
+        assert_eq!(calls.violations(), []);
         call(&mut calls, Operation::get("x"), Outcome::Found(b"1".into()));
         assert_eq!(
-            calls.violations(),
+            calls.violations().iter().map(|found| &found.sentence).collect::<Vec<_>>(),
             [
                 "linearizability: no order of the operations on x explains answer 4 (get x = 1); the \
                  answers before it are linearizable"

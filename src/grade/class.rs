@@ -9,16 +9,15 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;
 use std::time::Duration;
 
-use crate::config::Endpoint;
-use crate::grade::external_cluster::{ExternalCluster, ExternalClusterOptions};
+use crate::grade::marks::Marks;
+use crate::grade::report::GradeReport;
+use crate::grade::scenario::Scenario;
+use crate::grade::setup::Setup;
 use crate::grade::submission::{Submission, folder_names};
-use crate::grade::{GradeReport, grade};
 use epaxos_core::lesson::Lesson;
-use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_protocol::host::panic_message;
-use epaxos_server::net::reserved_port::ReservedPort;
 
-/// The submissions, and the scenarios that grade them.
+/// The submissions, and the lessons that grade them.
 #[derive(Clone, Debug)]
 pub struct Class {
     /// The submissions, with distinct names.
@@ -53,6 +52,44 @@ impl Class {
         jobs: usize,
         finish: impl Fn(FinishedScenario) + Clone + Send + 'static,
     ) -> io::Result<()> {
+        Arc::new(Course::of(self)).grade(jobs, move |Marked { submission, scenario, result }| {
+            let result = result.map(|marks| marks.report);
+            finish(FinishedScenario { submission, scenario, result });
+        })
+    }
+}
+
+/// A [`Class`] whose scenarios may be suites.
+#[derive(Debug)]
+pub(crate) struct Course {
+    pub submissions: Vec<Submission>,
+    pub scenarios: Vec<(String, Scenario)>,
+    pub logs: Option<PathBuf>,
+    pub quiet: Duration,
+    pub seed: u64,
+}
+
+/// A [`FinishedScenario`] with its points and its evidence.
+#[derive(Debug)]
+pub(crate) struct Marked {
+    pub submission: usize,
+    pub scenario: usize,
+    pub result: Result<Marks, String>,
+}
+
+impl Course {
+    pub(super) fn of(class: &Class) -> Self {
+        let Class { submissions, scenarios, logs, quiet } = class.clone();
+        let scenarios = scenarios.into_iter().map(|(name, own)| (name, Scenario::of_lesson(own)));
+        Self { submissions, scenarios: scenarios.collect(), logs, quiet, seed: 0 }
+    }
+
+    /// Like [`Class::grade`].
+    pub fn grade(
+        self: &Arc<Self>,
+        jobs: usize,
+        finish: impl Fn(Marked) + Clone + Send + 'static,
+    ) -> io::Result<()> {
         let next = Arc::new(AtomicUsize::new(0));
         let all = self.submissions.len() * self.scenarios.len();
         for _ in 0..jobs {
@@ -66,7 +103,7 @@ impl Class {
                     let scenarios = class.scenarios.len();
                     let (submission, scenario) = (index / scenarios, index % scenarios);
                     let result = class.result(submission, scenario);
-                    finish(FinishedScenario { submission, scenario, result });
+                    finish(Marked { submission, scenario, result });
                 }
             })?;
         }
@@ -74,26 +111,17 @@ impl Class {
     }
 
     /// Runs a submission through a scenario.
-    fn result(&self, submission: usize, scenario: usize) -> ScenarioResult {
-        let lesson = &self.scenarios[scenario].1;
-        let start = self.submissions[submission].start.clone()?;
-        let failed = |error| format!("cannot reserve ports: {error}");
-        let ports = std::iter::repeat_with(ReservedPort::new).take(lesson.config.replicas());
-        let ports = ports.collect::<Result<Vec<_>, _>>().map_err(failed)?;
-        let endpoint = |reserved: &ReservedPort| {
-            let address = reserved.address();
-            Endpoint { host: address.ip().to_string(), port: address.port() }
-        };
-        let options = ExternalClusterOptions {
-            endpoints: ports.iter().map(endpoint).collect(),
-            start: Some(start),
+    fn result(&self, submission: usize, scenario: usize) -> Result<Marks, String> {
+        let setup = Setup {
+            endpoints: Vec::new(),
+            start: Some(self.submissions[submission].start.clone()?),
             credentials: None,
             logs: self.log_folder(submission, scenario),
             quiet: self.quiet,
+            seed: self.seed,
+            stops_at_failure: false,
         };
-        let endpoints = options.endpoints.iter().map(ToString::to_string).collect();
-        let config = ClusterConfig { endpoints, ..lesson.config.clone() };
-        let run = || Ok(grade(lesson, &mut ExternalCluster::start(&options, config)?));
+        let run = || self.scenarios[scenario].1.run(&setup).map(|(marks, _)| marks);
         // Nothing of this run is used after a panic.
         catch_unwind(AssertUnwindSafe(run)).unwrap_or_else(|panic| {
             Err(format!("grade itself failed, which is a defect: {}", panic_message(&*panic)))

@@ -8,23 +8,29 @@
 
 #![expect(clippy::disallowed_methods, reason = "has a clock of its own")]
 
+mod clients;
 mod inbox;
 mod load;
 mod serve;
+mod single_steps;
+mod start;
 mod violations;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
-use std::time::{Duration, Instant, SystemTime};
+use std::time::{Duration, Instant};
 
+use prost::bytes::Bytes;
 use tokio::runtime::Runtime;
 use tokio::sync::mpsc;
 
 use crate::config::Endpoint;
 use crate::grade::calls::Calls;
+use crate::grade::finding::Finding;
 use crate::grade::inferred_events::InferredEvents;
 use crate::grade::processes::{Processes, StartCommand};
-use crate::grade::proxies::Proxies;
+use crate::grade::proxies::{Observation, Proxies};
+use crate::grade::rules::Rules;
 use epaxos_core::check::DecisionChecker;
 use epaxos_core::control::cluster::{Cluster, ProposalResult, Proposer, requests};
 use epaxos_core::control::error::ControlError;
@@ -32,18 +38,18 @@ use epaxos_core::control::gate::Gate;
 use epaxos_core::control::load::LoadGenerator;
 use epaxos_core::control::pending_input::PendingInput;
 use epaxos_core::control::request::Report;
-use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent, Effect, Step, StepInput};
+use epaxos_core::observe::cluster_event::{ClusterEvent, Effect, Step, StepInput};
+use epaxos_core::observe::links::LinkId;
 use epaxos_core::observe::load::LoadSettings;
 use epaxos_core::observe::network::{Delivery, Held, NetworkConditions};
 use epaxos_core::observe::view::View;
 use epaxos_protocol::command::{Command, Operation, RequestId};
-use epaxos_protocol::event::Reply;
 use epaxos_protocol::host::HostError;
 use epaxos_protocol::id::{MessageId, ReplicaId};
 use epaxos_protocol::message::{Envelope, Message};
 use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_protocol::time::Time;
-use epaxos_server::net::client::Connection;
+use epaxos_server::net::client::{Connection, VerbatimAnswer};
 use epaxos_server::security::credentials::Credentials;
 
 /// How to reach or start the replicas.
@@ -74,12 +80,19 @@ pub struct ExternalCluster {
     inferred: InferredEvents,
     checker: DecisionChecker,
     calls: Calls,
+    rules: Rules,
+    /// The first mistakes besides those that `checker` and `calls` find.
+    findings: Vec<Finding>,
+    /// The bytes of each message in flight, as its sender has encoded it.
+    originals: BTreeMap<MessageId, Bytes>,
     /// The number of messages from each replica. This cluster numbers the messages itself, because
     /// the numbers of other implementations may not be unique.
     sent: Vec<u64>,
     /// The messages that each replica has sent during the pause: the time of the first copy, and
     /// its receivers.
     sent_in_pause: BTreeMap<(ReplicaId, Message), (Instant, BTreeSet<ReplicaId>)>,
+    /// In a suite: when each request was last carried on a link, if nothing was lost since.
+    carried: BTreeMap<(LinkId, Message), Instant>,
     /// Whether time passes during the pause, because a `sleep` runs.
     sleeping: bool,
     proposer: Proposer,
@@ -87,6 +100,8 @@ pub struct ExternalCluster {
     answers: Vec<ProposalResult>,
     /// Proposals without an answer, with the replica that received them.
     open: BTreeMap<RequestId, (ReplicaId, Command)>,
+    /// The first request that a running replica answered with an error.
+    first_refusal: Option<Finding>,
     trace: Vec<String>,
     /// The reports that no monitor has received yet. A monitor may open after a scenario has failed.
     reports: Vec<Report>,
@@ -103,89 +118,36 @@ struct StartedReplicas {
     processes: Processes,
     proxies: Proxies,
     gates: Vec<Gate>,
+    dialling: Dialling,
+}
+
+/// When a replica opens its streams to the others.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Dialling {
+    /// As a part of its start. A request may find it unprepared before.
+    AtStart,
+    /// When it has something to send.
+    OnDemand,
+}
+
+/// What has happened in a cluster.
+#[derive(Debug)]
+pub(super) enum News {
+    /// A replica has sent this message.
+    Sent(Box<Envelope>),
+    /// Something else, such as an answer.
+    Other,
 }
 
 /// An item of the inbox.
 #[derive(Debug)]
 enum InboxItem {
-    Messages(Vec<Envelope>),
-    Answer(ProposalResult),
+    Observation(Observation),
+    /// The answer to a request, or the error of its call.
+    Answer(RequestId, Result<VerbatimAnswer, String>),
 }
 
 impl ExternalCluster {
-    /// Starts the replicas of a cluster, or connects to running ones.
-    pub fn start(options: &ExternalClusterOptions, config: ClusterConfig) -> Result<Self, String> {
-        let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build();
-        let runtime = runtime.map_err(|error| format!("cannot start threads: {error}"))?;
-        let (outbox, inbox) = mpsc::unbounded_channel();
-        let replicas = options.endpoints.len();
-        let started = match &options.start {
-            None => None,
-            Some(command) => {
-                let outbox = outbox.clone();
-                let receive = move |envelopes| {
-                    // The cluster may have been dropped.
-                    outbox.send(InboxItem::Messages(envelopes)).ok();
-                };
-                let proxies = Proxies::start(runtime.handle(), &options.endpoints, receive)?;
-                let logs = options.logs.as_deref();
-                let endpoints = &proxies.endpoints;
-                let processes = Processes::new(command, &options.endpoints, endpoints, logs)?;
-                let gates =
-                    (0..replicas).map(|_| Gate::new(NetworkConditions::default())).collect();
-                Some(StartedReplicas { processes, proxies, gates })
-            }
-        };
-        let connections = {
-            let _runtime = runtime.enter();
-            let connect = |endpoint: &Endpoint| {
-                let address = endpoint.to_string();
-                let connection = Connection::with_tls(&address, options.credentials.as_ref());
-                connection.ok_or_else(|| format!("\"{address}\" is not an address"))
-            };
-            options.endpoints.iter().map(connect).collect::<Result<_, _>>()?
-        };
-        // Running replicas may already know requests under the default client name.
-        let (proposer, load) = if started.is_some() {
-            Default::default()
-        } else {
-            let since = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_nanos();
-            (Proposer::with_name(&format!("grade-{since}")), LoadGenerator::numbered(since))
-        };
-        let checker = DecisionChecker::new(config.options.quorums);
-        let mut cluster = Self {
-            view: View::new(ClusterConfig { external: true, ..config }),
-            inbox,
-            outbox,
-            connections,
-            started,
-            inferred: InferredEvents::default(),
-            checker,
-            calls: Calls::default(),
-            sent: vec![0; replicas],
-            sent_in_pause: BTreeMap::new(),
-            sleeping: false,
-            proposer,
-            load,
-            answers: Vec::new(),
-            open: BTreeMap::new(),
-            trace: Vec::new(),
-            reports: Vec::new(),
-            began: Instant::now(),
-            quiet: options.quiet,
-            runtime,
-        };
-        if let Some(StartedReplicas { processes, proxies, .. }) = &mut cluster.started {
-            for id in ReplicaId::all(replicas) {
-                processes.start(id)?;
-                proxies.open_links(id)?;
-            }
-        }
-        // The replicas may send messages at the start.
-        cluster.listen(None, options.quiet);
-        Ok(cluster)
-    }
-
     /// Returns the trace lines since the last call.
     pub fn take_trace(&mut self) -> Vec<String> {
         std::mem::take(&mut self.trace)
@@ -222,6 +184,17 @@ impl ExternalCluster {
     /// Records a step.
     fn step(&mut self, replica: ReplicaId, input: StepInput, effects: Vec<Effect>) {
         let step = Step { replica, now: self.now(), input, effects, timer: None };
+        match &step.input {
+            StepInput::Drop(envelope) => {
+                self.originals.remove(&envelope.id);
+                self.carried.clear();
+            }
+            StepInput::Duplicate(envelope, copy) => {
+                let bytes = self.originals.get(&envelope.id).cloned();
+                self.originals.extend(bytes.map(|bytes| (*copy, bytes)));
+            }
+            _ => {}
+        }
         self.checker.step(&step);
         self.publish(ClusterEvent::Step(step.into()));
     }
@@ -264,54 +237,33 @@ impl ExternalCluster {
             self.arrive(Envelope { id: copy, ..envelope.clone() });
         }
         self.step(envelope.to, StepInput::Deliver(envelope.clone()), Vec::new());
-        self.forward(envelope);
+        self.forward(&envelope);
     }
 
-    fn forward(&mut self, envelope: Envelope) {
-        self.inferred.delivered(&envelope);
-        if let Some(started) = &mut self.started {
-            started.proxies.forward(envelope);
+    fn forward(&mut self, envelope: &Envelope) {
+        self.inferred.delivered(envelope);
+        self.rules.delivered(envelope);
+        if let (Some(started), Some(bytes)) = (&self.started, self.originals.remove(&envelope.id)) {
+            started.proxies.forward(LinkId::of(envelope), bytes);
         }
     }
 
-    fn is_up(&self, replica: ReplicaId) -> bool {
+    fn blocks_messages(&self) -> bool {
+        let NetworkConditions { paused, holds, cuts, .. } = &self.view.conditions;
+        *paused || !holds.is_empty() || !cuts.is_empty()
+    }
+
+    /// Kills a replica, without waiting for the reactions of the others.
+    pub(super) fn kill(&mut self, replica: ReplicaId) -> Result<(), ControlError> {
+        let StartedReplicas { processes, proxies, .. } = self.started()?;
+        proxies.close_links(replica);
+        processes.kill(replica).map_err(|reason| ControlError::Process { replica, reason })?;
+        self.step(replica, StepInput::Crash, Vec::new());
+        Ok(())
+    }
+
+    pub(super) fn is_up(&self, replica: ReplicaId) -> bool {
         self.started.as_ref().is_none_or(|started| started.processes.is_up(replica))
-    }
-
-    fn take_answer(&mut self, answer: ProposalResult) {
-        let Some((at, command)) = self.open.remove(&answer.request) else { return };
-        if let Ok(outcome) = &answer.result {
-            self.calls.record_answer(&command, outcome);
-            let reply = Reply {
-                command,
-                outcome: outcome.clone(),
-                commit_latency: None,
-                execute_latency: None,
-                path: None,
-            };
-            self.step(at, StepInput::Wake, vec![Effect::Reply(reply)]);
-        }
-        if !self.load.take_answer(&answer.request, &answer.result) {
-            self.reports.push(Report::Answer(answer.clone()));
-            self.answers.push(answer);
-        }
-    }
-
-    /// Sends proposals. Their answers arrive in the inbox.
-    fn send_proposals(&mut self, at: ReplicaId, commands: &[Command]) {
-        for command in commands {
-            self.calls.record_request(command);
-            self.inferred.record_request(&command.operation);
-            self.open.insert(command.request.clone(), (at, command.clone()));
-        }
-        let (connection, outbox) = (self.connections[at.index()].clone(), self.outbox.clone());
-        let commands = commands.to_vec();
-        self.runtime.spawn(async move {
-            for (request, result) in connection.propose_together(commands).await {
-                // The cluster may have been dropped.
-                outbox.send(InboxItem::Answer(ProposalResult { request, result })).ok();
-            }
-        });
     }
 
     /// Takes a message from the gate that holds it.
@@ -356,8 +308,7 @@ impl Cluster for ExternalCluster {
             }
             let commands = self.proposer.commands(vec![operation]);
             asked.extend(requests(&commands));
-            self.send_proposals(at, &commands);
-            self.step(at, StepInput::Propose(commands), Vec::new());
+            self.request(at, commands);
         }
         Ok(asked)
     }
@@ -383,7 +334,7 @@ impl Cluster for ExternalCluster {
             self.step(to, StepInput::Drop(envelope), Vec::new());
             return Ok(());
         }
-        self.forward(envelope.clone());
+        self.forward(&envelope);
         self.listen(Some((to, StepInput::Deliver(envelope))), self.quiet);
         Ok(())
     }
@@ -417,16 +368,13 @@ impl Cluster for ExternalCluster {
     }
 
     fn crash(&mut self, replica: ReplicaId) -> Result<(), ControlError> {
-        let StartedReplicas { processes, proxies, .. } = self.started()?;
-        processes.kill(replica).map_err(|reason| ControlError::Process { replica, reason })?;
-        proxies.close_links(replica);
-        self.step(replica, StepInput::Crash, Vec::new());
+        self.kill(replica)?;
         self.listen(None, self.quiet);
         Ok(())
     }
 
     fn restart(&mut self, replica: ReplicaId) -> Result<(), ControlError> {
-        let StartedReplicas { processes, proxies, .. } = self.started()?;
+        let StartedReplicas { processes, proxies, dialling, .. } = self.started()?;
         if processes.is_up(replica) {
             return Err(HostError::Up(replica).into());
         }
@@ -434,6 +382,9 @@ impl Cluster for ExternalCluster {
         proxies.prepare_restart(replica).map_err(failed)?;
         processes.start(replica).map_err(failed)?;
         proxies.open_links(replica).map_err(failed)?;
+        if *dialling == Dialling::AtStart {
+            proxies.wait_for_dials();
+        }
         // The restarted replica may not know that it has sent these messages.
         self.sent_in_pause.retain(|(sender, _), _| *sender != replica);
         self.listen(Some((replica, StepInput::Restart)), self.quiet);
@@ -474,9 +425,7 @@ impl Cluster for ExternalCluster {
         self.listen(None, self.quiet);
         // If no rule blocks messages, wait for the answers.
         let deadline = Instant::now() + PATIENCE;
-        let gate = &self.view.conditions;
-        let free = !gate.paused && gate.holds.is_empty() && gate.cuts.is_empty();
-        while free && !self.open.is_empty() && Instant::now() < deadline {
+        while !self.blocks_messages() && !self.open.is_empty() && Instant::now() < deadline {
             self.listen(None, self.quiet);
         }
         Ok(())

@@ -1,6 +1,8 @@
 //! The gradebook: the points of every submission in every scenario, as a table, as CSV, as JUnit XML
 //! and as JSON.
 
+mod spreadsheet;
+
 use std::fmt::{self, Write};
 use std::sync::Arc;
 
@@ -8,25 +10,42 @@ use quick_junit::{NonSuccessKind, Property, Report, TestCase, TestCaseStatus, Te
 use serde_json::{Value, json};
 use unicode_width::UnicodeWidthStr;
 
-use crate::grade::class::{Class, FinishedScenario, ScenarioResult};
+use crate::grade::class::{Class, Course, FinishedScenario, Marked};
+use crate::grade::evidence::Evidence;
+use crate::grade::gradebook::spreadsheet::{text_cell, with_byte_order_mark};
+use crate::grade::marks::Marks;
 
 /// The results of a class so far.
 #[derive(Clone, Debug)]
 pub struct Gradebook {
-    class: Arc<Class>,
+    class: Arc<Course>,
     /// For each submission, its result in each scenario; `None` if it has not finished.
-    results: Vec<Vec<Option<ScenarioResult>>>,
+    results: Vec<Vec<Option<Result<Marks, String>>>>,
 }
 
 impl Gradebook {
     /// Creates a gradebook without results.
+    #[expect(clippy::needless_pass_by_value, reason = "the signature is released")]
     pub fn new(class: Arc<Class>) -> Self {
+        Self::of_course(Arc::new(Course::of(&class)))
+    }
+
+    /// Like [`new`](Self::new).
+    pub(crate) fn of_course(class: Arc<Course>) -> Self {
         let results = vec![vec![None; class.scenarios.len()]; class.submissions.len()];
         Self { class, results }
     }
 
     /// Records a result. Returns whether it was the last one of its submission.
     pub fn record(&mut self, finished: FinishedScenario) -> bool {
+        let FinishedScenario { submission, scenario, result } = finished;
+        let maximum = self.class.scenarios[scenario].1.maximum();
+        let result = result.map(|report| Marks::of_lesson(report, maximum));
+        self.record_marks(Marked { submission, scenario, result })
+    }
+
+    /// Like [`record`](Self::record).
+    pub(crate) fn record_marks(&mut self, finished: Marked) -> bool {
         let own = &mut self.results[finished.submission];
         own[finished.scenario] = Some(finished.result);
         own.iter().all(Option::is_some)
@@ -47,10 +66,12 @@ impl Gradebook {
         self.results[submission].iter().all(|result| is_passed(result.as_ref()))
     }
 
-    /// Returns a submission's points in a scenario: all of them if it has passed, otherwise none.
+    fn marks(&self, submission: usize, scenario: usize) -> Option<&Marks> {
+        self.results[submission][scenario].as_ref()?.as_ref().ok()
+    }
+
     fn points(&self, submission: usize, scenario: usize) -> u32 {
-        let passed = is_passed(self.results[submission][scenario].as_ref());
-        if passed { self.class.scenarios[scenario].1.points } else { 0 }
+        self.marks(submission, scenario).map_or(0, |marks| marks.points)
     }
 
     /// Returns the sum of a submission's points.
@@ -60,7 +81,7 @@ impl Gradebook {
 
     /// Returns the sum of all points that a submission can have.
     pub fn maximum(&self) -> u32 {
-        self.class.scenarios.iter().map(|(_, lesson)| lesson.points).sum()
+        self.class.scenarios.iter().map(|(_, scenario)| scenario.maximum()).sum()
     }
 
     /// Returns why a submission has not passed a scenario, in one line.
@@ -68,7 +89,7 @@ impl Gradebook {
         match &self.results[submission][scenario] {
             None => Some(UNFINISHED.to_owned()),
             Some(Err(reason)) => Some(reason.clone()),
-            Some(Ok(report)) => report.reason(),
+            Some(Ok(marks)) => marks.reason(),
         }
     }
 
@@ -86,6 +107,19 @@ impl Gradebook {
         named.filter_map(|((name, _), reason)| Some(format!("{name}: {}", reason?))).collect()
     }
 
+    /// Returns the tests that have not reached their situation, and the command that opens the first
+    /// failure of each scenario.
+    fn remarks(&self, submission: usize) -> Vec<String> {
+        let mut remarks = Vec::new();
+        for (index, (name, _)) in self.class.scenarios.iter().enumerate() {
+            let Some(marks) = self.marks(submission, index) else { continue };
+            remarks.extend(marks.unreached().map(|test| format!("{name}: not seen: {test}")));
+            let command = marks.evidence.first().and_then(Evidence::command);
+            remarks.extend(command.map(|command| format!("to see {name} fail: {command}")));
+        }
+        remarks
+    }
+
     /// Returns the gradebook as CSV, with one line for each submission.
     pub fn to_csv(&self) -> anyhow::Result<Vec<u8>> {
         let mut writer = csv::Writer::from_writer(Vec::new());
@@ -96,11 +130,12 @@ impl Gradebook {
             let sums = [text_cell(&submission.name), self.total(index).to_string()];
             let sums = sums.into_iter().chain([self.maximum().to_string()]);
             let points = (0..self.class.scenarios.len()).map(|own| self.points(index, own));
-            let reasons = text_cell(&self.reasons(index).join("; "));
+            // An arrow alone should not give the file a byte order mark.
+            let reasons = text_cell(&self.reasons(index).join("; ").replace('→', "->"));
             let cells = sums.chain(points.map(|own| own.to_string())).chain([reasons]);
             writer.write_record(cells.collect::<Vec<_>>())?;
         }
-        Ok(writer.into_inner()?)
+        Ok(with_byte_order_mark(writer.into_inner()?))
     }
 
     /// Returns the gradebook as JUnit XML: a test suite for each submission, and in it a test case for
@@ -109,11 +144,11 @@ impl Gradebook {
         let mut report = Report::new("epaxos-tui grade");
         for (index, submission) in self.class.submissions.iter().enumerate() {
             let mut suite = TestSuite::new(&submission.name);
-            for (own, (name, lesson)) in self.class.scenarios.iter().enumerate() {
+            for (own, (name, scenario)) in self.class.scenarios.iter().enumerate() {
                 let mut case = TestCase::new(name, self.status(index, own));
                 case.set_classname(&submission.name);
                 case.add_property(Property::new("points", self.points(index, own).to_string()));
-                case.add_property(Property::new("maximum", lesson.points.to_string()));
+                case.add_property(Property::new("maximum", scenario.maximum().to_string()));
                 suite.add_test_case(case);
             }
             report.add_test_suite(suite);
@@ -134,8 +169,8 @@ impl Gradebook {
         };
         let mut status = TestCaseStatus::non_success(kind);
         status.set_message(reason);
-        if let Some(Ok(report)) = result {
-            status.set_description(report.to_string());
+        if let Some(Ok(marks)) = result {
+            status.set_description(marks.to_string());
         }
         status
     }
@@ -144,17 +179,17 @@ impl Gradebook {
     pub fn to_json(&self) -> Vec<Value> {
         let mut lines = Vec::new();
         for (index, submission) in self.class.submissions.iter().enumerate() {
-            for (own, (name, lesson)) in self.class.scenarios.iter().enumerate() {
+            for (own, (name, scenario)) in self.class.scenarios.iter().enumerate() {
                 let mut line = json!({
                     "submission": submission.name,
                     "points": self.points(index, own),
-                    "maximum": lesson.points,
+                    "maximum": scenario.maximum(),
                 });
                 let report = match &self.results[index][own] {
-                    Some(Ok(report)) => report.to_json(name),
+                    Some(Ok(marks)) => marks.to_json(name),
                     _ => json!({
                         "scenario": name,
-                        "title": lesson.title,
+                        "title": scenario.title(),
                         "passed": false,
                         "error": self.reason(index, own),
                     }),
@@ -172,7 +207,7 @@ impl Gradebook {
 impl fmt::Display for Gradebook {
     /// Writes a table of the points, and below it the reasons for lost points.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Class { submissions, scenarios, .. } = &*self.class;
+        let Course { submissions, scenarios, .. } = &*self.class;
         let heads = scenarios.iter().map(|(name, _)| name.clone());
         let mut lines = vec![row("submission", heads, "points".to_owned())];
         for (index, submission) in submissions.iter().enumerate() {
@@ -182,7 +217,7 @@ impl fmt::Display for Gradebook {
             });
             lines.push(row(&submission.name, points, self.total(index).to_string()));
         }
-        let maximum = scenarios.iter().map(|(_, lesson)| lesson.points.to_string());
+        let maximum = scenarios.iter().map(|(_, scenario)| scenario.maximum().to_string());
         lines.push(row("maximum", maximum, self.maximum().to_string()));
         let width = |column: usize| lines.iter().map(|line| line[column].width()).max();
         let widths: Vec<_> = (0..scenarios.len() + 2).filter_map(width).collect();
@@ -197,23 +232,15 @@ impl fmt::Display for Gradebook {
             }
             writeln!(f, "{text}")?;
         }
-        let all = submissions.iter().enumerate();
-        for (index, submission) in all.filter(|(index, _)| !self.has_passed(*index)) {
-            writeln!(f, "\n{}", submission.name)?;
-            for reason in self.reasons(index) {
-                writeln!(f, "  {reason}")?;
+        for (index, submission) in submissions.iter().enumerate() {
+            let notes = [self.reasons(index), self.remarks(index)].concat();
+            if !notes.is_empty() {
+                writeln!(f, "\n{}", submission.name)?;
             }
+            notes.iter().try_for_each(|note| writeln!(f, "  {note}"))?;
         }
         Ok(())
     }
-}
-
-/// Returns a cell that a spreadsheet shows as text. It would evaluate one that begins like a formula,
-/// even in quotation marks.
-fn text_cell(text: &str) -> String {
-    let is_formula = text.starts_with(['\t', '\r', '\n'])
-        || text.trim_start().starts_with(['=', '+', '-', '@', '＝', '＋', '－', '＠']);
-    if is_formula { format!("'{text}") } else { text.to_owned() }
 }
 
 /// Returns a line of the table.
@@ -221,8 +248,8 @@ fn row(name: &str, cells: impl Iterator<Item = String>, sum: String) -> Vec<Stri
     [name.to_owned()].into_iter().chain(cells).chain([sum]).collect()
 }
 
-fn is_passed(result: Option<&ScenarioResult>) -> bool {
-    matches!(result, Some(Ok(report)) if report.is_passed())
+fn is_passed(result: Option<&Result<Marks, String>>) -> bool {
+    matches!(result, Some(Ok(marks)) if marks.report.is_passed())
 }
 
 const UNFINISHED: &str = "grade ended before the scenario did";

@@ -15,6 +15,7 @@ use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};
 use epaxos_protocol::instance::{Path, Phase};
 use epaxos_protocol::message::{Commit, Envelope, Message, PreAccept};
 use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::step::Effect;
 
 /// The state of all replicas, inferred from their messages so far.
 #[derive(Debug, Default)]
@@ -56,8 +57,14 @@ impl InferredEvents {
         self.requested.insert(operation.clone());
     }
 
+    /// Returns the events that a message reveals, followed by its sending.
+    pub fn effects(&mut self, envelope: &Envelope) -> Vec<Effect> {
+        let events = self.events(envelope).into_iter().map(Box::new).map(Effect::Event);
+        events.chain([Effect::Send(envelope.clone())]).collect()
+    }
+
     /// Returns the events at the sender that a message implies.
-    pub fn events(&mut self, envelope: &Envelope) -> Vec<Event> {
+    fn events(&mut self, envelope: &Envelope) -> Vec<Event> {
         let sender = envelope.id.sender;
         if let Some(event) = self.ballot_regression(envelope) {
             return vec![event];

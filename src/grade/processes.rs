@@ -4,6 +4,7 @@
 
 mod error_output;
 mod filling;
+mod log;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
@@ -20,7 +21,7 @@ use serde_json::json;
 use crate::config::Endpoint;
 use crate::grade::processes::error_output::ErrorOutput;
 use crate::grade::processes::filling::fill_in;
-use crate::grade::proxies::configuration;
+use crate::grade::processes::log::Log;
 use crate::grade::supervisor::supervised;
 use epaxos_protocol::id::ReplicaId;
 
@@ -41,8 +42,8 @@ pub struct Processes {
     endpoints: Vec<Endpoint>,
     /// The folder of their configuration files.
     folder: PathBuf,
-    /// The folder for their output. `None` discards all but the end of the error output.
-    logs: Option<PathBuf>,
+    /// The file for the output of each. Without them, only the end of the error output is kept.
+    logs: Vec<Log>,
     /// The program that runs as the supervisor, which is this one.
     program: PathBuf,
     running: Vec<Option<Process>>,
@@ -56,12 +57,10 @@ struct Process {
 }
 
 impl Processes {
-    /// Writes the configurations without starting any replica. Each configuration lists the proxies
-    /// in place of the other replicas.
+    /// Writes the configuration of each replica, without starting any.
     pub fn new(
         command: &StartCommand,
-        endpoints: &[Endpoint],
-        proxies: &[Endpoint],
+        configurations: &[Vec<Endpoint>],
         logs: Option<&Path>,
     ) -> Result<Self, String> {
         let program = std::env::current_exe();
@@ -77,11 +76,8 @@ impl Processes {
         // An earlier process with the same id may have left files.
         fs::remove_dir_all(&folder).ok();
         fs::create_dir_all(&folder).map_err(failed)?;
-        if let Some(logs) = logs {
-            fs::create_dir_all(logs).map_err(failed)?;
-        }
-        for id in 0..endpoints.len() {
-            let listed = configuration(id, endpoints, proxies).into_iter().map(|endpoint| {
+        for (id, endpoints) in configurations.iter().enumerate() {
+            let listed = endpoints.iter().map(|endpoint| {
                 // The original format has ports as strings, and its readers expect them.
                 json!({"Host": endpoint.host, "Port": endpoint.port.to_string()})
             });
@@ -90,18 +86,37 @@ impl Processes {
             fs::write(file, format!("{config:#}\n")).map_err(failed)?;
             fs::create_dir(folder.join(id.to_string())).map_err(failed)?;
         }
-        Ok(Self {
+        let mut processes = Self {
             command: command.clone(),
-            endpoints: endpoints.to_vec(),
+            endpoints: configurations.iter().enumerate().map(|(id, all)| all[id].clone()).collect(),
             folder,
-            logs: logs.map(Path::to_owned),
+            logs: Vec::new(),
             program,
-            running: endpoints.iter().map(|_| None).collect(),
-        })
+            running: configurations.iter().map(|_| None).collect(),
+        };
+        if let Some(logs) = logs {
+            let failed = |error| format!("cannot write to {}: {error}", logs.display());
+            processes.logs = create_logs(logs, configurations.len()).map_err(failed)?;
+        }
+        Ok(processes)
+    }
+
+    /// Starts all replicas, and waits until they listen. The first one starts alone, because its
+    /// command may build the program for all.
+    pub fn start_all(&mut self) -> Result<(), String> {
+        self.start(ReplicaId(0))?;
+        let mut others = ReplicaId::all(self.endpoints.len()).skip(1);
+        others.clone().try_for_each(|id| self.spawn(id))?;
+        others.try_for_each(|id| self.wait_until_listening(id))
     }
 
     /// Starts a replica, and waits until it listens at its endpoint.
     pub fn start(&mut self, id: ReplicaId) -> Result<(), String> {
+        self.spawn(id)?;
+        self.wait_until_listening(id)
+    }
+
+    fn spawn(&mut self, id: ReplicaId) -> Result<(), String> {
         let endpoint = self.endpoints[id.index()].to_string();
         if is_listening(&endpoint) {
             return Err(format!(
@@ -109,6 +124,28 @@ impl Processes {
                  listens there, perhaps a replica of an earlier run"
             ));
         }
+        let filled = self.line(id);
+        let line = filled.display();
+        let failed = |error: std::io::Error| format!("cannot start {id} as \"{line}\": {error}");
+        let mut command = supervised(&self.program, &["sh".as_ref(), "-c".as_ref(), &filled]);
+        if let Some(folder) = &self.command.folder {
+            command.current_dir(folder);
+        }
+        command.envs(without_http_proxy(&self.endpoints[id.index()].host));
+        let log = self.logs.get(id.index());
+        let (reader, writer) = std::io::pipe().map_err(failed)?;
+        let errors = ErrorOutput::follow(reader, log.cloned()).map_err(failed)?;
+        let output = log.map(Log::pipe).transpose().map_err(failed)?;
+        command.stdout(output.map_or_else(Stdio::null, Stdio::from)).stderr(writer);
+        let mut child = command.spawn().map_err(failed)?;
+        let pipe = child.stdin.take();
+        running().supervisors.extend(pipe.map(|pipe| (child.id(), pipe)));
+        self.running[id.index()] = Some(Process { child, errors });
+        Ok(())
+    }
+
+    /// Returns the shell command that starts a replica.
+    fn line(&self, id: ReplicaId) -> OsString {
         let config = self.folder.join(format!("{}.json", id.index()));
         let own = self.folder.join(id.index().to_string());
         let values = [
@@ -116,42 +153,33 @@ impl Processes {
             ("{config}", config.into_os_string()),
             ("{folder}", own.into_os_string()),
         ];
-        let filled = fill_in(&self.command.line, &values);
-        let line = filled.display();
-        let log = || {
-            let file = self.logs.as_ref().map(|it| it.join(format!("replica-{}.log", id.index())));
-            file.map(|file| File::options().create(true).append(true).open(file)).transpose()
-        };
-        let failed = |error: std::io::Error| format!("cannot start {id} as \"{line}\": {error}");
-        let mut command = supervised(&self.program, &["sh".as_ref(), "-c".as_ref(), &filled]);
-        if let Some(folder) = &self.command.folder {
-            command.current_dir(folder);
-        }
-        let (reader, writer) = std::io::pipe().map_err(failed)?;
-        let errors = ErrorOutput::follow(reader, log().map_err(failed)?).map_err(failed)?;
-        command.stdout(log().map_err(failed)?.map_or_else(Stdio::null, Stdio::from)).stderr(writer);
-        let mut child = command.spawn().map_err(failed)?;
-        // The command keeps the pipe of the error output open.
-        drop(command);
-        let pipe = child.stdin.take();
-        running().supervisors.extend(pipe.map(|pipe| (child.id(), pipe)));
-        let mut process = Process { child, errors };
-        let deadline = Instant::now() + START_LIMIT;
+        fill_in(&self.command.line, &values)
+    }
+
+    fn wait_until_listening(&mut self, id: ReplicaId) -> Result<(), String> {
+        let endpoint = self.endpoints[id.index()].to_string();
+        let line = self.line(id);
+        let Some(process) = &mut self.running[id.index()] else { return Ok(()) };
+        let began = Instant::now();
         while !is_listening(&endpoint) {
+            let waited = began.elapsed();
+            let is_late =
+                process.errors.silence().min(waited) > START_LIMIT || waited > BUILD_LIMIT;
             let failure = match process.child.try_wait() {
-                Ok(Some(status)) => Some(format!("has ended: {status}")),
-                _ => (Instant::now() > deadline).then(|| {
-                    format!("did not listen at {endpoint} within {} seconds", START_LIMIT.as_secs())
-                }),
+                Ok(Some(status)) => format!("has ended: {status}"),
+                _ if is_late => {
+                    format!("did not listen at {endpoint} within {} seconds", waited.as_secs())
+                }
+                _ => {
+                    std::thread::sleep(START_POLL);
+                    continue;
+                }
             };
-            if let Some(failure) = failure {
-                kill(&mut process);
-                let errors = process.errors.last_lines();
-                return Err(format!("{id}, started as \"{line}\", {failure}{errors}"));
-            }
-            std::thread::sleep(START_POLL);
+            kill(process);
+            let errors = process.errors.last_lines();
+            self.running[id.index()] = None;
+            return Err(format!("{id}, started as \"{}\", {failure}{errors}", line.display()));
         }
-        self.running[id.index()] = Some(process);
         Ok(())
     }
 
@@ -186,15 +214,43 @@ impl Processes {
     pub(super) fn last_errors(&self, id: ReplicaId) -> String {
         self.running[id.index()].as_ref().map(|it| it.errors.last_lines()).unwrap_or_default()
     }
+
+    /// Returns the last lines that a replica has written to its error output so far.
+    pub(super) fn errors(&self, id: ReplicaId) -> Vec<String> {
+        let process = self.running.get(id.index()).and_then(Option::as_ref);
+        process.map(|process| process.errors.lines()).unwrap_or_default()
+    }
 }
 
 impl Drop for Processes {
     fn drop(&mut self) {
         self.running.iter_mut().flatten().for_each(kill);
+        self.logs.iter().for_each(Log::finish);
         // A leftover folder does no harm.
         fs::remove_dir_all(&self.folder).ok();
         running().folders.remove(&self.folder);
     }
+}
+
+fn create_logs(folder: &Path, replicas: usize) -> std::io::Result<Vec<Log>> {
+    fs::create_dir_all(folder)?;
+    let file = |id| folder.join(format!("replica-{id}.log"));
+    let create = |id| File::options().create(true).append(true).open(file(id)).map(Log::new);
+    (0..replicas).map(create).collect()
+}
+
+/// Returns the variables that make gRPC dial local endpoints directly. The libraries of Python and
+/// C++ would send even those to an HTTP proxy, which a build may still need for its downloads.
+fn without_http_proxy(host: &str) -> impl Iterator<Item = (&'static str, OsString)> {
+    let inherited = ["no_proxy", "NO_PROXY"].into_iter().find_map(std::env::var_os);
+    ["no_proxy", "NO_PROXY", "no_grpc_proxy"].into_iter().map(move |name| {
+        let mut hosts = std::env::var_os(name).or(inherited.clone()).unwrap_or_default();
+        if hosts != "*" {
+            let separator = if hosts.is_empty() { "" } else { "," };
+            hosts.push(format!("{separator}127.0.0.1,localhost,{host}"));
+        }
+        (name, hosts)
+    })
 }
 
 /// Kills a process and all its descendants, and waits for its end.
@@ -240,8 +296,11 @@ fn is_listening(endpoint: &str) -> bool {
     addresses.into_iter().any(|address| TcpStream::connect_timeout(&address, START_POLL).is_ok())
 }
 
-/// The time limit for a replica to listen at its endpoint.
+/// The time limit for a silent replica to listen at its endpoint.
 const START_LIMIT: Duration = Duration::from_secs(30);
+
+/// The same for one that keeps writing to its error output, as a compiler does.
+const BUILD_LIMIT: Duration = Duration::from_mins(5);
 
 /// The interval between two connection attempts.
 const START_POLL: Duration = Duration::from_millis(20);

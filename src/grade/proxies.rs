@@ -1,185 +1,160 @@
 //! The proxies between the replicas: each replica connects to them as if they were the other
-//! replicas.
+//! replicas. Every link has its own port, so the sender of a message is known whatever it contains.
 
+mod inbound;
 mod introductions;
+mod observation;
+mod outbound;
+mod raw;
+mod reading;
 
-use std::io;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+use std::{fmt, io};
 
+use prost::bytes::Bytes;
 use tokio::net::TcpListener;
 use tokio::runtime::Handle;
 use tokio::sync::{mpsc, watch};
-use tokio_util::sync::{CancellationToken, DropGuard};
+use tokio::time::timeout;
+
+pub use crate::grade::proxies::observation::{Observation, Observer};
+pub use crate::grade::proxies::reading::{Content, Sent};
 
 use crate::config::Endpoint;
+use crate::grade::proxies::inbound::Inbound;
 use crate::grade::proxies::introductions::{Introductions, ProxyHandshake};
+use crate::grade::proxies::outbound::{Outbound, wait_until_serving};
+use epaxos_core::observe::links::LinkId;
 use epaxos_protocol::id::ReplicaId;
-use epaxos_protocol::message::Envelope;
-use epaxos_server::net::bounds::{Bounds, Limits};
-use epaxos_server::net::convert::MessageCodec;
-use epaxos_server::net::health::Health;
-use epaxos_server::net::link::{LossReporter, PeerLink};
-use epaxos_server::net::liveness::Distance;
-use epaxos_server::net::server::{Incoming, Service, serve};
 
-/// One proxy for each replica: it listens in place of the replica, and sends to it in place of the
-/// others.
-#[derive(Debug)]
+/// The proxies of a cluster. They end with their runtime.
 pub struct Proxies {
     runtime: Handle,
-    /// The endpoint of each proxy.
-    pub endpoints: Vec<Endpoint>,
-    /// The endpoint of each replica.
-    replicas: Vec<Endpoint>,
-    /// The links to each receiver, by sender. Empty if the receiver is down.
-    links: Vec<Vec<Option<ProxyLink>>>,
+    /// For each replica, the endpoints in its configuration: its own, and proxies for all others.
+    pub configurations: Vec<Vec<Endpoint>>,
+    /// The queue of each link whose receiver is up. Dropping it closes the link.
+    queues: BTreeMap<LinkId, mpsc::UnboundedSender<Bytes>>,
     introductions: Arc<Introductions>,
-    cancel: CancellationToken,
-    rejected: Arc<AtomicU64>,
-    lost: Arc<AtomicU64>,
-}
-
-/// A link to a replica in place of another one. Dropping it closes the link.
-#[derive(Debug)]
-struct ProxyLink {
-    link: PeerLink,
-    _ends: DropGuard,
-}
-
-/// Returns the endpoints in the configuration of replica `of`: its own endpoint, and the proxies of
-/// all others.
-pub fn configuration(of: usize, replicas: &[Endpoint], proxies: &[Endpoint]) -> Vec<Endpoint> {
-    let place = |index: usize| if index == of { &replicas[of] } else { &proxies[index] };
-    (0..replicas.len()).map(place).cloned().collect()
+    observer: Observer,
+    /// The links whose senders have opened a stream.
+    dialled: watch::Sender<BTreeSet<LinkId>>,
 }
 
 impl Proxies {
-    /// Starts the proxies. They pass the messages between replicas to `receive`.
+    /// Starts the proxies for replicas with these endpoints.
     pub fn start(
         runtime: &Handle,
         replicas: &[Endpoint],
-        receive: impl Fn(Vec<Envelope>) + Clone + Send + 'static,
+        observer: Observer,
     ) -> Result<Self, String> {
-        let cancel = CancellationToken::new();
-        let rejected = Arc::new(AtomicU64::new(0));
-        let (mut endpoints, mut listeners) = (Vec::new(), Vec::new());
-        for me in ReplicaId::all(replicas.len()) {
-            let failed = |error| format!("cannot listen in place of {me}: {error}");
+        let mut configurations = vec![replicas.to_vec(); replicas.len()];
+        let mut listeners = Vec::new();
+        for link in links(replicas.len()) {
+            let failed = |error| format!("cannot listen in place of {}: {error}", link.to);
             let listener = runtime.block_on(listen(replicas)).map_err(failed)?;
             let address = listener.local_addr().map_err(failed)?;
-            endpoints.push(Endpoint { host: address.ip().to_string(), port: address.port() });
-            listeners.push(listener);
+            configurations[link.from.index()][link.to.index()] = Endpoint::of_socket(address);
+            listeners.push((link, listener));
         }
-        let configurations = (0..replicas.len()).map(|of| configuration(of, replicas, &endpoints));
-        let introductions = Arc::new(Introductions::new(&configurations.collect::<Vec<_>>()));
-        for (me, listener) in ReplicaId::all(replicas.len()).zip(listeners) {
-            let (queue, mut incoming) = mpsc::channel::<Incoming<()>>(QUEUE_CAPACITY);
-            let codec = MessageCodec { me, replicas: replicas.len() };
-            let (rejected, cancel) = (rejected.clone(), cancel.clone());
-            let handshake = Arc::new(ProxyHandshake::new(me, introductions.clone()));
-            let bounds = Bounds::new(Limits::default());
-            let (_, health) = watch::channel(Health::Ready);
-            let service = Service {
-                codec,
-                queue,
-                handshake,
-                rejected,
-                bounds,
-                monitors: None,
-                group: None,
-                health,
-                cancel,
+        let introductions = Arc::new(Introductions::new(&configurations));
+        let dialled = watch::Sender::default();
+        for (link, listener) in listeners {
+            let inbound = Inbound {
+                link,
+                replicas: replicas.len(),
+                handshake: ProxyHandshake::new(link.to, introductions.clone()),
+                observer: observer.clone(),
+                dialled: dialled.clone(),
             };
-            runtime.spawn(serve(listener, service, None));
-            let receive = receive.clone();
-            runtime.spawn(async move {
-                while let Some(incoming) = incoming.recv().await {
-                    // A dropped client request fails with an error.
-                    if let Incoming::Peer(envelopes, _charge) = incoming {
-                        receive(envelopes);
-                    }
-                }
-            });
+            runtime.spawn(inbound.serve(listener));
         }
-        Ok(Self {
-            runtime: runtime.clone(),
-            endpoints,
-            replicas: replicas.to_vec(),
-            links: replicas.iter().map(|_| Vec::new()).collect(),
-            introductions,
-            cancel,
-            rejected,
-            lost: Arc::default(),
-        })
+        let runtime = runtime.clone();
+        let queues = BTreeMap::new();
+        Ok(Self { runtime, configurations, queues, introductions, observer, dialled })
     }
 
-    /// Opens the links to a replica that now listens.
+    /// Waits until a replica that listens answers calls, and opens the links to it.
     pub fn open_links(&mut self, to: ReplicaId) -> Result<(), String> {
-        let from = ReplicaId::all(self.replicas.len());
-        let links = from.map(|from| (from != to).then(|| self.open_link(from, to)).transpose());
-        self.links[to.index()] = links.collect::<Result<_, _>>()?;
-        Ok(())
+        let endpoint = self.endpoint(to)?;
+        let serving = async { timeout(SERVE_LIMIT, wait_until_serving(&endpoint)).await };
+        self.runtime.block_on(serving).map_err(|_| {
+            let seconds = SERVE_LIMIT.as_secs();
+            format!("{to} listens, but has answered no gRPC call within {seconds} seconds")
+        })?;
+        let mut incoming = links(self.configurations.len()).filter(|link| link.to == to);
+        incoming.try_for_each(|link| self.open_link(link))
+    }
+
+    /// Waits until each replica has dialled all others, or until none has dialled for a while.
+    /// Returns whether all have.
+    pub fn wait_for_dials(&self) -> bool {
+        let mut dialled = self.dialled.subscribe();
+        let all = links(self.configurations.len()).count();
+        self.runtime.block_on(async {
+            while dialled.borrow_and_update().len() < all {
+                if timeout(DIAL_LIMIT, dialled.changed()).await.is_err() {
+                    return false;
+                }
+            }
+            true
+        })
     }
 
     /// Prepares for the restart of a replica. Introduces it to the others again, because it may
     /// have lost the identity that they know.
     pub fn prepare_restart(&mut self, from: ReplicaId) -> Result<(), String> {
         self.introductions.forget(from);
-        for to in ReplicaId::all(self.replicas.len()) {
-            if self.links[to.index()].get(from.index()).is_some_and(Option::is_some) {
-                let link = self.open_link(from, to)?;
-                self.links[to.index()][from.index()] = Some(link);
-            }
-        }
+        self.dialled.send_modify(|dialled| dialled.retain(|link| link.from != from));
+        let open: Vec<_> = self.queues.keys().copied().filter(|link| link.from == from).collect();
+        open.into_iter().try_for_each(|link| self.open_link(link))
+    }
+
+    fn open_link(&mut self, link: LinkId) -> Result<(), String> {
+        let outbound = Outbound {
+            link,
+            endpoint: self.endpoint(link.to)?,
+            handshake: ProxyHandshake::new(link.from, self.introductions.clone()),
+            observer: self.observer.clone(),
+        };
+        let (queue, queued) = mpsc::unbounded_channel();
+        self.runtime.spawn(outbound.carry(queued));
+        self.queues.insert(link, queue);
         Ok(())
     }
 
-    fn open_link(&self, me: ReplicaId, to: ReplicaId) -> Result<ProxyLink, String> {
-        let _runtime = self.runtime.enter();
-        let (address, replicas) = (self.replicas[to.index()].to_string(), self.replicas.len());
-        let lost = self.lost.clone();
-        let losses = LossReporter::new(move |_| {
-            lost.fetch_add(1, Ordering::Relaxed);
-        });
-        let handshake = Arc::new(ProxyHandshake::new(me, self.introductions.clone()));
-        let at = (address.as_str(), Distance::Network);
-        let link = PeerLink::new(MessageCodec { me, replicas }, to, at, handshake, losses);
-        let (link, writer) = link.ok_or_else(|| format!("\"{address}\" is not an address"))?;
-        let ends = self.cancel.child_token();
-        // Send every command in full, which every implementation of `epaxos.v1` can read.
-        self.runtime.spawn(writer.without_dictionary().run(ends.clone()));
-        Ok(ProxyLink { link, _ends: ends.drop_guard() })
+    fn endpoint(&self, replica: ReplicaId) -> Result<tonic::transport::Endpoint, String> {
+        let address = &self.configurations[replica.index()][replica.index()];
+        let endpoint = tonic::transport::Endpoint::from_shared(format!("http://{address}"));
+        endpoint.map_err(|_| format!("\"{address}\" is not an address"))
     }
 
-    /// Closes the links to a replica that is down.
+    /// Closes the links to a replica that goes down.
     pub fn close_links(&mut self, to: ReplicaId) {
-        self.links[to.index()].clear();
+        self.queues.retain(|link, _| link.to != to);
     }
 
-    /// Forwards a message to its receiver.
-    pub fn forward(&mut self, envelope: Envelope) {
-        let links = &mut self.links[envelope.to.index()];
-        if let Some(Some(proxy_link)) = links.get_mut(envelope.id.sender.index()) {
-            proxy_link.link.send(envelope);
+    /// Forwards a message to its receiver, if that is up.
+    pub fn forward(&self, link: LinkId, bytes: Bytes) {
+        if let Some(queue) = self.queues.get(&link) {
+            // The task of a link outlives its queue.
+            queue.send(bytes).ok();
         }
-    }
-
-    /// Returns how many messages could not be delivered to a running replica.
-    pub fn lost(&self) -> u64 {
-        self.lost.load(Ordering::Relaxed)
-    }
-
-    /// Returns how many invalid messages the replicas sent.
-    pub fn rejected(&self) -> u64 {
-        self.rejected.load(Ordering::Relaxed)
     }
 }
 
-impl Drop for Proxies {
-    fn drop(&mut self) {
-        self.cancel.cancel();
+impl fmt::Debug for Proxies {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Proxies").field("open", &self.queues.keys()).finish_non_exhaustive()
     }
+}
+
+/// Returns all links of a cluster.
+fn links(replicas: usize) -> impl Iterator<Item = LinkId> {
+    let from_one =
+        move |from: ReplicaId| from.successors(replicas).map(move |to| LinkId { from, to });
+    ReplicaId::all(replicas).flat_map(from_one)
 }
 
 /// Listens at a free port that no replica uses, even if that replica is not running yet.
@@ -199,5 +174,8 @@ async fn listen(replicas: &[Endpoint]) -> io::Result<TcpListener> {
 /// Any free local port.
 const LOOPBACK: &str = "127.0.0.1:0";
 
-/// The queue between a proxy's server and its consumer, in batches of messages.
-const QUEUE_CAPACITY: usize = 1024;
+/// The time limit for a replica that listens to answer a call.
+const SERVE_LIMIT: Duration = Duration::from_secs(30);
+
+/// The time without a new stream after which the replicas count as dialling on demand.
+const DIAL_LIMIT: Duration = Duration::from_secs(5);

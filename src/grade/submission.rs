@@ -1,13 +1,17 @@
 //! Submissions: replicas of several authors, which `grade` runs through the same scenarios.
 
+mod program;
+
 use std::collections::BTreeSet;
 use std::ffi::OsStr;
 use std::fs;
 use std::io;
-use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
+pub use crate::grade::submission::program::PROGRAM;
+
 use crate::grade::processes::StartCommand;
+use crate::grade::submission::program::{is_clutter, start_command};
 use epaxos_protocol::command::shown;
 
 /// The replica of one author.
@@ -19,36 +23,39 @@ pub struct Submission {
     pub start: Result<StartCommand, String>,
 }
 
-/// Returns the submissions in a folder, by name: one for each folder in it, except hidden ones.
-/// `line` starts a replica in the folder of a submission. Without it, the program [`PROGRAM`] in that
-/// folder does.
+/// Returns the submissions in a folder, by name: one for each folder in it, except hidden ones. An
+/// archive without such a folder is a submission that cannot start. `line` starts a replica in the folder
+/// of a submission. Without it, the program [`PROGRAM`] in or below that folder does.
 pub fn submissions_in(folder: &Path, line: Option<&OsStr>) -> io::Result<Vec<Submission>> {
     let mut found = Vec::new();
     for entry in fs::read_dir(folder)? {
         let path = std::path::absolute(entry?.path())?;
         let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
-        if !path.is_dir() || name.starts_with('.') {
+        if is_clutter(&path) {
             continue;
         }
-        let start = match line {
-            Some(line) => Ok(line.to_owned()),
-            None => check_program(&path.join(PROGRAM)).map(|()| RUN_PROGRAM.into()),
-        };
-        let start = start.map(|line| StartCommand { line, folder: Some(path) });
-        found.push(Submission { name, start });
+        if path.is_dir() {
+            let given =
+                line.map(|line| StartCommand { line: line.to_owned(), folder: Some(path.clone()) });
+            found.push(Submission { name, start: given.map_or_else(|| start_command(&path), Ok) });
+        } else if let Some(stem) = archive_stem(&name).filter(|stem| !folder.join(stem).is_dir()) {
+            let reason = format!(
+                "{} is an archive; unpack it into a folder of its own",
+                shown::quoted(&name)
+            );
+            found.push(Submission { name: stem.to_owned(), start: Err(reason) });
+        }
     }
     found.sort_by(|one, other| one.name.cmp(&other.name));
     Ok(found)
 }
 
-fn check_program(program: &Path) -> Result<(), String> {
-    match fs::metadata(program) {
-        Ok(data) if data.is_file() && data.permissions().mode() & 0o111 != 0 => Ok(()),
-        Ok(data) if data.is_file() => {
-            Err(format!("the file \"{PROGRAM}\" is not executable; 'chmod +x {PROGRAM}' helps"))
-        }
-        _ => Err(format!("the folder has no program \"{PROGRAM}\"")),
-    }
+/// Returns the name of an archive without its extension.
+fn archive_stem(name: &str) -> Option<&str> {
+    ARCHIVES.iter().find_map(|extension| {
+        let (stem, end) = name.split_at_checked(name.len().checked_sub(extension.len())?)?;
+        end.eq_ignore_ascii_case(extension).then_some(stem)
+    })
 }
 
 /// Makes names distinct: a repeated name gets a number. Replaces control characters, which could
@@ -77,11 +84,8 @@ pub fn folder_names(names: impl IntoIterator<Item = String>) -> Vec<String> {
     }))
 }
 
-/// The name of the program that starts a replica in the folder of a submission.
-pub const PROGRAM: &str = "run";
-
-/// The command that starts this program.
-const RUN_PROGRAM: &str = "exec ./run {id} {config} {folder}";
+const ARCHIVES: [&str; 9] =
+    [".zip", ".tgz", ".tar.gz", ".tar.bz2", ".tar.xz", ".tar.zst", ".tar", ".7z", ".rar"];
 
 #[cfg(test)]
 mod tests {

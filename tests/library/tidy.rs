@@ -60,6 +60,7 @@ const OPENS_FILES: &[(&str, &str)] = &[
     ("cli/resources.rs", "counts the open files of the process"),
     ("grade/processes.rs", "writes to a temporary folder, and creates the log files of replicas"),
     ("grade/submission.rs", "lists the folders of a class, and opens none of their files"),
+    ("grade/submission/program.rs", "reads the first line of a program, which may be a binary"),
     ("storage/folder.rs", "creates the data folder and lists its files"),
     ("live/starved.rs", "tests whether the system can open another file"),
     ("tui/state_folder.rs", "lists and replaces its own files, which no user names"),

@@ -7,7 +7,7 @@ import sys
 
 import messages as wire
 import replica
-from protocol import Replica
+from protocol import NOOP, Instance, Replica
 
 
 class CommitsTooEarly(Replica):
@@ -53,6 +53,13 @@ class NeverRecovers(Replica):
 
     def recover(self, id):
         pass
+
+
+class RecoversNothing(Replica):
+    """Replaces the commands of a crashed leader with a no-op, even if a client has its answer."""
+
+    def complete_recover(self, id: tuple[int, int], instance: Instance) -> None:
+        self.propose(id, instance, NOOP, self.nothing, self.others)
 
 
 class ReadsLocally(Replica):

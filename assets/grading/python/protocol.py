@@ -1,4 +1,5 @@
-"""Egalitarian Paxos for clusters of three or five replicas, in which every quorum is a majority.
+"""Egalitarian Paxos in which every quorum is a majority. That suffices for the fast path of three or
+five replicas; a larger cluster always takes the slow path.
 
 The class Replica is the protocol. Its host calls `lead` and `receive`, and provides three
 functions: `send(replica, message)`, `after(seconds, function)` and `answer(command, outcome)`.
@@ -39,7 +40,6 @@ class Instance:
 
 class Replica:
     def __init__(self, me, size, send, after, answer):
-        assert size in (3, 5), "the cluster must have three or five replicas"
         self.me, self.size, self.quorum = me, size, size // 2 + 1
         self.send, self.after, self.answer = send, after, answer
         self.others = [(me + step) % size for step in range(1, size)]
@@ -129,7 +129,7 @@ class Replica:
         """Commits the proposal if a majority has recorded it unchanged: the fast path. Otherwise, a
         majority must vote for the union of all replies: the slow path."""
         replies = [wire.attributes_of(reply) for reply in instance.replies.values()]
-        if all(reply == instance.attributes for reply in replies):
+        if self.size <= 5 and all(reply == instance.attributes for reply in replies):
             self.decide(id, instance, wire.PATH_FAST)
         else:
             seqs, deps = zip(*replies)
@@ -228,14 +228,16 @@ class Replica:
     def reach(self, id):
         """Returns an instance and its direct and indirect dependencies, without executed ones."""
         reached, waiting = set(), [id]
+        listed = [0] * self.size  # for each row, the number of slots that have been in `waiting`
         while waiting:
             id = waiting.pop()
             instance = self.instance(id)
             if id not in reached and not instance.is_executed:
                 reached.add(id)
                 if instance.phase == COMMITTED:
-                    deps = enumerate(instance.attributes[1])
-                    waiting.extend((row, slot) for row, last in deps for slot in range(last + 1))
+                    for row, last in enumerate(instance.attributes[1]):
+                        waiting.extend((row, slot) for slot in range(listed[row], last + 1))
+                        listed[row] = max(listed[row], last + 1)
         return reached
 
     def apply(self, command):

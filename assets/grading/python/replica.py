@@ -14,6 +14,8 @@ import grpc
 import messages as wire
 from protocol import Replica
 
+BATCH_SECONDS = 0.001
+
 
 class Host(wire.services.ReplicaServicer):
     """Connects a replica to the other replicas and to its clients."""
@@ -22,6 +24,7 @@ class Host(wire.services.ReplicaServicer):
         self.me, self.endpoints = me, endpoints
         self.queues = [asyncio.Queue() for _ in endpoints]
         self.clients = {}  # the clients that wait for an answer, by request
+        self.batch = []  # the commands that wait for the next instance
         self.sent = self.anonymous = 0
         after = asyncio.get_running_loop().call_later
         self.replica = protocol(me, len(endpoints), self.send, after, self.answer)
@@ -73,9 +76,15 @@ class Host(wire.services.ReplicaServicer):
         answers = [asyncio.get_running_loop().create_future() for _ in commands]
         for command, answer in zip(commands, answers):
             self.clients.setdefault(command.SerializeToString(), []).append(answer)
-        self.replica.lead(commands)
+        if not self.batch:
+            asyncio.get_running_loop().call_later(BATCH_SECONDS, self.lead)
+        self.batch.extend(commands)
         outcomes = await asyncio.gather(*answers)
         return [response(*both) for both in zip(requests, outcomes)]
+
+    def lead(self) -> None:
+        commands, self.batch = self.batch, []
+        self.replica.lead(commands)
 
     def command(self, request):
         if request.identity and request.HasField("number"):

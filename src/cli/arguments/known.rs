@@ -6,6 +6,7 @@ use std::ffi::OsStr;
 use clap::builder::{PossibleValue, TypedValueParser};
 use clap::{Arg, Command, Error};
 
+use crate::grade::suites::SUITES;
 use epaxos_core::lesson::LESSONS;
 use epaxos_protocol::quorum::CLUSTER_SIZES;
 
@@ -43,6 +44,11 @@ impl<P: TypedValueParser> TypedValueParser for KnownValues<P> {
 /// Returns the names of the lessons.
 pub fn lessons() -> impl Iterator<Item = &'static str> {
     LESSONS.iter().map(|lesson| lesson.name)
+}
+
+/// Returns the names of the suites and of the lessons.
+pub fn scenarios() -> impl Iterator<Item = &'static str> {
+    SUITES.iter().map(|suite| suite.name).chain(lessons())
 }
 
 /// Parses the size of a cluster.

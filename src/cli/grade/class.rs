@@ -1,7 +1,7 @@
 //! Grades the submissions of a class, and writes the gradebook.
 
 use std::io::{self, Write};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::mpsc::channel;
 use std::thread;
@@ -11,11 +11,12 @@ use anyhow::anyhow;
 use crate::cli::arguments::GradeArguments;
 use crate::cli::error::UsageError;
 use crate::cli::files::write_error;
+use crate::cli::grade::scenarios;
 use crate::cli::interrupt::Interrupt;
 use crate::cli::output::print;
-use crate::cli::{learn, resources};
+use crate::cli::resources;
 use crate::files::output::{Claim, IfExists, OutputFile};
-use crate::grade::class::Class;
+use crate::grade::class::Course;
 use crate::grade::gradebook::Gradebook;
 use crate::grade::submission::{Submission, distinct, submissions_in};
 use crate::grade::{StartCommand, kill_all};
@@ -37,9 +38,9 @@ pub fn run(arguments: &GradeArguments) -> anyhow::Result<()> {
     let (csv, junit) = (open(csv)?, open(junit)?);
     let jobs = arguments.class.jobs.map_or_else(resources::processors, Into::into);
     let jobs = jobs.min(class.submissions.len() * class.scenarios.len());
-    let replicas = class.scenarios.iter().map(|(_, lesson)| lesson.config.replicas()).max();
+    let replicas = class.scenarios.iter().map(|(_, scenario)| scenario.replicas()).max();
     let replicas = replicas.unwrap_or_default();
-    let files = resources::cluster_files(replicas) * jobs as u64;
+    let files = resources::external_files(replicas) * jobs as u64;
     resources::require(files, jobs * (replicas + resources::processors()))?;
 
     let interrupt = Interrupt::listen_and(kill_all)?;
@@ -65,8 +66,8 @@ pub fn run(arguments: &GradeArguments) -> anyhow::Result<()> {
 }
 
 /// Grades the class until it has finished or a signal asks the process to end.
-fn grade(class: &Arc<Class>, jobs: usize, interrupt: &Interrupt) -> Gradebook {
-    let mut book = Gradebook::new(class.clone());
+fn grade(class: &Arc<Course>, jobs: usize, interrupt: &Interrupt) -> Gradebook {
+    let mut book = Gradebook::of_course(class.clone());
     let (sender, results) = channel();
     let from_jobs = sender.clone();
     // After a signal, the receiver no longer exists.
@@ -84,7 +85,7 @@ fn grade(class: &Arc<Class>, jobs: usize, interrupt: &Interrupt) -> Gradebook {
         && let Ok(Some(finished)) = results.recv()
     {
         let index = finished.submission;
-        if book.record(finished) {
+        if book.record_marks(finished) {
             let (name, points) = (&class.submissions[index].name, book.total(index));
             // The table follows later, so the progress may be lost.
             writeln!(io::stderr(), "{name}: {points} of {}", counted(book.maximum(), "point")).ok();
@@ -104,7 +105,7 @@ fn write(
 }
 
 /// Reads the scenarios, and finds the submissions.
-fn read_class(arguments: &GradeArguments) -> anyhow::Result<Class> {
+fn read_class(arguments: &GradeArguments) -> anyhow::Result<Course> {
     let own = &arguments.class;
     if arguments.tls.ca.is_some() {
         return Err(UsageError("--tls-ca does not work with submissions".to_owned()).into());
@@ -113,9 +114,9 @@ fn read_class(arguments: &GradeArguments) -> anyhow::Result<Class> {
         let message = "--start does not work with --submission, which has its own command";
         return Err(UsageError(message.to_owned()).into());
     }
-    let lessons = arguments.scenario.iter().map(|word| learn::read(word));
-    let lessons = lessons.collect::<anyhow::Result<Vec<_>>>()?;
-    let names = distinct(arguments.scenario.iter().map(|word| stem(word)));
+    let read = arguments.scenario.iter().map(|word| scenarios::read(word));
+    let read = read.collect::<anyhow::Result<Vec<_>>>()?;
+    let names = distinct(arguments.scenario.iter().map(|word| scenarios::stem(word)));
     let mut submissions: Vec<_> = own
         .submission
         .iter()
@@ -147,15 +148,11 @@ fn read_class(arguments: &GradeArguments) -> anyhow::Result<Class> {
             .ok();
         }
     }
-    Ok(Class {
+    Ok(Course {
         submissions,
-        scenarios: names.into_iter().zip(lessons).collect(),
+        scenarios: names.into_iter().zip(read).collect(),
         logs: arguments.logs.clone(),
         quiet: arguments.idle_timeout,
+        seed: arguments.seed,
     })
-}
-
-/// Returns the name of a scenario without its folder and its extension.
-pub fn stem(scenario: &Path) -> String {
-    scenario.file_stem().unwrap_or_default().to_string_lossy().into_owned()
 }

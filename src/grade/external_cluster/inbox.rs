@@ -3,9 +3,14 @@
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
+use prost::bytes::Bytes;
+
 use crate::grade::external_cluster::{ExternalCluster, InboxItem, PATIENCE};
+use crate::grade::proxies::{Content, Observation, Sent};
+use crate::grade::rules::Scope;
 use epaxos_core::control::gate::Gate;
 use epaxos_core::observe::cluster_event::{Effect, StepInput};
+use epaxos_core::observe::links::LinkId;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::message::{Envelope, MessageKind};
 
@@ -17,25 +22,31 @@ impl ExternalCluster {
         let reached = input.as_ref().map(|(replica, _)| *replica);
         // An external replica may never be quiet.
         let limit = if input.is_some() { quiet * INPUT_LIMIT } else { PATIENCE.max(quiet) };
-        let until = Instant::now() + limit;
+        let first_wait =
+            if self.may_be_starting(input.as_ref()) { PATIENCE.max(quiet) } else { quiet };
+        let until = Instant::now() + limit + first_wait.saturating_sub(quiet);
+        let mut wait = first_wait;
         while Instant::now() < until
-            && let Some(item) =
-                self.next(if effects.is_empty() { quiet } else { quiet / FOLLOW_UP_PART })
+            && let Some(item) = self.next(wait)
         {
             match item {
-                InboxItem::Messages(envelopes) => {
-                    for envelope in envelopes {
-                        if reached != Some(envelope.id.sender) {
-                            self.receive_unprompted(envelope);
-                        } else if !self.is_repeated(&envelope, true) {
-                            let (envelope, observed) = self.observe(envelope);
-                            effects.extend(observed);
-                            after.push(envelope);
-                        }
+                InboxItem::Observation(observation) => match self.admit(observation) {
+                    Some((envelope, bytes)) if reached != Some(envelope.id.sender) => {
+                        self.receive_unprompted(envelope, bytes);
                     }
-                }
+                    Some((envelope, bytes)) if !self.is_repeated(&envelope, true) => {
+                        let (envelope, observed) = self.observe(envelope, bytes);
+                        effects.extend(observed);
+                        after.push(envelope);
+                        wait = quiet / FOLLOW_UP_PART;
+                    }
+                    _ => {}
+                },
                 // Record the messages that led to an answer first.
-                InboxItem::Answer(answer) => answers.push(answer),
+                InboxItem::Answer(request, answer) => {
+                    answers.push((request, answer));
+                    wait = wait.min(quiet);
+                }
             }
         }
         if let Some((replica, input)) = input {
@@ -44,39 +55,90 @@ impl ExternalCluster {
                 self.arrive(envelope);
             }
         }
-        for answer in answers {
-            self.take_answer(answer);
+        for (request, answer) in answers {
+            self.take_answer(&request, answer);
         }
+    }
+
+    /// Returns whether an input asks for the first message of a replica, which may yet have to dial.
+    fn may_be_starting(&self, input: Option<&(ReplicaId, StepInput)>) -> bool {
+        let Some((replica, input)) = input.filter(|_| self.started.is_some()) else { return false };
+        let asks = match input {
+            StepInput::Deliver(envelope) => is_request(envelope),
+            _ => matches!(input, StepInput::Propose(_)),
+        };
+        asks && self.sent[replica.index()] == 0
     }
 
     /// Processes the next item of the inbox, if one arrives within a moment.
     pub(super) fn poll(&mut self) {
-        match self.next_within(TICK) {
-            Some(InboxItem::Messages(envelopes)) => {
-                for envelope in envelopes {
-                    self.receive_unprompted(envelope);
-                }
-            }
-            Some(InboxItem::Answer(answer)) => self.take_answer(answer),
-            None => {}
-        }
+        self.next_news(TICK);
     }
 
-    /// Records a message that belongs to no known input as a step of its own.
-    fn receive_unprompted(&mut self, envelope: Envelope) {
-        if !self.is_repeated(&envelope, false) {
-            let (envelope, observed) = self.observe(envelope);
-            self.step(envelope.id.sender, StepInput::Wake, observed);
-            self.arrive(envelope);
+    /// Returns the message of an observation with its bytes, if the network is to carry it.
+    pub(super) fn admit(&mut self, observation: Observation) -> Option<(Envelope, Bytes)> {
+        let Sent { link, bytes, content } = match observation {
+            Observation::Sent(sent) => *sent,
+            Observation::Refused(sentence) => {
+                self.find(sentence.into());
+                return None;
+            }
+        };
+        let has_content = self.rules.scope() != Scope::Messages;
+        match content {
+            Content::Invalid { problem, .. } if has_content => self.find(problem.into()),
+            Content::Valid(envelope) | Content::Invalid { stand_in: Some(envelope), .. } => {
+                return Some((envelope, bytes));
+            }
+            Content::Invalid { .. } | Content::Foreign => {
+                self.started.as_ref()?.proxies.forward(link, bytes);
+            }
         }
+        None
+    }
+
+    /// Records a message that belongs to no known input as a step of its own. Returns it with its id.
+    pub(super) fn receive_unprompted(
+        &mut self,
+        envelope: Envelope,
+        bytes: Bytes,
+    ) -> Option<Envelope> {
+        if self.is_repeated(&envelope, false) || self.is_needless(&envelope) {
+            return None;
+        }
+        let (envelope, observed) = self.observe(envelope, bytes);
+        self.step(envelope.id.sender, StepInput::Wake, observed);
+        self.arrive(envelope.clone());
+        Some(envelope)
     }
 
     /// Gives a message its id. Returns it with the events that it reveals, followed by its sending.
-    fn observe(&mut self, envelope: Envelope) -> (Envelope, Vec<Effect>) {
+    fn observe(&mut self, envelope: Envelope, bytes: Bytes) -> (Envelope, Vec<Effect>) {
         let envelope = self.numbered(envelope);
-        let events = self.inferred.events(&envelope).into_iter().map(Box::new).map(Effect::Event);
-        let effects = events.chain([Effect::Send(envelope.clone())]).collect();
+        self.originals.insert(envelope.id, bytes);
+        if let Some(finding) = self.rules.sent(&envelope) {
+            self.find(finding);
+        }
+        let effects = match self.rules.scope() {
+            Scope::Messages => vec![Effect::Send(envelope.clone())],
+            _ => self.inferred.effects(&envelope),
+        };
         (envelope, effects)
+    }
+
+    /// Returns whether a replica repeats a request that a suite has only delayed. On a busy machine, such
+    /// repetitions and their replies could come faster than this program can carry them.
+    fn is_needless(&mut self, envelope: &Envelope) -> bool {
+        let has_commands = envelope.message.payload().is_some_and(|own| !own.commands().is_empty());
+        if self.rules.scope() == Scope::Lesson || !is_request(envelope) || !has_commands {
+            return false;
+        }
+        let request = (LinkId::of(envelope), envelope.message.clone());
+        if self.carried.get(&request).is_some_and(|last| last.elapsed() < REPEAT_AFTER) {
+            return true;
+        }
+        self.carried.insert(request, Instant::now());
+        false
     }
 
     /// Returns whether a replica only repeats a message during a pause.
@@ -85,13 +147,7 @@ impl ExternalCluster {
             return false;
         }
         let Envelope { id, to, message, .. } = envelope;
-        let asks = matches!(
-            message.kind(),
-            MessageKind::PreAccept
-                | MessageKind::Accept
-                | MessageKind::Recover
-                | MessageKind::Validate
-        );
+        let asks = is_request(envelope);
         // A replica may reply twice to a duplicate request.
         if of_input && !asks {
             return false;
@@ -115,12 +171,16 @@ impl ExternalCluster {
     }
 
     /// Waits for the next item of the inbox, and releases delayed messages meanwhile.
-    fn next_within(&mut self, wait: Duration) -> Option<InboxItem> {
+    pub(super) fn next_within(&mut self, wait: Duration) -> Option<InboxItem> {
         let deadline = Instant::now() + wait;
         loop {
             self.release_due();
             let left = deadline.saturating_duration_since(Instant::now());
             let Self { runtime, inbox, .. } = self;
+            if left.is_zero() {
+                // A timer of the runtime would take a millisecond.
+                return inbox.try_recv().ok();
+            }
             let tick = left.min(TICK);
             let item = runtime.block_on(async { tokio::time::timeout(tick, inbox.recv()).await });
             match item {
@@ -130,6 +190,12 @@ impl ExternalCluster {
             }
         }
     }
+}
+
+/// Returns whether a message asks for a reply.
+fn is_request(envelope: &Envelope) -> bool {
+    use MessageKind::{Accept, PreAccept, Recover, Validate};
+    matches!(envelope.message.kind(), PreAccept | Accept | Recover | Validate)
 }
 
 /// The time between the first and the last copy of a request to several replicas: this value, or
@@ -143,6 +209,9 @@ const FOLLOW_UP_PART: u32 = 5;
 
 /// The longest time in which messages count as effects of one input, in quiet periods.
 const INPUT_LIMIT: u32 = 4;
+
+/// The time after which a suite carries a request again. Its receiver may have ignored it.
+const REPEAT_AFTER: Duration = Duration::from_secs(2);
 
 /// The interval between two checks for finished delays.
 const TICK: Duration = Duration::from_millis(5);

@@ -3,7 +3,6 @@
 use std::time::Instant;
 
 use crate::grade::external_cluster::ExternalCluster;
-use epaxos_core::observe::cluster_event::StepInput;
 
 impl ExternalCluster {
     /// Proposes the commands that are due. As in a burst, their messages count as steps of their own.
@@ -11,9 +10,7 @@ impl ExternalCluster {
         let now = self.now();
         while self.load.due(&self.view).is_some_and(|due| due <= now) {
             if let Some((at, command)) = self.load.next(&self.view, now) {
-                let commands = vec![command];
-                self.send_proposals(at, &commands);
-                self.step(at, StepInput::Propose(commands), Vec::new());
+                self.request(at, vec![command]);
             }
         }
     }

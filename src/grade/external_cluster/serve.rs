@@ -29,7 +29,11 @@ impl ExternalCluster {
             match requests.try_recv() {
                 Ok(ScriptRequest { id, default_replica, command }) => {
                     session.at = default_replica;
-                    let result = session.perform(&mut self, &command);
+                    let result = if self.connections.is_empty() && !command.is_read_only() {
+                        Err(ENDED.to_owned())
+                    } else {
+                        session.perform(&mut self, &command)
+                    };
                     self.reports.push(Report::CommandOutput { request: id, result });
                 }
                 Err(TryRecvError::Empty) => {
@@ -62,3 +66,6 @@ impl ExternalCluster {
         pause_at_breakpoint(self, last_hit.as_ref()).map(|_| ())
     }
 }
+
+const ENDED: &str =
+    "the replicas of this run have ended; 'grade --watch' stops at a failure while they still run";

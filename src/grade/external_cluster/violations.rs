@@ -1,34 +1,109 @@
 //! Violations that do not depend on the expectations of a scenario.
 
-use crate::grade::external_cluster::{ExternalCluster, StartedReplicas};
-use epaxos_core::observe::count::counted;
+use crate::grade::external_cluster::ExternalCluster;
+use crate::grade::finding::Finding;
+use crate::grade::rules::Scope;
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::control::request::Report;
+use epaxos_core::observe::cluster_event::ClusterEvent;
+use epaxos_protocol::command::Command;
+use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::replica::ReplyOn;
 
 impl ExternalCluster {
     /// Returns the invariants that this run violated.
     pub fn violations(&mut self) -> Vec<String> {
-        let found = self.checker.violations().iter();
-        let mut found: Vec<_> = found.map(ToString::to_string).collect();
-        if self.view.config.reply_on() == ReplyOn::Execute {
-            found.extend(self.calls.violations());
-        }
-        if let Some(StartedReplicas { processes, proxies, .. }) = &mut self.started {
-            if let Some(replica) = processes.exited() {
-                let errors = processes.last_errors(replica);
-                found.push(format!("{replica} exited unexpectedly{errors}"));
-            }
-            if proxies.rejected() > 0 {
-                let messages = counted(proxies.rejected(), "invalid message");
-                found.push(format!("the replicas sent {messages}"));
-            }
-            if proxies.lost() > 0 {
-                let messages = counted(proxies.lost(), "message");
-                found.push(format!(
-                    "{messages} could not be delivered: a running replica does not accept messages \
-                     from the others"
-                ));
-            }
-        }
+        self.all_findings().into_iter().map(|finding| finding.sentence).collect()
+    }
+
+    /// Returns the mistakes of the run, the likely causes of the others first.
+    pub(in crate::grade) fn all_findings(&mut self) -> Vec<Finding> {
+        let mut found = Vec::from_iter(self.unexpected_exit());
+        found.extend(self.findings.iter().cloned());
+        found.extend(self.checker.violations().iter().map(|broken| broken.to_string().into()));
+        found.extend(self.unexplained_answers());
         found
     }
+
+    /// Returns the first mistake that a single message or answer has shown.
+    pub(in crate::grade) fn first_finding(&self) -> Option<Finding> {
+        let violation =
+            || self.checker.violations().first().map(|broken| broken.to_string().into());
+        let refusal = self.first_refusal.as_ref().filter(|_| self.rules.scope() != Scope::Lesson);
+        self.findings.first().or(refusal).cloned().or_else(violation)
+    }
+
+    /// Returns the violations of linearizability.
+    pub(in crate::grade) fn unexplained_answers(&self) -> Vec<Finding> {
+        let is_promised = self.view.config.reply_on() == ReplyOn::Execute;
+        if is_promised && self.rules.scope().has_outcomes() {
+            self.calls.violations()
+        } else {
+            vec![]
+        }
+    }
+
+    /// Returns a replica that has ended by itself.
+    pub(in crate::grade) fn unexpected_exit(&mut self) -> Option<Finding> {
+        let processes = &mut self.started.as_mut()?.processes;
+        let replica = processes.exited()?;
+        Some(format!("{replica} exited unexpectedly{}", processes.last_errors(replica)).into())
+    }
+
+    /// Records a mistake. One bug may cause thousands.
+    pub(super) fn find(&mut self, finding: Finding) {
+        if self.findings.len() < FINDINGS_MAX && !self.findings.contains(&finding) {
+            self.findings.push(finding);
+        }
+    }
+
+    /// Returns the requests that running replicas have not answered.
+    pub(in crate::grade) fn open_requests(&self) -> impl Iterator<Item = &(ReplicaId, Command)> {
+        self.open.values().filter(|(at, _)| self.is_up(*at))
+    }
+
+    /// Describes a request without an answer: the one that has come least far, which may block the others.
+    pub(in crate::grade) fn unanswered(&self) -> Option<Finding> {
+        let (at, command) = self.open_requests().min_by_key(|(at, command)| {
+            let carriers = self.rules.ledger().carriers(*at, command);
+            let is_decided = carriers.iter().any(|(_, instance)| instance.decision.is_some());
+            (is_decided, command.request.number)
+        })?;
+        let operation = &command.operation;
+        let mut sentence = format!("{at} did not answer {operation}");
+        if self.started.is_some() {
+            sentence = format!("{sentence}: {}", self.rules.progress(*at, command));
+        }
+        Some(Finding::about(operation.key(), sentence))
+    }
+
+    /// Waits for the last answers of a scenario, unless its network blocks them. Returns a request that
+    /// has none, or an error if `allows_errors` is false.
+    pub(in crate::grade) fn wait_for_answers(&mut self, allows_errors: bool) -> Option<Finding> {
+        if self.blocks_messages() {
+            return None;
+        }
+        // A slow replica may still be working off a load.
+        let mut before = usize::MAX;
+        while (1..before).contains(&self.open.len()) {
+            before = self.open.len();
+            self.settle().ok()?;
+        }
+        self.unanswered().or(self.first_refusal.clone().filter(|_| !allows_errors))
+    }
+
+    /// Returns the events so far.
+    pub(in crate::grade) fn events(&self) -> impl Iterator<Item = &ClusterEvent> {
+        self.reports.iter().filter_map(|report| match report {
+            Report::Event(event) => Some(event),
+            _ => None,
+        })
+    }
+
+    /// Returns the last lines of a replica's error output.
+    pub(in crate::grade) fn error_output(&self, replica: ReplicaId) -> Vec<String> {
+        self.started.as_ref().map(|started| started.processes.errors(replica)).unwrap_or_default()
+    }
 }
+
+const FINDINGS_MAX: usize = 4;

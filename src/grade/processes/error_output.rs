@@ -1,23 +1,30 @@
 //! The end of a replica's error output, which usually says why the replica has failed.
 
-use epaxos_protocol::command::shown;
-use std::fs::File;
 use std::io::{self, Read, Write};
 use std::sync::mpsc::{self, Receiver};
 use std::sync::{Arc, Mutex, PoisonError};
-use std::time::Duration;
+use std::time::{Duration, Instant};
+
+use crate::grade::processes::log::Log;
+use epaxos_protocol::command::shown;
 
 /// The last bytes of a stream that a thread reads.
 #[derive(Debug)]
 pub struct ErrorOutput {
-    tail: Arc<Mutex<Vec<u8>>>,
+    tail: Arc<Mutex<Tail>>,
     /// Disconnects at the end of the stream.
     ended: Mutex<Receiver<()>>,
 }
 
+#[derive(Debug, Default)]
+struct Tail {
+    bytes: Vec<u8>,
+    written: Option<Instant>,
+}
+
 impl ErrorOutput {
     /// Reads a stream to its end, and copies it to `log`.
-    pub fn follow(mut stream: impl Read + Send + 'static, log: Option<File>) -> io::Result<Self> {
+    pub fn follow(mut stream: impl Read + Send + 'static, log: Option<Log>) -> io::Result<Self> {
         let (reading, ended) = mpsc::channel();
         let mut sink = Sink { tail: Arc::default(), log };
         let tail = sink.tail.clone();
@@ -37,13 +44,25 @@ impl ErrorOutput {
     /// Empty if the process has written nothing.
     pub fn last_lines(&self) -> String {
         self.finish();
-        let tail = self.tail.lock().unwrap_or_else(PoisonError::into_inner);
-        let text = String::from_utf8_lossy(&tail);
-        let lines: Vec<_> = text.lines().map(printable).filter(|line| !line.is_empty()).collect();
-        match &lines[lines.len().saturating_sub(LINES_MAX)..] {
+        match &self.lines()[..] {
             [] => String::new(),
             last => format!("; its error output ends with: {}", last.join(" | ")),
         }
+    }
+
+    /// Returns the last lines so far.
+    pub fn lines(&self) -> Vec<String> {
+        let tail = self.tail.lock().unwrap_or_else(PoisonError::into_inner);
+        let text = String::from_utf8_lossy(&tail.bytes);
+        let mut lines: Vec<_> =
+            text.lines().map(printable).filter(|line| !line.is_empty()).collect();
+        lines.split_off(lines.len().saturating_sub(LINES_MAX))
+    }
+
+    /// Returns the time since the last output.
+    pub fn silence(&self) -> Duration {
+        let tail = self.tail.lock().unwrap_or_else(PoisonError::into_inner);
+        tail.written.map_or(Duration::MAX, |written| written.elapsed())
     }
 }
 
@@ -58,18 +77,20 @@ fn printable(line: &str) -> String {
 }
 
 struct Sink {
-    tail: Arc<Mutex<Vec<u8>>>,
-    log: Option<File>,
+    tail: Arc<Mutex<Tail>>,
+    log: Option<Log>,
 }
 
 impl Write for Sink {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        // A full disk must not close the pipe of the replica.
-        self.log.take_if(|log| log.write_all(bytes).is_err());
+        if let Some(log) = &mut self.log {
+            log.write_all(bytes)?;
+        }
         let mut tail = self.tail.lock().unwrap_or_else(PoisonError::into_inner);
-        tail.extend_from_slice(bytes);
-        let surplus = tail.len().saturating_sub(TAIL_MAX);
-        tail.drain(..surplus);
+        tail.written = Some(Instant::now());
+        tail.bytes.extend_from_slice(bytes);
+        let surplus = tail.bytes.len().saturating_sub(TAIL_MAX);
+        tail.bytes.drain(..surplus);
         Ok(bytes.len())
     }
 

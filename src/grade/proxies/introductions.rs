@@ -8,11 +8,12 @@ use std::time::Duration;
 
 use tokio::sync::watch;
 use tokio::time::timeout;
-use tonic::metadata::MetadataMap;
+use tonic::metadata::{MetadataMap, MetadataValue};
 use tonic::{Code, Status};
 
 use crate::config::Endpoint;
 use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_server::net::handshake::{
     Admitted, AnswerError, Handshake, Hello, LogIncarnation, REJECTION, is_absent,
 };
@@ -30,6 +31,8 @@ struct Identities {
     incarnations: Vec<Option<LogIncarnation>>,
     /// Whether a replica connected without an incarnation.
     some_anonymous: bool,
+    /// The replicas that have said that they support transactions.
+    transacting: ReplicaSet,
     /// The rejections of connections, by sender and receiver.
     rejections: BTreeMap<(ReplicaId, ReplicaId), Status>,
 }
@@ -41,6 +44,7 @@ impl Introductions {
         let (known, _) = watch::channel(Identities {
             incarnations: vec![None; configurations.len()],
             some_anonymous: false,
+            transacting: ReplicaSet::NONE,
             rejections: BTreeMap::new(),
         });
         Self { configurations: configurations.iter().map(names).collect(), known }
@@ -88,6 +92,14 @@ impl ProxyHandshake {
         Hello { replica: self.me, endpoints, incarnation }
     }
 
+    /// Writes an introduction. It passes on the one feature that needs nothing else from a proxy.
+    fn write(&self, hello: &Hello, metadata: &mut MetadataMap) {
+        hello.write(metadata);
+        if self.introductions.known.borrow().transacting.contains(self.me) {
+            metadata.insert(SUPPORTS, MetadataValue::from_static(TRANSACTIONS));
+        }
+    }
+
     fn admitted(
         &self,
         from: Option<ReplicaId>,
@@ -96,7 +108,7 @@ impl ProxyHandshake {
     ) -> Admitted {
         let mut answer = MetadataMap::new();
         if let Some(hello) = hello {
-            hello.write(&mut answer);
+            self.write(hello, &mut answer);
         }
         let me = self.me;
         let ends = async move {
@@ -119,11 +131,16 @@ impl Handshake for ProxyHandshake {
         let them = Hello::parse(metadata);
         let them = them.map_err(|error| Status::invalid_argument(error.to_string()))?;
         let from = them.replica;
-        if from.index() < configurations.len() {
-            let checked = self.hello(from, NO_INCARNATION).check(&them, None);
-            checked.map_err(|rejection| Status::failed_precondition(rejection.to_string()))?;
+        if from.index() >= configurations.len() {
+            return Err(Status::failed_precondition(format!("the cluster has no replica {from}")));
         }
+        let checked = self.hello(from, NO_INCARNATION).check(&them, None);
+        checked.map_err(|rejection| Status::failed_precondition(rejection.to_string()))?;
+        let features = metadata.get(SUPPORTS).and_then(|features| features.to_str().ok());
         known.send_if_modified(|known| {
+            if features.is_some_and(|listed| listed.split(' ').any(|name| name == TRANSACTIONS)) {
+                known.transacting.insert(from);
+            }
             let incarnation = &mut known.incarnations[from.index()];
             incarnation.replace(them.incarnation) != Some(them.incarnation)
         });
@@ -143,7 +160,7 @@ impl Handshake for ProxyHandshake {
         let mut metadata = MetadataMap::new();
         let known = self.introductions.incarnation(self.me, |known| known.some_anonymous).await;
         if let Some(incarnation) = known {
-            self.hello(to, incarnation).write(&mut metadata);
+            self.write(&self.hello(to, incarnation), &mut metadata);
         }
         metadata
     }
@@ -171,6 +188,11 @@ impl Handshake for ProxyHandshake {
         None
     }
 }
+
+/// The metadata key with the features of a replica.
+const SUPPORTS: &str = "epaxos-supports";
+
+const TRANSACTIONS: &str = "transactions";
 
 /// The incarnation of a replica that reports none.
 const NO_INCARNATION: LogIncarnation = LogIncarnation(0);

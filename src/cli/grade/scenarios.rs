@@ -1,0 +1,28 @@
+//! Reads the scenarios that a command line names.
+
+use std::path::Path;
+
+use crate::cli::error::UsageError;
+use crate::cli::learn;
+use crate::cli::output::warn_about;
+use crate::grade::scenario::Scenario;
+use crate::grade::suites::Suite;
+
+/// Reads a suite or a lesson. Refuses a lesson that external replicas cannot follow.
+pub fn read(word: &Path) -> anyhow::Result<Scenario> {
+    // A file keeps its meaning, even if it has the name of a suite.
+    if let Some(suite) = word.to_str().and_then(Suite::named).filter(|_| !word.is_file()) {
+        return Ok(Scenario::Suite(suite));
+    }
+    let scenario = Scenario::of_lesson(learn::read(word)?);
+    if let Some(obstacle) = scenario.obstacle() {
+        return Err(UsageError(format!("{}: {obstacle}", word.display())).into());
+    }
+    warn_about(word, scenario.warnings());
+    Ok(scenario)
+}
+
+/// Returns the name of a scenario without its folder and its extension.
+pub fn stem(scenario: &Path) -> String {
+    scenario.file_stem().unwrap_or_default().to_string_lossy().into_owned()
+}

@@ -1,0 +1,42 @@
+//! `epaxos-tui grade --starter`: writes the files with which a student begins.
+
+use std::ffi::OsString;
+use std::fs::{self, Permissions};
+use std::os::unix::fs::PermissionsExt;
+use std::path::Path;
+
+use anyhow::Context;
+use clap::ValueEnum;
+
+use crate::cli::error::UsageError;
+use crate::cli::files::write_folder;
+use crate::cli::output::print;
+use crate::grade::starter::Language;
+use epaxos_protocol::command::shown;
+
+/// Writes a starter, unless that would replace a file.
+pub fn write(language: &OsString, folder: &Path) -> anyhow::Result<()> {
+    let name = language.to_string_lossy();
+    let unknown = |_| {
+        UsageError(format!("no starter is called {}; choose go or python", shown::quoted(&*name)))
+    };
+    let files = Language::from_str(&name, true).map_err(unknown)?.files();
+    let mut paths = files.iter().map(|file| folder.join(file.path));
+    if let Some(taken) = paths.find(|path| path.symlink_metadata().is_ok()) {
+        let message = format!("{} exists already; choose a new folder", taken.display());
+        return Err(UsageError(message).into());
+    }
+    let contents = files.iter().map(|file| (file.path.to_owned(), file.text.to_owned()));
+    write_folder("--starter", folder, contents.collect())?;
+    for script in files.iter().filter(|file| file.is_executable()) {
+        let path = folder.join(script.path);
+        fs::set_permissions(&path, Permissions::from_mode(0o755))
+            .with_context(|| format!("cannot make {} executable", path.display()))?;
+    }
+    let folder = folder.to_string_lossy();
+    let quoted = shlex::try_quote(&folder).unwrap_or(folder.clone());
+    Ok(print(&format!(
+        "wrote the starter; ASSIGNMENT.md says what to do. To grade the first part:\n  cd {quoted}\n  \
+         epaxos-tui grade part-a --start './run {{id}} {{config}}'\n"
+    ))?)
+}

@@ -1,0 +1,136 @@
+//! Runs external replicas through a lesson, and checks its expectations.
+
+use crate::grade::evidence::Evidence;
+use crate::grade::external_cluster::ExternalCluster;
+use crate::grade::finding::Finding;
+use crate::grade::marks::Marks;
+use crate::grade::outside_view::{OutsideView, expectations};
+use crate::grade::report::{ExpectationVerdict, GradeReport, JudgedExpectation};
+use crate::grade::saved_failure::SavedFailure;
+use crate::grade::setup::Setup;
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::lesson::expectation::Expectation;
+use epaxos_core::lesson::{Lesson, LessonStep};
+use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_core::script::session::Session;
+
+/// Runs a cluster through a scenario, and checks its expectations.
+pub fn grade(scenario: &Lesson, cluster: &mut ExternalCluster) -> GradeReport {
+    play(scenario, &OutsideView::of(scenario), cluster, false).report
+}
+
+/// Like [`grade`], but ends after the first step that fails. The cluster stays in that state.
+pub fn grade_to_first_failure(scenario: &Lesson, cluster: &mut ExternalCluster) -> GradeReport {
+    play(scenario, &OutsideView::of(scenario), cluster, true).report
+}
+
+/// Starts replicas, runs them through a lesson, and saves a failure.
+pub(super) fn run(
+    lesson: &Lesson,
+    view: &OutsideView,
+    setup: &Setup,
+) -> Result<(Marks, Option<ExternalCluster>), String> {
+    let (options, _ports) = setup.cluster(lesson.config.replicas())?;
+    let endpoints = options.endpoints.iter().map(ToString::to_string).collect();
+    let config = ClusterConfig { endpoints, ..lesson.config.clone() };
+    let mut cluster = ExternalCluster::start(&options, config)?;
+    let mut marks = play(lesson, view, &mut cluster, setup.stops_at_failure);
+    let Some(reason) = marks.reason() else { return Ok((marks, None)) };
+    if let Some(evidence) = marks.evidence.first_mut().filter(|_| setup.start.is_some()) {
+        let folder = setup.logs.as_deref();
+        evidence.file = Some(SavedFailure::save(&cluster, &lesson.title, &reason, folder));
+    }
+    Ok((marks, setup.stops_at_failure.then_some(cluster)))
+}
+
+fn play(
+    lesson: &Lesson,
+    view: &OutsideView,
+    cluster: &mut ExternalCluster,
+    stops_at_failure: bool,
+) -> Marks {
+    let mut report = GradeReport { title: lesson.title.clone(), ..GradeReport::default() };
+    let mut session = Session::default();
+    let mut evidence = None;
+    for (index, step) in lesson.steps.iter().enumerate() {
+        let output = perform(step, &mut session, cluster);
+        let trace = cluster.take_trace();
+        report.trace.push((step.heading.clone(), trace.clone()));
+        report.stopped = output.as_ref().err().cloned();
+        let Ok(output) = output else { break };
+        for (_, expectation) in expectations(lesson).filter(|(after, _)| *after == index) {
+            let line = expectation.line;
+            let expected = expectation.to_string();
+            let mut verdict = judge(expectation, cluster, &output, &trace);
+            if view.hidden.contains(&line) && verdict != ExpectationVerdict::Held {
+                verdict = ExpectationVerdict::NotSeen;
+            }
+            if evidence.is_none() && matches!(verdict, ExpectationVerdict::NotHeld(_)) {
+                let mut own = Evidence::of(&expected.clone().into(), cluster, line);
+                own.instead = expectation.nearest_lines(&output, &trace);
+                evidence = Some(own);
+            }
+            report.judged.push(JudgedExpectation { line, expected, verdict });
+        }
+        if stops_at_failure && !(report.is_passed() && cluster.violations().is_empty()) {
+            break;
+        }
+    }
+    let mut unanswered = None;
+    if report.is_passed() && !view.leaves_requests_open {
+        let mentions_errors =
+            expectations(lesson).any(|(_, own)| own.to_string().contains("failed"));
+        unanswered = cluster.wait_for_answers(mentions_errors);
+    }
+    let mut findings = cluster.all_findings();
+    findings.extend(unanswered);
+    let stopped = report.stopped.as_ref().map(|(_, reason)| Finding::from(reason.clone()));
+    let first = findings.first().or(stopped.as_ref());
+    let evidence = evidence.or_else(|| first.map(|finding| Evidence::of(finding, cluster, 0)));
+    report.violations = findings.into_iter().map(|finding| finding.sentence).collect();
+    Marks { evidence: Vec::from_iter(evidence), ..Marks::of_lesson(report, lesson.points) }
+}
+
+/// Runs the commands of a step, and returns their output.
+fn perform(
+    step: &LessonStep,
+    session: &mut Session,
+    cluster: &mut ExternalCluster,
+) -> Result<Vec<String>, (usize, String)> {
+    let mut output = Vec::new();
+    for (line, command) in &step.commands {
+        let lines = session.perform(cluster, command);
+        // A question may need more than the messages show.
+        if command.is_read_only() {
+            output.extend(lines.unwrap_or_default());
+            continue;
+        }
+        output.extend(lines.map_err(|reason| (*line, reason))?);
+        // Deliver all messages if the cluster is not paused, as in a lesson.
+        if !cluster.view().conditions.paused {
+            cluster.settle().map_err(|error| (*line, error.to_string()))?;
+        }
+    }
+    Ok(output)
+}
+
+fn judge(
+    expectation: &Expectation,
+    cluster: &mut ExternalCluster,
+    output: &[String],
+    trace: &[String],
+) -> ExpectationVerdict {
+    if expectation.is_internal() {
+        return ExpectationVerdict::NotSeen;
+    }
+    match expectation.check(cluster, output, trace) {
+        Ok(Ok(())) => ExpectationVerdict::Held,
+        Ok(Err(reason)) | Err(reason) => {
+            // A failed command of this step may be the cause.
+            let failure = output.iter().find(|line| line.contains(" failed: "));
+            let reasons = std::iter::once(&reason).chain(failure);
+            let reasons = reasons.map(String::as_str).collect::<Vec<_>>();
+            ExpectationVerdict::NotHeld(reasons.join("; "))
+        }
+    }
+}

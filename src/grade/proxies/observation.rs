@@ -1,0 +1,17 @@
+//! What the proxies report.
+
+use std::sync::Arc;
+
+use crate::grade::proxies::reading::Sent;
+
+/// An event on a link.
+#[derive(Debug)]
+pub enum Observation {
+    /// A replica has sent a message.
+    Sent(Box<Sent>),
+    /// A running replica has not taken its messages. The sentence says why.
+    Refused(String),
+}
+
+/// Receives the observations of all links.
+pub type Observer = Arc<dyn Fn(Observation) + Send + Sync>;

@@ -1,0 +1,223 @@
+//! What the messages of a run have shown of each instance.
+
+use std::collections::BTreeMap;
+
+use epaxos_protocol::attributes::Attributes;
+use epaxos_protocol::command::{Command, Operation, Payload, RequestId};
+use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};
+use epaxos_protocol::message::{Envelope, Message};
+use epaxos_protocol::quorum::{Quorums, ReplicaSet};
+
+/// The instances and the open requests of a run. A time is the number of events so far.
+#[derive(Debug)]
+pub struct Ledger {
+    pub(super) quorums: Quorums,
+    pub(super) now: u64,
+    instances: BTreeMap<InstanceId, Instance>,
+    /// The instances in which each operation was proposed.
+    proposed: BTreeMap<Operation, Vec<InstanceId>>,
+    /// The requests without an answer: the replica, the operation, and the time.
+    open: BTreeMap<RequestId, (ReplicaId, Operation, u64)>,
+}
+
+/// One instance.
+#[derive(Debug, Default)]
+pub struct Instance {
+    /// The content of the first PreAccept.
+    pub proposal: Option<Value>,
+    /// The replicas to which a PreAccept was sent.
+    pub asked: ReplicaSet,
+    /// For each replica, the time at which it first received the PreAccept.
+    pub(super) reached: BTreeMap<ReplicaId, u64>,
+    /// The PreAcceptReplies that were delivered.
+    pub replies: Vec<Reply>,
+    /// The content of the first Accept of each ballot.
+    pub accepts: BTreeMap<Ballot, Value>,
+    /// For each ballot and receiver, the senders of the AcceptReplies that were delivered.
+    pub(super) votes: BTreeMap<(Ballot, ReplicaId), ReplicaSet>,
+    /// The content of the first Commit.
+    pub decision: Option<Value>,
+    /// The number of Commits that were sent.
+    pub commits: usize,
+    /// The senders and the receivers of these Commits.
+    informed: ReplicaSet,
+    /// Whether a replica has begun a recovery.
+    pub(super) has_recovery: bool,
+}
+
+/// The content of a message, and the time at which it was sent.
+#[derive(Clone, Debug)]
+pub struct Value {
+    /// The commands.
+    pub payload: Payload,
+    /// The attributes.
+    pub attributes: Attributes,
+    pub(super) time: u64,
+}
+
+/// A PreAcceptReply.
+#[derive(Clone, Copy, Debug)]
+pub struct Reply {
+    pub(super) from: ReplicaId,
+    pub(super) to: ReplicaId,
+    /// The attributes that the sender has recorded.
+    pub attributes: Attributes,
+}
+
+impl Ledger {
+    pub(super) fn new(quorums: Quorums) -> Self {
+        Self {
+            quorums,
+            now: 0,
+            instances: BTreeMap::new(),
+            proposed: BTreeMap::new(),
+            open: BTreeMap::new(),
+        }
+    }
+
+    /// Returns all instances that a message has named.
+    pub fn instances(&self) -> impl Iterator<Item = (InstanceId, &Instance)> {
+        self.instances.iter().map(|(id, instance)| (*id, instance))
+    }
+
+    pub(super) fn get(&self, id: InstanceId) -> Option<&Instance> {
+        self.instances.get(&id)
+    }
+
+    pub(super) fn requested(&mut self, at: ReplicaId, command: &Command) {
+        self.now += 1;
+        self.open.insert(command.request.clone(), (at, command.operation.clone(), self.now));
+    }
+
+    pub(super) fn answered(&mut self, command: &Command) {
+        self.open.remove(&command.request);
+    }
+
+    pub(super) fn sent(&mut self, envelope: &Envelope) {
+        self.now += 1;
+        let time = self.now;
+        let value =
+            |payload: &Payload, attributes| Value { payload: payload.clone(), attributes, time };
+        let id = envelope.message.instance();
+        match &envelope.message {
+            Message::PreAccept(message) => {
+                let instance = self.instances.entry(id).or_default();
+                instance.asked.insert(envelope.to);
+                if instance.proposal.is_none() {
+                    instance.proposal = Some(value(&message.payload, message.attributes));
+                    for operation in message.payload.operations() {
+                        self.proposed.entry(operation.clone()).or_default().push(id);
+                    }
+                }
+            }
+            Message::Accept(message) => {
+                let accepts = &mut self.instances.entry(id).or_default().accepts;
+                let first = accepts.entry(message.ballot);
+                first.or_insert_with(|| value(&message.payload, message.attributes));
+            }
+            Message::Commit(message) => {
+                let instance = self.instances.entry(id).or_default();
+                instance
+                    .decision
+                    .get_or_insert_with(|| value(&message.payload, message.attributes));
+                instance.commits += 1;
+                instance.informed.insert(envelope.id.sender);
+                instance.informed.insert(envelope.to);
+            }
+            Message::Recover(_) => self.instances.entry(id).or_default().has_recovery = true,
+            _ => {}
+        }
+    }
+
+    pub(super) fn delivered(&mut self, envelope: &Envelope) {
+        self.now += 1;
+        let from = envelope.id.sender;
+        let to = envelope.to;
+        let Some(instance) = self.instances.get_mut(&envelope.message.instance()) else { return };
+        match &envelope.message {
+            Message::PreAccept(_) => _ = instance.reached.entry(to).or_insert(self.now),
+            Message::PreAcceptReply(reply) => {
+                instance.replies.push(Reply { from, to, attributes: reply.attributes });
+            }
+            Message::AcceptReply(reply) => {
+                instance.votes.entry((reply.ballot, to)).or_default().insert(from);
+            }
+            _ => {}
+        }
+    }
+
+    /// Returns a time before which a leader had none of these commands. A leader may give commands
+    /// its own numbers, so only their operations identify them.
+    pub(super) fn first_request(&self, leader: ReplicaId, payload: &Payload) -> Option<u64> {
+        let carried = self.open.values().filter(|(at, operation, _)| {
+            *at == leader && payload.operations().any(|carried| carried == operation)
+        });
+        carried.map(|(.., time)| *time).min()
+    }
+
+    /// Returns the instances that may carry an open request.
+    pub fn carriers(&self, at: ReplicaId, command: &Command) -> Vec<(InstanceId, &Instance)> {
+        let requested = self.open.get(&command.request).map_or(0, |(.., time)| *time);
+        let named = self.proposed.get(&command.operation).into_iter().flatten();
+        let mut carriers: Vec<_> = named.map(|id| (*id, &self.instances[id])).collect();
+        carriers.retain(|(id, instance)| {
+            id.replica == at && instance.proposal.as_ref().is_some_and(|own| own.time > requested)
+        });
+        let is_exact = |(_, instance): &(InstanceId, &Instance)| {
+            instance.proposal.iter().any(|own| own.payload.commands().contains(command))
+        };
+        if carriers.iter().any(is_exact) {
+            carriers.retain(is_exact);
+        }
+        carriers
+    }
+
+    pub(super) fn missing_commit(&self) -> Option<String> {
+        let all = ReplicaSet::all(self.quorums.replicas());
+        self.instances().find_map(|(id, instance)| {
+            let missing = all.without(instance.informed).without(id.replica.into());
+            (!missing.is_empty()).then(|| format!("no Commit of {id} was sent to {missing}"))
+        })
+    }
+
+    pub(super) fn progress(&self, at: ReplicaId, command: &Command) -> String {
+        let Some(&(id, instance)) = self.carriers(at, command).last() else {
+            return "it has sent no PreAccept for it; is its event loop blocked?".to_owned();
+        };
+        if let Some(decision) = &instance.decision {
+            return match self.undecided_dependency(id, at) {
+                Some(other) => format!("{id} waits for {other}, whose Commit nobody sent to {at}"),
+                None => format!(
+                    "{id} is committed with {}, and {at} was sent the Commit of every dependency",
+                    decision.attributes
+                ),
+            };
+        }
+        if let Some(ballot) = instance.accepts.keys().next_back() {
+            let votes = instance.votes.get(&(*ballot, ballot.replica)).copied().unwrap_or_default();
+            return format!("{id} has AcceptReplies from {votes}, but no Commit");
+        }
+        let replied: ReplicaSet = instance.replies.iter().map(|reply| reply.from).collect();
+        let asked = instance.asked;
+        format!("{id} went to {asked} and has replies from {replied}, but no Accept and no Commit")
+    }
+
+    /// Returns a direct or indirect dependency of an instance whose decision a replica lacks.
+    fn undecided_dependency(&self, id: InstanceId, at: ReplicaId) -> Option<InstanceId> {
+        let mut reached = self.get(id)?.decision.as_ref()?.attributes.deps;
+        loop {
+            let before = reached;
+            for (other, instance) in self.instances().filter(|(other, _)| before.contains(*other)) {
+                match &instance.decision {
+                    Some(decision) if instance.informed.contains(at) => {
+                        reached.merge(&decision.attributes.deps);
+                    }
+                    _ => return Some(other),
+                }
+            }
+            if reached == before {
+                return None;
+            }
+        }
+    }
+}

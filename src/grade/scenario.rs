@@ -1,0 +1,69 @@
+//! A scenario: a lesson or a suite.
+
+use crate::grade::external_cluster::ExternalCluster;
+use crate::grade::lesson;
+use crate::grade::marks::Marks;
+use crate::grade::outside_view::OutsideView;
+use crate::grade::setup::Setup;
+use crate::grade::suites::Suite;
+use epaxos_core::lesson::{Lesson, LessonError};
+
+/// What a submission is run through.
+#[derive(Clone, Debug)]
+pub enum Scenario {
+    /// A lesson, and what can be seen of it.
+    Lesson(Box<Lesson>, OutsideView),
+    /// A built-in suite.
+    Suite(&'static Suite),
+}
+
+impl Scenario {
+    /// Returns the scenario of a lesson.
+    pub fn of_lesson(lesson: Lesson) -> Self {
+        let view = OutsideView::of(&lesson);
+        Self::Lesson(Box::new(lesson), view)
+    }
+
+    /// Returns the title.
+    pub fn title(&self) -> &str {
+        match self {
+            Self::Lesson(lesson, _) => &lesson.title,
+            Self::Suite(suite) => suite.title,
+        }
+    }
+
+    /// Returns the points of a submission that passes.
+    pub fn maximum(&self) -> u32 {
+        match self {
+            Self::Lesson(lesson, _) => lesson.points,
+            Self::Suite(suite) => suite.points(),
+        }
+    }
+
+    /// Returns the size of the largest cluster.
+    pub fn replicas(&self) -> usize {
+        match self {
+            Self::Lesson(lesson, _) => lesson.config.replicas(),
+            Self::Suite(suite) => suite.replicas(),
+        }
+    }
+
+    /// Returns the first command that external replicas cannot follow.
+    pub fn obstacle(&self) -> Option<&LessonError> {
+        if let Self::Lesson(_, view) = self { view.obstacle.as_ref() } else { None }
+    }
+
+    /// Returns why a result may not mean what the author of the scenario thinks.
+    pub fn warnings(&self) -> &[String] {
+        if let Self::Lesson(_, view) = self { &view.warnings } else { &[] }
+    }
+
+    /// Runs replicas through the scenario. Returns the cluster too if the setup stops at a failure and
+    /// one occurred. An error is the reason why the scenario did not start.
+    pub fn run(&self, setup: &Setup) -> Result<(Marks, Option<ExternalCluster>), String> {
+        match self {
+            Self::Lesson(lesson, view) => lesson::run(lesson, view, setup),
+            Self::Suite(suite) => suite.run(setup),
+        }
+    }
+}

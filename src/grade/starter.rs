@@ -1,0 +1,61 @@
+//! The files with which a student begins: a replica that builds and starts, and the assignment.
+
+use clap::ValueEnum;
+
+/// The language of a starter.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub enum Language {
+    /// Go, with the compiled `.proto` files.
+    Go,
+    /// Python.
+    Python,
+}
+
+/// A file of a starter.
+#[derive(Clone, Copy, Debug)]
+pub struct StarterFile {
+    /// Its path in the folder of the starter.
+    pub path: &'static str,
+    /// Its content.
+    pub text: &'static str,
+}
+
+impl StarterFile {
+    /// Returns whether the file is a script.
+    pub fn is_executable(&self) -> bool {
+        self.text.starts_with("#!")
+    }
+}
+
+/// Lists files of the package that keep their paths below a folder.
+macro_rules! files {
+    ($folder:literal as $prefix:literal: $($path:literal),+) => {
+        [$(StarterFile {
+            path: concat!($prefix, $path),
+            text: include_str!(concat!("../../", $folder, $path)),
+        }),+]
+    };
+}
+
+impl Language {
+    /// Returns the files of the starter.
+    pub fn files(self) -> Vec<StarterFile> {
+        let own = match self {
+            Self::Go => &files!("assets/starters/go/" as "":
+                "run", "go.mod", "go.sum", "config/config.go", "client/client.go", "replica/replica.go",
+                "pb/codec.go", "pb/command.pb.go", "pb/dispatch.pb.go", "pb/replica.pb.go", "pb/replica_grpc.pb.go")
+                [..],
+            Self::Python => &files!("assets/starters/python/" as "":
+                "run", "requirements.txt", "config.py", "client/client.py", "replica/replica.py")[..],
+        };
+        [
+            &files!("assets/starters/" as "": "ASSIGNMENT.md", "run-all")[..],
+            // A package cannot contain a hidden file.
+            &files!("assets/starters/" as ".": "gitignore"),
+            &files!("" as "": "config.json"),
+            &files!("proto/epaxos/v1/" as "pb/epaxos/v1/": "command.proto", "dispatch.proto", "replica.proto"),
+            own,
+        ]
+        .concat()
+    }
+}

@@ -1,0 +1,104 @@
+//! Finds the program of a submission, as it is after a download: perhaps in a folder of its own,
+//! without permission to execute, or with the line ends of Windows.
+
+use std::ffi::OsStr;
+use std::fs::{self, File};
+use std::io::Read;
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Path, PathBuf};
+
+use crate::files::list_folder;
+use crate::grade::processes::StartCommand;
+use epaxos_protocol::command::shown;
+
+/// The name of the program that starts a replica in the folder of a submission.
+pub const PROGRAM: &str = "run";
+
+/// Returns the command that starts the program of a submission.
+pub fn start_command(submission: &Path) -> Result<StartCommand, String> {
+    let folder = match &nearest_programs(submission)[..] {
+        [] => return Err(format!("the folder has no program \"{PROGRAM}\"")),
+        [only] => only.clone(),
+        several => {
+            let below = several.iter().filter_map(|own| own.strip_prefix(submission).ok());
+            let names: Vec<_> = below.map(|own| shown::quoted(&*own.to_string_lossy())).collect();
+            let names = names.join(", ");
+            return Err(format!(
+                "several folders have a program \"{PROGRAM}\"; keep one of {names}"
+            ));
+        }
+    };
+    let launcher = launcher(&folder.join(PROGRAM))?;
+    let line = format!("exec {launcher}./{PROGRAM} {{id}} {{config}} {{folder}}");
+    Ok(StartCommand { line: line.into(), folder: Some(folder) })
+}
+
+/// Returns whether a file or a folder comes from a tool, and not from a student.
+pub fn is_clutter(path: &Path) -> bool {
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    name.starts_with('.') || name == "__MACOSX"
+}
+
+/// Returns the folders with a program that are the fewest levels below a submission.
+fn nearest_programs(submission: &Path) -> Vec<PathBuf> {
+    let mut level = vec![submission.to_owned()];
+    for _ in 0..=DEPTH_MAX {
+        let found = level.iter().filter(|folder| folder.join(PROGRAM).is_file());
+        let found: Vec<_> = found.cloned().collect();
+        if !found.is_empty() {
+            return found;
+        }
+        let below = level.iter().flat_map(|folder| list_folder(folder).unwrap_or_default());
+        level = below.filter(|path| path.is_dir() && !is_clutter(path)).take(FOLDERS_MAX).collect();
+    }
+    Vec::new()
+}
+
+/// Returns the words that must precede a program which the system would not start by itself.
+fn launcher(program: &Path) -> Result<String, String> {
+    let failed = |error| format!("cannot read the file \"{PROGRAM}\": {error}");
+    let is_executable = fs::metadata(program).map_err(failed)?.permissions().mode() & 0o111 != 0;
+    let mut beginning = Vec::new();
+    File::open(program)
+        .and_then(|file| file.take(READ_MAX).read_to_end(&mut beginning))
+        .map_err(failed)?;
+    let text = String::from_utf8_lossy(&beginning);
+    let is_from_windows = text.starts_with('\u{feff}') || text.contains("\r\n");
+    let first_line = text.trim_start_matches('\u{feff}').lines().next().unwrap_or_default();
+    let interpreter = match first_line.strip_prefix("#!") {
+        _ if beginning.contains(&0) && !is_executable => {
+            return Err(format!(
+                "the file \"{PROGRAM}\" is not executable; 'chmod +x {PROGRAM}' helps"
+            ));
+        }
+        _ if is_executable && (!is_from_windows || beginning.contains(&0)) => {
+            return Ok(String::new());
+        }
+        named => named.unwrap_or("sh"),
+    };
+    let words =
+        shlex::try_join(interpreter.split_whitespace()).map_err(|error| error.to_string())?;
+    let is_shell = |word| {
+        Path::new(word)
+            .file_name()
+            .and_then(OsStr::to_str)
+            .is_some_and(|name| SHELLS.contains(&name))
+    };
+    Ok(if is_from_windows && interpreter.split_whitespace().any(is_shell) {
+        // Other interpreters accept such a file. The next word stays the name of the script.
+        format!("{words} -c \"$(tr -d '\\r' < {PROGRAM} | sed '1s/^\u{feff}//')\" ")
+    } else {
+        format!("{words} ")
+    })
+}
+
+const SHELLS: [&str; 5] = ["sh", "bash", "dash", "ksh", "zsh"];
+
+/// How many folders may stand between a submission and its program.
+const DEPTH_MAX: usize = 3;
+
+/// The number of folders of one level that are searched.
+const FOLDERS_MAX: usize = 1_000;
+
+/// The bytes of a program that say what it is.
+const READ_MAX: u64 = 4 << 10;

@@ -1,0 +1,385 @@
+//! One test on one cluster: its clients, and its control of the network.
+//!
+//! Only [`Trial::finish`] fails because time has passed. Every other wait merely helps to reach a
+//! situation, and the test continues without it.
+
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+
+use crate::grade::external_cluster::{ExternalCluster, News};
+use crate::grade::finding::Finding;
+use crate::grade::rules::Ledger;
+use crate::grade::setup::Setup;
+use crate::grade::suites::network::Network;
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::control::error::ControlError;
+use epaxos_protocol::command::{Command, Operation, Outcome, RequestId};
+use epaxos_protocol::id::{MessageId, ReplicaId};
+use epaxos_protocol::message::{Envelope, MessageKind};
+
+/// A test of a suite.
+#[derive(Debug)]
+pub struct Test {
+    /// What a correct replica does.
+    pub claim: &'static str,
+    /// The size of the cluster.
+    pub replicas: usize,
+    /// The steps.
+    pub run: fn(&mut Trial) -> Checked,
+}
+
+/// Why a test has not passed.
+#[derive(Debug)]
+pub enum Stop {
+    /// The replicas have made a mistake.
+    Failed(Finding),
+    /// The situation of the test did not come about, for this reason.
+    NotReached(&'static str),
+}
+
+/// The result of a step of a test.
+pub type Checked<T = ()> = Result<T, Stop>;
+
+/// The outcomes of requests.
+pub type Answers = BTreeMap<RequestId, Outcome>;
+
+impl From<Finding> for Stop {
+    fn from(finding: Finding) -> Self {
+        Self::Failed(finding)
+    }
+}
+
+impl From<ControlError> for Stop {
+    fn from(error: ControlError) -> Self {
+        Self::Failed(error.to_string().into())
+    }
+}
+
+/// A test while it runs.
+#[derive(Debug)]
+pub struct Trial {
+    cluster: ExternalCluster,
+    /// The messages in flight.
+    pub network: Network,
+    /// The source of all choices of the test.
+    pub random: fastrand::Rng,
+    /// How long [`Trial::finish`] waits for the next answer.
+    pub patience: Duration,
+    /// How long a test waits for something that a correct replica need not do.
+    soft_limit: Duration,
+    /// The number of requests so far.
+    requests: u64,
+    /// The number of keys and values so far.
+    names: u64,
+    /// The number of messages so far.
+    messages: usize,
+    /// The time that the test has spent waiting for the replicas, without its own work.
+    waited: Duration,
+}
+
+impl Trial {
+    /// Takes control of new replicas.
+    pub fn new(mut cluster: ExternalCluster, setup: &Setup) -> Self {
+        cluster.hold_all();
+        Self {
+            cluster,
+            network: Network::default(),
+            random: fastrand::Rng::with_seed(setup.seed),
+            patience: PATIENCE.max(PATIENCE_IN_QUIETS * setup.quiet),
+            soft_limit: SOFT_LIMIT_IN_QUIETS * setup.quiet,
+            requests: 0,
+            names: 0,
+            messages: 0,
+            waited: Duration::ZERO,
+        }
+    }
+
+    /// Runs a test. If a replica has ended, that is the failure, whatever followed from it.
+    pub fn run(&mut self, test: &Test) -> Checked {
+        let result = (test.run)(self);
+        if matches!(result, Err(Stop::Failed(_))) {
+            std::thread::sleep(EXIT_TIME);
+        }
+        self.cluster.unexpected_exit().map_or(result, |exit| Err(exit.into()))
+    }
+
+    /// Ends the test.
+    pub fn into_cluster(self) -> ExternalCluster {
+        self.cluster
+    }
+
+    /// Returns the running replicas, in random order.
+    pub fn replicas(&mut self) -> Vec<ReplicaId> {
+        let running = self.cluster.view().ids().filter(|id| self.cluster.is_up(*id));
+        let mut replicas: Vec<_> = running.collect();
+        self.random.shuffle(&mut replicas);
+        replicas
+    }
+
+    /// Returns what the messages have shown of the instances.
+    pub fn ledger(&self) -> &Ledger {
+        self.cluster.rules().ledger()
+    }
+
+    /// Returns a key that no request has used.
+    pub fn new_key(&mut self) -> String {
+        self.names += 1;
+        format!("k{}", self.names)
+    }
+
+    /// Returns a put of a value that no request has used.
+    pub fn put(&mut self, key: &str) -> Operation {
+        self.names += 1;
+        Operation::put(key, &self.names.to_string())
+    }
+
+    /// Returns a put that interferes with nothing so far.
+    pub fn unrelated_put(&mut self) -> Operation {
+        let key = self.new_key();
+        self.put(&key)
+    }
+
+    /// Sends operations to a replica as one call, each from a new client.
+    pub fn request(&mut self, at: ReplicaId, operations: Vec<Operation>) -> Vec<Command> {
+        let command = |operation| {
+            self.requests += 1;
+            // Only the identity and the number together tell requests apart.
+            let request =
+                RequestId::named(&format!("c{}", self.requests), self.requests.div_ceil(2));
+            Command { request, operation }
+        };
+        let commands: Vec<_> = operations.into_iter().map(command).collect();
+        self.cluster.request(at, commands.clone());
+        commands
+    }
+
+    /// Like [`Trial::request`], and gives the replica time to send its PreAccept.
+    pub fn propose(&mut self, at: ReplicaId, operations: Vec<Operation>) -> Checked {
+        let before = self.network.held().len();
+        self.request(at, operations);
+        let has_proposed = |trial: &Self| {
+            let mut new = trial.network.held()[before..].iter();
+            new.any(|own| own.id.sender == at && own.message.kind() == MessageKind::PreAccept)
+        };
+        // A replica may wait with a batch until its previous one is committed.
+        self.deliver_until(|_| false, has_proposed, self.soft_limit / 8).map(drop)
+    }
+
+    /// Returns the number of requests that running replicas have not answered.
+    pub fn open_requests(&self) -> usize {
+        self.cluster.open_requests().count()
+    }
+
+    /// Waits up to `wait` for news, and checks those that have arrived. Returns whether there were any.
+    pub fn listen(&mut self, wait: Duration) -> Checked<bool> {
+        let mut first = self.cluster.next_news(Duration::ZERO);
+        if first.is_none() && !wait.is_zero() {
+            let began = Instant::now();
+            first = self.cluster.next_news(wait);
+            self.waited += began.elapsed().min(wait);
+        }
+        let Some(first) = first else { return Ok(false) };
+        self.take(first)?;
+        // A flood of messages must not stop their delivery.
+        for _ in 1..NEWS_AT_ONCE {
+            let Some(news) = self.cluster.next_news(Duration::ZERO) else { break };
+            self.take(news)?;
+        }
+        Ok(true)
+    }
+
+    fn take(&mut self, news: News) -> Checked {
+        self.messages += 1;
+        if let News::Sent(envelope) = news {
+            self.network.hold(*envelope);
+        }
+        if self.messages > MESSAGES_MAX {
+            let sentence = format!("the replicas have sent more than {MESSAGES_MAX} messages");
+            return Err(Finding::from(sentence).into());
+        }
+        Ok(self.cluster.first_finding().map_or(Ok(()), Err)?)
+    }
+
+    /// Delivers a message.
+    pub fn deliver(&mut self, envelope: &Envelope) -> Checked {
+        self.network.deliver(envelope);
+        Ok(self.cluster.pass(envelope.id)?)
+    }
+
+    /// Loses the messages in flight that meet a condition.
+    pub fn lose(&mut self, mut is_lost: impl FnMut(&Envelope) -> bool) -> Checked {
+        let lost = self.network.held().iter().filter(|envelope| is_lost(envelope));
+        for id in lost.map(|envelope| envelope.id).collect::<Vec<_>>() {
+            self.network.remove(id);
+            Cluster::drop(&mut self.cluster, id)?;
+        }
+        Ok(())
+    }
+
+    /// Duplicates a message in flight. Returns the id of the copy.
+    pub fn duplicate(&mut self, envelope: &Envelope) -> Checked<MessageId> {
+        let id = self.cluster.view().in_flight.next_copy_id(envelope.id);
+        self.cluster.duplicate(envelope.id)?;
+        self.network.hold(Envelope { id, ..envelope.clone() });
+        Ok(id)
+    }
+
+    /// Kills a replica, and loses the messages that it has sent.
+    pub fn crash(&mut self, replica: ReplicaId) -> Checked {
+        self.cluster.kill(replica)?;
+        self.listen(self.network.pause())?;
+        self.lose(|envelope| envelope.id.sender == replica)
+    }
+
+    /// Returns one of the messages that may be delivered next and meet a condition.
+    pub fn choose(&mut self, passes: impl Fn(&Envelope) -> bool) -> Option<Envelope> {
+        let heads: Vec<_> = self.network.heads().filter(|envelope| passes(envelope)).collect();
+        self.random.choice(heads).cloned()
+    }
+
+    /// Delivers the messages that may pass until a condition holds, and waits at most `limit` for it.
+    /// Returns whether it holds.
+    fn deliver_until(
+        &mut self,
+        passes: impl Fn(&Envelope) -> bool,
+        is_reached: impl Fn(&Self) -> bool,
+        limit: Duration,
+    ) -> Checked<bool> {
+        let deadline = self.waited + limit;
+        while !is_reached(self) {
+            let left = deadline.saturating_sub(self.waited);
+            if left.is_zero() {
+                return Ok(false);
+            }
+            match self.choose(&passes) {
+                Some(envelope) => self.deliver(&envelope)?,
+                None => _ = self.listen(left)?,
+            }
+        }
+        Ok(true)
+    }
+
+    /// Delivers the messages that may pass until at most `open` requests lack an answer. Returns
+    /// whether that came about.
+    pub fn await_answers(
+        &mut self,
+        passes: impl Fn(&Envelope) -> bool,
+        open: usize,
+    ) -> Checked<bool> {
+        self.deliver_until(passes, |trial| trial.open_requests() <= open, self.soft_limit)
+    }
+
+    /// Delivers the messages that may pass until the replicas are quiet.
+    pub fn settle(&mut self, passes: impl Fn(&Envelope) -> bool) -> Checked {
+        self.deliver_with_pauses(passes, |_| false)
+    }
+
+    /// Delivers all messages one by one, and gives a replica time to act on each reply alone.
+    pub fn trickle(&mut self) -> Checked {
+        use MessageKind::{AcceptReply, PreAcceptReply};
+        self.deliver_with_pauses(|_| true, |kind| matches!(kind, PreAcceptReply | AcceptReply))
+    }
+
+    fn deliver_with_pauses(
+        &mut self,
+        passes: impl Fn(&Envelope) -> bool,
+        pauses_after: impl Fn(MessageKind) -> bool,
+    ) -> Checked {
+        // A replica that repeats its messages is never quiet.
+        let deadline = Instant::now() + self.soft_limit;
+        while Instant::now() < deadline {
+            let pause = PAUSES_FOR_CERTAINTY * self.network.pause();
+            match self.choose(&passes) {
+                Some(envelope) => {
+                    self.deliver(&envelope)?;
+                    if pauses_after(envelope.message.kind()) {
+                        self.listen(pause)?;
+                    }
+                }
+                None if self.listen(pause)? => {}
+                None => break,
+            }
+        }
+        Ok(())
+    }
+
+    /// Delivers everything, and checks the answers. Returns them.
+    pub fn finish(&mut self) -> Checked<Answers> {
+        let answers = self.complete()?;
+        self.check_answers()?;
+        Ok(answers)
+    }
+
+    /// Delivers everything. Every request must get its answer, and without a crash every replica its
+    /// Commits.
+    fn complete(&mut self) -> Checked<Answers> {
+        while let open @ 1.. = self.open_requests() {
+            if !self.deliver_until(|_| true, |trial| trial.open_requests() < open, self.patience)? {
+                return Err(self.cluster.unanswered().expect("a request is open").into());
+            }
+        }
+        if self.cluster.view().ids().all(|id| self.cluster.is_up(id)) {
+            let is_complete = |trial: &Self| trial.cluster.rules().missing_commit().is_none();
+            self.deliver_until(|_| true, is_complete, self.patience)?;
+            self.cluster.rules().missing_commit().map_or(Ok(()), Err)?;
+        }
+        while let Some(envelope) = self.choose(|_| true) {
+            self.deliver(&envelope)?;
+        }
+        let answers = self.cluster.take_answers().into_iter();
+        Ok(answers.filter_map(|answer| Some((answer.request, answer.result.ok()?))).collect())
+    }
+
+    fn check_answers(&self) -> Checked {
+        Ok(self.cluster.unexplained_answers().into_iter().next().map_or(Ok(()), Err)?)
+    }
+
+    /// Finishes, and reads keys at every replica. Returns the outcome for each key.
+    pub fn read_everywhere(&mut self, keys: &[String]) -> Checked<Vec<Outcome>> {
+        self.finish()?;
+        let replicas = self.replicas();
+        let mut reads = Vec::new();
+        for key in keys {
+            let own = replicas.iter().flat_map(|at| self.request(*at, vec![Operation::get(key)]));
+            reads.push(own.collect::<Vec<_>>());
+        }
+        let answers = self.complete()?;
+        let mut outcomes = Vec::new();
+        for own in &reads {
+            let outcome = |index: usize| &answers[&own[index].request];
+            // After a crash, a write without an answer may take effect between two reads.
+            let other = (1..own.len()).find(|index| outcome(*index) != outcome(0));
+            if let Some(other) = other.filter(|_| self.check_answers().is_err()) {
+                let key = own[0].operation.key();
+                let sentence = format!(
+                    "linearizability: after all writes, {} reads {key} = {}, but {} reads {key} = {}",
+                    replicas[0],
+                    outcome(0),
+                    replicas[other],
+                    outcome(other)
+                );
+                return Err(Finding::about(key, sentence).into());
+            }
+            outcomes.push(outcome(0).clone());
+        }
+        self.check_answers()?;
+        Ok(outcomes)
+    }
+}
+
+/// How long a test waits for the next answer: this time, or this many quiet periods if that is longer.
+const PATIENCE: Duration = Duration::from_secs(10);
+const PATIENCE_IN_QUIETS: u32 = 40;
+
+const SOFT_LIMIT_IN_QUIETS: u32 = 4;
+
+/// A directed test has few situations, so it waits longer in each than a random one.
+const PAUSES_FOR_CERTAINTY: u32 = 3;
+
+/// The time that a failing replica gets to end, and to write why.
+const EXIT_TIME: Duration = Duration::from_millis(200);
+
+const NEWS_AT_ONCE: usize = 64;
+
+/// Far more than the largest test needs.
+const MESSAGES_MAX: usize = 200_000;
