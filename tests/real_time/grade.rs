@@ -38,7 +38,8 @@ fn grade(scenarios: &[&Path], config: &Path, more: &[&str]) -> Output {
     command.current_dir(env!("CARGO_MANIFEST_DIR")).arg("grade").args(scenarios);
     // A longer timeout than the default, for busy machines.
     command.arg("--config").arg(config).args(["--idle-timeout", "500ms"]).args(more);
-    command.output().unwrap()
+    // A failed run is saved there.
+    command.env("TMPDIR", config.parent().unwrap()).output().unwrap()
 }
 
 fn text(bytes: &[u8]) -> String {

@@ -72,7 +72,7 @@ impl Classroom {
     fn grade(&self, words: &[&str]) -> Output {
         let mut command = Command::new(program_path());
         command.current_dir(self.0.path()).args(["grade", "--idle-timeout", "500ms"]);
-        command.args(words).output().unwrap()
+        command.env("TMPDIR", self.0.path()).args(words).output().unwrap()
     }
 
     fn read(&self, file: &str) -> String {
@@ -251,4 +251,71 @@ fn a_replica_that_ends_shows_the_end_of_its_error_output() {
     }
     let log = room.read("logs/early/slow/replica-0.log");
     assert!(log.starts_with("1\n2\n") && log.contains("no module") && log.contains("out\n"));
+}
+
+#[test]
+fn a_class_works_as_it_was_downloaded() {
+    let _alone = alone();
+    let room = Classroom::new();
+    let script = format!(
+        "#!/bin/sh\ncd \"$(dirname \"$0\")\"\ntest -f run &&\n{}\n",
+        replica("$1", "$2", "")
+    );
+    let windows = format!("\u{feff}{}", script.replace('\n', "\r\n"));
+    for (path, content, mode) in [
+        ("007/lab3/part a/run", &script, 0o755),
+        ("007/__MACOSX/lab3/part a/run", &script, 0o755),
+        ("Zoë/run", &windows, 0o755),
+        ("__MACOSX/ann/run", &script, 0o755),
+        ("ann/run", &script, 0o644),
+        ("ann.zip", &script, 0o644),
+        ("ben.TAR.GZ", &script, 0o644),
+        ("cleo/new/run", &script, 0o755),
+        ("cleo/old/run", &script, 0o755),
+    ] {
+        let file = room.0.path().join("class").join(path);
+        fs::create_dir_all(file.parent().unwrap()).unwrap();
+        fs::write(&file, content).unwrap();
+        fs::set_permissions(&file, fs::Permissions::from_mode(mode)).unwrap();
+    }
+    room.grade(&["read.lesson", "--submissions", "class", "--csv", "points.csv"]);
+    let expected = "\u{feff}\
+submission,points,maximum,read,reasons
+'007,2,2,2,
+Zoë,2,2,2,
+ann,2,2,2,
+ben,0,2,0,\"\"\"ben.TAR.GZ\"\" is an archive; unpack it into a folder of its own\"
+cleo,0,2,0,\"several folders have a program \"\"run\"\"; keep one of \"\"new\"\", \"\"old\"\"\"
+";
+    assert_eq!(room.read("points.csv"), expected);
+}
+
+#[test]
+fn the_log_of_a_replica_is_capped() {
+    let _alone = alone();
+    let room = Classroom::new();
+    room.submit("loud", "seq 500000; seq 500000 >&2; echo the end >&2; exit 1");
+    room.grade(&["read.lesson", "--submissions", "class", "--logs", "logs"]);
+    let log = room.read("logs/loud/read/replica-0.log");
+    assert!(log.starts_with("1\n2\n") && log.ends_with("500000\nthe end\n"));
+    assert!(log.contains(" bytes omitted]\n") && log.len() < (1 << 20) + 100, "{}", log.len());
+}
+
+#[test]
+fn a_suite_gives_a_point_for_each_test() {
+    let _alone = alone();
+    let room = Classroom::new();
+    room.submit("ann", &replica("$1", "$2", "--no-thrifty"));
+    let out = text(&room.grade(&["efficiency", "--submissions", "class", "--logs", "logs"]).stdout);
+    let expected = "\
+submission  efficiency  points
+ann                  2       2
+maximum              3       3
+
+ann
+  test 1: a leader asks only a quorum, and sends each Commit once (5 replicas): 20 of 20 instances had a \
+PreAccept to all other replicas, such as R0.0
+  to see efficiency fail: epaxos-tui replay logs/ann/efficiency/test-1/failure.run
+";
+    assert_eq!(out, expected);
 }

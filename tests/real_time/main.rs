@@ -5,6 +5,7 @@ mod grade;
 mod gradebook;
 mod python_replica;
 mod retry;
+mod suites;
 
 #[path = "../support/broken.rs"]
 mod broken;

@@ -6,10 +6,12 @@ use std::process::Command;
 
 use crate::alone;
 use crate::support::processes::program_path;
+use epaxos_server::net::reserved_port::ReservedPort;
 use serde_json::Value;
 
 /// Runs these programs through the scenarios in parallel. Returns a report for each pair.
 fn grade(programs: &[&str], scenarios: &[&str]) -> Vec<Value> {
+    let temporary = tempfile::tempdir().unwrap();
     let mut command = Command::new(program_path());
     command.current_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("assets/grading"));
     command.arg("grade").args(scenarios).args(["--json", "--idle-timeout", "500ms"]);
@@ -17,6 +19,10 @@ fn grade(programs: &[&str], scenarios: &[&str]) -> Vec<Value> {
         let start = format!("{program}=exec python3 python/{program} {{id}} {{config}}");
         command.args(["--submission", &start]);
     }
+    // Nothing listens there. Python's gRPC would use the proxy even for local replicas.
+    let proxy = ReservedPort::new().unwrap();
+    command.env("https_proxy", format!("http://{}", proxy.address())).env_remove("no_proxy");
+    command.env_remove("NO_PROXY").env("TMPDIR", temporary.path());
     let output = command.args(["--jobs", "4"]).output().unwrap();
     let lines = String::from_utf8(output.stdout).unwrap();
     let reports: Vec<_> = lines.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
@@ -77,6 +83,21 @@ fn a_missing_repetition_is_detected() {
 fn a_missing_recovery_is_detected() {
     let _alone = alone();
     detects(CRASH, &["NeverRecovers"]);
+}
+
+#[test]
+#[ignore = "needs Python with grpcio-tools"]
+fn the_suite_for_faults_wants_a_recovery_that_keeps_answered_writes() {
+    let _alone = alone();
+    let reports = grade(&["replica.py", "flawed.py RecoversNothing"], &["faults"]);
+    assert_eq!(reports[0]["passed"], true, "{:#}", reports[0]);
+    let last_test = &reports[1]["expectations"][4];
+    let reason = last_test["reason"].as_str().unwrap_or_default();
+    assert!(
+        reason.starts_with("choice: ") || reason.starts_with("agreement: "),
+        "{:#}",
+        reports[1]
+    );
 }
 
 #[test]
