@@ -1,5 +1,6 @@
 //! Part B: slots, `seq` and `deps`, and both paths. The outcomes of operations do not count yet.
 
+use crate::grade::rules::Instance;
 use crate::grade::suites::random::{Workload, rounds};
 use crate::grade::suites::trial::{Checked, Stop, Test, Trial};
 use epaxos_protocol::command::Operation;
@@ -17,7 +18,7 @@ pub const TESTS: &[Test] = &[
         run: |trial| leaders_conflict(trial, 10),
     },
     Test { claim: "the quorums grow with the cluster", replicas: 7, run: larger_quorums },
-    Test { claim: RANDOM, replicas: 3, run: |trial| rounds(trial, 25, Workload::Conflicting) },
+    Test { claim: RANDOM, replicas: 3, run: until_only_seq_differs },
     Test { claim: RANDOM, replicas: 5, run: |trial| rounds(trial, 30, Workload::Conflicting) },
 ];
 
@@ -70,4 +71,22 @@ fn larger_quorums(trial: &mut Trial) -> Checked {
         trial.finish()?;
     }
     leaders_conflict(trial, 4)
+}
+
+/// Replies rarely differ from their proposal in seq alone, so the rounds go on for a while until some do.
+fn until_only_seq_differs(trial: &mut Trial) -> Checked {
+    let differs = |instance: &Instance| {
+        let Some(proposal) = &instance.proposal else { return false };
+        let mut replies = instance.replies.iter().map(|reply| reply.attributes);
+        replies.clone().all(|reply| reply.deps == proposal.attributes.deps)
+            && replies.any(|reply| reply.seq != proposal.attributes.seq)
+    };
+    rounds(trial, 20, Workload::Conflicting)?;
+    for _ in 0..60 {
+        if trial.ledger().instances().any(|(_, instance)| differs(instance)) {
+            break;
+        }
+        rounds(trial, 1, Workload::Conflicting)?;
+    }
+    Ok(())
 }
