@@ -78,6 +78,7 @@ fn every_released_file_opens_whole() {
                 let verdict = run(&["replay", text().trim(), "--check"]);
                 assert_eq!(verdict, "23 steps match the recording\n");
             }
+            ("failure.run", _) => check_failure(path),
             (_, "gz" | "xz") => check_data(&file),
             // The cases above and `tests/library/released.rs` read these.
             ("state" | "local-storage.json", _)
@@ -85,6 +86,14 @@ fn every_released_file_opens_whole() {
             _ => panic!("no test opens {path}"),
         }
     }
+}
+
+fn check_failure(path: &str) {
+    let mut monitor = assert_cmd::Command::new(program_path());
+    let output = monitor.args(["replay", "--plain", path]).write_stdin("status R4.0\n").output();
+    let shown = String::from_utf8(output.unwrap().stdout).unwrap();
+    assert!(shown.contains("R4 sent the Accept of R4.0"), "{shown}");
+    assert!(shown.contains("R4 R4.0 accepted seq=2 deps={}"), "{shown}");
 }
 
 fn check_keys_of_backup(file: &Path, keys: usize) {

@@ -132,16 +132,6 @@ fn a_commit_without_its_quorum_fails_any_lesson_and_opens_in_the_monitor() {
 }
 
 #[test]
-fn a_stored_failure_keeps_opening() {
-    let file = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/released/next/failure.run");
-    let mut monitor = assert_cmd::Command::new(program_path());
-    let output = monitor.args(["replay", "--plain", file]).write_stdin("status R4.0\n").output();
-    let shown = text(&output.unwrap().stdout);
-    assert!(shown.contains("R4 sent the Accept of R4.0"), "{shown}");
-    assert!(shown.contains("R4 R4.0 accepted seq=2 deps={}"), "{shown}");
-}
-
-#[test]
 fn a_failed_expectation_shows_what_happened_instead() {
     let _alone = alone();
     let step = "> pause\n> put x 1\nexpect trace: R0 → R2 PreAccept R0.0";

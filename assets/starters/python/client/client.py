@@ -5,11 +5,12 @@ import os
 import sys
 import time
 
-import config
 import grpc
 from epaxos.v1.command_pb2 import Delete, Get, Operation, Put
 from epaxos.v1.replica_pb2 import ProposeRequest
 from epaxos.v1.replica_pb2_grpc import ReplicaStub
+
+import config
 
 USAGE = "./run client [--config FILE] [--at ID] put KEY VALUE | get KEY | delete KEY"
 

@@ -9,11 +9,12 @@ from collections.abc import AsyncIterator
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
-import config
 import grpc
 from epaxos.v1 import replica_pb2_grpc
 from epaxos.v1.dispatch_pb2 import Envelope
 from epaxos.v1.replica_pb2 import ProposeBatchRequest, ProposeBatchResponse, ProposeRequest, ProposeResponse
+
+import config
 
 if TYPE_CHECKING:
     Context = grpc.aio.ServicerContext[Any, Any]
