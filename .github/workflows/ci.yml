@@ -14,6 +14,9 @@ jobs:
       # The limits in .ci/instructions.txt belong to one compiler.
       - run: rustup default 1.95.0 && rustup component add clippy rustfmt && rustup target add wasm32-unknown-unknown
       - run: sudo apt-get update && sudo apt-get install -y zsh fish graphviz groff-base valgrind
+      - run: >-
+          sudo apt-get install -y golang-go golang-google-grpc-dev golang-google-protobuf-dev
+          protobuf-compiler protoc-gen-go protoc-gen-go-grpc
       - run: .ci/run
   macos:
     runs-on: macos-latest
