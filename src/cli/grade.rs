@@ -95,8 +95,8 @@ fn text(arguments: &GradeArguments, name: &str, marks: &Marks) -> String {
     if arguments.json {
         return format!("{}\n", marks.to_json(name));
     }
-    let steps = marks.report.trace.iter().filter(|_| arguments.trace);
-    let trace = steps.flat_map(|(heading, lines)| {
+    let steps = if arguments.trace { &marks.report.trace[..] } else { &[] };
+    let trace = steps.iter().flat_map(|(heading, lines)| {
         let lines = lines.iter().map(|line| format!("    {line}\n"));
         std::iter::once(format!("  {heading}\n")).chain(lines)
     });

@@ -109,10 +109,14 @@ enum Entry {
 impl<'a> Story<'a> {
     fn new(finding: &'a Finding, has_content: bool) -> Self {
         // Without content, no message says which instance or key it concerns.
-        let instances = finding.named().filter(|_| has_content).take(INSTANCES_MAX).collect();
+        let instances = if has_content {
+            finding.named().take(INSTANCES_MAX).collect()
+        } else {
+            BTreeSet::new()
+        };
         Self {
             instances,
-            key: finding.key.as_ref().filter(|_| has_content),
+            key: if has_content { finding.key.as_ref() } else { None },
             replicas: finding.named().collect(),
             has_content,
             has_slots: false,

@@ -243,7 +243,9 @@ impl ExternalCluster {
     fn forward(&mut self, envelope: &Envelope) {
         self.inferred.delivered(envelope);
         self.rules.delivered(envelope);
-        if let (Some(started), Some(bytes)) = (&self.started, self.originals.remove(&envelope.id)) {
+        if let Some(bytes) = self.originals.remove(&envelope.id)
+            && let Some(started) = &self.started
+        {
             started.proxies.forward(LinkId::of(envelope), bytes);
         }
     }

@@ -36,7 +36,9 @@ pub(super) fn run(
     let mut cluster = ExternalCluster::start(&options, config)?;
     let mut marks = play(lesson, view, &mut cluster, setup.stops_at_failure);
     let Some(reason) = marks.reason() else { return Ok((marks, None)) };
-    if let Some(evidence) = marks.evidence.first_mut().filter(|_| setup.start.is_some()) {
+    if setup.start.is_some()
+        && let Some(evidence) = marks.evidence.first_mut()
+    {
         let folder = setup.logs.as_deref();
         evidence.file = Some(SavedFailure::save(&cluster, &lesson.title, &reason, folder));
     }

@@ -41,8 +41,8 @@ impl Marks {
 
     /// Returns the tests of a suite that have not reached their situation.
     pub fn unreached(&self) -> impl Iterator<Item = &str> {
-        let tests = self.report.judged.iter().filter(|_| self.is_suite);
-        let unreached = tests.filter(|test| test.verdict == ExpectationVerdict::NotSeen);
+        let tests = if self.is_suite { &self.report.judged[..] } else { &[] };
+        let unreached = tests.iter().filter(|test| test.verdict == ExpectationVerdict::NotSeen);
         unreached.map(|test| test.expected.as_str())
     }
 

@@ -46,7 +46,9 @@ impl OutsideView {
             outside.config = plain;
         }
         // A scenario for other replicas may not play in the simulator. All of it then counts.
-        if let (Ok(full), Ok(reduced)) = (lesson.play(), outside.play()) {
+        if let Ok(full) = lesson.play()
+            && let Ok(reduced) = outside.play()
+        {
             view.compare(lesson, full, &reduced);
         }
         let mut expectations = expectations(lesson).map(|(_, expectation)| expectation);
@@ -76,10 +78,10 @@ impl OutsideView {
 /// Returns the expectations that count, each with the index of the step after which it must hold.
 pub fn expectations(lesson: &Lesson) -> impl Iterator<Item = (usize, &Expectation)> {
     lesson.steps.iter().enumerate().flat_map(move |(index, step)| {
-        let choices = step.question.iter().flat_map(|question| &question.choices);
+        let question = if index + 1 < lesson.steps.len() { step.question.as_ref() } else { None };
+        let choices = question.into_iter().flat_map(|question| &question.choices);
         let chosen = choices.filter(|choice| choice.right).flat_map(|choice| &choice.expectations);
         let own = step.expectations.iter().map(move |expectation| (index, expectation));
-        let chosen = chosen.filter(move |_| index + 1 < lesson.steps.len());
         own.chain(chosen.map(move |expectation| (index + 1, expectation)))
     })
 }

@@ -11,7 +11,9 @@ use crate::grade::suites::Suite;
 /// Reads a suite or a lesson. Refuses a lesson that external replicas cannot follow.
 pub fn read(word: &Path) -> anyhow::Result<Scenario> {
     // A file keeps its meaning, even if it has the name of a suite.
-    if let Some(suite) = word.to_str().and_then(Suite::named).filter(|_| !word.is_file()) {
+    if let Some(suite) = word.to_str().and_then(Suite::named)
+        && !word.is_file()
+    {
         return Ok(Scenario::Suite(suite));
     }
     let scenario = Scenario::of_lesson(learn::read(word)?);

@@ -62,12 +62,12 @@ impl ExternalCluster {
 
     /// Returns whether an input asks for the first message of a replica, which may yet have to dial.
     fn may_be_starting(&self, input: Option<&(ReplicaId, StepInput)>) -> bool {
-        let Some((replica, input)) = input.filter(|_| self.started.is_some()) else { return false };
+        let Some((replica, input)) = input else { return false };
         let asks = match input {
             StepInput::Deliver(envelope) => is_request(envelope),
             _ => matches!(input, StepInput::Propose(_)),
         };
-        asks && self.sent[replica.index()] == 0
+        asks && self.started.is_some() && self.sent[replica.index()] == 0
     }
 
     /// Processes the next item of the inbox, if one arrives within a moment.

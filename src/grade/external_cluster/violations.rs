@@ -2,7 +2,6 @@
 
 use crate::grade::external_cluster::ExternalCluster;
 use crate::grade::finding::Finding;
-use crate::grade::rules::Scope;
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::control::request::Report;
 use epaxos_core::observe::cluster_event::ClusterEvent;
@@ -29,8 +28,7 @@ impl ExternalCluster {
     pub(in crate::grade) fn first_finding(&self) -> Option<Finding> {
         let violation =
             || self.checker.violations().first().map(|broken| broken.to_string().into());
-        let refusal = self.first_refusal.as_ref().filter(|_| self.rules.scope() != Scope::Lesson);
-        self.findings.first().or(refusal).cloned().or_else(violation)
+        self.findings.first().or(self.first_refusal.as_ref()).cloned().or_else(violation)
     }
 
     /// Returns the violations of linearizability.
@@ -89,7 +87,8 @@ impl ExternalCluster {
             before = self.open.len();
             self.settle().ok()?;
         }
-        self.unanswered().or(self.first_refusal.clone().filter(|_| !allows_errors))
+        let refusal = if allows_errors { None } else { self.first_refusal.clone() };
+        self.unanswered().or(refusal)
     }
 
     /// Returns the events so far.

@@ -110,7 +110,10 @@ impl Exchange {
     }
 
     pub fn answered(&self, at: ReplicaId, command: &Command) -> Option<String> {
-        let requested = self.requests.get(&command.request).filter(|_| !self.has_recovery)?;
+        if self.has_recovery {
+            return None;
+        }
+        let requested = self.requests.get(&command.request)?;
         let votes = self.too_few_votes(at, *requested)?;
         Some(format!(
             "quorum: {at} answered {} {votes}; the answer is too early, or belongs to another client",

@@ -58,7 +58,7 @@ fn lost_commit(trial: &mut Trial) -> Checked {
     let put = trial.put(&key);
     let leader = trial.replicas()[0];
     trial.request(leader, vec![put]);
-    let is_answered = trial.await_answers(|envelope| !is_commit(envelope), 0)?;
+    let is_answered = trial.await_answers(|envelope| !is_commit(envelope))?;
     trial.settle(|envelope| !is_commit(envelope))?;
     trial.lose(is_commit)?;
     trial.read_everywhere(&[key])?;
@@ -78,12 +78,12 @@ fn leader_crashes(trial: &mut Trial) -> Checked {
     let put = trial.put(contested);
     trial.request(rival, vec![put]);
     let avoids_leader = |envelope: &Envelope| envelope.to != leader;
-    trial.await_answers(avoids_leader, 0)?;
+    trial.await_answers(avoids_leader)?;
     let writes = [trial.put(contested), trial.put(calm)];
     for put in writes {
         trial.propose(leader, vec![put])?;
     }
-    let is_answered = trial.await_answers(passes, 0)?;
+    let is_answered = trial.await_answers(passes)?;
     let put = trial.put(unfinished);
     trial.propose(leader, vec![put])?;
     let is_last = |envelope: &Envelope| envelope.message.kind() == MessageKind::PreAccept;

@@ -97,7 +97,7 @@ fn reads_wait(trial: &mut Trial) -> Checked {
             _ => vec![Operation::get(key), trial.put(key), Operation::get(key)],
         };
         trial.request(writer, write);
-        reached += usize::from(trial.await_answers(passes, 0)?);
+        reached += usize::from(trial.await_answers(passes)?);
         let (between, read) = match path {
             0 => (vec![], vec![Operation::get(key)]),
             1 => (vec![vec![trial.put(key), trial.put(other)]], vec![Operation::get(other)]),
@@ -109,7 +109,7 @@ fn reads_wait(trial: &mut Trial) -> Checked {
         };
         for operations in between {
             trial.request(follower, operations);
-            trial.await_answers(passes, 0)?;
+            trial.await_answers(passes)?;
         }
         trial.propose(reader, read)?;
         trial.settle(passes)?;
@@ -178,7 +178,7 @@ fn chain(trial: &mut Trial) -> Checked {
     while length < CHAIN_LENGTH && Instant::now() < deadline {
         let put = trial.put(&key);
         trial.request(if length == 0 { first } else { builder }, vec![put]);
-        if !trial.await_answers(passes, 0)? {
+        if !trial.await_answers(passes)? {
             break;
         }
         length += 1;

@@ -259,14 +259,10 @@ impl Trial {
         Ok(true)
     }
 
-    /// Delivers the messages that may pass until at most `open` requests lack an answer. Returns
-    /// whether that came about.
-    pub fn await_answers(
-        &mut self,
-        passes: impl Fn(&Envelope) -> bool,
-        open: usize,
-    ) -> Checked<bool> {
-        self.deliver_until(passes, |trial| trial.open_requests() <= open, self.soft_limit)
+    /// Delivers the messages that may pass until every request has its answer. Returns whether that came
+    /// about.
+    pub fn await_answers(&mut self, passes: impl Fn(&Envelope) -> bool) -> Checked<bool> {
+        self.deliver_until(passes, |trial| trial.open_requests() == 0, self.soft_limit)
     }
 
     /// Delivers the messages that may pass until the replicas are quiet.
@@ -349,7 +345,9 @@ impl Trial {
             let outcome = |index: usize| &answers[&own[index].request];
             // After a crash, a write without an answer may take effect between two reads.
             let other = (1..own.len()).find(|index| outcome(*index) != outcome(0));
-            if let Some(other) = other.filter(|_| self.check_answers().is_err()) {
+            if let Some(other) = other
+                && self.check_answers().is_err()
+            {
                 let key = own[0].operation.key();
                 let sentence = format!(
                     "linearizability: after all writes, {} reads {key} = {}, but {} reads {key} = {}",

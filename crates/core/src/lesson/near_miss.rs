@@ -39,7 +39,7 @@ fn like_setting(text: &str) -> Option<&'static str> {
     let name = name.trim().to_lowercase().replace([' ', '_'], "-");
     let is_word = |value: &str| !value.is_empty() && value.chars().all(char::is_alphanumeric);
     let known = SETTINGS.into_iter().find(|known| strsim::damerau_levenshtein(known, &name) <= 1);
-    known.filter(|_| is_word(value.trim()))
+    if is_word(value.trim()) { known } else { None }
 }
 
 fn is_like_command(text: &str) -> bool {
