@@ -18,10 +18,10 @@ use epaxos_protocol::durable::Durable;
 use epaxos_protocol::event::{Reason, Rule};
 use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};
 use epaxos_protocol::instance::{Instance, Path, Phase};
-use epaxos_protocol::keys::KeyAccess;
 use epaxos_protocol::message::{Commit, MessageKind, SnapshotContent};
 use epaxos_protocol::quorum::{PreAcceptTally, Quorums, ReplicaSet, Verdict};
 use epaxos_protocol::rules::recovery::{RecoveredValue, Recovery};
+use epaxos_protocol::rules::removed::RemovedRule;
 use epaxos_protocol::rules::{KnownInstances, Rules};
 
 pub use self::commands::*;
@@ -106,18 +106,8 @@ pub const ALL: &[Rules] = &[
     LIST_MISSES_NEW_KEY,
 ];
 
-/// One ballot serves as promise and as vote: a replica reports its vote in a ballot that it joined
-/// later.
-pub const SINGLE_BALLOT: Rules = Rules {
-    name: "single-ballot",
-    records_promise: |known, ballot| {
-        if known.phase == Phase::Accepted {
-            known.accepted_ballot = known.ballot;
-        }
-        known.join(ballot);
-    },
-    ..STANDARD
-};
+pub const SINGLE_BALLOT: Rules =
+    Rules { name: "single-ballot", ..*RemovedRule::SingleBallot.rules() };
 
 pub const SKIP_VALIDATE: Rules = Rules {
     name: "skip-validate",
@@ -337,14 +327,7 @@ pub const FIRST_KEY_ONLY: Rules = Rules {
     ..STANDARD
 };
 
-pub const FREE_READS: Rules = Rules {
-    name: "free-reads",
-    attributes: |known, accesses, leader| {
-        let writes: Vec<KeyAccess> = accesses.iter().copied().filter(|it| it.write).collect();
-        (STANDARD.attributes)(known, &writes, leader)
-    },
-    ..STANDARD
-};
+pub const FREE_READS: Rules = Rules { name: "free-reads", ..*RemovedRule::FreeReads.rules() };
 
 pub const SKIP_OWN_ROW: Rules = Rules {
     name: "skip-own-row",
@@ -369,8 +352,7 @@ pub const NOOPS_DO_NOT_INTERFERE: Rules = Rules {
     ..STANDARD
 };
 
-pub const NO_UNION: Rules =
-    Rules { name: "no-union", slow_path: |tally| tally.votes()[0].1, ..STANDARD };
+pub const NO_UNION: Rules = Rules { name: "no-union", ..*RemovedRule::NoUnion.rules() };
 
 pub const RECOMPUTE_REPLY: Rules = Rules {
     name: "recompute-reply",

@@ -6,6 +6,7 @@
 //!
 //! A replica follows [`Rules::STANDARD`] by default. Tests replace single rules through
 //! [`Options::rules`](crate::replica::Options), to check that they detect a broken protocol (`docs/testing.md`).
+//! A challenge can take one away, in the simulator alone: see [`removed`].
 //!
 //! Sources: *figure 2* is in "There Is More Consensus in Egalitarian Parliaments" (SOSP 2013), and
 //! *figure 5* in "Making Democracy Work: Fixing and Simplifying Egalitarian Paxos" (OPODIS 2025),
@@ -15,6 +16,7 @@ pub mod membership;
 mod methods;
 pub mod node;
 pub mod recovery;
+pub mod removed;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;

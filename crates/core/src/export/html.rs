@@ -35,12 +35,15 @@ use epaxos_protocol::command::{Key, text as readable};
 use epaxos_protocol::event::{ChangeEvent, Event};
 use epaxos_protocol::id::{InstanceId, MessageId, ReplicaId};
 use epaxos_protocol::message::Envelope;
+use epaxos_protocol::rules::removed::RemovedRule;
 
 pub use crate::export::text::escape;
 
 /// Returns a page with runs side by side, each with its name. `lesson` is null, or the pages of a
 /// lesson about the first run.
 pub fn page(title: &str, runs: &[(&str, &View)], lesson: &Value) -> String {
+    let removed = runs.iter().find_map(|(_, view)| RemovedRule::of(view.config.options.rules));
+    let warning = removed.map(|removed| format!(" (RULE OFF: {removed})")).unwrap_or_default();
     let runs: Value = runs.iter().map(|(name, view)| run(name, view)).collect();
     // Keys and values come from clients. Without this sign, they cannot end the element.
     let data =
@@ -50,7 +53,7 @@ pub fn page(title: &str, runs: &[(&str, &View)], lesson: &Value) -> String {
         include_str!("../../assets/web/run.html"),
         include_str!("../../assets/web/run.js"),
     );
-    document(title, &body)
+    document(&format!("{title}{warning}"), &body)
 }
 
 /// Returns a page in the same style with other content.

@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use crate::check::{Checker, Violation};
 use crate::control::cluster::{Cluster, ProposalResult, Proposer};
 use crate::control::delays::Delays;
 use crate::control::error::ControlError;
@@ -27,6 +28,7 @@ use epaxos_protocol::kv::Store;
 use epaxos_protocol::message::Envelope;
 use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_protocol::replica::Replica;
+use epaxos_protocol::rules::removed::RemovedRule;
 use epaxos_protocol::time::Time;
 
 /// A simulated cluster, which a script controls.
@@ -52,12 +54,17 @@ pub struct SimulatedCluster {
     /// The messages that were on their way to a replica when it showed its state, in a replay. The view
     /// forgets them, but they may still arrive.
     set_aside: BTreeMap<MessageId, Envelope>,
+    /// The checks of replicas that lack a rule. Their assertions would fail after a violation, so the
+    /// cluster stops there.
+    checker: Option<Box<Checker>>,
 }
 
 impl SimulatedCluster {
     /// Creates a cluster whose replicas have received no input.
     pub fn new(config: ClusterConfig) -> Self {
+        let removed = RemovedRule::of(config.options.rules);
         Self {
+            checker: removed.map(|_| Box::new(Checker::for_options(&config.options))),
             set_aside: BTreeMap::new(),
             replicas: Replicas::new(&config),
             now: Time::default(),
@@ -88,6 +95,9 @@ impl SimulatedCluster {
         }
         match &event {
             ClusterEvent::Step(step) => {
+                if let Some(checker) = &mut self.checker {
+                    checker.step(step);
+                }
                 if let StepInput::Deliver(envelope) | StepInput::Drop(envelope) = &step.input {
                     self.delays.forget(envelope.id);
                 }
@@ -129,9 +139,26 @@ impl SimulatedCluster {
         self.replicas.hosts().filter_map(Restartable::replica).for_each(Replica::check_invariants);
     }
 
+    /// Returns the violations in the step at which a cluster without one of its rules has stopped.
+    pub(crate) fn violations(&self) -> &[Violation] {
+        self.checker.as_deref().map_or(&[], Checker::violations)
+    }
+
+    /// Fails if a cluster without one of its rules has had a violation, or could have one unnoticed.
+    fn check_continues(&self, replica: ReplicaId) -> Result<(), ControlError> {
+        let reason = match self.checker.as_deref() {
+            Some(checker) if !checker.violations().is_empty() => "stops at its first violation",
+            Some(checker) if checker.skipped_from().is_some() => "must be known from its start",
+            _ => return Ok(()),
+        };
+        Err(ControlError::Process { replica, reason: format!("a run with a rule off {reason}") })
+    }
+
     /// Applies an input at the current time.
-    fn apply(&mut self, id: ReplicaId, input: StepInput) {
+    fn apply(&mut self, id: ReplicaId, input: StepInput) -> Result<(), ControlError> {
+        self.check_continues(id)?;
         self.apply_at(id, input, self.now);
+        Ok(())
     }
 
     /// Applies an input. All changes of the replicas go through this method.
@@ -224,9 +251,9 @@ impl Cluster for SimulatedCluster {
         commands: Vec<Command>,
     ) -> Result<(), ControlError> {
         self.host(at).check_leads()?;
+        self.check_continues(at)?;
         self.open.extend(commands.iter().map(|command| (at, command.request.clone())));
-        self.apply(at, StepInput::Propose(commands));
-        Ok(())
+        self.apply(at, StepInput::Propose(commands))
     }
 
     fn set_load(&mut self, load: Option<LoadSettings>) -> Result<(), ControlError> {
@@ -248,28 +275,25 @@ impl Cluster for SimulatedCluster {
         // A crashed replica receives nothing.
         let is_up = self.host(envelope.to).is_up();
         let input = if is_up { StepInput::Deliver } else { StepInput::Drop };
-        self.apply(envelope.to, input(envelope));
-        Ok(())
+        self.apply(envelope.to, input(envelope))
     }
 
     fn drop(&mut self, id: MessageId) -> Result<(), ControlError> {
         let envelope = self.envelope(id)?;
-        self.apply(envelope.to, StepInput::Drop(envelope));
-        Ok(())
+        self.apply(envelope.to, StepInput::Drop(envelope))
     }
 
     fn duplicate(&mut self, id: MessageId) -> Result<(), ControlError> {
         let envelope = self.envelope(id)?;
         let copy = self.view.in_flight.next_copy_id(id);
-        self.apply(envelope.to, StepInput::Duplicate(envelope.clone(), copy));
+        self.apply(envelope.to, StepInput::Duplicate(envelope.clone(), copy))?;
         self.arrive(&Envelope { id: copy, ..envelope });
         Ok(())
     }
 
     fn wake(&mut self, replica: ReplicaId) -> Result<(), ControlError> {
         self.host(replica).due()?;
-        self.apply(replica, StepInput::Wake);
-        Ok(())
+        self.apply(replica, StepInput::Wake)
     }
 
     fn set_clock(&mut self, replica: ReplicaId, time: Time) -> Result<(), ControlError> {
@@ -289,25 +313,23 @@ impl Cluster for SimulatedCluster {
             }
         };
         self.host(id).check_up()?;
+        self.check_continues(id)?;
         Ok(self.replicas.preview(id, input, self.now))
     }
 
     fn crash(&mut self, replica: ReplicaId) -> Result<(), ControlError> {
         self.host(replica).check_up()?;
-        self.apply(replica, StepInput::Crash);
-        Ok(())
+        self.apply(replica, StepInput::Crash)
     }
 
     fn restart(&mut self, replica: ReplicaId) -> Result<(), ControlError> {
         self.host(replica).check_down()?;
-        self.apply(replica, StepInput::Restart);
-        Ok(())
+        self.apply(replica, StepInput::Restart)
     }
 
     fn reconnect(&mut self, replica: ReplicaId, peers: ReplicaSet) -> Result<(), ControlError> {
         self.host(replica).check_up()?;
-        self.apply(replica, StepInput::Reconnect(peers));
-        Ok(())
+        self.apply(replica, StepInput::Reconnect(peers))
     }
 
     fn set_unreachable(
@@ -316,14 +338,12 @@ impl Cluster for SimulatedCluster {
         peers: ReplicaSet,
     ) -> Result<(), ControlError> {
         self.host(replica).check_up()?;
-        self.apply(replica, StepInput::Unreachable(peers));
-        Ok(())
+        self.apply(replica, StepInput::Unreachable(peers))
     }
 
     fn wipe(&mut self, replica: ReplicaId, incarnation: Incarnation) -> Result<(), ControlError> {
         self.include(replica);
-        self.apply(replica, StepInput::Wipe(incarnation));
-        Ok(())
+        self.apply(replica, StepInput::Wipe(incarnation))
     }
 
     fn member_report(&self, replica: ReplicaId) -> Option<MemberReport> {
@@ -336,8 +356,7 @@ impl Cluster for SimulatedCluster {
         request: ChangeRequest,
     ) -> Result<(), ControlError> {
         self.host(at).check_change(&request)?;
-        self.apply(at, StepInput::Change(request.into()));
-        Ok(())
+        self.apply(at, StepInput::Change(request.into()))
     }
 
     fn set_conditions(&mut self, conditions: NetworkConditions) -> Result<(), ControlError> {

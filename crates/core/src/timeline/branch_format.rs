@@ -23,6 +23,7 @@ use epaxos_protocol::epoch::ChangeRequest;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::retention::Retention;
 use epaxos_protocol::rules::Rules;
+use epaxos_protocol::rules::removed::RemovedRule;
 use epaxos_protocol::time::Time;
 
 /// The file format of an exported branch.
@@ -116,6 +117,9 @@ pub(super) fn recording_of(
 fn script(run_tree: &RunTree, branch: BranchId) -> Result<String, String> {
     run_tree.check_reproducible()?;
     let mut config = run_tree.config().clone();
+    if let Some(removed) = RemovedRule::of(config.options.rules) {
+        return Err(format!("a script cannot turn a rule off ({removed}); use export recording"));
+    }
     if config.options.rules.is_first_release {
         // No option selects these rules. Many runs have the same steps with the next ones.
         let Retention { gossip_every, retain, max_lag, .. } = config.options.retention;

@@ -17,6 +17,7 @@ use epaxos_protocol::replica::{HOLD_AFTER_MAX, Options, ReplyOn, Timeouts};
 use epaxos_protocol::retention::{FETCH_AFTER, Retention};
 use epaxos_protocol::round_trips::QuorumOrder;
 use epaxos_protocol::rules::Rules;
+use epaxos_protocol::rules::removed::RemovedRule;
 use epaxos_protocol::thresholds::Thresholds;
 
 /// The version of the format. The reader rejects all others.
@@ -68,6 +69,9 @@ pub(super) struct Header {
     /// The thresholds that are below their defaults, by name.
     #[serde(default, skip_serializing_if = "is_default")]
     thresholds: BTreeMap<String, u64>,
+    /// The name of the [`RemovedRule`] that the replicas lack.
+    #[serde(default, skip_serializing_if = "is_default")]
+    rule_off: Option<String>,
 }
 
 /// When replicas answer clients.
@@ -239,6 +243,7 @@ impl Header {
             resumes_snapshots: config.options.resumes_snapshots,
             safe_forgetting: *rules != Rules::UNSAFE_FORGETTING && !rules.is_first_release,
             thresholds: lowered.map(|(threshold, value)| (threshold.to_string(), value)).collect(),
+            rule_off: RemovedRule::of(rules).map(|removed| removed.to_string()),
         }
     }
 
@@ -297,6 +302,9 @@ impl Header {
             [Some(_), Some(_), Some(_)] => {}
             [None, None, None] => config.options = config.options.as_in_first_release(),
             _ => return Err("gossip_bytes, retain_bytes or max_lag_bytes is missing".to_owned()),
+        }
+        if let Some(name) = &self.rule_off {
+            config.options.rules = RemovedRule::named(name)?.rules();
         }
         Ok(config)
     }

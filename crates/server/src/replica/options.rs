@@ -25,6 +25,7 @@ use epaxos_protocol::replica::{Options as ReplicaOptions, ReplyOn, Timeouts};
 use epaxos_protocol::retention::Retention;
 use epaxos_protocol::round_trips::QuorumOrder;
 use epaxos_protocol::rules::Rules;
+use epaxos_protocol::rules::removed::RemovedRule;
 use epaxos_protocol::thresholds::Thresholds;
 
 /// The options of a cluster.
@@ -179,6 +180,13 @@ impl ClusterOptions {
         let (expected, found) = (self.replicas, endpoints.len());
         if expected != found {
             return Err(StartError::EndpointCount { expected, found });
+        }
+        if let Some(removed) = RemovedRule::of(self.rules) {
+            return Err(StartError::Listen {
+                replica: ReplicaId(0),
+                endpoint: endpoints[0].clone(),
+                source: io::Error::new(io::ErrorKind::Unsupported, removed.refusal()),
+            });
         }
         let delayed = self.commit_delay.unwrap_or_default().saturating_mul(2);
         let recover = self.recover_after.map(|after| after.max(delayed));

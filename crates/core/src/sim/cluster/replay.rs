@@ -50,6 +50,7 @@ impl SimulatedCluster {
     /// Replays a step at its recorded time. Returns an error if the input is impossible here. The
     /// cluster is then unchanged, but may have a message whose sending was not recorded.
     pub fn replay(&mut self, step: &ReplayStep) -> Result<(), ReplayError> {
+        self.check_continues(step.replica)?;
         self.include(step.replica);
         let set_aside = step.input.message().and_then(|id| self.set_aside.remove(&id));
         if let Some(unseen) = step.unseen.as_deref().or(set_aside.as_ref())

@@ -9,6 +9,7 @@ use epaxos_core::observe::replay_step::ExpectedStep;
 use epaxos_protocol::command::Command;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::replica::Options;
+use epaxos_protocol::rules::removed::RemovedRule;
 
 /// The result of a rerun.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -62,6 +63,9 @@ impl LiveCluster {
         expected: &[ExpectedStep],
         mut progress: impl FnMut(u64),
     ) -> Result<Rerun, String> {
+        if let Some(removed) = RemovedRule::of(config.options.rules) {
+            return Err(removed.refusal());
+        }
         let options = options(config);
         let mut cluster = Self::start(&options, true).map_err(|error| error.to_string())?;
         let observed = |options: &Options| Options { observed: true, ..options.clone() };
