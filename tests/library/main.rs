@@ -2,6 +2,7 @@
 
 mod branch_formats;
 mod branches;
+mod challenges;
 mod changes;
 mod checker;
 mod counts;

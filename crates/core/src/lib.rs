@@ -33,11 +33,14 @@
 // * Analysis: `check` verifies the properties of a run, `explain` answers "why" questions, and
 //   `export` converts a run for other programs.
 // * Control: `control` is the interface of any cluster, and `script` the command language for
-//   it. `timeline` records and replays runs, and creates branches. `lesson` plays lessons.
+//   it. `timeline` records and replays runs, and creates branches. `lesson` plays lessons, and
+//   `challenge` judges the moves of a learner.
 
 #[doc(hidden)]
 pub use epaxos_protocol::{self as epaxos, kv};
 
+#[cfg_attr(doc, doc(hidden))]
+pub mod challenge;
 #[cfg_attr(doc, doc(hidden))]
 pub mod check;
 #[cfg_attr(doc, doc(hidden))]

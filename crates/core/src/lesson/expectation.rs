@@ -39,7 +39,7 @@ enum LineSource {
 
 impl Expectation {
     /// Parses the text after the word `expect`.
-    pub(super) fn parse(line: usize, words: &str) -> Result<Self, String> {
+    pub(crate) fn parse(line: usize, words: &str) -> Result<Self, String> {
         let (of, text) = words.split_once(": ").ok_or(SYNTAX)?;
         let (count, of) = match of.trim().split_once(' ') {
             Some(("no", rest)) => (ExpectedCount::Exactly(0), rest),
@@ -80,6 +80,11 @@ impl Expectation {
                 INTERNAL.iter().any(|word| text.contains(word))
             }
         }
+    }
+
+    /// Whether the expectation concerns the output of commands.
+    pub(crate) fn is_about_output(&self) -> bool {
+        self.source == LineSource::Output
     }
 
     /// Checks the expectation. The inner error is the reason why it does not hold, as a clause. The

@@ -98,7 +98,7 @@ pub struct LessonError {
 }
 
 impl LessonError {
-    fn new(line: usize, reason: impl Into<String>) -> Self {
+    pub(crate) fn new(line: usize, reason: impl Into<String>) -> Self {
         Self { line, reason: reason.into() }
     }
 }

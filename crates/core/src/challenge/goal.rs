@@ -1,0 +1,62 @@
+//! The parts of a goal, in the terms of `expect` and `find`.
+
+use crate::control::cluster::Cluster;
+use crate::lesson::expectation::Expectation;
+use crate::sim::cluster::SimulatedCluster;
+use crate::timeline::goal::Goal;
+
+/// A sentence for the learner, and the conditions under which it is true.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct GoalPart {
+    /// The line in the file, from 1.
+    pub line: usize,
+    pub text: String,
+    expectations: Vec<Expectation>,
+    /// The step at which the expectations must hold. Without one, they must hold now.
+    moment: Option<Goal>,
+}
+
+impl GoalPart {
+    pub fn new(line: usize, text: &str) -> Self {
+        Self { line, text: text.to_owned(), expectations: Vec::new(), moment: None }
+    }
+
+    /// Adds the condition of an `expect` line.
+    pub fn expect(&mut self, line: usize, words: &str) -> Result<(), String> {
+        let expectation = Expectation::parse(line, words)?;
+        if expectation.is_about_output() {
+            return Err("moves print nothing; use trace in place of said".to_owned());
+        }
+        self.expectations.push(expectation);
+        Ok(())
+    }
+
+    /// Adds the condition of a `find` line.
+    pub fn find(&mut self, words: &str) -> Result<(), String> {
+        match self.moment.replace(Goal::parse(words)?) {
+            None => Ok(()),
+            Some(_) => Err("a goal has one find; begin another goal for this one".to_owned()),
+        }
+    }
+
+    pub fn has_conditions(&self) -> bool {
+        self.moment.is_some() || !self.expectations.is_empty()
+    }
+
+    /// Whether the part stays true once it has been.
+    pub fn lasts(&self) -> bool {
+        self.moment.is_some()
+    }
+
+    /// Whether the conditions hold after the last step. `trace` has the lines of the whole run.
+    pub fn holds(&self, cluster: &mut SimulatedCluster, trace: &[String]) -> bool {
+        let view = cluster.view();
+        let is_now = |moment: &Goal| {
+            (!moment.violation || !cluster.violations().is_empty())
+                && view.log.iter().next_back().is_some_and(|last| moment.is_seen(last, view))
+        };
+        // A question can fail, such as one about an instance that does not exist yet.
+        self.moment.as_ref().is_none_or(is_now)
+            && self.expectations.iter().all(|claim| claim.check(cluster, &[], trace) == Ok(Ok(())))
+    }
+}

@@ -1,0 +1,125 @@
+//! The moves that a challenge allows. A move is one step of the run, whichever command causes it.
+
+use std::fmt;
+
+use crate::observe::replay_step::{ReplayInput, ReplayStep};
+use crate::observe::view::View;
+use crate::script::grammar::ScriptCommand;
+use crate::script::words::DupTarget;
+use epaxos_protocol::command::Operation;
+use epaxos_protocol::id::ReplicaId;
+
+/// An item of the setting `moves`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct AllowedMove {
+    text: String,
+    kind: MoveKind,
+    /// The only replica that it may concern.
+    pub at: Option<ReplicaId>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum MoveKind {
+    Deliver,
+    Drop,
+    Dup,
+    Wake,
+    Crash,
+    Restart,
+    Propose(Operation),
+}
+
+impl AllowedMove {
+    /// Parses the name of a command, or a whole command that acts on a replica.
+    pub fn parse(text: &str) -> Result<Self, String> {
+        let (kind, at) = match text {
+            "deliver" => (MoveKind::Deliver, None),
+            "drop" => (MoveKind::Drop, None),
+            "dup" => (MoveKind::Dup, None),
+            "wake" => (MoveKind::Wake, None),
+            "crash" => (MoveKind::Crash, None),
+            "restart" => (MoveKind::Restart, None),
+            _ => ScriptCommand::parse(text).ok().flatten().and_then(at_replica).ok_or_else(|| {
+                format!(
+                    "\"{text}\" is no move; use deliver, drop, dup, wake, crash or restart, or a \
+                     whole command, such as crash R0 or put x 1 @R2"
+                )
+            })?,
+        };
+        Ok(Self { text: text.to_owned(), kind, at })
+    }
+
+    /// Whether the move can be made only once.
+    pub fn is_proposal(&self) -> bool {
+        matches!(self.kind, MoveKind::Propose(_))
+    }
+
+    /// Whether a step is this move. `view` is the cluster before the step.
+    pub fn allows(&self, step: &ReplayStep, view: &View) -> bool {
+        let is_down = || view.replicas.get(step.replica.index()).is_some_and(|to| !to.up);
+        let is_of_kind = match (&self.kind, &step.input) {
+            (MoveKind::Deliver, ReplayInput::Deliver(_))
+            | (MoveKind::Drop, ReplayInput::Drop(_))
+            | (MoveKind::Dup, ReplayInput::Duplicate(..))
+            | (MoveKind::Wake, ReplayInput::Wake)
+            | (MoveKind::Crash, ReplayInput::Crash)
+            | (MoveKind::Restart, ReplayInput::Restart) => true,
+            // A crashed replica receives nothing.
+            (MoveKind::Deliver, ReplayInput::Drop(_)) => is_down(),
+            (MoveKind::Propose(operation), ReplayInput::Propose(commands)) => {
+                matches!(&commands[..], [only] if only.operation == *operation)
+            }
+            _ => false,
+        };
+        // A recording could bring a message that nobody has sent.
+        is_of_kind && step.unseen.is_none() && self.at.is_none_or(|at| at == step.replica)
+    }
+
+    /// Returns the commands that make this move now.
+    pub fn commands(&self, view: &View) -> Vec<String> {
+        let text = &self.text;
+        let is_ready = |id: &ReplicaId| {
+            let replica = view.replica(*id);
+            match self.kind {
+                MoveKind::Restart => !replica.up,
+                MoveKind::Wake => replica.up && replica.timer.is_some(),
+                _ => replica.up,
+            }
+        };
+        let replicas = view.ids().filter(is_ready);
+        match (&self.kind, self.at) {
+            (MoveKind::Deliver | MoveKind::Drop | MoveKind::Dup, _) => {
+                let ids = view.in_flight.held().map(|flight| flight.envelope.id);
+                ids.map(|id| format!("{text} {id}")).collect()
+            }
+            (_, Some(at)) => replicas.filter(|id| *id == at).map(|_| text.clone()).collect(),
+            (MoveKind::Propose(_), None) => replicas.map(|id| format!("{text} @{id}")).collect(),
+            (_, None) => replicas.map(|id| format!("{text} {id}")).collect(),
+        }
+    }
+}
+
+impl fmt::Display for AllowedMove {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.text)
+    }
+}
+
+fn at_replica(command: ScriptCommand) -> Option<(MoveKind, Option<ReplicaId>)> {
+    match command {
+        ScriptCommand::Wake { replica } => Some((MoveKind::Wake, Some(replica))),
+        ScriptCommand::Crash { replica } => Some((MoveKind::Crash, Some(replica))),
+        ScriptCommand::Restart { replica } => Some((MoveKind::Restart, Some(replica))),
+        other => other.proposal().map(|(proposal, at)| (MoveKind::Propose(proposal.operation), at)),
+    }
+}
+
+/// Whether a command does nothing but cause steps that a challenge could allow.
+pub(super) fn makes_moves(command: &ScriptCommand) -> bool {
+    use ScriptCommand::{Deliver, Drop, Dup, Round, Step};
+    let is_about_messages = matches!(
+        command,
+        Deliver { .. } | Drop { .. } | Dup { first: DupTarget::Term(_), .. } | Step { .. } | Round
+    );
+    is_about_messages || at_replica(command.clone()).is_some()
+}

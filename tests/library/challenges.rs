@@ -1,0 +1,293 @@
+//! Challenges: the built-in ones can be won in several ways, the run decides, and a removed rule does no harm.
+
+use epaxos_core::challenge::attempt::{Attempt, Ending};
+use epaxos_core::challenge::{CHALLENGES, Challenge};
+use epaxos_core::export::html;
+use epaxos_core::lesson::{LESSONS, Lesson, find_lesson};
+use epaxos_core::observe::replay_step::ReplayStep;
+use epaxos_core::timeline::branch_format::{BranchFormat, token};
+use epaxos_core::timeline::opened_run::OpenedRun;
+use epaxos_core::timeline::tree::{BranchId, RunTree};
+use epaxos_core::{Checker, Cluster, ClusterConfig, ScriptCommand, SimulatedCluster};
+use epaxos_protocol::command::Operation;
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::rules::removed::RemovedRule;
+use epaxos_server::live::embedded::ClusterOptions;
+use epaxos_server::replica::standalone::Standalone;
+use fastrand::Rng;
+
+use crate::support::documents;
+
+const REMOVED: [RemovedRule; 3] =
+    [RemovedRule::FreeReads, RemovedRule::NoUnion, RemovedRule::SingleBallot];
+
+fn text_of(name: &str) -> &'static str {
+    CHALLENGES.iter().find(|source| source.name == name).unwrap().text
+}
+
+fn start(text: &str) -> Attempt {
+    Attempt::new(Challenge::parse(text).unwrap()).unwrap()
+}
+
+fn command(line: &str) -> ScriptCommand {
+    ScriptCommand::parse(line).unwrap().unwrap()
+}
+
+/// Plays commands, which semicolons separate.
+fn played(mut attempt: Attempt, lines: &str) -> Result<Attempt, String> {
+    for line in lines.split(';') {
+        attempt.play(&command(line), ReplicaId(0))?;
+    }
+    Ok(attempt)
+}
+
+/// Returns a run as a teacher receives it.
+fn shared(config: &ClusterConfig, steps: Vec<ReplayStep>) -> RunTree {
+    let mut run_tree = RunTree::new(config.clone());
+    for step in steps {
+        run_tree.add_step(BranchId::MAIN, step);
+    }
+    let token = token(&run_tree, BranchId::MAIN).unwrap();
+    let opened = OpenedRun::read("the token", token.as_bytes()).unwrap();
+    assert_eq!(opened.problems, [""; 0]);
+    opened.recorded.run_tree
+}
+
+fn random_attempt(mut attempt: Attempt, rng: &mut Rng) -> Attempt {
+    while attempt.moves() < 40
+        && let Some(line) = rng.choice(attempt.possible_moves())
+    {
+        attempt.play(&command(&line), ReplicaId(0)).unwrap();
+    }
+    attempt
+}
+
+fn is_safe(attempt: &Attempt) -> bool {
+    let mut checker = Checker::for_options(&attempt.view().config.options);
+    attempt.view().log.iter().for_each(|entry| checker.step(&entry.step));
+    checker.finish();
+    checker.violations().is_empty()
+}
+
+#[test]
+fn every_challenge_is_correct_and_complete() {
+    for source in CHALLENGES {
+        let challenge = source.parse();
+        challenge.check().unwrap_or_else(|error| panic!("{}: {error}", source.name));
+        let solution = source.text.split_once("## Solution").unwrap().1;
+        assert!(solution.matches("\n> ").count() <= 15, "{}", source.name);
+        assert_eq!(challenge.hints().len(), 2, "{}", source.name);
+        assert_eq!(challenge.opening().warnings, []);
+        assert!(!challenge.opening().about.is_empty() && Challenge::is_one(source.text));
+        assert!(find_lesson(source.lesson).is_some() && find_lesson(source.name).is_none());
+    }
+    let lesson = "# T\nAbout the\ngoal: none.\n## S\ngoal: text";
+    assert!(!Challenge::is_one(lesson) && !LESSONS.iter().any(|own| Challenge::is_one(own.text)));
+}
+
+#[test]
+fn another_way_to_the_goal_wins_too() {
+    let others = [
+        "deliver to=R4; deliver to=R3; deliver to=R0",
+        "deliver from=R2; step all",
+        "deliver kind=PreAccept; deliver from=R1; put x 2 @R2; step all",
+        "deliver from=R3; deliver kind=PreAccept from=R4; step all",
+        "deliver from=R2; deliver to=R2; deliver to=R0; deliver to=R2; deliver to=R1; deliver from=R1",
+        "deliver kind=PreAccept; deliver instance=R0.0; deliver instance=R0.0; deliver instance=R0.0; deliver instance=R0.0",
+        "step 3; get x @R2; deliver instance=R2.0; deliver instance=R2.0",
+        "deliver to=R1; step all",
+        "wake R4; deliver from=R4 to=R2; deliver from=R4 to=R3; deliver to=R4; step all",
+        "wake R2; deliver kind=Recover from=R1; deliver from=R2 to=R0; deliver to=R2 from=R0",
+    ];
+    assert_eq!(others.len(), CHALLENGES.len());
+    for (source, lines) in CHALLENGES.iter().zip(others) {
+        let start = start(source.text);
+        let other = played(start.clone(), lines).expect(source.name);
+        assert!(other.is_solved(), "{}", source.name);
+        assert_ne!(other.steps(0), start.solution().unwrap().steps(0), "{}", source.name);
+        let run = shared(&other.view().config, other.steps(0));
+        assert_eq!(start.verify(&run), Ok(other.moves()), "{}", source.name);
+    }
+}
+
+#[test]
+fn random_moves_never_panic_and_are_safe_with_the_real_rule() {
+    for source in CHALLENGES {
+        let lines = source.text.lines().filter(|line| !line.starts_with("rule-off:"));
+        let real = start(&lines.collect::<Vec<_>>().join("\n"));
+        let own = start(source.text);
+        let mut rng = Rng::with_seed(0);
+        let mut violations = 0;
+        for _ in 0..60 {
+            let attempt = random_attempt(own.clone(), &mut rng);
+            assert!(!attempt.explanation().is_empty());
+            if !is_safe(&attempt) {
+                violations += 1;
+                assert!(matches!(attempt.ending(), Some(Ending::Solved | Ending::Violated)));
+                assert!(attempt.rescue().is_some(), "{}", source.name);
+            }
+            if own.challenge().removed_rule().is_some() {
+                assert!(is_safe(&random_attempt(real.clone(), &mut rng)), "{}", source.name);
+            }
+        }
+        assert_eq!(violations > 0, own.challenge().removed_rule().is_some(), "{}", source.name);
+    }
+}
+
+/// A teacher may allow any move, and a recording may be continued with any command.
+#[test]
+fn a_cluster_with_a_rule_off_stops_before_an_assertion_fails() {
+    for removed in REMOVED {
+        let mut stopped = 0;
+        for seed in 0..1_500 {
+            let mut rng = Rng::with_seed(seed);
+            let size = [3, 3, 5][rng.usize(..3)];
+            let mut config = ClusterConfig::new(size);
+            config.options.rules = removed.rules();
+            let mut cluster = SimulatedCluster::new(config);
+            for step in 0..120 {
+                let at = ReplicaId::from_index(rng.usize(..size));
+                let ids: Vec<_> = cluster.in_flight().held().map(|own| own.envelope.id).collect();
+                let mut propose = |operation| cluster.propose_all(vec![(at, operation)]).map(drop);
+                let result = match (rng.choice(ids), rng.usize(..40)) {
+                    _ if step < 2 => propose(Operation::put("x", &step.to_string())),
+                    (_, 0) => propose(Operation::get("x")),
+                    (_, 1) => cluster.crash(at),
+                    (_, 2..5) => cluster.restart(at),
+                    (None, _) | (_, 5..12) => cluster.wake(at),
+                    (Some(id), 12) => cluster.duplicate(id),
+                    (Some(id), 13..17) => Cluster::drop(&mut cluster, id),
+                    (Some(id), _) => cluster.deliver(id),
+                };
+                if result.is_err_and(|error| error.to_string().ends_with("its first violation")) {
+                    stopped += 1;
+                    break;
+                }
+            }
+        }
+        assert!(stopped > 0, "{removed}");
+    }
+}
+
+#[test]
+fn a_command_ends_at_the_win_and_a_forbidden_one_changes_nothing() {
+    let both = start(text_of("both-fast"));
+    for (lines, reason) in [
+        ("drop to=R1", "drop to=R1 is not allowed here; the moves are deliver, put x 2 @R2"),
+        ("put x 2 @R1", "is not allowed"),
+        ("put x 3 @R2", "is not allowed"),
+        ("put x 2 @R2; put x 2 @R2", "put x 2 @R2 is not allowed here; the moves are deliver"),
+        ("run", "is not allowed"),
+        ("clock R0 1s", "is not allowed"),
+        ("deliver R4-9", "no message R4-9 is on its way"),
+        ("put x 2 @R2; step all; step", "no move is left"),
+    ] {
+        let error = played(both.clone(), lines).unwrap_err();
+        assert!(error.contains(reason), "{lines}: {error}");
+    }
+    let in_turn = played(both.clone(), "step all; put x 2 @R2; step all").unwrap();
+    assert_eq!(in_turn.goal().map(|(_, holds)| holds).collect::<Vec<_>>(), [false, true, true]);
+    let won = played(both, "deliver to=R2; put x 2 @R2; step all").unwrap();
+    assert!(won.is_solved() && !won.view().in_flight.is_empty());
+    let limited = played(start(text_of("four-deliveries")), "step all").unwrap();
+    assert_eq!((limited.ending(), limited.moves()), (Some(Ending::Limit(4)), 4));
+    let violated = played(start(text_of("two-orders")), "step all").unwrap();
+    assert_eq!(violated.ending(), Some(Ending::Violated));
+}
+
+#[test]
+fn a_shared_run_counts_only_with_the_start_the_rules_and_allowed_moves() {
+    let text = text_of("slow-path");
+    let own = start(text);
+    let verdict = |other: Attempt| own.verify(&shared(&other.view().config, other.steps(0)));
+    let won = |from, to| start(&text.replace(from, to)).solution().unwrap();
+    let lacks_start = Err("the run lacks the start of the challenge".to_owned());
+    assert_eq!(verdict(won("put x 2 @R2", "put x 3 @R2")), lacks_start);
+    assert_eq!(verdict(won("thrifty: no", "thrifty: no\nreply-on: commit")), lacks_start);
+    let lenient = start(&text.replace("moves: deliver", "moves: deliver, drop"));
+    let dropped = played(lenient, "deliver from=R2 to=R1; drop to=R0; step all").unwrap();
+    assert_eq!(verdict(dropped), Err("move 2 is not allowed".to_owned()));
+    let short = "after 1 move, \"put x 1 commits on the slow path\" does not hold";
+    assert_eq!(verdict(played(own.clone(), "step").unwrap()), Err(short.to_owned()));
+}
+
+#[test]
+fn the_real_rule_acts_where_the_solution_relies_on_its_absence() {
+    for (name, moves, broken, real) in [
+        ("stale-read", 4, "seq=1 deps={}", "seq=2 deps={R0.0}"),
+        ("two-orders", 4, "accepted seq=1 deps={}", "accepted seq=2 deps={R0.0}"),
+        ("decide-twice", 4, "accepted seq=2 deps={R1.0}", "accepted no-op"),
+    ] {
+        let start = start(text_of(name));
+        let rescue = start.solution().unwrap().rescue().unwrap();
+        assert_eq!(rescue.steps.len(), start.steps(0).len() + moves, "{name}");
+        assert!(rescue.broken.contains(broken) && rescue.real.contains(real), "{rescue:?}");
+        assert_eq!(RemovedRule::of(rescue.config.options.rules), None);
+    }
+}
+
+#[test]
+fn a_removed_rule_is_recorded_and_stays_in_the_simulator() {
+    for removed in REMOVED {
+        let mut config = ClusterConfig::new(3);
+        config.options.rules = removed.rules();
+        let run = shared(&config, Vec::new());
+        assert_eq!(RemovedRule::of(run.config().options.rules), Some(removed));
+        let page = html::page("A run", &[("", run.start().view())], &serde_json::Value::Null);
+        assert!(page.contains(&format!("A run (RULE OFF: {removed})")));
+        let script = BranchFormat::Script.write(&run, BranchId::MAIN).unwrap_err();
+        assert!(script.starts_with("a script cannot turn a rule off"), "{script}");
+
+        let runtime = tokio::runtime::Runtime::new().unwrap();
+        let folder = tempfile::tempdir().unwrap();
+        let options = ClusterOptions {
+            rules: removed.rules(),
+            endpoints: Some(vec!["127.0.0.1:0".to_owned(); 3]),
+            data: Some(folder.path().join("data")),
+            ..ClusterOptions::new(3)
+        };
+        let error = Standalone::start(&options, ReplicaId(0), None, runtime.handle()).err();
+        assert!(error.unwrap().to_string().ends_with(&removed.refusal()));
+        assert!(!folder.path().join("data").exists());
+    }
+}
+
+#[test]
+fn an_error_in_a_challenge_names_its_line_and_its_cause() {
+    let text = text_of("four-deliveries");
+    for (from, to, error) in [
+        ("moves: deliver", "", "line 17: a line such as \"moves: deliver, drop\" is missing"),
+        ("moves: deliver", "moves: deliver, cut", "line 6: \"cut\" is no move"),
+        ("moves: deliver", "moves: crash R7", "line 6: a cluster of 5 replicas has no R7"),
+        ("moves: deliver", "moves: drop", "deliver kind=PreAccept to=R1 is not allowed here"),
+        ("limit: 4", "limit: 0", "line 7: limit must be a whole number from 1 to 200"),
+        ("limit: 4", "Limit : 3", "the solution does not win: after 3 moves"),
+        ("limit: 4", "", "line 12: the cluster reaches the goal if it just runs"),
+        ("limit: 4", "rule-off: all", "line 7: unknown rule \"all\"; the rules are free-reads"),
+        ("why: R0.0 path", "rule-off: no-union", "the solution wins with the real rule too"),
+        ("why: R0.0 path", "why: R9.0", "line 8: "),
+        ("why: R0.0 path", "find path=fast", "line 8: this line must follow one that begins"),
+        ("=committed", "=pre-accepted", "line 12: the goal holds at the start"),
+        ("  find phase(R0.0)=committed", "", "line 12: no expect or find follows this goal"),
+        ("  find phase(R0.0)=committed", "expect said: ok", "line 13: moves print nothing"),
+        ("## Start", "## Begin", "line 17: a challenge has the steps ## Start"),
+        ("## Solution", "## Hint", "a challenge has the steps ## Start"),
+        ("two replies.", "two replies.\n> step", "a hint has no commands"),
+        ("> put x 1 @R0", "> put x 1 @R0\nexpect status: executed=1", "no line of \"status\""),
+        ("> put x 1 @R0", "> burst 101", "the start has 101 steps, and may have 100"),
+    ] {
+        assert!(text.contains(from), "{from}");
+        let checked = Challenge::parse(&text.replace(from, to)).and_then(|own| own.check());
+        let found = checked.expect_err(to).to_string();
+        assert!(found.contains(error), "{to}: {found}");
+    }
+    assert!(Lesson::parse(text).is_err());
+}
+
+#[test]
+fn the_documented_example_is_correct() {
+    let document = documents::read("challenges.md");
+    let [example] = &documents::blocks(&document, "challenge")[..] else { panic!("one example") };
+    let moves = Challenge::parse(example).unwrap().check().unwrap();
+    assert!(document.contains(&format!("mine.challenge: the solution wins in {moves} moves")));
+}
