@@ -51,6 +51,30 @@ fn no_letter_is_a_good_guess() {
 }
 
 #[test]
+fn a_reason_in_a_choice_is_no_good_guess() {
+    let steps = LESSONS.iter().flat_map(|source| Lesson::parse(source.text).unwrap().steps);
+    let choices = steps.filter_map(|step| step.question).flat_map(|question| question.choices);
+    let reasoned: Vec<_> = choices.filter(|choice| choice.text.contains("because")).collect();
+    let percent = 100 * reasoned.iter().filter(|choice| choice.right).count() / reasoned.len();
+    assert!((30..=55).contains(&percent), "a choice with a reason is right in {percent} %");
+}
+
+#[test]
+fn a_saved_answer_outlasts_a_change_of_its_reason() {
+    let text = "# T\n## S\nText.\n? Which?\n- no\n+ yes, because so\n- maybe, because a\n\
+                - maybe, because b\n= So.";
+    let lesson = Lesson::parse(text).unwrap();
+    for (saved, choice) in [
+        ("yes", Some(1)),
+        ("no, because why", Some(0)),
+        ("maybe, because b", Some(3)),
+        ("maybe", None),
+    ] {
+        assert_eq!(lesson.saved_choice(0, 2, Some(saved)), choice, "{saved}");
+    }
+}
+
+#[test]
 fn web_lessons_name_no_keys_or_screens_of_the_monitor() {
     for source in LESSONS {
         let lesson = Lesson::parse(source.text).expect(source.name);

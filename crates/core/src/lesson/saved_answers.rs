@@ -1,4 +1,5 @@
-//! Finds the choice of a saved answer, also after the choices of its question have been reordered.
+//! Finds the choice of a saved answer, also after the choices of its question have been reordered, or
+//! their reasons changed.
 
 use crate::lesson::Lesson;
 
@@ -7,7 +8,12 @@ impl Lesson {
     /// longer has it. The second release saved only the index, without the text.
     pub fn saved_choice(&self, step: usize, index: usize, text: Option<&str>) -> Option<usize> {
         let choices = &self.steps.get(step)?.question.as_ref()?.choices;
-        let find = |text: &str| choices.iter().position(|choice| choice.text == text);
+        let find = |text: &str| {
+            let is_alike = |index: &usize| claim(&choices[*index].text) == claim(text);
+            let alike: Vec<usize> = (0..choices.len()).filter(is_alike).collect();
+            let same = choices.iter().position(|choice| choice.text == text);
+            same.or_else(|| (alike.len() == 1).then(|| alike[0]))
+        };
         match (choices.get(index), text) {
             (Some(choice), Some(text)) if choice.text == text => Some(index),
             (_, Some(text)) => find(text),
@@ -17,6 +23,11 @@ impl Lesson {
             }
         }
     }
+}
+
+/// Returns a choice without its reason.
+fn claim(choice: &str) -> &str {
+    choice.split_once(", because ").map_or(choice, |(claim, _)| claim)
 }
 
 /// The built-in questions whose choices had another order in the second release: the title of the
