@@ -4,6 +4,7 @@
 //! The [`Context`] holds what all panes share, and [`Screens`] holds the panes. [`App::update`] gives
 //! a key or a click to the open window first, then to the text field, the panes, and the shared state.
 
+mod challenges;
 mod clicks;
 mod guard;
 mod side;
@@ -31,6 +32,7 @@ use crate::saving::Save;
 use crate::screens::Screens;
 use crate::screens::layout::PaneId;
 use crate::timeline_command::{Destination, TimelineCommand};
+use epaxos_core::challenge::Challenge;
 use epaxos_core::lesson::Lesson;
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::observe::count::counted;
@@ -72,6 +74,8 @@ pub struct App {
     pub(crate) hidden: Option<Box<Side>>,
     /// The pasted lines that wait for a new cluster.
     after_reset: Vec<PromptLine>,
+    /// The challenges that follow the built-in ones in the list, each with its name.
+    own_challenges: Vec<(String, Challenge)>,
 }
 
 impl App {
@@ -88,6 +92,7 @@ impl App {
             guard: Guard::default(),
             hidden: None,
             after_reset: Vec::new(),
+            own_challenges: Vec::new(),
         }
     }
 
@@ -271,7 +276,7 @@ impl App {
     /// Whether a command has an effect now. The palette and the hints omit the others.
     pub fn can_execute(&self, command: UiCommand) -> bool {
         let cx = &self.context;
-        if !cx.settings.offers(command.name()) {
+        if !cx.settings.offers(command.name()) || cx.challenge_excludes(command) {
             return false;
         }
         if command == UiCommand::Copy {

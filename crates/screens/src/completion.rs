@@ -7,6 +7,7 @@ use crate::exporting::ExportFormat;
 use crate::ids::Screen;
 use crate::prompt_command;
 use crate::theme::Theme;
+use epaxos_core::challenge::CHALLENGES;
 use epaxos_core::lesson::LESSONS;
 use epaxos_core::observe::view::View;
 use epaxos_core::script::grammar::ScriptCommand;
@@ -157,7 +158,9 @@ fn arguments(command: &str, given: &[&str], word: &str, known: &KnownNames) -> V
         }
         ("learn", 0) => {
             let numbers = (1..=LESSONS.len()).map(|number| number.to_string());
-            LESSONS.iter().map(|lesson| lesson.name.to_owned()).chain(numbers).collect()
+            let lessons = LESSONS.iter().map(|lesson| lesson.name);
+            let names = lessons.chain(CHALLENGES.iter().map(|challenge| challenge.name));
+            names.map(str::to_owned).chain(numbers).collect()
         }
         ("help", 0) => command_names(known),
         ("deliver" | "drop" | "dup", 0) if !word.contains('=') => {

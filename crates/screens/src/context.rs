@@ -25,6 +25,7 @@ pub mod timeline;
 
 pub(crate) mod actions;
 mod addressees;
+pub(crate) mod challenge;
 mod demo;
 mod doubts;
 mod feedback;
@@ -41,6 +42,7 @@ use std::time::Duration;
 use ratatui::layout::Rect;
 
 use crate::command::UiCommand;
+use crate::context::challenge::ActiveChallenge;
 use crate::context::checks::Checks;
 use crate::context::demo::Demo;
 use crate::context::digests::StoreDigests;
@@ -103,6 +105,8 @@ pub struct Context {
     pub clock: Option<Duration>,
     /// The demo, while it runs.
     pub(crate) demo: Option<Demo>,
+    /// The challenge that the displayed run belongs to.
+    pub(crate) challenge: Option<Box<ActiveChallenge>>,
     /// Where the user returns to from a lesson, or from a demo on a cluster of its own.
     pub(crate) way_back: Option<WayBack>,
     /// The watch of a prefix.
@@ -137,6 +141,7 @@ impl Context {
             area: Rect::ZERO,
             clock: None,
             demo: None,
+            challenge: None,
             way_back: None,
             watching: Watching::default(),
             subject: Subject::default(),
@@ -243,6 +248,7 @@ impl Context {
 
     /// Updates what several panes derive from the view.
     pub fn sync(&mut self) {
+        self.sync_challenge();
         self.held.sync(&self.view);
         self.watching.sync(&self.view, self.timeline.switches);
         self.selection.sync(&self.view);

@@ -1,6 +1,7 @@
 //! Drawing helpers that all panes and windows use.
 
 pub mod answer;
+pub(crate) mod ballots;
 pub mod dependencies;
 pub mod instance;
 pub(crate) mod legend;

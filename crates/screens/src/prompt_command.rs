@@ -57,7 +57,11 @@ pub enum ScreenCommand {
 
 /// The commands with arguments, except those of [`timeline_command`].
 const USAGES: [CommandUsage; 14] = [
-    CommandUsage { name: "learn", arguments: "[N]", about: "List the lessons, or take one" },
+    CommandUsage {
+        name: "learn",
+        arguments: "[N]",
+        about: "List the lessons and challenges, or take one",
+    },
     CommandUsage { name: "demo", arguments: "", about: "Watch a conflict, a crash and a recovery" },
     CommandUsage { name: "reset", arguments: "", about: "Start again with a new, empty cluster" },
     CommandUsage { name: "exit", arguments: "", about: "Quit the monitor, as quit does" },

@@ -12,6 +12,7 @@ use ratatui::layout::{Position, Rect};
 use crate::command::UiCommand;
 use crate::context::selection::Selection;
 use crate::context::{Context, Navigation, Ticked};
+use crate::draw::ballots::joined_ballots;
 use crate::keys::table::{ANSWER, GLOBAL, TEXT};
 use crate::keys::{KeyBindings, KeyContext};
 use crate::pane::{Handled, Pane};
@@ -199,6 +200,11 @@ impl Screens {
         self.panes.lesson.shown_lesson().map(|active| &active.lesson)
     }
 
+    /// Whether the displayed screen is that of a challenge.
+    pub(crate) fn shows_challenge(&self, cx: &Context) -> bool {
+        self.shown == Screen::Lesson && self.panes.lesson.shown_challenge(cx).is_some()
+    }
+
     /// Returns the layout of the terminal.
     pub fn layout(&self, cx: &Context) -> Layout {
         self.layout_of(cx.area, cx)
@@ -217,8 +223,15 @@ impl Screens {
             presenting: cx.settings.presenting,
         };
         let lesson = &self.panes.lesson;
+        let is_recovered = |id| joined_ballots(&cx.view, id).iter().any(Option::is_some);
         let height = &|width| lesson.height_needed(width, cx);
-        let needs = LessonNeeds { panes: lesson.side_panes(), height };
+        let needs = LessonNeeds {
+            panes: lesson.side_panes(cx),
+            height,
+            is_challenge: self.shows_challenge(cx),
+            has_recovery: self.shown == Screen::Lesson
+                && cx.selection.instance.is_some_and(is_recovered),
+        };
         let of = |request| Layout::with_needs(area, request, needs, cx.running_story().is_some());
         match of(request) {
             // The demo is about the cluster, which a small overview lacks.
@@ -457,6 +470,9 @@ impl Screens {
             Navigation::Link(link) => self.follow(*link, cx),
             Navigation::Violation => self.show(Screen::Overview, PaneId::Detail),
             Navigation::Checks(_) => self.shown = Screen::Checks,
+            Navigation::Lesson if self.panes.lesson.shown_challenge(cx).is_some() => {
+                self.show(Screen::Lesson, PaneId::Messages);
+            }
             Navigation::Lesson => self.show(Screen::Lesson, PaneId::Lesson),
             Navigation::NewCluster => {
                 let Panes { lesson, log, .. } = std::mem::take(self).panes;
@@ -511,7 +527,7 @@ impl Screens {
                 self.focuses.remove(&Screen::Overview);
             }
             (Screen::Overview, _) => cx.feedback.message = None,
-            (Screen::Lesson, PaneId::Lesson) => {
+            (Screen::Lesson, pane) if pane == PaneId::Lesson || self.shows_challenge(cx) => {
                 self.handle_in_panes(UiCommand::Lessons, cx);
             }
             (Screen::Lesson, _) => self.focus_on(PaneId::Lesson),

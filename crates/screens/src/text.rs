@@ -142,7 +142,21 @@ pub fn trace(line: &str, columns: usize) -> String {
             line = line.replacen(long, short, 1);
         }
     }
-    let end = line.rfind(" (").or_else(|| line.rfind(" ["));
+    // The content of a message matters more than its sender and its name, which other lines have too.
+    if let Some(at) = line.rfind(" (from R")
+        && width(&line) > columns
+    {
+        let path = line[at..].split_once(", ").map(|(_, path)| format!(" ({path}"));
+        line.replace_range(at.., &path.unwrap_or_default());
+    }
+    let name = line.rfind(" [R").and_then(|at| Some(at..=at + line[at..].find(']')?));
+    let after_name = name.as_ref().map(|name| *name.start());
+    if let Some(name) = name
+        && width(&line) > columns
+    {
+        line.replace_range(name, "");
+    }
+    let end = after_name.or_else(|| line.rfind(" (")).or_else(|| line.rfind(" ["));
     let end = end.filter(|at| 3 * width(&line[*at..]) <= 2 * columns);
     match end {
         Some(at) if width(&line) > columns => {
@@ -172,6 +186,7 @@ const SHORTER: &[&[(&str, &str)]] = &[
         (" slow path)", " slow)"),
         (" fast path)", " fast)"),
     ],
+    &[("(attributes differ)", "(slow)")],
 ];
 
 /// Breaks text into lines of at most `columns`: between words, or within a word that is longer than
@@ -240,6 +255,16 @@ mod tests {
         assert_eq!(cut("abc", 0), "");
         assert_eq!(wrap("the quick brown fox", 10), ["the quick", "brown fox"]);
         assert_eq!(wrap("a 0123456789 b", 4), ["a", "0123", "4567", "89 b"]);
+    }
+
+    #[test]
+    fn a_shortened_message_loses_its_name_before_its_attributes() {
+        let reply = "R1 → R0 PreAcceptReply R0.0 seq=2 deps={R4.0}";
+        assert_eq!(trace(&format!("{reply} [R1-2]"), 52), format!("{reply} [R1-2]"));
+        assert_eq!(trace(&format!("{reply} [R1-2]"), 47), reply);
+        assert!(trace(&format!("{reply} [R1-2] dropped"), 47).ends_with("… dropped"));
+        let line = "R1 R4.0 committed seq=2 deps={R0.0} (Commit from R4, slow path)";
+        assert_eq!(trace(line, 47), "R1 R4.0 committed seq=2 deps={R0.0} (slow)");
     }
 
     #[test]

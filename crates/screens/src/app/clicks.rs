@@ -37,6 +37,10 @@ impl App {
                 self.execute_clicked(*command);
             }
             OfferAction::Type(typed) => {
+                // The name of a challenge is no command.
+                if let ([], [words]) = (&lines[..], &typed[..]) {
+                    self.follow_words(words);
+                }
                 self.execute_lines(lines);
                 self.echo(typed);
             }

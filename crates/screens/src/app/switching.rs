@@ -71,6 +71,7 @@ impl App {
             self.context.way_back = Some(way_back);
         }
         self.screens.panes.lesson.choose_built_in(chosen, &mut self.context);
+        self.screens.panes.lesson.list_challenges(&self.own_challenges);
     }
 
     fn way_here(&self) -> WayBack {

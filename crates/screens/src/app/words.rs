@@ -1,5 +1,5 @@
-//! Leads a typed word that is no command to the thing that it names: a screen, a pane, a lesson, or a term
-//! of the glossary.
+//! Leads a typed word that is no command to the thing that it names: a screen, a pane, a lesson, a challenge,
+//! or a term of the glossary.
 
 use crate::app::App;
 use crate::command::UiCommand;
@@ -17,7 +17,15 @@ impl App {
         let ui = |command| Ok(Some(PromptLine::Screen(ScreenCommand::Ui(command))));
         let is_command =
             ScriptCommand::explain(first).is_some() || prompt_command::names().contains(&first);
+        if ["learn", "challenge"].contains(&first) && self.find_challenge(rest.trim()).is_some() {
+            self.take_challenge(rest.trim());
+            return Some(Ok(()));
+        }
+        if let Some(command) = self.challenge_command(&line) {
+            return Some(command.map(|command| self.execute(command)));
+        }
         let meant = match (first, rest.trim()) {
+            ("challenge" | "challenges", "") => self.parse("learn"),
             ("lesson" | "lessons" | "tutorial", rest) => self.parse(format!("learn {rest}").trim()),
             ("help", term) if glossary::has(term) => self.parse(&format!("glossary {term}")),
             _ if is_command => return None,

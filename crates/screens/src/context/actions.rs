@@ -1,6 +1,7 @@
 //! What panes, keys and reports do to the [`Context`]. Each file has its methods for one topic.
 
 mod branch_execution;
+mod challenge;
 mod commands;
 pub mod comparing;
 mod demo;

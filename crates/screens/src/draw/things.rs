@@ -14,17 +14,19 @@ use epaxos_protocol::id::ReplicaId;
 /// Returns the name of a thing, and its offers. The keys are those of the pane that has selected it.
 pub fn offers(thing: Thing, cx: &Context) -> (String, Vec<Offer>) {
     match thing {
+        Thing::Link(_) if cx.challenge_in_force().is_some() => Default::default(),
         Thing::Replica(id) => (id.to_string(), of_replica(id, cx)),
         Thing::Input(PendingInput::Wake(id)) => {
             (id.to_string(), vec![cx.offer(UiCommand::Open, "fire the timer")])
         }
         Thing::Input(PendingInput::Deliver(id)) => {
-            let offers = vec![
+            let mut offers = vec![
                 cx.offer(UiCommand::Open, "deliver"),
                 cx.offer(UiCommand::Drop, "drop"),
                 cx.offer(UiCommand::Duplicate, "duplicate"),
                 Offer::typed("why", [format!("why {id}")]),
             ];
+            offers.retain(|offer| offer.command().is_none_or(|own| !cx.challenge_excludes(own)));
             (id.to_string(), offers)
         }
         Thing::Link(link) => (format!("link {} {}", link.from, link.to), of_link(link, cx)),
@@ -34,6 +36,10 @@ pub fn offers(thing: Thing, cx: &Context) -> (String, Vec<Offer>) {
 /// The row of these offers ends at the edge of the screen. The timer comes and goes, so it stands first,
 /// where it moves no other offer.
 fn of_replica(id: ReplicaId, cx: &Context) -> Vec<Offer> {
+    if let Some(active) = cx.challenge_in_force() {
+        let own = active.possible.iter().filter(|line| line.ends_with(&id.to_string()));
+        return own.map(|line| Offer::line(line)).collect();
+    }
     let replica = cx.view.replica(id);
     if replica.is_removed() || replica.unreachable.is_some() {
         return Vec::new();

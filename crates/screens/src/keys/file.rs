@@ -77,7 +77,8 @@ impl KeyBindings {
 }
 
 /// The commands that got their default keys after the first release. An older file may use these keys.
-const LATER_COMMANDS: [UiCommand; 2] = [UiCommand::ExplainPane, UiCommand::Open];
+const LATER_COMMANDS: [UiCommand; 3] =
+    [UiCommand::ExplainPane, UiCommand::Open, UiCommand::NextPart];
 
 /// Parses a line. Returns `None` for an empty line or a comment.
 fn parse_line(

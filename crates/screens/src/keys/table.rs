@@ -190,6 +190,7 @@ pub const GLOBAL: &[TableRow] = &[
         "lesson",
         "Return to the lesson, or list the lessons",
     ),
+    bind(Normal, &[char('H')], UiCommand::NextPart, "", "Get a hint for a challenge, or go on"),
     bind(Normal, &[char('k'), UP], Go(Movement::Up), "", "Move up"),
     bind(Normal, &[char('j'), DOWN], Go(Movement::Down), "", "Move down"),
     bind(Normal, &[char('h'), LEFT], Go(Movement::Left), "", "Move left"),

@@ -41,7 +41,7 @@ use crate::text;
 use epaxos_core::control::pending_input::PendingInput;
 use epaxos_core::observe::links::LinkId;
 use epaxos_core::observe::topology::Topology;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::id::{MessageId, ReplicaId};
 
 const CONTEXT: KeyContext = KeyContext::Pane("cluster");
 
@@ -60,6 +60,8 @@ pub struct ClusterPane {
     selected: usize,
     /// The link that the user has clicked. It is selected in place of the replica.
     link: Option<LinkId>,
+    /// The message that the user has clicked. In a challenge, a second click delivers it.
+    picked: Option<MessageId>,
     /// The place of each replica, and the topology for which they are computed.
     places: Vec<Point>,
     topology: Option<Arc<Topology>>,
@@ -88,6 +90,7 @@ impl Pane for ClusterPane {
         }
         self.selected = self.selected.min(cx.replicas() - 1);
         self.link.take_if(|link| link.from.max(link.to) > cx.last_replica());
+        self.picked.take_if(|id| cx.view.in_flight.get(*id).is_none());
         let moves = !place.area.is_empty() && !cx.settings.reduces_motion;
         self.traffic.sync(cx.clock.filter(|_| moves), cx);
         self.timers.sync(cx);
@@ -133,7 +136,12 @@ impl Pane for ClusterPane {
         let markers = self.markers(&map, cx);
         let labels = labels::of(&map, &markers, &self.border, cx);
         if let Some(label) = labels.iter().rev().find(|label| label.cells.contains(at)) {
-            cx.pick_message(label.marker.id);
+            let id = label.marker.id;
+            if self.picked.replace(id) == Some(id) && cx.challenge.is_some() {
+                cx.trigger(PendingInput::Deliver(id));
+            } else {
+                cx.pick_message(id);
+            }
             return None;
         }
         let replica = map.replicas().position(|cells| cells.contains(at));

@@ -11,6 +11,7 @@ use crate::command::UiCommand;
 use crate::context::Context;
 use crate::context::neighbourhood::observer;
 use crate::context::selection::FocusedItem;
+use crate::draw::ballots::joined_ballots;
 use crate::draw::{dependencies, draw_lines, framed, instance, reason, story};
 use crate::list::ListState;
 use crate::pane::{Handled, Pane, Placement};
@@ -20,8 +21,9 @@ use epaxos_core::explain::question::Question;
 use epaxos_core::explain::{explain, is_known, proposal};
 use epaxos_core::observe::view::InstanceView;
 use epaxos_protocol::attributes::Attributes;
+use epaxos_protocol::command::Payload;
 use epaxos_protocol::event::{Cause, Event};
-use epaxos_protocol::id::{InstanceId, ReplicaId};
+use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};
 use epaxos_protocol::instance::Phase;
 
 /// The pane with the selected instance.
@@ -129,10 +131,15 @@ fn lines(cx: &Context, place: Placement, width: usize) -> Vec<Line<'static>> {
         lines.extend(agreement(cx, id, &known));
         lines.extend((!place.elsewhere.answer).then(|| why(cx, id, columns)).into_iter().flatten());
     }
-    let table = ReplicaTable::of(&known, columns);
+    // Beside the answer, the table matters most.
+    if place.elsewhere.answer && lines.len() + known.len() >= place.height(0) {
+        lines.clear();
+    }
+    let joined = joined_ballots(&cx.view, id);
+    let table = ReplicaTable::of(&known, &joined, columns);
     lines.push(table.heading(cx));
     for (replica, instance) in ReplicaId::all(known.len()).zip(&known) {
-        lines.extend(table.row(cx, replica, *instance));
+        lines.extend(table.row(cx, replica, *instance, joined[replica.index()]));
     }
     for down in ReplicaId::all(known.len()).filter(|id| !cx.view.replica(*id).up) {
         let reason = text::wrap(&reason::down(&cx.view, down), columns);
@@ -191,18 +198,21 @@ struct ReplicaTable {
     since: usize,
     /// 0 if every replica has the initial ballot.
     ballot: usize,
+    /// 0 unless a replica has a vote, and one has joined a recovery.
+    voted: usize,
 }
 
 impl ReplicaTable {
-    fn of(known: &[Option<&InstanceView>], columns: usize) -> Self {
+    fn of(known: &[Option<&InstanceView>], joined: &[Option<Ballot>], columns: usize) -> Self {
         let known = || known.iter().flatten();
         let seq = column(known().map(|known| known.attributes.seq.to_string()), 4);
         let since = column(known().map(|known| format!("*#{}", known.since)), 9);
-        let joined = known().filter(|known| !known.ballot.is_initial());
-        let ballot = column(joined.map(|known| known.ballot.to_string()), 0);
+        let ballot = column(joined.iter().flatten().map(ToString::to_string), 0);
         let ballot = if ballot > 0 { ballot.max(BALLOT) } else { 0 };
-        let used = NAME + PHASE + seq + 1 + since + ballot;
-        Self { seq, deps: columns.saturating_sub(used), since, ballot }
+        let voted = if known().any(|known| known.phase == Phase::Accepted) { ballot } else { 0 };
+        let used = NAME + PHASE + seq + 1 + ballot + voted;
+        let since = if voted > 0 && used + since + DEPS_MIN > columns { 0 } else { since };
+        Self { seq, deps: columns.saturating_sub(used + since), since, ballot, voted }
     }
 
     fn heading(&self, cx: &Context) -> Line<'static> {
@@ -214,6 +224,7 @@ impl ReplicaTable {
             whole(" deps", 1 + self.deps, style),
             number("since", self.since, style),
             number("ballot", self.ballot, style),
+            number("voted", self.voted, style),
         ])
     }
 
@@ -223,6 +234,7 @@ impl ReplicaTable {
         cx: &Context,
         replica: ReplicaId,
         known: Option<&InstanceView>,
+        joined: Option<Ballot>,
     ) -> Vec<Line<'static>> {
         let theme = cx.theme();
         let name =
@@ -236,15 +248,23 @@ impl ReplicaTable {
                 _ if Some(own.number()) != epoch => format!("in epoch {}", own.number()),
                 _ => "unknown".to_owned(),
             };
-            spans.push(Span::styled(why, theme.dim()));
+            let before_ballot = PHASE + self.seq + 1 + self.deps + self.since;
+            spans.push(whole(&why, before_ballot, theme.dim()));
+            spans.extend(
+                joined.map(|ballot| number(&ballot.to_string(), self.ballot, theme.notable())),
+            );
             return vec![Line::from(spans)];
         };
         let phase = format!("{} {}", known.phase.letter(), known.phase);
         let changed = cx.is_changed(known.since);
         let style = if changed { theme.changed(theme.text()) } else { theme.dim() };
         let since = format!("{}#{}", if changed { "*" } else { "" }, known.since);
+        let since = if self.since > 0 { since } else { String::new() };
         let space = self.since.saturating_sub(text::width(&since));
-        let deps = dependencies::listed(&cx.view, replica, &known.attributes.deps);
+        let deps = match known.payload {
+            Payload::Noop if known.phase >= Phase::Accepted => known.payload.to_string(),
+            _ => dependencies::listed(&cx.view, replica, &known.attributes.deps),
+        };
         let mut deps = text::wrap(&deps, self.deps).into_iter();
         spans.extend([
             whole(&phase, PHASE, theme.phase(known.phase)),
@@ -254,8 +274,12 @@ impl ReplicaTable {
             Span::raw(" ".repeat(space)),
             Span::styled(since, style),
         ]);
-        if !known.ballot.is_initial() {
-            spans.push(number(&known.ballot.to_string(), self.ballot, theme.notable()));
+        // A state without a cause comes from a snapshot, and has only the joined ballot.
+        let voted =
+            (known.phase == Phase::Accepted && known.cause.is_some()).then_some(known.ballot);
+        for (ballot, width) in [(joined, self.ballot), (voted, self.voted)] {
+            let ballot = ballot.map(|ballot| ballot.to_string()).unwrap_or_default();
+            spans.push(number(&ballot, width, theme.notable()));
         }
         let margin = " ".repeat(NAME + PHASE + self.seq + 1);
         let rest = deps.map(|deps| Line::styled(format!("{margin}{deps}"), theme.text()));
@@ -271,6 +295,9 @@ const NAME: usize = 4;
 const PHASE: usize = 14;
 
 const BALLOT: usize = 7;
+
+/// The width of the dependencies for which the column `since` gives way.
+const DEPS_MIN: usize = 8;
 
 /// Compares the decisions of the replicas that have committed the instance.
 fn agreement(

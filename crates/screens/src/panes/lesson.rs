@@ -1,7 +1,10 @@
 //! The lessons: the list, the page of the active lesson, and the user's answers. The run of a
 //! lesson is a branch like any other, so all screens show it. Changes to it start another branch.
+//! The pane also lists the challenges, and shows the page of the active one.
 
 pub mod active;
+mod challenge_page;
+mod challenges;
 mod list;
 mod page;
 
@@ -16,7 +19,8 @@ use crate::keys::table::{ENTER, LEFT, RIGHT, TableRow, bind, char};
 use crate::list::ListState;
 use crate::pane::{Handled, Pane, Placement};
 use crate::panes::lesson::active::ActiveLesson;
-use crate::panes::lesson::list::{CONTEXT, LessonEntry, Lessons};
+use crate::panes::lesson::challenge_page::ChallengePage;
+use crate::panes::lesson::list::{CONTEXT, LessonEntry, Lessons, Row};
 use epaxos_core::lesson::side_pane::SidePane;
 use epaxos_core::lesson::{LESSONS, Lesson, LessonError, LessonQuestion};
 use epaxos_core::observe::cluster_event::ClusterConfig;
@@ -52,6 +56,10 @@ pub struct LessonPane {
     lessons: Option<Lessons>,
     /// Whether the pane has the focus.
     focused: bool,
+    is_visible: bool,
+    /// The number of hints of a challenge, and whether it is at a dead end, when the text last scrolled
+    /// by itself.
+    news: (usize, bool),
 }
 
 impl LessonPane {
@@ -65,6 +73,7 @@ impl LessonPane {
         let entry = |(name, lesson)| LessonEntry::new(name, lesson, &cx.settings);
         self.lessons = Some(Lessons {
             entries: lessons.into_iter().map(entry).collect(),
+            challenges: Vec::new(),
             place: ListState::new(chosen.unwrap_or(0), 0),
             listing: true,
             active: None,
@@ -94,8 +103,8 @@ impl LessonPane {
         }
         self.list_lessons(cx);
         if let (Some(index), Some(lessons)) = (chosen, &mut self.lessons) {
-            lessons.place = ListState::new(index, 0);
-            self.open_selected_lesson(cx);
+            lessons.select(Row::Lesson(index));
+            self.open_selected(cx);
         }
     }
 
@@ -105,7 +114,10 @@ impl LessonPane {
     }
 
     /// Returns the panes that the displayed step names. The summary keeps those of the last step.
-    pub(crate) fn side_panes(&self) -> &[SidePane] {
+    pub(crate) fn side_panes<'a>(&'a self, cx: &'a Context) -> &'a [SidePane] {
+        if let Some(active) = self.shown_challenge(cx) {
+            return &active.challenge().opening().steps[0].panes;
+        }
         let active = self.shown_lesson();
         let step = active.and_then(|active| active.step().or(active.lesson.steps.last()));
         step.map_or(&[], |step| &step.panes)
@@ -113,7 +125,13 @@ impl LessonPane {
 
     /// Returns the height that the pane needs at a width, both with the frame.
     pub(crate) fn height_needed(&self, width: u16, cx: &Context) -> u16 {
-        let (Some(lessons), Some(active)) = (&self.lessons, self.shown_lesson()) else { return 0 };
+        if let Some(active) = self.shown_challenge(cx) {
+            let page = ChallengePage::of(active, cx, usize::from(width.saturating_sub(2)));
+            return u16::try_from(page.height_needed(active) + 2).unwrap_or(u16::MAX);
+        }
+        let Some(lessons) = &self.lessons else { return 0 };
+        // Nothing has happened beside the list.
+        let Some(active) = lessons.shown() else { return u16::MAX };
         // The lines of text that come before any other pane. After the answer, the user has read them.
         let text = match active.question() {
             None => 11,
@@ -144,7 +162,7 @@ impl LessonPane {
         let page = cx.settings.lessons.get(&entry.lesson.title).map_or(0, |it| active.resume(it));
         cx.open_cluster(active.lesson.config.clone());
         (lessons.active, lessons.listing) = (Some(active), false);
-        lessons.place = ListState::new(index, 0);
+        lessons.select(Row::Lesson(index));
         self.show_page(page, cx);
         Ok(())
     }
@@ -187,10 +205,14 @@ impl LessonPane {
         cx.navigate(Navigation::Lesson);
     }
 
-    /// Opens the selected lesson: at the current page if it is in progress, otherwise at its start.
-    fn open_selected_lesson(&mut self, cx: &mut Context) {
+    /// Opens the selected row: at the current page if it is in progress, otherwise at its start.
+    fn open_selected(&mut self, cx: &mut Context) {
         let Some(lessons) = &mut self.lessons else { return };
-        let index = lessons.place.selected;
+        let index = match lessons.selected() {
+            Some(Row::Lesson(index)) => index,
+            Some(Row::Challenge(index)) => return self.open_challenge(index, cx),
+            None => return,
+        };
         let is_selected = |active: &ActiveLesson| active.index == index && !active.is_complete();
         if lessons.active.as_ref().is_some_and(is_selected) {
             lessons.listing = false;
@@ -204,7 +226,7 @@ impl LessonPane {
     /// active one. Replies [`Handled::Shown`] if the page has changed.
     fn turn_page(&mut self, forward: bool, cx: &mut Context) -> Handled {
         match self.shown_lesson() {
-            None if forward => self.open_selected_lesson(cx),
+            None if forward => self.open_selected(cx),
             None => {}
             Some(_) if !cx.timeline.is_in_lesson() => self.return_to_lesson(cx),
             Some(_) if forward => return self.next_page(cx),
@@ -279,7 +301,7 @@ impl LessonPane {
     fn go(&mut self, to: Movement, page: usize) {
         let Some(lessons) = &mut self.lessons else { return };
         if lessons.listing {
-            lessons.place.go(to.by(page), lessons.entries.len());
+            lessons.place.go(to.by(page), lessons.rows().len());
         } else {
             lessons.scroll.scroll(to.by(page));
         }
@@ -288,7 +310,9 @@ impl LessonPane {
 
 impl Pane for LessonPane {
     fn key_context(&self) -> Option<KeyContext> {
-        Some(CONTEXT)
+        // The keys of a challenge are those of the cluster.
+        let is_challenge = |lessons: &Lessons| !lessons.listing && lessons.active.is_none();
+        (!self.lessons.as_ref().is_some_and(is_challenge)).then_some(CONTEXT)
     }
 
     fn titles(&self) -> &'static [&'static str] {
@@ -297,16 +321,19 @@ impl Pane for LessonPane {
 
     fn sync(&mut self, place: Placement, cx: &mut Context) {
         self.focused = place.focused;
+        self.is_visible = !place.area.is_empty();
         if let Some(active) = self.shown_lesson() {
             active.record(cx.settings.lessons.entry(active.lesson.title.clone()).or_default());
         }
         let area = place.rows(0);
-        if !area.is_empty()
+        if !area.is_empty() && self.shown_challenge(cx).is_some() {
+            self.sync_challenge(place, cx);
+        } else if !area.is_empty()
             && let Some(lessons) = &mut self.lessons
         {
             if lessons.listing {
                 let (selected, rows) = (lessons.place.selected, page::list_rows(place));
-                lessons.scroll.clamp_offset(lessons.entries.len(), rows);
+                lessons.scroll.clamp_offset(lessons.rows().len(), rows);
                 let first = (selected + 1).saturating_sub(rows);
                 lessons.scroll.offset = lessons.scroll.offset.clamp(first, selected);
             } else {
@@ -317,7 +344,13 @@ impl Pane for LessonPane {
     }
 
     fn handle(&mut self, command: UiCommand, place: Placement, cx: &mut Context) -> Handled {
+        let active = self.shown_challenge(cx);
+        let page = active.map(|active| ChallengePage::of(active, cx, place.rows(0).width.into()));
+        let text_rows = page.map(|page| page.text_rows(place.height(0)));
         match command {
+            UiCommand::Go(to) if text_rows.is_some() => self.go(to, text_rows.unwrap_or(1)),
+            UiCommand::NextPart if text_rows.is_some() => self.continue_challenge(cx),
+            UiCommand::Open if text_rows.is_some() => {}
             UiCommand::Go(to) => {
                 let area = place.rows(0);
                 let page = self.lessons.as_ref().map(|it| page::of(it, cx, area.width.into()));
@@ -352,8 +385,9 @@ impl Pane for LessonPane {
             }
             UiCommand::NextPart => self.lessons.is_some(),
             UiCommand::PreviousPart => active.is_some_and(|active| active.page > 0),
+            UiCommand::Lesson if self.shown_challenge(cx).is_some() => !self.is_visible,
             UiCommand::Lesson => self.lessons.is_some() && !(self.focused && self.is_in_lesson(cx)),
-            UiCommand::Lessons => active.is_some(),
+            UiCommand::Lessons => self.lessons.as_ref().is_some_and(|lessons| !lessons.listing),
             _ => return None,
         })
     }
@@ -362,18 +396,24 @@ impl Pane for LessonPane {
         let row = place.row_at(at, 0).filter(|row| *row < page::list_rows(place))?;
         let lessons = self.lessons.as_mut().filter(|lessons| lessons.listing)?;
         let index = lessons.scroll.offset + row;
-        (index < lessons.entries.len()).then(|| lessons.place.selected = index)?;
+        (index < lessons.rows().len()).then(|| lessons.place.selected = index)?;
         Some(index)
     }
 
     fn text_to_copy(&self, cx: &Context) -> Option<String> {
+        if let Some(active) = self.shown_challenge(cx) {
+            let page = ChallengePage::of(active, cx, COPIED_COLUMNS);
+            return Some(plain(&[page.text, page.goal, page.moves].concat()));
+        }
         let lines = |lessons| page::of(lessons, cx, COPIED_COLUMNS).lines;
         Some(plain(&self.lessons.as_ref().map(lines).unwrap_or_default()))
     }
 
     fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
-        if let Some(lessons) = &self.lessons {
-            page::render(frame, place, lessons, cx);
+        let Some(lessons) = &self.lessons else { return };
+        match self.shown_challenge(cx) {
+            Some(active) => challenge_page::render(frame, place, active, lessons.scroll.offset, cx),
+            None => page::render(frame, place, lessons, cx),
         }
     }
 }

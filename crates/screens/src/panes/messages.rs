@@ -12,7 +12,7 @@ use crate::command::UiCommand;
 use crate::context::selection::FocusedItem;
 use crate::context::{Context, Navigation, Severity};
 use crate::draw::phases::kind_style;
-use crate::draw::{draw_lines, framed, offers, row_of, welcome};
+use crate::draw::{draw_lines, framed, legend, offers, row_of, welcome};
 use crate::glyphs;
 use crate::keys::KeyContext;
 use crate::keys::table::{ENTER, TableRow, bind, char};
@@ -74,6 +74,10 @@ impl Pane for MessagesPane {
     }
 
     fn sync(&mut self, place: Placement, cx: &mut Context) {
+        let is_barred = |id: &ReplicaId| {
+            cx.challenge_in_force().is_some_and(|active| !active.is_possible(&format!("wake {id}")))
+        };
+        self.list.hide_timers(cx.view.ids().filter(is_barred).collect());
         self.list.sync(&cx.view, self.filter.query(), place.height(HEADINGS));
         let next = cx.next_message().map(|flight| Deliverable::Message(flight.envelope.id));
         cx.selection.is_input_chosen = self.list.follow(next, place.height(HEADINGS));
@@ -175,6 +179,13 @@ impl Pane for MessagesPane {
         }
         let heading = take_top(&mut rows, HEADINGS);
         let position = self.list.place;
+        let below =
+            self.list.rows().len().saturating_sub(position.offset + usize::from(rows.height));
+        let hidden =
+            [("↑", position.offset), ("↓", below)].into_iter().filter(|(_, count)| *count > 0);
+        let hidden: Vec<_> =
+            hidden.map(|(arrow, count)| format!(" {arrow} {count} more ")).collect();
+        legend::render(frame, place.area, Line::styled(hidden.concat(), theme.notable()));
         let seen = self.list.rows().iter().enumerate().skip(position.offset);
         let seen = seen.take(usize::from(rows.height));
         let visible = seen.clone().map(|(_, row)| row);
@@ -208,6 +219,7 @@ impl MessagesPane {
 fn render_nothing(frame: &mut Frame, area: Rect, cx: &Context) {
     let (state, advice, offer) = match (cx.view.conditions.paused, cx.is_read_only()) {
         (_, true) => ("Nothing is held.", "", None),
+        _ if cx.challenge_in_force().is_some() => ("No message is in flight.", "", None),
         (true, _) => (
             "Nothing is held yet.",
             "Propose a command, such as ",
@@ -275,7 +287,8 @@ impl MessageColumns {
         let marks = if !wide && is_held { 3 } else { 2 };
         let used = marks + id + route + KIND + instance + seq + age + held;
         let deps = usize::from(width).saturating_sub(used);
-        Self { wide, id, route, instance, seq, deps, has_whole_deps: longest <= deps, held, marks }
+        let has_whole_deps = longest.max("deps".len()) <= deps;
+        Self { wide, id, route, instance, seq, deps, has_whole_deps, held, marks }
     }
 
     fn heading(&self, cx: &Context) -> Line<'static> {

@@ -32,8 +32,12 @@ pub fn render_message(frame: &mut Frame, mut area: Rect, app: &App) {
     let extra = u16::try_from(lines.len()).unwrap_or(1).saturating_sub(1).min(area.y);
     own.y -= extra;
     own.height += extra;
-    // The sentences of the demo are always long, and would cover a pane for good.
-    let yielded = if cx.is_in_demo() { extra.min(area.height.saturating_sub(1)) } else { 0 };
+    // The sentences of the demo, and the previews in a challenge, would cover a pane for good.
+    let yielded = match () {
+        () if cx.is_in_demo() => extra.min(area.height.saturating_sub(1)),
+        () if app.screens.shows_challenge(cx) => extra.min(area.height),
+        () => 0,
+    };
     area.y -= extra - yielded;
     area.height -= yielded;
     if !area.is_empty() {
@@ -81,7 +85,7 @@ fn message(app: &App) -> Option<(String, Style)> {
 /// stops the cluster, or the state of the selected instance. It omits what the narration or a pane says.
 fn remark(app: &App, screen: Rect, narration_rows: u16) -> Option<(String, Style)> {
     let cx = &app.context;
-    if narration_rows > 1 {
+    if narration_rows > 1 && !app.screens.shows_challenge(cx) {
         return None;
     }
     if let Some(sentence) = cx.preview(app.mode == Mode::Prompt).or_else(|| situation::sentence(cx))

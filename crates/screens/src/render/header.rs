@@ -25,6 +25,7 @@ use epaxos_core::script::words::delay_word;
 use epaxos_core::timeline::tree::BranchId;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::rules::removed::RemovedRule;
 
 /// Draws the state of the cluster.
 pub fn render(frame: &mut Frame, area: Rect, cx: &Context) {
@@ -33,6 +34,13 @@ pub fn render(frame: &mut Frame, area: Rect, cx: &Context) {
     let name = if wide { " epaxos-tui " } else { "" };
     let size = format!(" {}", counted(cx.view.quorums().replicas(), "replica"));
     let mut spans = vec![Span::styled(name, theme.strong()), Span::styled(size, theme.text())];
+    // This stands first, where no other fact can push it out.
+    if let Some(removed) = RemovedRule::of(cx.view.config.options.rules) {
+        spans.push(Span::styled(
+            format!("  RULE OFF: {removed}"),
+            theme.bad().patch(theme.strong()),
+        ));
+    }
     let (state, style) = if let Some(place) = place(cx, wide) {
         (format!("  {} {place}", glyphs::BACK), theme.accent())
     } else if cx.playback.on {
@@ -148,6 +156,9 @@ fn place(cx: &Context, wide: bool) -> Option<String> {
     let (branch, steps) = cx.timeline.position();
     if cx.timeline.is_in_lesson() {
         return Some("LESSON".to_owned());
+    }
+    if cx.challenge.is_some() {
+        return Some("CHALLENGE".to_owned());
     }
     let name = &cx.timeline.branch().name;
     let shown = match (branch == BranchId::MAIN, wide) {

@@ -22,14 +22,15 @@ pub(super) fn render(frame: &mut Frame, area: Rect, app: &App) {
     frame.render_widget(Clear, area);
     cx.offers.cover(area);
     let mut rows = area.inner(Margin::new(1, 0));
-    if app.screens.shown != Screen::Overview {
+    let is_challenge = app.screens.shows_challenge(cx);
+    if app.screens.shown != Screen::Overview && !is_challenge {
         let last = cx.view.log.iter().next_back().filter(|_| cx.story().is_none());
         let title = last.map(|entry| format!(" #{} ", entry.id)).unwrap_or_default();
         frame.render_widget(Block::bordered().border_style(cx.theme().accent()).title(title), area);
         rows = inner(area);
     }
-    // A single row belongs to the story. The line of the messages has the notice then.
-    let notice = notice(cx).filter(|_| rows.height > 1);
+    // A single row belongs to the story. The line of the messages has the notice then, as in a challenge.
+    let notice = if rows.height > 1 && !is_challenge { notice(cx) } else { None };
     if let Some(notice) = &notice {
         let needed = text::wrap(notice, usize::from(rows.width)).len();
         let own = take_bottom(&mut rows, u16::try_from(needed).unwrap_or(u16::MAX));

@@ -66,6 +66,8 @@ impl Layout {
         let prompt = take_bottom(&mut rest, 1);
         let is_overview = request.screen == Screen::Overview;
         let narration = match (request.presenting, size) {
+            (_, SizeClass::Large) if lesson.is_challenge => 3,
+            _ if lesson.is_challenge => 2 * u16::from(area.height >= 22),
             (true, _) if is_overview => stage::narration_rows(area.height, request.is_replay),
             (true, SizeClass::Large) => 5,
             (true, _) => 4,
@@ -103,7 +105,9 @@ impl Layout {
     /// Returns the place of a pane, whether it is visible or not.
     pub fn place(&self, pane: PaneId, focus: PaneId) -> Placement {
         let is_graph = self.order.contains(&PaneId::Execution);
-        let answer = is_graph && self.pane(PaneId::Why).is_some();
+        // A lesson gives the reasons itself, and may just be asking for one.
+        let answer =
+            is_graph && self.pane(PaneId::Why).is_some() || self.pane(PaneId::Lesson).is_some();
         Placement {
             area: self.pane(pane).unwrap_or_default(),
             size: self.size,

@@ -304,6 +304,26 @@ fn the_lesson_on_the_space_time_diagram_shows_it_at_every_step() {
 }
 
 #[test]
+fn the_panes_show_what_a_step_is_about() {
+    for (lesson, steps, texts) in [
+        ("match", 2, &["R2 → R0 PreAcceptReply R0.0 seq=2 deps={R1.0}"][..]),
+        ("two-ballots", 4, &["ballot  voted", "b2.R3  b0.R0", "b2.R3  b1.R2"]),
+        ("wide-area", 1, &["R4 EU     129   129"]),
+        ("wide-area", 2, &["To scale", "R4 EU    P"]),
+    ] {
+        for size in [SMALL, LARGE] {
+            let mut user = open(find_lesson(lesson), size);
+            while step(&user) < steps {
+                user.press("n");
+            }
+            for text in texts {
+                assert_shows(&user, text);
+            }
+        }
+    }
+}
+
+#[test]
 fn a_lesson_or_a_step_names_its_panes() {
     let usual = [PaneId::Instances, PaneId::Messages, PaneId::Trace];
     assert_eq!(side_panes(&open_text("# T\n## One\nText.", None, LARGE)), usual);

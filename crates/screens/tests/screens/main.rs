@@ -1,6 +1,7 @@
 //! Snapshots of the screens, and tests of keys, clicks and commands.
 
 mod browser;
+mod challenges;
 mod charts;
 mod checks;
 mod claims;

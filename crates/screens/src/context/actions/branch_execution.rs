@@ -34,6 +34,10 @@ impl Context {
                 return;
             }
         }
+        if self.challenge_in_force().is_some() && !command.is_read_only() {
+            let result = self.play_move(command);
+            return self.notify_error(result);
+        }
         if let Some(sentence) = self.rejection_reason(command) {
             self.notify(sentence, Severity::Bad);
             return;
@@ -62,9 +66,10 @@ impl Context {
         }
     }
 
-    /// Whether a branch is read-only: the run itself and the branch of the active lesson.
+    /// Whether a branch is read-only: the run itself, that of the active lesson, and a solution.
     pub(super) fn is_protected(&self, branch: BranchId) -> bool {
-        branch == BranchId::MAIN || self.timeline.is_of_lesson(branch)
+        let solution = self.challenge.as_ref().and_then(|active| active.solution_branch);
+        branch == BranchId::MAIN || self.timeline.is_of_lesson(branch) || solution == Some(branch)
     }
 
     /// Returns why the command cannot run, if it would take too long, another one is still

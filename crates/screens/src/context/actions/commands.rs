@@ -1,6 +1,7 @@
 //! Executes the key commands that act on the cluster, on the displayed time, and on the settings.
 
 use crate::command::UiCommand;
+use crate::context::challenge::ActiveChallenge;
 use crate::context::faults::is_faulty;
 use crate::context::{Context, Navigation, Severity};
 use crate::effect::UiEffect;
@@ -51,6 +52,12 @@ impl Context {
     /// Executes a command for time travel or branches. Returns false for all other commands.
     fn handle_time(&mut self, command: UiCommand) -> bool {
         match command {
+            UiCommand::StepBack
+                if self.challenge.as_deref().is_some_and(ActiveChallenge::shows_own_moves) =>
+            {
+                self.undo_move();
+            }
+            UiCommand::Start if self.challenge.is_some() => self.start_again(),
             UiCommand::StepBack => self.step_by(false),
             UiCommand::PreviousAction => self.go_to_action(false),
             UiCommand::NextAction => self.go_to_action(true),
@@ -91,6 +98,7 @@ impl Context {
             UiCommand::Step | UiCommand::Round | UiCommand::StepAll => {
                 conditions.paused && is_held()
             }
+            UiCommand::Start if self.challenge.is_some() => true,
             UiCommand::StepBack | UiCommand::PreviousAction | UiCommand::Start => {
                 self.timeline.position().1 > 0
             }

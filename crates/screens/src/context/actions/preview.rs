@@ -32,6 +32,11 @@ impl Context {
     /// Returns the effect of Enter in a sentence. In a pane, Enter triggers the selection. At the prompt it
     /// does so only for a [chosen](Self::chosen_input) one, and otherwise takes the next step.
     pub(crate) fn preview(&self, is_at_prompt: bool) -> Option<String> {
+        // The selected message is not the next move of a solution, and after the end none is.
+        let challenge = self.challenge_in_force();
+        if challenge.is_some_and(|active| active.shows_solution() || active.possible.is_empty()) {
+            return None;
+        }
         let next = self.selection.input.filter(|_| self.selection.focused.previews)?;
         if is_at_prompt && self.chosen_input().is_none() {
             let steps = self.can_handle(UiCommand::Step) == Some(true) && !self.has_next_step();

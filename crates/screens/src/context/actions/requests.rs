@@ -109,6 +109,10 @@ impl Context {
     /// Reports a new violation. At the first one, opens the Checks screen.
     pub(super) fn report_violation(&mut self) {
         let Some((index, violation)) = self.checks.next_unreported() else { return };
+        // The page of a challenge explains its violation.
+        if self.challenge_in_force().is_some() {
+            return;
+        }
         self.notify(format!("#{}: {violation}", violation.at.saturating_sub(1)), Severity::Bad);
         if index == 0 {
             self.navigate(Navigation::Checks(violation.property));

@@ -11,11 +11,15 @@ use epaxos_core::control::cluster::Cluster;
 use epaxos_core::observe::count::counted;
 use epaxos_core::timeline::goal::Goal;
 use epaxos_core::timeline::search::{ScheduleSearch, SearchOutcome};
+use epaxos_protocol::rules::removed::RemovedRule;
 
 impl Context {
     /// Starts the search for a schedule that reaches a goal.
     pub(super) fn find(&mut self, goal: Goal) -> Result<(), String> {
         self.timeline.run_tree.check_reproducible()?;
+        if RemovedRule::of(self.view.config.options.rules).is_some() {
+            return Err("find cannot search a run with a rule off".to_owned());
+        }
         let replicas = self.view.replicas.len();
         if let Some(id) = goal.replicas().find(|id| id.index() >= replicas) {
             return Err(self.unknown_replica(id));

@@ -263,7 +263,7 @@ impl Context {
         let sentence = sentence.unwrap_or_else(|| "before the first step".to_owned());
         self.notify(sentence, Severity::Plain);
         // The narration has this sentence already.
-        self.feedback.message.take_if(|_| self.settings.presenting);
+        self.feedback.message.take_if(|_| self.settings.presenting || self.challenge.is_some());
         self.navigate(Navigation::LastStep);
     }
 
@@ -274,6 +274,11 @@ impl Context {
         command: TimelineCommand,
     ) -> Result<(), String> {
         match command {
+            TimelineCommand::Find(_) | TimelineCommand::Until(_) | TimelineCommand::WhatIf(..)
+                if self.challenge_in_force().is_some() =>
+            {
+                Err("in a challenge, you make every move yourself".to_owned())
+            }
             TimelineCommand::Find(goal) => self.find(goal),
             TimelineCommand::Until(words) => self.execute_until(&words),
             TimelineCommand::Token => {

@@ -10,6 +10,7 @@ use crate::panes::cluster::traffic::Marker;
 use crate::text;
 use epaxos_core::observe::cluster_event::{Effect, StepInput};
 use epaxos_core::observe::links::LinkId;
+use epaxos_protocol::command::Payload;
 use epaxos_protocol::message::{Message, MessageKind};
 
 /// The name of a message, and its place.
@@ -66,7 +67,7 @@ pub(super) fn of<'a>(
 /// Returns the wordings of a message, the longest first.
 fn wordings(map: &Map, marker: &Marker, cx: &Context) -> Vec<String> {
     let name = marker.kind.name();
-    let forms = match (differs(marker, cx), cx.view.payload(marker.instance)) {
+    let forms = match (differs(marker, cx), payload(marker, cx)) {
         (Some(differs), _) => {
             let verdict = if differs { "differs" } else { "same" };
             vec![format!("{name}, {verdict}"), format!("reply, {verdict}"), verdict.to_owned()]
@@ -81,6 +82,16 @@ fn wordings(map: &Map, marker: &Marker, cx: &Context) -> Vec<String> {
         _ => vec![name.to_owned()],
     };
     forms.into_iter().map(|form| with_arrow(map, marker.link, &form)).collect()
+}
+
+/// Returns the commands in a message, or else those of its instance. In a recovery, the two can differ.
+fn payload<'a>(marker: &Marker, cx: &'a Context) -> Option<&'a Payload> {
+    let effects = cx.view.log.get(marker.entry).into_iter().flat_map(|entry| &entry.step.effects);
+    let mut sent = effects.filter_map(|effect| match effect {
+        Effect::Send(envelope) if envelope.id == marker.id => envelope.message.payload(),
+        _ => None,
+    });
+    sent.next().or_else(|| cx.view.payload(marker.instance))
 }
 
 /// Whether a request is about one instance. The others use the field for another purpose.

@@ -10,12 +10,13 @@ use ratatui::text::{Line, Span};
 use crate::area::split;
 use crate::command::{Movement, UiCommand};
 use crate::context::Context;
+use crate::context::challenge::fewest_moves;
 use crate::draw::{draw_lines, framed, offers, row_of};
 use crate::glyphs;
 use crate::offer::{Offer, OfferAction};
 use crate::pane::Placement;
 use crate::panes::lesson::active::ActiveLesson;
-use crate::panes::lesson::list::{LessonEntry, Lessons};
+use crate::panes::lesson::list::{Lessons, Row};
 use crate::text;
 use crate::text::cell;
 use epaxos_core::lesson::{LessonQuestion, LessonStep};
@@ -103,7 +104,7 @@ pub(super) fn render(frame: &mut Frame, place: Placement, lessons: &Lessons, cx:
     let height = usize::from(inside.height);
     let below = page.scroll_end(height) > lessons.scroll.offset + height;
     let (title, remark) = match lessons.shown() {
-        None => ("Lessons".to_owned(), counted(lessons.entries.len(), "lesson")),
+        None => ("Lessons".to_owned(), contents(lessons)),
         Some(active) => (format!("Lesson {}", active.index + 1), standing(active)),
     };
     let more = below.then(|| scroll("more"));
@@ -111,7 +112,7 @@ pub(super) fn render(frame: &mut Frame, place: Placement, lessons: &Lessons, cx:
     let rows = framed(frame, place, cx.theme(), &title, &remark);
     offers::mark_in_title(frame, place.area, more, cx);
     if lessons.listing {
-        let all = lessons.entries.len();
+        let all = lessons.rows().len();
         page.remove(all.min(lessons.scroll.offset + list_rows(place))..all);
     }
     page.crop(lessons.scroll.offset, height);
@@ -133,6 +134,15 @@ pub(super) fn render(frame: &mut Frame, place: Placement, lessons: &Lessons, cx:
 /// Returns how many lessons the list shows at once. It leaves room for the summary.
 pub(super) fn list_rows(place: Placement) -> usize {
     place.height(0).saturating_sub(3).max(1)
+}
+
+/// Returns the numbers of lessons and of challenges.
+fn contents(lessons: &Lessons) -> String {
+    let own = counted(lessons.entries.len(), "lesson");
+    match lessons.challenges.len() {
+        0 => own,
+        count => format!("{own}, {}", counted(count, "challenge")),
+    }
 }
 
 /// Returns the current step and the score.
@@ -319,6 +329,12 @@ fn end(cx: &Context, lessons: &Lessons, active: &ActiveLesson, columns: usize) -
     }
     lines.push(Line::default());
     let mut page = Page { lines, ..Page::default() };
+    for (_, entry) in lessons.challenges_after(Some(active.index)) {
+        let play = Offer::line(&format!("learn {}", entry.name));
+        let sentence =
+            format!("{} is a challenge: {}.", play.text(), entry.challenge.opening().title);
+        page.offer(&sentence, vec![play], columns, theme.text());
+    }
     let (label, title) = match lessons.entries.get(active.index + 1) {
         Some(next) => ("starts the next lesson", format!(": {}", next.lesson.title)),
         None => ("lists all lessons", String::new()),
@@ -341,23 +357,26 @@ fn end(cx: &Context, lessons: &Lessons, active: &ActiveLesson, columns: usize) -
 /// Returns the list of lessons, with a summary of the selected one.
 fn list(cx: &Context, lessons: &Lessons, columns: usize) -> Page {
     let theme = cx.theme();
-    let row = |(index, entry): (usize, &LessonEntry)| {
-        let selected = index == lessons.place.selected;
+    let row = |(place, row): (usize, Row)| {
+        let selected = place == lessons.place.selected;
         let mark = if selected { glyphs::SELECTED } else { " " };
-        let questions = entry.lesson.questions();
-        let score = entry.score.map(|score| format!("{score} of {questions}"));
+        let (number, title, score) = cells(cx, lessons, row);
         let spans: Vec<Span> = vec![
             cell(mark, 2, theme.accent()),
-            cell(&(index + 1).to_string(), 3, theme.accent()),
-            text::whole(&entry.lesson.title, columns.saturating_sub(12), theme.text()),
-            text::number(&score.unwrap_or_default(), 7, theme.good()),
+            cell(&number, 3, theme.accent()),
+            text::whole(&title, columns.saturating_sub(5 + SCORE_WIDTH), theme.text()),
+            text::number(&score.unwrap_or_default(), SCORE_WIDTH, theme.good()),
         ];
         row_of(theme, spans, selected)
     };
-    let mut lines: Vec<Line> = lessons.entries.iter().enumerate().map(row).collect();
-    if let Some(entry) = lessons.entries.get(lessons.place.selected) {
+    let mut lines: Vec<Line> = lessons.rows().into_iter().enumerate().map(row).collect();
+    if let Some(row) = lessons.selected() {
+        let about = match row {
+            Row::Lesson(index) => &lessons.entries[index].lesson.about,
+            Row::Challenge(index) => &lessons.challenges[index].challenge.opening().about,
+        };
         lines.push(Line::default());
-        lines.extend(wrapped(&entry.lesson.about, columns, theme.text()));
+        lines.extend(wrapped(about, columns, theme.text()));
     }
     lines.push(Line::default());
     let mut page = Page { lines, ..Page::default() };
@@ -365,3 +384,22 @@ fn list(cx: &Context, lessons: &Lessons, columns: usize) -> Page {
     page.offer(&start.text(), vec![start], columns, theme.dim());
     page
 }
+
+/// Returns the number, the title and the score of a row in the list.
+fn cells(cx: &Context, lessons: &Lessons, row: Row) -> (String, String, Option<String>) {
+    match row {
+        Row::Lesson(index) => {
+            let entry = &lessons.entries[index];
+            let score = entry.score.map(|score| format!("{score} of {}", entry.lesson.questions()));
+            ((index + 1).to_string(), entry.lesson.title.clone(), score)
+        }
+        Row::Challenge(index) => {
+            let challenge = &lessons.challenges[index].challenge;
+            let best = fewest_moves(challenge, &cx.settings);
+            let title = format!("◆ Challenge: {}", challenge.opening().title);
+            (String::new(), title, best.map(|moves| counted(moves, "move")))
+        }
+    }
+}
+
+const SCORE_WIDTH: usize = 9;

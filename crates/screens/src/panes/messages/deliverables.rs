@@ -7,6 +7,7 @@ use epaxos_core::observe::in_flight::Flight;
 use epaxos_core::observe::query::Query;
 use epaxos_core::observe::view::View;
 use epaxos_protocol::id::{MessageId, ReplicaId};
+use epaxos_protocol::quorum::ReplicaSet;
 
 /// A row of the list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -51,6 +52,8 @@ pub struct Deliverables {
     chosen: Option<Deliverable>,
     /// Whether the user has moved the selection away from the next message.
     is_moved: bool,
+    /// The replicas whose timers are left out.
+    hidden_timers: ReplicaSet,
 }
 
 impl Deliverables {
@@ -103,6 +106,13 @@ impl Deliverables {
         self.is_moved
     }
 
+    /// Leaves out the timers that the user may not fire.
+    pub(super) fn hide_timers(&mut self, replicas: ReplicaSet) {
+        if std::mem::replace(&mut self.hidden_timers, replicas) != replicas {
+            self.reset();
+        }
+    }
+
     /// Discards the rows after a change of the filter. The next update builds them again.
     pub fn reset(&mut self) {
         self.version = None;
@@ -128,7 +138,8 @@ impl Deliverables {
         self.rows.extend(held.map(|flight| Deliverable::Message(flight.envelope.id)));
         self.messages = self.rows.len();
         if view.conditions.paused {
-            let waiting = view.ids().filter(|replica| matches_timer(query, view, *replica));
+            let waiting = view.ids().filter(|id| !self.hidden_timers.contains(*id));
+            let waiting = waiting.filter(|replica| matches_timer(query, view, *replica));
             self.rows.extend(waiting.map(Deliverable::Timer));
         }
         let chosen = self.chosen.and_then(|row| self.rows.iter().position(|own| *own == row));

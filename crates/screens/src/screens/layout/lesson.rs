@@ -6,6 +6,7 @@ use ratatui::layout::Rect;
 
 use crate::area::{SizeClass, split, take_bottom, take_top};
 use crate::ids::PaneId;
+use crate::screens::layout::overview::HELD;
 use crate::screens::layout::request::{LayoutRequest, Panes, TALL};
 use epaxos_core::lesson::side_pane::SidePane;
 
@@ -16,27 +17,35 @@ pub struct LessonNeeds<'a> {
     pub panes: &'a [SidePane],
     /// Returns the height that its question needs at a width.
     pub height: &'a dyn Fn(u16) -> u16,
+    /// Whether it is a challenge, whose whole text needs that height.
+    pub is_challenge: bool,
+    /// Whether a replica has joined a recovery of the selected instance.
+    pub has_recovery: bool,
 }
 
 impl LessonNeeds<'_> {
     /// The needs if no lesson is displayed.
-    pub const NONE: Self = Self { panes: &[], height: &|_| 0 };
+    pub const NONE: Self =
+        Self { panes: &[], height: &|_| 0, is_challenge: false, has_recovery: false };
 }
 
 /// The panes beside a lesson, in the order of the focus and from top to bottom.
-const SIDE: [(SidePane, PaneId); 8] = [
-    (SidePane::Cluster, PaneId::Cluster),
-    (SidePane::SpaceTime, PaneId::SpaceTime),
-    (SidePane::Dependencies, PaneId::Graph),
-    (SidePane::Messages, PaneId::Counters),
-    (SidePane::Instances, PaneId::Instances),
-    (SidePane::Deliverable, PaneId::Messages),
-    (SidePane::Trace, PaneId::Trace),
-    (SidePane::Logs, PaneId::Logs),
+const SIDE: [PaneId; 11] = [
+    PaneId::Cluster,
+    PaneId::TimeScale,
+    PaneId::SpaceTime,
+    PaneId::Graph,
+    PaneId::Counters,
+    PaneId::Detail,
+    PaneId::Instances,
+    PaneId::Messages,
+    PaneId::Trace,
+    PaneId::Sites,
+    PaneId::Logs,
 ];
 
 /// The panes of a lesson that names none. The focus reaches them in every lesson.
-const USUAL: &[SidePane] = &[SidePane::Trace, SidePane::Instances, SidePane::Deliverable];
+const USUAL: &[PaneId] = &[PaneId::Trace, PaneId::Instances, PaneId::Messages];
 
 /// The least width of the text beside another pane.
 const TEXT_WIDTH_MIN: u16 = 36;
@@ -44,25 +53,37 @@ const TEXT_WIDTH_MIN: u16 = 36;
 /// The least height at which a pane shows anything useful.
 const PANE_HEIGHT_MIN: u16 = 4;
 
+/// The rows of text above a question that scroll away for a table.
+const TEXT_YIELD: u16 = 4;
+
+/// The width at which the held messages beside the stage show their dependencies.
+const HELD_WIDTH: u16 = 46;
+
+/// The least height of the panes below the stage of a challenge.
+const STRIP_MIN: u16 = 8;
+
 pub(super) fn lesson_panes(
     area: Rect,
     size: SizeClass,
     request: LayoutRequest,
     lesson: LessonNeeds,
 ) -> Panes {
-    let named = if lesson.panes.is_empty() { USUAL } else { lesson.panes };
+    if lesson.is_challenge {
+        return challenge_panes(area, size, request, lesson);
+    }
+    let named = panes_of(lesson.panes, request, lesson);
+    let named = if named.is_empty() { USUAL } else { &named };
     let order = focus_order(named);
     let focus = if order.contains(&request.focus) { request.focus } else { PaneId::Lesson };
     if request.zoomed || size == SizeClass::None || size == SizeClass::Small && area.height < TALL {
         return (order, vec![(focus, area)]);
     }
-    let id = |named: &SidePane| SIDE.iter().find(|(side, _)| side == named).map(|(_, id)| *id);
     let count = match size {
-        SizeClass::Large => named.len(),
+        SizeClass::Large => 3,
         SizeClass::Small => 2,
         _ => 1,
     };
-    let mut shown: Vec<PaneId> = named.iter().filter_map(id).take(count).collect();
+    let mut shown: Vec<PaneId> = named.iter().copied().take(count).collect();
     // A focused pane without a place takes that of the least important one.
     if focus != PaneId::Lesson && !shown.contains(&focus) {
         shown.pop();
@@ -77,17 +98,79 @@ pub(super) fn lesson_panes(
     (order, panes)
 }
 
+/// Returns the panes for names, in their order. With distant sites or a recovery, a name also stands for
+/// the pane that shows the times or the ballots.
+fn panes_of(named: &[SidePane], request: LayoutRequest, lesson: LessonNeeds) -> Vec<PaneId> {
+    let panes = named.iter().flat_map(|side| -> &[PaneId] {
+        match side {
+            SidePane::Cluster if request.has_sites => &[PaneId::Sites, PaneId::Cluster],
+            SidePane::Cluster => &[PaneId::Cluster],
+            SidePane::SpaceTime if request.has_sites => &[PaneId::TimeScale, PaneId::SpaceTime],
+            SidePane::SpaceTime => &[PaneId::SpaceTime],
+            SidePane::Instances if lesson.has_recovery => &[PaneId::Detail, PaneId::Instances],
+            SidePane::Instances => &[PaneId::Instances],
+            SidePane::Dependencies => &[PaneId::Graph],
+            SidePane::Messages => &[PaneId::Counters],
+            SidePane::Deliverable => &[PaneId::Messages],
+            SidePane::Trace => &[PaneId::Trace],
+            SidePane::Logs => &[PaneId::Logs],
+        }
+    });
+    panes.copied().collect()
+}
+
+/// Puts a challenge above the cluster, the pane that it names, and the messages that the user moves. Where
+/// only two of these fit, the cluster appears with the focus.
+fn challenge_panes(
+    mut area: Rect,
+    size: SizeClass,
+    request: LayoutRequest,
+    challenge: LessonNeeds,
+) -> Panes {
+    let named = panes_of(challenge.panes, request, challenge);
+    let order = focus_order(&[&named[..], &[PaneId::Cluster, PaneId::Logs]].concat());
+    let focus = if order.contains(&request.focus) { request.focus } else { PaneId::Lesson };
+    if request.zoomed || size == SizeClass::None {
+        return (order, vec![(focus, area)]);
+    }
+    let height = (challenge.height)(area.width).min(area.height * 3 / 5);
+    let mut panes = vec![(PaneId::Lesson, take_top(&mut area, height))];
+    let has_stage = size == SizeClass::Large;
+    let has_place = |pane| {
+        matches!(pane, PaneId::Lesson | PaneId::Messages) || has_stage && pane == PaneId::Cluster
+    };
+    let shown = [focus].into_iter().chain(named).find(|pane| !has_place(*pane));
+    let shown = shown.unwrap_or(PaneId::Logs);
+    match size {
+        SizeClass::Large => {
+            let (mut stage, held) = split(area, area.width - HELD_WIDTH);
+            let below = take_bottom(&mut stage, (area.height * 2 / 5).max(STRIP_MIN));
+            panes.extend([(PaneId::Cluster, stage), (shown, below), (PaneId::Messages, held)]);
+        }
+        SizeClass::Compact => {
+            let (beside, held) = split(area, area.width - HELD);
+            panes.extend([(shown, beside), (PaneId::Messages, held)]);
+        }
+        _ if area.height >= 3 * PANE_HEIGHT_MIN => {
+            let height = area.height / 2;
+            panes.extend([(shown, take_top(&mut area, height)), (PaneId::Messages, area)]);
+        }
+        _ => panes.push((if shown == focus { shown } else { PaneId::Messages }, area)),
+    }
+    (order, panes)
+}
+
 /// Returns the lesson, the named panes and the usual ones. A [`Layout`](super::Layout) needs a list
 /// that lives forever, so there is one for each set of panes.
-fn focus_order(named: &[SidePane]) -> &'static [PaneId] {
+fn focus_order(named: &[PaneId]) -> &'static [PaneId] {
     static ORDERS: LazyLock<Vec<Vec<PaneId>>> = LazyLock::new(|| {
         let order = |set: usize| {
-            let members = (0..SIDE.len()).filter(|bit| set >> bit & 1 == 1).map(|bit| SIDE[bit].1);
+            let members = (0..SIDE.len()).filter(|bit| set >> bit & 1 == 1).map(|bit| SIDE[bit]);
             [PaneId::Lesson].into_iter().chain(members).collect()
         };
         (0..1 << SIDE.len()).map(order).collect()
     });
-    let is_member = |bit: &usize| named.iter().chain(USUAL).any(|side| *side == SIDE[*bit].0);
+    let is_member = |bit: &usize| named.iter().chain(USUAL).any(|side| *side == SIDE[*bit]);
     &ORDERS[(0..SIDE.len()).filter(is_member).map(|bit| 1 << bit).sum::<usize>()]
 }
 
@@ -96,17 +179,21 @@ fn diagram_width(replicas: u16) -> u16 {
     replicas.saturating_mul(10).saturating_add(13)
 }
 
-/// Puts the logs across the bottom, and the other panes to the right of the text.
+/// Puts the logs and the sites across the bottom, and the other panes to the right of the text.
 fn large(mut area: Rect, mut side: Vec<PaneId>, replicas: u16) -> Vec<(PaneId, Rect)> {
     let logs = side.pop_if(|pane| *pane == PaneId::Logs).map(|logs| {
         let height = area.height / if side.is_empty() { 2 } else { 4 };
         (logs, take_bottom(&mut area, height))
     });
+    let list = replicas.saturating_add(3);
+    let sites = side.pop_if(|pane| *pane == PaneId::Sites);
+    let sites = sites.map(|sites| (sites, take_bottom(&mut area, list)));
     let diagram = if side.contains(&PaneId::SpaceTime) { diagram_width(replicas) } else { 0 };
     let text = (area.width / 2 + 4).min(area.width.saturating_sub(diagram)).max(TEXT_WIDTH_MIN);
     let (text, mut right) = split(area, if side.is_empty() { area.width } else { text });
     let fixed = |pane: PaneId| match pane {
-        PaneId::Instances => Some(replicas.saturating_add(3).min(area.height * 2 / 5)),
+        PaneId::Instances => Some(list.min(area.height * 2 / 5)),
+        PaneId::TimeScale => Some(list),
         PaneId::Messages | PaneId::Counters => Some(area.height * 3 / 10),
         PaneId::Cluster => Some(11.min(area.height / 2)),
         _ => None,
@@ -120,7 +207,7 @@ fn large(mut area: Rect, mut side: Vec<PaneId>, replicas: u16) -> Vec<(PaneId, R
         let height = if side.last() == Some(pane) { area.height } else { height };
         panes.push((*pane, take_top(&mut right, height)));
     }
-    panes.extend(logs);
+    panes.extend(sites.into_iter().chain(logs));
     panes
 }
 
@@ -149,16 +236,21 @@ fn compact(
         let (text, diagram) = split(area, beside);
         return vec![(PaneId::Lesson, text), (other, diagram)];
     }
+    let list = request.replicas.saturating_add(3);
+    // These are of no use without their last row, so the text gives way.
+    let is_table = matches!(other, PaneId::Detail | PaneId::Sites | PaneId::TimeScale);
     let wanted = match other {
         PaneId::Trace => 5,
         PaneId::Logs | PaneId::Counters => 7,
-        PaneId::Instances | PaneId::Messages => request.replicas.saturating_add(3),
+        PaneId::Instances | PaneId::Messages => list,
+        _ if is_table => list,
         _ => area.height,
     };
     let room = if request.focus == other {
         area.height
     } else {
         area.height.saturating_sub((lesson.height)(area.width))
+            + if is_table { TEXT_YIELD } else { 0 }
     };
     let height = wanted.min(area.height / 2).min(room);
     if height < PANE_HEIGHT_MIN {

@@ -1,0 +1,77 @@
+//! The challenges of the monitor, and the words that control them.
+
+use crate::app::App;
+use crate::command::UiCommand;
+use crate::context::challenge::Onward;
+use epaxos_core::challenge::attempt::Attempt;
+use epaxos_core::challenge::{CHALLENGES, Challenge};
+
+impl App {
+    /// Lists the built-in challenges among the lessons on the screen.
+    #[must_use]
+    pub fn with_challenges(mut self) -> Self {
+        self.screens.panes.lesson.list_challenges(&self.own_challenges);
+        self.settle();
+        self
+    }
+
+    /// Returns the challenges from files, each with its name.
+    pub fn own_challenges(&self) -> &[(String, Challenge)] {
+        &self.own_challenges
+    }
+
+    /// Adds a challenge from a file, in place of an earlier one with the same name.
+    pub fn add_challenge(&mut self, name: String, challenge: Challenge) {
+        match self.own_challenges.iter_mut().find(|(own, _)| *own == name) {
+            Some((_, earlier)) => *earlier = challenge,
+            None => self.own_challenges.push((name, challenge)),
+        }
+    }
+
+    /// Returns the name of the challenge that a word means, in capital or small letters.
+    pub fn find_challenge(&self, word: &str) -> Option<&str> {
+        let own = self.own_challenges.iter().map(|(own, _)| own.as_str());
+        let mut names = own.chain(CHALLENGES.iter().map(|source| source.name));
+        names.find(|name| name.to_lowercase() == word.to_lowercase())
+    }
+
+    /// Takes the challenge that a word means, if there is one. The cluster waits behind it.
+    pub fn take_challenge(&mut self, word: &str) {
+        if let Some(name) = self.find_challenge(word).map(str::to_owned) {
+            self.learn(None);
+            self.screens.panes.lesson.choose_challenge(&name, &mut self.context);
+        }
+    }
+
+    /// Returns the name of the challenge on the screen.
+    pub fn shown_challenge(&self) -> Option<&str> {
+        self.screens.panes.lesson.shown_challenge(&self.context).map(|active| active.name.as_str())
+    }
+
+    /// Returns the challenge on the screen, before its first move.
+    pub fn challenge_start(&self) -> Option<&Attempt> {
+        self.screens.panes.lesson.shown_challenge(&self.context).map(|active| &active.start)
+    }
+
+    /// Returns what [`UiCommand::NextPart`] does in the challenge on the screen, such as `hint`.
+    pub fn challenge_onward(&self) -> Option<&'static str> {
+        Some(self.screens.panes.lesson.shown_challenge(&self.context)?.onward().label())
+    }
+
+    /// Returns the command for a word on the page of a challenge, or why it does not apply now.
+    pub(super) fn challenge_command(&self, word: &str) -> Option<Result<UiCommand, String>> {
+        let onward = self.screens.panes.lesson.shown_challenge(&self.context)?.onward();
+        Some(match (word, onward) {
+            ("undo", _) => Ok(UiCommand::StepBack),
+            ("start again" | "again", _) => Ok(UiCommand::Start),
+            ("next" | "continue", Onward::RealRule | Onward::NextChallenge) => {
+                Ok(UiCommand::NextPart)
+            }
+            _ if word == onward.label() => Ok(UiCommand::NextPart),
+            ("hint" | "solution", _) => {
+                Err(format!("there is no {word} now; type {}", onward.label()))
+            }
+            _ => return None,
+        })
+    }
+}

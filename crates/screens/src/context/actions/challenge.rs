@@ -1,0 +1,163 @@
+//! Plays a challenge in branches: moves, undo, the solution, and the same moves under the real rule.
+
+use crate::command::UiCommand;
+use crate::context::challenge::{ActiveChallenge, progress_key};
+use crate::context::playback::PRESENTATION_RATE;
+use crate::context::{Context, Navigation, Severity};
+use epaxos_core::challenge::attempt::Attempt;
+use epaxos_core::observe::log::instance_of;
+use epaxos_core::observe::network::NetworkConditions;
+use epaxos_core::observe::replay_step::ReplayStep;
+use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::timeline::tree::BranchId;
+
+impl Context {
+    /// Replaces the displayed cluster by the start of a challenge.
+    pub(crate) fn open_challenge(&mut self, mut active: Box<ActiveChallenge>) {
+        active.reopen();
+        self.open_cluster(active.challenge().opening().config.clone());
+        self.show_steps(BranchId::MAIN, 0, active.start.steps(0), u64::MAX);
+        self.challenge = Some(active);
+        self.navigate(Navigation::Lesson);
+    }
+
+    /// Returns the challenge, if its rules apply to the displayed cluster.
+    pub(crate) fn challenge_in_force(&self) -> Option<&ActiveChallenge> {
+        self.challenge.as_deref().filter(|active| active.rescue.is_none())
+    }
+
+    /// Judges the displayed position, and records a win of the user.
+    pub(crate) fn sync_challenge(&mut self) {
+        let Some(active) = &mut self.challenge else { return };
+        // The panes show the instance of the last step.
+        if active.judge(&self.timeline.run_tree, self.timeline.position())
+            && let Some(id) = self.view.log.iter().rev().find_map(|entry| instance_of(entry))
+        {
+            self.selection.select_for_program(id);
+        }
+        if active.shows_own_moves()
+            && let Some(moves) = active.win().and_then(|won| usize::try_from(won.moves()).ok())
+        {
+            let progress =
+                self.settings.lessons.entry(progress_key(active.challenge())).or_default();
+            progress.score = Some(progress.score.map_or(moves, |best| best.min(moves)));
+        }
+    }
+
+    /// Executes a command as moves of the challenge, or returns why it is not allowed.
+    pub(super) fn play_move(&mut self, command: &ScriptCommand) -> Result<(), String> {
+        self.sync_challenge();
+        let Some(active) = &mut self.challenge else { return Ok(()) };
+        let (_, at) = self.timeline.position();
+        let mut attempt = active.shown.clone()?;
+        attempt.play(command, self.selection.target)?;
+        active.commands.retain(|earlier| *earlier < at);
+        active.commands.push(at);
+        if self.change_starts_branch() {
+            self.begin_branch(None)?;
+        }
+        self.feedback.message = None;
+        if let Some(replay) = &mut self.timeline.replay {
+            attempt.steps(at).iter().try_for_each(|step| replay.cluster.replay(step))?;
+        }
+        self.record_branch_events();
+        Ok(())
+    }
+
+    /// Takes back the last command of the user.
+    pub(super) fn undo_move(&mut self) {
+        let Some(active) = &self.challenge else { return };
+        let (_, at) = self.timeline.position();
+        if at <= active.first_move() {
+            return self.notify("this is the start of the challenge", Severity::Plain);
+        }
+        let before = active.commands.iter().copied().rfind(|earlier| *earlier < at);
+        self.continue_from(before.unwrap_or(at - 1));
+    }
+
+    /// Takes back all moves.
+    pub(super) fn start_again(&mut self) {
+        if let Some(active) = self.challenge.take() {
+            self.open_challenge(active);
+        }
+    }
+
+    /// Shows the start of a branch with the author's solution.
+    pub(crate) fn show_solution(&mut self) {
+        self.start_again();
+        let Some(active) = &self.challenge else { return };
+        let first = active.first_move();
+        let steps = active.solution.steps(first);
+        let branch = self.show_steps(self.timeline.position().0, first, steps, first);
+        self.playback.rate = PRESENTATION_RATE;
+        if let Some(active) = &mut self.challenge {
+            active.solution_branch = branch;
+        }
+    }
+
+    /// Plays the winning moves on a cluster with all rules, up to the step that has other effects there.
+    pub(crate) fn show_real_rule(&mut self) {
+        let rescue = self.challenge.as_ref().and_then(|active| active.win()?.rescue());
+        let Some(rescue) = rescue else {
+            return self
+                .notify("these moves have the same effects with the real rule", Severity::Plain);
+        };
+        let Some(mut active) = self.challenge.take() else { return };
+        self.open_cluster(rescue.config.clone());
+        let first = if self.settings.reduces_motion { u64::MAX } else { active.first_move() };
+        self.show_steps(BranchId::MAIN, 0, rescue.steps.clone(), first);
+        self.playback.rate = PRESENTATION_RATE;
+        self.playback.on = self.has_next_step();
+        active.reopen();
+        active.rescue = Some(rescue);
+        self.challenge = Some(active);
+        self.navigate(Navigation::Lesson);
+    }
+
+    /// Goes to an earlier position, in a branch without the later steps.
+    fn continue_from(&mut self, at: u64) {
+        self.show_steps(self.timeline.position().0, at, Vec::new(), at);
+        self.feedback.message = None;
+    }
+
+    /// Creates a paused branch with more steps after the first `shared` ones of another, and goes to a
+    /// position in it.
+    fn show_steps(
+        &mut self,
+        from: BranchId,
+        shared: u64,
+        steps: Vec<ReplayStep>,
+        at: u64,
+    ) -> Option<BranchId> {
+        let paused = NetworkConditions { paused: true, ..NetworkConditions::default() };
+        let shown = self.timeline.run_tree.branch(from, shared, &paused, None).and_then(|branch| {
+            for step in steps {
+                self.timeline.run_tree.add_step(branch, step);
+            }
+            self.go_to(branch, at).map(|()| branch)
+        });
+        shown.inspect_err(|sentence| self.notify(sentence, Severity::Bad)).ok()
+    }
+
+    /// Whether a challenge leaves no use for a command.
+    pub(crate) fn challenge_excludes(&self, command: UiCommand) -> bool {
+        use UiCommand::{CrashOrRestart, Drop, Duplicate, Play, Round, Step, StepAll, Wake};
+        let Some(active) = self.challenge_in_force() else { return false };
+        let replica = self.selection.replica();
+        let is_possible = |verb: &str| active.is_possible(&format!("{verb} {replica}"));
+        match command {
+            Step | StepAll | Play if self.has_next_step() => false,
+            Step | StepAll | Play | Round => !active.is_possible("deliver"),
+            UiCommand::Open => self.selection.focused.previews && active.possible.is_empty(),
+            Drop => !active.is_possible("drop"),
+            Duplicate => !active.is_possible("dup"),
+            Wake => !is_possible("wake"),
+            CrashOrRestart => !is_possible("crash") && !is_possible("restart"),
+            UiCommand::StepBack | UiCommand::Start if active.shows_own_moves() => {
+                active.shown.as_ref().map(Attempt::moves) == Ok(0)
+            }
+            UiCommand::Branch | UiCommand::WhatIf => true,
+            other => other.changes_cluster(),
+        }
+    }
+}

@@ -1,0 +1,135 @@
+//! The challenge that the user plays. Its attempt follows from the displayed position, so no way through
+//! the branches can contradict it.
+
+use crate::context::settings::MonitorSettings;
+use epaxos_core::challenge::Challenge;
+use epaxos_core::challenge::attempt::Attempt;
+use epaxos_core::challenge::real_rule::Rescue;
+use epaxos_core::lesson::LessonError;
+use epaxos_core::timeline::tree::{BranchId, RunTree};
+
+/// A challenge in progress.
+pub(crate) struct ActiveChallenge {
+    pub name: String,
+    /// The attempt before its first move.
+    pub start: Attempt,
+    /// The attempt after the author's solution, and its branch once the user has asked for it.
+    pub solution: Attempt,
+    pub solution_branch: Option<BranchId>,
+    /// The attempt at the displayed position, or why there is none.
+    pub shown: Result<Attempt, String>,
+    /// The commands for the moves that are possible there.
+    pub possible: Vec<String>,
+    /// The position that these describe.
+    judged: Option<(BranchId, u64)>,
+    /// The position before each command of the user.
+    pub commands: Vec<u64>,
+    /// How many hints the user has asked for.
+    pub hints: usize,
+    /// The winning moves under the real rule, while the screen shows them.
+    pub rescue: Option<Rescue>,
+}
+
+/// What the key for going on does.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Onward {
+    Hint,
+    Solution,
+    RealRule,
+    NextChallenge,
+}
+
+impl Onward {
+    pub fn label(self) -> &'static str {
+        match self {
+            Self::Hint => "hint",
+            Self::Solution => "solution",
+            Self::RealRule => "real rule",
+            Self::NextChallenge => "next challenge",
+        }
+    }
+}
+
+impl ActiveChallenge {
+    pub fn new(name: String, challenge: Challenge) -> Result<Self, LessonError> {
+        let start = Attempt::new(challenge)?;
+        Ok(Self {
+            name,
+            solution: start.solution()?,
+            solution_branch: None,
+            shown: Ok(start.clone()),
+            start,
+            possible: Vec::new(),
+            judged: None,
+            commands: Vec::new(),
+            hints: 0,
+            rescue: None,
+        })
+    }
+
+    pub fn challenge(&self) -> &Challenge {
+        self.start.challenge()
+    }
+
+    /// Returns the number of steps before the first move.
+    pub fn first_move(&self) -> u64 {
+        self.start.view().log.len()
+    }
+
+    /// Follows the displayed position. Returns whether it is a new one.
+    pub fn judge(&mut self, run_tree: &RunTree, position: (BranchId, u64)) -> bool {
+        let is_new = self.judged.replace(position) != Some(position);
+        if is_new && self.rescue.is_none() {
+            self.shown = self.start.follow(run_tree, position.0, position.1);
+            self.possible = self.shown.as_ref().map(Attempt::possible_moves).unwrap_or_default();
+        }
+        is_new
+    }
+
+    /// Returns to the rules of the challenge, on a new cluster.
+    pub fn reopen(&mut self) {
+        self.rescue = None;
+        self.judged = None;
+        self.solution_branch = None;
+    }
+
+    /// Whether the screen shows the author's solution.
+    pub fn shows_solution(&self) -> bool {
+        self.rescue.is_none() && self.judged.is_some_and(|(of, _)| Some(of) == self.solution_branch)
+    }
+
+    /// Whether the screen shows the user's own moves.
+    pub fn shows_own_moves(&self) -> bool {
+        self.rescue.is_none() && !self.shows_solution()
+    }
+
+    /// Returns the attempt, if it is solved at the displayed position.
+    pub fn win(&self) -> Option<&Attempt> {
+        self.shown.as_ref().ok().filter(|attempt| attempt.is_solved())
+    }
+
+    /// Whether a move with this command is possible, such as `drop` or `wake R1`.
+    pub fn is_possible(&self, words: &str) -> bool {
+        self.possible.iter().any(|line| line.starts_with(words))
+    }
+
+    pub fn onward(&self) -> Onward {
+        match self.win() {
+            _ if self.rescue.is_some() => Onward::NextChallenge,
+            Some(_) if self.challenge().removed_rule().is_some() => Onward::RealRule,
+            Some(_) => Onward::NextChallenge,
+            None if self.hints < self.challenge().hints().len() => Onward::Hint,
+            None => Onward::Solution,
+        }
+    }
+}
+
+/// Returns the fewest moves with which the user has solved a challenge.
+pub(crate) fn fewest_moves(challenge: &Challenge, settings: &MonitorSettings) -> Option<usize> {
+    settings.lessons.get(&progress_key(challenge))?.score
+}
+
+/// Returns the name under which the progress in lessons has the fewest moves for a challenge.
+pub(crate) fn progress_key(challenge: &Challenge) -> String {
+    format!("Challenge: {}", challenge.opening().title)
+}

@@ -1,0 +1,260 @@
+//! Draws a challenge: a text that scrolls, and below it the goal, the moves and the offers.
+
+use ratatui::Frame;
+use ratatui::style::Style;
+use ratatui::text::{Line, Span};
+
+use crate::area::{take_bottom, take_top};
+use crate::command::{Movement, UiCommand};
+use crate::context::Context;
+use crate::context::challenge::ActiveChallenge;
+use crate::context::key_route::KeyHolder;
+use crate::draw::{draw_lines, framed, offers};
+use crate::offer::{Offer, OfferAction};
+use crate::pane::Placement;
+use crate::text;
+use epaxos_core::challenge::attempt::{Attempt, Ending};
+use epaxos_core::challenge::real_rule::Rescue;
+use epaxos_core::observe::count::counted;
+
+/// The content of the pane.
+pub(super) struct ChallengePage {
+    pub text: Vec<Line<'static>>,
+    pub goal: Vec<Line<'static>>,
+    pub moves: Vec<Line<'static>>,
+    /// The offers, row by row.
+    rows: Vec<Vec<Offer>>,
+}
+
+impl ChallengePage {
+    pub fn of(active: &ActiveChallenge, cx: &Context, columns: usize) -> Self {
+        let wrapped = |(words, style): (String, Style)| {
+            text::wrap(&words, columns).into_iter().map(move |line| Line::styled(line, style))
+        };
+        let paragraphs = match &active.rescue {
+            Some(rescue) => of_rescue(active, rescue, cx),
+            None => paragraphs(active, cx),
+        };
+        let mut rows: Vec<Vec<Offer>> = Vec::new();
+        for offer in own_offers(active, cx) {
+            let width = |row: &[Offer]| row.iter().map(offers::width).sum::<usize>();
+            match rows.last_mut() {
+                Some(row) if width(row) + text::width(&offer.text()) <= columns => row.push(offer),
+                _ => rows.push(vec![offer]),
+            }
+        }
+        let text = paragraphs.into_iter().flat_map(wrapped).collect();
+        Self { text, goal: goal(active, cx, columns), moves: moves(active, cx, columns), rows }
+    }
+
+    /// Returns the number of rows that the page needs. While moves are possible, the messages matter more
+    /// than a long text.
+    pub fn height_needed(&self, active: &ActiveChallenge) -> usize {
+        let is_open = active.shows_own_moves() && !active.possible.is_empty();
+        self.fixed_rows() + if is_open { self.text.len().min(TEXT_ROWS) } else { self.text.len() }
+    }
+
+    fn fixed_rows(&self) -> usize {
+        self.goal.len() + self.moves.len() + self.rows.len()
+    }
+
+    /// Returns how many of `height` rows show the text.
+    pub fn text_rows(&self, height: usize) -> usize {
+        height.saturating_sub(self.fixed_rows()).max(1)
+    }
+}
+
+/// Draws the pane, with the text from the line `offset` on.
+pub(super) fn render(
+    frame: &mut Frame,
+    place: Placement,
+    active: &ActiveChallenge,
+    offset: usize,
+    cx: &Context,
+) {
+    let page = ChallengePage::of(active, cx, place.rows(0).width.into());
+    let shown = page.text_rows(place.height(0)).min(page.text.len());
+    let scroll = |label: &str, to| {
+        Offer::new(label, Vec::new(), OfferAction::ExecuteInPane(UiCommand::Go(to)))
+    };
+    let more = match () {
+        () if offset + shown < page.text.len() => Some(scroll("↓ more", Movement::PageDown)),
+        () => (offset > 0).then(|| scroll("↑ more", Movement::PageUp)),
+    };
+    let remark: Vec<_> = more.iter().map(Offer::text).chain([standing(active)]).collect();
+    let title = format!("Challenge: {}", active.challenge().opening().title);
+    let mut area = framed(frame, place, cx.theme(), &title, &remark.join(", "));
+    offers::mark_in_title(frame, place.area, more, cx);
+    for row in page.rows.into_iter().rev() {
+        offers::render_row(frame, take_bottom(&mut area, 1), row, cx);
+    }
+    let text = take_top(&mut area, u16::try_from(shown).unwrap_or(u16::MAX));
+    draw_lines(frame, text, page.text.into_iter().skip(offset).collect());
+    let goal = take_top(&mut area, u16::try_from(page.goal.len()).unwrap_or(u16::MAX));
+    draw_lines(frame, goal, page.goal);
+    draw_lines(frame, area, page.moves);
+    let named =
+        active.challenge().moves().into_iter().filter(|line| active.possible.contains(line));
+    offers::mark(frame, area, named.map(|line| Offer::line(&line)), cx);
+}
+
+/// Returns the number of moves, and that of the author's solution.
+fn standing(active: &ActiveChallenge) -> String {
+    let moves = active.shown.as_ref().map_or(0, Attempt::moves);
+    let par = active.solution.moves();
+    match active.challenge().limit() {
+        _ if active.rescue.is_some() => "with the real rule".to_owned(),
+        _ if active.shows_solution() => format!("the solution, move {moves} of {par}"),
+        Some(limit) => format!("{moves} of {} used", counted(limit, "move")),
+        None => format!("{}, par {par}", counted(moves, "move")),
+    }
+}
+
+fn paragraphs(active: &ActiveChallenge, cx: &Context) -> Vec<(String, Style)> {
+    let theme = cx.theme();
+    let challenge = active.challenge();
+    if active.shows_solution() {
+        return vec![(format!("Solution: {}", challenge.explanation()), theme.text())];
+    }
+    if let Some(won) = active.win() {
+        let verdict =
+            format!("Solved in {}. {}", counted(won.moves(), "move"), challenge.conclusion());
+        return vec![
+            (verdict, theme.good().patch(theme.strong())),
+            (won.explanation(), theme.text()),
+        ];
+    }
+    let mut paragraphs = vec![(challenge.situation(), theme.text())];
+    let hints = (1..).zip(&challenge.hints()[..active.hints]);
+    paragraphs
+        .extend(hints.map(|(number, hint)| (format!("Hint {number}: {hint}"), theme.notable())));
+    paragraphs.extend(dead_end(active).map(|sentence| (sentence, theme.bad())));
+    paragraphs
+}
+
+/// Returns why no move is possible, although the challenge is not solved.
+pub(super) fn dead_end(active: &ActiveChallenge) -> Option<String> {
+    let reason = match &active.shown {
+        Ok(attempt) => match attempt.ending()? {
+            Ending::Solved => return None,
+            ending @ Ending::Violated => format!("{ending}. {}", attempt.explanation()),
+            ending => ending.to_string(),
+        },
+        Err(reason) => reason.clone(),
+    };
+    Some(format!("Not solved: {}. Undo, or start again.", reason.trim_end_matches('.')))
+}
+
+fn of_rescue(active: &ActiveChallenge, rescue: &Rescue, cx: &Context) -> Vec<(String, Style)> {
+    let theme = cx.theme();
+    let rule = active.challenge().removed_rule().map_or("", |removed| removed.statement());
+    let place = match (rescue.steps.len() as u64).saturating_sub(active.first_move()) {
+        0 => "before the first move".to_owned(),
+        number => format!("at move {number}"),
+    };
+    let sentence = format!(
+        "The same moves, with the rule that {rule}. It changes the run {place}. You can go on \
+         from there."
+    );
+    vec![
+        (sentence, theme.text()),
+        (format!("Rule off: {}", rescue.broken), theme.bad()),
+        (format!("Rule on: {}", rescue.real), theme.good()),
+    ]
+}
+
+/// Returns the parts of the goal, each ticked if it holds.
+fn goal(active: &ActiveChallenge, cx: &Context, columns: usize) -> Vec<Line<'static>> {
+    if active.rescue.is_some() {
+        return Vec::new();
+    }
+    let theme = cx.theme();
+    let parts = active.shown.as_ref().unwrap_or(&active.start).goal().map(|(words, holds)| {
+        let (mark, style) = if holds { ("✓", theme.good()) } else { ("□", theme.strong()) };
+        Span::styled(format!("{mark} {words}"), style)
+    });
+    labelled("Goal", parts.collect(), cx, columns)
+}
+
+/// Returns the allowed moves, while the user plays. A whole command appears only while it is possible.
+fn moves(active: &ActiveChallenge, cx: &Context, columns: usize) -> Vec<Line<'static>> {
+    if !active.shows_own_moves() || active.win().is_some() {
+        return Vec::new();
+    }
+    let moves = active.challenge().moves().into_iter().filter_map(|name| {
+        let words = match name.as_str() {
+            "deliver" => "deliver a message".to_owned(),
+            "drop" => "drop a message".to_owned(),
+            "dup" => "duplicate a message".to_owned(),
+            "wake" => "fire a timer".to_owned(),
+            _ if active.possible.contains(&name) => format!("click or type {name}"),
+            _ if active.is_possible(&name) => format!("{name} at a replica"),
+            _ => return None,
+        };
+        Some(Span::styled(words, cx.theme().text()))
+    });
+    labelled("Moves", moves.collect(), cx, columns)
+}
+
+/// Puts items into lines beside a label. Only an item that is longer than a line is broken.
+fn labelled(label: &str, items: Vec<Span>, cx: &Context, columns: usize) -> Vec<Line<'static>> {
+    let indent = LABEL_WIDTH;
+    let mut lines: Vec<Line> = Vec::new();
+    for item in items {
+        for piece in text::wrap(&item.content, columns.saturating_sub(indent)) {
+            let piece = Span::styled(piece, item.style);
+            match lines.last_mut() {
+                Some(line) if line.width() + GAP.len() + piece.width() <= columns => {
+                    line.extend([Span::raw(GAP), piece]);
+                }
+                last => {
+                    let label = if last.is_none() { label } else { "" };
+                    let label = text::cell(label, indent, cx.theme().heading());
+                    lines.push(Line::from(vec![label, piece]));
+                }
+            }
+        }
+    }
+    lines
+}
+
+/// Returns what the user can do besides single moves.
+fn own_offers(active: &ActiveChallenge, cx: &Context) -> Vec<Offer> {
+    use UiCommand::{Back, Lessons, NextPart, Play, Start, Step, StepAll, StepBack};
+    let onward = (NextPart, active.onward().label());
+    let again = (Start, "start again");
+    let rest = (StepAll, "deliver all");
+    let commands = if active.shows_own_moves() {
+        vec![onward, (StepBack, "undo"), again, rest]
+    } else if cx.has_next_step() {
+        vec![(Step, "next move"), (Play, if cx.playback.on { "stop" } else { "play" }), again]
+    } else if active.rescue.is_some() && !cx.view.in_flight.is_empty() {
+        vec![rest, onward, again]
+    } else {
+        vec![onward, again]
+    };
+    let has_keys = cx.key_route.holder == KeyHolder::Panes;
+    let offer = |(command, label): (UiCommand, &str)| {
+        let keyed = cx.offer(command, label);
+        let keys = if has_keys { keyed.keys } else { Vec::new() };
+        // The prompt knows these labels, so a click shows them as what to type.
+        let is_word = matches!(command, NextPart | StepBack | Start);
+        Offer::new(label, keys, if is_word { Offer::line(label).action } else { keyed.action })
+    };
+    let possible = commands.into_iter().filter(|(command, _)| !cx.challenge_excludes(*command));
+    let mut own: Vec<Offer> = possible.map(offer).collect();
+    if active.shows_own_moves() && active.win().is_some() {
+        let line = if cx.settings.is_in_browser { "share" } else { "token" };
+        own.push(Offer::typed("copy to hand in", [line.to_owned()]));
+    }
+    own.push(Offer { action: OfferAction::Execute(Lessons), ..offer((Back, "lessons")) });
+    own
+}
+
+/// The columns before the parts of the goal, and before the moves.
+const LABEL_WIDTH: usize = 7;
+
+/// The most rows of text while the user plays.
+const TEXT_ROWS: usize = 4;
+
+const GAP: &str = "   ";
