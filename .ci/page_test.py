@@ -197,7 +197,7 @@ class Lessons(Page):
         page.tap("lessons")
         row = page.place("A conflict, and")
         page.touch(row, {**row, "y": row["y"] - 20}, {**row, "y": row["y"] - 45})
-        page.see("► 4")
+        page.see("► ◆ Challenge")
         page.touch(row)
         page.see("► 2")
         page.tap("start")
@@ -206,6 +206,47 @@ class Lessons(Page):
         page.tap("continue")
         page.see("step 2 of 6, score 1 of 4")
         self.assertEqual(page.value("document.documentElement.scrollWidth"), PHONE[0])
+
+
+class Challenges(Page):
+    def click(self, text):
+        place = page.place(text)
+        page.drag(place, place)
+
+    def test_a_challenge_is_solved_by_clicks_and_its_link_proves_it(self):
+        page.open("#lesson=stale-read")
+        page.see("RULE OFF: free-reads")
+        for route in ["R0-0→R1", "R1-0→R0", "get x @R2", "R2-0→R0", "R0-3→R2"]:
+            self.click(route)
+            if "→" in route:
+                self.click("Enter deliver")
+        page.see("Solved in 5 moves.")
+        self.click("copy to hand in")
+        page.see("copied a link")
+        link = page.value("navigator.clipboard.readText()")
+        checked = subprocess.run([PROGRAM, "learn", "--check", link], capture_output=True, text=True)
+        self.assertEqual(checked.stdout, "run 1: solves stale-read in 5 moves\n")
+        self.click("H real rule")
+        page.see("adds a dependency on R0.0")
+        page.open("#lesson=stale-read")
+        self.click("Esc lessons")
+        page.see("Challenge: A stale read 5 moves")
+        page.open(link.removeprefix(page.address))
+        page.see("RULE OFF: free-reads")
+        page.enter("deliver kind=Commit")
+        page.see("stops at its first violation")
+
+    def test_a_teacher_hosts_a_challenge(self):
+        listed = page.site / "lessons.txt"
+        self.addCleanup(listed.write_bytes, listed.read_bytes())
+        listed.write_text("week 2.challenge\n")
+        text = (ROOT / "crates/core/assets/challenges/slow-path.challenge").read_text()
+        (page.site / "week 2.challenge").write_text(text.replace("# Force", "# <b>Find</b>"), newline="\r\n")
+        page.use(PHONE)
+        page.open("#lesson=week-2")
+        page.see("Challenge: <b>Find</b>")
+        page.tap("hint")
+        page.see("Hint 1:")
 
 
 class LinksAndFiles(Page):

@@ -10,6 +10,7 @@ mod backup;
 mod bench;
 // Creates a certificate authority, and issues certificates.
 mod certs;
+mod challenges;
 mod check;
 mod cluster_options;
 mod completions;
@@ -33,6 +34,7 @@ mod monitored_cluster;
 mod order;
 mod output;
 mod plain;
+mod plain_challenge;
 mod preferences;
 mod propose;
 mod replay;

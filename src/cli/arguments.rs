@@ -36,7 +36,9 @@ use crate::cli::arguments::bench::BenchArguments;
 use crate::cli::arguments::certs::CertsArguments;
 use crate::cli::arguments::class::ClassArguments;
 use crate::cli::arguments::first::FirstReplicas;
-use crate::cli::arguments::known::{KnownValues, SIZES, lessons, parse_cluster_size, scenarios};
+use crate::cli::arguments::known::{
+    KnownValues, SIZES, lessons_and_challenges, parse_cluster_size, scenarios,
+};
 use crate::cli::arguments::members::MembersArguments;
 use crate::cli::arguments::outputs::OutputArguments;
 use crate::cli::arguments::propose::ProposeArguments;
@@ -265,17 +267,17 @@ pub struct FilmArguments {
 /// The arguments of `learn`.
 #[derive(Clone, Debug, Args)]
 pub struct LearnArguments {
-    /// Number, name or file of the lesson; several with --export
-    #[arg(value_parser = KnownValues::new(PathBufValueParser::new(), lessons()), hide_possible_values = true, value_hint = ValueHint::AnyPath)]
+    /// Number, name or file of the lesson or challenge; several with --export
+    #[arg(value_parser = KnownValues::new(PathBufValueParser::new(), lessons_and_challenges()), hide_possible_values = true, value_hint = ValueHint::AnyPath)]
     pub lesson: Vec<PathBuf>,
     /// Write the lessons as web pages with an index [default: all lessons]
     #[arg(long, value_name = "html=FOLDER", value_parser = OsStringValueParser::new().try_map(outputs::parse_export), value_hint = ValueHint::Other, conflicts_with_all = ["list", "check"])]
     pub export: Option<outputs::ExportArgument>,
-    /// List the lessons, and exit
+    /// List the lessons and challenges, and exit
     #[arg(long, conflicts_with_all = ["lesson", "check"])]
     pub list: bool,
-    /// Play lessons without a screen, and verify their claims
-    #[arg(long, value_name = "LESSON", num_args = 1.., conflicts_with = "lesson", value_parser = KnownValues::new(PathBufValueParser::new(), lessons()), hide_possible_values = true)]
+    /// Verify lessons and challenges without a screen, or that a link or token solves a challenge
+    #[arg(long, value_name = "LESSON", num_args = 1.., conflicts_with = "lesson", value_parser = KnownValues::new(PathBufValueParser::new(), lessons_and_challenges()), hide_possible_values = true)]
     pub check: Vec<PathBuf>,
     /// The monitor's screen.
     #[command(flatten)]

@@ -59,12 +59,15 @@ impl FilmedMonitor {
 
     /// Executes a line at the prompt, and waits until the cluster has processed it.
     fn type_line(&mut self, line: &str) -> anyhow::Result<()> {
-        prompt_command::parse(line).map_err(anyhow::Error::msg)?;
         // The last command may have opened a window.
         self.app.overlay = None;
         self.update(ScreenEvent::Paste(line.to_owned()));
         self.press("Enter")?;
-        ensure!(self.app.prompt.error().is_none(), "the monitor refuses this command here");
+        // The prompt also knows words that are no commands, such as the names of challenges.
+        if self.app.prompt.error().is_some() {
+            prompt_command::parse(line).map_err(anyhow::Error::msg)?;
+            bail!("the monitor refuses this command here");
+        }
         self.app.mode = Mode::Normal;
         self.process_reports(Duration::from_millis(150));
         while !self.app.context.requests.is_idle() && !self.reports.is_closed() {

@@ -1,4 +1,4 @@
-//! `epaxos-tui learn`: opens, lists or checks lessons.
+//! `epaxos-tui learn`: opens, lists or checks lessons and challenges.
 
 use std::fmt::Write;
 use std::io::{self, IsTerminal};
@@ -9,12 +9,15 @@ use anyhow::{Context, anyhow};
 use crate::cli::arguments::LearnArguments;
 use crate::cli::arguments::outputs::ExportArgument;
 use crate::cli::arguments::screen::ScreenArguments;
+use crate::cli::challenges::{self, Judge};
 use crate::cli::error::UsageError;
 use crate::cli::files::write_folder;
 use crate::cli::monitor;
 use crate::cli::output::{print, warn_about};
 use crate::files::{FileKind, read_text};
 use crate::tools::lesson_site;
+use epaxos_core::challenge::attempt::Attempt;
+use epaxos_core::challenge::{CHALLENGES, Challenge};
 use epaxos_core::export::Format;
 use epaxos_core::lesson::{LESSONS, Lesson, find_lesson};
 use epaxos_core::observe::count::counted;
@@ -40,15 +43,22 @@ pub fn run(arguments: &LearnArguments) -> anyhow::Result<()> {
     {
         return list();
     }
-    let (lessons, chosen) = match arguments.lesson.first() {
-        None => (built_in()?, None),
-        Some(word) => match named_by(word) {
-            Some(index) => (built_in()?, Some(index)),
-            None if is_number(word) => return Err(unknown_lesson(word)),
-            None => (vec![(branch_name(word), read(word)?)], Some(0)),
-        },
-    };
-    open(lessons, chosen, &arguments.screen)
+    let screen = &arguments.screen;
+    let Some(word) = arguments.lesson.first() else { return open_built_in(None, screen) };
+    if let Some(index) = named_by(word) {
+        return open_built_in(Some(index), screen);
+    }
+    let text = text_of(word)?;
+    if Challenge::is_one(&text) {
+        return open_challenge(word, challenges::parse(word, &text)?, screen);
+    }
+    let lesson = parse(word, &text)?;
+    // Reports an unplayable lesson before the monitor takes over the terminal.
+    lesson.play().with_context(|| branch_name(word))?;
+    let config = lesson.config.clone();
+    monitor::look_at(screen, config, |app| {
+        app.with_lessons(vec![(branch_name(word), lesson)], Some(0))
+    })
 }
 
 /// Parses the built-in lessons. Returns each with its name.
@@ -66,27 +76,54 @@ fn branch_name(file: &Path) -> String {
     stem.chars().map(|c| if c.is_alphanumeric() { c } else { '-' }).collect()
 }
 
-fn open(
-    lessons: Vec<(String, Lesson)>,
-    chosen: Option<usize>,
+fn open_built_in(chosen: Option<usize>, screen: &ScreenArguments) -> anyhow::Result<()> {
+    let lessons = built_in()?;
+    let config = lessons[chosen.unwrap_or(0)].1.config.clone();
+    monitor::look_at(screen, config, |app| app.with_lessons(lessons, chosen).with_challenges())
+}
+
+fn open_challenge(
+    word: &Path,
+    challenge: Challenge,
     screen: &ScreenArguments,
 ) -> anyhow::Result<()> {
-    // Reports an unplayable lesson before the monitor takes over the terminal.
-    if let Some((name, lesson)) = chosen.and_then(|index| lessons.get(index)) {
-        lesson.play().with_context(|| name.clone())?;
-    }
-    let config = lessons[chosen.unwrap_or(0)].1.config.clone();
-    monitor::look_at(screen, config, |app| app.with_lessons(lessons, chosen))
+    let start = Attempt::new(challenge.clone());
+    start.and_then(|start| start.solution()).with_context(|| word.display().to_string())?;
+    let lessons = built_in()?;
+    monitor::look_at(screen, lessons[0].1.config.clone(), |app| {
+        let mut app = app.with_lessons(lessons, None);
+        if challenges::built_in(word).is_none() {
+            app.add_challenge(branch_name(word), challenge);
+        }
+        app.take_challenge(&branch_name(word));
+        app.settle();
+        app
+    })
 }
 
 /// Reads the lesson with this number, name or file.
 pub(super) fn read(word: &Path) -> anyhow::Result<Lesson> {
-    let text = match named_by(word) {
-        Some(index) => LESSONS[index].text.to_owned(),
-        None if is_number(word) => return Err(unknown_lesson(word)),
-        None => read_text(word, FileKind::Lesson)?,
-    };
-    let lesson = Lesson::parse(&text).with_context(|| word.display().to_string())?;
+    let text = text_of(word)?;
+    if Challenge::is_one(&text) {
+        let name = word.display();
+        return Err(
+            UsageError(format!("{name} is a challenge, which only a learner can play")).into()
+        );
+    }
+    parse(word, &text)
+}
+
+/// Returns the text of the lesson or the challenge with this number, name or file.
+fn text_of(word: &Path) -> anyhow::Result<String> {
+    match named_by(word).map(|index| LESSONS[index].text).or_else(|| challenges::built_in(word)) {
+        Some(text) => Ok(text.to_owned()),
+        None if is_number(word) => Err(unknown_lesson(word)),
+        None => Ok(read_text(word, FileKind::Lesson)?),
+    }
+}
+
+fn parse(word: &Path, text: &str) -> anyhow::Result<Lesson> {
+    let lesson = Lesson::parse(text).with_context(|| word.display().to_string())?;
     warn_about(word, &lesson.warnings);
     Ok(lesson.with_fitting_rules())
 }
@@ -116,20 +153,23 @@ fn list() -> anyhow::Result<()> {
         let (steps, questions) = (counted(steps, "step"), counted(questions, "question"));
         writeln!(lines, "{number:<2} {name:12} {title} ({steps}, {questions})")?;
         writeln!(lines, "   {:12} {}", "", lesson.about)?;
+        for source in CHALLENGES.iter().filter(|challenge| challenge.lesson == name) {
+            let (name, challenge) = (source.name, source.parse());
+            writeln!(lines, "   {:12} Challenge {name}: {}", "", challenge.opening().title)?;
+        }
     }
     Ok(print(&lines)?)
 }
 
-/// Checks each lesson and prints its result. Continues after a lesson that fails.
+/// Checks each lesson, challenge or run, and prints its result. Continues after one that fails.
 fn check(words: &[PathBuf]) -> anyhow::Result<()> {
     let mut failed = 0;
     // A failure to print must not hide the verdict.
     let mut printed = Ok(());
+    let mut judge = Judge::default();
     for word in words {
-        let name = word.display();
-        let result = read(word).and_then(|own| own.check().with_context(|| name.to_string()));
-        match result {
-            Ok(report) => printed = printed.and_then(|()| print(&format!("{name}: {report}\n"))),
+        match check_one(word, &mut judge) {
+            Ok(report) => printed = printed.and_then(|()| print(&format!("{report}\n"))),
             Err(error) if words.len() == 1 => return Err(error),
             Err(error) => {
                 failed += 1;
@@ -141,6 +181,22 @@ fn check(words: &[PathBuf]) -> anyhow::Result<()> {
     match failed {
         0 => Ok(printed?),
         failed => Err(anyhow!("{failed} of {} lessons failed", words.len())),
+    }
+}
+
+fn check_one(word: &Path, judge: &mut Judge) -> anyhow::Result<String> {
+    if let Some(run) = word.to_str().filter(|word| challenges::is_run(word)) {
+        return judge.check_run(None, run);
+    }
+    let text = text_of(word)?;
+    if challenges::is_run(&text) {
+        judge.check_run(Some(word), &text)
+    } else if Challenge::is_one(&text) {
+        judge.check_challenge(word, &text)
+    } else {
+        let name = word.display();
+        let report = parse(word, &text)?.check().with_context(|| name.to_string())?;
+        Ok(format!("{name}: {report}"))
     }
 }
 

@@ -19,6 +19,7 @@ use crate::cli::files::{OutputFiles, write_error};
 use crate::cli::host::Host;
 use crate::cli::interrupt::{Interrupt, Interrupted};
 use crate::cli::output::print;
+use crate::cli::plain_challenge;
 use crate::cli::preferences::Preferences;
 use crate::cli::rerun::rerun;
 use crate::cli::{plain, resources, terminal};
@@ -146,7 +147,9 @@ pub(super) fn look_at(
             config,
             MonitorSettings::new(options.theme.unwrap_or_default(), options.keys),
         ));
-        return plain::finished_run(&app);
+        return app
+            .challenge_start()
+            .map_or_else(|| plain::finished_run(&app), plain_challenge::play);
     }
     let interrupt = Interrupt::listen_and(tui::terminal::restore)?;
     // A person begins a recording or a lesson with keys.

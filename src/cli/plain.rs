@@ -5,6 +5,7 @@ use std::io::{self, Write};
 
 use tokio::sync::mpsc::{self, UnboundedReceiver, UnboundedSender};
 
+use crate::cli::challenges::rule_off;
 use crate::cli::output::print;
 use crate::tui::MonitorOptions;
 use epaxos_core::control::backlog::Backlog;
@@ -77,7 +78,7 @@ pub(super) async fn monitor(
     Ok(view)
 }
 
-fn is_quit(line: &str) -> bool {
+pub(super) fn is_quit(line: &str) -> bool {
     ["quit", "q", "exit"].iter().any(|word| line.trim().eq_ignore_ascii_case(word))
 }
 
@@ -116,7 +117,7 @@ fn describe(event: ClusterEvent, view: &mut View, checks: &mut Checks) -> Vec<St
     lines
 }
 
-fn steps(view: &View, first: u64) -> impl Iterator<Item = String> {
+pub(super) fn steps(view: &View, first: u64) -> impl Iterator<Item = String> {
     let entries = (first..view.log.len()).filter_map(|id| view.log.get(id));
     entries.map(|entry| format!("Step {}: {}", entry.id, sentence(view, entry)))
 }
@@ -132,10 +133,11 @@ pub(super) fn finished_run(app: &App) -> anyhow::Result<()> {
         return teach(lesson);
     }
     anyhow::ensure!(!app.context.settings.has_lessons, "name a lesson; learn --list lists them");
-    print_lines(steps(&app.context.view, 0))
+    let view = &app.context.view;
+    print_lines(rule_off(&view.config).into_iter().chain(steps(view, 0)))
 }
 
-fn print_lines(lines: impl IntoIterator<Item = String>) -> anyhow::Result<()> {
+pub(super) fn print_lines(lines: impl IntoIterator<Item = String>) -> anyhow::Result<()> {
     Ok(lines.into_iter().try_for_each(|line| print(&(spoken(&line) + "\n")))?)
 }
 

@@ -5,6 +5,7 @@ use std::path::Path;
 use anyhow::{Context, anyhow};
 
 use crate::cli::arguments::screen::ScreenArguments;
+use crate::cli::challenges::rule_off;
 use crate::cli::error::UsageError;
 use crate::cli::output::print;
 use crate::cli::preferences::Preferences;
@@ -55,6 +56,7 @@ fn name(file: &Path) -> String {
 /// Replays a recording in the simulator, and reports whether every step matches.
 pub fn check(file: &Path) -> anyhow::Result<()> {
     let OpenedRun { recorded, problems, .. } = read(file)?;
+    let removed = rule_off(recorded.run_tree.config());
     let len = recorded.run_tree.main().len();
     let reason = recorded.why.map(|reason| format!("; the recording ends there, since {reason}"));
     let matches = match (recorded.has_comparable_digests, len) {
@@ -63,7 +65,7 @@ pub fn check(file: &Path) -> anyhow::Result<()> {
         (false, _) => format!("replayed; {}", OpenedRun::NOT_COMPARED),
     };
     let verdict = format!("{} {matches}{}", counted(len, "step"), reason.unwrap_or_default());
-    let printed = print(&lines(problems.iter().chain([&verdict])));
+    let printed = print(&lines(removed.iter().chain(&problems).chain([&verdict])));
     check_complete(file, &problems)?;
     Ok(printed?)
 }

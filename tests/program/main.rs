@@ -3,6 +3,7 @@
 mod accidents;
 mod attach;
 mod backup;
+mod challenges;
 mod cli;
 mod client;
 mod completions;

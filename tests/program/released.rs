@@ -78,6 +78,11 @@ fn every_released_file_opens_whole() {
                 let verdict = run(&["replay", text().trim(), "--check"]);
                 assert_eq!(verdict, "23 steps match the recording\n");
             }
+            ("stale-read.token", _) => {
+                assert!(
+                    run(&["learn", "--check", path]).ends_with("solves stale-read in 5 moves\n")
+                );
+            }
             ("failure.run", _) => check_failure(path),
             (_, "gz" | "xz") => check_data(&file),
             // The cases above and `tests/library/released.rs` read these.

@@ -28,6 +28,13 @@ pub fn of(app: &App) -> Vec<(&'static str, Action)> {
         let pause = if cx.view.conditions.paused { "run" } else { "pause" };
         let time = [(pause, PauseOrRun), ("back", StepBack), ("step", Step)];
         [&[("type", OpenPrompt)], &time[..], &[("why", Why), ("lessons", Lessons)]].concat()
+    } else if let Some(onward) = app.challenge_onward() {
+        vec![
+            ("lessons", Lessons),
+            ("undo", StepBack),
+            ("again", UiCommand::Start),
+            (onward, NextPart),
+        ]
     } else if app.screens.panes.lesson.shown_lesson().is_none() {
         vec![("cluster", Now), ("start", NextPart)]
     } else {

@@ -29,6 +29,7 @@ use wasm_bindgen::prelude::wasm_bindgen;
 use crate::monitor::Monitor;
 use crate::progress::Progress;
 use crate::screen::Screen;
+use epaxos_core::challenge::Challenge;
 use epaxos_screens::context::Severity;
 use epaxos_screens::input::{KeyModifiers, MouseButton, MouseEvent, MouseEventKind};
 use epaxos_screens::keys::Keyboard;
@@ -127,8 +128,11 @@ impl Page {
         self.monitor.show_error(result);
     }
 
-    /// Lists a lesson after the built-in ones. Returns the error in it, if it has one.
+    /// Lists a lesson or a challenge after the built-in ones. Returns the error in it, if it has one.
     pub fn add_lesson(&mut self, name: &str, text: &str) -> Option<String> {
+        if Challenge::is_one(text) {
+            return opening::add_challenge(&mut self.monitor, name, text).err();
+        }
         opening::add_lesson(&mut self.monitor, name, text).err()
     }
 

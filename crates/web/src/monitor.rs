@@ -87,6 +87,9 @@ impl Monitor {
         let mut app = App::new(config, settings);
         app.update(ScreenEvent::Resize(before.context.area.width, before.context.area.height));
         app.prompt = before.prompt.clone();
+        for (name, challenge) in before.own_challenges() {
+            app.add_challenge(name.clone(), challenge.clone());
+        }
         (self.own, self.demo, self.search) = (Run::new(setup(app)), None, None);
         self.switches += 1;
     }

@@ -7,6 +7,7 @@ use clap::builder::{PossibleValue, TypedValueParser};
 use clap::{Arg, Command, Error};
 
 use crate::grade::suites::SUITES;
+use epaxos_core::challenge::CHALLENGES;
 use epaxos_core::lesson::LESSONS;
 use epaxos_protocol::quorum::CLUSTER_SIZES;
 
@@ -44,6 +45,11 @@ impl<P: TypedValueParser> TypedValueParser for KnownValues<P> {
 /// Returns the names of the lessons.
 pub fn lessons() -> impl Iterator<Item = &'static str> {
     LESSONS.iter().map(|lesson| lesson.name)
+}
+
+/// Returns the names of the lessons and of the challenges.
+pub fn lessons_and_challenges() -> impl Iterator<Item = &'static str> {
+    lessons().chain(CHALLENGES.iter().map(|challenge| challenge.name))
 }
 
 /// Returns the names of the suites and of the lessons.

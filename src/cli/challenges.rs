@@ -1,0 +1,101 @@
+//! Checks challenges, and the runs in which learners have solved them.
+
+use std::path::Path;
+
+use anyhow::{Context, anyhow, bail};
+
+use crate::cli::output::warn_about;
+use epaxos_core::ClusterConfig;
+use epaxos_core::challenge::attempt::Attempt;
+use epaxos_core::challenge::{CHALLENGES, Challenge};
+use epaxos_core::observe::count::counted;
+use epaxos_core::timeline::branch_format::is_token;
+use epaxos_core::timeline::link::Link;
+use epaxos_core::timeline::opened_run::OpenedRun;
+use epaxos_core::timeline::tree::{BranchId, RunTree};
+use epaxos_protocol::rules::removed::RemovedRule;
+
+/// Returns the text of the built-in challenge with a name.
+pub(super) fn built_in(word: &Path) -> Option<&'static str> {
+    CHALLENGES.iter().find(|source| word == source.name).map(|source| source.text)
+}
+
+/// Parses a challenge, and prints its warnings.
+pub(super) fn parse(word: &Path, text: &str) -> anyhow::Result<Challenge> {
+    let challenge = Challenge::parse(text).with_context(|| word.display().to_string())?;
+    warn_about(word, &challenge.opening().warnings);
+    Ok(challenge)
+}
+
+/// Returns a line that names the rule that a cluster lacks.
+pub(super) fn rule_off(config: &ClusterConfig) -> Option<String> {
+    RemovedRule::of(config.options.rules).map(|removed| format!("RULE OFF: {removed}"))
+}
+
+/// Whether a text is a link, a token or a recording.
+pub(super) fn is_run(text: &str) -> bool {
+    Link::is_one(text) || is_token(text) || text.starts_with('{')
+}
+
+/// Holds each run against the challenge that was named last. Before the first, any built-in one counts.
+#[derive(Default)]
+pub(super) struct Judge {
+    /// The name, and the start unless the challenge has an error.
+    named: Option<(String, Option<Attempt>)>,
+    /// The number of runs among the arguments so far.
+    runs: usize,
+}
+
+impl Judge {
+    /// Checks a challenge. Returns a line about it.
+    pub fn check_challenge(&mut self, word: &Path, text: &str) -> anyhow::Result<String> {
+        let (name, start) = self.named.insert((word.display().to_string(), None));
+        let challenge = parse(word, text)?;
+        let moves = counted(challenge.check().with_context(|| name.clone())?, "move");
+        *start = Some(Attempt::new(challenge)?);
+        Ok(format!("{name}: the solution wins in {moves}, and a cluster that just runs does not"))
+    }
+
+    /// Checks a run from a file, or else from an argument. Returns a line about it.
+    pub fn check_run(&mut self, file: Option<&Path>, text: &str) -> anyhow::Result<String> {
+        self.runs += 1;
+        let name =
+            file.map_or_else(|| format!("run {}", self.runs), |file| file.display().to_string());
+        let verdict = self.judge(text).with_context(|| name.clone())?;
+        Ok(format!("{name}: {verdict}"))
+    }
+
+    fn judge(&self, text: &str) -> anyhow::Result<String> {
+        let run = OpenedRun::read("the run", text.as_bytes()).map_err(anyhow::Error::msg)?;
+        if let Some(problem) = run.problems.first() {
+            bail!("the run is damaged: {problem}");
+        }
+        let run_tree = &run.recorded.run_tree;
+        let mut failure =
+            anyhow!("the run lacks the start of a built-in challenge; name yours first");
+        for (name, start) in self.candidates(run_tree)? {
+            match start.verify(run_tree) {
+                Ok(moves) => return Ok(format!("solves {name} in {}", counted(moves, "move"))),
+                Err(reason) => failure = anyhow!("{name} is not solved: {reason}"),
+            }
+        }
+        Err(failure)
+    }
+
+    /// Returns the challenges that a run may solve, each with its name. The longest start comes last.
+    fn candidates(&self, run_tree: &RunTree) -> anyhow::Result<Vec<(String, Attempt)>> {
+        if let Some((name, start)) = &self.named {
+            let start = start.clone().with_context(|| format!("{name} has an error"))?;
+            return Ok(vec![(name.clone(), start)]);
+        }
+        let mut candidates = Vec::new();
+        for source in CHALLENGES {
+            let start = Attempt::new(source.parse())?;
+            if start.is_start_of(run_tree, BranchId::MAIN) {
+                candidates.push((source.name.to_owned(), start));
+            }
+        }
+        candidates.sort_by_key(|(_, start)| start.view().log.len());
+        Ok(candidates)
+    }
+}
