@@ -15,9 +15,10 @@ use epaxos_core::timeline::opened_run::OpenedRun;
 use epaxos_core::timeline::tree::{BranchId, RunTree};
 use epaxos_protocol::rules::removed::RemovedRule;
 
-/// Returns the text of the built-in challenge with a name.
+/// Returns the text of the built-in challenge with a name, unless a user's file has that name.
 pub(super) fn built_in(word: &Path) -> Option<&'static str> {
-    CHALLENGES.iter().find(|source| word == source.name).map(|source| source.text)
+    let source = CHALLENGES.iter().find(|source| word == source.name)?;
+    (!word.is_file()).then_some(source.text)
 }
 
 /// Parses a challenge, and prints its warnings.

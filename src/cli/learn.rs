@@ -154,8 +154,9 @@ fn list() -> anyhow::Result<()> {
         writeln!(lines, "{number:<2} {name:12} {title} ({steps}, {questions})")?;
         writeln!(lines, "   {:12} {}", "", lesson.about)?;
         for source in CHALLENGES.iter().filter(|challenge| challenge.lesson == name) {
-            let (name, challenge) = (source.name, source.parse());
-            writeln!(lines, "   {:12} Challenge {name}: {}", "", challenge.opening().title)?;
+            let challenge = source.parse();
+            let title = &challenge.opening().title;
+            writeln!(lines, "   {:12} Challenge {}: {title}", "", source.name)?;
         }
     }
     Ok(print(&lines)?)

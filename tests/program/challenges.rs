@@ -25,6 +25,8 @@ fn a_challenge_is_listed_and_checked_and_is_no_lesson() {
             .and(contains("1: 7 steps"))
             .and(contains("slow-path: the solution wins")),
     );
+    fs::write(folder.join("both-fast"), "# Mine\n## One\nText.").unwrap();
+    run(folder, "learn --check both-fast").success().stdout(contains("both-fast: 1 step"));
     for arguments in ["learn --check wrong", "learn wrong"] {
         run(folder, arguments).code(1).stderr(contains("get x @R1 is not allowed here"));
     }

@@ -145,7 +145,8 @@ fn check_data(archive: &Path) {
 #[test]
 fn a_key_file_may_use_the_key_of_a_later_command() {
     let folder = TempDir::new().unwrap();
-    fs::write(folder.path().join("keys"), "normal K previous-decision\n").unwrap();
+    fs::write(folder.path().join("keys"), "normal K previous-decision\nnormal H next-fork\n")
+        .unwrap();
     let keys = output(folder.path(), &["--keys", "keys", "--print-keys"]);
     let words = |command: &str| {
         let line = keys.lines().find(|line| line.contains(command)).unwrap();
@@ -153,4 +154,5 @@ fn a_key_file_may_use_the_key_of_a_later_command() {
     };
     assert_eq!(words(" previous-action "), "normal K previous-action");
     assert!(!words(" explain-pane ").contains('K'));
+    assert_eq!(words(" next-fork "), "normal H next-fork");
 }

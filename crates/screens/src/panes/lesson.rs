@@ -297,6 +297,16 @@ impl LessonPane {
         self.go(Movement::Bottom, 1);
     }
 
+    /// Returns the number of rows that show the text that scrolls.
+    fn scrolling_rows(&self, place: Placement, cx: &Context) -> usize {
+        let Some(lessons) = &self.lessons else { return 1 };
+        let columns = place.rows(0).width.into();
+        match self.shown_challenge(cx) {
+            Some(active) => ChallengePage::of(active, cx, columns).text_rows(place.height(0)),
+            None => page::of(lessons, cx, columns).scrolling_rows(place.height(0)),
+        }
+    }
+
     /// Moves in the list, or scrolls the text of the lesson.
     fn go(&mut self, to: Movement, page: usize) {
         let Some(lessons) = &mut self.lessons else { return };
@@ -344,18 +354,11 @@ impl Pane for LessonPane {
     }
 
     fn handle(&mut self, command: UiCommand, place: Placement, cx: &mut Context) -> Handled {
-        let active = self.shown_challenge(cx);
-        let page = active.map(|active| ChallengePage::of(active, cx, place.rows(0).width.into()));
-        let text_rows = page.map(|page| page.text_rows(place.height(0)));
+        let is_challenge = self.shown_challenge(cx).is_some();
         match command {
-            UiCommand::Go(to) if text_rows.is_some() => self.go(to, text_rows.unwrap_or(1)),
-            UiCommand::NextPart if text_rows.is_some() => self.continue_challenge(cx),
-            UiCommand::Open if text_rows.is_some() => {}
-            UiCommand::Go(to) => {
-                let area = place.rows(0);
-                let page = self.lessons.as_ref().map(|it| page::of(it, cx, area.width.into()));
-                self.go(to, page.map_or(1, |page| page.scrolling_rows(area.height.into())));
-            }
+            UiCommand::NextPart if is_challenge => self.continue_challenge(cx),
+            UiCommand::Open if is_challenge => {}
+            UiCommand::Go(to) => self.go(to, self.scrolling_rows(place, cx)),
             UiCommand::Lesson => self.return_to_lesson(cx),
             UiCommand::Lessons => self.list_lessons(cx),
             UiCommand::Answer(choice) => self.answer_question(usize::from(choice), cx),

@@ -76,6 +76,8 @@ fn the_stage_names_the_value_in_a_message_and_a_second_click_delivers_it() {
     assert_shows(&user, "0 moves, par 4");
     user.click(column, row);
     assert_shows(&user, "1 move, par 4");
+    // These messages have no dependencies, and their columns must fit all the same.
+    assert_shows(&open("keep-the-write", LARGE), "inst seq deps ");
     let mut user = open("lose-the-write", SMALL);
     enter(&mut user, "wake R2");
     assert_shows(&user, "more ─┘");
