@@ -345,7 +345,7 @@ mod tests {
         assert_eq!(offered("theme c"), ["contrast"]);
         assert_eq!(offered("screen s"), ["space-time", "store"]);
         assert_eq!(offered("lea"), ["learn"]);
-        assert_eq!(offered("learn cy"), ["cycle"]);
+        assert_eq!(offered("learn cy"), ["cycle", "cycle-of-three"]);
         assert_eq!(offered("nonsense "), Vec::<String>::new());
     }
 
