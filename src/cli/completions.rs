@@ -9,7 +9,7 @@ use clap::{Command, CommandFactory, ValueHint};
 use clap_complete::Shell;
 
 use crate::cli::arguments::Arguments;
-use crate::cli::arguments::known::{EXPORTS, lessons};
+use crate::cli::arguments::known::{EXPORTS, lessons_and_challenges, scenarios};
 
 /// Returns the completion script for a shell.
 pub fn script(shell: Shell) -> String {
@@ -67,14 +67,17 @@ _epaxos_tui_values() {
 /// Corrects the Zsh script: completes FILE in `--export=FORMAT=FILE`, and offers files where a
 /// lesson is expected.
 fn zsh(script: &str) -> String {
-    let (exports, lessons) = (EXPORTS.join(" "), lessons().collect::<Vec<_>>().join(" "));
+    let exports = EXPORTS.join(" ");
     let export =
         format!("{{if compset -P \"*=\"; then _files; else compadd -S \"\" -- {exports}; fi}}");
-    let lesson = format!("{{compadd -- {lessons}; _files}}");
     // With two colons, Zsh takes every word after the first lesson for a lesson, even an option.
     let script =
         script.replace("'*::lesson ", "'*:lesson ").replace("'*::scenario ", "'*:scenario ");
-    script.replace(&format!("({exports})"), &export).replace(&format!("({lessons})"), &lesson)
+    let lists: [Vec<_>; 2] = [lessons_and_challenges().collect(), scenarios().collect()];
+    lists.iter().fold(script.replace(&format!("({exports})"), &export), |script, names| {
+        let names = names.join(" ");
+        script.replace(&format!("({names})"), &format!("{{compadd -- {names}; _files}}"))
+    })
 }
 
 /// Corrects the Fish script: adds the fixed choices of positional arguments, and completes FILE in

@@ -38,8 +38,15 @@ const OFFERED: [(&str, &[&str]); 19] = [
 ];
 
 /// Command lines after which the shell must offer files.
-const FILES: [&str; 6] =
-    ["--trace ", "run ", "run x --config ", "check --json ", "--export dot=", "learn zz-"];
+const FILES: [&str; 7] = [
+    "--trace ",
+    "run ",
+    "run x --config ",
+    "check --json ",
+    "--export dot=",
+    "learn zz-",
+    "grade zz-",
+];
 
 /// Creates a folder with a file and the completion script of a shell.
 fn folder(shell: &str) -> TempDir {

@@ -43,7 +43,7 @@ impl<P: TypedValueParser> TypedValueParser for KnownValues<P> {
 }
 
 /// Returns the names of the lessons.
-pub fn lessons() -> impl Iterator<Item = &'static str> {
+fn lessons() -> impl Iterator<Item = &'static str> {
     LESSONS.iter().map(|lesson| lesson.name)
 }
 
