@@ -233,7 +233,7 @@ class Challenges(Page):
         page.see("Challenge: A stale read 5 moves")
         page.open(link.removeprefix(page.address))
         page.see("RULE OFF: free-reads")
-        page.enter("deliver kind=Commit")
+        page.enter(":deliver kind=Commit")
         page.see("stops at its first violation")
 
     def test_a_teacher_hosts_a_challenge(self):

@@ -228,6 +228,7 @@ impl Screens {
         let needs = LessonNeeds {
             panes: lesson.side_panes(cx),
             height,
+            spare_rows: lesson.spare_rows(),
             is_challenge: self.shows_challenge(cx),
             has_recovery: self.shown == Screen::Lesson
                 && cx.selection.instance.is_some_and(is_recovered),

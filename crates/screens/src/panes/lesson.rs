@@ -142,6 +142,12 @@ impl LessonPane {
         u16::try_from(rows + 2).unwrap_or(u16::MAX)
     }
 
+    /// Returns how many of the needed rows only show text above the question. After an answer, none does.
+    pub(crate) fn spare_rows(&self) -> u16 {
+        let question = self.shown_lesson().and_then(ActiveLesson::question);
+        if matches!(question, Some((_, Some(_)))) { 0 } else { 4 }
+    }
+
     /// Whether the pane shows the lesson, and the displayed position is that of its current step.
     fn is_in_lesson(&self, cx: &Context) -> bool {
         self.shown_lesson().is_some() && cx.timeline.is_in_lesson()

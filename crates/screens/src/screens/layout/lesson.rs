@@ -17,6 +17,8 @@ pub struct LessonNeeds<'a> {
     pub panes: &'a [SidePane],
     /// Returns the height that its question needs at a width.
     pub height: &'a dyn Fn(u16) -> u16,
+    /// How many rows of that height may scroll away for a table.
+    pub spare_rows: u16,
     /// Whether it is a challenge, whose whole text needs that height.
     pub is_challenge: bool,
     /// Whether a replica has joined a recovery of the selected instance.
@@ -25,8 +27,13 @@ pub struct LessonNeeds<'a> {
 
 impl LessonNeeds<'_> {
     /// The needs if no lesson is displayed.
-    pub const NONE: Self =
-        Self { panes: &[], height: &|_| 0, is_challenge: false, has_recovery: false };
+    pub const NONE: Self = Self {
+        panes: &[],
+        height: &|_| 0,
+        spare_rows: 0,
+        is_challenge: false,
+        has_recovery: false,
+    };
 }
 
 /// The panes beside a lesson, in the order of the focus and from top to bottom.
@@ -52,9 +59,6 @@ const TEXT_WIDTH_MIN: u16 = 36;
 
 /// The least height at which a pane shows anything useful.
 const PANE_HEIGHT_MIN: u16 = 4;
-
-/// The rows of text above a question that scroll away for a table.
-const TEXT_YIELD: u16 = 4;
 
 /// The width at which the held messages beside the stage show their dependencies.
 const HELD_WIDTH: u16 = 46;
@@ -250,7 +254,7 @@ fn compact(
         area.height
     } else {
         area.height.saturating_sub((lesson.height)(area.width))
-            + if is_table { TEXT_YIELD } else { 0 }
+            + if is_table { lesson.spare_rows } else { 0 }
     };
     let height = wanted.min(area.height / 2).min(room);
     if height < PANE_HEIGHT_MIN {
