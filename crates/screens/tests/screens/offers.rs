@@ -185,15 +185,27 @@ fn is_as_labelled(offer: &Offer, before: &User, after: &User) -> bool {
 
 #[test]
 fn a_click_and_the_named_keys_do_what_the_label_says() {
+    let tried = try_offers(false);
+    assert!(tried > 300, "{tried}");
+}
+
+#[test]
+fn at_the_prompt_a_click_and_the_named_keys_do_what_the_label_says() {
+    let tried = try_offers(true);
+    assert!(tried > 200, "{tried}");
+}
+
+/// Checks the offers of many screens. Returns how many different ones there are.
+fn try_offers(is_at_prompt: bool) -> usize {
     let (mut seen, mut wrong) = (BTreeSet::new(), Vec::new());
-    let ways = || (0..WAYS.len() + LESSON_WAYS.len()).flat_map(|way| [(way, false), (way, true)]);
-    for (seed, (way, is_at_prompt)) in seeds(4).flat_map(|seed| ways().map(move |it| (seed, it))) {
+    let ways = || 0..WAYS.len() + LESSON_WAYS.len();
+    for (seed, way) in seeds(4).flat_map(|seed| ways().map(move |it| (seed, it))) {
         let before = screen(seed, way, is_at_prompt);
         for offer in offers(&before.app) {
             let is_tab = offer.area.y == 1;
             let place = (!is_tab)
                 .then(|| (before.focused(), offer.area.y + 2 >= before.app.context.area.height));
-            if !seen.insert(format!("{} {:?} {place:?} {is_at_prompt}", offer.label, offer.keys)) {
+            if !seen.insert(format!("{} {:?} {place:?}", offer.label, offer.keys)) {
                 continue;
             }
             let shown = before.rows_in(offer.area).concat();
@@ -218,7 +230,7 @@ fn a_click_and_the_named_keys_do_what_the_label_says() {
         }
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
-    assert!(seen.len() > 300, "{}", seen.len());
+    seen.len()
 }
 
 /// Clicks the last offer with a label.
