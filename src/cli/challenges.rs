@@ -9,8 +9,6 @@ use epaxos_core::ClusterConfig;
 use epaxos_core::challenge::attempt::Attempt;
 use epaxos_core::challenge::{CHALLENGES, Challenge};
 use epaxos_core::observe::count::counted;
-use epaxos_core::timeline::branch_format::is_token;
-use epaxos_core::timeline::link::Link;
 use epaxos_core::timeline::opened_run::OpenedRun;
 use epaxos_core::timeline::tree::{BranchId, RunTree};
 use epaxos_protocol::rules::removed::RemovedRule;
@@ -31,11 +29,6 @@ pub(super) fn parse(word: &Path, text: &str) -> anyhow::Result<Challenge> {
 /// Returns a line that names the rule that a cluster lacks.
 pub(super) fn rule_off(config: &ClusterConfig) -> Option<String> {
     RemovedRule::of(config.options.rules).map(|removed| format!("RULE OFF: {removed}"))
-}
-
-/// Whether a text is a link, a token or a recording.
-pub(super) fn is_run(text: &str) -> bool {
-    Link::is_one(text) || is_token(text) || text.starts_with('{')
 }
 
 /// Holds each run against the challenge that was named last. Before the first, any built-in one counts.

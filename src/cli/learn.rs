@@ -21,6 +21,7 @@ use epaxos_core::challenge::{CHALLENGES, Challenge};
 use epaxos_core::export::Format;
 use epaxos_core::lesson::{LESSONS, Lesson, find_lesson};
 use epaxos_core::observe::count::counted;
+use epaxos_core::timeline::opened_run::OpenedRun;
 
 /// Opens the monitor on a lesson, or lists lessons, or checks them without a screen.
 pub fn run(arguments: &LearnArguments) -> anyhow::Result<()> {
@@ -186,11 +187,11 @@ fn check(words: &[PathBuf]) -> anyhow::Result<()> {
 }
 
 fn check_one(word: &Path, judge: &mut Judge) -> anyhow::Result<String> {
-    if let Some(run) = word.to_str().filter(|word| challenges::is_run(word)) {
+    if let Some(run) = word.to_str().filter(|word| OpenedRun::is_one(word)) {
         return judge.check_run(None, run);
     }
     let text = text_of(word)?;
-    if challenges::is_run(&text) {
+    if OpenedRun::is_one(&text) {
         judge.check_run(Some(word), &text)
     } else if Challenge::is_one(&text) {
         judge.check_challenge(word, &text)

@@ -1,7 +1,6 @@
 //! Drawing helpers that all panes and windows use.
 
 pub mod answer;
-pub(crate) mod ballots;
 pub mod dependencies;
 pub mod instance;
 pub(crate) mod legend;

@@ -12,7 +12,6 @@ use ratatui::layout::{Position, Rect};
 use crate::command::UiCommand;
 use crate::context::selection::Selection;
 use crate::context::{Context, Navigation, Ticked};
-use crate::draw::ballots::joined_ballots;
 use crate::keys::table::{ANSWER, GLOBAL, TEXT};
 use crate::keys::{KeyBindings, KeyContext};
 use crate::pane::{Handled, Pane};
@@ -45,6 +44,7 @@ use crate::panes::{replicas, space_time, trace};
 use crate::screens::layout::lesson::LessonNeeds;
 use crate::screens::layout::{Layout, LayoutRequest, PaneId, Screen};
 use epaxos_core::explain::answer::ClauseLink;
+use epaxos_core::explain::joined_ballots;
 use epaxos_core::export::space_time::DiagramPart;
 use epaxos_core::lesson::Lesson;
 

@@ -5,7 +5,6 @@ use epaxos_core::challenge::Challenge;
 use epaxos_core::lesson::{LESSONS, Lesson};
 use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::script::load::LoadWord;
-use epaxos_core::timeline::branch_format::is_token;
 use epaxos_core::timeline::link::Link;
 use epaxos_core::timeline::opened_run::OpenedRun;
 use epaxos_protocol::command::shown;
@@ -55,7 +54,7 @@ fn open_lesson(monitor: &mut Monitor, word: &str) -> Result<(), String> {
 
 /// Opens a recording, a token, a link, a lesson or a challenge. The content tells which one a file is.
 pub fn open_file(monitor: &mut Monitor, file: &str, text: &str) -> Result<(), String> {
-    if text.starts_with('{') || is_token(text) || Link::is_one(text) {
+    if OpenedRun::is_one(text) {
         let name = shown::name(file);
         monitor.open_run(&name, OpenedRun::read(&name, text.as_bytes())?);
     } else if Challenge::is_one(text) {

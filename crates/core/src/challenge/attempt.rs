@@ -6,14 +6,14 @@ use crate::challenge::Challenge;
 use crate::challenge::moves::{AllowedMove, makes_moves};
 use crate::challenge::parse::MOVES_MAX;
 use crate::control::cluster::Cluster;
-use crate::explain::{explain, is_known, sentence};
+use crate::explain::sentence;
 use crate::lesson::LessonError;
 use crate::observe::count::counted;
 use crate::observe::network::NetworkConditions;
 use crate::observe::replay_step::ReplayStep;
 use crate::observe::view::View;
 use crate::script::grammar::ScriptCommand;
-use crate::script::session::Session;
+use crate::script::session::{self, Session};
 use crate::sim::cluster::SimulatedCluster;
 use crate::timeline::tree::{BranchId, RunTree};
 use epaxos_protocol::id::ReplicaId;
@@ -111,8 +111,7 @@ impl Attempt {
 
     /// Returns how the attempt has ended. None while a move is possible.
     pub fn ending(&self) -> Option<Ending> {
-        let has_move = || self.allowed.iter().any(|kind| !kind.commands(self.view()).is_empty());
-        self.stop().or_else(|| (!has_move()).then_some(Ending::NoMove))
+        self.stop().or_else(|| self.possible_moves().is_empty().then_some(Ending::NoMove))
     }
 
     /// Returns why no step may follow.
@@ -231,11 +230,8 @@ impl Attempt {
             });
             return sentences.collect::<Vec<_>>().join(" ");
         }
-        match &self.challenge.why {
-            Some(question) if question.instances().into_iter().all(|id| is_known(view, id)) => {
-                let answer = explain(view, question);
-                format!("{} {}", answer.question, answer.paragraph())
-            }
+        match self.challenge.why.as_ref().map(|question| session::why(view, question)) {
+            Some(Ok(lines)) => lines.join(" "),
             _ => view.log.iter().next_back().map(|last| sentence(view, last)).unwrap_or_default(),
         }
     }

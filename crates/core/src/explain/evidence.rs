@@ -77,6 +77,11 @@ impl<'a> Evidence<'a> {
         Self(view, view.epoch_number())
     }
 
+    /// Returns the evidence about the latest epoch in which a replica knows an instance.
+    pub(super) fn of_instance(view: &'a View, id: InstanceId) -> Self {
+        Self(view, view.epoch_of(id).unwrap_or(view.epoch_number()))
+    }
+
     /// Returns the evidence about the epoch of an entry's message.
     pub(super) fn of_entry(view: &'a View, entry: &Entry) -> Self {
         entry.step.input.message().map_or_else(|| Self::of(view), |it| Self(view, it.epoch))

@@ -53,7 +53,7 @@ use crate::explain::phrase::names;
 use crate::explain::question::{About, Question};
 use crate::observe::view::View;
 use epaxos_protocol::attributes::Attributes;
-use epaxos_protocol::id::InstanceId;
+use epaxos_protocol::id::{Ballot, InstanceId};
 
 pub use crate::explain::open::waits_for;
 pub use crate::explain::sentence::sentence;
@@ -149,4 +149,12 @@ pub fn is_known(view: &View, instance: InstanceId) -> bool {
 /// Returns the first proposal of an instance's command leader, if the event log still shows it.
 pub fn proposal(view: &View, instance: InstanceId) -> Option<&Attributes> {
     Evidence::of(view).proposal(instance).map(|proposed| proposed.fact)
+}
+
+/// Returns for each replica the ballot of the last recovery of an instance that it has joined. A promise
+/// changes no phase, so only the event log has it.
+pub fn joined_ballots(view: &View, instance: InstanceId) -> Vec<Option<Ballot>> {
+    let evidence = Evidence::of_instance(view, instance);
+    let joined = |at| evidence.ballot(at, instance).map(|(ballot, _)| ballot);
+    view.ids().map(|at| joined(at).filter(|ballot| !ballot.is_initial())).collect()
 }

@@ -536,7 +536,7 @@ fn was_received(view: &View, request: &RequestId) -> bool {
 const SEARCHED_STEPS: usize = 10_000;
 
 /// Formats a question and its answer.
-fn why(view: &View, question: &Question) -> ScriptResult {
+pub(crate) fn why(view: &View, question: &Question) -> ScriptResult {
     if let Some(id) = question.instances().into_iter().find(|id| !is_known(view, *id)) {
         return Err(format!("no replica knows {id}"));
     }

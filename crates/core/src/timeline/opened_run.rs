@@ -20,6 +20,11 @@ impl OpenedRun {
     /// What a user must know about a recording without comparable digests.
     pub const NOT_COMPARED: &str = "the digests of the first release cannot be compared";
 
+    /// Whether a text starts like a recording, a token or a link.
+    pub fn is_one(text: &str) -> bool {
+        text.starts_with('{') || is_token(text) || Link::is_one(text)
+    }
+
     /// Reads a recording, a token or a link. `name` stands in the error about something else.
     pub fn read(name: &str, bytes: &[u8]) -> Result<Self, String> {
         match std::str::from_utf8(bytes) {

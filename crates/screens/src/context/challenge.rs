@@ -95,7 +95,7 @@ impl ActiveChallenge {
 
     /// Whether the screen shows the author's solution.
     pub fn shows_solution(&self) -> bool {
-        self.rescue.is_none() && self.judged.is_some_and(|(of, _)| Some(of) == self.solution_branch)
+        self.judged.is_some_and(|(of, _)| Some(of) == self.solution_branch)
     }
 
     /// Whether the screen shows the user's own moves.

@@ -12,6 +12,7 @@ use crate::context::key_route::KeyHolder;
 use crate::draw::{draw_lines, framed, offers};
 use crate::offer::{Offer, OfferAction};
 use crate::pane::Placement;
+use crate::panes::lesson::page::wrapped;
 use crate::text;
 use epaxos_core::challenge::attempt::{Attempt, Ending};
 use epaxos_core::challenge::real_rule::Rescue;
@@ -28,9 +29,6 @@ pub(super) struct ChallengePage {
 
 impl ChallengePage {
     pub fn of(active: &ActiveChallenge, cx: &Context, columns: usize) -> Self {
-        let wrapped = |(words, style): (String, Style)| {
-            text::wrap(&words, columns).into_iter().map(move |line| Line::styled(line, style))
-        };
         let paragraphs = match &active.rescue {
             Some(rescue) => of_rescue(active, rescue, cx),
             None => paragraphs(active, cx),
@@ -43,7 +41,8 @@ impl ChallengePage {
                 _ => rows.push(vec![offer]),
             }
         }
-        let text = paragraphs.into_iter().flat_map(wrapped).collect();
+        let text =
+            paragraphs.iter().flat_map(|(words, style)| wrapped(words, columns, *style)).collect();
         Self { text, goal: goal(active, cx, columns), moves: moves(active, cx, columns), rows }
     }
 
@@ -198,10 +197,9 @@ fn moves(active: &ActiveChallenge, cx: &Context, columns: usize) -> Vec<Line<'st
 
 /// Puts items into lines beside a label. Only an item that is longer than a line is broken.
 fn labelled(label: &str, items: Vec<Span>, cx: &Context, columns: usize) -> Vec<Line<'static>> {
-    let indent = LABEL_WIDTH;
     let mut lines: Vec<Line> = Vec::new();
     for item in items {
-        for piece in text::wrap(&item.content, columns.saturating_sub(indent)) {
+        for piece in text::wrap(&item.content, columns.saturating_sub(LABEL_WIDTH)) {
             let piece = Span::styled(piece, item.style);
             match lines.last_mut() {
                 Some(line) if line.width() + GAP.len() + piece.width() <= columns => {
@@ -209,7 +207,7 @@ fn labelled(label: &str, items: Vec<Span>, cx: &Context, columns: usize) -> Vec<
                 }
                 last => {
                     let label = if last.is_none() { label } else { "" };
-                    let label = text::cell(label, indent, cx.theme().heading());
+                    let label = text::cell(label, LABEL_WIDTH, cx.theme().heading());
                     lines.push(Line::from(vec![label, piece]));
                 }
             }

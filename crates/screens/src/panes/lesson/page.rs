@@ -167,7 +167,11 @@ pub(super) fn of(lessons: &Lessons, cx: &Context, columns: usize) -> Page {
 }
 
 /// Breaks a text into lines of one style.
-fn wrapped(words: &str, columns: usize, style: Style) -> impl Iterator<Item = Line<'static>> {
+pub(super) fn wrapped(
+    words: &str,
+    columns: usize,
+    style: Style,
+) -> impl Iterator<Item = Line<'static>> {
     text::wrap(words, columns).into_iter().map(move |line| Line::styled(line, style))
 }
 
