@@ -100,6 +100,14 @@ fn a_released_link_opens_at_its_step() {
     assert_eq!(run.at, 23);
 }
 
+#[test]
+fn a_short_link_opens_at_its_step() {
+    let run = OpenedRun::read("the link", read("next/stale-read.link").as_bytes()).unwrap();
+    assert_eq!(run.problems, [""; 0]);
+    assert_eq!(run.recorded.run_tree.main().len(), 6);
+    assert_eq!(run.at, 6);
+}
+
 /// `.ci/page_test.py` continues this lesson in a browser.
 #[test]
 fn the_progress_that_a_browser_has_stored_is_read_whole() {

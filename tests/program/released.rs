@@ -78,7 +78,7 @@ fn every_released_file_opens_whole() {
                 let verdict = run(&["replay", text().trim(), "--check"]);
                 assert_eq!(verdict, "23 steps match the recording\n");
             }
-            ("stale-read.token", _) => {
+            ("stale-read.token" | "stale-read.link", _) => {
                 assert!(
                     run(&["learn", "--check", path]).ends_with("solves stale-read in 5 moves\n")
                 );

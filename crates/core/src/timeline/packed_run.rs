@@ -38,24 +38,42 @@ pub(super) fn pack(recording: &str) -> String {
     URL_SAFE_NO_PAD.encode(miniz_oxide::deflate::compress_to_vec(recording.as_bytes(), COMPRESSION))
 }
 
-pub(super) fn unpack(word: &str, mut limits: RunLimits) -> Result<String, Refusal> {
-    let packed = URL_SAFE_NO_PAD.decode(word).map_err(|_| Refusal::Damaged)?;
-    let text = miniz_oxide::inflate::decompress_to_vec_with_limit(&packed, limits.bytes).map_err(
-        |error| if error.status == HasMoreOutput { Refusal::TooLarge } else { Refusal::Damaged },
-    )?;
-    // A recording begins with an object. The limits of a token within a token would follow a length that
-    // nobody has passed.
-    let is_recording = |text: &String| text.trim_start().starts_with('{');
-    let text = String::from_utf8(text).ok().filter(is_recording).ok_or(Refusal::Damaged)?;
-    // The first and the last line are no steps.
-    if text.lines().count() as u64 > limits.steps + 2 {
-        return Err(Refusal::TooLarge);
-    }
-    let recorded = Recorded::read_within(text.as_bytes(), &mut limits.allowance);
-    if limits.allowance.is_exceeded || recorded.is_ok_and(|it| !is_cheap(&it.run_tree)) {
-        return Err(Refusal::TooLarge);
-    }
+pub(super) fn unpack(word: &str, limits: RunLimits) -> Result<String, Refusal> {
+    let text = inflate(word, limits.bytes)?;
+    limits.check(&text)?;
     Ok(text)
+}
+
+/// Reverses [`pack`], up to a length in bytes.
+pub(super) fn inflate(word: &str, limit: usize) -> Result<String, Refusal> {
+    let packed = URL_SAFE_NO_PAD.decode(word).map_err(|_| Refusal::Damaged)?;
+    let text =
+        miniz_oxide::inflate::decompress_to_vec_with_limit(&packed, limit).map_err(|error| {
+            if error.status == HasMoreOutput { Refusal::TooLarge } else { Refusal::Damaged }
+        })?;
+    String::from_utf8(text).map_err(|_| Refusal::Damaged)
+}
+
+impl RunLimits {
+    /// Checks that a text is a recording whose replay stays within the limits.
+    pub fn check(mut self, text: &str) -> Result<(), Refusal> {
+        // A recording begins with an object. The limits of a token within a token would follow a length that
+        // nobody has passed.
+        if !text.trim_start().starts_with('{') {
+            return Err(Refusal::Damaged);
+        }
+        self.check_lines(text.lines().count())?;
+        let recorded = Recorded::read_within(text.as_bytes(), &mut self.allowance);
+        if self.allowance.is_exceeded || recorded.is_ok_and(|run| !is_cheap(&run.run_tree)) {
+            return Err(Refusal::TooLarge);
+        }
+        Ok(())
+    }
+
+    pub fn check_lines(&self, lines: usize) -> Result<(), Refusal> {
+        // The first and the last line are no steps.
+        if lines as u64 > self.steps + 2 { Err(Refusal::TooLarge) } else { Ok(()) }
+    }
 }
 
 /// The compression level, from 0 to 10.
