@@ -7,6 +7,7 @@
 mod challenges;
 mod clicks;
 mod guard;
+mod links;
 mod side;
 mod switching;
 mod words;
@@ -449,6 +450,11 @@ impl App {
             PromptLine::Cluster(command) => self.context.execute_typed(command),
             PromptLine::Screen(ScreenCommand::Reset) => self.reset(is_confirmed),
             PromptLine::Screen(ScreenCommand::Demo) => self.demo(),
+            PromptLine::Screen(ScreenCommand::Time(TimelineCommand::Share))
+                if self.context.settings.is_in_browser =>
+            {
+                self.link().map(|link| self.context.feedback.effects.push(UiEffect::CopyLink(link)))
+            }
             PromptLine::Screen(ScreenCommand::Learn(chosen)) => {
                 self.learn(chosen);
                 Ok(())

@@ -103,6 +103,8 @@ pub struct Context {
     pub area: Rect,
     /// The time since the start, as of the present event. Without it, nothing moves.
     pub clock: Option<Duration>,
+    /// Whether the area has only the panes, within a web page.
+    pub(crate) is_embedded: bool,
     /// The demo, while it runs.
     pub(crate) demo: Option<Demo>,
     /// The challenge that the displayed run belongs to.
@@ -140,6 +142,7 @@ impl Context {
             neighbourhood: Neighbourhood::default(),
             area: Rect::ZERO,
             clock: None,
+            is_embedded: false,
             demo: None,
             challenge: None,
             way_back: None,

@@ -2,6 +2,7 @@
 
 mod keys;
 mod mouse;
+mod page;
 
 use ratatui::layout::Rect;
 

@@ -51,6 +51,7 @@
 //   `typing`, which tells keys from text.
 // * The whole: `screens` arranges the panes by their `ids`, `app` has all state, `events` passes input
 //   on, and `render` draws, also into a `picture`. `export_job` prepares the files of `export`.
+// * For a web page: the `outline` has all that surrounds the panes, as `prose`.
 
 #[cfg_attr(doc, doc(hidden))]
 pub mod app;
@@ -80,6 +81,8 @@ pub mod list;
 #[cfg_attr(doc, doc(hidden))]
 pub mod offer;
 #[cfg_attr(doc, doc(hidden))]
+pub mod outline;
+#[cfg_attr(doc, doc(hidden))]
 pub mod overlay;
 #[cfg_attr(doc, doc(hidden))]
 pub mod pane;
@@ -90,6 +93,8 @@ pub mod picture;
 pub mod prompt;
 #[cfg_attr(doc, doc(hidden))]
 pub mod prompt_command;
+#[cfg_attr(doc, doc(hidden))]
+pub mod prose;
 #[cfg_attr(doc, doc(hidden))]
 pub mod render;
 #[cfg_attr(doc, doc(hidden))]

@@ -33,6 +33,10 @@ pub enum OfferAction {
     ExecuteInPane(UiCommand),
     /// Execute these lines, as if the user had typed them.
     Type(Vec<String>),
+    /// Choose the entry of the palette with this index.
+    Choose(usize),
+    /// Forget the answers in the lesson, and go to its first step.
+    RestartLesson,
 }
 
 impl Offer {
@@ -50,16 +54,16 @@ impl Offer {
         Self::typed(line, [line.to_owned()])
     }
 
-    /// Returns the command, unless the offer executes lines.
+    /// Returns the command, if the offer executes one.
     pub fn command(&self) -> Option<UiCommand> {
         match self.action {
             OfferAction::Execute(command) | OfferAction::ExecuteInPane(command) => Some(command),
-            OfferAction::Type(_) => None,
+            _ => None,
         }
     }
 
     /// Returns the names of the keys.
-    pub(crate) fn key_names(&self) -> String {
+    pub fn key_names(&self) -> String {
         self.keys.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ")
     }
 

@@ -14,11 +14,13 @@ use crate::context::Context;
 use crate::draw::{answer, draw_lines, offers, row_of};
 use crate::glyphs;
 use crate::keys::KeyContext;
-use crate::offer::Offer;
+use crate::offer::{Offer, OfferAction};
 use crate::overlay::output::CommandOutput;
 use crate::overlay::palette::{MARK, Palette};
+use crate::prose::{self, BlockKind, Piece, UNWRAPPED};
 use crate::text;
 use crate::text::{cell, whole};
+use epaxos_core::explain::answer::Answer;
 
 /// A window over the panes.
 #[derive(Clone, Debug)]
@@ -99,6 +101,34 @@ impl Overlay {
         if is_choice { WindowClick::Choose } else { WindowClick::Ignore }
     }
 
+    /// Returns the whole content, for a web page.
+    pub(crate) fn blocks(&self, cx: &Context) -> Vec<prose::Block> {
+        let mut own = Vec::new();
+        let (title, content) = match self {
+            Self::Palette(palette) => (PALETTE_TITLE, palette_blocks(cx, palette)),
+            Self::Output(output) => {
+                let lines = output.lines.iter().map(|line| text::cut(line, usize::MAX));
+                let lines = lines.collect::<Vec<_>>().join("\n");
+                (output.title.as_str(), vec![prose::Block::text(BlockKind::Output, lines)])
+            }
+            Self::Why => {
+                let answer = cx.answer().map(|(.., answer)| answer);
+                own = offers_of_answer(cx, answer.as_ref());
+                let lines = answer::lines(cx, answer.as_ref(), UNWRAPPED, usize::MAX, true);
+                (
+                    "Why",
+                    lines
+                        .iter()
+                        .map(|line| prose::Block::line(BlockKind::Paragraph, line))
+                        .collect(),
+                )
+            }
+        };
+        own.push(cx.offer(UiCommand::Back, "close"));
+        let top = [prose::Block::text(BlockKind::Title, title), prose::Block::offers(own)];
+        top.into_iter().chain(content).collect()
+    }
+
     /// Draws the window.
     pub fn render(&self, frame: &mut Frame, screen: Rect, cx: &Context) {
         match self {
@@ -135,7 +165,7 @@ fn render_palette(frame: &mut Frame, area: Rect, cx: &Context, palette: &Palette
     let theme = cx.theme();
     let own =
         vec![cx.offer(UiCommand::Go(Movement::Down), "select"), cx.offer(UiCommand::Enter, "run")];
-    let mut rows = framed(frame, area, cx, ["Available commands", "type to filter"], own);
+    let mut rows = framed(frame, area, cx, [PALETTE_TITLE, "type to filter"], own);
     let mut typed = take_top(&mut rows, 1);
     draw_lines(
         frame,
@@ -154,8 +184,7 @@ fn render_palette(frame: &mut Frame, area: Rect, cx: &Context, palette: &Palette
     let line = "─".repeat(usize::from(rule.width));
     draw_lines(frame, rule, vec![Line::styled(line, theme.dim())]);
     if palette.is_empty() {
-        let nothing = "No available command matches.";
-        return draw_lines(frame, rows, vec![Line::styled(nothing, theme.dim())]);
+        return draw_lines(frame, rows, vec![Line::styled(NO_MATCH, theme.dim())]);
     }
     let columns = palette.columns(usize::from(rows.width));
     let seen = (palette.place.offset..).map_while(|index| Some((index, palette.entry(index)?)));
@@ -178,6 +207,22 @@ fn render_palette(frame: &mut Frame, area: Rect, cx: &Context, palette: &Palette
     draw_lines(frame, rows, lines.take(usize::from(rows.height)).collect());
 }
 
+fn palette_blocks(cx: &Context, palette: &Palette) -> Vec<prose::Block> {
+    let mut blocks = Vec::new();
+    for (index, entry) in (0..).map_while(|index| palette.entry(index)).enumerate() {
+        let heading = palette.heading(index);
+        blocks.extend(heading.map(|heading| prose::Block::text(BlockKind::Heading, heading)));
+        let offer = Offer::new(entry.title(), Vec::new(), OfferAction::Choose(index));
+        let pieces = [
+            Piece::selectable(offer, index == palette.place.selected),
+            Piece::Text(entry.description(), cx.theme().text()),
+            Piece::Text(entry.keys.clone(), cx.theme().accent()),
+        ];
+        blocks.push(prose::Block::new(BlockKind::Item, pieces));
+    }
+    blocks
+}
+
 fn take_left(area: &mut Rect, columns: u16) {
     let columns = columns.min(area.width);
     area.x += columns;
@@ -194,11 +239,16 @@ fn render_why(frame: &mut Frame, screen: Rect, cx: &Context) {
     let height = u16::try_from(needed).unwrap_or(u16::MAX).min(area.height);
     // The place above the prompt hides the least.
     let area = Rect { y: area.bottom() - height, height, ..area };
-    let mut own = vec![cx.offer(UiCommand::Go(Movement::Down), "next clause")];
-    own.extend(answer::offers(cx, answer.as_ref(), |command, label| cx.offer(command, label)));
+    let own = offers_of_answer(cx, answer.as_ref());
     let rows = framed(frame, area, cx, ["Why", ""], own);
     let (width, height) = (usize::from(rows.width), usize::from(rows.height));
     draw_lines(frame, rows, answer::lines(cx, answer.as_ref(), width, height, true));
+}
+
+fn offers_of_answer(cx: &Context, answer: Option<&Answer>) -> Vec<Offer> {
+    let mut own = vec![cx.offer(UiCommand::Go(Movement::Down), "next clause")];
+    own.extend(answer::offers(cx, answer, |command, label| cx.offer(command, label)));
+    own
 }
 
 fn render_output(frame: &mut Frame, area: Rect, cx: &Context, output: &CommandOutput) {
@@ -211,3 +261,7 @@ fn render_output(frame: &mut Frame, area: Rect, cx: &Context, output: &CommandOu
     let seen = shown.iter().skip(offset).take(height);
     draw_lines(frame, rows, seen.map(|line| Line::raw(line.clone())).collect());
 }
+
+const PALETTE_TITLE: &str = "Available commands";
+
+pub(crate) const NO_MATCH: &str = "No available command matches.";

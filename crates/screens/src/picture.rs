@@ -6,7 +6,7 @@
 use std::fmt::Write;
 
 use ratatui::buffer::{Buffer, Cell};
-use ratatui::style::{Color, Modifier};
+use ratatui::style::{Color, Modifier, Style};
 use unicode_width::UnicodeWidthStr;
 
 use crate::app::App;
@@ -43,6 +43,21 @@ pub fn resolve_colors(buffer: &mut Buffer, theme: Theme) {
         cell.bg = background.map_or(Color::Reset, |color| Color::from_u32(color.0));
         cell.modifier = modifier - Modifier::REVERSED;
     }
+}
+
+/// Returns the declarations of CSS that give a text the look of a style.
+pub fn css(style: Style, theme: Theme) -> String {
+    let CellStyle { foreground, background, modifier } =
+        CellStyle::of(Cell::default().set_style(style), &SvgColors::of(theme));
+    let background = background.map(|color| format!("background:{color};")).unwrap_or_default();
+    let modifiers = [
+        (Modifier::BOLD, "font-weight:bold;"),
+        (Modifier::ITALIC, "font-style:italic;"),
+        (Modifier::DIM, "opacity:.6;"),
+        (Modifier::UNDERLINED, "text-decoration:underline;"),
+    ];
+    let set = modifiers.into_iter().filter(|(own, _)| modifier.contains(*own));
+    set.fold(format!("color:{foreground};{background}"), |all, (_, declaration)| all + declaration)
 }
 
 /// Returns the buffer as an SVG file.

@@ -54,6 +54,19 @@ impl Prompt {
         self.input.visual_cursor()
     }
 
+    /// Returns the number of characters before the cursor.
+    pub(crate) fn cursor(&self) -> usize {
+        self.input.cursor()
+    }
+
+    /// Takes over the text and the cursor of a field that the user edits elsewhere.
+    pub(crate) fn overwrite(&mut self, text: &str, cursor: usize) {
+        self.set("");
+        self.insert(text);
+        self.input.handle(InputRequest::SetCursor(cursor));
+        self.browsing = None;
+    }
+
     /// Returns the number of columns to scroll, so that the cursor is visible within `width`
     /// columns.
     pub fn scroll(&self, width: usize) -> usize {

@@ -3,8 +3,8 @@
 pub mod bottom;
 pub mod header;
 pub(crate) mod hints;
-mod narration;
-mod prompt_row;
+pub(crate) mod narration;
+pub(crate) mod prompt_row;
 pub mod timeline;
 
 use ratatui::backend::TestBackend;
@@ -18,7 +18,7 @@ use crate::area::SizeClass;
 use crate::command::UiCommand;
 use crate::glyphs;
 use crate::offer::Offer;
-use crate::screens::layout::MIN_SIZE;
+use crate::screens::layout::{Layout, MIN_SIZE};
 
 /// Draws the whole screen.
 pub fn render(frame: &mut Frame, app: &App) {
@@ -34,19 +34,26 @@ pub fn render(frame: &mut Frame, app: &App) {
         let has_keys = app.overlay.is_none() && app.mode != Mode::Prompt;
         app.screens.render(frame, &layout, !has_keys, cx);
         timeline::render(frame, layout.timeline, cx);
-        bottom::render_message(frame, layout.message, app);
-        prompt_row::render(frame, layout.prompt, app);
-        // Only the key bar works beside a window.
-        if app.overlay.is_some() {
-            cx.offers.take();
-        }
-        hints::render_hints(frame, layout.hints, app);
-        if let Some(overlay) = &app.overlay {
-            overlay.render(frame, area, cx);
+        if !cx.is_embedded {
+            render_words(frame, &layout, app);
         }
     }
     if cx.settings.ascii {
         glyphs::to_ascii(frame.buffer_mut());
+    }
+}
+
+/// Draws the rows below the panes, and the open window.
+fn render_words(frame: &mut Frame, layout: &Layout, app: &App) {
+    bottom::render_message(frame, layout.message, app);
+    prompt_row::render(frame, layout.prompt, app);
+    // Only the key bar works beside a window.
+    if app.overlay.is_some() {
+        app.context.offers.take();
+    }
+    hints::render_hints(frame, layout.hints, app);
+    if let Some(overlay) = &app.overlay {
+        overlay.render(frame, frame.area(), &app.context);
     }
 }
 

@@ -233,6 +233,9 @@ impl Screens {
             has_recovery: self.shown == Screen::Lesson
                 && cx.selection.instance.is_some_and(is_recovered),
         };
+        if cx.is_embedded {
+            return Layout::of_panes(area, request, needs);
+        }
         let of = |request| Layout::with_needs(area, request, needs, cx.running_story().is_some());
         match of(request) {
             // The demo is about the cluster, which a small overview lacks.
@@ -563,7 +566,7 @@ impl Screens {
     /// Draws the visible panes. While a window or the prompt has the keys, no frame shows the focus.
     pub fn render(&self, frame: &mut Frame, layout: &Layout, keys_elsewhere: bool, cx: &Context) {
         let focus = self.focus_in(layout, cx);
-        for (id, _) in &layout.panes {
+        for (id, _) in layout.panes.iter().filter(|(_, area)| !area.is_empty()) {
             let mut place = layout.place(*id, focus);
             place.framed = place.focused && !keys_elsewhere;
             self.panes.get(*id).render(frame, place, cx);

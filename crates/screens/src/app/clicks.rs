@@ -6,6 +6,7 @@ use crate::app::{App, Mode};
 use crate::command::UiCommand;
 use crate::context::Severity;
 use crate::offer::{Offer, OfferAction};
+use crate::overlay::Overlay;
 use crate::prompt_command::PromptLine;
 
 impl App {
@@ -44,6 +45,13 @@ impl App {
                 self.execute_lines(lines);
                 self.echo(typed);
             }
+            OfferAction::Choose(index) => {
+                if let Some(Overlay::Palette(palette)) = &mut self.overlay {
+                    palette.place.selected = *index;
+                    self.execute(UiCommand::Enter);
+                }
+            }
+            OfferAction::RestartLesson => self.screens.panes.lesson.start_again(&mut self.context),
         }
     }
 

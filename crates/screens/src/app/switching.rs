@@ -32,7 +32,13 @@ impl App {
     /// Exchanges the displayed side with another one.
     fn show_side(&mut self, mut side: Box<Side>) {
         let (from, to) = (&mut self.context, &mut side.context);
+        let was_presenting = to.settings.presenting;
         to.settings.adopt(&from.settings);
+        to.is_embedded = from.is_embedded;
+        // A page opens on the stage, which is no wish of the user about the lessons.
+        if to.is_embedded {
+            to.settings.presenting = was_presenting;
+        }
         (to.area, to.clock) = (from.area, from.clock);
         to.feedback.effects.splice(0..0, mem::take(&mut from.feedback.effects));
         to.feedback.revision = to.feedback.revision.max(from.feedback.revision) + 1;
@@ -69,6 +75,7 @@ impl App {
             let way_back = self.way_here();
             self.show_side(self.new_side(ClusterConfig::new(self.context.view.config.replicas())));
             self.context.way_back = Some(way_back);
+            self.context.settings.presenting &= !self.context.is_embedded;
         }
         self.screens.panes.lesson.choose_built_in(chosen, &mut self.context);
         self.screens.panes.lesson.list_challenges(&self.own_challenges);
@@ -173,6 +180,8 @@ impl App {
     pub fn demo_beside(&self, config: ClusterConfig) -> Self {
         let mut demo = Self::new(config, self.context.settings.for_other_cluster());
         demo.mode = Mode::Prompt;
+        demo.context.is_embedded = self.context.is_embedded;
+        demo.context.settings.presenting |= self.context.is_embedded;
         demo.context.way_back = Some(self.way_here());
         demo.context.start_demo();
         demo

@@ -33,6 +33,7 @@ impl Context {
         let config = ClusterConfig { endpoints: Vec::new(), ..config };
         let mut fresh = Self::new(config.clone(), self.settings.clone());
         (fresh.area, fresh.clock, fresh.way_back) = (self.area, self.clock, self.way_back);
+        fresh.is_embedded = self.is_embedded;
         fresh.timeline.switches = self.timeline.switches + 1;
         fresh.feedback.effects = std::mem::take(&mut self.feedback.effects);
         fresh.feedback.revision = self.feedback.revision + 1;

@@ -24,6 +24,8 @@ pub(crate) struct ActiveChallenge {
     judged: Option<(BranchId, u64)>,
     /// The position before each command of the user.
     pub commands: Vec<u64>,
+    /// Whether the moves came in a link. A win with them is not the user's.
+    pub is_received: bool,
     /// How many hints the user has asked for.
     pub hints: usize,
     /// The winning moves under the real rule, while the screen shows them.
@@ -62,6 +64,7 @@ impl ActiveChallenge {
             possible: Vec::new(),
             judged: None,
             commands: Vec::new(),
+            is_received: false,
             hints: 0,
             rescue: None,
         })
@@ -89,6 +92,7 @@ impl ActiveChallenge {
     /// Returns to the rules of the challenge, on a new cluster.
     pub fn reopen(&mut self) {
         self.rescue = None;
+        self.is_received = false;
         self.judged = None;
         self.solution_branch = None;
     }

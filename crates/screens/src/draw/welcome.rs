@@ -10,6 +10,7 @@ use crate::context::Context;
 use crate::draw::draw_lines;
 use crate::glyphs;
 use crate::offer::Offer;
+use crate::prose::Block;
 use crate::text::{self, cell};
 
 /// An offer, with what the user types for it, and its effect.
@@ -21,7 +22,7 @@ struct Invitation {
 
 /// Draws what a person can do with a new cluster: as a list, or in two columns if that is too high.
 pub(crate) fn render(frame: &mut Frame, mut area: Rect, cx: &Context) {
-    if cx.timeline.replay.is_some() || cx.is_read_only() {
+    if cx.timeline.replay.is_some() || cx.is_read_only() || cx.is_embedded {
         return draw_lines(frame, area, vec![Line::styled(" No instances yet.", cx.theme().dim())]);
     }
     let line = |(line, effect): (&str, _)| Invitation {
@@ -50,6 +51,13 @@ pub(crate) fn render(frame: &mut Frame, mut area: Rect, cx: &Context) {
     for key in keys {
         right = render_column(frame, right, vec![key], cx);
     }
+}
+
+/// Returns the invitation of a web page, whose cluster is in slow motion from the start.
+pub(crate) fn block(cx: &Context) -> Block {
+    let sentence =
+        format!("Try {WRITE} to write a value, or {LOAD} for slow paths, or select a replica.");
+    Block::paragraph(sentence, cx.theme().text()).with_offers([WRITE, LOAD].map(Offer::line))
 }
 
 /// Draws a row for each invitation. Returns the area to the right of them.

@@ -94,7 +94,7 @@ impl PaletteEntry {
 
     /// Returns the text of the description column, which includes arguments that are too long for
     /// the name column.
-    fn description(&self) -> String {
+    pub(super) fn description(&self) -> String {
         // The spaces allow a line break after each alternative.
         let arguments =
             if self.is_long() { self.arguments.replace('|', " | ") } else { String::new() };
@@ -201,6 +201,12 @@ impl Palette {
     /// Inserts pasted text into the query.
     pub fn insert(&mut self, text: &str) {
         self.query.insert(text);
+        self.search();
+    }
+
+    /// Replaces the query.
+    pub(crate) fn overwrite(&mut self, text: &str, cursor: usize) {
+        self.query.overwrite(text, cursor);
         self.search();
     }
 

@@ -5,6 +5,7 @@
 pub mod active;
 mod challenge_page;
 mod challenges;
+mod in_page;
 mod list;
 mod page;
 
@@ -24,6 +25,8 @@ use crate::panes::lesson::list::{CONTEXT, LessonEntry, Lessons, Row};
 use epaxos_core::lesson::side_pane::SidePane;
 use epaxos_core::lesson::{LESSONS, Lesson, LessonError, LessonQuestion};
 use epaxos_core::observe::cluster_event::ClusterConfig;
+
+pub(crate) use crate::panes::lesson::list::Listed;
 
 /// The keys of the pane.
 pub const KEYS: &[TableRow] = &[
@@ -76,6 +79,7 @@ impl LessonPane {
             challenges: Vec::new(),
             place: ListState::new(chosen.unwrap_or(0), 0),
             listing: true,
+            listed: Listed::All,
             active: None,
             scroll: ListState::default(),
         });
@@ -100,6 +104,9 @@ impl LessonPane {
             let opened = entries.iter().map(|entry| (entry.name.clone(), entry.lesson.clone()));
             let others = if own.is_empty() { opened.collect() } else { own.clone() };
             return self.start(built_in.chain(others).collect(), chosen, cx);
+        }
+        if let Some(lessons) = &mut self.lessons {
+            lessons.listed = Listed::All;
         }
         self.list_lessons(cx);
         if let (Some(index), Some(lessons)) = (chosen, &mut self.lessons) {
@@ -165,7 +172,8 @@ impl LessonPane {
         let Some(lessons) = &mut self.lessons else { return Ok(()) };
         let Some(entry) = lessons.entries.get(index) else { return Ok(()) };
         let mut active = ActiveLesson::new(index, entry.lesson.clone())?;
-        let page = cx.settings.lessons.get(&entry.lesson.title).map_or(0, |it| active.resume(it));
+        let progress = cx.settings.lessons.get(&entry.lesson.title);
+        let page = progress.map_or(0, |progress| active.resume(progress, cx.is_embedded));
         cx.open_cluster(active.lesson.config.clone());
         (lessons.active, lessons.listing) = (Some(active), false);
         lessons.select(Row::Lesson(index));

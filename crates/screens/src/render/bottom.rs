@@ -13,6 +13,7 @@ use crate::command::UiCommand;
 use crate::context::Severity;
 use crate::draw::{draw_lines, offers, reason, situation};
 use crate::offer::Offer;
+use crate::prose::{Block, UNWRAPPED};
 use crate::render::narration;
 use crate::text;
 
@@ -50,6 +51,15 @@ pub fn render_message(frame: &mut Frame, mut area: Rect, app: &App) {
     if !sentence.is_empty() {
         offers::mark(frame, own, offers_in_messages(app), cx);
     }
+}
+
+/// Returns the last message, for a web page.
+pub(crate) fn block(app: &App) -> Option<Block> {
+    let (sentence, style) = message(app).or_else(|| remark(app, app.context.area, 1))?;
+    Some(
+        Block::paragraph(text::cut(&sentence, UNWRAPPED), style)
+            .with_offers(offers_in_messages(app)),
+    )
 }
 
 /// The maximum number of rows of a sentence. Longer texts appear in a window.

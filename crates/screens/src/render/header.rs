@@ -11,6 +11,8 @@ use crate::context::{Context, ShownCluster, reach};
 use crate::draw::situation::spaced;
 use crate::draw::{legend, members, offers};
 use crate::glyphs;
+use crate::offer::Offer;
+use crate::prose::{Block, BlockKind, Piece};
 use crate::screens::layout::Screen;
 use crate::text;
 use crate::text::listed;
@@ -31,7 +33,7 @@ use epaxos_protocol::rules::removed::RemovedRule;
 pub fn render(frame: &mut Frame, area: Rect, cx: &Context) {
     let theme = cx.theme();
     let wide = area.width >= 100;
-    let name = if wide { " epaxos-tui " } else { "" };
+    let name = if wide && !cx.is_embedded { " epaxos-tui " } else { "" };
     let size = format!(" {}", counted(cx.view.quorums().replicas(), "replica"));
     let mut spans = vec![Span::styled(name, theme.strong()), Span::styled(size, theme.text())];
     // This stands first, where no other fact can push it out.
@@ -461,10 +463,23 @@ pub fn render_tabs(frame: &mut Frame, area: Rect, shown: Screen, cx: &Context) {
         let own;
         (own, rest) = split(split(rest, 1).1, offers::columns(&tab));
         frame.render_widget(Line::styled(tab, style), own);
-        let command =
-            if screen == Screen::Lesson { UiCommand::Lesson } else { UiCommand::Show(screen) };
-        cx.offers.add(cx.offer(command, screen.name()), own);
+        cx.offers.add(tab_offer(screen, cx), own);
     }
+}
+
+/// Returns the tabs, for a web page.
+pub(crate) fn tab_block(shown: Screen, cx: &Context) -> Block {
+    let screens = tabs(shown, cx.area, cx).into_iter().map(|(screen, _)| screen);
+    Block::new(
+        BlockKind::Offers,
+        screens.map(|screen| Piece::selectable(tab_offer(screen, cx), screen == shown)),
+    )
+}
+
+fn tab_offer(screen: Screen, cx: &Context) -> Offer {
+    let command =
+        if screen == Screen::Lesson { UiCommand::Lesson } else { UiCommand::Show(screen) };
+    cx.offer(command, screen.name())
 }
 
 /// Returns the tabs as shown. They are closer together on a narrow screen.

@@ -37,9 +37,14 @@ fn render_demo(frame: &mut Frame, area: Rect, app: &App) {
     offers::mark(frame, area, [pause], cx);
 }
 
+/// Returns the hints of the keys that work now.
+pub(crate) fn all(app: &App) -> Vec<Offer> {
+    if app.is_at_empty_prompt() { at_empty_prompt(app) } else { of_contexts(app) }
+}
+
 /// Returns the hints that the key bar shows, in order.
 fn fitting(area: Rect, app: &App) -> Vec<Offer> {
-    let mut hints = if app.is_at_empty_prompt() { at_empty_prompt(app) } else { of_contexts(app) };
+    let mut hints = all(app);
     // The row above has the offers of the selection.
     let (_, above) = prompt_row::of_selection(app).unwrap_or_default();
     hints.retain(|hint| above.iter().all(|other| other.action != hint.action));
@@ -61,7 +66,7 @@ fn fitting(area: Rect, app: &App) -> Vec<Offer> {
 }
 
 /// Hints of a lower rank get their room first.
-fn rank(hint: &Offer, app: &App) -> u8 {
+pub(crate) fn rank(hint: &Offer, app: &App) -> u8 {
     use UiCommand::{
         Branch, ExplainPane, FocusNext, Lesson, Now, Observer, Open, OpenFilter, OpenPalette,
         OpenPrompt, PauseOrRun, Play, Present, Quit, Release, Step, Wake, Zoom,

@@ -10,6 +10,7 @@ use crate::app::App;
 use crate::area::{inner, split, take_bottom};
 use crate::context::Context;
 use crate::draw::{draw_lines, offers, situation, story};
+use crate::prose;
 use crate::screens::layout::Screen;
 use crate::story::Story;
 use crate::text;
@@ -48,6 +49,35 @@ pub(super) fn render(frame: &mut Frame, area: Rect, app: &App) {
     }
 }
 
+/// Returns the narration for a web page. Each sentence is a block, so a screen reader says only the new ones.
+pub(crate) fn blocks(cx: &Context) -> Vec<prose::Block> {
+    let theme = cx.theme();
+    let mut blocks = Vec::new();
+    if let Some(story) = cx.story() {
+        let subject = format!("{} ({}):", story.command, story.id);
+        blocks.push(prose::Block::paragraph(subject, theme.accent()));
+        blocks.extend(story.lines.iter().map(|line| {
+            prose::Block::paragraph(
+                &line.text,
+                if line.is_reason { theme.strong() } else { theme.text() },
+            )
+        }));
+    } else {
+        blocks.push(prose::Block::paragraph(last_step(cx), theme.text()));
+    }
+    // Without a message, its line may have the same notice.
+    let has_message = cx.feedback.message.is_some();
+    let is_remark = |notice: &String| {
+        [cx.preview(false), situation::sentence(cx)].contains(&Some(notice.clone()))
+    };
+    if let Some(notice) = notice(cx).filter(|notice| has_message || !is_remark(notice)) {
+        blocks.push(
+            prose::Block::paragraph(notice, theme.notable()).with_offers(situation::offer(cx)),
+        );
+    }
+    blocks
+}
+
 /// Returns what matters more than any one command: the effect of the message that the user has chosen, a
 /// fault that stops a running cluster, or a change of its members.
 fn notice(cx: &Context) -> Option<String> {
@@ -76,10 +106,13 @@ fn render_story(frame: &mut Frame, area: Rect, story: &Story, cx: &Context) {
     draw_lines(frame, rest, story::lines(story, columns, rows, theme));
 }
 
-fn render_step(frame: &mut Frame, area: Rect, cx: &Context) {
+fn last_step(cx: &Context) -> String {
     let last = cx.view.log.iter().next_back();
-    let said =
-        last.map_or_else(|| "Nothing has happened yet.".to_owned(), |it| sentence(&cx.view, it));
+    last.map_or_else(|| "Nothing has happened yet.".to_owned(), |entry| sentence(&cx.view, entry))
+}
+
+fn render_step(frame: &mut Frame, area: Rect, cx: &Context) {
+    let said = last_step(cx);
     draw_lines(frame, area, fitted(&said, area).map(|it| it.style(cx.theme().strong())).collect());
 }
 

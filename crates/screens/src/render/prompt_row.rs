@@ -65,7 +65,7 @@ fn render_without_keys(frame: &mut Frame, area: Rect, app: &App) {
     offers::mark(frame, rest, [prompt], cx);
 }
 
-fn echo(app: &App) -> Option<String> {
+pub(crate) fn echo(app: &App) -> Option<String> {
     app.echoed.as_ref().map(|lines| format!("Your click: {lines}"))
 }
 
@@ -98,7 +98,7 @@ fn render_offers(frame: &mut Frame, area: Rect, reserved: usize, app: &App) -> R
 }
 
 /// Returns the name of what the focused pane has selected, and its offers.
-pub(super) fn of_selection(app: &App) -> Option<(String, Vec<Offer>)> {
+pub(crate) fn of_selection(app: &App) -> Option<(String, Vec<Offer>)> {
     let cx = &app.context;
     if app.mode != Mode::Normal || app.overlay.is_some() || cx.is_read_only() {
         return None;
@@ -108,7 +108,7 @@ pub(super) fn of_selection(app: &App) -> Option<(String, Vec<Offer>)> {
 }
 
 /// Returns what an empty text field suggests.
-fn suggestion(app: &App) -> String {
+pub(crate) fn suggestion(app: &App) -> String {
     let cx = &app.context;
     let sentence = match app.mode {
         Mode::Filter(_) => "key: leader: kind: path: replica: instance: event: since:#40 !not word",

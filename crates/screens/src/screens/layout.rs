@@ -3,6 +3,7 @@
 
 pub(super) mod lesson;
 mod overview;
+mod page;
 mod request;
 mod stage;
 
@@ -53,12 +54,7 @@ impl Layout {
         lesson: LessonNeeds,
         has_story: bool,
     ) -> Self {
-        let size = match (area.width, area.height) {
-            (110.., 34..) => SizeClass::Large,
-            (78.., 22..) => SizeClass::Compact,
-            (MIN_WIDTH.., MIN_HEIGHT..) => SizeClass::Small,
-            _ => SizeClass::None,
-        };
+        let size = size_class(area.width, area.height);
         let mut rest = area;
         let header = take_top(&mut rest, 1);
         let tabs = take_top(&mut rest, 1);
@@ -82,18 +78,25 @@ impl Layout {
             SizeClass::Compact if is_overview && request.is_replay => take_bottom(&mut rest, 1),
             _ => Rect::ZERO,
         };
+        let (order, panes) = panes_of(rest, size, request, lesson);
+        Self { size, header, tabs, panes, order, timeline, message, prompt, hints }
+    }
+
+    /// Computes the layout for a web page, which shows the words and offers outside of `area`. A phone may
+    /// be narrower than any terminal.
+    pub(super) fn of_panes(area: Rect, request: LayoutRequest, lesson: LessonNeeds) -> Self {
+        let height = area.height.saturating_add(ROWS_OF_WORDS);
+        let size = size_class(area.width.max(MIN_WIDTH), height.max(MIN_HEIGHT));
+        let mut rest = area;
+        let header = take_top(&mut rest, 1);
+        let has_timeline = request.screen == Screen::Overview
+            && (request.is_replay || size == SizeClass::Large && !request.presenting);
+        let timeline = if has_timeline { take_bottom(&mut rest, 1) } else { Rect::ZERO };
         let (order, panes) = match request.screen {
-            Screen::Overview if request.presenting => stage::panes(rest, size, request),
-            Screen::Overview => overview::panes(rest, size, request),
-            Screen::SpaceTime => space_time_panes(rest, size, request),
-            Screen::Graph => graph_panes(rest, size, request),
-            Screen::Metrics => metrics_panes(rest, size, request),
-            Screen::Store => store_panes(rest, size, request),
-            Screen::Log => (&[PaneId::Log][..], vec![(PaneId::Log, rest)]),
-            Screen::Faults => (&[PaneId::Faults][..], vec![(PaneId::Faults, rest)]),
-            Screen::Checks => (&[PaneId::Checks][..], vec![(PaneId::Checks, rest)]),
-            Screen::Lesson => lesson_panes(rest, size, request, lesson),
+            Screen::Lesson => page::lesson_panes(rest, request, lesson),
+            _ => panes_of(rest, size, request, lesson),
         };
+        let [tabs, message, prompt, hints] = [Rect::ZERO; 4];
         Self { size, header, tabs, panes, order, timeline, message, prompt, hints }
     }
 
@@ -123,6 +126,30 @@ impl Layout {
     /// Returns the pane at a position.
     pub fn pane_at(&self, place: Position) -> Option<PaneId> {
         self.panes.iter().find(|(_, area)| area.contains(place)).map(|(pane, _)| *pane)
+    }
+}
+
+fn size_class(width: u16, height: u16) -> SizeClass {
+    match (width, height) {
+        (110.., 34..) => SizeClass::Large,
+        (78.., 22..) => SizeClass::Compact,
+        (MIN_WIDTH.., MIN_HEIGHT..) => SizeClass::Small,
+        _ => SizeClass::None,
+    }
+}
+
+fn panes_of(area: Rect, size: SizeClass, request: LayoutRequest, lesson: LessonNeeds) -> Panes {
+    match request.screen {
+        Screen::Overview if request.presenting => stage::panes(area, size, request),
+        Screen::Overview => overview::panes(area, size, request),
+        Screen::SpaceTime => space_time_panes(area, size, request),
+        Screen::Graph => graph_panes(area, size, request),
+        Screen::Metrics => metrics_panes(area, size, request),
+        Screen::Store => store_panes(area, size, request),
+        Screen::Log => (&[PaneId::Log][..], vec![(PaneId::Log, area)]),
+        Screen::Faults => (&[PaneId::Faults][..], vec![(PaneId::Faults, area)]),
+        Screen::Checks => (&[PaneId::Checks][..], vec![(PaneId::Checks, area)]),
+        Screen::Lesson => lesson_panes(area, size, request, lesson),
     }
 }
 
@@ -205,3 +232,6 @@ pub const MIN_SIZE: (u16, u16) = (MIN_WIDTH, MIN_HEIGHT);
 const MIN_WIDTH: u16 = 60;
 
 const MIN_HEIGHT: u16 = 16;
+
+/// The rows of a terminal for the tabs, the message, the prompt and the key bar.
+const ROWS_OF_WORDS: u16 = 4;

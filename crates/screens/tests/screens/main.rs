@@ -35,6 +35,7 @@ mod metrics;
 mod mutations;
 mod neighbourhood;
 mod offers;
+mod outline;
 mod overview;
 mod picture;
 mod preview;

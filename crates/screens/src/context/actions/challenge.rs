@@ -9,7 +9,7 @@ use epaxos_core::observe::log::instance_of;
 use epaxos_core::observe::network::NetworkConditions;
 use epaxos_core::observe::replay_step::ReplayStep;
 use epaxos_core::script::grammar::ScriptCommand;
-use epaxos_core::timeline::tree::BranchId;
+use epaxos_core::timeline::tree::{BranchId, RunTree};
 
 impl Context {
     /// Replaces the displayed cluster by the start of a challenge.
@@ -36,6 +36,7 @@ impl Context {
             self.selection.select_for_program(id);
         }
         if active.shows_own_moves()
+            && !active.is_received
             && let Some(moves) = active.win().and_then(|won| usize::try_from(won.moves()).ok())
         {
             let progress =
@@ -53,6 +54,7 @@ impl Context {
         attempt.play(command, self.selection.target)?;
         active.commands.retain(|earlier| *earlier < at);
         active.commands.push(at);
+        active.is_received = false;
         if self.change_starts_branch() {
             self.begin_branch(None)?;
         }
@@ -114,6 +116,28 @@ impl Context {
         self.navigate(Navigation::Lesson);
     }
 
+    /// Shows the run of a link after `at` steps, as a branch of the lesson or the challenge on the screen.
+    /// Returns false if it cannot be one.
+    pub(crate) fn show_received(&mut self, run: &RunTree, at: u64) -> bool {
+        self.start_again();
+        let own = &self.timeline.run_tree;
+        let has_start = |active: &ActiveChallenge| active.start.is_start_of(run, BranchId::MAIN);
+        if own.config() != run.config() || !self.challenge.as_deref().is_none_or(has_start) {
+            return false;
+        }
+        let (branch, here) = self.timeline.position();
+        let pairs = own.steps(branch, 0).zip(run.steps(BranchId::MAIN, 0));
+        let shared = pairs.take_while(|(own, received)| own == received).count() as u64;
+        if at == here && shared >= here {
+            return true;
+        }
+        if let Some(active) = &mut self.challenge {
+            active.is_received = true;
+        }
+        let steps = run.steps(BranchId::MAIN, shared).cloned().collect();
+        self.show_steps(branch, shared, steps, at).is_some()
+    }
+
     /// Goes to an earlier position, in a branch without the later steps.
     fn continue_from(&mut self, at: u64) {
         self.show_steps(self.timeline.position().0, at, Vec::new(), at);
@@ -129,7 +153,8 @@ impl Context {
         steps: Vec<ReplayStep>,
         at: u64,
     ) -> Option<BranchId> {
-        let paused = NetworkConditions { paused: true, ..NetworkConditions::default() };
+        let topology = self.view.conditions.topology.clone();
+        let paused = NetworkConditions { paused: true, topology, ..NetworkConditions::default() };
         let shown = self.timeline.run_tree.branch(from, shared, &paused, None).and_then(|branch| {
             for step in steps {
                 self.timeline.run_tree.add_step(branch, step);

@@ -53,6 +53,10 @@ impl Context {
             self.demo = Some(demo);
             return;
         }
+        // The sentences must not run ahead of messages that the user has slowed down further.
+        let hop = self.view.conditions.slow.hop().unwrap_or(HOP).max(HOP);
+        let waited = passed.mul_f64(1.0 - HOP.div_duration_f64(hop));
+        demo.scene = demo.scene.map(|(scene, since)| (scene, since + waited));
         let next = match demo.scene {
             None => Some(DemoScene::Load),
             Some((scene, since)) => self.scene_after(scene, now.saturating_sub(since), &demo),
@@ -121,7 +125,7 @@ impl Context {
         match scene {
             DemoScene::Load => {
                 if demo.round == 0 {
-                    self.play_lines(&[SLOW, LOAD]);
+                    self.play_lines(&[&format!("slow {}ms", HOP.as_millis()), LOAD]);
                 }
                 self.play_lines(&["put v 1 @R1"]);
                 "Every replica leads commands. Without a conflict, one round trip commits them: the \
@@ -135,6 +139,9 @@ impl Context {
                     "R0 and {last} write z at once. A reply that names the other write costs a second \
                      round trip: the slow path."
                 )
+            }
+            DemoScene::Order if self.settings.presenting => {
+                "Their dependencies give the two writes the same order in every log.".to_owned()
             }
             DemoScene::Order => {
                 "Dependencies, the arrows of the graph, give the two writes the same order in every log.".to_owned()
@@ -175,7 +182,7 @@ impl Context {
 }
 
 /// Slows messages down for the eye. A round trip must outlast a tick.
-const SLOW: &str = "slow 400ms";
+const HOP: Duration = Duration::from_millis(400);
 
 const LOAD: &str = "load 1/s conflict=20";
 

@@ -49,19 +49,26 @@ impl ActiveLesson {
         })
     }
 
-    /// Takes over the answers of an unfinished attempt. Returns the page at which to continue.
-    pub(super) fn resume(&mut self, progress: &LessonProgress) -> usize {
-        // The author may have changed the lesson since.
+    /// Takes over the answers of an unfinished attempt, or of any if other monitors share the progress. A new
+    /// attempt would erase their answers. Returns the page at which to continue.
+    pub(super) fn resume(&mut self, progress: &LessonProgress, is_shared: bool) -> usize {
+        let answers = self.valid_answers(progress);
+        let is_open =
+            answers.len() == progress.answers.len() && progress.page < self.lesson.steps.len();
+        if !is_open && !is_shared {
+            return 0;
+        }
+        self.answers = answers;
+        progress.page
+    }
+
+    /// Returns the saved answers that still exist. The author may have changed the lesson since.
+    pub(super) fn valid_answers(&self, progress: &LessonProgress) -> BTreeMap<usize, usize> {
         let present = |(step, choice): (&usize, &usize)| {
             let text = progress.answer_texts.get(step).map(String::as_str);
             Some((*step, self.lesson.saved_choice(*step, *choice, text)?))
         };
-        let answers: Option<_> = progress.answers.iter().map(present).collect();
-        let Some(answers) = answers.filter(|_| progress.page < self.lesson.steps.len()) else {
-            return 0;
-        };
-        self.answers = answers;
-        progress.page
+        progress.answers.iter().filter_map(present).collect()
     }
 
     /// Updates the progress of the user in this lesson.

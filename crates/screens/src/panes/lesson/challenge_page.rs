@@ -13,6 +13,7 @@ use crate::draw::{draw_lines, framed, offers};
 use crate::offer::{Offer, OfferAction};
 use crate::pane::Placement;
 use crate::panes::lesson::page::wrapped;
+use crate::prose::{Block, BlockKind, Piece, UNWRAPPED};
 use crate::text;
 use epaxos_core::challenge::attempt::{Attempt, Ending};
 use epaxos_core::challenge::real_rule::Rescue;
@@ -81,8 +82,7 @@ pub(super) fn render(
         () => (offset > 0).then(|| scroll("↑ more", Movement::PageUp)),
     };
     let remark: Vec<_> = more.iter().map(Offer::text).chain([standing(active)]).collect();
-    let title = format!("Challenge: {}", active.challenge().opening().title);
-    let mut area = framed(frame, place, cx.theme(), &title, &remark.join(", "));
+    let mut area = framed(frame, place, cx.theme(), &title(active), &remark.join(", "));
     offers::mark_in_title(frame, place.area, more, cx);
     for row in page.rows.into_iter().rev() {
         offers::render_row(frame, take_bottom(&mut area, 1), row, cx);
@@ -95,6 +95,41 @@ pub(super) fn render(
     let named =
         active.challenge().moves().into_iter().filter(|line| active.possible.contains(line));
     offers::mark(frame, area, named.map(|line| Offer::line(&line)), cx);
+}
+
+/// Returns the same page for a web page. There, each possible move is an offer, so a player needs no pane.
+pub(super) fn blocks(active: &ActiveChallenge, cx: &Context) -> Vec<Block> {
+    let page = ChallengePage::of(active, cx, UNWRAPPED);
+    let mut blocks = vec![
+        Block::text(BlockKind::Title, title(active)),
+        Block::text(BlockKind::Remark, standing(active)),
+    ];
+    blocks.extend(page.text.iter().map(|line| Block::line(BlockKind::Paragraph, line)));
+    if !page.goal.is_empty() {
+        blocks.push(Block::text(BlockKind::Heading, "Goal"));
+        blocks
+            .extend(goal_parts(active, cx).map(|part| Block::paragraph(part.content, part.style)));
+    }
+    blocks.push(Block::offers(page.rows.concat()));
+    if page.moves.is_empty() || active.possible.is_empty() {
+        return blocks;
+    }
+    blocks.push(Block::text(BlockKind::Heading, "Moves"));
+    let mut left = active.possible.clone();
+    for envelope in cx.view.in_flight.held().map(|flight| &flight.envelope) {
+        let name = format!(" {}", envelope.id);
+        let own = left.extract_if(.., |line| line.ends_with(&name));
+        let own = own.map(|line| Piece::ready(Offer::line(&line)));
+        let words = format!("to {}: {}", envelope.to, envelope.message);
+        blocks
+            .push(Block::new(BlockKind::Item, own.chain([Piece::Text(words, cx.theme().text())])));
+    }
+    blocks.push(Block::offers(left.iter().map(|line| Offer::line(line))));
+    blocks
+}
+
+fn title(active: &ActiveChallenge) -> String {
+    format!("Challenge: {}", active.challenge().opening().title)
 }
 
 /// Returns the number of moves, and that of the author's solution.
@@ -167,12 +202,15 @@ fn goal(active: &ActiveChallenge, cx: &Context, columns: usize) -> Vec<Line<'sta
     if active.rescue.is_some() {
         return Vec::new();
     }
+    labelled("Goal", goal_parts(active, cx).collect(), cx, columns)
+}
+
+fn goal_parts(active: &ActiveChallenge, cx: &Context) -> impl Iterator<Item = Span<'static>> {
     let theme = cx.theme();
-    let parts = active.shown.as_ref().unwrap_or(&active.start).goal().map(|(words, holds)| {
+    active.shown.as_ref().unwrap_or(&active.start).goal().map(move |(words, holds)| {
         let (mark, style) = if holds { ("✓", theme.good()) } else { ("□", theme.strong()) };
         Span::styled(format!("{mark} {words}"), style)
-    });
-    labelled("Goal", parts.collect(), cx, columns)
+    })
 }
 
 /// Returns the allowed moves, while the user plays. A whole command appears only while it is possible.

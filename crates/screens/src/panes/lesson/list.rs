@@ -21,10 +21,19 @@ pub(super) struct Lessons {
     pub(super) place: ListState,
     /// Whether the pane shows the list.
     pub(super) listing: bool,
+    /// The rows of the list.
+    pub(super) listed: Listed,
     /// The active lesson. The context has an active challenge.
     pub(super) active: Option<ActiveLesson>,
     /// The scroll position of the list or of the lesson's text.
     pub(super) scroll: ListState,
+}
+
+/// What the list has.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Listed {
+    All,
+    Challenges,
 }
 
 /// A lesson in the list.
@@ -109,7 +118,8 @@ impl Lessons {
         let after = |lesson| self.challenges_after(lesson).map(|(index, _)| Row::Challenge(index));
         let lessons = (0..self.entries.len())
             .flat_map(|index| [Row::Lesson(index)].into_iter().chain(after(Some(index))));
-        lessons.chain(after(None)).collect()
+        let is_listed = |row: &Row| self.listed == Listed::All || matches!(row, Row::Challenge(_));
+        lessons.chain(after(None)).filter(is_listed).collect()
     }
 
     pub(super) fn selected(&self) -> Option<Row> {

@@ -16,7 +16,8 @@ use crate::glyphs;
 use crate::offer::{Offer, OfferAction};
 use crate::pane::Placement;
 use crate::panes::lesson::active::ActiveLesson;
-use crate::panes::lesson::list::{Lessons, Row};
+use crate::panes::lesson::list::{Lessons, Listed, Row};
+use crate::prose::{Block, BlockKind, Piece, UNWRAPPED};
 use crate::text;
 use crate::text::cell;
 use epaxos_core::lesson::{LessonQuestion, LessonStep};
@@ -29,6 +30,8 @@ pub(super) struct Page {
     /// The lines of the question, with its choices and its explanation. They stay on the screen while
     /// the text above them scrolls.
     question: Range<usize>,
+    /// The lines of the commands and their output.
+    commands: Range<usize>,
     /// The lines of each choice of an open question, with the offer to choose it.
     choices: Vec<(Range<usize>, Offer)>,
     /// The offers that the text makes, each with the lines that contain it.
@@ -131,6 +134,50 @@ pub(super) fn render(frame: &mut Frame, place: Placement, lessons: &Lessons, cx:
     }
 }
 
+/// Returns the same page as [`render`] draws, for a web page.
+pub(super) fn blocks(lessons: &Lessons, active: &ActiveLesson, cx: &Context) -> Vec<Block> {
+    let page = of(lessons, cx, UNWRAPPED);
+    let title = format!("Lesson {}: {}", active.index + 1, active.lesson.title);
+    let mut blocks = vec![
+        Block::text(BlockKind::Title, title),
+        Block::text(BlockKind::Remark, standing(active)),
+    ];
+    for (index, line) in page.lines.iter().enumerate().filter(|(_, line)| line.width() > 0) {
+        let here =
+            |(lines, offer): &(Range<usize>, Offer)| lines.contains(&index).then(|| offer.clone());
+        blocks.push(match page.choices.iter().find_map(here) {
+            Some(choice) => Block::new(BlockKind::Choice, [Piece::ready(choice)]),
+            // The title of the lesson follows the heading in its line.
+            None if index == 0 => Block::text(BlockKind::Heading, line.spans[0].to_string()),
+            None if page.commands.contains(&index) => Block::line(BlockKind::Output, line),
+            None => Block::line(BlockKind::Paragraph, line)
+                .with_offers(page.offers.iter().filter_map(here)),
+        });
+    }
+    blocks
+}
+
+/// Returns the list for a web page, which has room for every summary.
+pub(super) fn list_blocks(lessons: &Lessons, cx: &Context) -> Vec<Block> {
+    let title = if lessons.listed == Listed::All { "Lessons" } else { "Challenges" };
+    let item = |(place, row): (usize, Row)| {
+        let (number, title, score) = cells(cx, lessons, row);
+        let line = match row {
+            Row::Lesson(_) => format!("learn {number}"),
+            Row::Challenge(index) => format!("challenge {}", lessons.challenges[index].name),
+        };
+        let open = Offer::typed(format!("{number} {title}").trim(), [line]);
+        let pieces = [
+            Piece::selectable(open, place == lessons.place.selected),
+            Piece::Text(score.unwrap_or_default(), cx.theme().good()),
+            Piece::Text(about(lessons, row).to_owned(), cx.theme().dim()),
+        ];
+        Block::new(BlockKind::Item, pieces)
+    };
+    let items = lessons.rows().into_iter().enumerate().map(item);
+    [Block::text(BlockKind::Title, title)].into_iter().chain(items).collect()
+}
+
 /// Returns how many lessons the list shows at once. It leaves room for the summary.
 pub(super) fn list_rows(place: Placement) -> usize {
     place.height(0).saturating_sub(3).max(1)
@@ -213,9 +260,10 @@ fn step_page(cx: &Context, active: &ActiveLesson, step: &LessonStep, columns: us
     if !active.scene().said.is_empty() {
         lines.push(Line::default());
     }
+    let text_end = lines.len();
     lines.extend(done(cx, active, columns));
     let start = lines.len() + 1;
-    let mut page = Page { lines, ..Page::default() };
+    let mut page = Page { commands: text_end..lines.len(), lines, ..Page::default() };
     if let Some((question, answered)) = active.question() {
         page.lines.push(Line::default());
         page.lines.extend(wrapped(&question.text, columns, theme.strong()));
@@ -248,6 +296,7 @@ fn step_page(cx: &Context, active: &ActiveLesson, step: &LessonStep, columns: us
 /// The letters answer only while this pane has the keys.
 fn how_to_answer(cx: &Context) -> &'static str {
     match offer(cx, UiCommand::Answer(0), "").keys.len() {
+        _ if cx.is_embedded => "Choose an answer.",
         1 => "Click a choice, or press its letter.",
         _ => "Click a choice.",
     }
@@ -259,7 +308,8 @@ fn done(cx: &Context, active: &ActiveLesson, columns: usize) -> Vec<Line<'static
     let mut lines = Vec::new();
     let mut silent = String::new();
     for (command, said) in &active.scene().said {
-        if said.is_empty() && text::width(&silent) + text::width(command) + 7 <= columns {
+        let fits = text::width(&silent) + text::width(command) + 7 <= columns;
+        if said.is_empty() && fits && !cx.is_embedded {
             let sign = if silent.is_empty() { "" } else { "   > " };
             silent = format!("{silent}{sign}{command}");
             continue;
@@ -299,7 +349,9 @@ fn add_choices(
             Some(_) => (" ", theme.dim()),
         };
         let start = lines.len();
-        lines.extend(hanging(&format!("{mark} {letter}  "), &choice.text, columns, style));
+        // In a page, the letter is the key of a button, and ends with it.
+        let sign = if cx.is_embedded { format!("{mark} ") } else { format!("{mark} {letter}  ") };
+        lines.extend(hanging(&sign, &choice.text, columns, style));
         let answer = UiCommand::Answer(index);
         if answered.is_none() && UiCommand::all().any(|it| it == answer) {
             page.choices.push((start..lines.len(), offer(cx, answer, &choice.text)));
@@ -339,21 +391,27 @@ fn end(cx: &Context, lessons: &Lessons, active: &ActiveLesson, columns: usize) -
             format!("{} is a challenge: {}.", play.text(), entry.challenge.opening().title);
         page.offer(&sentence, vec![play], columns, theme.text());
     }
+    // A key is the subject of its sentence. A button has none.
+    let [start, list, go] =
+        if cx.is_embedded { ["start", "list", "go"] } else { ["starts", "lists", "goes"] };
     let (label, title) = match lessons.entries.get(active.index + 1) {
-        Some(next) => ("starts the next lesson", format!(": {}", next.lesson.title)),
-        None => ("lists all lessons", String::new()),
+        Some(next) => (format!("{start} the next lesson"), format!(": {}", next.lesson.title)),
+        None => (format!("{list} all lessons"), String::new()),
     };
-    let on = offer(cx, UiCommand::NextPart, label);
+    let on = offer(cx, UiCommand::NextPart, &label);
     page.offer(&format!("{}{title}.", on.text()), vec![on], columns, theme.text());
     if let Some(way_back) = cx.way_back {
-        let home = cx.offer(UiCommand::Now, format!("goes to {}", way_back.name()));
+        let home = cx.offer(UiCommand::Now, format!("{go} to {}", way_back.name()));
         page.offer(&format!("{}.", home.text()), vec![home], columns, theme.text());
     }
     page.lines.push(Line::default());
-    let own = vec![
+    let mut own = vec![
         offer(cx, UiCommand::PreviousPart, "back"),
         offer(cx, UiCommand::Lessons, "all lessons"),
     ];
+    own.extend(
+        cx.is_embedded.then(|| Offer::new("start again", Vec::new(), OfferAction::RestartLesson)),
+    );
     page.offer(&offers::joined(&own), own, columns, theme.dim());
     page
 }
@@ -375,18 +433,21 @@ fn list(cx: &Context, lessons: &Lessons, columns: usize) -> Page {
     };
     let mut lines: Vec<Line> = lessons.rows().into_iter().enumerate().map(row).collect();
     if let Some(row) = lessons.selected() {
-        let about = match row {
-            Row::Lesson(index) => &lessons.entries[index].lesson.about,
-            Row::Challenge(index) => &lessons.challenges[index].challenge.opening().about,
-        };
         lines.push(Line::default());
-        lines.extend(wrapped(about, columns, theme.text()));
+        lines.extend(wrapped(about(lessons, row), columns, theme.text()));
     }
     lines.push(Line::default());
     let mut page = Page { lines, ..Page::default() };
     let start = offer(cx, UiCommand::NextPart, "starts it");
     page.offer(&start.text(), vec![start], columns, theme.dim());
     page
+}
+
+fn about(lessons: &Lessons, row: Row) -> &str {
+    match row {
+        Row::Lesson(index) => &lessons.entries[index].lesson.about,
+        Row::Challenge(index) => &lessons.challenges[index].challenge.opening().about,
+    }
 }
 
 /// Returns the number, the title and the score of a row in the list.

@@ -52,7 +52,7 @@ const SIDE: [PaneId; 11] = [
 ];
 
 /// The panes of a lesson that names none. The focus reaches them in every lesson.
-const USUAL: &[PaneId] = &[PaneId::Trace, PaneId::Instances, PaneId::Messages];
+pub(super) const USUAL: &[PaneId] = &[PaneId::Trace, PaneId::Instances, PaneId::Messages];
 
 /// The least width of the text beside another pane.
 const TEXT_WIDTH_MIN: u16 = 36;
@@ -104,7 +104,11 @@ pub(super) fn lesson_panes(
 
 /// Returns the panes for names, in their order. With distant sites or a recovery, a name also stands for
 /// the pane that shows the times or the ballots.
-fn panes_of(named: &[SidePane], request: LayoutRequest, lesson: LessonNeeds) -> Vec<PaneId> {
+pub(super) fn panes_of(
+    named: &[SidePane],
+    request: LayoutRequest,
+    lesson: LessonNeeds,
+) -> Vec<PaneId> {
     let panes = named.iter().flat_map(|side| -> &[PaneId] {
         match side {
             SidePane::Cluster if request.has_sites => &[PaneId::Sites, PaneId::Cluster],
@@ -166,7 +170,7 @@ fn challenge_panes(
 
 /// Returns the lesson, the named panes and the usual ones. A [`Layout`](super::Layout) needs a list
 /// that lives forever, so there is one for each set of panes.
-fn focus_order(named: &[PaneId]) -> &'static [PaneId] {
+pub(super) fn focus_order(named: &[PaneId]) -> &'static [PaneId] {
     static ORDERS: LazyLock<Vec<Vec<PaneId>>> = LazyLock::new(|| {
         let order = |set: usize| {
             let members = (0..SIDE.len()).filter(|bit| set >> bit & 1 == 1).map(|bit| SIDE[bit]);

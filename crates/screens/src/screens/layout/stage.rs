@@ -14,13 +14,15 @@ pub(super) fn panes(mut area: Rect, size: SizeClass, request: LayoutRequest) -> 
     if request.zoomed {
         return (ORDER, vec![(focus, area)]);
     }
-    if matches!(size, SizeClass::Small | SizeClass::None) {
+    let is_small = matches!(size, SizeClass::Small | SizeClass::None);
+    if is_small && area.height < 4 * STRIP_MIN {
         return (ORDER, vec![(if is_usual { PaneId::Cluster } else { focus }, area)]);
     }
     let height = if is_usual { (area.height / 4).max(STRIP_MIN) } else { area.height * 2 / 5 };
     let strip = take_bottom(&mut area, height);
     let mut panes = vec![(PaneId::Cluster, area)];
     match focus {
+        PaneId::Messages if is_small => panes.push((focus, strip)),
         PaneId::Messages => {
             let (logs, held) = split(strip, strip.width - HELD);
             panes.extend([(PaneId::Logs, logs), (PaneId::Messages, held)]);
