@@ -2,14 +2,15 @@
 
 import statistics
 import sys
+import time
 from itertools import pairwise
 
-from page_visitor import DESKTOP, Visitor
+from page_visitor import DESKTOP, Device, Visitor
 
 # Notes when the browser has painted the first frame with cells.
 FIRST_PICTURE = """
 new MutationObserver((_, observer) => {
-  if (!document.querySelector("#screen pre")) return;
+  if (!document.querySelector("#cells span")) return;
   observer.disconnect();
   requestAnimationFrame(() => setTimeout(() => (window.firstPicture = performance.now())));
 }).observe(document, { childList: true, subtree: true });
@@ -35,12 +36,18 @@ def measure(page: Visitor) -> None:
         page.wait("the first picture", lambda: page.value("window.firstPicture"))
         firsts.append(page.value("window.firstPicture"))
     size = sum(page.value("performance.getEntries().map((it) => it.encodedBodySize ?? 0)"))
-    times = page.value(FRAMES)
-    gaps = [later - earlier for earlier, later in pairwise(times)]
     print(f"download: {size / 1e6:.2f} MB")
     print(f"first picture: {statistics.median(firsts):.0f} ms")
-    print(f"frames per second: {1000 / statistics.mean(gaps):.0f}")
-    print(f"one frame in twenty takes longer than: {statistics.quantiles(gaps, n=20)[-1]:.0f} ms")
+    print(f"the demo: {frames(page)}")
+    page.open("#replicas=5")
+    page.enter("load 3/s conflict=80")
+    print(f"the overview under a load: {frames(page)}")
+
+
+def frames(page: Visitor) -> str:
+    gaps = [later - earlier for earlier, later in pairwise(page.value(FRAMES))]
+    slow = statistics.quantiles(gaps, n=20)[-1]
+    return f"{1000 / statistics.mean(gaps):.0f} frames per second, one in twenty longer than {slow:.0f} ms"
 
 
 def main() -> None:
@@ -50,9 +57,11 @@ def main() -> None:
         page.prefer()
         measure(page)
         for file in sys.argv[1:]:
-            page.use((1200, 780))
+            page.use(Device(1100, 680))
             page.open()
-            page.see("The others continue")
+            page.see("write z at once")
+            page.see("differ:")
+            time.sleep(0.2)
             page.browser.save_screenshot(file)
     finally:
         page.leave()

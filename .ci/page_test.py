@@ -1,27 +1,22 @@
-"""Tests the monitor's web page in Chromium. Needs selenium, pillow, the page of .ci/page, and the program of `cargo test`."""
+"""Tests the monitor's web page in Chromium."""
 
 import base64
 import io
 import json
 import os
-import re
 import shutil
 import subprocess
 import time
-import unittest
 import zlib
 from pathlib import Path
 
 import pexpect
-from page_visitor import DESKTOP, PHONE, ROOT, ROWS, TARGET, Visitor
+from page_test_case import LESSON, PROGRAM, Page, page, steps
+from page_visitor import DESKTOP, PHONE, ROOT, Device
 from PIL import Image
 from selenium.webdriver import Keys
 from selenium.webdriver.support.expected_conditions import alert_is_present
 from selenium.webdriver.support.wait import WebDriverWait
-
-PROGRAM = TARGET / "debug/epaxos-tui"
-
-LESSON = "# Größe <b>x</b>\n\nAbout.\n\n## First\n\nA text of the teacher.\n\n> put x 1\n> settle\n"
 
 CONTROL, META, ALT = 2, 4, 1
 
@@ -37,41 +32,21 @@ def link_with(text):
     return "#at=9&run=" + base64.urlsafe_b64encode(packed).decode().rstrip("=")
 
 
-def setUpModule():
-    global page
-    page = Visitor()
-    unittest.addModuleCleanup(page.leave)
-
-
-def key(name, code="", modifiers=0):
+def key(name, code="", modifiers=0, text=""):
     """Presses a key of any layout. Returns whether the page has left it to the browser."""
     page.value("addEventListener('keydown', (it) => window.isLeft = !it.defaultPrevented, { once: true })")
-    for kind in ["rawKeyDown", "keyUp"]:
-        page.send("Input.dispatchKeyEvent", type=kind, key=name, code=code, modifiers=modifiers)
+    for kind in ["keyDown" if text else "rawKeyDown", "keyUp"]:
+        page.send("Input.dispatchKeyEvent", type=kind, key=name, code=code, modifiers=modifiers, text=text)
     return page.value("window.isLeft")
-
-
-def steps():
-    return int(re.search(r"(\d+) steps?", page.screen())[1])
-
-
-class Page(unittest.TestCase):
-    def setUp(self):
-        page.use(DESKTOP)
-        page.prefer()
-        page.send("Storage.clearDataForOrigin", origin=page.origin, storageTypes="local_storage")
-
-    def tearDown(self):
-        self.assertEqual(page.complaints(), [])
 
 
 class Monitor(Page):
     def test_it_opens_on_the_demo_and_a_key_takes_over(self):
         page.open()
-        page.see("DEMO Space pause Any other key takes over")
+        page.control("Pause")
         page.see("crashes before it commits")
         page.press(" ")
-        page.see("DEMO Space run")
+        page.control("Run")
         page.press(" ")
         page.see("The demo skips to the end of its recovery timer")
         page.see("and decided the instance of")
@@ -109,7 +84,7 @@ class Monitor(Page):
             ("put x 1 @R0", "put x 1 = ok"),
             ("present", "leave stage"),
             ("present", "Dependencies"),
-            ("demo", "Any other key returns to your live cluster"),
+            ("demo", "Every replica leads commands"),
             ("reset", "this is a new, empty cluster"),
         ]:
             page.enter(line)
@@ -164,7 +139,7 @@ class Lessons(Page):
         page.open("#replicas=3")
         for number in range(1, len(list((ROOT / "crates/core/assets/lessons").iterdir())) + 1):
             page.value(f"location.hash = '#lesson={number}'")
-            page.see(f"Lesson {number} ─")
+            page.see(f"Lesson {number}:")
 
     def test_a_teacher_hosts_lessons(self):
         listed = page.site / "lessons.txt"
@@ -192,16 +167,15 @@ class Lessons(Page):
     def test_a_phone_follows_the_demo_and_a_lesson_by_touch(self):
         page.use(PHONE)
         page.open()
-        for text in ["Cluster", "Logs", "Dependencies", "Every replica leads commands"]:
+        for text in ["Cluster", "Logs", "Every replica leads commands"]:
             page.see(text)
-        page.tap("lessons")
-        row = page.place("A conflict, and")
-        page.touch(row, {**row, "y": row["y"] - 20}, {**row, "y": row["y"] - 45})
-        page.see("► ◆ Challenge")
-        page.touch(row)
-        page.see("► 2")
-        page.tap("start")
-        page.tap("b")
+        page.tap("Lessons")
+        page.touch(*({"x": 200, "y": y} for y in [500, 470, 440, 440]))
+        page.wait("the list to scroll", lambda: page.value("scrollY"))
+        # A tap would only stop the movement.
+        time.sleep(1)
+        page.tap("2 A conflict, and the slow path")
+        page.tap(page.value("document.querySelectorAll('.choice')[1].textContent"))
         page.see("Right.")
         page.tap("continue")
         page.see("step 2 of 6, score 1 of 4")
@@ -217,21 +191,23 @@ class Challenges(Page):
         page.open("#lesson=stale-read")
         page.see("RULE OFF: free-reads")
         for route in ["R0-0→R1", "R1-0→R0", "get x @R2", "R2-0→R0", "R0-3→R2"]:
-            self.click(route)
             if "→" in route:
-                self.click("Enter deliver")
+                self.click(route)
+            page.click("deliver" if "→" in route else route)
         page.see("Solved in 5 moves.")
-        self.click("copy to hand in")
+        page.click("copy to hand in")
         page.see("copied a link")
         link = page.value("navigator.clipboard.readText()")
         verdict = subprocess.check_output([PROGRAM, "learn", "--check", link], text=True)
         self.assertEqual(verdict, "run 1: solves stale-read in 5 moves\n")
-        self.click("H real rule")
+        page.click("real rule")
         page.see("adds a dependency on R0.0")
         page.open("#lesson=stale-read")
-        self.click("Esc lessons")
+        page.click("lessons")
         page.see("Challenge: A stale read 5 moves")
         page.open(link.removeprefix(page.address))
+        page.see("Solved in 5 moves.")
+        page.open(link.removeprefix(page.address).replace("&lesson=stale-read", ""))
         page.see("RULE OFF: free-reads")
         page.enter(":deliver kind=Commit")
         page.see("stops at its first violation")
@@ -261,7 +237,7 @@ class LinksAndFiles(Page):
         page.open(link.removeprefix(page.address))
         page.see("RECORDED after #2")
         page.see("<img src=a")
-        self.assertEqual(page.value("document.querySelectorAll('#screen span *, img').length"), 0)
+        self.assertEqual(page.value("document.querySelectorAll('main span *, img').length"), 0)
         self.assertEqual(replay(link), "5 steps match the recording\n")
         home = {"XDG_CONFIG_HOME": str(page.folder), "XDG_STATE_HOME": str(page.folder), "TERM": "xterm"}
         with pexpect.spawn(str(PROGRAM), ["replay", link], env=home, dimensions=(40, 120)) as monitor:
@@ -269,7 +245,7 @@ class LinksAndFiles(Page):
 
     def test_the_site_has_the_license_texts_of_its_dependencies(self):
         listed, texts = (page.site / "DEPENDENCIES.txt").read_text().split("\n\n", 1)
-        self.assertIn("\nratzilla v", listed)
+        self.assertIn("\nratatui v", listed)
         self.assertNotIn("\ntonic v", listed)
         self.assertIn("The Ratatui Developers", texts)
 
@@ -292,9 +268,7 @@ class LinksAndFiles(Page):
         ]:
             page.value("void (location.hash = arguments[0])", fragment)
             page.see(message)
-            self.assertEqual(
-                (steps(), page.value("document.querySelectorAll('#screen span *').length")), (5, 0)
-            )
+            self.assertEqual((steps(), page.value("document.querySelectorAll('main span *').length")), (5, 0))
 
     def test_a_link_asks_before_it_discards_work(self):
         page.open("#replicas=3")
@@ -331,7 +305,11 @@ class LinksAndFiles(Page):
                 "text of the PC",
             ),
             ("d.lesson", LESSON.encode("latin-1"), "d.lesson is not UTF-8 text"),
-            ("e.rec", recording.replace("\n", "\r\n").encode("utf-8-sig"), "back and forth The panes"),
+            (
+                "e.rec",
+                recording.replace("\n", "\r\n").encode("utf-8-sig"),
+                "e.rec: 50 steps; p and n step back and forth R0:",
+            ),
             ("f.rec", recording[:-50].encode(), "the line was cut off"),
             ("long.lesson", LESSON.replace("put x 1", "burst 9999").encode(), "has more than 2000 commands"),
             ("g.csv", b"a,b\n", "g.csv is neither a recording nor a lesson"),
@@ -345,21 +323,19 @@ class LinksAndFiles(Page):
 class Browser(Page):
     def test_it_follows_the_window_and_the_colours(self):
         page.open("#replicas=5")
-        for size, cells in [((900, 600), (112, 38)), (DESKTOP, (160, 48))]:
+        measured = "[panes.querySelector('section').textContent.length, Math.round(panes.querySelector('section:last-child').offsetTop / 16) + 1]"
+        for size, cells in [(Device(1200, 830), [150, 38]), (DESKTOP, [160, 48])]:
             page.use(size)
-            page.wait(
-                cells, lambda cells=cells: (page.screen().find("\n"), page.screen().count("\n") + 1) == cells
-            )
-            page.see("? help")
-        colours = "[document.body, ...document.querySelectorAll('#screen span')].slice(0, 3)"
-        colours = f"{colours}.map((it, n) => getComputedStyle(it)[n ? 'color' : 'backgroundColor'])"
+            page.wait(cells, lambda cells=cells: page.value(measured) == cells)
+            page.control("help")
+        colours = "[getComputedStyle(document.body).backgroundColor, getComputedStyle(panes.querySelector('span')).color]"
         for scheme, background, text in [
             ("light", "255, 255, 255", "31, 35, 40"),
             ("dark", "13, 17, 23", "230, 237, 243"),
         ]:
             page.prefer(colors=scheme)
             expected = [f"rgb({background})", f"rgb({text})"]
-            page.wait(scheme, lambda expected=expected: page.value(colours)[::2] == expected)
+            page.wait(scheme, lambda expected=expected: page.value(colours) == expected)
 
     def test_lines_join_and_every_sign_has_the_font_of_the_page(self):
         page.open("#replicas=5")
@@ -373,11 +349,11 @@ class Browser(Page):
         self.assertGreater(min(brightest((at, y - 2, at + 1, y + 3)) for at in range(200, 400)), 50)
         sources = "".join(it.read_text() for it in (ROOT / "crates/screens").glob("[sa]*/**/*.[rt][sx]*"))
         signs = "".join(sorted({it for it in sources if "\u2190" <= it <= "\u25ff"})) + "✓✗⣿"
-        page.value(f"{ROWS}[0].firstChild.textContent = arguments[0]", signs)
+        page.value("document.querySelector('#cells span').textContent = arguments[0]", signs)
         page.browser.get_screenshot_as_png()
         page.send("DOM.enable"), page.send("CSS.enable")
         document = page.send("DOM.getDocument")["root"]["nodeId"]
-        node = page.send("DOM.querySelector", nodeId=document, selector="#screen span")
+        node = page.send("DOM.querySelector", nodeId=document, selector="#cells span")
         self.assertEqual(
             {it["isCustomFont"] for it in page.send("CSS.getPlatformFontsForNode", **node)["fonts"]}, {True}
         )
@@ -387,13 +363,13 @@ class Browser(Page):
         start, end = page.place("Each instance"), page.place("appears here, with")
         page.drag({**start, "x": start["x"] - 3}, {**end, "x": end["x"] - 12})
         self.assertEqual(page.value("getSelection().toString()"), "Each instance")
-        page.drag(page.place("write a value"), page.place("write a value"))
+        page.click("put x 1")
         page.see("5 steps 0 in flight")
         timeline = page.place("Timeline")
         page.drag({**timeline, "x": 700}, {**timeline, "x": 90})
         page.see("LOOKING BACK")
-        page.drag(page.place("4 Metrics"), page.place("4 Metrics"))
-        page.see("[4 Metrics]")
+        page.click("Metrics")
+        self.assertEqual(page.control("Metrics").get_attribute("aria-current"), "true")
 
     def test_paste_and_the_keyboards_of_other_languages(self):
         page.open("#replicas=3")
@@ -408,7 +384,7 @@ class Browser(Page):
         )
         page.see("put a 1 = ok")
         page.press("put ")
-        key("ö", "Semicolon")
+        key("ö", "Semicolon", text="ö")
         page.press(" ")
         for composed, text in [("´", "é"), ("かん", "漢")]:
             page.send("Input.imeSetComposition", text=composed, selectionStart=0, selectionEnd=0)
@@ -418,7 +394,8 @@ class Browser(Page):
         for _ in range(2):
             page.value("document.execCommand('delete')")
         page.press(" ")
-        key("@", "KeyQ", CONTROL | ALT)
+        self.assertTrue(key("@", "KeyQ", CONTROL | ALT))
+        page.press("@")
         page.enter("R1")
         page.see("put ö é漢 = ok")
         page.press(Keys.ESCAPE)
@@ -462,11 +439,18 @@ class Browser(Page):
         page.wait("the reason", lambda: "It needs a web server" in page.value("document.body.innerText"))
         page.complaints()
 
+    def test_a_module_that_was_uploaded_in_part_is_named_as_corrupt(self):
+        [module] = page.site.glob("*/monitor.bin")
+        self.addCleanup(page.send, "Network.clearBrowserCache")
+        self.addCleanup(module.write_bytes, module.read_bytes())
+        module.write_bytes(module.read_bytes()[:100_000])
+        page.send("Network.clearBrowserCache")
+        page.browser.get(page.address)
+        page.wait("the reason", lambda: "Its download is corrupt" in page.value("document.body.innerText"))
+
     def test_a_panic_shows_a_message(self):
         page.open()
-        page.value("void (Element.prototype.setAttribute = () => { throw new Error('refused'); })")
+        host = "import(`./${document.documentElement.dataset.build}/host.js`)"
+        page.value(f"{host}.then((host) => host.call((monitor) => monitor.resize(65535, 65535)))")
         page.wait("the message", lambda: "The monitor has stopped" in page.value("document.body.innerText"))
         self.assertIn("panicked at", page.value("document.querySelector('[role=alert]').innerText"))
-
-
-unittest.main()

@@ -10,18 +10,56 @@ import time
 from collections.abc import Callable
 from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 from selenium.webdriver import ActionChains, ChromeOptions, ChromeService, Keys
 from selenium.webdriver.chrome.webdriver import WebDriver
 
 ROOT = Path(__file__).resolve().parent.parent
 TARGET = ROOT / os.environ.get("CARGO_TARGET_DIR", "target")
+SITE = TARGET / "page/site"
 
-# The width and the height of a window with 160x48 cells, and of a phone.
-DESKTOP, PHONE = (1440, 890), (390, 750)
 
-ROWS = "[...document.querySelectorAll('#screen pre')]"
+class Device(NamedTuple):
+    """The size of a page in CSS pixels, and the pixels of the screen in each. A zoom changes both."""
+
+    width: int
+    height: int
+    scale: float = 1
+    has_touch: bool = False
+
+
+# The overview has 160x48 cells.
+DESKTOP = Device(1280, 990)
+# A screen of 1366x768 with a scale of 1.25, without the bars of the browser and of the system.
+LAPTOP = Device(1093, 490, 1.25)
+PHONE = Device(390, 664, 3, has_touch=True)
+SIDEWAYS = Device(844, 340, 3, has_touch=True)
+# 1280x1024 at 400 %.
+ZOOMED = Device(320, 256, 4)
+
+# Scrolls to the first character of a text in the panes, and returns its box.
+PLACE = """
+((text) => {
+  const row = [...document.querySelectorAll("#cells div")].find((row) => row.textContent.includes(text));
+  row.scrollIntoView({ block: "nearest" });
+  let offset = row.textContent.indexOf(text);
+  let run = row.firstChild;
+  for (; offset >= run.textContent.length; run = run.nextSibling) offset -= run.textContent.length;
+  const range = new Range();
+  range.setStart(run.firstChild, offset);
+  range.setEnd(run.firstChild, offset + 1);
+  return range.getBoundingClientRect().toJSON();
+})(arguments[0])
+""".strip()
+
+CONTROL = """
+[...document.querySelectorAll("button, a")].find((own) => own.textContent === arguments[0] && own.checkVisibility())
+""".strip()
+
+
+def middle(box: dict[str, float]) -> dict[str, float]:
+    return {"x": box["x"] + box["width"] / 2, "y": box["y"] + box["height"] / 2}
 
 
 class QuietHandler(SimpleHTTPRequestHandler):
@@ -32,12 +70,14 @@ class QuietHandler(SimpleHTTPRequestHandler):
 class Visitor:
     def __init__(self) -> None:
         self.folder = Path(tempfile.mkdtemp())
-        self.site = Path(shutil.copytree(TARGET / "page/site", self.folder / "course/monitor"))
+        self.site = Path(shutil.copytree(SITE, self.folder / "course/monitor"))
         handler = functools.partial(QuietHandler, directory=str(self.folder))
         self.server = ThreadingHTTPServer(("127.0.0.1", 0), handler)
         threading.Thread(target=self.server.serve_forever, daemon=True).start()
         self.origin = f"http://127.0.0.1:{self.server.server_port}"
         self.address = f"{self.origin}/course/monitor/"
+        # The same server under another name is another site.
+        self.course = f"http://localhost:{self.server.server_port}/course/week.html"
         options = ChromeOptions()
         for flag in ["--headless", "--no-sandbox", "--disable-dev-shm-usage"]:
             options.add_argument(flag)
@@ -59,11 +99,10 @@ class Visitor:
     def value(self, expression: str, *arguments: object) -> Any:
         return self.browser.execute_script(f"return {expression}", *arguments)
 
-    def use(self, size: tuple[int, int]) -> None:
-        is_phone, (width, height) = size == PHONE, size
-        metrics = {"width": width, "height": height, "deviceScaleFactor": 3 if is_phone else 1}
-        self.send("Emulation.setDeviceMetricsOverride", mobile=is_phone, **metrics)
-        self.send("Emulation.setTouchEmulationEnabled", enabled=is_phone)
+    def use(self, device: Device) -> None:
+        metrics = {"width": device.width, "height": device.height, "deviceScaleFactor": device.scale}
+        self.send("Emulation.setDeviceMetricsOverride", mobile=device.has_touch, **metrics)
+        self.send("Emulation.setTouchEmulationEnabled", enabled=device.has_touch)
 
     def prefer(self, colors: str = "dark", motion: str = "no-preference") -> None:
         features = {"prefers-color-scheme": colors, "prefers-reduced-motion": motion}
@@ -74,10 +113,10 @@ class Visitor:
     def open(self, fragment: str = "") -> None:
         self.browser.get("about:blank")
         self.browser.get(self.address + fragment)
-        self.see("replicas")
+        self.wait("the monitor", self.screen)
 
     def screen(self) -> str:
-        return str(self.value(f"{ROWS}.map((row) => row.textContent).join('\\n')"))
+        return str(self.value("document.querySelector('#monitor:not([hidden])')?.innerText ?? ''"))
 
     def wait(self, what: str, is_done: Callable[[], object]) -> None:
         deadline = time.monotonic() + 60
@@ -96,11 +135,22 @@ class Visitor:
         self.press(line, Keys.ENTER)
 
     def place(self, text: str) -> dict[str, float]:
-        """Returns the middle of the first cell of a text on the screen."""
+        """Returns the middle of the first cell of a text in the panes."""
         self.see(text)
-        row, line = next(it for it in enumerate(self.screen().split("\n")) if text in it[1])
-        box = self.value(f"{ROWS}[{row}].children[{line.index(text)}].getBoundingClientRect().toJSON()")
-        return {"x": box["x"] + box["width"] / 2, "y": box["y"] + box["height"] / 2}
+        self.settle()
+        return middle(self.value(PLACE, text))
+
+    def settle(self) -> None:
+        """Waits until the panes have followed a change of their size."""
+        for _ in range(3):
+            self.value("new Promise(requestAnimationFrame)")
+
+    def control(self, label: str) -> Any:
+        self.wait(f"the control {label}", lambda: self.value(CONTROL, label))
+        return self.value(CONTROL, label)
+
+    def click(self, label: str) -> None:
+        self.control(label).click()
 
     def drag(self, start: dict[str, float], end: dict[str, float]) -> None:
         for kind, place in [("mousePressed", start), ("mouseMoved", end), ("mouseReleased", end)]:
@@ -114,10 +164,11 @@ class Visitor:
         self.send("Input.dispatchTouchEvent", type="touchEnd", touchPoints=[])
 
     def tap(self, label: str) -> None:
-        button = "[...document.querySelectorAll('button')].find((it) => it.textContent === arguments[0])"
-        self.wait(f"the button {label}", lambda: self.value(button, label))
-        box = self.value(f"{button}.getBoundingClientRect().toJSON()", label)
-        self.touch({"x": box["x"] + box["width"] / 2, "y": box["y"] + box["height"] / 2})
+        control = self.control(label)
+        self.value("arguments[0].scrollIntoView({ block: 'nearest' })", control)
+        self.settle()
+        self.touch(middle(self.value("arguments[0].getBoundingClientRect().toJSON()", control)))
+        self.settle()
 
     def drop(self, file: Path) -> None:
         data = {"items": [], "files": [str(file)], "dragOperationsMask": 1}
@@ -139,5 +190,5 @@ class Visitor:
         requests = [
             it["params"]["request"]["url"] for it in events if it["method"] == "Network.requestWillBeSent"
         ]
-        own = (self.address, "data:", f"blob:{self.origin}/")
+        own = (self.address, self.course, "data:", f"blob:{self.origin}/")
         return [entry["message"] for entry in console] + [url for url in requests if not url.startswith(own)]

@@ -24,29 +24,55 @@ export function fail(reason) {
   notice.textContent = `The monitor has stopped because of an error in it. Reload the page to start again.\n\n${reason}`;
   notice.role = "alert";
   notice.hidden = false;
+  document.getElementById("monitor").hidden = true;
 }
 
 export const notify = (message, isError) => call((page) => page.notify(message, isError));
 
-// The answer comes later in any case, since the monitor must not be called while it runs.
-function write(text, done, refused) {
-  const written = navigator.clipboard?.writeText(text) ?? Promise.reject();
-  written.then(() => notify(done, false), () => notify(refused, true));
+export const isFramed = window.self !== window.top;
+
+// A frame, and a page without HTTPS, may lack the newer interface to the clipboard. The older one works there.
+async function write(text) {
+  const onCopy = (event) => {
+    event.clipboardData.setData("text/plain", text);
+    event.preventDefault();
+  };
+  document.addEventListener("copy", onCopy);
+  const isCopied = document.execCommand("copy");
+  document.removeEventListener("copy", onCopy);
+  if (!isCopied) await navigator.clipboard.writeText(text);
 }
 
+const show = (title, text) => call((page) => page.show(title, text));
+
+// The answer comes later in any case, since the monitor must not be called while it runs.
 export function copy(text, message) {
-  write(text, message, "the browser refuses to copy; select the text with the mouse");
+  write(text).then(() => notify(message, false), () => show("The browser refuses to copy; select this text", text));
 }
 
 export function copyLink(fragment) {
-  history.replaceState(null, "", fragment);
-  write(location.href, "copied a link to this step", "the browser refuses to copy; the link is in the address bar");
+  const link = new URL(fragment, location.origin + location.pathname).href;
+  write(link).then(
+    () => show("You have copied a link to this place", link),
+    () => show("The browser refuses to copy; select this link", link),
+  );
 }
 
-export function download(name, text) {
+export function download(name, text, message) {
   const href = URL.createObjectURL(new Blob([text], { type: "application/octet-stream" }));
   Object.assign(document.createElement("a"), { href, download: name }).click();
   setTimeout(() => URL.revokeObjectURL(href), 60_000);
+  // A page cannot find out whether its frame may download.
+  const doubt = isFramed ? ", unless this site blocks it; then open the link of Share in a new tab" : "";
+  queueMicrotask(() => notify(message + doubt, false));
+}
+
+// The pixels that an arrow key scrolls.
+const LINE = 40;
+
+export function scrollText(lines) {
+  const text = document.querySelector("#window:not([hidden])") ?? document.getElementById("lesson");
+  (text.scrollHeight > text.clientHeight ? text : window).scrollBy(0, lines * LINE);
 }
 
 // Two courses on one host have separate progress. A browser may refuse all storage.
@@ -64,6 +90,6 @@ export function storeProgress(json) {
   try {
     localStorage.setItem(PROGRESS, json);
   } catch {
-    // The progress lasts until the page closes.
+    document.getElementById("forgetful").hidden = false;
   }
 }

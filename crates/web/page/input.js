@@ -1,132 +1,90 @@
-// Passes keys, text, the mouse and touches to the monitor, and leaves the rest to the browser.
+// Passes keys, text and the presses of buttons to the monitor, and leaves the rest to the browser.
 
-import { call } from "./host.js";
+import { act, actOnKey, holdWords, isMovingFocus, takeFocus } from "./view.js";
 
-const screen = document.getElementById("screen");
-const typing = document.getElementById("typing");
-const isTouch = matchMedia("(pointer: coarse)");
+const monitor = document.getElementById("monitor");
+const field = document.getElementById("field");
 const isApple = /Mac|iPhone|iPad/.test(navigator.platform);
 
-// With Ctrl, these edit by words. Every other key with Ctrl is the browser's.
-const BY_WORDS = ["ArrowLeft", "ArrowRight", "Backspace", "Delete"];
+// These go to the monitor even while the field has text. With all others, the browser edits it.
+const FROM_FIELD = ["Enter", "Escape", "ArrowUp", "ArrowDown"];
 
-// How far a pointer may move during a click, in pixels.
-const CLICK_DISTANCE = 6;
+const regionOf = (target) => target.closest("[data-region]")?.id ?? "";
 
-// The monitor scrolls this many rows at a time.
-const NOTCH_ROWS = 3;
-
-function onKey(event) {
-  const { key, code, shiftKey, ctrlKey, altKey, metaKey } = event;
-  const isForControl = event.target.matches?.("a, button") && ["Enter", " ", "Tab"].includes(key);
-  if (event.isComposing || event.keyCode === 229 || isForControl) return;
-  // A Mac edits by words with Option.
-  const isByWords = BY_WORDS.includes(key) && (isApple ? altKey : ctrlKey);
+function isForBrowser(event) {
+  const { key, target, ctrlKey, altKey, metaKey } = event;
   // AltGr, and Option on a Mac, type characters such as @ and [.
   const isThirdLevel = [...key].length === 1 && (event.getModifierState("AltGraph") || (altKey && (isApple || ctrlKey)));
-  const isShortcut = metaKey || ((altKey || ctrlKey) && !isThirdLevel && !isByWords);
-  // Focus would end the selection that a shortcut is about to copy.
-  if (key === "Dead" || (isShortcut && code === "KeyV")) typing.focus();
-  if (!isShortcut && call((page) => page.key(key, code, shiftKey, isByWords))) {
+  if (event.isComposing || event.keyCode === 229 || metaKey || ((altKey || ctrlKey) && !isThirdLevel)) return true;
+  if (target === field) return !FROM_FIELD.includes(key) && (field.value !== "" || /^\p{L}$/u.test(key));
+  if (target.matches("button") && ["Enter", " "].includes(key)) return true;
+  // These scroll the text that has the focus.
+  if (key.startsWith("Page")) return target.id !== "panes";
+  if (key === " ") return target.id !== "panes" && !monitor.querySelector("[data-key=Space]");
+  return target.id === "narration" && key.startsWith("Arrow");
+}
+
+const edit = (page) => page.edit(field.value, [...field.value.slice(0, field.selectionEnd)].length);
+
+// Whether the visitor has moved the cursor since the monitor has last seen the line.
+let hasMoved = false;
+
+function onKey(event) {
+  const { key, code, shiftKey, target } = event;
+  if (key === "Tab") {
+    if (target === field && hasMoved && field.value) onText(event);
+    if (act((page) => page.tab(target.id, shiftKey))) event.preventDefault();
+  } else if (isForBrowser(event)) {
+    hasMoved ||= target === field;
+  } else if (actOnKey((page) => page.key(key, code, shiftKey))) {
     event.preventDefault();
-    typing.focus();
+    // The next Enter must not press a button that the visitor has left behind.
+    if (document.activeElement === target && target.matches("button")) takeFocus();
   }
 }
 
-// Dead keys, input methods and the keyboards of phones produce text, and no keys. The field keeps a space, whose
-// deletion reveals a Backspace.
 function onText(event) {
-  typing.classList.toggle("composing", Boolean(event.isComposing));
-  if (event.isComposing) return;
-  const keys = typing.value === "" ? ["Backspace"] : [...typing.value.replace(/^ /, "")];
-  for (const key of keys) call((page) => page.key(key, "", false, false));
-  typing.value = " ";
+  hasMoved = false;
+  field.classList.toggle("composing", Boolean(event.isComposing));
+  if (!event.isComposing) act(edit);
 }
 
+// The field would join several lines, which the monitor executes.
 function onPaste(event) {
+  const text = event.clipboardData.getData("text/plain");
+  if (event.target === field && !/[\r\n\t]/.test(text)) return;
   event.preventDefault();
-  call((page) => page.paste(event.clipboardData.getData("text/plain")));
+  act((page) => page.paste(text));
 }
 
-const click = ({ clientX, clientY }) => call((page) => page.click(clientX, clientY));
-const hasMouse = () => call((page) => page.has_mouse());
-const rowHeight = () => screen.querySelector("pre")?.offsetHeight ?? 16;
-
-let unscrolled = 0;
-
-function scroll(pixels, at) {
-  const notch = NOTCH_ROWS * rowHeight();
-  for (unscrolled += pixels; Math.abs(unscrolled) >= notch; unscrolled -= Math.sign(unscrolled) * notch) {
-    call((page) => page.scroll(at.clientX, at.clientY, unscrolled < 0));
-  }
+function enter(page) {
+  page.focus("field");
+  page.key("Enter", "", false);
 }
 
-function onWheel(event) {
-  if (event.ctrlKey || !hasMouse()) return;
-  scroll(event.deltaY * (event.deltaMode === WheelEvent.DOM_DELTA_PIXEL ? 1 : rowHeight()), event);
+function onClick(event) {
+  const button = event.target.closest("button");
+  hasMoved ||= event.target === field;
+  if (!button) return;
+  holdWords(false);
+  act((page) => (button.id === "enter" ? enter(page) : page.press(regionOf(button), button.value)));
+  // After a click, keys do what the screen says. Whoever came with Tab stays on the button.
+  if (event.detail > 0) takeFocus();
 }
 
-// The pointer that is down. If it moves, a mouse selects text and a finger scrolls, except on the timeline.
-let press = null;
-
-function onDown(event) {
-  press = null;
-  if (event.button !== 0 || !event.isPrimary || !hasMouse()) return;
-  const seeks = call((page) => page.is_on_timeline(event.clientX, event.clientY));
-  press = { start: event, y: event.clientY, seeks, hasMoved: false };
-  if (seeks) click(event);
-}
-
-function onMove(event) {
-  if (press?.start.pointerId !== event.pointerId) return;
-  const { start } = press;
-  press.hasMoved ||= Math.hypot(event.clientX - start.clientX, event.clientY - start.clientY) > CLICK_DISTANCE;
-  if (press.seeks) call((page) => page.drag(event.clientX, start.clientY));
-  else if (event.pointerType === "touch") scroll(press.y - event.clientY, start);
-  press.y = event.clientY;
-}
-
-function onUp(event) {
-  if (press?.start.pointerId !== event.pointerId) return;
-  if (event.type === "pointerup" && !press.hasMoved) {
-    if (!press.seeks) click(press.start);
-    focus();
-  }
-  press = null;
-}
-
-// On a phone, focus opens the keyboard, so only the button "type" asks for it.
-function focus() {
-  if (!isTouch.matches) typing.focus();
-}
-
-function button(label) {
-  const onclick = () => {
-    call((page) => page.press(label));
-    if (label === "type") typing.focus();
-  };
-  return Object.assign(document.createElement("button"), { textContent: label, onclick });
-}
-
-export function showButtons(labels) {
-  const bar = document.getElementById("buttons");
-  const shown = [...bar.children].map((it) => it.textContent);
-  if (shown.join() !== labels.join()) bar.replaceChildren(...labels.map(button));
+function onFocus({ target }) {
+  if (!isMovingFocus && target.matches("[data-region]")) act((page) => page.focus(target.id));
 }
 
 export function acceptInput() {
-  typing.value = " ";
-  typing.setSelectionRange(1, 1);
-  addEventListener("keydown", onKey);
+  monitor.addEventListener("keydown", onKey);
+  monitor.addEventListener("click", onClick);
+  monitor.addEventListener("focusin", onFocus);
   addEventListener("paste", onPaste);
-  typing.addEventListener("input", onText);
-  typing.addEventListener("compositionend", onText);
-  screen.addEventListener("wheel", onWheel, { passive: true });
-  screen.addEventListener("pointerdown", onDown);
-  // A second click opens an item, and selects no word.
-  screen.addEventListener("mousedown", (event) => press && (press.seeks || event.detail > 1) && event.preventDefault());
-  addEventListener("pointermove", onMove);
-  addEventListener("pointerup", onUp);
-  addEventListener("pointercancel", onUp);
-  focus();
+  field.addEventListener("input", onText);
+  field.addEventListener("compositionend", onText);
+  monitor.addEventListener("pointerdown", (event) => holdWords(event.button === 0 && event.target.matches("button")));
+  for (const end of ["pointerup", "pointercancel", "blur"]) addEventListener(end, () => holdWords(false));
+  // A click beside all controls would leave the keys without a receiver.
+  addEventListener("click", () => document.activeElement === document.body && getSelection().isCollapsed && takeFocus());
 }

@@ -20,15 +20,13 @@ pub fn perform(app: &mut App, effect: UiEffect) {
             host::download(
                 &name,
                 &picture::for_file(&name, &picture::of(app), app.context.theme()),
+                &format!("downloading the panes as {name}"),
             );
-            app.context.notify(format!("downloading the screen as {name}"), Severity::Good);
         }
         UiEffect::Export(Export { format, file, .. }) => match app.export_job(format)() {
             Ok(text) => {
                 let name = file.unwrap_or_else(|| format!("epaxos.{}", format.extension()));
-                host::download(&name, &text);
-                app.context
-                    .notify(format!("downloading {}, as {name}", format.about()), Severity::Good);
+                host::download(&name, &text, &format!("downloading {}, as {name}", format.about()));
             }
             Err(sentence) => app.context.notify(sentence, Severity::Bad),
         },

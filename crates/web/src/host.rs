@@ -10,12 +10,16 @@ extern "C" {
     /// Copies text to the clipboard, and then shows the message.
     pub fn copy(text: &str, message: &str);
 
-    /// Puts a fragment into the address of the page, and copies that.
+    /// Copies the address of the page with a fragment, and shows it.
     #[wasm_bindgen(js_name = copyLink)]
     pub fn copy_link(fragment: &str);
 
-    /// Offers a file for download.
-    pub fn download(name: &str, text: &str);
+    /// Offers a file for download, and then shows the message.
+    pub fn download(name: &str, text: &str, message: &str);
+
+    /// Scrolls the lesson or the window that has the focus.
+    #[wasm_bindgen(js_name = scrollText)]
+    pub fn scroll_text(lines: isize);
 
     /// Returns the stored progress in lessons.
     #[wasm_bindgen(js_name = loadProgress)]

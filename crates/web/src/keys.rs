@@ -3,12 +3,10 @@
 use epaxos_screens::input::{KeyCode, KeyEvent, KeyModifiers};
 
 /// Returns the event for the `key` of a `KeyboardEvent`. `None` if the monitor has no such key.
-pub fn event(key: &str, shift: bool, control: bool) -> Option<KeyEvent> {
+pub fn event(key: &str) -> Option<KeyEvent> {
     let code = match key {
         "Enter" => KeyCode::Enter,
         "Escape" => KeyCode::Esc,
-        "Tab" if shift => KeyCode::BackTab,
-        "Tab" => KeyCode::Tab,
         "Backspace" => KeyCode::Backspace,
         "Delete" => KeyCode::Delete,
         "ArrowLeft" => KeyCode::Left,
@@ -21,7 +19,7 @@ pub fn event(key: &str, shift: bool, control: bool) -> Option<KeyEvent> {
         "PageDown" => KeyCode::PageDown,
         other => KeyCode::Char(other.parse().ok().filter(|typed: &char| !typed.is_control())?),
     };
-    Some(KeyEvent::new(code, if control { KeyModifiers::CONTROL } else { KeyModifiers::NONE }))
+    Some(KeyEvent::new(code, KeyModifiers::NONE))
 }
 
 /// Returns a typed character, and the letter that an English keyboard has at the place that `code` names.

@@ -1,7 +1,7 @@
 //! The monitor as a web page: the screens of [`epaxos_screens`] on a simulated cluster. `cargo page FOLDER` builds it.
 //!
 //! ```text
-//!   page.js, input.js ──► Page ──► Monitor ──► App ──► Screen ──► the document
+//!   page.js, input.js ──► Page ──► Monitor ──► App ──► Screen, Words ──► view.js
 //!                                     │         ▲
 //!                       host.js ◄─────┤         │ reports
 //!                                     └──► PacedCluster
@@ -9,10 +9,9 @@
 //!
 //! The scripts in `page/` pass on the events of the browser, and `host.js` has its clipboard, downloads and storage.
 
-// The modules in reading order: `host`, `keys`, `screen` and `progress` speak to the browser. A `run` is an app with
-// its cluster, and `effects` are its downloads and copies. The `monitor` has the runs. `opening` and `buttons` act on it.
+// The modules in reading order: `host`, `keys`, `screen` and `words` speak to the browser. A `run` is an app with
+// its cluster, and `effects` are its downloads and copies. The `monitor` has the runs. `opening` and `progress` act on it.
 
-mod buttons;
 mod effects;
 mod host;
 mod keys;
@@ -21,18 +20,23 @@ mod opening;
 mod progress;
 mod run;
 mod screen;
+mod words;
 
 use std::time::Duration;
 
+use ratatui::layout::Position;
+use serde_json::json;
 use wasm_bindgen::prelude::wasm_bindgen;
 
 use crate::monitor::Monitor;
 use crate::progress::Progress;
 use crate::screen::Screen;
+use crate::words::Words;
 use epaxos_core::challenge::Challenge;
 use epaxos_screens::context::Severity;
 use epaxos_screens::input::{KeyModifiers, MouseButton, MouseEvent, MouseEventKind};
 use epaxos_screens::keys::Keyboard;
+use epaxos_screens::outline::Region;
 use epaxos_screens::{MonitorSettings, ScreenEvent, Theme, key_bindings};
 
 /// The monitor, as the scripts call it.
@@ -40,6 +44,9 @@ use epaxos_screens::{MonitorSettings, ScreenEvent, Theme, key_bindings};
 pub struct Page {
     monitor: Monitor,
     screen: Screen,
+    words: Option<Words>,
+    /// The number of the app in the document, and the version of its picture.
+    drawn: Option<(u64, (u64, u64))>,
     progress: Progress,
 }
 
@@ -49,21 +56,19 @@ impl Page {
     #[wasm_bindgen(constructor)]
     pub fn new(language: &str) -> Self {
         std::panic::set_hook(Box::new(|panic| host::fail(&panic.to_string())));
-        let progress = Progress::load();
         let settings = MonitorSettings {
             keyboard: Keyboard::of_locale(language),
-            lessons: progress.stored().clone(),
             ..MonitorSettings::in_browser(Theme::Dark, key_bindings())
         };
-        let (mut monitor, screen) = (Monitor::new(settings), Screen::new());
-        monitor.send(screen.size());
-        Self { monitor, screen, progress }
+        let mut monitor = Monitor::new(settings);
+        let mut progress = Progress::default();
+        progress.exchange(&mut monitor);
+        Self { monitor, screen: Screen::default(), words: None, drawn: None, progress }
     }
 
-    /// Adapts to the present size of the screen's element and of its font.
-    pub fn resize(&mut self) {
-        self.screen = Screen::new();
-        self.monitor.send(self.screen.size());
+    /// Sets the number of cells for the panes.
+    pub fn resize(&mut self, columns: u16, rows: u16) {
+        self.monitor.send(ScreenEvent::Resize(columns, rows));
     }
 
     /// Follows the colours of the system.
@@ -87,23 +92,66 @@ impl Page {
         self.monitor.work()
     }
 
-    /// Draws the screen if it has changed, and stores the progress in lessons. Returns whether it has changed.
-    pub fn draw(&mut self) -> bool {
-        let has_changed = self.screen.draw(self.monitor.shown(), self.monitor.switches());
-        if has_changed {
-            self.progress.store(&self.monitor.app().context.settings.lessons);
+    /// Exchanges the progress in lessons with the storage. Returns what has changed on the screen, as JSON.
+    pub fn draw(&mut self) -> Option<String> {
+        self.progress.exchange(&mut self.monitor);
+        let app = self.monitor.shown();
+        let version = (self.monitor.switches(), app.context.version());
+        if self.drawn.replace(version) == Some(version) {
+            return None;
         }
-        has_changed
+        let parts = self.screen.draw(app);
+        let words = Words::of(app);
+        let changed = (self.words.as_ref() != Some(&words)).then(|| words.describe());
+        self.words = Some(words);
+        let is_stage = app.context.settings.presenting;
+        Some(json!({ "parts": parts, "words": changed, "isStage": is_stage }).to_string())
     }
 
-    /// Returns the name of the theme on the screen.
-    pub fn theme(&self) -> String {
-        self.monitor.shown().context.theme().name().to_owned()
+    /// Returns the end of a link to the demo, the list, the lesson or the cluster on the screen.
+    pub fn place(&self) -> String {
+        self.monitor.shown().place()
     }
 
-    /// Returns the name of the lesson on the screen, as a link has it.
-    pub fn lesson(&self) -> Option<String> {
-        opening::shown_lesson(self.monitor.shown())
+    /// Returns a number that changes when a link or a file replaces the visitor's run.
+    pub fn run(&self) -> u32 {
+        self.monitor.number()
+    }
+
+    /// Returns to the run with this number. Returns false if it is gone.
+    pub fn restore(&mut self, run: u32) -> bool {
+        self.monitor.restore(run)
+    }
+
+    /// Names the position on the screen, if the visitor has made it by own steps in a lesson or a challenge.
+    pub fn own_position(&self) -> Option<String> {
+        let app = self.monitor.shown();
+        let timeline = &app.context.timeline;
+        let is_kept = app.shows_own_steps() && timeline.branch().len() <= KEPT_STEPS_MAX;
+        is_kept.then(|| format!("{} {:?} {}", timeline.switches, timeline.position(), app.place()))
+    }
+
+    /// Returns the end of a link to the step on the screen, if the run fits into one.
+    pub fn link(&self) -> Option<String> {
+        self.monitor.shown().link().ok()
+    }
+
+    /// Shows an earlier place as the visitor has left it.
+    pub fn return_to(&mut self, place: &str) {
+        let result = opening::return_to(&mut self.monitor, place);
+        self.monitor.show_error(result);
+    }
+
+    /// Copies a link to the step on the screen. The demo goes on.
+    pub fn share(&mut self) {
+        let result = self.monitor.shown().link().map(|fragment| host::copy_link(&fragment));
+        self.monitor.show_error(result);
+    }
+
+    /// Shows a text in a window, where the visitor can select it.
+    pub fn show(&mut self, title: String, text: &str) {
+        let lines = text.lines().map(str::to_owned).collect();
+        self.monitor.call_shown(|app| app.context.feedback.output = Some((title, lines)));
     }
 
     /// Whether the visitor would lose branches or bookmarks by leaving.
@@ -111,7 +159,7 @@ impl Page {
         self.monitor.app().has_work()
     }
 
-    /// Begins with the demo.
+    /// Plays the demo.
     pub fn start_demo(&mut self) {
         opening::start_demo(&mut self.monitor);
     }
@@ -142,12 +190,53 @@ impl Page {
     }
 
     /// Processes a key, with the names of a `KeyboardEvent`. Returns false if the monitor has no such key.
-    pub fn key(&mut self, key: &str, code: &str, shift: bool, control: bool) -> bool {
+    pub fn key(&mut self, key: &str, code: &str, shift: bool) -> bool {
         if let Some((typed, english)) = keys::position(key, code, shift) {
             self.monitor.app_mut().context.settings.keyboard.learn(typed, english);
         }
-        let event = keys::event(key, shift, control);
-        event.inspect(|event| self.monitor.send(ScreenEvent::Key(*event))).is_some()
+        let Some(event) = keys::event(key) else { return false };
+        if let Some(to) = self.monitor.shown().scrolls_text(&event) {
+            host::scroll_text(to.by(1));
+        }
+        // A window closes without the end of the demo behind it.
+        if key == "Escape"
+            && self.monitor.shown().context.is_in_demo()
+            && self.monitor.call_shown(|app| app.overlay.take().is_some())
+        {
+            return true;
+        }
+        self.monitor.send(ScreenEvent::Key(event));
+        true
+    }
+
+    /// Processes Tab in a region. Returns false if the browser must move the focus.
+    pub fn tab(&mut self, region: &str, is_back: bool) -> bool {
+        region.parse().is_ok_and(|region| self.monitor.call_shown(|app| app.tab(region, is_back)))
+    }
+
+    /// Follows the focus into a region.
+    pub fn focus(&mut self, region: &str) {
+        if let Ok(region) = region.parse() {
+            self.monitor.call_shown(|app| app.focus(region));
+        }
+    }
+
+    /// Takes the content of the text field, with the number of characters before its cursor.
+    pub fn edit(&mut self, text: &str, cursor: usize) {
+        self.monitor.uncover();
+        self.monitor.call_shown(|app| app.edit(text, cursor));
+    }
+
+    /// Performs the offer of a button.
+    pub fn press(&mut self, region: &str, button: &str) {
+        let Ok(region) = region.parse() else { return };
+        let Some(offer) = self.words.as_ref().and_then(|words| words.offer(region, button)) else {
+            return;
+        };
+        // The offers of a demo are not meant for the run behind it.
+        if matches!(region, Region::Playback | Region::Window) || !self.monitor.uncover() {
+            self.monitor.call_shown(|app| app.press(region, offer));
+        }
     }
 
     /// Processes pasted text.
@@ -160,40 +249,37 @@ impl Page {
         self.monitor.app().context.settings.mouse
     }
 
-    /// Whether dragging from this point moves through the run, and selects no text.
-    pub fn is_on_timeline(&self, x: f32, y: f32) -> bool {
+    /// Whether dragging from this cell moves through the run, and selects no text.
+    pub fn is_on_timeline(&self, column: u16, row: u16) -> bool {
         let app = self.monitor.shown();
-        app.screens.layout(&app.context).timeline.contains(self.screen.cell_at(x, y))
+        app.screens.layout(&app.context).timeline.contains(Position::new(column, row))
     }
 
-    /// Processes a click or a tap at a point, in pixels from the corner of the screen.
-    pub fn click(&mut self, x: f32, y: f32) {
-        self.point(MouseEventKind::Down(MouseButton::Left), x, y);
+    /// Processes a click or a tap on a cell.
+    pub fn click(&mut self, column: u16, row: u16) {
+        self.monitor.call_shown(|app| app.focus(Region::Panes));
+        self.point(MouseEventKind::Down(MouseButton::Left), column, row);
     }
 
     /// Processes a movement with the button pressed.
-    pub fn drag(&mut self, x: f32, y: f32) {
-        self.point(MouseEventKind::Drag(MouseButton::Left), x, y);
+    pub fn drag(&mut self, column: u16, row: u16) {
+        self.point(MouseEventKind::Drag(MouseButton::Left), column, row);
     }
 
     /// Processes one notch of the wheel.
-    pub fn scroll(&mut self, x: f32, y: f32, is_up: bool) {
-        self.point(if is_up { MouseEventKind::ScrollUp } else { MouseEventKind::ScrollDown }, x, y);
+    pub fn scroll(&mut self, column: u16, row: u16, is_up: bool) {
+        self.point(
+            if is_up { MouseEventKind::ScrollUp } else { MouseEventKind::ScrollDown },
+            column,
+            row,
+        );
     }
 
-    fn point(&mut self, kind: MouseEventKind, x: f32, y: f32) {
-        let (at, modifiers) = (self.screen.cell_at(x, y), KeyModifiers::NONE);
-        let event = MouseEvent { kind, column: at.x, row: at.y, modifiers };
+    fn point(&mut self, kind: MouseEventKind, column: u16, row: u16) {
+        let event = MouseEvent { kind, column, row, modifiers: KeyModifiers::NONE };
         self.monitor.send(ScreenEvent::Mouse(event));
     }
-
-    /// Returns the labels of the buttons that a touch screen shows now.
-    pub fn buttons(&self) -> Vec<String> {
-        buttons::of(self.monitor.shown()).into_iter().map(|(label, _)| label.to_owned()).collect()
-    }
-
-    /// Presses the button with this label.
-    pub fn press(&mut self, label: &str) {
-        buttons::press(&mut self.monitor, label);
-    }
 }
+
+/// The longest branch of a lesson that a reload restores. Its link is made anew after each step.
+const KEPT_STEPS_MAX: u64 = 400;

@@ -1,5 +1,6 @@
 //! The run of the user, the demo that may cover it, and the search in the background.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -11,6 +12,9 @@ use epaxos_core::timeline::opened_run::OpenedRun;
 use epaxos_core::timeline::search::ScheduleSearch;
 use epaxos_screens::app::Mode;
 use epaxos_screens::context::Severity;
+use epaxos_screens::prompt_command::ScreenCommand;
+use epaxos_screens::screens::layout::{PaneId, Screen};
+use epaxos_screens::timeline_command::TimelineCommand;
 use epaxos_screens::{App, MonitorSettings, ScreenEvent, UiEffect};
 
 /// The size of a cluster, unless a link names another.
@@ -24,6 +28,10 @@ pub struct Monitor {
     search: Option<Search>,
     /// How often another app has taken the screen.
     switches: u64,
+    /// The number of the user's run. A link or a file opens another.
+    number: u32,
+    /// The last runs before it, by their numbers, for Back and Forward.
+    replaced: BTreeMap<u32, Run>,
 }
 
 struct Search {
@@ -36,7 +44,15 @@ struct Search {
 impl Monitor {
     pub fn new(settings: MonitorSettings) -> Self {
         let own = Run::new(App::new(ClusterConfig::new(REPLICAS), settings));
-        let mut monitor = Self { own, demo: None, replicas: REPLICAS, search: None, switches: 0 };
+        let mut monitor = Self {
+            own,
+            demo: None,
+            replicas: REPLICAS,
+            search: None,
+            switches: 0,
+            number: 0,
+            replaced: BTreeMap::new(),
+        };
         monitor.open_cluster(REPLICAS);
         monitor
     }
@@ -59,6 +75,42 @@ impl Monitor {
         self.switches
     }
 
+    pub fn number(&self) -> u32 {
+        self.number
+    }
+
+    /// Ends a demo that covers the run. Returns whether there was one.
+    pub fn uncover(&mut self) -> bool {
+        let was_covered = self.demo.is_some();
+        if was_covered {
+            self.send(ScreenEvent::Paste(String::new()));
+        }
+        was_covered
+    }
+
+    /// Ends the demo, and leaves none of its steps in the visitor's run.
+    pub fn discard_demo(&mut self) {
+        self.uncover();
+        if self.own.app.context.is_in_demo() {
+            self.perform(vec![UiEffect::Reset]);
+        }
+    }
+
+    /// Shows the live cluster on the stage. A new one takes the place of a recording.
+    pub fn play(&mut self) {
+        self.discard_demo();
+        self.call(App::leave_lessons);
+        if !self.own.app.context.timeline.is_live() {
+            self.open_cluster(self.replicas);
+        }
+        self.call(|app| {
+            app.context.settings.presenting = true;
+            app.screens.shown = Screen::Overview;
+            app.overlay = None;
+            app.mode = Mode::Prompt;
+        });
+    }
+
     /// Replaces the run by an empty cluster.
     pub fn open_cluster(&mut self, replicas: usize) {
         if self.may_discard_run() {
@@ -77,28 +129,78 @@ impl Monitor {
     }
 
     /// Asks the visitor if more than the steps would be lost, as `reset` does.
-    fn may_discard_run(&self) -> bool {
-        !self.own.app.has_work() || host::confirm("Discard the branches and bookmarks of this run?")
+    fn may_discard_run(&mut self) -> bool {
+        let may = !self.own.app.has_work()
+            || host::confirm("Discard the branches and bookmarks of this run?");
+        // In a frame, the browser may refuse without asking.
+        if !may {
+            let message = "this run stays, with its branches and bookmarks; reset discards it";
+            self.notify(message.to_owned(), Severity::Plain);
+        }
+        may
     }
 
     fn open(&mut self, config: ClusterConfig, setup: impl FnOnce(App) -> App) {
+        let settings = self.own.app.context.settings.clone();
+        let mut app = App::new(config, MonitorSettings { presenting: false, ..settings });
+        self.hand_over(&mut app);
+        // A small overview has no picture of the cluster.
+        app.context.settings.presenting =
+            app.screens.layout(&app.context).pane(PaneId::Cluster).is_none();
+        let highest = self.replaced.keys().copied().fold(self.number, u32::max);
+        self.replace(highest + 1, Run::new(setup(app)));
+    }
+
+    /// Makes an earlier run that of the user again. Returns false if it is gone.
+    pub fn restore(&mut self, number: u32) -> bool {
+        if let Some(mut run) = self.replaced.remove(&number) {
+            self.hand_over(&mut run.app);
+            self.replace(number, run);
+        }
+        self.number == number
+    }
+
+    /// Gives another app all that does not belong to a run.
+    fn hand_over(&self, app: &mut App) {
         let before = &self.own.app;
-        let settings = MonitorSettings { has_lessons: false, ..before.context.settings.clone() };
-        let mut app = App::new(config, settings);
+        let presenting = app.context.settings.presenting;
+        app.context.settings =
+            MonitorSettings { has_lessons: false, presenting, ..before.context.settings.clone() };
+        app.adopt_progress(before.context.settings.lessons.clone());
+        app.embed();
         app.update(ScreenEvent::Resize(before.context.area.width, before.context.area.height));
         app.prompt = before.prompt.clone();
         for (name, challenge) in before.own_challenges() {
             app.add_challenge(name.clone(), challenge.clone());
         }
-        (self.own, self.demo, self.search) = (Run::new(setup(app)), None, None);
+    }
+
+    fn replace(&mut self, number: u32, run: Run) {
+        self.own.app.leave_lessons();
+        if self.search.take().is_some() {
+            let cancel = ScreenCommand::Time(TimelineCommand::Cancel);
+            self.own.app.context.execute_screen_command(cancel).ok();
+        }
+        let before = std::mem::replace(&mut self.own, run);
+        if self.replaced.len() == REPLACED_MAX {
+            self.replaced.pop_first();
+        }
+        self.replaced.insert(std::mem::replace(&mut self.number, number), before);
+        self.demo = None;
         self.switches += 1;
     }
 
     /// Ends the demo, as any key does, and calls the app.
-    pub fn call(&mut self, call: impl FnOnce(&mut App)) {
+    pub fn call<T>(&mut self, call: impl FnOnce(&mut App) -> T) -> T {
         self.send(ScreenEvent::Paste(String::new()));
-        call(&mut self.own.app);
+        self.call_shown(call)
+    }
+
+    /// Calls the app on the screen, and performs its effects.
+    pub fn call_shown<T>(&mut self, call: impl FnOnce(&mut App) -> T) -> T {
+        let result = call(self.demo.as_mut().unwrap_or(&mut self.own).app_now());
         self.send(ScreenEvent::Frame);
+        result
     }
 
     pub fn change_settings(&mut self, change: impl Fn(&mut MonitorSettings)) {
@@ -200,6 +302,9 @@ impl Monitor {
         }
     }
 }
+
+/// The number of runs that Back can return to.
+const REPLACED_MAX: usize = 4;
 
 /// The number of states that a search visits before the page can draw again.
 const STATES_AT_ONCE: u64 = 5;

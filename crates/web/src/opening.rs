@@ -1,60 +1,94 @@
 //! Opens links and files. One that is not valid leaves the run as it is.
 
 use crate::monitor::Monitor;
+use crate::run::first_conditions;
 use epaxos_core::challenge::Challenge;
 use epaxos_core::lesson::{LESSONS, Lesson};
 use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::script::load::LoadWord;
-use epaxos_core::timeline::link::Link;
+use epaxos_core::timeline::link::{Link, LinkedLesson};
 use epaxos_core::timeline::opened_run::OpenedRun;
 use epaxos_protocol::command::shown;
 use epaxos_screens::App;
 use epaxos_screens::context::Severity;
 
-/// Plays the demo on the empty cluster, unless the visitor wants less motion.
+/// Plays the demo on the stage. If the cluster is empty, it plays there, and the visitor can take it over.
 pub fn start_demo(monitor: &mut Monitor) {
-    let cx = &mut monitor.app_mut().context;
-    if cx.settings.reduces_motion {
-        let message = "your system asks for less motion, so the demo waits; type demo to play it";
-        cx.notify(message, Severity::Plain);
+    monitor.discard_demo();
+    monitor.call(App::leave_lessons);
+    let app = monitor.app();
+    let cx = &app.context;
+    let is_empty = cx.timeline.replay.is_none() && cx.view.log.is_empty() && !app.has_work();
+    if is_empty && cx.view.conditions == first_conditions() {
+        monitor.play();
+        monitor.call(|app| app.context.start_demo());
     } else {
-        cx.start_demo();
+        let result = monitor.call(App::demo);
+        monitor.show_error(result);
     }
 }
 
 pub fn open_link(monitor: &mut Monitor, fragment: &str) -> Result<(), String> {
-    match Link::parse(fragment)? {
-        Link::Run(recording, at) => {
-            monitor.open_run("the link", OpenedRun::replay("the link", recording, at)?);
+    let link = Link::parse(fragment)?;
+    monitor.discard_demo();
+    match (link, LinkedLesson::of(fragment)) {
+        (Link::Run(recording, at), lesson) => {
+            open_run(monitor, OpenedRun::replay("the link", recording, at)?, lesson);
         }
-        Link::Cluster(replicas) => monitor.open_cluster(replicas),
-        Link::Lesson(word) => open_lesson(monitor, &word)?,
-        // The visitor has gone back in the history of the browser.
-        _ => monitor.call(App::leave_lessons),
+        (_, Some(lesson)) => open_lesson(monitor, &lesson)?,
+        (Link::Cluster(replicas), _) => monitor.open_cluster(replicas),
+        (Link::Lessons, _) => monitor.call(|app| app.learn(None)),
+        (Link::Challenges, _) => monitor.call(App::list_challenges),
+        (Link::Play, _) => monitor.play(),
+        _ if monitor.app().context.settings.reduces_motion => {
+            monitor.play();
+            let message =
+                "your system asks for less motion, so the demo waits; type demo to play it";
+            monitor.notify(message.to_owned(), Severity::Plain);
+        }
+        _ => start_demo(monitor),
     }
     Ok(())
 }
 
-/// Opens the lesson or the challenge with a number or a name.
-fn open_lesson(monitor: &mut Monitor, word: &str) -> Result<(), String> {
-    let settings = &monitor.app().context.settings;
-    let count = LESSONS.len() + settings.own_lessons.len();
-    match settings.find_lesson(word) {
-        Some(index) => monitor.call(|app| app.learn(Some(index))),
-        None if monitor.app().find_challenge(word).is_some() => {
-            monitor.call(|app| app.take_challenge(word));
-        }
-        None => {
-            let word = shown::quoted(word);
-            return Err(format!("the link names the lesson {word}; this page has 1 to {count}"));
-        }
+/// Like [`open_link`], but the visitor's run stays as it is, also if it is a recording.
+pub fn return_to(monitor: &mut Monitor, place: &str) -> Result<(), String> {
+    if Link::parse(place)? != Link::Play {
+        return open_link(monitor, place);
     }
+    monitor.discard_demo();
+    monitor.call(App::leave_lessons);
     Ok(())
+}
+
+/// Opens a run within its lesson or challenge, or else as a recording.
+fn open_run(monitor: &mut Monitor, mut run: OpenedRun, lesson: Option<LinkedLesson>) {
+    if let Some(lesson) = lesson
+        && run.problems.is_empty()
+    {
+        if monitor.call(|app| app.open_linked(&lesson) && app.follow_run(&run)) {
+            return;
+        }
+        let name = shown::quoted(&lesson.name);
+        run.problems.push(format!("its lesson {name} is missing on this page, or has changed"));
+    }
+    monitor.open_run("the link", run);
+}
+
+fn open_lesson(monitor: &mut Monitor, lesson: &LinkedLesson) -> Result<(), String> {
+    if monitor.call(|app| app.open_linked(lesson)) {
+        return Ok(());
+    }
+    let count = LESSONS.len() + monitor.app().context.settings.own_lessons.len();
+    let word = shown::quoted(&lesson.name);
+    Err(format!("the link names the lesson {word}; this page has 1 to {count}"))
 }
 
 /// Opens a recording, a token, a link, a lesson or a challenge. The content tells which one a file is.
 pub fn open_file(monitor: &mut Monitor, file: &str, text: &str) -> Result<(), String> {
-    if OpenedRun::is_one(text) {
+    if Link::is_one(text) && LinkedLesson::of(text).is_some() {
+        open_link(monitor, text)?;
+    } else if OpenedRun::is_one(text) {
         let name = shown::name(file);
         monitor.open_run(&name, OpenedRun::read(&name, text.as_bytes())?);
     } else if Challenge::is_one(text) {
@@ -126,14 +160,3 @@ fn is_short(lesson: &Lesson) -> bool {
 
 const COMMANDS_MAX: f64 = 2_000.0;
 const SECONDS_MAX: f64 = 600.0;
-
-/// Returns the word with which a link opens the lesson or the challenge on the screen.
-pub fn shown_lesson(app: &App) -> Option<String> {
-    if let Some(name) = app.shown_challenge() {
-        return Some(name.to_owned());
-    }
-    let index = app.screens.panes.lesson.shown_lesson()?.index;
-    let own =
-        index.checked_sub(LESSONS.len()).and_then(|it| app.context.settings.own_lessons.get(it));
-    Some(own.map_or_else(|| (index + 1).to_string(), |(name, _)| name.clone()))
-}

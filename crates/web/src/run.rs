@@ -24,16 +24,19 @@ impl Run {
 
     /// Replaces the cluster by an empty one in slow motion.
     pub fn start_cluster(&mut self, config: ClusterConfig) {
-        let conditions =
-            NetworkConditions { slow: SlowMotion::USUAL, ..NetworkConditions::default() };
-        self.cluster = Some(PacedCluster::new(config, conditions));
+        self.cluster = Some(PacedCluster::new(config, first_conditions()));
+    }
+
+    /// Returns the app, with its clock set.
+    pub fn app_now(&mut self) -> &mut App {
+        self.app.context.clock = Some(self.clock);
+        &mut self.app
     }
 
     /// Gives an event to the app. Returns its effects, except the requests to the cluster.
     pub fn update(&mut self, event: ScreenEvent) -> Vec<UiEffect> {
-        self.app.context.clock = Some(self.clock);
         let mut others = Vec::new();
-        for effect in self.app.update(event) {
+        for effect in self.app_now().update(event) {
             match (effect, &mut self.cluster) {
                 (UiEffect::Request(request), Some(cluster)) => cluster.request(request),
                 (effect, _) => others.push(effect),
@@ -56,6 +59,11 @@ impl Run {
         }
         [reports, tick, frame].into_iter().flatten().flat_map(|event| self.update(event)).collect()
     }
+}
+
+/// Returns the conditions of a new cluster.
+pub fn first_conditions() -> NetworkConditions {
+    NetworkConditions { slow: SlowMotion::USUAL, ..NetworkConditions::default() }
 }
 
 /// The longest time between two ticks.

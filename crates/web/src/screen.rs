@@ -1,58 +1,142 @@
-//! Draws the monitor into the document, with an element for each cell. Its text is therefore selectable.
+//! Draws the panes, and describes their rows as runs of text for `page/panes.js`.
 
-use ratatui::backend::Backend;
-use ratatui::layout::{Position, Rect};
-use ratatui::{Terminal, TerminalOptions, Viewport};
-use ratzilla::backend::dom::DomBackendOptions;
-use ratzilla::{CellSized, CursorShape, DomBackend};
+use ratatui::buffer::{Buffer, Cell};
+use ratatui::layout::Rect;
+use ratatui::style::{Color, Modifier, Style};
+use serde_json::{Value, json};
 
-use epaxos_screens::{App, ScreenEvent, picture, render};
+use epaxos_screens::{App, Theme, picture, text};
 
-/// The grid of cells in the element `screen`.
+/// The cells that the document shows.
+#[derive(Default)]
 pub struct Screen {
-    terminal: Terminal<DomBackend>,
-    area: Rect,
-    /// The number of the app on the screen, and the version of its picture.
-    drawn: Option<(u64, (u64, u64))>,
+    cells: Buffer,
+    parts: Vec<(&'static str, Rect)>,
+    theme: Theme,
 }
 
 impl Screen {
-    /// Creates a grid that fills the element, which must be empty.
-    pub fn new() -> Self {
-        let options =
-            DomBackendOptions::new(Some("screen".to_owned()), CursorShape::SteadyUnderScore);
-        let mut backend = DomBackend::new_with_options(options).expect("the page has a screen");
-        // The `size` of this backend is a guess from the window.
-        let size = backend.window_size().expect("the screen has a size").columns_rows;
-        let area = Rect::from((Position::ORIGIN, size));
-        let options = TerminalOptions { viewport: Viewport::Fixed(area) };
-        let terminal = Terminal::with_options(backend, options).expect("the screen has a size");
-        Self { terminal, area, drawn: None }
+    /// Draws an app, and returns its parts in reading order. A row that has not changed is `null`.
+    pub fn draw(&mut self, app: &App) -> Value {
+        let now =
+            Self { cells: picture::of(app), parts: parts_of(app), theme: app.context.theme() };
+        let before = std::mem::replace(self, now);
+        let is_alike = before.parts == self.parts && before.theme == self.theme;
+        let row = |row: Rect| {
+            let cells = self.row(row);
+            if is_alike && cells == before.row(row) {
+                return Value::Null;
+            }
+            runs(cells).iter().map(|run| run.describe(self.theme)).collect()
+        };
+        let part = |(title, area): &(&str, Rect)| json!({ "title": title, "area": place(*area), "rows": area.rows().map(row).collect::<Value>() });
+        self.parts.iter().map(part).collect()
     }
 
-    /// Returns the event that tells an app the size of the grid.
-    pub fn size(&self) -> ScreenEvent {
-        ScreenEvent::Resize(self.area.width, self.area.height)
+    fn row(&self, row: Rect) -> &[Cell] {
+        &self.cells.content[self.cells.index_of(row.x, row.y)..][..row.width.into()]
     }
+}
 
-    /// Returns the cell at a point, in pixels.
-    #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "casts saturate")]
-    pub fn cell_at(&self, x: f32, y: f32) -> Position {
-        let (width, height) = self.terminal.backend().cell_size_css_px();
-        Position::new((x / width) as u16, (y / height) as u16)
-    }
+/// Returns an area as the scripts take it.
+pub fn place(area: Rect) -> Value {
+    json!([area.x, area.y, area.width, area.height])
+}
 
-    /// Draws an app unless the screen shows it already. `number` tells it from earlier apps.
-    pub fn draw(&mut self, app: &App, number: u64) -> bool {
-        let version = Some((number, app.context.version()));
-        if std::mem::replace(&mut self.drawn, version) == version {
-            return false;
+fn parts_of(app: &App) -> Vec<(&'static str, Rect)> {
+    let layout = app.screens.layout(&app.context);
+    let panes =
+        layout.panes.iter().map(|(id, area)| (app.screens.panes.get(*id).titles()[0], *area));
+    let edges = [("State", layout.header), ("Timeline", layout.timeline)];
+    let mut parts: Vec<_> = panes.chain(edges).filter(|(_, area)| !area.is_empty()).collect();
+    parts.sort_by_key(|(_, area)| (area.y, area.x));
+    parts
+}
+
+/// Adjacent cells that become one element.
+struct Run {
+    text: String,
+    style: Style,
+    kind: Kind,
+    columns: usize,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Kind {
+    Words,
+    /// Lines and dots, which a screen reader skips.
+    Drawing,
+    /// Characters that the page's font lacks. Their width in another font is unknown, so the run gets a fixed one.
+    Foreign,
+}
+
+impl Kind {
+    /// `font.py` has the same ranges.
+    fn of(symbol: &str) -> Self {
+        match symbol.parse() {
+            _ if text::width(symbol) != 1 => Self::Foreign,
+            Ok('\u{2500}'..='\u{259f}' | '\u{2800}'..='\u{28ff}') => Self::Drawing,
+            Ok(
+                ' '..='\u{17f}'
+                | '\u{370}'..='\u{45f}'
+                | '\u{2010}'..='\u{2026}'
+                | '\u{2190}'..='\u{21ff}'
+                | '\u{25a0}'..='\u{25ff}'
+                | '≠'
+                | '≤'
+                | '≥'
+                | '€'
+                | '✓'
+                | '✗',
+            ) => Self::Words,
+            _ => Self::Foreign,
         }
-        let drawn = self.terminal.draw(|frame| {
-            render(frame, app);
-            picture::resolve_colors(frame.buffer_mut(), app.context.theme());
-        });
-        drawn.expect("the browser accepts the picture");
-        true
     }
+}
+
+impl Run {
+    /// Whether a cell continues this run. A plain space continues any, so that a sentence stays whole.
+    fn takes(&self, cell: &Cell, kind: Kind) -> bool {
+        let is_gap =
+            cell.symbol() == " " && !shows_spaces(cell.style()) && !shows_spaces(self.style);
+        is_gap && self.kind != Kind::Foreign || self.kind == kind && self.style == cell.style()
+    }
+
+    fn describe(&self, theme: Theme) -> Value {
+        let css = picture::css(self.style, theme);
+        match self.kind {
+            Kind::Words => json!([self.text, css, ""]),
+            Kind::Drawing => json!([self.text, css, "drawing"]),
+            Kind::Foreign => {
+                json!([self.text, format!("{css}width:{}ch", self.columns), "foreign"])
+            }
+        }
+    }
+}
+
+fn shows_spaces(style: Style) -> bool {
+    style.bg != Some(Color::Reset)
+        || style.add_modifier.intersects(Modifier::REVERSED | Modifier::UNDERLINED)
+}
+
+fn runs(mut cells: &[Cell]) -> Vec<Run> {
+    let mut runs: Vec<Run> = Vec::new();
+    while let [cell, ..] = cells {
+        let kind = Kind::of(cell.symbol());
+        let columns = text::width(cell.symbol()).clamp(1, cells.len());
+        match runs.last_mut() {
+            Some(run) if run.takes(cell, kind) => {
+                run.text.push_str(cell.symbol());
+                run.columns += columns;
+            }
+            _ => runs.push(Run {
+                text: cell.symbol().to_owned(),
+                style: cell.style(),
+                kind,
+                columns,
+            }),
+        }
+        cells = &cells[columns..];
+    }
+    runs
 }

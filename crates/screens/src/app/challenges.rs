@@ -53,11 +53,6 @@ impl App {
         self.screens.panes.lesson.shown_challenge(&self.context).map(|active| &active.start)
     }
 
-    /// Returns what [`UiCommand::NextPart`] does in the challenge on the screen, such as `hint`.
-    pub fn challenge_onward(&self) -> Option<&'static str> {
-        Some(self.screens.panes.lesson.shown_challenge(&self.context)?.onward().label())
-    }
-
     /// Returns the command for a word on the page of a challenge, or why it does not apply now.
     pub(super) fn challenge_command(&self, word: &str) -> Option<Result<UiCommand, String>> {
         let onward = self.screens.panes.lesson.shown_challenge(&self.context)?.onward();

@@ -7,11 +7,15 @@
     reason = "it runs cargo, and writes files"
 )]
 
+use std::collections::BTreeMap;
+use std::hash::{DefaultHasher, Hash, Hasher};
+use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::{env, fs};
 
 use anyhow::{Context, bail, ensure};
+use lzma_rust2::{XzOptions, XzWriter};
 use serde_json::Value;
 use wasm_bindgen_cli_support::Bindgen;
 
@@ -20,8 +24,26 @@ const TARGET: &str = "wasm32-unknown-unknown";
 /// The name of the module, and of the script that calls it.
 const MODULE: &str = "monitor";
 
+/// The module that unpacks it, since not every host compresses.
+const UNPACKER: &str = "unpacker";
+
 /// The list of a teacher's lessons. A new build keeps it.
 const LESSONS: &str = "lessons.txt";
+
+const INDEX: &str = "index.html";
+
+/// The one script outside of the folder of the code. It must outlast that folder, to find the next one.
+const LOADER: &str = "load.js";
+
+/// The start of the name of the folder with the code. The hash of its content follows, so no cache can mix the
+/// files of two builds.
+const BUILD: &str = "build-";
+
+/// The usual level of xz. Its dictionary holds the whole module.
+const XZ_LEVEL: u32 = 6;
+
+/// The content of each file, by its name.
+type Files = BTreeMap<String, Vec<u8>>;
 
 fn main() -> anyhow::Result<()> {
     let arguments: Vec<String> = env::args().skip(1).collect();
@@ -33,10 +55,14 @@ fn main() -> anyhow::Result<()> {
     };
     let package = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
     let compiled = compile(&package)?;
-    let written = fs::create_dir_all(folder).map_err(anyhow::Error::from);
-    let written = written.and_then(|()| copy_files(&package, folder, source));
-    written
-        .and_then(|()| write_module(&compiled, folder))
+    let mut files = read_page(&package)?;
+    let unpacker =
+        bind(&compiled.with_file_name(format!("{UNPACKER}.wasm")), UNPACKER, &mut files)?;
+    let module = bind(&compiled, MODULE, &mut files)?;
+    // Some hosts refuse a type of file that they do not know, such as `.wasm`.
+    files.insert(format!("{UNPACKER}.bin"), unpacker);
+    files.insert(format!("{MODULE}.bin"), pack(&module)?);
+    write_site(files, &package, folder, source)
         .with_context(|| format!("cannot write {}", folder.display()))?;
     println!("wrote {0}; to try it: python3 -m http.server --directory {0}", folder.display());
     Ok(())
@@ -56,30 +82,66 @@ fn compile(package: &Path) -> anyhow::Result<PathBuf> {
     path.context("cargo has named no module")
 }
 
-fn copy_files(package: &Path, folder: &Path, source: Option<&str>) -> anyhow::Result<()> {
+fn read_page(package: &Path) -> anyhow::Result<Files> {
+    let mut files = Files::new();
     for entry in fs::read_dir(package.join("page"))? {
         let entry = entry?;
-        let copy = folder.join(entry.file_name());
-        if entry.file_name() != LESSONS || !copy.exists() {
-            fs::copy(entry.path(), copy)?;
+        files.insert(entry.file_name().display().to_string(), fs::read(entry.path())?);
+    }
+    Ok(files)
+}
+
+/// Adds the script of a compiled module to the files, and returns the module that it expects.
+fn bind(compiled: &Path, name: &str, files: &mut Files) -> anyhow::Result<Vec<u8>> {
+    let mut bindgen = Bindgen::new();
+    bindgen.input_path(compiled).out_name(name).web(true)?.remove_name_section(true);
+    let mut output = bindgen.omit_default_module_path(true).generate_output()?;
+    files.insert(format!("{name}.js"), output.js().into());
+    Ok(output.wasm_mut().emit_wasm())
+}
+
+fn pack(module: &[u8]) -> std::io::Result<Vec<u8>> {
+    let mut writer = XzWriter::new(Vec::new(), XzOptions::with_preset(XZ_LEVEL))?;
+    writer.write_all(module)?;
+    writer.finish()
+}
+
+fn write_site(
+    mut files: Files,
+    package: &Path,
+    folder: &Path,
+    source: Option<&str>,
+) -> anyhow::Result<()> {
+    let mut hasher = DefaultHasher::new();
+    files.hash(&mut hasher);
+    let build = format!("{BUILD}{:016x}", hasher.finish());
+    let index = String::from_utf8(files.remove(INDEX).context("the page has no index")?)?;
+    fs::create_dir_all(folder.join(&build))?;
+    for (name, content) in files {
+        match name.as_str() {
+            LESSONS if folder.join(LESSONS).exists() => {}
+            LESSONS | LOADER => fs::write(folder.join(name), content)?,
+            _ => fs::write(folder.join(&build).join(name), content)?,
         }
     }
     fs::copy(package.join("../../LICENSE"), folder.join("LICENSE.txt"))?;
     fs::write(folder.join("DEPENDENCIES.txt"), epaxos_licenses::notices("epaxos-web", TARGET)?)?;
-    if let Some(source) = source {
-        let index = folder.join("index.html");
-        let link = format!("<a id=\"source\" href=\"{source}\">");
-        fs::write(&index, fs::read_to_string(&index)?.replace("<a id=\"source\">", &link))?;
-    }
-    Ok(())
+    let link = source.map(|source| format!(" href=\"{source}\"")).unwrap_or_default();
+    // The folder may be on a server already, so the index comes after the files that it names.
+    fs::write(folder.join(INDEX), index.replace("{build}", &build).replace(" {source}", &link))?;
+    remove_other_builds(folder, &build)
 }
 
-/// Writes the module and its script. The page unpacks the module itself, since not every host compresses.
-fn write_module(compiled: &Path, folder: &Path) -> anyhow::Result<()> {
-    let mut bindgen = Bindgen::new();
-    bindgen.input_path(compiled).out_name(MODULE).web(true)?.remove_name_section(true);
-    let mut output = bindgen.omit_default_module_path(true).generate_output()?;
-    fs::write(folder.join(format!("{MODULE}.js")), output.js())?;
-    let packed = miniz_oxide::deflate::compress_to_vec_zlib(&output.wasm_mut().emit_wasm(), 9);
-    Ok(fs::write(folder.join(format!("{MODULE}.wasm.zlib")), packed)?)
+fn remove_other_builds(folder: &Path, build: &str) -> anyhow::Result<()> {
+    for entry in fs::read_dir(folder)? {
+        let entry = entry?;
+        let name = entry.file_name().display().to_string();
+        if name.starts_with(BUILD)
+            && name != build
+            && entry.path().join(format!("{MODULE}.bin")).exists()
+        {
+            fs::remove_dir_all(entry.path())?;
+        }
+    }
+    Ok(())
 }
