@@ -96,10 +96,15 @@ impl Monitor {
         }
     }
 
-    /// Shows the live cluster on the stage. A new one takes the place of a recording.
-    pub fn play(&mut self) {
+    /// Shows the visitor's run in place of a demo or a lesson.
+    pub fn show_run(&mut self) {
         self.discard_demo();
         self.call(App::leave_lessons);
+    }
+
+    /// Shows the live cluster on the stage. A new one takes the place of a recording.
+    pub fn play(&mut self) {
+        self.show_run();
         if !self.own.app.context.timeline.is_live() {
             self.open_cluster(self.replicas);
         }

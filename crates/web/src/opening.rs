@@ -14,8 +14,7 @@ use epaxos_screens::context::Severity;
 
 /// Plays the demo on the stage. If the cluster is empty, it plays there, and the visitor can take it over.
 pub fn start_demo(monitor: &mut Monitor) {
-    monitor.discard_demo();
-    monitor.call(App::leave_lessons);
+    monitor.show_run();
     let app = monitor.app();
     let cx = &app.context;
     let is_empty = cx.timeline.replay.is_none() && cx.view.log.is_empty() && !app.has_work();
@@ -56,8 +55,7 @@ pub fn return_to(monitor: &mut Monitor, place: &str) -> Result<(), String> {
     if Link::parse(place)? != Link::Play {
         return open_link(monitor, place);
     }
-    monitor.discard_demo();
-    monitor.call(App::leave_lessons);
+    monitor.show_run();
     Ok(())
 }
 
