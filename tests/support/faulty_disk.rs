@@ -37,6 +37,8 @@ pub struct DiskState {
     pub remaining: u32,
     /// The size at which the disk is full, in bytes.
     pub capacity: usize,
+    /// Counts the bytes of all writes.
+    pub written: u64,
     /// Whether the disk only claims to sync.
     pub is_false: bool,
     /// The number of syncs before one fails. As on Linux, its writes stay in the cache, and no later sync
@@ -74,6 +76,7 @@ impl FaultyDisk {
             unsynced: Default::default(),
             remaining: u32::MAX,
             capacity: usize::MAX,
+            written: 0,
             is_false: false,
             good_syncs: None,
         })))
@@ -154,6 +157,7 @@ impl Medium for FaultyFile {
         if state.current.iter().map(Vec::len).sum::<usize>() + growth > state.capacity {
             return Err(io::ErrorKind::StorageFull.into());
         }
+        state.written += bytes.len() as u64;
         let change = DiskChange::Write(start, bytes.to_vec());
         change.apply(&mut state.current[self.index]);
         state.unsynced[self.index].push(change);

@@ -57,6 +57,7 @@ use crate::journal::{JournalEntry, LogProgress};
 use crate::membership::Participant;
 use crate::message::{Envelope, SnapshotContent};
 use crate::quorum::Quorums;
+use crate::quorum::ReplicaSet;
 use crate::replica::{CopyOrder, DurableStore, Input, Options, Output, Replica, StoredState};
 use crate::time::Time;
 use crate::validity::InvalidState;
@@ -221,6 +222,10 @@ impl<M: StateMachine + Default + Clone> Restartable<M> {
                 replica.set_unattended(is_unattended);
             }
         }
+    }
+
+    pub(crate) fn set_congested(&mut self, peers: ReplicaSet) {
+        self.replicas_mut().for_each(|replica| replica.set_congested(peers));
     }
 
     /// Returns the replica in a simulation: with events, and without a journal.

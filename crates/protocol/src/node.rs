@@ -272,8 +272,7 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
     /// Passes an input to the replica.
     fn step(&mut self, now: Time, input: StepInput) {
         if self.may_be_unattended {
-            let rules = &self.host().options().rules.node;
-            self.stepper.host.set_unattended((rules.is_unattended)(self.gate.is_paused()));
+            self.stepper.host.set_unattended(self.is_unattended());
         }
         self.current = self.is_observed().then(|| (now, input.clone()));
         if let Some(key) = self.panic_key.take_if(|key| accesses(&input, key)) {
@@ -380,6 +379,20 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
     #[doc(hidden)]
     pub fn leave_unattended(&mut self) {
         self.may_be_unattended = true;
+    }
+
+    /// Returns whether the replica is unattended now.
+    #[doc(hidden)]
+    pub fn is_unattended(&self) -> bool {
+        let rules = &self.host().options().rules.node;
+        self.may_be_unattended && (rules.is_unattended)(self.gate.is_paused())
+    }
+
+    /// Tells an unattended replica which peers work, but have large messages in transit. It then starts
+    /// fewer recoveries and fetches, so a wrong report costs only time.
+    #[doc(hidden)]
+    pub fn set_congested(&mut self, peers: ReplicaSet) {
+        self.stepper.host.set_congested(peers);
     }
 
     /// Begins a change of the members that [`ChangeRequest::admit`] has accepted.

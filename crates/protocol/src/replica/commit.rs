@@ -51,6 +51,9 @@ impl<M: StateMachine> Replica<M> {
             self.report_rule(id, Rule::Q1, out);
         }
         let pass = self.record_decision(message, Cause::Committed { from, path }, out);
+        if from == id.replica && self.is_congested(from) {
+            self.fetches.leave_to_leader(id);
+        }
         self.fetch_next_part(id, out);
         self.act_on_decision(now, id, path, &pass, out);
         Ok(())

@@ -34,6 +34,12 @@ impl<M: StateMachine> Replica<M> {
         self.held.groups().map(|(cause, commands)| self.held_event(cause, commands))
     }
 
+    /// Returns the approximate size of the commands that this replica holds back.
+    #[doc(hidden)]
+    pub fn held_bytes(&self) -> u64 {
+        self.held.bytes()
+    }
+
     pub(super) fn held_event(&self, cause: &HeldFor, commands: &[Command]) -> Event {
         let behind = self.held.behind(cause).map(|slot| InstanceId::new(self.id(), slot)).collect();
         Event::HeldBack { commands: commands.into(), cause: cause.clone(), behind }

@@ -6,9 +6,13 @@
 //! postpones both a few times while the replicas concerned are up, that is, while it has recently
 //! received a message from them. A replica that is down sends nothing, so its instances are not
 //! postponed.
+//!
+//! A few large commands on a slow link have the same effect. Only the host can see that, so it tells an
+//! unattended replica which peers are *congested*.
 
 use crate::command::StateMachine;
-use crate::id::InstanceId;
+use crate::id::{InstanceId, ReplicaId};
+use crate::quorum::ReplicaSet;
 use crate::replica::Replica;
 use crate::replica::state::Stage;
 use crate::thresholds::Threshold;
@@ -36,6 +40,23 @@ impl<M: StateMachine> Replica<M> {
         self.can_postpone(times) && self.peers.is_up(now, id.replica, &self.options)
     }
 
+    pub(crate) fn set_congested(&mut self, peers: ReplicaSet) {
+        self.peers.congested = peers;
+    }
+
+    /// Whether a peer works, and large messages from or to it are still in transit.
+    pub(super) fn is_congested(&self, peer: ReplicaId) -> bool {
+        self.options.is_unattended
+            && self.peers.congested.without(self.unreachable()).contains(peer)
+    }
+
+    /// Whether a validation lacks only the replies of congested peers. A new ballot would send the
+    /// commands again.
+    pub(super) fn awaits_congested(&self, id: InstanceId) -> bool {
+        let Some(Stage::Validating(validation)) = self.attempts.stage(id) else { return false };
+        validation.quorum.without(validation.answered).iter().all(|peer| self.is_congested(peer))
+    }
+
     fn can_postpone(&self, times: u32) -> bool {
         self.is_loaded() && u64::from(times) <= self.options.thresholds[Threshold::Postponements]
     }
@@ -48,7 +69,7 @@ mod tests {
     use super::*;
     use crate::attributes::{Attributes, Dependencies};
     use crate::command::{Command, Operation, Payload, RequestId};
-    use crate::id::{Ballot, ReplicaId};
+    use crate::id::Ballot;
     use crate::kv::Store;
     use crate::message::{Executed, Message, PreAccept};
     use crate::replica::{Input, Options, Output};

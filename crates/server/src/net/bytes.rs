@@ -41,6 +41,11 @@ impl StreamEncoder {
         self.write(envelope.clone()).encode_to_vec()
     }
 
+    /// Uses the dictionary of a bulk stream. Call this before the first message.
+    pub(super) fn make_bulk(&mut self) {
+        self.dictionary.make_bulk();
+    }
+
     /// Converts the next message.
     pub(super) fn write(&mut self, envelope: Envelope) -> wire::Envelope {
         self.codec.write(envelope, &mut self.dictionary)
@@ -58,6 +63,11 @@ impl StreamDecoder {
     /// Returns the decoder of a new stream.
     pub fn new(codec: MessageCodec) -> Self {
         Self { codec, dictionary: DictionaryDecoder::default() }
+    }
+
+    /// Uses the dictionary of a bulk stream. Call this before the first message.
+    pub(super) fn make_bulk(&mut self) {
+        self.dictionary.make_bulk();
     }
 
     /// Decodes the next message.

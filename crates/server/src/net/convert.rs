@@ -150,7 +150,7 @@ impl MessageCodec {
                 Message::Commit(Commit {
                     instance,
                     payload: dictionary
-                        .payload(instance, message.payload, |full| self.payload(full))?,
+                        .decision(instance, message.payload, |full| self.payload(full))?,
                     attributes: self.attributes(message.attributes, instance)?,
                     path: path(message.path)?,
                 })

@@ -4,11 +4,13 @@
 //!
 //! A link never blocks the event loop and does not guarantee delivery. It loses messages that do
 //! not fit the queue, that wait while the peer is unreachable, or that are in transit when the
-//! stream breaks. The protocol repeats its requests.
+//! stream breaks. The protocol repeats its requests. A link also drops the copy of a large message that
+//! is still in transit.
 //!
 //! A stream begins with a handshake ([`handshake`](crate::net::handshake)). The link sends no
 //! message before the peer has identified itself.
 
+mod in_transit;
 mod queue;
 #[cfg(test)]
 mod tests;
@@ -16,7 +18,7 @@ mod tests;
 use std::fmt;
 use std::pin::Pin;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU8, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU64, Ordering};
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
@@ -31,10 +33,12 @@ use tonic_health::pb::HealthCheckRequest;
 use tonic_health::pb::health_client::HealthClient;
 use tracing::{debug, info, warn};
 
+use crate::net::bulk;
 use crate::net::bytes::StreamEncoder;
 use crate::net::convert::MessageCodec;
 use crate::net::convert::stream_dictionary::DictionaryEncoder;
 use crate::net::handshake::{Handshake, insert};
+use crate::net::link::in_transit::{InTransit, Receipt, TRACKED_BYTES};
 use crate::net::link::queue::{CHUNK, LinkQueue, QueueEnd, QueuedMessages};
 use crate::net::liveness::{Dialer, Distance};
 use crate::net::pulse::{self, Pulse};
@@ -56,6 +60,9 @@ pub struct PeerLink {
     buffered_bytes: u64,
     losses: LossReporter,
     is_open: Arc<AtomicBool>,
+    /// How many streams have ended, with the loss of all queued messages.
+    ended: Arc<AtomicU64>,
+    in_transit: InTransit,
     contact: Option<Contact>,
 }
 
@@ -107,6 +114,8 @@ impl PeerLink {
             buffered_bytes: 0,
             losses: losses.clone(),
             is_open: is_open.clone(),
+            ended: Arc::default(),
+            in_transit: InTransit::default(),
             contact: None,
         };
         let writer = LinkWriter {
@@ -117,6 +126,7 @@ impl PeerLink {
             queued,
             losses,
             is_open,
+            ended: link.ended.clone(),
             contact: None,
             always_full: false,
         };
@@ -145,10 +155,16 @@ impl PeerLink {
     /// gathered.
     #[inline]
     pub fn buffer(&mut self, envelope: Envelope) {
+        let bytes = envelope.message.bytes();
+        if bytes >= TRACKED_BYTES
+            && !self.in_transit.insert(&envelope, self.ended.load(Ordering::Relaxed))
+        {
+            return self.lose(&envelope);
+        }
         if self.buffered.is_empty() {
             self.buffered.reserve_exact(CHUNK);
         }
-        self.buffered_bytes += envelope.message.bytes();
+        self.buffered_bytes += bytes;
         self.buffered.push(envelope);
         if queue::is_full(&self.buffered, self.buffered_bytes) {
             self.flush();
@@ -160,8 +176,20 @@ impl PeerLink {
         if !self.buffered.is_empty() {
             self.queue.0.push(&mut self.buffered, std::mem::take(&mut self.buffered_bytes));
             self.losses.report_all(&self.buffered);
-            self.buffered.clear();
+            self.buffered.drain(..).for_each(|lost| self.in_transit.remove(&lost));
         }
+    }
+
+    /// Records that the peer has the messages with numbers below `received`. With `None`, the link drops no
+    /// copies. Call this once in each probe interval.
+    pub(crate) fn acknowledge(&mut self, received: Option<u64>) {
+        let stream = self.ended.load(Ordering::Relaxed);
+        self.in_transit.acknowledge(received.map(|received| Receipt { stream, received }));
+    }
+
+    /// Returns whether large messages are in transit.
+    pub(crate) fn is_congested(&self) -> bool {
+        !self.in_transit.is_empty()
     }
 
     /// Ends the stream after the present messages, and loses later ones. The link stays
@@ -193,6 +221,7 @@ pub struct LinkWriter {
     queued: QueueEnd,
     losses: LossReporter,
     is_open: Arc<AtomicBool>,
+    ended: Arc<AtomicU64>,
     /// `None` if the link does not probe its peer.
     contact: Option<Contact>,
     /// Whether messages always contain their commands, and never refer to earlier ones.
@@ -225,6 +254,9 @@ const OPEN: u8 = 1;
 /// The stream has ended, though the transport may not have noticed yet.
 const ENDED: u8 = 2;
 
+/// Messages may pass, and the peer has agreed to a [bulk] stream.
+const BULK: u8 = 3;
+
 impl StreamState {
     fn new(value: u8) -> Arc<Self> {
         Arc::new(Self { value: AtomicU8::new(value), waker: AtomicWaker::new() })
@@ -250,6 +282,7 @@ impl Stream for Outgoing {
         match self.state.get() {
             HANDSHAKE => return Poll::Pending,
             ENDED => return Poll::Ready(None),
+            BULK => self.encoder.make_bulk(),
             _ => {}
         }
         let Self { queue, taken, encoder, .. } = &mut *self;
@@ -308,11 +341,11 @@ impl LinkWriter {
                     let up = Instant::now();
                     let end = tokio::select! {
                         biased;
-                        end = responses.message() => end,
+                        end = self.read_heartbeats(&mut responses) => end,
                         () = self.keep_probing(channel, up - dialled) => unreachable!("it never ends"),
                     };
                     let why = match end {
-                        Ok(_) => "the stream has ended".to_owned(),
+                        Ok(()) => "the stream has ended".to_owned(),
                         Err(status) => {
                             self.handshake.ended(to, &status);
                             status.message().to_owned()
@@ -342,6 +375,7 @@ impl LinkWriter {
             state.set(ENDED);
             // Old messages would only delay new ones when the peer is back.
             self.losses.report_all(&self.queued.0.take_all());
+            self.ended.fetch_add(1, Ordering::Relaxed);
             // The time spent dialling counts, so that the link finds a recovered peer soon.
             tokio::time::sleep(BACKOFF_MIN).await;
             tokio::select! {
@@ -351,6 +385,19 @@ impl LinkWriter {
             }
             backoff = (backoff * 2).min(BACKOFF_MAX);
         }
+    }
+
+    /// Waits for the end of a stream.
+    async fn read_heartbeats(
+        &self,
+        responses: &mut Streaming<wire::DispatchResponse>,
+    ) -> Result<(), Status> {
+        while responses.message().await?.is_some()
+            && let Some(contact) = &self.contact
+        {
+            contact.record_message();
+        }
+        Ok(())
     }
 
     /// Probes the peer on the connection of the stream. Never completes.
@@ -370,7 +417,7 @@ impl LinkWriter {
         contact.keep_probing(opening, probe).await;
     }
 
-    /// Opens a stream at the peer. The returned stream stays empty until it ends.
+    /// Opens a stream at the peer. The returned stream has only heartbeats.
     async fn open(
         &self,
         state: &Arc<StreamState>,
@@ -385,6 +432,9 @@ impl LinkWriter {
             state: state.clone(),
         });
         *request.metadata_mut() = self.handshake.introduce(self.to).await;
+        if self.contact.is_some() && state.get() == HANDSHAKE {
+            bulk::name(request.metadata_mut());
+        }
         let answer =
             ReplicaClient::new(channel.clone()).dispatch(request).await.map_err(|status| {
                 self.handshake.ended(self.to, &status);
@@ -395,7 +445,7 @@ impl LinkWriter {
             })?;
         let checked = self.handshake.check_answer(self.to, answer.metadata());
         checked.map_err(|error| OpenError::Rejected(error.to_string()))?;
-        state.set(OPEN);
+        state.set(if bulk::is_named(answer.metadata()) { BULK } else { OPEN });
         Ok((answer.into_inner(), channel))
     }
 }

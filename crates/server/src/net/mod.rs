@@ -11,6 +11,7 @@ pub mod backup;
 pub mod backup_file;
 pub(crate) mod batching;
 pub mod bounds;
+mod bulk;
 pub mod bytes;
 pub mod client;
 mod codec;

@@ -28,6 +28,60 @@ pub(crate) struct Pulse {
     pub awaits: ReplicaSet,
     /// For each row, the slots up to the last decided one.
     pub decided: Dependencies,
+    /// `None` for the fourth release.
+    pub flow: Option<Flow>,
+}
+
+/// The part of a pulse that shows a backlog.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Flow {
+    /// The peers to which its large messages are in transit.
+    pub sends_to: ReplicaSet,
+    /// Whether it lacks the `settled` progress of a peer.
+    pub is_behind: bool,
+    /// What it had executed a few seconds ago.
+    pub settled: Progress,
+    /// For each peer, one more than the highest number of a message on its present stream.
+    pub received: [u64; REPLICAS_MAX],
+}
+
+/// What a replica has executed.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Progress {
+    pub epoch: u64,
+    pub executed: Dependencies,
+}
+
+impl Progress {
+    pub fn covers(&self, other: &Self) -> bool {
+        self.epoch > other.epoch
+            || self.epoch == other.epoch && self.executed.covers(&other.executed)
+    }
+}
+
+impl Flow {
+    fn read(numbers: &[u64]) -> Option<Self> {
+        let (&[sends_to, is_behind, epoch], rest) = numbers.split_first_chunk()?;
+        let (executed, rest) = rest.split_first_chunk()?;
+        Some(Self {
+            sends_to: set(sends_to),
+            is_behind: is_behind != 0,
+            settled: Progress { epoch, executed: prefixes(executed) },
+            received: *rest.first_chunk()?,
+        })
+    }
+}
+
+fn set(bits: u64) -> ReplicaSet {
+    ReplicaId::all(REPLICAS_MAX).filter(|id| bits >> id.0 & 1 == 1).collect()
+}
+
+fn prefixes(lengths: &[u64; REPLICAS_MAX]) -> Dependencies {
+    Dependencies::from_prefixes(|row| lengths[row.index()], REPLICAS_MAX)
+}
+
+fn write_prefixes(f: &mut fmt::Formatter<'_>, prefixes: &Dependencies) -> fmt::Result {
+    ReplicaId::all(REPLICAS_MAX).try_for_each(|row| write!(f, " {}", prefixes.prefix(row)))
 }
 
 /// What a replica can do for its cluster.
@@ -57,7 +111,13 @@ impl fmt::Display for Pulse {
         let Self { role, epoch, decided, .. } = *self;
         let [reaches, vouches, awaits] = [self.reaches, self.vouches, self.awaits].map(bits);
         write!(f, "{} {epoch} {reaches} {vouches} {awaits}", ROLES[role as usize].1)?;
-        ReplicaId::all(REPLICAS_MAX).try_for_each(|row| write!(f, " {}", decided.prefix(row)))
+        write_prefixes(f, &decided)?;
+        let Some(Flow { sends_to, is_behind, settled, received }) = self.flow else {
+            return Ok(());
+        };
+        write!(f, " {} {} {}", bits(sends_to), u8::from(is_behind), settled.epoch)?;
+        write_prefixes(f, &settled.executed)?;
+        received.iter().try_for_each(|number| write!(f, " {number}"))
     }
 }
 
@@ -70,17 +130,16 @@ impl Pulse {
     pub fn read(metadata: &MetadataMap) -> Option<Self> {
         let (role, numbers) = metadata.get(KEY)?.to_str().ok()?.split_once(' ')?;
         let numbers: Vec<u64> = numbers.split(' ').map_while(|it| it.parse().ok()).collect();
-        let (&[epoch, reaches, vouches, awaits], prefixes) = numbers.split_first_chunk()?;
-        let prefixes: &[u64; REPLICAS_MAX] = prefixes.first_chunk()?;
-        let set =
-            |bits: u64| ReplicaId::all(REPLICAS_MAX).filter(|id| bits >> id.0 & 1 == 1).collect();
+        let (&[epoch, reaches, vouches, awaits], rest) = numbers.split_first_chunk()?;
+        let (decided, rest) = rest.split_first_chunk()?;
         Some(Self {
             role: ROLES.iter().find(|it| it.1 == role)?.0,
             epoch,
             reaches: set(reaches),
             vouches: set(vouches),
             awaits: set(awaits),
-            decided: Dependencies::from_prefixes(|row| prefixes[row.index()], REPLICAS_MAX),
+            decided: prefixes(decided),
+            flow: Flow::read(rest),
         })
     }
 }
@@ -114,11 +173,25 @@ mod tests {
         let (reaches, vouches) = ([1, 8].map(ReplicaId).into_iter().collect(), ReplicaId(1).into());
         let decided = Dependencies::from_prefixes(|row| 10 * u64::from(row.0), 3);
         for (role, name) in ROLES {
-            let pulse =
-                Pulse { role, epoch: 4, reaches, vouches, awaits: ReplicaId(2).into(), decided };
+            let pulse = Pulse {
+                role,
+                epoch: 4,
+                reaches,
+                vouches,
+                awaits: ReplicaId(2).into(),
+                decided,
+                flow: None,
+            };
             let text = format!("{name} 4 258 2 4 0 10 20 0 0 0 0 0 0");
             assert_eq!(pulse.to_string(), text);
             assert_eq!([read(&text), read(&format!("{text} 7 more"))], [Some(pulse); 2]);
+
+            let settled = Progress { epoch: 3, executed: decided };
+            let flow = Flow { sends_to: vouches, is_behind: true, settled, received: [7; 9] };
+            let pulse = Pulse { flow: Some(flow), ..pulse };
+            let text = format!("{text} 2 1 3 0 10 20 0 0 0 0 0 0 7 7 7 7 7 7 7 7 7");
+            assert_eq!(pulse.to_string(), text);
+            assert_eq!(read(&text), Some(pulse));
         }
         for damaged in
             ["", "serves", "serves 4 258 2 4 0 10", "flies 4 258 2 4 0 10 20 0 0 0 0 0 0"]

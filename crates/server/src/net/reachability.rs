@@ -31,13 +31,15 @@ struct ContactState {
     connected: Notify,
     /// What the peer has answered to the last probe on the present stream.
     pulse: LastPulse,
+    /// Whether it has answered a probe on that stream.
+    is_probed: AtomicBool,
 }
 
 impl Contact {
     /// Returns the contact with a peer. It keeps the peer's entry in `unreachable` up to date.
     pub fn new(peer: ReplicaId, unreachable: watch::Sender<ReplicaSet>) -> Self {
-        let (is_heard, connected, pulse) = Default::default();
-        Self(Arc::new(ContactState { peer, unreachable, is_heard, connected, pulse }))
+        let (is_heard, connected, pulse, is_probed) = Default::default();
+        Self(Arc::new(ContactState { peer, unreachable, is_heard, connected, pulse, is_probed }))
     }
 
     /// Records that a message of the peer has arrived.
@@ -52,6 +54,10 @@ impl Contact {
 
     pub(crate) fn pulse(&self) -> &LastPulse {
         &self.0.pulse
+    }
+
+    pub(crate) fn is_probed(&self) -> bool {
+        self.0.is_probed.load(Ordering::Relaxed)
     }
 
     pub(super) async fn connected(&self) {
@@ -76,6 +82,7 @@ impl Contact {
         &self,
         attempt: impl Future<Output = Result<T, E>>,
     ) -> Result<T, E> {
+        self.0.is_probed.store(false, Ordering::Relaxed);
         let (mut attempt, mut ticks) = (std::pin::pin!(attempt), ticks());
         let mut patience = Patience { round_trip: Duration::ZERO, silence: Duration::ZERO };
         loop {
@@ -103,8 +110,6 @@ impl Contact {
         let mut ticks = ticks();
         let mut patience = Patience { round_trip: opening, silence: Duration::ZERO };
         loop {
-            self.set_reachable(true);
-            ticks.tick().await;
             let (sent, mut answer) = (Instant::now(), std::pin::pin!(probe()));
             loop {
                 tokio::select! {
@@ -114,6 +119,9 @@ impl Contact {
                 }
             }
             patience.answer(sent.elapsed());
+            self.0.is_probed.store(true, Ordering::Relaxed);
+            self.set_reachable(true);
+            ticks.tick().await;
         }
     }
 }

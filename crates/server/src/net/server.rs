@@ -17,7 +17,7 @@ use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use futures::{Stream, StreamExt};
+use futures::{Stream, StreamExt, stream};
 use hyper::rt::Executor;
 use tokio::sync::Semaphore;
 use tokio::sync::mpsc;
@@ -48,6 +48,7 @@ use crate::net::batching::Batching;
 use crate::net::bounds::budget::Charge;
 use crate::net::bounds::calls::{AdmissionLayer, AdmittedCall};
 use crate::net::bounds::{Bounds, Topic, accept};
+use crate::net::bulk::{self, Heartbeats};
 use crate::net::bytes::StreamDecoder;
 use crate::net::convert;
 use crate::net::convert::commands::{check_count, decode_request};
@@ -308,6 +309,9 @@ impl<C: Send + 'static> Service<C> {
         mut envelopes: ChunkReader,
     ) -> Result<(), Status> {
         let mut decoder = StreamDecoder::new(self.codec);
+        if envelopes.heartbeats.is_some() {
+            decoder.make_bulk();
+        }
         let mut read = |bytes: &[u8], chunk: &mut Vec<_>| {
             let read = decoder.decode(bytes)?;
             check_sender(from, read.id.sender)?;
@@ -460,7 +464,7 @@ impl<C: Send + 'static> Replica for Service<C> {
         request: Request<Streaming<wire::Envelope>>,
     ) -> Result<Response<Self::DispatchStream>, Status> {
         let call = admitted_call(&request);
-        let envelopes = ChunkReader::new(StreamBody::take(&request));
+        let mut envelopes = ChunkReader::new(StreamBody::take(&request));
         let (metadata, ..) = request.into_parts();
         let admitted = self.handshake.admit(&metadata).await;
         let admitted = admitted.inspect_err(|status| match status.code() {
@@ -468,11 +472,16 @@ impl<C: Send + 'static> Replica for Service<C> {
             Code::FailedPrecondition => drop(self.rejected.fetch_add(1, Ordering::Relaxed)),
             _ => drop(self.reject("peer", &status.message())),
         })?;
-        let Admitted { from, answer, ends, open } = admitted;
+        let Admitted { from, mut answer, ends, open } = admitted;
+        if bulk::is_named(&metadata) {
+            bulk::name(&mut answer);
+            envelopes.heartbeats = Some(Heartbeats::default());
+        }
+        let heartbeats =
+            stream::iter(envelopes.heartbeats.clone()).flat_map(Heartbeats::into_stream);
         let service = self.clone();
-        // The response stream stays empty. Polling it reads the messages, so both streams end
-        // together.
-        let responses = async move {
+        // Polling the responses reads the messages, so both streams end together.
+        let reading = async move {
             let _open = open;
             if let Some(from) = from {
                 // If the replica has ended, the stream ends too.
@@ -489,8 +498,11 @@ impl<C: Send + 'static> Replica for Service<C> {
             };
             cancel.run_until_cancelled(listening).await
         };
-        let responses = futures::stream::once(responses);
-        let responses = responses.filter_map(async |end| end.and_then(Result::err).map(Err));
+        let end = stream::once(reading).map(|end| end.and_then(Result::err).map(Err));
+        let heartbeats = heartbeats.map(|()| Some(Ok(wire::DispatchResponse {})));
+        // `None` ends the call, as an error does.
+        let responses =
+            stream::select(end, heartbeats).scan((), |(), next| std::future::ready(next));
         let responses: Self::DispatchStream = Box::pin(responses);
         let mut response = Response::new(responses);
         *response.metadata_mut() = answer;

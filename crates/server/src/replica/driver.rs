@@ -2,6 +2,8 @@
 //! [node](epaxos_protocol::node), and carries out the node's actions.
 
 mod control;
+mod flow;
+mod lag;
 mod members;
 mod monitors;
 mod operation;
@@ -25,10 +27,11 @@ use crate::admission::PeerAdmission;
 use crate::net::bounds::budget::Charge;
 use crate::net::link::PeerLink;
 use crate::net::reachability::Contact;
-use crate::net::server::{Incoming, PendingRequest, Responder};
+use crate::net::server::{Incoming, Responder};
 use crate::net::{limits, next_number};
 use crate::replica::breakpoints::{Breakpoints, StopSignal};
 use crate::replica::clock::Clock;
+use crate::replica::driver::flow::FlowControl;
 use crate::replica::driver::members::{Followed, for_all_ids};
 use crate::replica::driver::monitors::Monitors;
 use crate::replica::driver::rounds::Rounds;
@@ -47,7 +50,7 @@ use epaxos_protocol::command::{Key, Outcome};
 use epaxos_protocol::host::{Restartable, panic_message};
 use epaxos_protocol::id::{MessageId, ReplicaId};
 use epaxos_protocol::kv::Store;
-use epaxos_protocol::node::{Action, BatchLimits, Grouping, Node, NodeOptions, Request, Requester};
+use epaxos_protocol::node::{Action, BatchLimits, Grouping, Node, NodeOptions, Requester};
 use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_protocol::replica::{Options, StoredState};
 use epaxos_protocol::time::Time;
@@ -123,6 +126,7 @@ pub struct Driver {
     is_overruled: bool,
     callers: members::Callers,
     rounds: Rounds,
+    flow: FlowControl,
     monitors: Monitors,
     watchers: Watchers,
     quota: StoreQuota,
@@ -172,6 +176,7 @@ impl Driver {
             is_overruled: false,
             callers: members::Callers::default(),
             rounds: Rounds::default(),
+            flow: FlowControl::default(),
             monitors,
             watchers: Watchers::default(),
             quota: StoreQuota::default(),
@@ -267,6 +272,8 @@ impl Driver {
                 self.last_arrived.extend(envelopes.last().map(|it| (it.id.sender, it.id)));
                 self.follow_rejection();
                 for envelope in envelopes {
+                    let received = &mut self.flow.received[envelope.id.sender.index()];
+                    *received = envelope.id.number.saturating_add(1).max(*received);
                     if envelope.message.change().is_some() {
                         self.inspect_change(&envelope);
                     }
@@ -277,6 +284,7 @@ impl Driver {
             Incoming::Connected(peer) => {
                 // A new process numbers its messages from 0.
                 self.last_arrived.remove(&peer);
+                self.flow.received[peer.index()] = 0;
                 self.act(|it, now| it.on_connected(now, peer)).ok();
             }
             Incoming::Requests(requests) => self.request(requests, Grouping::Independent),
@@ -290,16 +298,6 @@ impl Driver {
             }
         }
         None
-    }
-
-    fn request(&mut self, mut requests: Vec<PendingRequest>, grouping: Grouping) {
-        self.quota.admit(self.node.host(), &mut requests, grouping);
-        let requests = requests.into_iter().map(|PendingRequest { request, responder }| Request {
-            id: request.id,
-            operation: request.operation,
-            client: responder,
-        });
-        self.node.request(requests, grouping);
     }
 
     fn on_stored(&mut self, count: u64) {
@@ -328,15 +326,20 @@ impl Driver {
         while let Err(panic) = self.catch_panic(|it| {
             it.carry_out();
             it.report_unreachable();
-            while it.node.advance(it.clock.now()) {
+            while it.do_next_work() {
                 it.carry_out();
                 it.report_unreachable();
             }
         }) {
             result = Err(panic);
         }
-        self.quota.note_proposed();
         result
+    }
+
+    /// Returns `false` if there was nothing to do.
+    fn do_next_work(&mut self) -> bool {
+        let now = self.clock.now();
+        self.node.advance(now) || self.release_waiting(now)
     }
 
     /// Carries out the actions of the node.
@@ -356,6 +359,9 @@ impl Driver {
                     let next =
                         next.and_then(|it| it.next_number(&reply.command, next_number::limit()));
                     last_answered = Some(reply.command);
+                    if !self.flow.waiting.is_empty() && responder.is_closed() {
+                        self.flow.waiting.note_abandoned();
+                    }
                     responder.answer_with(reply.outcome, next);
                 }
                 Action::Refuse(mut responder, why) => responder.reject(&why),

@@ -11,6 +11,7 @@
 //! messages go through one queue and one writer task per peer. Read [`driver`] first, then
 //! [`standalone`].
 
+mod backpressure;
 pub mod breakpoints;
 mod change;
 pub mod clock;
@@ -26,6 +27,7 @@ pub(crate) mod options;
 #[cfg(feature = "otlp")]
 pub mod otlp;
 mod quota;
+mod send_window;
 pub(crate) mod sessions;
 pub mod standalone;
 pub mod stats;

@@ -24,6 +24,8 @@ pub(super) struct Neighbours {
     /// For how many rounds a peer has known more or less about the epoch, and been ahead in each row that has
     /// stood still here.
     behind: (u32, [u32; REPLICAS_MAX]),
+    /// For how many more rounds each peer counts as congested.
+    congested: [u32; REPLICAS_MAX],
     /// The committed prefixes in the last round.
     committed: Dependencies,
 }
@@ -92,6 +94,23 @@ impl Neighbours {
         unreachable.without(alive) | self.in_role(Role::Hangs)
     }
 
+    /// Returns the serving peers that have lately had large messages in transit: their own, or those that this
+    /// replica `sends_to` them. Call this once in each round.
+    pub fn congested(&mut self, sends_to: ReplicaSet) -> ReplicaSet {
+        for id in ReplicaId::all(REPLICAS_MAX) {
+            let is_busy = sends_to.contains(id) || !self.receivers_of(id).is_empty();
+            let rounds = &mut self.congested[id.index()];
+            *rounds = if is_busy { 2 * PATIENCE } else { rounds.saturating_sub(1) };
+        }
+        all_with(|index| self.congested[index] > 0) & self.serving()
+    }
+
+    /// Returns the replicas to which large messages of a peer are in transit.
+    fn receivers_of(&self, peer: ReplicaId) -> ReplicaSet {
+        let flow = self.pulses[peer.index()].and_then(|pulse| pulse.flow);
+        flow.map_or(ReplicaSet::NONE, |flow| flow.sends_to)
+    }
+
     /// Returns a peer to ask for what this replica has missed, if it is time. Call this once in each round.
     pub fn peer_to_ask(
         &mut self,
@@ -100,6 +119,8 @@ impl Neighbours {
         committed: &Dependencies,
     ) -> Option<ReplicaId> {
         let before = std::mem::replace(&mut self.committed, *committed);
+        let senders =
+            all_with(|index| self.receivers_of(ReplicaId::from_index(index)).contains(me));
         let with = |is_ahead: &dyn Fn(Pulse) -> bool| {
             all_with(|index| self.pulses[index].is_some_and(is_ahead))
         };
@@ -112,7 +133,11 @@ impl Neighbours {
             }
             let ahead =
                 with(&|it| it.epoch == epoch && it.decided.prefix(row) > committed.prefix(row));
-            asked = asked.or(take_turns(rounds, ahead));
+            let peer = take_turns(rounds, ahead);
+            // The decision may be among the large messages that are on their way.
+            if senders.is_empty() || *rounds >= PAUSE_MAX {
+                asked = asked.or(peer);
+            }
         }
         asked
     }

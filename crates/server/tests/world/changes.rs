@@ -4,9 +4,10 @@ use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::message::MessageKind;
 use tokio::time::sleep;
 
-use crate::cluster::{Machine, OUTSIDE, Origin, default_options};
+use crate::cluster::{Machine, Origin, default_options};
 use crate::faulty_disk::Image;
 use crate::log;
+use crate::network::OUTSIDE;
 use crate::operator::status;
 use crate::scene::{millis, play, within};
 

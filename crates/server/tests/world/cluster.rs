@@ -27,11 +27,8 @@ use tokio_util::sync::CancellationToken;
 
 use crate::faulty_disk::{FaultyDisk, Image};
 use crate::log::{self, tell};
-use crate::network::{Host, Network, address};
+use crate::network::{Host, Network, OUTSIDE, address};
 use crate::process::Process;
-
-/// The host of all clients and commands.
-pub const OUTSIDE: Host = 99;
 
 /// Returns the options of `epaxos-tui replica --data data --insecure`.
 pub fn default_options(replicas: usize) -> ClusterOptions {
@@ -280,6 +277,15 @@ impl Cluster {
         tell(&format!("h{one} ↔ h{other} takes {delay:?}"));
         self.network.change(one, other, |route| route.delay = delay);
         self.network.change(other, one, |route| route.delay = delay);
+    }
+
+    /// Sets the bandwidth of each link between a host and another replica.
+    pub fn limit_links(&self, host: Host, bytes_per_second: u32) {
+        tell(&format!("the links of h{host} carry {bytes_per_second} bytes per second"));
+        for peer in self.hosts() {
+            self.network.change(host, peer, |route| route.bytes_per_second = bytes_per_second);
+            self.network.change(peer, host, |route| route.bytes_per_second = bytes_per_second);
+        }
     }
 
     /// Returns the next such message that a replica processes from now on, and the host of this replica.

@@ -14,9 +14,11 @@ mod faults;
 #[expect(dead_code, reason = "other tests use the rest")]
 mod faulty_disk;
 mod isolation;
+mod load;
 mod log;
 mod network;
 mod operator;
+mod overload;
 mod plan;
 mod process;
 mod readiness;

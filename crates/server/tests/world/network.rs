@@ -21,6 +21,9 @@ use tokio::time::{Instant, Sleep, sleep};
 /// The number in the name of a host, such as `h3`.
 pub type Host = usize;
 
+/// The host of all clients and commands.
+pub const OUTSIDE: Host = 99;
+
 /// Returns the address of the replica on a host.
 pub fn address(host: Host) -> String {
     format!("h{host}:7000")
@@ -55,6 +58,27 @@ struct State {
     off: BTreeSet<Host>,
     ports: BTreeMap<String, mpsc::UnboundedSender<Box<dyn Socket>>>,
     connections: Vec<Weak<Mutex<Connection>>>,
+    interfaces: BTreeMap<Host, Arc<Mutex<Interface>>>,
+}
+
+/// Where the bytes of all other replicas enter a host. Their connections take turns.
+#[derive(Debug, Default)]
+struct Interface {
+    bytes_per_second: Option<u32>,
+    busy_until: Option<Instant>,
+    received: u64,
+}
+
+impl Interface {
+    /// Takes bytes that have arrived. Returns when the host can read them.
+    fn pass(&mut self, bytes: usize) -> Instant {
+        self.received += bytes as u64;
+        let now = Instant::now();
+        let Some(speed) = self.bytes_per_second else { return now };
+        // Timers round up to a millisecond, which must not count as idle time.
+        let start = self.busy_until.filter(|end| end.elapsed().as_millis() <= 1).unwrap_or(now);
+        *self.busy_until.insert(start + Duration::from_secs(bytes as u64) / speed)
+    }
 }
 
 impl State {
@@ -86,6 +110,17 @@ impl Network {
         let mut state = self.0.lock().unwrap();
         change(state.routes.entry((from, to)).or_default());
         state.update(|_| {});
+    }
+
+    pub fn limit_interface(&self, host: Host, bytes_per_second: u32) {
+        let interface = self.0.lock().unwrap().interfaces.entry(host).or_default().clone();
+        interface.lock().unwrap().bytes_per_second = Some(bytes_per_second);
+    }
+
+    /// Returns the bytes that replicas have received from each other.
+    pub fn traffic(&self) -> u64 {
+        let interfaces = &self.0.lock().unwrap().interfaces;
+        interfaces.values().map(|interface| interface.lock().unwrap().received).sum()
     }
 
     /// Returns the routes that are cut.
@@ -141,9 +176,14 @@ impl Network {
             has_failed: [false; 2],
             pipes: Default::default(),
         }));
-        let end = |side| -> Box<dyn Socket> {
+        let interfaces = [from, to].map(|host| match from {
+            OUTSIDE => Arc::default(),
+            _ => state.interfaces.entry(host).or_default().clone(),
+        });
+        let end = |side: usize| -> Box<dyn Socket> {
             let alarm = Box::pin(sleep(Duration::ZERO));
-            Box::new(End { connection: connection.clone(), side, alarm })
+            let interface = interfaces[side].clone();
+            Box::new(End { connection: connection.clone(), side, alarm, interface, passed: None })
         };
         let accepted = state.ports.get(&address).and_then(|port| port.send(end(1)).ok());
         accepted.ok_or(ErrorKind::ConnectionRefused)?;
@@ -233,6 +273,9 @@ struct End {
     connection: Arc<Mutex<Connection>>,
     side: usize,
     alarm: Pin<Box<Sleep>>,
+    interface: Arc<Mutex<Interface>>,
+    /// When the next segment has passed the interface.
+    passed: Option<Instant>,
 }
 
 impl Socket for End {
@@ -249,6 +292,12 @@ impl Socket for End {
             return Poll::Ready(Err(error.into()));
         }
         let (_, bytes) = &connection.pipes[1 - self.side].segments[0];
+        let pass = || self.interface.lock().unwrap().pass(bytes.len());
+        let passed = *self.passed.get_or_insert_with(pass);
+        if passed > Instant::now() {
+            self.alarm.as_mut().reset(passed);
+            ready!(self.alarm.as_mut().poll(context));
+        }
         buffer.put_slice(&bytes[..bytes.len().min(buffer.remaining())]);
         Poll::Ready(Ok(()))
     }
@@ -267,11 +316,13 @@ impl AsyncRead for End {
         let before = buffer.filled().len();
         ready!(self.poll_peek(context, buffer))?;
         let count = buffer.filled().len() - before;
-        let pipe = &mut self.connection.lock().unwrap().pipes[1 - self.side];
+        let Self { connection, side, passed, .. } = &mut *self;
+        let pipe = &mut connection.lock().unwrap().pipes[1 - *side];
         pipe.bytes -= count;
         pipe.segments[0].1.advance(count);
         if count > 0 && pipe.segments[0].1.is_empty() {
             pipe.segments.pop_front();
+            *passed = None;
         }
         pipe.writer.take().into_iter().for_each(Waker::wake);
         Poll::Ready(Ok(()))
@@ -291,7 +342,7 @@ impl AsyncWrite for End {
             return Poll::Ready(Err(ErrorKind::BrokenPipe.into()));
         }
         let pipe = &mut connection.pipes[self.side];
-        let count = bytes.len().min(BUFFER_BYTES - pipe.bytes);
+        let count = bytes.len().min(BUFFER_BYTES - pipe.bytes).min(SEGMENT_BYTES);
         if count > 0 {
             connection.send(self.side, &bytes[..count]);
         } else if !bytes.is_empty() {
@@ -323,3 +374,6 @@ impl Drop for End {
 
 /// The bytes that one side can write before the other one reads.
 const BUFFER_BYTES: usize = 2 << 20;
+
+/// The most bytes that arrive together.
+const SEGMENT_BYTES: usize = 64 << 10;

@@ -34,6 +34,8 @@ pub struct Process {
 pub struct State {
     /// The time of a write. `None` while the disk hangs.
     pub write_time: Option<Duration>,
+    /// The speed of the disk, if it has a limit.
+    pub disk_bytes_per_second: Option<u32>,
     /// While the process is frozen, the tasks that are due.
     frozen: Option<Vec<Waker>>,
     /// `None` after its end.
@@ -44,7 +46,13 @@ pub struct State {
 impl Process {
     pub fn new(host: Host, network: &Network, disk: FaultyDisk, rng: Rng) -> Self {
         let write_time = Some(Duration::from_millis(1));
-        let state = State { write_time, frozen: None, tasks: Some(JoinSet::new()), rng };
+        let state = State {
+            write_time,
+            disk_bytes_per_second: None,
+            frozen: None,
+            tasks: Some(JoinSet::new()),
+            rng,
+        };
         Self { host, network: network.clone(), disk, state: Arc::new(state.into()) }
     }
 
@@ -95,6 +103,11 @@ impl Process {
     }
 
     async fn wait_for_disk(&self) {
+        let written = std::mem::take(&mut self.disk.state().written);
+        let speed = self.state().disk_bytes_per_second;
+        if let Some(speed) = speed {
+            sleep(Duration::from_secs(written) / speed).await;
+        }
         loop {
             let write_time = self.state().write_time;
             sleep(write_time.unwrap_or(Duration::from_millis(100))).await;

@@ -4,13 +4,16 @@ use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::message::MessageKind;
 use epaxos_server::Limits;
 use futures::FutureExt;
+use futures::future::join_all;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::time::sleep;
 
-use crate::cluster::{Machine, OUTSIDE, Origin, default_options};
+use crate::clients::flood;
+use crate::cluster::{Machine, Origin, default_options};
 use crate::faulty_disk::Image;
+use crate::load::{Load, Tally};
 use crate::log;
-use crate::network::{Host, address};
+use crate::network::{Host, OUTSIDE, address};
 use crate::operator::status;
 use crate::scene::{Scene, millis, play, within};
 
@@ -65,6 +68,67 @@ fn a_disk_that_hangs_shows_and_stops_no_other_replica() {
         sleep(millis(1000)).await;
         assert_ready(scene, 0).await;
         assert!(scene.metric(0, "epaxos_journal_wait_seconds").await < 1.0);
+    });
+}
+
+const BEHIND: &str = "R2 is more than 3 s behind";
+
+#[test]
+fn a_replica_that_progresses_too_slowly_is_not_ready_and_ends_its_watches() {
+    play(default_options(3), async |scene| {
+        let (_, watch) = scene.watch(2);
+        sleep(millis(100)).await;
+        scene.limit_links(2, 200_000);
+        for _ in 0..100 {
+            scene.client.run(flood(0, 1, 50_000)).await;
+        }
+        scene.put(0, "key", "bob").await;
+        sleep(millis(4000)).await;
+        assert_unready(scene, 2, BEHIND).await;
+        assert!(scene.metric(2, "epaxos_lag_instances").await > 50.0);
+        assert!(within(2000, watch).await.contains(BEHIND));
+        assert_ready(scene, 0).await;
+        sleep(millis(25_000)).await;
+        assert_ready(scene, 2).await;
+    });
+}
+
+#[test]
+fn a_restarted_replica_is_not_ready_before_it_has_caught_up() {
+    play(default_options(3), async |scene| {
+        scene.kill(2).await;
+        scene.client.run(flood(0, 40, 50_000)).await;
+        sleep(millis(5000)).await;
+        scene.limit_links(2, 200_000);
+        scene.restart(2);
+        for _ in 0..100 {
+            sleep(millis(10)).await;
+            assert_ne!(scene.trouble(2).await, "");
+        }
+        assert_unready(scene, 2, BEHIND).await;
+        sleep(millis(12_000)).await;
+        assert_ready(scene, 2).await;
+    });
+}
+
+#[test]
+fn replicas_that_are_all_behind_each_other_stay_ready_but_end_their_watches() {
+    play(default_options(3), async |scene| {
+        let watches = [0, 1, 2].map(|host| scene.watch(host).1);
+        sleep(millis(100)).await;
+        // Each leader decides with the next replica, and its Commits to the third one are slow.
+        let _loads = [0, 1, 2].map(|host| {
+            scene.network.change(host, (host + 2) % 3, |route| route.bytes_per_second = 100_000);
+            let deadline = millis(2000);
+            let load = Load { host, value_bytes: 100_000, bytes_per_second: 300_000, deadline };
+            scene.client.run(load.run(Tally::default()))
+        });
+        for _ in 0..100 {
+            sleep(millis(100)).await;
+            let troubles = join_all((0..3).map(|host| scene.trouble(host))).await;
+            assert!(troubles.iter().any(String::is_empty), "{troubles:?}");
+        }
+        within(5000, join_all(watches)).await;
     });
 }
 

@@ -15,10 +15,10 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::time::{sleep, timeout};
 
 use crate::clients::{History, WatchedCopy, trouble};
-use crate::cluster::{Cluster, Machine, OUTSIDE, Origin};
+use crate::cluster::{Cluster, Machine, Origin};
 use crate::faulty_disk::Image;
 use crate::log;
-use crate::network::{Host, address};
+use crate::network::{Host, OUTSIDE, address};
 use crate::operator::Order;
 use crate::process::Process;
 

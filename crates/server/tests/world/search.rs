@@ -118,11 +118,15 @@ fn chosen_seeds() {
         let (played, log) = play(seed.parse().expect("SEED is a number"));
         return println!("{}\n{played:?}", log.lines.join("\n"));
     }
-    let seeds = std::env::var("SEEDS").expect("SEEDS or SEED is set");
-    let (first, end) = seeds.split_once("..").expect("SEEDS has the form A..B");
-    let seeds = first.parse().expect("a number")..end.parse().expect("a number");
+    let seeds = seeds_of_environment().expect("SEEDS or SEED is set");
     if std::env::var_os("TWICE").is_some() {
         return seeds.for_each(|seed| assert!(play(seed) == play(seed), "seed {seed}"));
     }
     search(seeds);
+}
+
+pub fn seeds_of_environment() -> Option<Range<u64>> {
+    let seeds = std::env::var("SEEDS").ok()?;
+    let (first, end) = seeds.split_once("..").expect("SEEDS has the form A..B");
+    Some(first.parse().expect("a number")..end.parse().expect("a number"))
 }

@@ -50,6 +50,15 @@ impl Fetches {
         self.rows.retain(|_, fetching| fetching.from != from);
     }
 
+    /// Forgets a request to another replica for a decision that its leader has now delivered. That
+    /// decision was only queued, and the next ones probably are too.
+    pub fn leave_to_leader(&mut self, id: InstanceId) {
+        let is_needless = |open: &Fetching| open.from != id.replica && id.slot < open.asked;
+        if self.rows.get(&id.replica).is_some_and(is_needless) {
+            self.rows.remove(&id.replica);
+        }
+    }
+
     /// Whether a row has a request.
     pub fn is_open(&self, row: ReplicaId) -> bool {
         self.rows.contains_key(&row)

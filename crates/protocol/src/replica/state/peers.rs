@@ -22,6 +22,8 @@ pub struct Peers {
     silent: BTreeMap<ReplicaId, Silence>,
     /// Those among them that the host cannot reach; see `replica/unreachable.rs`.
     unreachable: ReplicaSet,
+    /// The replicas that work, but whose large messages are still in transit; see `replica/load.rs`.
+    pub congested: ReplicaSet,
     /// For each replica, when its last message arrived while this replica was loaded; see
     /// `replica/load.rs`. Empty until it first is.
     last_received: Vec<Time>,
@@ -198,6 +200,7 @@ impl Peers {
         Self {
             unreachable: peers.clone().filter(|(_, it)| it.is_unreachable).map(|it| it.0).collect(),
             silent: peers.filter_map(|(id, it)| Some((id, silence(it.silent?)))).collect(),
+            congested: ReplicaSet::NONE,
             last_received: images.iter().map(|peer| peer.last_received).collect(),
             round_trips: RoundTrips::from_images(images.iter().map(|peer| peer.distance)),
         }

@@ -72,6 +72,13 @@ impl Recoveries {
         }
     }
 
+    /// Sets the timer of an instance to `due`. Unlike a further try, this makes no later delay longer.
+    pub fn postpone(&mut self, due: Time, id: InstanceId) {
+        self.stop(id);
+        self.scheduled.get_or_insert_with(id, Schedule::default).due = Some(due);
+        self.timers.insert(timer(due, id));
+    }
+
     /// Returns the instances whose timer is set.
     pub fn instances(&self) -> Vec<InstanceId> {
         self.timers.iter().map(|(_, timer)| timer.instance).collect()

@@ -10,6 +10,9 @@
 //! that the stream has sent in full in PreAccepts, Accepts and Commits, as far as their total
 //! weight does not exceed [`WEIGHT`]. The dictionary of a new stream is empty.
 //!
+//! On a *bulk* stream, the weight may reach 32 MiB, so a Commit still finds its commands behind a backlog. No message
+//! there refers to commands after their Commit. The receiver thus keeps only commands that its log has too.
+//!
 //! The name of an instance can return in the next epoch. The sender therefore compares the commands too.
 
 use std::collections::{BTreeMap, VecDeque};
@@ -30,6 +33,9 @@ pub const BATCHES: usize = 4096;
 /// batch stays whatever its weight.
 pub const WEIGHT: usize = 1 << 20;
 
+/// The same for a bulk stream.
+const BULK_WEIGHT: usize = 32 << 20;
+
 /// Weight of a command besides its key and its value.
 pub const COMMAND_WEIGHT: usize = 64;
 
@@ -39,11 +45,12 @@ pub const COMMAND_WEIGHT: usize = 64;
 struct Dictionary<T> {
     batches: VecDeque<(InstanceId, T, usize)>,
     weight: usize,
+    is_bulk: bool,
 }
 
 impl<T> Default for Dictionary<T> {
     fn default() -> Self {
-        Self { batches: VecDeque::new(), weight: 0 }
+        Self { batches: VecDeque::new(), weight: 0, is_bulk: false }
     }
 }
 
@@ -58,7 +65,8 @@ impl<T> Dictionary<T> {
     ) {
         let weight = commands.iter().map(|command| weigh_command(&command.operation)).sum();
         self.weight += weight;
-        while (self.batches.len() == BATCHES || self.weight > WEIGHT)
+        let weight_max = if self.is_bulk { BULK_WEIGHT } else { WEIGHT };
+        while (self.batches.len() == BATCHES || self.weight > weight_max)
             && let Some((instance, kept, weight)) = self.batches.pop_front()
         {
             self.weight -= weight;
@@ -90,6 +98,10 @@ impl DictionaryEncoder {
     /// commands, for peers that may not support it.
     pub(in crate::net) fn new(always_full: bool) -> Self {
         Self { always_full, ..Self::default() }
+    }
+
+    pub(in crate::net) fn make_bulk(&mut self) {
+        self.dictionary.is_bulk = true;
     }
 
     /// Encodes the payload of a proposal. Refers to the earlier message if the stream has sent it.
@@ -165,12 +177,39 @@ enum ReceivedBatch {
     Shared(Arc<[Command]>),
     /// A short command. To release a shared one, long after its last use, costs a cache miss.
     Copied(Command),
+    /// Its Commit has passed on a bulk stream.
+    Released,
 }
 
 /// The maximum size of the key and the value of a copied command, in bytes.
 const COPIED_MAX: usize = 46;
 
 impl DictionaryDecoder {
+    pub(in crate::net) fn make_bulk(&mut self) {
+        self.dictionary.is_bulk = true;
+    }
+
+    /// Like [`DictionaryDecoder::payload`], for a Commit.
+    pub(super) fn decision(
+        &mut self,
+        instance: InstanceId,
+        payload: Option<wire::Payload>,
+        decode: impl FnOnce(Option<wire::Payload>) -> Result<Payload, InvalidMessage>,
+    ) -> Result<Payload, InvalidMessage> {
+        let since = match payload {
+            Some(wire::Payload { kind: Some(Kind::Earlier(since)) }) => since as usize,
+            _ => 0,
+        };
+        let payload = self.payload(instance, payload, decode)?;
+        if self.dictionary.is_bulk
+            && payload != Payload::Noop
+            && let Some((_, batch, _)) = self.dictionary.batches.iter_mut().nth_back(since)
+        {
+            *batch = ReceivedBatch::Released;
+        }
+        Ok(payload)
+    }
+
     /// Decodes the payload of an instance. Calls `decode` if the message contains it in full.
     pub(super) fn payload(
         &mut self,
@@ -186,11 +225,12 @@ impl DictionaryDecoder {
 
     /// Returns the batch that `since` other batches have followed, if it belongs to `instance`.
     fn earlier(&self, instance: InstanceId, since: u32) -> Result<Payload, InvalidMessage> {
-        match self.dictionary.batches.iter().nth_back(since as usize) {
-            Some((of, batch, _)) if *of == instance => Ok(match batch {
-                ReceivedBatch::Shared(commands) => Payload::Commands(Arc::clone(commands)),
-                ReceivedBatch::Copied(command) => Payload::one(command.clone()),
-            }),
+        let found = self.dictionary.batches.iter().nth_back(since as usize);
+        match found.filter(|(of, ..)| *of == instance) {
+            Some((_, ReceivedBatch::Shared(commands), _)) => {
+                Ok(Payload::Commands(Arc::clone(commands)))
+            }
+            Some((_, ReceivedBatch::Copied(command), _)) => Ok(Payload::one(command.clone())),
             _ => Err(InvalidMessage::NotInDictionary(instance)),
         }
     }
@@ -289,6 +329,22 @@ mod tests {
     }
 
     #[test]
+    fn a_bulk_stream_keeps_the_commands_of_a_backlog_until_their_commit() {
+        let mut encoder = StreamEncoder::new(WRITER);
+        let mut decoder = StreamDecoder::new(READER);
+        encoder.make_bulk();
+        decoder.make_bulk();
+        let batch = commands(0, WEIGHT / 2);
+        for slot in 0..8 {
+            decoder.decode(&encoder.encode(&pre_accept(slot, &batch))).unwrap();
+        }
+        let reference = encoder.encode(&commit(0, &batch));
+        assert!(reference.len() < 40);
+        assert_eq!(decoder.decode(&reference), Ok(commit(0, &batch)));
+        assert!(decoder.decode(&reference).is_err());
+    }
+
+    #[test]
     fn a_stream_without_references_always_sends_commands_in_full() {
         let mut dictionary = DictionaryEncoder::new(true);
         let payload = Payload::Commands(commands(0, 1));
@@ -348,10 +404,15 @@ mod tests {
         #[test]
         fn every_sequence_of_messages_is_restored(
             messages in proptest::collection::vec((0..8u64, 0..3usize, any::<bool>()), 0..200),
+            is_bulk: bool,
         ) {
             let batches = [1, WEIGHT / 3, WEIGHT / 2].map(|size| commands(size as u64, size));
             let mut encoder = StreamEncoder::new(WRITER);
             let mut decoder = StreamDecoder::new(READER);
+            if is_bulk {
+                encoder.make_bulk();
+                decoder.make_bulk();
+            }
             for (slot, batch, decided) in messages {
                 let make = if decided { commit } else { pre_accept };
                 let envelope = make(slot, &batches[batch]);

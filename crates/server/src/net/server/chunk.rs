@@ -9,6 +9,7 @@ use http_body::Body as _;
 use tonic::Code;
 use tonic::body::Body;
 
+use crate::net::bulk::Heartbeats;
 use crate::net::framing::MessageSplitter;
 
 /// Why the receiver rejects a stream.
@@ -30,11 +31,18 @@ pub(super) struct ChunkReader {
     splitter: MessageSplitter,
     /// The number of messages in the last chunk. The next one probably has as many.
     last_len: usize,
+    /// `None` unless this is a bulk stream.
+    pub heartbeats: Option<Heartbeats>,
 }
 
 impl ChunkReader {
     pub fn new(body: Body) -> Self {
-        Self { body: Some(body), splitter: MessageSplitter::default(), last_len: 0 }
+        Self {
+            body: Some(body),
+            splitter: MessageSplitter::default(),
+            last_len: 0,
+            heartbeats: None,
+        }
     }
 
     /// Waits for a message, and reads it together with all others that have already arrived, up to the
@@ -78,7 +86,13 @@ impl ChunkReader {
                 continue;
             }
             match ready!(Pin::new(body).poll_frame(context)) {
-                Some(Ok(frame)) => self.splitter.push(frame.into_data().unwrap_or_default()),
+                Some(Ok(frame)) => {
+                    let bytes = frame.into_data().unwrap_or_default();
+                    if let Some(heartbeats) = &self.heartbeats {
+                        heartbeats.record_frame(bytes.len());
+                    }
+                    self.splitter.push(bytes);
+                }
                 Some(Err(status)) => {
                     self.body = None;
                     // The replica itself gives these. Others mean that the connection has broken.

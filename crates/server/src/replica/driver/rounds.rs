@@ -7,9 +7,10 @@ use tokio::time::Instant;
 
 use crate::net::handshake::Handshake;
 use crate::net::handshake::history::FORCED_SWEEP;
-use crate::net::pulse::{Pulse, Role};
+use crate::net::pulse::{Flow, Pulse, Role};
 use crate::net::reachability::PROBE_INTERVAL;
 use crate::replica::driver::Driver;
+use crate::replica::driver::lag::ProgressHistory;
 use crate::replica::neighbours::{Neighbours, count};
 use crate::replica::status::Vitals;
 use epaxos_protocol::attributes::Dependencies;
@@ -25,6 +26,7 @@ pub(super) struct Rounds {
     pub due: Option<Instant>,
     pub neighbours: Neighbours,
     pub vitals: Vitals,
+    pub history: ProgressHistory,
     /// Whether entries of the journal wait for the disk, and none has reached it since the last round.
     pub is_writing: bool,
     /// The entries that the storage has received, and those that it has stored.
@@ -81,6 +83,9 @@ impl Driver {
         self.rounds.neighbours.observe(me, linked, |id| pulses[id.index()]);
         self.judge_peers();
         self.count_waits();
+        self.record_progress();
+        self.follow_congestion();
+        self.flow.waiting.shed();
         self.locate_unreachable();
         if let Some(linker) = self.linker.as_ref().filter(|_| self.node.exclusion().is_some()) {
             linker.admission.expire();
@@ -143,7 +148,7 @@ impl Driver {
     /// Ends the watches of a replica that cannot follow its cluster. Their clients would take old values for
     /// present ones.
     fn end_stale_watches(&mut self) {
-        let why = self.obstacle();
+        let why = self.obstacle().or_else(|| self.lag().map(Into::into));
         let waited = PROBE_INTERVAL * count(&mut self.rounds.unready, why.is_some());
         if let Some(why) = why.filter(|_| waited >= WATCH_WAIT_MAX) {
             self.node.end_watches(&why);
@@ -181,6 +186,12 @@ impl Driver {
             vouches: self.rounds.neighbours.serving(),
             awaits: self.peers().without(self.started_peers()),
             decided: host.replica().map_or(Dependencies::NONE, Replica::last_decided),
+            flow: Some(Flow {
+                sends_to: self.congested_links(),
+                is_behind: self.lag().is_some(),
+                settled: self.rounds.history.settled(),
+                received: self.flow.received,
+            }),
         }
     }
 }

@@ -4,6 +4,8 @@ use std::sync::Arc;
 
 use crate::net::health::Health;
 use crate::net::link::PeerLink;
+use crate::net::pulse::Flow;
+use crate::net::reachability::Contact;
 use crate::replica::driver::Driver;
 use crate::replica::stats::ReplicaStats;
 use crate::replica::status::ReplicaStatus;
@@ -19,6 +21,11 @@ impl Driver {
         let replica = self.node.host().replica();
         let mut executed = Dependencies::NONE;
         durable.executed_by.iter().for_each(|prefixes| executed.merge(prefixes));
+        for (.., Flow { settled, .. }) in self.flows() {
+            if settled.epoch == durable.membership().number() {
+                executed.merge(&settled.executed);
+            }
+        }
         let lag = replica.map_or(0, |replica| executed.slots_beyond(&replica.executed_prefixes()));
         ReplicaStatus {
             health: self.health(),
@@ -69,6 +76,16 @@ impl Driver {
             )
         } else if !self.has_majority() {
             format!("{id} reaches {connected} other replicas, and needs {needed} for a majority")
+        } else if !self
+            .linked()
+            .iter()
+            .any(|peer| self.contact(peer).is_none_or(Contact::is_probed))
+        {
+            format!("{id} does not know the progress of its peers yet")
+        } else if let Some(lag) = self.lag()
+            && self.has_current_peer()
+        {
+            lag
         } else {
             format!("{id} still waits for {}", self.rounds.overdue()?)
         };

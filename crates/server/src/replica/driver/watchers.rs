@@ -47,7 +47,7 @@ impl Driver {
         streams.retain(|(id, stream)| {
             let continues = stream.offer(|| {
                 let (update, is_silent) = (self.node.next_update(*id), stream.take_silence());
-                let is_due = is_silent && self.health() == Health::Ready;
+                let is_due = is_silent && self.health() == Health::Ready && self.lag().is_none();
                 update.transpose().or(is_due.then_some(Ok(WatchUpdate::Changes(Vec::new()))))
             });
             if !continues {

@@ -1,0 +1,71 @@
+//! Backpressure on clients: a leader proposes commands only as fast as its cluster decides and stores them.
+//!
+//! Further requests wait here, and not in the queue of a link or a disk. There they would delay all replies to
+//! other leaders, and would be carried out even after their clients have given up.
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use tokio::time::Instant;
+
+use crate::net::server::PendingRequest;
+use epaxos_protocol::node::Grouping;
+
+/// Requests that have arrived together.
+pub(super) type Arrival = (Vec<PendingRequest>, Grouping);
+
+/// The requests that wait for room in the [send window](super::send_window).
+#[derive(Debug, Default)]
+pub(super) struct WaitingRequests {
+    /// In the order of their arrival.
+    arrivals: VecDeque<Arrival>,
+    /// When a client last gave up while requests were waiting.
+    abandoned: Option<Instant>,
+    turns: u64,
+}
+
+impl WaitingRequests {
+    pub fn is_empty(&self) -> bool {
+        self.arrivals.is_empty()
+    }
+
+    pub fn push(&mut self, arrival: Arrival) {
+        self.arrivals.push_back(arrival);
+    }
+
+    /// Takes the oldest requests. While clients give up, it prefers the newest call: in the order of arrival, each
+    /// would be proposed just too late. The requests of a stream keep their order.
+    pub fn pop(&mut self) -> Option<Arrival> {
+        self.turns += 1;
+        let is_overloaded = self.abandoned.is_some_and(|last| last.elapsed() < OVERLOAD_LASTS);
+        let is_call = |(_, grouping): &Arrival| *grouping != Grouping::Independent;
+        if is_overloaded
+            && !self.turns.is_multiple_of(TURNS_PER_OLDEST)
+            && let Some(newest) = self.arrivals.iter().rposition(is_call)
+        {
+            return self.arrivals.remove(newest);
+        }
+        self.arrivals.pop_front()
+    }
+
+    /// Records that a client has given up before its answer.
+    pub fn note_abandoned(&mut self) {
+        self.abandoned = Some(Instant::now());
+    }
+
+    /// Drops the requests whose clients have given up.
+    pub fn shed(&mut self) {
+        let before = self.arrivals.len();
+        let is_awaited = |pending: &PendingRequest| !pending.responder.is_closed();
+        self.arrivals.retain(|(requests, _)| requests.iter().any(is_awaited));
+        if self.arrivals.len() < before {
+            self.note_abandoned();
+        }
+    }
+}
+
+/// How long the newest calls go first after a client has given up.
+const OVERLOAD_LASTS: Duration = Duration::from_secs(5);
+
+/// One of so many turns goes to the oldest requests in any case, so that patient clients do not starve.
+const TURNS_PER_OLDEST: u64 = 16;

@@ -1,0 +1,75 @@
+//! Whether a replica is current: it has executed and stored what its peers had a few seconds ago.
+
+use std::collections::VecDeque;
+
+use crate::net::pulse::{Flow, Progress, Role};
+use crate::net::reachability::PROBE_INTERVAL;
+use crate::replica::driver::Driver;
+use epaxos_protocol::attributes::Dependencies;
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::replica::Replica;
+
+/// The progress of a replica in its last rounds, oldest first.
+#[derive(Debug, Default)]
+pub(super) struct ProgressHistory {
+    /// Each with the number of the journal entry that it waits for.
+    unstored: VecDeque<(u64, Progress)>,
+    /// What the disk had in each round. A watch shows no more.
+    stored: VecDeque<Progress>,
+}
+
+impl ProgressHistory {
+    fn record(&mut self, progress: Progress, (written, stored): (u64, u64)) {
+        if self.unstored.back().is_some_and(|(entry, _)| *entry == written) {
+            self.unstored.pop_back();
+        }
+        self.unstored.push_back((written, progress));
+        let count = self.unstored.partition_point(|(entry, _)| *entry <= stored);
+        let newest = self.unstored.drain(..count).next_back().map(|(_, progress)| progress);
+        // In the first round, all progress comes from the disk.
+        self.stored.push_back(newest.or(self.stored.back().copied()).unwrap_or(progress));
+        if self.stored.len() > LAG_ROUNDS as usize {
+            self.stored.pop_front();
+        }
+    }
+
+    /// Returns what every current replica must have by now.
+    pub fn settled(&self) -> Progress {
+        self.stored.front().copied().unwrap_or_default()
+    }
+}
+
+impl Driver {
+    /// Call this once in each round.
+    pub(super) fn record_progress(&mut self) {
+        let host = self.node.host();
+        let executed = host.replica().map_or(Dependencies::NONE, Replica::executed_prefixes);
+        let progress = Progress { epoch: host.membership().number(), executed };
+        self.rounds.history.record(progress, self.rounds.entries);
+    }
+
+    /// Returns what the reachable members have last said.
+    pub(super) fn flows(&self) -> impl Iterator<Item = (ReplicaId, Role, Flow)> {
+        (self.linked() & self.peers()).iter().filter_map(|peer| {
+            let pulse = self.contact(peer)?.pulse().get()?;
+            Some((peer, pulse.role, pulse.flow?))
+        })
+    }
+
+    /// Returns why the replica is not current.
+    pub(super) fn lag(&self) -> Option<String> {
+        let own = self.rounds.history.stored.back()?;
+        let (peer, ..) = self.flows().find(|(.., flow)| !own.covers(&flow.settled))?;
+        let seconds = (PROBE_INTERVAL * LAG_ROUNDS).as_secs();
+        Some(format!("{} is more than {seconds} s behind {peer}", self.id()))
+    }
+
+    /// Returns whether clients would be better served elsewhere. Under overload, each replica may lack the
+    /// latest commands of another one.
+    pub(super) fn has_current_peer(&self) -> bool {
+        self.flows().any(|(_, role, flow)| role == Role::Serves && !flow.is_behind)
+    }
+}
+
+/// How many rounds a current replica may be behind.
+const LAG_ROUNDS: u32 = 20;

@@ -1,0 +1,231 @@
+//! A cluster recovers from a backlog by itself, and keeps its goodput under overload.
+
+use std::time::Duration;
+
+use epaxos_protocol::message::MessageKind;
+use epaxos_protocol::rules::Rules;
+use epaxos_protocol::rules::node::NodeRules;
+use epaxos_server::ClusterOptions;
+use fastrand::Rng;
+use futures::future::RemoteHandle;
+use tokio::time::{Instant, sleep};
+
+use crate::clients::{connect, flood, large_batch};
+use crate::cluster::default_options;
+use crate::load::{Load, Tally};
+use crate::log::tell;
+use crate::network::Host;
+use crate::plan::one_of;
+use crate::scene::{Scene, millis, play, within};
+use crate::search::seeds_of_environment;
+
+/// The bytes that each bottleneck passes in a second.
+const CAPACITY: u32 = 2_500_000;
+
+#[derive(Clone, Copy, Debug)]
+enum Bottleneck {
+    /// Each link between two replicas.
+    Links,
+    /// All links to one replica together.
+    Interfaces,
+    /// A link carries one window in each round trip.
+    Distance,
+    Disks,
+}
+
+use Bottleneck::{Disks, Distance, Interfaces, Links};
+
+const BOTTLENECKS: [Bottleneck; 4] = [Links, Interfaces, Distance, Disks];
+
+impl Bottleneck {
+    fn play(self, mut options: ClusterOptions, story: impl AsyncFnOnce(&mut Scene)) {
+        if matches!(self, Distance) {
+            options.limits.window_bytes = CAPACITY * 3 / 10;
+        }
+        play(options, async |scene| {
+            tell(&format!("the bottleneck is: {self:?}"));
+            for host in scene.hosts() {
+                match self {
+                    Links => scene.limit_links(host, CAPACITY),
+                    Interfaces => scene.network.limit_interface(host, CAPACITY),
+                    Distance => (0..host).for_each(|peer| scene.set_delay(host, peer, millis(150))),
+                    Disks => scene.process(host).state().disk_bytes_per_second = Some(CAPACITY),
+                }
+            }
+            story(scene).await;
+        });
+    }
+}
+
+impl Scene {
+    /// Lets R0 receive so many percent of the capacity, until the result is dropped.
+    fn offer(
+        &self,
+        percent: u32,
+        value_bytes: u32,
+        deadline: Duration,
+    ) -> (Tally, RemoteHandle<()>) {
+        let bytes_per_second = CAPACITY / 100 * percent;
+        let load = Load { host: 0, value_bytes, bytes_per_second, deadline };
+        let tally = Tally::default();
+        (tally.clone(), self.client.run(load.run(tally)))
+    }
+
+    /// Checks that the links have carried little more than one copy of these bytes for each peer.
+    fn assert_traffic(&self, written: u32) {
+        let need = u64::from(written) * (self.founding.len() as u64 - 1);
+        let percent = 100 * self.network.traffic() / need;
+        println!("traffic: {percent} % of the need");
+        assert!(percent <= 150, "the traffic is {percent} % of the need");
+    }
+
+    /// Checks that each replica is ready, and soon reads a key of the load.
+    async fn assert_all_serve(&self) {
+        for host in self.hosts() {
+            assert_eq!(self.trouble(host).await, "");
+            within(2000, self.get(host, "load-0-0")).await;
+        }
+    }
+}
+
+/// One replica freezes under a load that the cluster can carry.
+#[derive(Clone, Copy, Debug)]
+struct Pause {
+    bottleneck: Bottleneck,
+    percent: u32,
+    value_bytes: u32,
+    host: Host,
+    length: Duration,
+}
+
+impl Pause {
+    const OF_LEADER: Self =
+        Self { bottleneck: Links, percent: 40, value_bytes: 50_000, host: 0, length: millis(4000) };
+
+    fn play(self, options: ClusterOptions) {
+        println!("{self:?}");
+        self.bottleneck.play(options, async |scene| {
+            let start = Instant::now();
+            let (tally, _load) = scene.offer(self.percent, self.value_bytes, millis(60_000));
+            sleep(millis(3000)).await;
+            let before = tally.take();
+            scene.process(self.host).freeze();
+            sleep(self.length).await;
+            scene.revive(self.host);
+
+            let backlog_time = self.length * self.percent / (100 - self.percent);
+            sleep(2 * backlog_time + before.slowest).await;
+            tally.take();
+            sleep(millis(2000)).await;
+            let after = tally.take();
+            println!("{before:?}, and then {after:?}");
+            let is_normal = after.answered > 0 && after.slowest <= 2 * before.slowest;
+            assert!(is_normal && after.failed == 0, "no recovery: {before:?}, and then {after:?}");
+            scene.assert_all_serve().await;
+            let written = start.elapsed() * (CAPACITY / 100 * self.percent);
+            scene.assert_traffic(written.as_secs().try_into().unwrap());
+        });
+    }
+}
+
+#[test]
+fn latency_is_normal_again_soon_after_a_pause_of_the_leader() {
+    for bottleneck in BOTTLENECKS {
+        Pause { bottleneck, ..Pause::OF_LEADER }.play(default_options(3));
+    }
+}
+
+#[test]
+#[should_panic(expected = "no recovery")]
+fn without_flow_control_a_pause_starts_a_retransmission_storm() {
+    let node = NodeRules { is_unattended: |_| false, ..NodeRules::STANDARD };
+    let rules = Box::leak(Rules { name: "no-flow-control", node, ..Rules::STANDARD }.into());
+    Pause { percent: 70, ..Pause::OF_LEADER }.play(ClusterOptions { rules, ..default_options(3) });
+}
+
+#[test]
+fn a_follower_catches_up_although_its_links_share_one_interface() {
+    let pause = Pause { bottleneck: Interfaces, percent: 70, host: 1, ..Pause::OF_LEADER };
+    pause.play(default_options(3));
+}
+
+#[test]
+fn goodput_stays_high_at_twice_the_capacity() {
+    for bottleneck in BOTTLENECKS {
+        bottleneck.play(default_options(3), async |scene| {
+            let (tally, _load) = scene.offer(200, 50_000, millis(2000));
+            sleep(millis(5000)).await;
+            tally.take();
+            sleep(millis(12_000)).await;
+            let percent = tally.take().answered * 50_000 / 12 / (CAPACITY / 100);
+            println!("{bottleneck:?}: the goodput is {percent} % of the capacity");
+            assert!(percent >= 80, "the goodput is {percent} % of the capacity");
+            scene.assert_traffic(17 * CAPACITY);
+            for host in 1..3 {
+                assert_eq!(scene.trouble(host).await, "");
+                within(2000, scene.put(host, "key", "1")).await;
+            }
+        });
+    }
+}
+
+#[test]
+fn a_burst_crosses_each_link_once() {
+    Links.play(default_options(3), async |scene| {
+        assert_eq!(within(9000, scene.client.run(flood(0, 200, 100_000))).await, 200);
+        sleep(millis(2000)).await;
+        scene.assert_traffic(200 * 100_000);
+    });
+}
+
+/// Starts a batch at R0 that takes ten seconds on each link.
+fn start_slow_batch(scene: &Scene) -> RemoteHandle<bool> {
+    scene.hosts().into_iter().for_each(|host| scene.limit_links(host, 300_000));
+    scene.client.run(async { connect(0).propose_batch(&large_batch(4, 3_000_000)).await.is_ok() })
+}
+
+#[test]
+fn a_message_that_outlasts_all_timers_is_sent_once() {
+    play(default_options(3), async |scene| {
+        let batch = start_slow_batch(scene);
+        sleep(millis(8000)).await;
+        assert_eq!(scene.trouble(0).await, "");
+        assert!(within(3000, batch).await);
+        sleep(millis(20_000)).await;
+        scene.assert_traffic(3_000_000);
+    });
+}
+
+#[test]
+fn a_recovery_whose_messages_outlast_all_timers_ends() {
+    play(default_options(3), async |scene| {
+        let proposal = scene.delivery(|envelope| envelope.message.kind() == MessageKind::PreAccept);
+        let _batch = start_slow_batch(scene);
+        proposal.await;
+        scene.cut_power(0).await;
+        assert!(within(45_000, scene.get(2, "big0000")).await.is_some());
+    });
+}
+
+/// Plays a random pause for every 25th of the seeds in `SEEDS`.
+#[test]
+#[ignore = "plays the seeds in the environment"]
+fn chosen_seeds() {
+    let fails = |seed: &u64| {
+        let rng = &mut Rng::with_seed(*seed);
+        let replicas = one_of(rng, &[3, 3, 5]);
+        let pause = Pause {
+            bottleneck: one_of(rng, &BOTTLENECKS),
+            percent: rng.u32(40..=70),
+            value_bytes: one_of(rng, &[10_000, 50_000, 400_000]),
+            host: rng.usize(..replicas),
+            length: millis(rng.u64(2000..8000)),
+        };
+        let options =
+            ClusterOptions { seed: *seed, thrifty: rng.bool(), ..default_options(replicas) };
+        std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| pause.play(options))).is_err()
+    };
+    let seeds = seeds_of_environment().unwrap_or_default().filter(|seed| seed % 25 == 0);
+    let failed: Vec<_> = seeds.filter(fails).collect();
+    assert!(failed.is_empty(), "these seeds fail: {failed:?}");
+}
