@@ -2,7 +2,6 @@
 
 #![expect(clippy::disallowed_methods, reason = "lets clients work for real times")]
 
-use std::process::Command;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
@@ -72,11 +71,8 @@ fn upgrade(replicas: usize) {
     }
     (0..replicas).for_each(|id| drop(cluster.answer(id, &["get", "key-0"])));
     let log = cluster.processes[0].as_ref().unwrap().stderr();
-    // Only the release that brought the command `members` has all features.
-    let earlier =
-        Command::new(std::env::var_os("EARLIER").unwrap()).args(["help", "members"]).output();
-    let lacks_features = !earlier.unwrap().status.success();
-    assert_eq!(log.contains("R1 runs an earlier release"), lacks_features, "{log}");
+    // No release has the feature `compaction`.
+    assert!(log.contains("R1 runs an earlier release"), "{log}");
     assert!(!log.contains("rejects"), "{log}");
     cluster.kill_all();
     assert!(cluster.verify().1);

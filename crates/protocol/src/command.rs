@@ -120,14 +120,30 @@ impl Command {
         Self { operation: Operation::put("", ""), ..Self::sweep(replica, number) }
     }
 
+    /// Creates a *compaction*, a sweep that shrinks the long records of all keys. It has an effect only while the
+    /// records are in this [generation](crate::replica::Replica::record_generation).
+    #[doc(hidden)]
+    pub fn compaction(replica: ReplicaId, number: u64, generation: u64) -> Self {
+        let operation = Operation::Put(Key::default(), generation.to_le_bytes()[..].into());
+        Self { operation, ..Self::sweep(replica, number) }
+    }
+
+    /// Returns the generation of a sweep that is a compaction.
+    pub(crate) fn generation(&self) -> Option<u64> {
+        let Operation::Put(_, value) = &self.operation else { return None };
+        value[..].try_into().ok().map(u64::from_le_bytes)
+    }
+
     /// Returns whether the command is a *sweep*, with which replicas forget the writes of deleted keys.
     /// Its form is an anonymous delete of the empty key. A forced one is a put of the empty value instead,
-    /// and writes no value either.
+    /// and a compaction a put of eight bytes. Neither writes a value.
     #[inline]
     pub fn is_sweep(&self) -> bool {
         let has_form = match &self.operation {
             Operation::Delete(key) => key.is_empty(),
-            Operation::Put(key, value) => key.is_empty() && value.is_empty(),
+            Operation::Put(key, value) => {
+                key.is_empty() && (value.is_empty() || self.generation().is_some())
+            }
             _ => false,
         };
         has_form && matches!(self.request.client, Client::Anonymous(_))

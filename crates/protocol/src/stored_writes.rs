@@ -23,7 +23,8 @@ pub struct StoredWrites {
     /// The key.
     pub key: Key,
     /// The latest writes, in order of execution. The last one appears twice if a
-    /// [sweep](crate::command::Command::is_sweep) has marked the record.
+    /// [sweep](crate::command::Command::is_sweep) has marked the record. One entry may be a
+    /// [watermark](RecentWrite::is_watermark).
     pub recent: Vec<RecentWrite>,
     /// The request numbers of older writes, by client, in client order.
     pub older: Vec<ClientNumbers>,
@@ -74,6 +75,17 @@ impl StoredWrites {
             numbers.client.len() + CLIENT_NUMBERS_BYTES + ranges
         });
         (self.key.len() + recent.chain(older).sum::<usize>()) as u64
+    }
+}
+
+impl RecentWrite {
+    pub(crate) fn watermark(generation: u64) -> Self {
+        Self { client: "".into(), number: generation, digest: 0, result: None }
+    }
+
+    /// Returns whether this entry is no write, but shows where the record ended at its last compaction.
+    pub fn is_watermark(&self) -> bool {
+        self.client.is_empty() && self.digest == 0
     }
 }
 

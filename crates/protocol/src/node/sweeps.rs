@@ -39,7 +39,15 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
         }
     }
 
-    pub(super) fn sweep(&mut self, now: Time, new: fn(ReplicaId, u64) -> Command) {
+    /// Like [`Node::force_sweep`], for a [compaction](Command::compaction).
+    #[doc(hidden)]
+    pub fn compact(&mut self, now: Time, generation: u64) {
+        if self.can_sweep() {
+            self.sweep(now, |replica, number| Command::compaction(replica, number, generation));
+        }
+    }
+
+    pub(super) fn sweep(&mut self, now: Time, new: impl FnOnce(ReplicaId, u64) -> Command) {
         let sweep = new(self.id(), self.clients.take_number());
         self.last_sweep = Some(sweep.clone());
         self.step(now, StepInput::Propose(vec![sweep]));

@@ -89,6 +89,10 @@ impl<M: StateMachine> DurableStore<M> {
             return (outcome, true);
         }
         if command.is_sweep() {
+            if let Some(generation) = command.generation() {
+                self.requests.compact(generation, rules, thresholds);
+                return (Outcome::Written, false);
+            }
             let get = |key: &Key| self.machine.apply(&Operation::Get(key.clone()));
             let is_forced = matches!(command.operation, Operation::Put(..));
             self.requests.sweep(get, is_forced, rules, thresholds);

@@ -293,6 +293,11 @@ impl Requests {
         self.remembered.sweep(get, is_forced, rules, thresholds);
     }
 
+    /// Executes a compaction.
+    pub(super) fn compact(&mut self, generation: u64, rules: &Rules, thresholds: &Thresholds) {
+        self.remembered.compact(generation, rules, thresholds);
+    }
+
     /// Records the outcome of a command, if its client can repeat it.
     pub(super) fn remember(
         &mut self,

@@ -50,6 +50,12 @@ impl Replica<Store> {
         self.store.requests.remembered().excess()
     }
 
+    /// Returns the number that the next [compaction](Command::compaction) must name. Each one changes it, and it is
+    /// 0 if the next one would drop nothing. Reads all records.
+    pub fn record_generation(&self) -> u64 {
+        self.store.requests.remembered().generation()
+    }
+
     /// Returns how many of these bytes two forced sweeps would free. Reads all records.
     pub fn sweepable_bytes(&self) -> u64 {
         self.store.requests.remembered().sweepable(|key| self.machine().get(key).is_some())

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::net::handshake::history::{FEATURES, Footprint, MEMBERS, PeerHistory, Roster, Starts};
+use crate::net::handshake::history::{Footprint, MEMBERS, PeerHistory, Roster, Starts, features};
 use crate::net::handshake::place::Place;
 use crate::net::handshake::{Hello, LogIncarnation, Rejection};
 use crate::net::trouble::TroubleKind;
@@ -241,7 +241,7 @@ impl Peers {
     /// Returns what this replica says about its past. `footprint` is that of the receiver.
     pub fn history(&self, footprint: Option<Footprint>) -> PeerHistory {
         PeerHistory {
-            supports: FEATURES.map(str::to_owned).into(),
+            supports: features().map(str::to_owned).collect(),
             roster: self.roster(),
             origin: self.origin,
             place: self.own.as_deref().map(Place::of),

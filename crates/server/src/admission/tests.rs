@@ -313,7 +313,7 @@ async fn a_replica_of_the_earlier_release_is_accepted_without_its_features() {
         features,
         [
             Some(String::new()),
-            Some("fence forced-sweep history members sweep transactions".to_owned()),
+            Some("compaction fence forced-sweep history members sweep transactions".to_owned()),
             None
         ]
     );

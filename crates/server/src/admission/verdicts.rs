@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::admission::peers::{Effect, Introduction, PeerRejection, Peers, Stream};
-use crate::net::handshake::history::{FEATURES, Footprint, Roster, Starts, TRANSACTIONS};
+use crate::net::handshake::history::{Footprint, Roster, Starts, TRANSACTIONS, features};
 use crate::net::handshake::{COPY, MOVED, OUTDATED, REMOVED, RESTARTED, Rejection, SECOND};
 use crate::net::trouble::TroubleKind;
 use epaxos_protocol::epoch::{Incarnation, Standing};
@@ -227,8 +227,7 @@ impl Peers {
             return;
         }
         let supports: Vec<_> = history.supports.iter().cloned().collect();
-        let lacking: Vec<_> =
-            FEATURES.into_iter().filter(|it| !history.supports.contains(*it)).collect();
+        let lacking: Vec<_> = features().filter(|it| !history.supports.contains(*it)).collect();
         let before = self.all[id.index()].supports.replace(supports.clone());
         if before != Some(supports) && !lacking.is_empty() {
             let lacking = lacking.join(", ");

@@ -1,6 +1,7 @@
 //! The quota of the store. A replica checks the requests of its own clients before it proposes them. It
 //! executes every decided command, since replicas with different quotas must reach the same state.
 
+use std::collections::BTreeMap;
 use std::iter::Sum;
 
 use tracing::warn;
@@ -27,8 +28,11 @@ pub(super) struct StoreQuota {
     log: Throttle,
     /// The rounds for which the records have taken much room.
     crowded: u32,
-    /// The looks in a row that have found many of them without a key.
-    wasteful: u32,
+    /// Their generation at the last look, and for how many earlier looks it was the same.
+    generation: Option<u64>,
+    looks: u32,
+    /// For how many more rounds the last refusal counts as a lack of room.
+    pressure: u32,
 }
 
 /// The size of a store, and its limit.
@@ -96,13 +100,16 @@ impl StoreQuota {
             0 => String::new(),
             bytes => format!(", and keeps {bytes} of them to recognize repeated writes"),
         };
+        let may_shrink = replica.long_record_bytes() > max_bytes / COMPACTED_PART;
+        let retry = if may_shrink { "retry in a few seconds, " } else { "" };
         let why = format!(
-            "the store of {} has no room for a write: it uses {} of {max_bytes} bytes{records}; delete \
-             keys, or raise --max-store-bytes",
+            "the store of {} has no room for a write: it uses {} of {max_bytes} bytes{records}; \
+             {retry}delete keys, or raise --max-store-bytes",
             host.id(),
             used + taken,
         );
         self.log.log(|more| warn!(target: LOG_TARGET, "{why}{more}"));
+        self.pressure = PRESSURE_ROUNDS;
         self.refused += refused.len() as u64;
         // Another replica may have the same request open.
         let caveat = "an earlier call with the same identity and number may still take effect";
@@ -112,19 +119,24 @@ impl StoreQuota {
         }
     }
 
-    /// Returns whether the replica should force a sweep now. Call this in each round. An ordinary sweep
-    /// needs thousands of deleted keys, and far fewer long records can fill the store.
-    pub fn needs_sweep(&mut self, replica: &Replica<Store>) -> bool {
-        let Some(max_bytes) = self.max_bytes else { return false };
-        let is_much = |bytes| bytes > max_bytes / SLACK;
-        let is_crowded =
-            store_bytes(replica) > max_bytes / 2 && is_much(replica.long_record_bytes());
-        if !count(&mut self.crowded, is_crowded).is_multiple_of(ROUNDS_PER_LOOK) {
-            return false;
+    /// Returns the generation for a compaction, if the replica should propose one now. Call this in each round.
+    pub fn due_compaction(&mut self, replica: &Replica<Store>) -> Option<u64> {
+        let max_bytes = self.max_bytes?;
+        self.pressure = self.pressure.saturating_sub(1);
+        let room =
+            if self.pressure > 0 { 0 } else { max_bytes.saturating_sub(store_bytes(replica)) };
+        let is_crowded = replica.long_record_bytes() > room.max(max_bytes / COMPACTED_PART);
+        if !is_crowded {
+            self.generation = None;
         }
+        if count(&mut self.crowded, is_crowded) % ROUNDS_PER_LOOK != 1 {
+            return None;
+        }
+        let generation = replica.record_generation();
+        let looks = count(&mut self.looks, self.generation.replace(generation) == Some(generation));
+        let retry_looks = if generation == 0 { 0 } else { RETRY_LOOKS };
         // Each replica waits longer than the one before it, so that usually one proposes.
-        let looks = count(&mut self.wasteful, is_crowded && is_much(replica.sweepable_bytes()));
-        looks > 3 * u32::from(replica.id().0)
+        (looks >= retry_looks + u32::from(replica.id().0)).then_some(generation)
     }
 }
 
@@ -163,10 +175,30 @@ impl Sum for Growth {
 fn growth(replica: &Replica<Store>, request: &ClientRequest) -> Growth {
     let ClientRequest { id, operation } = request;
     let command = id.clone().map(|request| Command { request, operation: operation.clone() });
-    if command.is_some_and(|command| replica.is_repetition(&command)) {
+    if command.is_some_and(|command| replica.is_repetition(&command))
+        || frees_space(replica.machine(), operation)
+    {
         return Growth::default();
     }
     growth_in(request, |key| replica.machine().get(key).map(Value::len))
+}
+
+/// Returns whether a write can make the keys and values smaller, and cannot make them larger.
+fn frees_space(store: &Store, operation: &Operation) -> bool {
+    let compare = |operations: &[Operation]| {
+        let changes: BTreeMap<_, _> = operations.iter().filter_map(Operation::change).collect();
+        let size = |key: &str, value: Option<&Value>| {
+            value.map_or(0, |value| (key.len() + value.len()) as u64 + KEY_BYTES)
+        };
+        let before: u64 = changes.keys().map(|key| size(key, store.get(key))).sum();
+        let after: u64 = changes.iter().map(|(key, value)| size(key, *value)).sum();
+        after.cmp(&before)
+    };
+    let Operation::Transaction(transaction) = operation else {
+        return compare(std::slice::from_ref(operation)).is_lt();
+    };
+    let [then, otherwise] = [true, false].map(|succeeded| compare(transaction.branch(succeeded)));
+    then.min(otherwise).is_lt() && then.max(otherwise).is_le()
 }
 
 /// Returns the growth of a store whose values have these lengths. A transaction may take either branch.
@@ -184,16 +216,23 @@ fn growth_in(request: &ClientRequest, length_of: impl Fn(&str) -> Option<usize>)
             let of_branch = |succeeded| it.branch(succeeded).iter().map(&of_put).sum::<u64>();
             of_branch(true).max(of_branch(false))
         }
-        // This is how a client makes room.
-        Operation::Delete(key) if length_of(key).is_some() => return Growth::default(),
         operation => of_put(operation),
     };
     let records = request.id.as_ref().map_or(0, |id| record_growth_max(id, &request.operation));
     Growth { values, records }
 }
 
-/// Records may exceed the quota by this part of it. Those of deleted keys may take as much without a sweep.
+/// Records may exceed the quota by this part of it.
 const SLACK: u64 = 16;
+
+/// Long records are worth a compaction if they take more than this part of the quota.
+const COMPACTED_PART: u64 = 64;
+
+/// The looks between two compactions. For so long, a retry gets the first answer in any case.
+const RETRY_LOOKS: u32 = 5;
+
+/// Enough rounds for three compactions.
+const PRESSURE_ROUNDS: u32 = 40 * ROUNDS_PER_LOOK;
 
 /// The rounds between two looks at the records, about a second. A look reads all of them.
 const ROUNDS_PER_LOOK: u32 = 7;

@@ -11,7 +11,7 @@ use tokio::time::sleep;
 use crate::clients::{anonymous, connect};
 use crate::cluster::default_options;
 use crate::network::Host;
-use crate::scene::{Scene, millis, play};
+use crate::scene::{Scene, millis, play, within};
 
 const QUOTA: u32 = 200_000;
 
@@ -61,7 +61,7 @@ fn read_and_write(number: u64, round: u64) -> Command {
 }
 
 #[test]
-fn records_count_towards_the_quota_until_their_keys_are_deleted() {
+fn records_count_towards_the_quota_until_they_are_compacted() {
     play(with_quota(), async |scene| {
         scene.send(0, anonymous(Operation::put("read", &"v".repeat(900)))).await.unwrap();
         for round in 0..2 {
@@ -82,11 +82,93 @@ fn records_count_towards_the_quota_until_their_keys_are_deleted() {
                 scene.send(0, named("bob", 10 * round + key, delete)).await.unwrap();
             }
             sleep(millis(3000)).await;
+            let retry = scene.send(1, read_and_write(number - 1, round)).await;
+            assert!(matches!(retry, Ok(Outcome::Transacted(_))), "{retry:?}");
+            sleep(millis(12_000)).await;
             for host in 0..3 {
                 assert!(scene.metric(host, "epaxos_store_bytes").await < 2000.0);
             }
             assert_eq!(scene.send(1, read_and_write(0, round)).await, Ok(Outcome::Unknown));
         }
+    });
+}
+
+impl Scene {
+    /// Repeats a write while the store is full, for a limited time.
+    async fn insist(&self, command: &Command) -> Outcome {
+        let retrying = async {
+            loop {
+                match self.send(0, command.clone()).await {
+                    Ok(outcome) => return outcome,
+                    Err(_) => sleep(millis(500)).await,
+                }
+            }
+        };
+        within(15_000, retrying).await
+    }
+}
+
+#[test]
+fn the_records_of_many_short_lived_clients_shrink() {
+    let thresholds = Thresholds::from_named([("remembered-clients", 50)]).unwrap();
+    play(ClusterOptions { thresholds, ..with_quota() }, async |scene| {
+        let put = |number: u64| {
+            let operation = Operation::put(&format!("key-{}", number / 160), &number.to_string());
+            named(&format!("client-{number}"), number, operation)
+        };
+        for number in 0..1600 {
+            assert_eq!(scene.insist(&put(number)).await, Outcome::Written);
+        }
+        sleep(millis(15_000)).await;
+        for host in 0..3 {
+            assert!(scene.metric(host, "epaxos_store_bytes").await < f64::from(QUOTA / 2));
+            scene.kill(host).await;
+            scene.restart(host);
+        }
+        for number in [0, 100, 158] {
+            assert_eq!(scene.insist(&put(number)).await, Outcome::Unknown);
+        }
+        assert_eq!(scene.get(1, "key-0").await.as_deref(), Some("159"));
+    });
+}
+
+#[test]
+fn one_client_does_not_fill_the_store_and_its_retries_get_their_first_answers() {
+    play(ClusterOptions { max_store_bytes: Some(50_000), ..default_options(3) }, async |scene| {
+        let put = |number| named("ann", number, Operation::put(&format!("k{}", number % 20), "v"));
+        for number in 0..800 {
+            assert_eq!(scene.send(0, put(number)).await, Ok(Outcome::Written));
+            // This write is about four seconds old.
+            assert_eq!(scene.send(0, put(number.saturating_sub(70))).await, Ok(Outcome::Written));
+            sleep(millis(40)).await;
+        }
+    });
+}
+
+#[test]
+fn a_full_store_accepts_each_write_that_frees_space() {
+    play(with_quota(), async |scene| {
+        for key in ["read", "long", "old"] {
+            scene.put(0, key, &"v".repeat(900)).await;
+        }
+        scene.put(0, "lock", "ann").await;
+        let mut number = 0;
+        while scene.send(0, read_and_write(number, 0)).await.is_ok() {
+            number += 1;
+        }
+        while scene.send(0, named("ann", number, Operation::put("lock", "ann"))).await.is_ok() {
+            number += 1;
+        }
+        let exchange = vec![Operation::delete("old"), Operation::put("new", "v")];
+        let writes = [
+            Transaction::swap("lock".into(), Some(b"ann".into()), None).into(),
+            Operation::put("long", "v"),
+            Transaction::new(Vec::new(), exchange, Vec::new()).unwrap().into(),
+        ];
+        for (number, write) in (number..).zip(writes) {
+            scene.send(0, named("ann", number, write)).await.unwrap();
+        }
+        assert_eq!(scene.get(1, "lock").await, None);
     });
 }
 

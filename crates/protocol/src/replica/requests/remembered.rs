@@ -111,6 +111,39 @@ impl RequestOutcomes {
         self.writes.shrink();
     }
 
+    /// Executes a compaction: long records keep only their writes since the last one.
+    pub(super) fn compact(&mut self, generation: u64, rules: &Rules, thresholds: &Thresholds) {
+        // Two replicas may propose one at once. The second must not drop the latest writes.
+        if generation != self.generation() {
+            return;
+        }
+        let long = self.writes.unordered().filter(|(_, writes)| writes.needs_compaction());
+        let keys: Vec<_> = long.map(|(key, _)| key.clone()).collect();
+        let mut dropped = Vec::new();
+        for key in &keys {
+            let writes = self.writes.get_mut(key).expect("the key has a record");
+            self.excess -= writes.excess();
+            self.marked -= usize::from(writes.is_marked);
+            dropped.extend(writes.compact(generation.saturating_add(1)));
+            if writes.is_empty() {
+                self.writes.remove(key);
+                self.order.remove(key);
+            } else {
+                self.excess += writes.excess();
+                self.marked += usize::from(writes.is_marked);
+            }
+        }
+        if rules.keeps_forced_numbers() {
+            self.swept.add(dropped.into_iter(), thresholds);
+        }
+        self.writes.shrink();
+    }
+
+    /// Returns the generation of the watermarks, or 0 if no record has one. Reads all records.
+    pub(in crate::replica) fn generation(&self) -> u64 {
+        self.writes.unordered().filter_map(|(_, writes)| writes.generation()).max().unwrap_or(0)
+    }
+
     /// Returns the memory of all records beyond that of as many short ones.
     pub(in crate::replica) fn excess(&self) -> u64 {
         self.excess

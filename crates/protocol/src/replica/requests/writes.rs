@@ -9,10 +9,12 @@ use crate::replica::requests::numbers::Numbers;
 use crate::stored_writes::KEPT_READ_BYTES_MAX;
 use crate::thresholds::{Threshold, Thresholds};
 
+mod compaction;
 mod memory;
 mod stored;
 mod swept;
 
+use self::compaction::Watermark;
 pub use self::memory::record_growth_max;
 pub(super) use self::swept::Swept;
 
@@ -53,6 +55,7 @@ pub(super) struct Writes {
     pub(super) is_marked: bool,
     /// The sum of [`Write::memory`] in `recent`.
     recent_memory: u64,
+    watermark: Option<Box<Watermark>>,
 }
 
 /// One write of the key.
@@ -143,6 +146,9 @@ impl Writes {
             && let Some(oldest) = self.recent.pop_front()
         {
             self.recent_memory -= oldest.memory();
+            if let Some(watermark) = &mut self.watermark {
+                watermark.writes = watermark.writes.saturating_sub(1);
+            }
             let Write { client, number, .. } = oldest;
             let older = self.older.get_or_insert_default();
             older.insert(client, (number, number), thresholds);

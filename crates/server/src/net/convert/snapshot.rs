@@ -134,7 +134,10 @@ pub(in crate::net) fn key_writes(writes: wire::KeyWrites) -> Result<StoredWrites
     let recent = recent.into_iter().map(|write| -> Result<_, InvalidMessage> {
         let wire::Write { client: name, number, digest, result } = write;
         let result = result.map(|result| Arc::new(result.into()));
-        Ok(RecentWrite { client: client(name)?, number, digest, result })
+        let client = identity(name)?.unwrap_or_default();
+        let write = RecentWrite { client, number, digest, result };
+        let is_valid = !write.client.is_empty() || write.is_watermark();
+        is_valid.then_some(write).ok_or(InvalidMessage::EmptyIdentity)
     });
     let older = older.into_iter().map(|wire::UsedNumbers { client: name, ranges, since }| {
         let ranges = ranges_from_bounds(&ranges).ok_or(InvalidMessage::Writes)?;

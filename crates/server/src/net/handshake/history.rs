@@ -39,7 +39,7 @@ pub const FOOTPRINT: &str = "epaxos-footprint";
 /// Metadata key: the other replicas of which the sender knows that they have [`TRANSACTIONS`].
 pub const TRANSACTING: &str = "epaxos-transacting";
 
-/// The features of this program. With `fence`, a replica covers the instances that it has forgotten.
+/// The features of release 2ea6b9e4. With `fence`, a replica covers the instances that it has forgotten.
 /// With `history`, it sends the keys of this module.
 pub const FEATURES: [&str; 6] = ["fence", "history", SWEEP, TRANSACTIONS, MEMBERS, FORCED_SWEEP];
 
@@ -53,7 +53,15 @@ pub const TRANSACTIONS: &str = "transactions";
 pub const SWEEP: &str = "sweep";
 
 /// The feature of a replica that can execute forced sweeps.
-pub(crate) const FORCED_SWEEP: &str = "forced-sweep";
+const FORCED_SWEEP: &str = "forced-sweep";
+
+/// The feature of a replica that can execute compactions.
+pub(crate) const COMPACTION: &str = "compaction";
+
+/// Returns the features of this program.
+pub(crate) fn features() -> impl Iterator<Item = &'static str> {
+    FEATURES.into_iter().chain([COMPACTION])
+}
 
 /// The incarnations of the founders of a cluster, as far as one replica knows. No change of the members
 /// alters it.

@@ -6,7 +6,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use crate::net::handshake::Handshake;
-use crate::net::handshake::history::FORCED_SWEEP;
+use crate::net::handshake::history::COMPACTION;
 use crate::net::pulse::{Flow, Pulse, Role};
 use crate::net::reachability::PROBE_INTERVAL;
 use crate::replica::driver::Driver;
@@ -155,15 +155,15 @@ impl Driver {
         }
     }
 
-    /// Forces a sweep if the records of deleted keys take room from the quota, and all peers can execute it.
+    /// Proposes a compaction if the records of named writes take room from the quota, and all peers can execute it.
     fn free_records(&mut self, now: Time) {
         let (Some(replica), Some(linker)) = (self.node.host().replica(), &self.linker) else {
             return;
         };
-        if self.quota.needs_sweep(replica)
-            && linker.admission.all_support(self.peers().iter(), FORCED_SWEEP)
+        if let Some(generation) = self.quota.due_compaction(replica)
+            && linker.admission.all_support(self.peers().iter(), COMPACTION)
         {
-            self.node.force_sweep(now);
+            self.node.compact(now, generation);
         }
     }
 

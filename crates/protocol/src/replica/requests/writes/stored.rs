@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 use crate::command::Key;
 use crate::replica::requests::numbers::Numbers;
-use crate::replica::requests::writes::{Older, UsedNumbers, Write, Writes};
+use crate::replica::requests::writes::{Older, UsedNumbers, Watermark, Write, Writes};
 use crate::stored_writes::{ClientNumbers, RecentWrite, StoredWrites};
 use crate::validity::COUNT_MAX;
 
@@ -28,6 +28,9 @@ impl Writes {
             });
         let mut recent: Vec<_> = recent.collect();
         recent.extend(recent.last().filter(|_| self.is_marked).cloned());
+        if let Some(watermark) = &self.watermark {
+            recent.insert(watermark.writes, RecentWrite::watermark(watermark.generation));
+        }
         let Some(older) = &self.older else {
             return StoredWrites { key: key.clone(), recent, ..StoredWrites::default() };
         };
@@ -49,8 +52,15 @@ impl Writes {
     /// the same age, or ranges overlap.
     pub(in crate::replica::requests) fn from_stored(stored: StoredWrites) -> Option<Self> {
         let StoredWrites { key: _, mut recent, older, count, floor } = stored;
-        let is_marked = matches!(&recent[..], [.., one, other] if one == other);
-        recent.truncate(recent.len() - usize::from(is_marked));
+        let position = recent.iter().position(RecentWrite::is_watermark);
+        let watermark = position
+            .map(|writes| Box::new(Watermark { writes, generation: recent.remove(writes).number }));
+        let has_mark = matches!(&recent[..], [.., one, other] if one == other);
+        recent.truncate(recent.len() - usize::from(has_mark));
+        if position > Some(recent.len()) || recent.iter().any(RecentWrite::is_watermark) {
+            return None;
+        }
+        let is_marked = has_mark || recent.is_empty();
         let recent = recent.into_iter();
         let recent = recent.map(|RecentWrite { client, number, digest, result }| Write {
             client,
@@ -64,7 +74,7 @@ impl Writes {
             return None;
         }
         if count == 0 {
-            let record = Self { recent, older: None, is_marked, recent_memory };
+            let record = Self { recent, older: None, is_marked, recent_memory, watermark };
             return (older.is_empty() && floor.is_none()).then_some(record);
         }
         let (mut clients, mut by_age, mut ranges) = (BTreeMap::new(), BTreeMap::new(), 0);
@@ -78,6 +88,6 @@ impl Writes {
         }
         let name_bytes = clients.keys().map(|name| name.len()).sum();
         let older = Older { clients, by_age, count, ranges, name_bytes, floor };
-        Some(Self { recent, older: Some(Box::new(older)), is_marked, recent_memory })
+        Some(Self { recent, older: Some(Box::new(older)), is_marked, recent_memory, watermark })
     }
 }
