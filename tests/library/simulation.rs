@@ -201,6 +201,23 @@ fn play(failure: &Failure, rules: &'static Rules) -> (Checker, String) {
     (checker, lines.join("\n"))
 }
 
+#[test]
+fn a_script_says_when_it_ends_before_the_violation() {
+    let failure = failed_run(&mutations::RESTLESS_RECOVERY, 68);
+    let script = failure.script();
+    assert!(script.contains("\ncut R") && script.contains("ends before the violation"), "{script}");
+    play(&failure, &mutations::RESTLESS_RECOVERY);
+}
+
+/// Seed 124 has a list of the empty prefix in a batch.
+#[test]
+fn runs_whose_batches_have_quoted_words_can_be_recorded() {
+    let search = SimulationSearch::new(0..1, None);
+    for seed in (100..160).filter(|seed| search.plan(*seed).transactions) {
+        assert_eq!(search.recording(seed).err(), None, "seed {seed}");
+    }
+}
+
 /// The script of a failed run causes the same violation in the simulator, and `check` finds it in
 /// the trace. Without the mutation, the script causes no violation.
 #[test]

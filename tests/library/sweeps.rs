@@ -8,7 +8,7 @@ use epaxos_protocol::host::Restartable;
 use epaxos_protocol::kv::Store;
 use epaxos_protocol::replica::{DurableStore, StoredState};
 use epaxos_protocol::rules::Rules;
-use epaxos_protocol::stored_writes::StoredWrites;
+use epaxos_protocol::stored_writes::{RecentWrite, StoredWrites};
 use epaxos_protocol::thresholds::Thresholds;
 use epaxos_protocol::{
     Action, Envelope, Grouping, Host, Node, NodeOptions, OpenGate, Operation, Options, Outcome,
@@ -141,6 +141,23 @@ impl Direct {
         assert_eq!(DurableStore::from_image(self.0.image()).as_ref(), Ok(&self.0));
     }
 
+    /// The same for a compaction.
+    fn compact(&mut self, generation: u64) {
+        self.execute(Command::compaction(ReplicaId(0), 0, generation));
+        assert_eq!(DurableStore::from_image(self.0.image()).as_ref(), Ok(&self.0));
+    }
+
+    /// Returns the numbers of the writes that still get their first answers.
+    fn recent(&self) -> Vec<u64> {
+        let recent = self.0.writes().into_iter().flat_map(|record| record.recent);
+        recent.filter(|write| !write.is_watermark()).map(|write| write.number).collect()
+    }
+
+    fn generation(&self) -> u64 {
+        let mut recent = self.0.writes().into_iter().flat_map(|record| record.recent);
+        recent.find(RecentWrite::is_watermark).map_or(0, |watermark| watermark.number)
+    }
+
     fn keys(&self) -> Vec<String> {
         let records = self.0.writes().into_iter().filter(|it| !it.is_swept());
         records.map(|it| it.key.to_string()).collect()
@@ -239,6 +256,52 @@ fn two_forced_sweeps_drop_a_single_record_and_keep_its_numbers() {
     }
     store.write("ann", 2, Operation::put("x", "1"));
     assert!(store.0.machine().keys().eq(["kept"]));
+}
+
+#[test]
+fn a_compaction_drops_only_the_writes_before_the_last_one() {
+    let mut store = Direct::new(&[]);
+    let put = |store: &mut Direct, numbers: std::ops::Range<u64>| {
+        numbers.for_each(|number| store.write("ann", number, Operation::put("x", "1")));
+    };
+    put(&mut store, 10..14);
+    store.compact(0);
+    put(&mut store, 14..18);
+    store.compact(0);
+    assert_eq!(store.recent().len(), 8, "a second proposal of one compaction has no effect");
+    store.compact(1);
+    assert_eq!(store.recent(), [14, 15, 16, 17]);
+    store.compact(2);
+    assert!(store.keys().is_empty());
+    put(&mut store, 10..19);
+    store.write("bob", 1, Operation::put("x", "2"));
+    assert_eq!(store.recent(), [18, 1], "only unused numbers are new");
+}
+
+#[test]
+fn each_write_takes_effect_once_among_random_sweeps_and_compactions() {
+    for seed in 0..60 {
+        let mut rng = fastrand::Rng::with_seed(seed);
+        let limits = ["remembered-writes", "remembered-clients", "remembered-ranges"];
+        let mut store = Direct::new(&limits.map(|name| (name, rng.u64(1..6))));
+        let has_effect = |store: &mut Direct, number: u64| {
+            let key = (number % 3).to_string();
+            let request = RequestId::anonymous(ReplicaId(0), 0);
+            store.execute(Command { request, operation: Operation::delete(&key) });
+            store.write(&format!("client{}", number % 5), number, Operation::put(&key, "v"));
+            store.0.machine().get(&key).is_some()
+        };
+        for number in 0..200 {
+            assert!(has_effect(&mut store, number), "seed {seed}: {number}");
+            for _ in 0..rng.u8(..40).saturating_sub(36) {
+                match rng.u8(..3) {
+                    0 => store.execute(Command::forced_sweep(ReplicaId(0), 0)),
+                    _ => store.compact(store.generation()),
+                }
+            }
+            assert!(!has_effect(&mut store, rng.u64(..=number)), "seed {seed}: {number}");
+        }
+    }
 }
 
 #[test]

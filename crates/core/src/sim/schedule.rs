@@ -143,7 +143,8 @@ impl ScriptWriter {
         match proposals {
             [proposal] => self.command(format_args!("{} @{at}", words(proposal))),
             proposals => {
-                let quoted = proposals.iter().map(|proposal| format!("\"{}\"", words(proposal)));
+                let escaped = |proposal| words(proposal).replace('\\', "\\\\").replace('"', "\\\"");
+                let quoted = proposals.iter().map(|proposal| format!("\"{}\"", escaped(proposal)));
                 let quoted: Vec<_> = quoted.collect();
                 self.command(format_args!("batch {} @{at}", quoted.join(" ")));
             }

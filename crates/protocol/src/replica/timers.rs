@@ -63,9 +63,11 @@ impl<M: StateMachine> Replica<M> {
             self.mark_silent(now, id, out);
             self.peers.extend_deadlines(now, &self.options);
             let most = self.options.thresholds[Threshold::RecoveryResends];
-            // Before it has a quorum, a new ballot would only end the recoveries of those that can get one.
-            let keeps_ballot =
-                |it: &Stage| self.options.is_unattended && matches!(it, Stage::Recovering(_));
+            // Only a validation depends on one quorum. In the other stages, a new ballot would only end the
+            // recoveries of replicas that could finish.
+            let keeps_ballot = |stage: &Stage| {
+                self.options.is_unattended && !matches!(stage, Stage::Validating(_))
+            };
             let may_restart = |it: &Stage| it.is_recovery() && !keeps_ballot(it);
             if self.attempts.stage(id).is_some_and(may_restart)
                 && u64::from(resends) > most

@@ -50,11 +50,23 @@ impl Simulation<'_> {
         for id in faults.majority.iter().filter(|id| !self.is_up(*id)).collect::<Vec<_>>() {
             self.restart(id)?;
         }
-        // A script has no words for these faults, and goes on with the settling phase.
+        // A script cannot repeat the steps of unattended replicas.
         let script = self.script.take();
         let served = self.serve_despite(&faults).and_then(|()| self.heal(&faults));
         self.script = script;
-        served
+        served.inspect_err(|_| self.write_faults(&faults))
+    }
+
+    /// Ends the script where the faults begin to stay, and says that it cannot show the rest.
+    fn write_faults(&mut self, faults: &LastingFaults) {
+        let Some(script) = &mut self.script else { return };
+        for (from, receivers) in ReplicaId::all(REPLICAS_MAX).zip(faults.cut) {
+            receivers.iter().for_each(|to| script.command(format_args!("cut {from} {to}")));
+        }
+        script.remark(
+            "This script ends before the violation. The rest needs unattended replicas and their\n\
+             exact timers, which a script cannot cause. Only the seed reproduces it.",
+        );
     }
 
     /// Opens a new stream on each link that was cut. Its receiver then asks for what it has missed.
@@ -168,10 +180,11 @@ mod tests {
     use crate::sim::simulation::{RecordedParts, check_random_run};
 
     /// In the first run, an isolated replica has the highest ballot, and another one needs its vote. In the second,
-    /// a replica misses so much that it ignores a Commit. In the third, the clocks differ widely.
+    /// a replica misses so much that it ignores a Commit. In the third, the clocks differ widely. In the last two,
+    /// a recovery with a quorum waits for one whose messages it cannot hear.
     #[test]
     fn runs_with_rare_lasting_faults_end() {
-        for (replicas, seed) in [(7, 652), (9, 6202), (3, 25_561)] {
+        for (replicas, seed) in [(7, 652), (9, 6202), (3, 25_561), (5, 2_470_122), (5, 5_009_184)] {
             let mut plan = Plan::from_seed(seed, Some(replicas));
             plan.config.options.single_acceptor = replicas == 3;
             let run = check_random_run(&plan);

@@ -4,7 +4,9 @@ use crate::control::cluster::ProposedOperation;
 use crate::sim::plan::{DeliveryOrder, Plan};
 use crate::sim::schedule::MessageChoice;
 use crate::sim::simulation::{ChosenAction, Simulation, key};
-use epaxos_protocol::command::{Condition, Key, Listing, Operation, RequestId, Transaction, Value};
+use epaxos_protocol::command::{
+    Command, Condition, Key, Listing, Operation, RequestId, Transaction, Value,
+};
 use epaxos_protocol::host::Restartable;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::message::Envelope;
@@ -90,11 +92,25 @@ impl Simulation<'_> {
         Some(ChosenAction::Propose(at, (0..commands).map(|_| self.random_command()).collect()))
     }
 
+    /// Returns a sweep. In a quarter of the runs, most are compactions.
+    fn next_sweep(&self) -> Operation {
+        if self.plan.seed % 4 == 1 && !self.tickets.is_multiple_of(4) {
+            let generations =
+                self.hosts().filter_map(|host| Some(host.replica()?.record_generation()));
+            // A guess of the next generation lets a short run have two compactions in a row.
+            let generation = generations.max().unwrap_or(0) + u64::from(self.tickets % 4 == 3);
+            Command::compaction(ReplicaId(0), 0, generation).operation
+        } else if self.tickets.is_multiple_of(3) {
+            Operation::put("", "")
+        } else {
+            Operation::delete("")
+        }
+    }
+
     /// Returns a command of a proposal. Some clients name their requests and repeat them.
     pub(super) fn random_command(&mut self) -> ProposedOperation {
         if self.plan.sweeps && self.percent(30) {
-            let is_forced = self.tickets.is_multiple_of(3);
-            return if is_forced { Operation::put("", "") } else { Operation::delete("") }.into();
+            return self.next_sweep().into();
         }
         let repeats =
             if self.plan.sweeps || self.plan.transactions { 40 } else { self.plan.repeats };
