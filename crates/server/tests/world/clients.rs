@@ -1,6 +1,6 @@
 //! The clients of a run, and the history of their calls.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -20,6 +20,7 @@ use fastrand::Rng;
 use futures::StreamExt;
 use tokio::time::{sleep, timeout};
 
+use crate::log::tell;
 use crate::network::{Host, address};
 
 /// The keys of the history, with their values.
@@ -27,6 +28,9 @@ pub type Contents = BTreeMap<Key, Value>;
 
 /// The first letter of these keys.
 pub const PREFIX: &str = "k";
+
+/// A watch must show a write within so many seconds of its answer, or end.
+const STALE_SECONDS: usize = 15;
 
 /// The calls of all clients. Clones share them.
 #[derive(Clone, Default)]
@@ -88,6 +92,30 @@ impl History {
 
     pub fn answers(&self) -> usize {
         self.0.lock().unwrap().1.calls.iter().filter(|it| it.call.answer.is_some()).count()
+    }
+
+    /// Returns a key whose value in `contents` had been overwritten at this time of the history.
+    fn overwritten(&self, contents: &Contents, time: u64) -> Option<Key> {
+        let history = &self.0.lock().unwrap().1;
+        let calls = || history.calls.iter().map(|entry| &entry.call);
+        let end = |call: &Call| call.answer.as_ref().map_or(u64::MAX, |(time, _)| *time);
+        let last_puts: BTreeMap<_, _> = calls()
+            .filter(|call| end(call) <= time && matches!(call.operation, Operation::Put(..)))
+            .map(|call| (call.operation.key(), call.asked))
+            .filter(|(key, _)| key.starts_with(PREFIX))
+            .collect();
+        let is_explained = |key: &Key, since: u64| {
+            let leaves_value =
+                |operation: &Operation| operation.change() == Some((key, contents.get(key)));
+            calls().filter(|call| end(call) > since).any(|call| match &call.operation {
+                Operation::Transaction(swap) => swap.operations().any(leaves_value),
+                operation => leaves_value(operation),
+            })
+        };
+        last_puts
+            .into_iter()
+            .find(|(key, since)| !is_explained(key, *since))
+            .map(|(key, _)| key.clone())
     }
 
     /// Returns whether the checker has found an order of all calls, or else the answer that none explains.
@@ -235,6 +263,23 @@ impl WatchedCopy {
         let error = following.await.expect_err("only an error ends a watch");
         *self.0.lock().unwrap() = None;
         error
+    }
+
+    /// Completes when the copy counts as current, but lacks a write that was answered long ago.
+    pub async fn until_stale(self, host: Host, history: History) -> String {
+        let mut times = VecDeque::from([0; STALE_SECONDS]);
+        loop {
+            sleep(Duration::from_secs(1)).await;
+            times.push_back(history.0.lock().unwrap().0);
+            let then = times.pop_front().unwrap();
+            if let Some(key) = self.get().and_then(|contents| history.overwritten(&contents, then))
+            {
+                let why =
+                    format!("the watch of h{host} lacks a write of {key} after {STALE_SECONDS} s");
+                tell(&why);
+                return why;
+            }
+        }
     }
 
     /// Follows one watch after another.

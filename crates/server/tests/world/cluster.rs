@@ -10,11 +10,11 @@ use epaxos_core::control::request::Report;
 use epaxos_core::observe::cluster_event::ClusterEvent;
 use epaxos_protocol::command::RequestId;
 use epaxos_protocol::epoch::Membership;
-use epaxos_protocol::event::{Event, Reason};
+use epaxos_protocol::event::Event;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::message::Envelope;
 use epaxos_protocol::replica::HOLD_AFTER;
-use epaxos_protocol::step::{Effect, Step};
+use epaxos_protocol::step::{Effect, Step, StepInput};
 use epaxos_server::admission::MembershipStatus;
 use epaxos_server::replica::event_throttle::Subscriber;
 use epaxos_server::replica::standalone::endpoints_in_place_of;
@@ -22,9 +22,10 @@ use epaxos_server::storage::replica_storage::ReplicaStorage;
 use epaxos_server::{AccessPolicy, ClusterOptions, Standalone};
 use fastrand::Rng;
 use tokio::sync::{mpsc, oneshot};
-use tokio::time::{Instant, sleep};
+use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
+use crate::evidence::Evidence;
 use crate::faulty_disk::{FaultyDisk, Image};
 use crate::log::{self, tell};
 use crate::network::{Host, Network, OUTSIDE, address};
@@ -127,8 +128,7 @@ pub struct Cluster {
     pub rng: Rng,
     /// For each request, how many others some replica had executed before it.
     pub ranks: Arc<Mutex<BTreeMap<RequestId, usize>>>,
-    /// When the replica of each host has last withheld from a recovery.
-    pub withheld: Arc<Mutex<BTreeMap<Host, Instant>>>,
+    pub evidence: Arc<Mutex<Evidence>>,
     hosts: usize,
     ambush: Arc<Mutex<Option<Ambush>>>,
 }
@@ -137,9 +137,9 @@ impl Cluster {
     /// Starts the founders: R0 on `h0`, and so on.
     pub fn start(options: ClusterOptions, rng: Rng) -> Self {
         let founding: Vec<_> = (0..options.replicas).map(address).collect();
-        let (network, machines, ranks, withheld, ambush) = Default::default();
+        let (network, machines, ranks, evidence, ambush) = Default::default();
         let mut cluster =
-            Self { network, machines, founding, options, rng, ranks, withheld, hosts: 0, ambush };
+            Self { network, machines, founding, options, rng, ranks, evidence, hosts: 0, ambush };
         for id in ReplicaId::all(cluster.founding.len()) {
             let host = cluster.new_host();
             cluster.install(
@@ -195,7 +195,7 @@ impl Cluster {
         let options = ClusterOptions { join: joins, ..self.options.clone() };
         let (terminate, ranks, ambush) =
             (machine.terminate.clone(), self.ranks.clone(), self.ambush.clone());
-        let withheld = self.withheld.clone();
+        let evidence = self.evidence.clone();
         let shows_steps = std::env::var_os("STEPS").is_some();
         let on_step = move |step: &Step| {
             if let Some(envelope) = step.input.message()
@@ -203,11 +203,10 @@ impl Cluster {
             {
                 catcher.send((host, envelope.clone())).ok();
             }
-            let withholds =
-                |it| matches!(it, &Event::Ignored { reason: Reason::MayHideConflict, .. });
-            if step.effects.iter().filter_map(Effect::event).any(withholds) {
-                withheld.lock().unwrap().insert(host, Instant::now());
-            }
+            let mut evidence = evidence.lock().unwrap();
+            evidence.record(host, step);
+            evidence.has_impostor |= matches!(origin, Origin::Copy | Origin::Empty)
+                && matches!(step.input, StepInput::Deliver(_));
             rank_executed(step, &mut ranks.lock().unwrap());
             if shows_steps {
                 log::note(&format!("{:?} → {:?}", step.input, step.effects));

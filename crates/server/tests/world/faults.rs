@@ -14,8 +14,9 @@ use tokio::time::{sleep, timeout};
 use crate::clients::{be_greedy, stall};
 use crate::cluster::{Machine, Origin};
 use crate::faulty_disk::Image;
+use crate::load::{Load, Tally};
 use crate::log::tell;
-use crate::network::{Host, address, host_of};
+use crate::network::{Host, Route, address, host_of};
 use crate::operator::Order;
 use crate::plan::{millis, one_of};
 use crate::run::{EMPTY_MAJORITY, Run, Stop};
@@ -87,6 +88,9 @@ impl Run {
                 permitted.extend(faults.iter().filter(|_| self.rng.u8(..100) < share));
             }
         }
+        if self.rng.u8(..8) == 0 {
+            self.start_overload();
+        }
         let (haste, mut last) = (one_of(&mut self.rng, &[0, 30, 90]), Revive);
         for _ in 0..one_of(&mut self.rng, &[2, 4, 8, 14]) {
             let hosts = if self.rng.u8(..100) < haste {
@@ -99,6 +103,31 @@ impl Run {
             self.start_watches();
         }
         Ok(())
+    }
+
+    /// Lets a client write more than the links of one host carry, for half a minute.
+    fn start_overload(&mut self) {
+        let narrow = self.random_host();
+        self.cluster.limit_links(narrow, 100_000);
+        let load = Load {
+            host: self.random_host(),
+            value_bytes: one_of(&mut self.rng, &[10_000, 100_000]),
+            bytes_per_second: 300_000,
+            deadline: millis(&mut self.rng, &[2000, 60_000]),
+        };
+        tell(&format!("a client begins with {load:?}"));
+        let network = self.cluster.network.clone();
+        let peers = self.cluster.hosts();
+        self.overload = Some(self.observer.run(async move {
+            timeout(Duration::from_secs(30), load.run(Tally::default())).await.ok();
+            tell("the load ends, and the links are fast again");
+            let widen =
+                |route: &mut Route| route.bytes_per_second = Route::default().bytes_per_second;
+            for peer in peers {
+                network.change(narrow, peer, widen);
+                network.change(peer, narrow, widen);
+            }
+        }));
     }
 
     /// Returns the host of a configured replica, or now and then any other.
@@ -238,7 +267,6 @@ impl Run {
             }
             _ => {
                 tell(&format!("a client sends a large batch to h{host}"));
-                self.has_large_batch = true;
                 self.start_writer(be_greedy(host, rng));
             }
         }
@@ -279,7 +307,7 @@ impl Run {
         let joins = machine.joins || origin == Origin::Copy && joins;
         self.cluster.install(place, Machine { joins, ..machine });
         if self.have_empty_majority(&config) {
-            self.hazard = Some(EMPTY_MAJORITY);
+            self.risk(EMPTY_MAJORITY);
         }
         if is_second { self.check_twins([host, place]).await } else { Ok(()) }
     }
@@ -287,7 +315,7 @@ impl Run {
     /// Returns an earlier state of a folder.
     async fn old_copy(&mut self, host: Host) -> Image {
         tell(&format!("the operator uses a copy of the folder of h{host}"));
-        self.hazard = Some("a replica ran with an old copy of its folder");
+        self.risk("a replica ran with an old copy of its folder");
         let copy =
             self.copies.remove(&host).unwrap_or_else(|| self.cluster.machines[&host].image());
         sleep(millis(&mut self.rng, &[1, 300, 1000])).await;

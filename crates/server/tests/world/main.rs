@@ -8,6 +8,7 @@
 mod changes;
 mod clients;
 mod cluster;
+mod evidence;
 mod failover;
 mod faults;
 #[path = "../../../../tests/support/faulty_disk.rs"]

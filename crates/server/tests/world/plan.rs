@@ -27,7 +27,8 @@ pub fn random_options(rng: &mut Rng) -> ClusterOptions {
     options.batch = rng.u8(..4) > 0;
     options.quorum_order =
         one_of(rng, &[QuorumOrder::Ring, QuorumOrder::Ring, QuorumOrder::Nearest]);
-    options.max_store_bytes = one_of(rng, &[None, Some(1 << 30), Some(12 << 20), Some(1 << 20)]);
+    options.max_store_bytes =
+        one_of(rng, &[None, Some(1 << 30), Some(12 << 20), Some(1 << 20), Some(6000)]);
     if rng.bool() {
         options.retention = Retention {
             gossip_every: one_of(rng, &[1, 4, 16]),

@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
 use epaxos_protocol::id::ReplicaId;
 use fastrand::Rng;
 use futures::FutureExt;
+use futures::future::RemoteHandle;
 use tokio::time::timeout;
 
 use crate::clients::{History, WatchedCopy, Worker};
@@ -67,8 +68,12 @@ pub struct Run {
     pub hazard: Option<&'static str>,
     /// The low limit because of which a majority has served late, if it has.
     pub delay: Option<&'static str>,
-    /// Whether a client has sent a large batch.
-    pub has_large_batch: bool,
+    /// What was wrong with the history even before the `hazard`.
+    pub early_violation: Option<String>,
+    /// The first time that a watch has shown an old value as current.
+    pub stale_watch: Arc<OnceLock<String>>,
+    /// Completes when the load on slow links has ended.
+    pub overload: Option<RemoteHandle<()>>,
     /// The longest time that a live majority has taken to serve.
     pub longest_wait: Duration,
 }
@@ -91,7 +96,9 @@ impl Run {
             copies: BTreeMap::new(),
             hazard: None,
             delay: None,
-            has_large_batch: false,
+            early_violation: None,
+            stale_watch: Arc::default(),
+            overload: None,
             longest_wait: Duration::ZERO,
         }
     }
@@ -109,6 +116,19 @@ impl Run {
     pub fn have_empty_majority(&self, config: &[String]) -> bool {
         let empty = self.cluster.machines.values().filter(|it| it.origin == Origin::Empty);
         empty.filter(|it| it.config == config).count() > config.len() / 2
+    }
+
+    /// Records a mistake of the operator. It excuses nothing that has happened before.
+    pub fn risk(&mut self, hazard: &'static str) {
+        if self.proven_hazard().is_none() {
+            self.early_violation = self.history.check(&self.cluster.ranks.lock().unwrap()).err();
+        }
+        self.hazard = Some(hazard);
+    }
+
+    /// Returns that mistake, unless the handshakes have kept it harmless.
+    pub fn proven_hazard(&self) -> Option<&'static str> {
+        if self.cluster.evidence.lock().unwrap().has_impostor { self.hazard } else { None }
     }
 
     pub fn start_workers(&mut self) {
@@ -141,6 +161,9 @@ impl Run {
             self.watches.entry(*host).or_insert_with(|| {
                 let copy = WatchedCopy::default();
                 self.observer.start(copy.clone().keep(*host));
+                let judging = copy.clone().until_stale(*host, self.history.clone());
+                let verdict = self.stale_watch.clone();
+                self.observer.start(judging.map(move |why| drop(verdict.set(why))));
                 copy
             });
         }

@@ -18,26 +18,45 @@ struct Played {
     end: Result<(), Stop>,
     answers: usize,
     epochs: u64,
+    has_swept: bool,
     longest_wait: Duration,
 }
 
 fn play(seed: u64) -> (Played, Log) {
-    let ((mut played, hazard), log) = log::record(async {
+    let (mut played, log) = log::record(async {
         let mut run = Run::new(seed);
         let end = phases(&mut run).await;
-        let end = match (run.history.check(&run.cluster.ranks.lock().unwrap()), run.hazard) {
-            (Err(why), None) => Err(Property::Safety.violated(why)),
-            (Err(_), Some(hazard)) if end.is_ok() => Err(Stop::Excused(hazard)),
-            (Ok(false), _) if end.is_ok() => Err(Stop::Excused("the history is too hard to check")),
-            _ => end.and(run.delay.map_or(Ok(()), |why| Err(Stop::Excused(why)))),
-        };
-        let (answers, epochs) = (run.history.answers(), Truth::of(&run.cluster).epoch);
-        (Played { seed, end, answers, epochs, longest_wait: run.longest_wait }, run.hazard)
+        let has_swept = run.cluster.evidence.lock().unwrap().has_swept;
+        Played {
+            seed,
+            end: judge(&run, end),
+            answers: run.history.answers(),
+            epochs: Truth::of(&run.cluster).epoch,
+            has_swept,
+            longest_wait: run.longest_wait,
+        }
     });
     if let Some(panic) = &log.panic {
-        played.end = Err(hazard.map_or(Property::Safety.violated(panic), Stop::Excused));
+        played.end = Err(Property::Safety.violated(panic));
     }
     (played, log)
+}
+
+/// Adds the properties of the whole run to the `end` of its phases.
+fn judge(run: &Run, end: Result<(), Stop>) -> Result<(), Stop> {
+    if let Some(why) = &run.early_violation {
+        return Err(Property::Safety.violated(why));
+    }
+    let checked = run.history.check(&run.cluster.ranks.lock().unwrap());
+    let wrong = checked.as_ref().err().map(|why| Property::Safety.violated(why));
+    let stale = run.stale_watch.get().map(|why| Property::WatchIsCurrent.violated(why));
+    let excuse = match (wrong.or(stale), run.proven_hazard()) {
+        (Some(violation), None) => return Err(violation),
+        (Some(_), hazard) => hazard,
+        _ if checked == Ok(false) => Some("the history is too hard to check"),
+        _ => run.delay,
+    };
+    end.and(excuse.map_or(Ok(()), |why| Err(Stop::Excused(why))))
 }
 
 async fn phases(run: &mut Run) -> Result<(), Stop> {
@@ -88,13 +107,16 @@ fn search(seeds: Range<u64>) {
     }
     let (answers, epochs) =
         results.iter().fold((0, 0), |(a, e), it| (a + it.answers, e + it.epochs));
-    println!("{answers} answers, {epochs} changes of the members");
+    let swept = results.iter().filter(|played| played.has_swept).count();
+    println!("{answers} answers, {epochs} changes of the members, {swept} runs with compactions");
     if let Some(Played { seed, longest_wait, .. }) = results.iter().max_by_key(|it| it.longest_wait)
     {
         println!("a majority has served within {longest_wait:?}; seed {seed} took longest");
     }
     assert!(!ends.keys().any(|it| it.starts_with("violate")), "SEED=N shows the log of a seed");
-    assert!(ends.get("pass") >= Some(&(results.len() * 3 / 4)), "too many runs are excused");
+    // One in a hundred, and two more for the chance in a small batch.
+    let excused = results.iter().filter(|played| played.end.is_err()).count();
+    assert!(excused <= 2 + results.len() / 100, "too many runs are excused");
 }
 
 #[test]

@@ -5,7 +5,6 @@ use std::time::Duration;
 use epaxos_protocol::command::Operation;
 use epaxos_protocol::epoch::{Membership, Standing};
 use epaxos_protocol::id::ReplicaId;
-use epaxos_server::Limits;
 use epaxos_server::net::backup::take_backup;
 use epaxos_server::net::backup_file::{BackupItem, BackupReader};
 use futures::TryStreamExt;
@@ -34,6 +33,9 @@ impl Run {
     /// Repairs as little as a majority needs, and checks the cluster with all other faults in place.
     pub async fn judge_lasting_faults(&mut self) -> Result<(), Stop> {
         tell("the faults stay");
+        if let Some(overload) = self.overload.take() {
+            overload.await;
+        }
         let serving = self.await_service().await?;
         self.writers.iter().for_each(Process::kill);
         self.check_readiness(&serving).await?;
@@ -55,8 +57,6 @@ impl Run {
                 };
                 if timeout(8 * STEP, probe).await.is_ok() {
                     drop(probes.pop());
-                } else if self.is_congested() && (BOUND..5 * BOUND).contains(&start.elapsed()) {
-                    self.delay = Some("with a low window, large batches took minutes");
                 } else if start.elapsed() > BOUND {
                     if self.withholds(&serving) {
                         return Err(Stop::Excused("a replica of the majority withholds"));
@@ -68,7 +68,10 @@ impl Run {
                 }
                 self.await_orders(Duration::ZERO).await?;
                 // With so low a limit, any writer outruns the snapshots of a distant replica.
-                if self.cluster.options.retention.max_lag < 100 && start.elapsed() > BOUND / 4 {
+                if self.cluster.options.retention.max_lag < 100
+                    && start.elapsed() > BOUND / 4
+                    && self.lags(&serving)
+                {
                     self.writers.iter().for_each(Process::kill);
                     self.delay = Some("with a low --max-lag, the writers had to stop");
                 }
@@ -77,15 +80,15 @@ impl Run {
         Err(Property::MajorityServes.violated("its replicas keep exiting"))
     }
 
-    /// Whether the repetitions of a large message may fill a link. Each round trip carries one window.
-    fn is_congested(&self) -> bool {
-        self.has_large_batch
-            && self.cluster.options.limits.window_bytes < Limits::default().window_bytes
+    /// Whether one of these replicas is still fetching snapshots.
+    fn lags(&self, hosts: &[Host]) -> bool {
+        let lagged = &self.cluster.evidence.lock().unwrap().lagged;
+        hosts.iter().filter_map(|host| lagged.get(host)).any(|last| last.elapsed() < 8 * STEP)
     }
 
     /// Whether one of these replicas has lately stayed out of a recovery.
     fn withholds(&self, hosts: &[Host]) -> bool {
-        let withheld = self.cluster.withheld.lock().unwrap();
+        let withheld = &self.cluster.evidence.lock().unwrap().withheld;
         hosts.iter().filter_map(|it| withheld.get(it)).any(|last| last.elapsed() < NOTICE)
     }
 
@@ -219,7 +222,7 @@ impl Run {
             }
             if start.elapsed() > NOTICE {
                 // A new replica may have joined the cluster of those founders.
-                if !agree && self.hazard == Some(EMPTY_MAJORITY) {
+                if !agree && self.proven_hazard() == Some(EMPTY_MAJORITY) {
                     return Err(Stop::Excused(EMPTY_MAJORITY));
                 }
                 return Err(
