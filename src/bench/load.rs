@@ -113,7 +113,9 @@ impl Load {
         }
         let start = Instant::now();
         let mut clients = JoinSet::new();
-        for index in 0..self.clients {
+        for (index, operations) in
+            self.workload.operations_of_all(self.clients).into_iter().enumerate()
+        {
             let endpoint = &endpoints[index % endpoints.len()];
             let connection = if self.bare {
                 EchoConnection::new(endpoint).map(Server::Bare)
@@ -127,7 +129,7 @@ impl Load {
                 seed: random_number(self.workload.seed, [index as u64]),
                 from: self.warm_up,
                 limit: self.limit_of(index),
-                operations: self.workload.operations(index, self.clients),
+                operations,
                 progress: progress.clone(),
             };
             let pace = self.pace_of(index);

@@ -24,8 +24,13 @@ const LABELS: (&str, u32) = ("sans-serif", 16);
 
 /// Draws the commit latencies of each site as a group of bars.
 pub fn sites(report: &WideAreaReport) -> Result<String> {
+    sites_under(report, &format!("{}% conflicts", report.conflict))
+}
+
+/// Like [`sites`], with this description of the conflicts in the title.
+pub(crate) fn sites_under(report: &WideAreaReport, conflicts: &str) -> Result<String> {
     let name = if report.topology.contains('=') { "custom topology" } else { &report.topology };
-    picture(&format!("Commit latency: {name}, {}% conflicts", report.conflict), |area| {
+    picture(&format!("Commit latency: {name}, {conflicts}"), |area| {
         let heights = |bar: &SiteBar| report.sites.iter().filter_map(bar.2);
         let bars: Vec<_> = SITE_BARS.iter().filter(|bar| heights(bar).next().is_some()).collect();
         let top = bars.iter().flat_map(|bar| heights(bar)).fold(1.0, f64::max);

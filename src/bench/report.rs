@@ -158,6 +158,7 @@ impl BenchmarkReport<'_> {
             self.statistic(batch).unwrap_or(0.0),
             self.statistic(messages).unwrap_or(0.0),
         );
+        out.push_str(&held_note(self.statistic(held_share).unwrap_or(0.0)));
     }
 
     /// Returns the median over the rounds of a figure from the replicas' statistics.
@@ -206,6 +207,7 @@ impl BenchmarkReport<'_> {
             "fast": self.statistic(|stats| path_share(stats, Path::Fast)),
             "slow": self.statistic(|stats| path_share(stats, Path::Slow)),
             "recovery": self.statistic(|stats| path_share(stats, Path::Recovery)),
+            "held": self.statistic(held_share),
             "commands_per_instance": self.statistic(batch),
             "messages_per_command": self.statistic(messages),
         })
@@ -254,6 +256,23 @@ fn describe(load: &Load) -> String {
 
 fn path_share(stats: &ReplicaStats, path: Path) -> f64 {
     ratio(stats.answered[path as usize], stats.commands())
+}
+
+/// Returns the share of the commands that their leaders have held back.
+pub(crate) fn held_share(stats: &ReplicaStats) -> f64 {
+    ratio(stats.held, stats.commands().max(stats.held).max(1))
+}
+
+/// Returns the line of a report about this share, or nothing if it is 0.
+pub(crate) fn held_note(share: f64) -> String {
+    if share > 0.0 {
+        let percent = (100.0 * share).max(0.1);
+        format!(
+            "{percent:.1} % of the commands were held back (--hold-after); only the time to execute includes that\n"
+        )
+    } else {
+        String::new()
+    }
 }
 
 fn batch(stats: &ReplicaStats) -> f64 {

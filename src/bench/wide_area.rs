@@ -75,12 +75,12 @@ pub fn measure_virtually(
             (load.clients, ClosedLoop::open(&config, conditions, load.clients, interval))
         }
     };
-    let mut operations: Vec<_> =
-        (0..clients).map(|client| load.workload.operations(client, clients)).collect();
+    let mut operations = load.workload.operations_of_all(clients);
     let mut operation = |client: usize| operations[client].next_operation();
     let mut stats = vec![ReplicaStats::default(); options.replicas];
     let mut now = Time::default();
     for (end, counts) in [(now + load.warm_up, false), (now + load.warm_up + duration, true)] {
+        cluster.held.fill(0);
         while now < end && !is_ended() {
             now = end.min(now + Duration::from_millis(100));
             cluster.run_until(now, &mut operation, &mut |leader, reply| {
@@ -90,7 +90,10 @@ pub fn measure_virtually(
             });
         }
     }
-    stats.iter_mut().for_each(ReplicaStats::flush);
+    for (stats, held) in stats.iter_mut().zip(cluster.held) {
+        stats.flush();
+        stats.held = held;
+    }
     Ok(stats)
 }
 

@@ -1,5 +1,7 @@
 //! The operations of a load. They depend only on a random seed, so two runs can use the same ones.
 
+use std::sync::Arc;
+
 use fastrand::Rng;
 
 use epaxos_protocol::command::{Key, Operation, Value};
@@ -33,9 +35,9 @@ impl Default for Workload {
 #[derive(Clone, Debug)]
 pub struct RandomOperations {
     shared: Key,
-    keys: Vec<Key>,
+    keys: Arc<[Key]>,
     /// The cumulative shares of the keys, up to 1. Empty if all keys have the same share.
-    shares: Vec<f64>,
+    shares: Arc<[f64]>,
     value: Value,
     conflict: f64,
     reads: f64,
@@ -47,8 +49,8 @@ impl Workload {
     pub fn operations(&self, client: usize, clients: usize) -> RandomOperations {
         let skewed = self.zipf > 0.0;
         let all = 0..self.keys.max(1);
-        let own = |key: &usize| skewed || self.keys < clients || key % clients == client;
-        let keys: Vec<Key> =
+        let own = |key: &usize| self.shares_keys(clients) || key % clients == client;
+        let keys: Arc<[Key]> =
             all.filter(own).map(|key| format!("key-{key:08}").as_str().into()).collect();
         let mut shares = Vec::new();
         if skewed {
@@ -66,12 +68,31 @@ impl Workload {
         RandomOperations {
             shared: "key-of-all".into(),
             keys,
-            shares,
+            shares: shares.into(),
             value: vec![b'v'; self.value_size].into(),
             conflict: self.conflict / 100.0,
             reads: self.reads / 100.0,
-            rng: Rng::with_seed(self.seed ^ (client as u64).wrapping_mul(0x9e37_79b9_7f4a_7c15)),
+            rng: self.rng_of(client),
         }
+    }
+
+    /// Returns the operations of each client. Those with the same keys share one table.
+    pub(crate) fn operations_of_all(&self, clients: usize) -> Vec<RandomOperations> {
+        let common = (self.zipf > 0.0).then(|| self.operations(0, clients));
+        let of = |client| match &common {
+            Some(common) => RandomOperations { rng: self.rng_of(client), ..common.clone() },
+            None => self.operations(client, clients),
+        };
+        (0..clients).map(of).collect()
+    }
+
+    fn rng_of(&self, client: usize) -> Rng {
+        Rng::with_seed(self.seed ^ (client as u64).wrapping_mul(0x9e37_79b9_7f4a_7c15))
+    }
+
+    /// Returns whether clients also conflict on other keys than the shared one.
+    pub(crate) fn shares_keys(&self, clients: usize) -> bool {
+        self.zipf > 0.0 || self.keys < clients
     }
 }
 
@@ -139,6 +160,17 @@ mod tests {
             keys(&workload, 0, 10_000).iter().filter(|key| &***key == "key-00000000").count();
         // 1 / (1 + 1/2 + … + 1/100) = 0.193
         assert!((1_750..2_100).contains(&first), "{first}");
+    }
+
+    #[test]
+    fn clients_share_one_zipf_table_and_keep_their_own_sequences() {
+        let workload = Workload { keys: 100, zipf: 0.9, ..Workload::default() };
+        let mut all = workload.operations_of_all(3);
+        assert!(
+            Arc::ptr_eq(&all[0].keys, &all[2].keys) && Arc::ptr_eq(&all[0].shares, &all[2].shares)
+        );
+        let drawn: Vec<_> = (0..100).map(|_| all[2].next_operation().key().clone()).collect();
+        assert_eq!(drawn, keys(&workload, 2, 100));
     }
 
     #[test]

@@ -12,7 +12,7 @@ use tokio_util::sync::CancellationToken;
 use crate::bench::due::Pace;
 use crate::bench::load::{CallMode, Limit, Load};
 use crate::bench::plot;
-use crate::bench::report::BenchmarkReport;
+use crate::bench::report::{BenchmarkReport, held_note, held_share};
 use crate::bench::wide_area::{WideAreaReport, measure_virtually};
 use crate::bench::workload::Workload;
 use crate::bench::{BenchmarkPlan, BenchmarkStage, BenchmarkTarget};
@@ -30,6 +30,7 @@ use crate::tui::headless::HeadlessReport;
 use epaxos_protocol::replica::HOLD_AFTER;
 use epaxos_server::live::embedded::{ClusterOptions, EmbeddedCluster};
 use epaxos_server::net::limits::VALUE_MAX;
+use epaxos_server::replica::stats::ReplicaStats;
 
 /// Runs the measurement, shows its progress, and prints a report.
 pub fn run(arguments: &BenchArguments) -> anyhow::Result<()> {
@@ -40,19 +41,16 @@ pub fn run(arguments: &BenchArguments) -> anyhow::Result<()> {
     plan.load.credentials = arguments.tls.credentials()?;
     let plot = arguments.plot.as_deref().map(|file| open_output("--plot", file)).transpose()?;
     let output = BenchOutput { json: arguments.json, plot };
-    match options.topology.as_deref().filter(|_| arguments.virtual_time) {
-        Some(topology) => {
-            let interrupt = Interrupt::listen()?;
-            let stats =
-                measure_virtually(&options, &plan.load, || interrupt.interrupted().is_some())?;
-            let report = WideAreaReport::new(topology, arguments.conflict, &stats);
-            // Steps take no virtual time, so no two requests wait together.
-            let options = ClusterOptions { batch: false, ..options };
-            output.sites(&report, &options, "in virtual time")?;
-            Ok(interrupt.check()?)
-        }
-        None => measure(arguments, &options, &plan, output),
+    if options.topology.is_none() || !arguments.virtual_time {
+        return measure(arguments, &options, &plan, output);
     }
+    let interrupt = Interrupt::listen()?;
+    let stats = measure_virtually(&options, &plan.load, || interrupt.interrupted().is_some())?;
+    // Steps take no virtual time, so no two requests wait together.
+    let options = ClusterOptions { batch: false, ..options };
+    let clients = arguments.in_flight.unwrap_or(plan.load.clients);
+    output.sites(&stats, &options, (&plan.load.workload, clients), "in virtual time")?;
+    Ok(interrupt.check()?)
 }
 
 /// The forms in which the arguments request the result.
@@ -62,19 +60,44 @@ struct BenchOutput {
 }
 
 impl BenchOutput {
+    /// Writes the results of each site. `clients` have divided the keys of the workload among them.
     fn sites(
         self,
-        report: &WideAreaReport,
+        stats: &[ReplicaStats],
         options: &ClusterOptions,
+        (workload, clients): (&Workload, usize),
         how: &str,
     ) -> anyhow::Result<()> {
-        let (WideAreaReport { topology, conflict, .. }, order) = (report, options.quorum_order);
+        let Workload { conflict, keys, zipf, .. } = *workload;
+        let topology = options.topology.as_deref().expect("only a topology has sites");
+        let mut report = WideAreaReport::new(topology, conflict, stats);
+        let mut conflicts = format!("{conflict}% conflicts");
+        if workload.shares_keys(clients) {
+            // The published figures are for clients with their own keys.
+            report.sites.iter_mut().for_each(|site| site.published_p50_ms = None);
+            conflicts = format!("{keys} common keys with zipf {zipf}");
+            if conflict > 0.0 {
+                conflicts = format!("{conflicts}, {conflict}% on one more");
+            }
+        }
+        let mut total = ReplicaStats::default();
+        for site in stats {
+            total.add(site);
+        }
+        let held = held_share(&total);
         let table = format!(
-            "{topology} {how}, {order} quorums, {conflict}% conflicts, {}\n\n{}",
+            "{} {how}, {} quorums, {conflicts}, {}\n\n{}{}",
+            report.topology,
+            options.quorum_order,
             batching(options),
-            report.table()
+            report.table(),
+            held_note(held),
         );
-        self.write(&table, &serde_json::to_value(report)?, || plot::sites(report))
+        let mut json = serde_json::to_value(&report)?;
+        json["keys"] = keys.into();
+        json["zipf"] = zipf.into();
+        json["held"] = held.into();
+        self.write(&table, &json, || plot::sites_under(&report, &conflicts))
     }
 
     fn write(
@@ -144,9 +167,13 @@ fn measure(
     let report =
         BenchmarkReport { plan, cluster, rounds: &rounds, screen, interrupted: is_interrupted };
     let first = &rounds[0].cluster;
-    if let Some(topology) = &options.topology {
-        let report = WideAreaReport::new(topology, arguments.conflict, &first.by_replica);
-        output.sites(&report, options, "on gRPC")?;
+    if options.topology.is_some() {
+        output.sites(
+            &first.by_replica,
+            options,
+            (&plan.load.workload, plan.load.clients),
+            "on gRPC",
+        )?;
     } else {
         output.write(&report.table(), &report.to_json(), || {
             plot::load(&report.cluster, &first.sample)

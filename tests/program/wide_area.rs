@@ -82,6 +82,33 @@ fn a_benchmark_of_sites_says_whether_it_batches_like_a_replica() {
 }
 
 #[test]
+fn the_report_says_when_commands_were_held_back() {
+    let folder = tempfile::tempdir().unwrap();
+    let line = "bench --topology sosp-5 --virtual --conflict 100 --duration 5s";
+    let result = |options| json(folder.path(), &format!("{line} --json {options}"));
+    assert_eq!(result(""), result("--hold-after never"), "the published load is not held back");
+    assert!(result("--hold-after 2")["held"].as_f64().unwrap() > 0.5);
+    let on_grpc = "bench --topology sosp-3 --conflict 100 --count 200 --warm-up 0s";
+    for line in [line, on_grpc] {
+        let note = contains("% of the commands were held back");
+        run(folder.path(), &format!("{line} --hold-after 2")).success().stdout(note);
+    }
+}
+
+#[test]
+fn a_load_on_common_keys_is_not_called_free_of_conflicts() {
+    let folder = tempfile::tempdir().unwrap();
+    for zipf in ["0.9", "0"] {
+        let line =
+            format!("bench --topology sosp-5 --virtual --duration 1s --keys 10 --zipf {zipf}");
+        let heading = contains(format!("quorums, 10 common keys with zipf {zipf}, not batched"));
+        run(folder.path(), &line).success().stdout(heading);
+        let result = json(folder.path(), &format!("{line} --json"));
+        assert_eq!(result["sites"][0]["published_p50_ms"], Value::Null);
+    }
+}
+
+#[test]
 fn contradictory_options_are_refused() {
     let folder = tempfile::tempdir().unwrap();
     fs::write(folder.path().join("t"), "A-B=20ms\nA-C").unwrap();

@@ -88,6 +88,7 @@ pub struct Node<C, G = OpenGate> {
     batcher: Batcher<C>,
     clients: Clients<C>,
     watches: Watches,
+    held_requests: u64,
     /// Whether all replicas can execute sweeps.
     permits_sweeps: bool,
     /// The last sweep that this node has proposed.
@@ -134,6 +135,7 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
             batcher: Batcher::new(options.batch),
             clients: Clients::new(options.first_request),
             watches: Watches::default(),
+            held_requests: 0,
             permits_sweeps: false,
             last_sweep: None,
             pointed_out: Dependencies::NONE,
@@ -266,7 +268,12 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
             return self.actions.extend(requests.map(|it| Action::Refuse(it.client, why.clone())));
         }
         let commands = requests.map(|request| self.clients.add(id, request)).collect();
+        let held_bytes = |node: &Self| node.host().replica().map(Replica::held_bytes);
+        let before = held_bytes(self);
         self.step(now, StepInput::Propose(commands));
+        if held_bytes(self) > before {
+            self.held_requests += count as u64;
+        }
     }
 
     /// Passes an input to the replica.
@@ -510,6 +517,12 @@ impl<C, G> Node<C, G> {
     #[doc(hidden)]
     pub fn stepper(&self) -> &Stepper {
         &self.stepper
+    }
+
+    /// Returns how many requests the replica has held back so far.
+    #[doc(hidden)]
+    pub fn held_requests(&self) -> u64 {
+        self.held_requests
     }
 
     /// Returns the gate.

@@ -14,6 +14,7 @@ use epaxos_protocol::event::Reply;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::message::Envelope;
 use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::replica::Replica;
 use epaxos_protocol::rng::random_number;
 use epaxos_protocol::time::Time;
 
@@ -35,6 +36,8 @@ pub struct ClosedLoop {
     waiting: BTreeMap<RequestId, (usize, Time)>,
     /// The number of requests that each replica has received.
     requests: Vec<u64>,
+    /// How many of them it has held back.
+    pub held: Vec<u64>,
     /// The number of timers that have fired. Without faults, none should.
     pub timeouts: u64,
 }
@@ -67,6 +70,7 @@ impl ClosedLoop {
             scheduled: 0,
             waiting: BTreeMap::new(),
             requests: vec![0; config.replicas()],
+            held: vec![0; config.replicas()],
             timeouts: 0,
         };
         for client in 0..clients {
@@ -124,7 +128,7 @@ impl ClosedLoop {
             if !self.replicas.host(replica).is_up() {
                 continue;
             }
-            for effect in self.replicas.apply(replica, input, now).effects {
+            for effect in self.apply(replica, input, now) {
                 match effect {
                     Effect::Send(envelope) => {
                         let delay = self.conditions.delay_of(&envelope).unwrap_or_default();
@@ -143,6 +147,16 @@ impl ClosedLoop {
                 }
             }
         }
+    }
+
+    fn apply(&mut self, id: ReplicaId, input: StepInput, now: Time) -> Vec<Effect> {
+        let held_bytes = |replicas: &Replicas| replicas.host(id).replica().map(Replica::held_bytes);
+        let before = held_bytes(&self.replicas);
+        let effects = self.replicas.apply(id, input, now).effects;
+        if held_bytes(&self.replicas) > before {
+            self.held[id.index()] += self.batch as u64;
+        }
+        effects
     }
 
     /// Takes the first arrival or timer up to `end`.

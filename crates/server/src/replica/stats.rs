@@ -7,6 +7,7 @@ use hdrhistogram::Histogram;
 
 use epaxos_protocol::event::Reply;
 use epaxos_protocol::instance::Path;
+use epaxos_protocol::message::{Envelope, Message};
 
 /// The statistics of one replica since its start, or the sum for several replicas.
 #[derive(Clone, Debug)]
@@ -15,6 +16,8 @@ pub struct ReplicaStats {
     pub messages: u64,
     /// Instances that the replica proposed as command leader.
     pub led: u64,
+    /// Client commands that it held back before their proposal.
+    pub held: u64,
     /// Answered client commands, by the [`Path`] on which they were committed.
     pub answered: [u64; Path::ALL.len()],
     /// Latency from proposal to commit at the command leader.
@@ -25,6 +28,8 @@ pub struct ReplicaStats {
     /// above yet. The answers of one batch are identical and consecutive, so the histograms need
     /// one update per batch.
     pending: (AnswerLatency, u64),
+    /// The epoch and the slot of the last instance in `led`.
+    last_led: Option<(u64, u64)>,
 }
 
 /// Latencies in microseconds, by the [`Path`] on which the commands were committed.
@@ -44,6 +49,8 @@ impl Default for ReplicaStats {
         Self {
             messages: 0,
             led: 0,
+            held: 0,
+            last_led: None,
             answered: [0; Path::ALL.len()],
             commit: PathLatencies::default(),
             execute: PathLatencies::default(),
@@ -53,6 +60,15 @@ impl Default for ReplicaStats {
 }
 
 impl ReplicaStats {
+    /// Counts an instance at its first PreAccept. The slots themselves have gaps after a restart.
+    pub(crate) fn record_sent(&mut self, envelope: &Envelope) {
+        if let Message::PreAccept(proposal) = &envelope.message {
+            let led = Some((envelope.epoch, proposal.instance.slot));
+            self.led += u64::from(led > self.last_led);
+            self.last_led = self.last_led.max(led);
+        }
+    }
+
     /// Records an answer to a client.
     pub fn answer(&mut self, reply: &Reply) {
         let Reply { path, commit_latency: commit, execute_latency: execute, .. } = *reply;
@@ -79,6 +95,7 @@ impl ReplicaStats {
     pub fn add(&mut self, other: &ReplicaStats) {
         self.messages += other.messages;
         self.led += other.led;
+        self.held += other.held;
         for (mine, theirs) in self.answered.iter_mut().zip(other.answered) {
             *mine += theirs;
         }
@@ -91,6 +108,7 @@ impl ReplicaStats {
     pub fn since(mut self, earlier: &ReplicaStats) -> Self {
         self.messages -= earlier.messages;
         self.led -= earlier.led;
+        self.held -= earlier.held;
         for (mine, theirs) in self.answered.iter_mut().zip(earlier.answered) {
             *mine -= theirs;
         }

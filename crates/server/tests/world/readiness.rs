@@ -175,6 +175,19 @@ fn a_lasting_seal_shows_although_a_majority_answers() {
 }
 
 #[test]
+fn the_counter_of_led_instances_begins_again_after_a_crash() {
+    play(default_options(3), async |scene| {
+        for _ in 0..2 {
+            scene.put(0, "key", "1").await;
+            assert!(scene.page(0, "/metrics").await.contains("\nepaxos_led_instances_total 1\n"));
+            scene.kill(0).await;
+            scene.restart(0);
+            sleep(millis(3000)).await;
+        }
+    });
+}
+
+#[test]
 fn status_names_the_replica_of_another_cluster_before_any_change() {
     play(default_options(3), async |scene| {
         let hosts = [(); 3].map(|()| scene.new_host());

@@ -223,6 +223,7 @@ impl Driver {
     /// Passes a message to its link.
     #[inline]
     pub(super) fn send(&mut self, envelope: Envelope) {
+        self.stats.record_sent(&envelope);
         if self.links[envelope.to.index()].is_none() {
             self.relink(envelope.to);
         }

@@ -96,7 +96,7 @@ impl Driver {
     pub(super) fn statistics(&mut self) -> ReplicaStats {
         self.stats.flush();
         self.stats.messages = self.node.stepper().sent;
-        self.stats.led = self.node.host().durable().next_slot;
+        self.stats.held = self.node.held_requests();
         self.stats.clone()
     }
 
