@@ -37,7 +37,7 @@ pub struct DiskState {
     pub remaining: u32,
     /// The size at which the disk is full, in bytes.
     pub capacity: usize,
-    /// Counts the bytes of all writes.
+    /// Counts the written bytes, without the zeros with which a new journal grows.
     pub written: u64,
     /// Whether the disk only claims to sync.
     pub is_false: bool,
@@ -157,7 +157,8 @@ impl Medium for FaultyFile {
         if state.current.iter().map(Vec::len).sum::<usize>() + growth > state.capacity {
             return Err(io::ErrorKind::StorageFull.into());
         }
-        state.written += bytes.len() as u64;
+        state.written +=
+            bytes.iter().rposition(|byte| *byte != 0).map_or(0, |last| last as u64 + 1);
         let change = DiskChange::Write(start, bytes.to_vec());
         change.apply(&mut state.current[self.index]);
         state.unsynced[self.index].push(change);

@@ -811,7 +811,8 @@ type Payload_Earlier struct {
 	// then. The receiver of a stream keeps the last 4,096 of these batches, as long as their total
 	// weight is at most 1 MiB; a batch weighs the bytes of its keys and values, plus 64 for each
 	// command and each part of a transaction. Senders may always send the commands in full, but every
-	// receiver must support the reference.
+	// receiver must support the reference. On a bulk stream the weight may reach 32 MiB, and no message
+	// refers to a batch that a Commit has carried or referred to.
 	Earlier uint32 `protobuf:"varint,3,opt,name=earlier,proto3,oneof"`
 }
 
@@ -2341,7 +2342,9 @@ func (x *KeyValue) GetValue() []byte {
 // The writes of one key by named clients. A replica recognises repeated requests by them.
 // The last recent write appears twice if a sweep has marked the record. Without a key and recent writes,
 // it has numbers from records that sweeps have dropped. A sweep is an anonymous Delete of the empty key,
-// and a forced sweep is an anonymous Put of the empty key and the empty value.
+// and a forced sweep is an anonymous Put of the empty key and the empty value. A compaction is one whose value
+// is a generation, in eight bytes, little-endian. It leaves a watermark among the recent writes: an entry
+// without a client and a digest, whose number is the next generation.
 type KeyWrites struct {
 	state         protoimpl.MessageState
 	sizeCache     protoimpl.SizeCache

@@ -471,7 +471,7 @@ func (x *ProposeBatchResponse) GetAnswers() []*ProposeResponse {
 	return nil
 }
 
-// Never sent: the called replica sends nothing on this stream.
+// A heartbeat: large messages are still arriving. Only a bulk stream has any; see dispatch.proto.
 type DispatchResponse struct {
 	state         protoimpl.MessageState
 	sizeCache     protoimpl.SizeCache

@@ -35,9 +35,9 @@ type ReplicaClient interface {
 	// requests that it has proposed, and then ends the stream with RESOURCE_EXHAUSTED.
 	ProposeStream(ctx context.Context, opts ...grpc.CallOption) (Replica_ProposeStreamClient, error)
 	// Carries the messages of another replica. Each replica calls this method on every other replica,
-	// and sends only on the streams that it opened. The called replica sends nothing back, except an
-	// error if it rejects an envelope. The call begins with a handshake in its metadata: see
-	// dispatch.proto.
+	// and sends only on the streams that it opened. The called replica sends nothing back, except optional
+	// heartbeats, and an error if it rejects an envelope. The call begins with a handshake in its metadata:
+	// see dispatch.proto.
 	Dispatch(ctx context.Context, opts ...grpc.CallOption) (Replica_DispatchClient, error)
 }
 
@@ -151,9 +151,9 @@ type ReplicaServer interface {
 	// requests that it has proposed, and then ends the stream with RESOURCE_EXHAUSTED.
 	ProposeStream(Replica_ProposeStreamServer) error
 	// Carries the messages of another replica. Each replica calls this method on every other replica,
-	// and sends only on the streams that it opened. The called replica sends nothing back, except an
-	// error if it rejects an envelope. The call begins with a handshake in its metadata: see
-	// dispatch.proto.
+	// and sends only on the streams that it opened. The called replica sends nothing back, except optional
+	// heartbeats, and an error if it rejects an envelope. The call begins with a handshake in its metadata:
+	// see dispatch.proto.
 	Dispatch(Replica_DispatchServer) error
 	mustEmbedUnimplementedReplicaServer()
 }

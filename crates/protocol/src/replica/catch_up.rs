@@ -71,7 +71,9 @@ impl<M: StateMachine> Replica<M> {
         }
         for row in ReplicaId::all(replicas) {
             let (decided, end) = (decided.prefix(row), known.prefix(row));
-            if end <= decided {
+            if end <= decided
+                || !lost && self.is_congested(row) && self.fetches.is_expected(now, row)
+            {
                 continue;
             }
             // After a loss, another replica may have answered the same question.

@@ -45,15 +45,15 @@ impl<M: StateMachine> Replica<M> {
         out: &mut Vec<Output>,
     ) -> Result<(), Reason> {
         let Commit { instance: id, path, .. } = message;
+        if from == id.replica && self.is_congested(from) {
+            self.fetches.record_queued(now, &message, &self.options);
+        }
         require(!self.is_decided(id), Reason::AlreadyCommitted)?;
 
         if let Some(Stage::Recovering(_)) = self.attempts.stage(id) {
             self.report_rule(id, Rule::Q1, out);
         }
         let pass = self.record_decision(message, Cause::Committed { from, path }, out);
-        if from == id.replica && self.is_congested(from) {
-            self.fetches.leave_to_leader(id);
-        }
         self.fetch_next_part(id, out);
         self.act_on_decision(now, id, path, &pass, out);
         Ok(())

@@ -134,7 +134,10 @@ mod tests {
     /// Returns the second in which the replica recovers the first of `count` instances that R1
     /// leads, or `None`. `up` says whether R1 keeps sending messages.
     fn recovered(count: usize, up: bool) -> Option<u64> {
-        let mut replica = replica();
+        recovered_by(replica(), count, up)
+    }
+
+    fn recovered_by(mut replica: Replica<Store>, count: usize, up: bool) -> Option<u64> {
         let leader = ReplicaId(1);
         for slot in 0..count as u64 {
             let message = Message::PreAccept(PreAccept {
@@ -152,6 +155,18 @@ mod tests {
             }
             !step(&mut replica, now, Input::Wake).is_empty()
         })
+    }
+
+    #[test]
+    fn only_an_unattended_replica_waits_for_a_congested_leader_and_only_for_a_minute() {
+        for (is_unattended, seconds) in [(false, 3..=6), (true, 63..=66)] {
+            let mut replica = replica();
+            replica.set_unattended(is_unattended);
+            replica.set_congested(ReplicaId(1).into());
+            assert!(
+                recovered_by(replica, 1, false).is_some_and(|second| seconds.contains(&second))
+            );
+        }
     }
 
     #[test]

@@ -133,7 +133,8 @@ pub struct Options {
     /// [journal](crate::journal) of its host.
     pub journaled: bool,
     /// Whether no script or recording fixes the steps of the replica. It then keeps the ballot of a recovery that has
-    /// no quorum yet, and follows rule D6 before the first change of the members too.
+    /// no quorum yet or waits for a conflict, allows for congested peers, and follows rule D6 before the first change
+    /// of the members too.
     #[doc(hidden)]
     #[serde(skip)]
     pub is_unattended: bool,

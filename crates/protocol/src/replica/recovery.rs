@@ -43,8 +43,10 @@ impl<M: StateMachine> Replica<M> {
 
     /// Recovers an instance that no replica has decided in time.
     pub(super) fn on_recover_timer(&mut self, now: Time, id: InstanceId, out: &mut Vec<Output>) {
-        if self.is_congested(self.joined_ballot(id).replica) {
-            return self.recoveries.postpone(now + self.timeouts().recover_min(), id);
+        if self.is_congested(self.joined_ballot(id).replica)
+            && self.recoveries.postpone(now, id, self.timeouts())
+        {
+            return;
         }
         let tries = self.recoveries.stop(id);
         if self.can_postpone_recovery(now, id, tries) {

@@ -1669,7 +1669,8 @@ pub mod payload {
         /// then. The receiver of a stream keeps the last 4,096 of these batches, as long as their total
         /// weight is at most 1 MiB; a batch weighs the bytes of its keys and values, plus 64 for each
         /// command and each part of a transaction. Senders may always send the commands in full, but every
-        /// receiver must support the reference.
+        /// receiver must support the reference. On a bulk stream the weight may reach 32 MiB, and no message
+        /// refers to a batch that a Commit has carried or referred to.
         #[prost(uint32, tag = "3")]
         Earlier(u32),
     }
@@ -1970,7 +1971,9 @@ pub struct KeyValue {
 /// The writes of one key by named clients. A replica recognises repeated requests by them.
 /// The last recent write appears twice if a sweep has marked the record. Without a key and recent writes,
 /// it has numbers from records that sweeps have dropped. A sweep is an anonymous Delete of the empty key,
-/// and a forced sweep is an anonymous Put of the empty key and the empty value.
+/// and a forced sweep is an anonymous Put of the empty key and the empty value. A compaction is one whose value
+/// is a generation, in eight bytes, little-endian. It leaves a watermark among the recent writes: an entry
+/// without a client and a digest, whose number is the next generation.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct KeyWrites {
     /// The key.
@@ -2346,7 +2349,7 @@ pub struct ProposeBatchResponse {
     #[prost(message, repeated, tag = "1")]
     pub answers: ::prost::alloc::vec::Vec<ProposeResponse>,
 }
-/// Never sent: the called replica sends nothing on this stream.
+/// A heartbeat: large messages are still arriving. Only a bulk stream has any; see dispatch.proto.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct DispatchResponse {}
 /// Generated client implementations.
@@ -2529,9 +2532,9 @@ pub mod replica_client {
             self.inner.streaming(req, path, codec).await
         }
         /// Carries the messages of another replica. Each replica calls this method on every other replica,
-        /// and sends only on the streams that it opened. The called replica sends nothing back, except an
-        /// error if it rejects an envelope. The call begins with a handshake in its metadata: see
-        /// dispatch.proto.
+        /// and sends only on the streams that it opened. The called replica sends nothing back, except optional
+        /// heartbeats, and an error if it rejects an envelope. The call begins with a handshake in its metadata:
+        /// see dispatch.proto.
         pub async fn dispatch(
             &mut self,
             request: impl tonic::IntoStreamingRequest<Message = super::Envelope>,
@@ -2616,9 +2619,9 @@ pub mod replica_server {
             + std::marker::Send
             + 'static;
         /// Carries the messages of another replica. Each replica calls this method on every other replica,
-        /// and sends only on the streams that it opened. The called replica sends nothing back, except an
-        /// error if it rejects an envelope. The call begins with a handshake in its metadata: see
-        /// dispatch.proto.
+        /// and sends only on the streams that it opened. The called replica sends nothing back, except optional
+        /// heartbeats, and an error if it rejects an envelope. The call begins with a handshake in its metadata:
+        /// see dispatch.proto.
         async fn dispatch(
             &self,
             request: tonic::Request<tonic::Streaming<super::Envelope>>,

@@ -188,8 +188,13 @@ impl PeerLink {
     }
 
     /// Returns whether large messages are in transit.
-    pub(crate) fn is_congested(&self) -> bool {
+    pub(crate) fn is_sending(&self) -> bool {
         !self.in_transit.is_empty()
+    }
+
+    /// Returns whether one of them is late.
+    pub(crate) fn is_congested(&self) -> bool {
+        self.in_transit.is_late()
     }
 
     /// Ends the stream after the present messages, and loses later ones. The link stays

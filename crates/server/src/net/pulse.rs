@@ -37,6 +37,8 @@ pub(crate) struct Pulse {
 pub(crate) struct Flow {
     /// The peers to which its large messages are in transit.
     pub sends_to: ReplicaSet,
+    /// Those of them for which one is late.
+    pub congested: ReplicaSet,
     /// Whether it lacks the `settled` progress of a peer.
     pub is_behind: bool,
     /// What it had executed a few seconds ago.
@@ -61,10 +63,11 @@ impl Progress {
 
 impl Flow {
     fn read(numbers: &[u64]) -> Option<Self> {
-        let (&[sends_to, is_behind, epoch], rest) = numbers.split_first_chunk()?;
+        let (&[sends_to, congested, is_behind, epoch], rest) = numbers.split_first_chunk()?;
         let (executed, rest) = rest.split_first_chunk()?;
         Some(Self {
             sends_to: set(sends_to),
+            congested: set(congested),
             is_behind: is_behind != 0,
             settled: Progress { epoch, executed: prefixes(executed) },
             received: *rest.first_chunk()?,
@@ -112,10 +115,17 @@ impl fmt::Display for Pulse {
         let [reaches, vouches, awaits] = [self.reaches, self.vouches, self.awaits].map(bits);
         write!(f, "{} {epoch} {reaches} {vouches} {awaits}", ROLES[role as usize].1)?;
         write_prefixes(f, &decided)?;
-        let Some(Flow { sends_to, is_behind, settled, received }) = self.flow else {
+        let Some(Flow { sends_to, congested, is_behind, settled, received }) = self.flow else {
             return Ok(());
         };
-        write!(f, " {} {} {}", bits(sends_to), u8::from(is_behind), settled.epoch)?;
+        write!(
+            f,
+            " {} {} {} {}",
+            bits(sends_to),
+            bits(congested),
+            u8::from(is_behind),
+            settled.epoch
+        )?;
         write_prefixes(f, &settled.executed)?;
         received.iter().try_for_each(|number| write!(f, " {number}"))
     }
@@ -187,9 +197,15 @@ mod tests {
             assert_eq!([read(&text), read(&format!("{text} 7 more"))], [Some(pulse); 2]);
 
             let settled = Progress { epoch: 3, executed: decided };
-            let flow = Flow { sends_to: vouches, is_behind: true, settled, received: [7; 9] };
+            let flow = Flow {
+                sends_to: reaches,
+                congested: vouches,
+                is_behind: true,
+                settled,
+                received: [7; 9],
+            };
             let pulse = Pulse { flow: Some(flow), ..pulse };
-            let text = format!("{text} 2 1 3 0 10 20 0 0 0 0 0 0 7 7 7 7 7 7 7 7 7");
+            let text = format!("{text} 258 2 1 3 0 10 20 0 0 0 0 0 0 7 7 7 7 7 7 7 7 7");
             assert_eq!(pulse.to_string(), text);
             assert_eq!(read(&text), Some(pulse));
         }

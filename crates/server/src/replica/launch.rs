@@ -410,7 +410,7 @@ pub(crate) fn random_incarnation() -> Result<LogIncarnation, StartError> {
 /// unexpected ones.
 pub(super) async fn supervise(driver: Driver, cancel: CancellationToken) {
     let id = driver.id();
-    match AssertUnwindSafe(driver.run(cancel)).catch_unwind().await {
+    match AssertUnwindSafe(Box::pin(driver.run(cancel))).catch_unwind().await {
         Ok(()) => info!(target: LOG_TARGET, "{id} has stopped"),
         Err(panic) => {
             error!(target: LOG_TARGET, "{id} has failed and stopped: {}", panic_message(&*panic));

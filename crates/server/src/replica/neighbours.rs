@@ -94,21 +94,28 @@ impl Neighbours {
         unreachable.without(alive) | self.in_role(Role::Hangs)
     }
 
-    /// Returns the serving peers that have lately had large messages in transit: their own, or those that this
-    /// replica `sends_to` them. Call this once in each round.
-    pub fn congested(&mut self, sends_to: ReplicaSet) -> ReplicaSet {
+    /// Returns the serving peers that have lately had a congested link: one of their own, or one of the `links` of
+    /// this replica. Call this once in each round.
+    pub fn congested(&mut self, links: ReplicaSet) -> ReplicaSet {
         for id in ReplicaId::all(REPLICAS_MAX) {
-            let is_busy = sends_to.contains(id) || !self.receivers_of(id).is_empty();
+            let flow = self.pulses[id.index()].and_then(|pulse| pulse.flow);
+            let is_busy = links.contains(id) || flow.is_some_and(|flow| !flow.congested.is_empty());
             let rounds = &mut self.congested[id.index()];
             *rounds = if is_busy { 2 * PATIENCE } else { rounds.saturating_sub(1) };
         }
         all_with(|index| self.congested[index] > 0) & self.serving()
     }
 
-    /// Returns the replicas to which large messages of a peer are in transit.
-    fn receivers_of(&self, peer: ReplicaId) -> ReplicaSet {
-        let flow = self.pulses[peer.index()].and_then(|pulse| pulse.flow);
-        flow.map_or(ReplicaSet::NONE, |flow| flow.sends_to)
+    /// Returns for how many rounds a missing decision may be among the large messages on their way to `me`.
+    fn rounds_in_transit(&self, me: ReplicaId) -> u32 {
+        let flows = || self.pulses.iter().flatten().filter_map(|pulse| pulse.flow);
+        if flows().any(|flow| flow.congested.contains(me)) {
+            PAUSE_MAX
+        } else if flows().any(|flow| flow.sends_to.contains(me)) {
+            PAUSE_MAX / 2
+        } else {
+            0
+        }
     }
 
     /// Returns a peer to ask for what this replica has missed, if it is time. Call this once in each round.
@@ -119,8 +126,7 @@ impl Neighbours {
         committed: &Dependencies,
     ) -> Option<ReplicaId> {
         let before = std::mem::replace(&mut self.committed, *committed);
-        let senders =
-            all_with(|index| self.receivers_of(ReplicaId::from_index(index)).contains(me));
+        let patience = self.rounds_in_transit(me);
         let with = |is_ahead: &dyn Fn(Pulse) -> bool| {
             all_with(|index| self.pulses[index].is_some_and(is_ahead))
         };
@@ -134,8 +140,7 @@ impl Neighbours {
             let ahead =
                 with(&|it| it.epoch == epoch && it.decided.prefix(row) > committed.prefix(row));
             let peer = take_turns(rounds, ahead);
-            // The decision may be among the large messages that are on their way.
-            if senders.is_empty() || *rounds >= PAUSE_MAX {
+            if *rounds >= patience {
                 asked = asked.or(peer);
             }
         }

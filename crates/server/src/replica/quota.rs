@@ -10,7 +10,7 @@ use crate::net::convert::ClientRequest;
 use crate::net::server::PendingRequest;
 use crate::net::throttle::Throttle;
 use crate::replica::neighbours::count;
-use epaxos_protocol::command::{Command, Operation, Value};
+use epaxos_protocol::command::{Command, Condition, Operation, Value};
 use epaxos_protocol::host::Restartable;
 use epaxos_protocol::kv::Store;
 use epaxos_protocol::node::Grouping;
@@ -26,6 +26,8 @@ pub(super) struct StoreQuota {
     admitted: u64,
     refused: u64,
     log: Throttle,
+    /// Whether all peers have said that they can execute compactions.
+    pub can_compact: bool,
     /// The rounds for which the records have taken much room.
     crowded: u32,
     /// Their generation at the last look, and for how many earlier looks it was the same.
@@ -101,10 +103,14 @@ impl StoreQuota {
             bytes => format!(", and keeps {bytes} of them to recognize repeated writes"),
         };
         let may_shrink = replica.long_record_bytes() > max_bytes / COMPACTED_PART;
-        let retry = if may_shrink { "retry in a few seconds, " } else { "" };
+        let remedy = match (may_shrink, self.can_compact) {
+            (false, _) => "",
+            (true, true) => "retry in a few seconds, ",
+            (true, false) => "start and upgrade all replicas, ",
+        };
         let why = format!(
             "the store of {} has no room for a write: it uses {} of {max_bytes} bytes{records}; \
-             {retry}delete keys, or raise --max-store-bytes",
+             {remedy}delete keys, or raise --max-store-bytes",
             host.id(),
             used + taken,
         );
@@ -125,7 +131,8 @@ impl StoreQuota {
         self.pressure = self.pressure.saturating_sub(1);
         let room =
             if self.pressure > 0 { 0 } else { max_bytes.saturating_sub(store_bytes(replica)) };
-        let is_crowded = replica.long_record_bytes() > room.max(max_bytes / COMPACTED_PART);
+        let is_crowded =
+            self.can_compact && replica.long_record_bytes() > room.max(max_bytes / COMPACTED_PART);
         if !is_crowded {
             self.generation = None;
         }
@@ -183,7 +190,7 @@ fn growth(replica: &Replica<Store>, request: &ClientRequest) -> Growth {
     growth_in(request, |key| replica.machine().get(key).map(Value::len))
 }
 
-/// Returns whether a write can make the keys and values smaller, and cannot make them larger.
+/// Returns whether a write would make the keys and values smaller now, and cannot make them larger later.
 fn frees_space(store: &Store, operation: &Operation) -> bool {
     let compare = |operations: &[Operation]| {
         let changes: BTreeMap<_, _> = operations.iter().filter_map(Operation::change).collect();
@@ -197,8 +204,11 @@ fn frees_space(store: &Store, operation: &Operation) -> bool {
     let Operation::Transaction(transaction) = operation else {
         return compare(std::slice::from_ref(operation)).is_lt();
     };
-    let [then, otherwise] = [true, false].map(|succeeded| compare(transaction.branch(succeeded)));
-    then.min(otherwise).is_lt() && then.max(otherwise).is_le()
+    let holds = |Condition { key, value, is_equal }: &Condition| {
+        (store.get(key) == value.as_ref()) == *is_equal
+    };
+    let succeeds = transaction.conditions().iter().all(holds);
+    compare(transaction.branch(succeeds)).is_lt() && compare(transaction.branch(!succeeds)).is_le()
 }
 
 /// Returns the growth of a store whose values have these lengths. A transaction may take either branch.

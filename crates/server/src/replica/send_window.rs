@@ -1,8 +1,7 @@
 //! The send window of a leader: how many bytes of its commands may be undecided, or not yet on its disk.
 //!
-//! The window is a minimum, plus the bytes that were completed within the *horizon*. It doubles in each round trip
-//! until commands take about that long, whatever the bottleneck is. The horizon follows from the latency of a
-//! command that had nothing ahead of it, so distance alone does not close the window.
+//! The window is a minimum, plus the bytes that were completed within the [`TARGET`] latency. It grows with each
+//! round trip until commands take about that long, whatever the bottleneck is.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -11,84 +10,89 @@ use epaxos_protocol::time::Time;
 
 #[derive(Debug, Default)]
 pub(super) struct SendWindow {
-    /// The own instances, by their slots.
-    undecided: Stage<u64>,
-    /// The decided ones, by the number of the journal entry that they wait for.
-    unstored: Stage<u64>,
-    /// The stored ones within the horizon, by their time.
-    completed: Stage<Time>,
-    /// When the oldest open instance was proposed, if the window was empty then.
-    timed: Option<Time>,
-    /// The latency of the last such instance, and when it was completed.
-    base_latency: Duration,
-    measured: Time,
+    /// The own instances, each with its slot.
+    undecided: VecDeque<(u64, Flight)>,
+    /// The decided ones, each with the number of the journal entry that it waits for.
+    unstored: VecDeque<(u64, Flight)>,
+    /// The bytes of both.
+    in_flight: u64,
+    /// The bytes that widen the window, each until its time.
+    credits: VecDeque<(Time, u64)>,
+    /// Their sum.
+    credit: u64,
+    /// The bytes of the commands that are held back, and when the leader last released some or had none.
+    held: u64,
+    released: Time,
+    /// Whether that was so long ago that their keys must be blocked.
+    is_blocked: bool,
 }
 
-/// Amounts of bytes in the order of their keys, and their sum.
-#[derive(Debug, Default)]
-struct Stage<K> {
-    parts: VecDeque<(K, u64)>,
+#[derive(Clone, Copy, Debug)]
+struct Flight {
+    proposed: Time,
     bytes: u64,
 }
 
-impl<K: Copy> Stage<K> {
-    fn push(&mut self, key: K, bytes: u64) {
-        if bytes > 0 {
-            self.parts.push_back((key, bytes));
-            self.bytes += bytes;
+impl Flight {
+    /// Returns the credit for its completion. A late one earns less: a disk may complete a whole window at once,
+    /// which would otherwise never shrink.
+    fn credit(self, now: Time) -> u64 {
+        let latency = now.since(self.proposed);
+        if latency <= TARGET {
+            return self.bytes;
         }
-    }
-
-    /// Removes the first parts, as long as they are done. Returns their sum.
-    fn take_while(&mut self, is_done: impl Fn(K) -> bool) -> u64 {
-        let before = self.bytes;
-        while let Some(&(_, bytes)) = self.parts.front().filter(|(key, _)| is_done(*key)) {
-            self.parts.pop_front();
-            self.bytes -= bytes;
-        }
-        before - self.bytes
+        let share = u128::from(self.bytes) * TARGET.as_micros() / latency.as_micros();
+        share.try_into().expect("it is less than the bytes")
     }
 }
 
 impl SendWindow {
-    pub fn in_flight(&self) -> u64 {
-        self.undecided.bytes + self.unstored.bytes
-    }
-
     /// Returns for how many more bytes the window has room.
     pub fn room(&self) -> u64 {
-        (WINDOW_MIN + self.completed.bytes).min(WINDOW_MAX).saturating_sub(self.in_flight())
+        let used = self.in_flight + if self.is_blocked { 0 } else { self.held };
+        (WINDOW_MIN + self.credit).min(WINDOW_MAX).saturating_sub(used)
     }
 
-    /// Returns whether a full window must drain now, so that the next instance shows the present base latency.
-    pub fn must_drain(&self, now: Time) -> bool {
-        self.in_flight() > 0 && self.timed.is_none() && now.since(self.measured) > MEASURE_EVERY
+    /// Counts the commands that wait at hot keys. Those of a blocked key must not stop all others.
+    pub fn record_held(&mut self, now: Time, bytes: u64) {
+        if bytes < self.held || self.held == 0 {
+            self.released = now;
+        }
+        self.held = bytes;
+        self.is_blocked = now.since(self.released) > 2 * TARGET;
     }
 
     pub fn record_proposal(&mut self, now: Time, slot: u64, bytes: u64) {
-        if self.in_flight() == 0 && bytes > 0 {
-            self.timed = Some(now);
-        }
-        self.undecided.push(slot, bytes);
+        self.undecided.push_back((slot, Flight { proposed: now, bytes }));
+        self.in_flight += bytes;
     }
 
     /// Lets the first instances, as long as they are decided, wait for a journal entry.
     pub fn record_decisions(&mut self, entry: u64, is_decided: impl Fn(u64) -> bool) {
-        self.unstored.push(entry, self.undecided.take_while(is_decided));
+        while let Some(&(_, flight)) = self.undecided.front().filter(|(slot, _)| is_decided(*slot))
+        {
+            self.undecided.pop_front();
+            self.unstored.push_back((entry, flight));
+        }
     }
 
     /// Records that the disk has so many journal entries.
     pub fn record_stored(&mut self, now: Time, entries: u64) {
-        let bytes = self.unstored.take_while(|entry| entry <= entries);
-        if bytes > 0
-            && let Some(proposed) = self.timed.take()
+        let mut earned = 0;
+        while let Some(&(_, flight)) = self.unstored.front().filter(|(entry, _)| *entry <= entries)
         {
-            self.base_latency = now.since(proposed);
-            self.measured = now;
+            self.unstored.pop_front();
+            self.in_flight -= flight.bytes;
+            earned += flight.credit(now);
         }
-        self.completed.push(now, bytes);
-        let horizon = (HORIZON_MIN + 2 * self.base_latency).min(HORIZON_MAX);
-        self.completed.take_while(|time| now.since(time) > horizon);
+        if earned > 0 {
+            self.credits.push_back((now + TARGET, earned));
+            self.credit += earned;
+        }
+        while let Some(&(_, expired)) = self.credits.front().filter(|(end, _)| *end < now) {
+            self.credits.pop_front();
+            self.credit -= expired;
+        }
     }
 }
 
@@ -98,9 +102,37 @@ pub(super) const WINDOW_MIN: u64 = 256 << 10;
 /// With a full batch on top, this still fits the queue and the dictionary of a link.
 const WINDOW_MAX: u64 = 16 << 20;
 
-const HORIZON_MIN: Duration = Duration::from_millis(200);
+/// The time to a commit under overload. It allows for a slow path around the world. A measured base latency would
+/// include the queues of other leaders, and so grow with them.
+const TARGET: Duration = Duration::from_millis(700);
 
-/// A longer base latency is more likely a pause than a distance.
-const HORIZON_MAX: Duration = Duration::from_secs(3);
+#[cfg(test)]
+mod tests {
+    use super::*;
 
-const MEASURE_EVERY: Duration = Duration::from_secs(10);
+    const START: Time = Time(0);
+
+    #[test]
+    fn only_stored_decisions_widen_the_window_and_late_ones_less() {
+        for (latency, credit) in [(TARGET, 1000), (4 * TARGET, 250)] {
+            let mut window = SendWindow::default();
+            window.record_proposal(START, 0, 1000);
+            window.record_decisions(7, |_| true);
+            window.record_stored(START, 6);
+            assert_eq!(window.room(), WINDOW_MIN - 1000);
+            window.record_stored(START + latency, 7);
+            assert_eq!(window.room(), WINDOW_MIN + credit);
+            window.record_stored(START + latency + 2 * TARGET, 7);
+            assert_eq!(window.room(), WINDOW_MIN);
+        }
+    }
+
+    #[test]
+    fn a_blocked_key_closes_the_window_only_for_a_moment() {
+        let mut window = SendWindow::default();
+        window.record_held(START, WINDOW_MIN);
+        assert_eq!(window.room(), 0);
+        window.record_held(START + 3 * TARGET, 2 * WINDOW_MIN);
+        assert_eq!(window.room(), WINDOW_MIN);
+    }
+}

@@ -2,12 +2,14 @@
 
 use std::time::Duration;
 
+use epaxos_protocol::command::Operation;
 use epaxos_protocol::message::MessageKind;
 use epaxos_protocol::rules::Rules;
 use epaxos_protocol::rules::node::NodeRules;
 use epaxos_server::ClusterOptions;
 use fastrand::Rng;
 use futures::future::RemoteHandle;
+use futures::{StreamExt, stream};
 use tokio::time::{Instant, sleep};
 
 use crate::clients::{connect, flood, large_batch};
@@ -28,7 +30,7 @@ enum Bottleneck {
     Links,
     /// All links to one replica together.
     Interfaces,
-    /// A link carries one window in each round trip.
+    /// A link carries at most one window in each round trip.
     Distance,
     Disks,
 }
@@ -40,7 +42,8 @@ const BOTTLENECKS: [Bottleneck; 4] = [Links, Interfaces, Distance, Disks];
 impl Bottleneck {
     fn play(self, mut options: ClusterOptions, story: impl AsyncFnOnce(&mut Scene)) {
         if matches!(self, Distance) {
-            options.limits.window_bytes = CAPACITY * 3 / 10;
+            // HTTP/2 returns its credit in large steps, so only a part of the window is in use.
+            options.limits.window_bytes = 1_000_000;
         }
         play(options, async |scene| {
             tell(&format!("the bottleneck is: {self:?}"));
@@ -135,12 +138,15 @@ fn latency_is_normal_again_soon_after_a_pause_of_the_leader() {
     }
 }
 
+/// One large message needs no flow control, so it shows what a link can carry.
 #[test]
-#[should_panic(expected = "no recovery")]
-fn without_flow_control_a_pause_starts_a_retransmission_storm() {
-    let node = NodeRules { is_unattended: |_| false, ..NodeRules::STANDARD };
-    let rules = Box::leak(Rules { name: "no-flow-control", node, ..Rules::STANDARD }.into());
-    Pause { percent: 70, ..Pause::OF_LEADER }.play(ClusterOptions { rules, ..default_options(3) });
+fn a_distant_link_has_the_same_capacity_as_the_other_bottlenecks() {
+    Distance.play(default_options(3), async |scene| {
+        let start = Instant::now();
+        let batch = large_batch(8, 3 * CAPACITY as usize);
+        scene.client.run(async move { connect(0).propose_batch(&batch).await }).await.unwrap();
+        assert!((millis(2900)..millis(3500)).contains(&start.elapsed()), "{:?}", start.elapsed());
+    });
 }
 
 #[test]
@@ -150,23 +156,91 @@ fn a_follower_catches_up_although_its_links_share_one_interface() {
 }
 
 #[test]
+fn a_follower_with_one_slow_link_follows_through_the_others() {
+    play(default_options(3), async |scene| {
+        scene.network.change(0, 2, |route| route.bytes_per_second = CAPACITY / 10);
+        let _load = scene.offer(70, 50_000, millis(2000));
+        for _ in 0..12 {
+            sleep(millis(1000)).await;
+            assert_eq!(scene.trouble(2).await, "");
+        }
+    });
+}
+
+async fn offer_twice_the_capacity(scene: &mut Scene) {
+    let (tally, _load) = scene.offer(200, 50_000, millis(2000));
+    sleep(millis(5000)).await;
+    tally.take();
+    sleep(millis(10_000)).await;
+    let percent = tally.take().answered * 50_000 / 10 / (CAPACITY / 100);
+    println!("goodput: {percent} % of the capacity");
+    assert!(percent >= 80, "the goodput is {percent} % of the capacity");
+    scene.assert_traffic(15 * CAPACITY);
+    for host in 1..3 {
+        assert_eq!(scene.trouble(host).await, "");
+        within(2000, scene.put(host, "key", "1")).await;
+    }
+}
+
+#[test]
 fn goodput_stays_high_at_twice_the_capacity() {
     for bottleneck in BOTTLENECKS {
+        bottleneck.play(default_options(3), offer_twice_the_capacity);
+    }
+}
+
+#[test]
+fn replicas_that_are_all_overloaded_stay_ready_and_keep_their_goodput() {
+    // Each link carries the commands of one leader, and each disk those of all three.
+    for (bottleneck, share) in [(Links, CAPACITY), (Disks, CAPACITY / 3)] {
         bottleneck.play(default_options(3), async |scene| {
-            let (tally, _load) = scene.offer(200, 50_000, millis(2000));
-            sleep(millis(5000)).await;
+            let tally = Tally::default();
+            let _loads = [0, 1, 2].map(|host| {
+                let load = Load {
+                    host,
+                    value_bytes: 50_000,
+                    bytes_per_second: 2 * share,
+                    deadline: millis(2000),
+                };
+                scene.client.run(load.run(tally.clone()))
+            });
+            sleep(millis(4000)).await;
             tally.take();
-            sleep(millis(12_000)).await;
-            let percent = tally.take().answered * 50_000 / 12 / (CAPACITY / 100);
-            println!("{bottleneck:?}: the goodput is {percent} % of the capacity");
+            sleep(millis(5000)).await;
+            let percent = tally.take().answered * 50_000 / 5 / (3 * share / 100);
+            println!("goodput: {percent} % of the capacity");
             assert!(percent >= 80, "the goodput is {percent} % of the capacity");
-            scene.assert_traffic(17 * CAPACITY);
-            for host in 1..3 {
+            for host in 0..3 {
                 assert_eq!(scene.trouble(host).await, "");
-                within(2000, scene.put(host, "key", "1")).await;
             }
         });
     }
+}
+
+#[test]
+#[should_panic(expected = "the goodput is 0 %")]
+fn without_flow_control_the_goodput_collapses() {
+    let node = NodeRules { is_unattended: |_| false, ..NodeRules::STANDARD };
+    let rules = Box::leak(Rules { name: "no-flow-control", node, ..Rules::STANDARD }.into());
+    Links.play(ClusterOptions { rules, ..default_options(3) }, offer_twice_the_capacity);
+}
+
+#[test]
+fn patient_clients_are_served_in_their_order_while_others_give_up() {
+    Links.play(default_options(3), async |scene| {
+        let _load = scene.offer(200, 50_000, millis(1000));
+        sleep(millis(3000)).await;
+        let streaming = scene.client.run(async {
+            let puts = stream::iter(0..10).then(|number| async move {
+                sleep(millis(30)).await;
+                (number, Operation::put("key", &number.to_string()))
+            });
+            connect(0).propose_stream(puts).await.unwrap().count().await
+        });
+        assert_eq!(within(6000, streaming).await, 10);
+        assert_eq!(within(6000, scene.client.run(flood(0, 10, 50_000))).await, 10);
+        assert_eq!(scene.get(1, "key").await.as_deref(), Some("9"));
+    });
 }
 
 #[test]

@@ -16,7 +16,7 @@ use fastrand::Rng;
 use futures::FutureExt;
 use futures::future::{BoxFuture, RemoteHandle};
 use tokio::task::{JoinSet, coop::unconstrained};
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep, sleep_until};
 
 use crate::faulty_disk::FaultyDisk;
 use crate::log;
@@ -102,12 +102,16 @@ impl Process {
         state.tasks.is_some() && state.frozen.is_none() && state.write_time.is_some()
     }
 
-    async fn wait_for_disk(&self) {
+    /// Waits until the writes of the last turn have passed a disk of limited speed.
+    async fn wait_for_transfer(&self, turn: Instant) {
         let written = std::mem::take(&mut self.disk.state().written);
         let speed = self.state().disk_bytes_per_second;
         if let Some(speed) = speed {
-            sleep(Duration::from_secs(written) / speed).await;
+            sleep_until(turn + Duration::from_secs(written) / speed).await;
         }
+    }
+
+    async fn wait_for_disk(&self) {
         loop {
             let write_time = self.state().write_time;
             sleep(write_time.unwrap_or(Duration::from_millis(100))).await;
@@ -150,6 +154,7 @@ impl World for Process {
         self.spawn(Box::pin(async move {
             loop {
                 process.wait_for_disk().await;
+                let start = Instant::now();
                 let mut is_woken = false;
                 let turn = poll_fn(|context| {
                     if std::mem::replace(&mut is_woken, true) {
@@ -160,6 +165,7 @@ impl World for Process {
                 if turn.await {
                     return;
                 }
+                process.wait_for_transfer(start).await;
             }
         }));
         let process = self.clone();

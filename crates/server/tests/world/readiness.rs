@@ -112,10 +112,8 @@ fn a_restarted_replica_is_not_ready_before_it_has_caught_up() {
 }
 
 #[test]
-fn replicas_that_are_all_behind_each_other_stay_ready_but_end_their_watches() {
+fn replicas_that_are_all_behind_each_other_stay_ready() {
     play(default_options(3), async |scene| {
-        let watches = [0, 1, 2].map(|host| scene.watch(host).1);
-        sleep(millis(100)).await;
         // Each leader decides with the next replica, and its Commits to the third one are slow.
         let _loads = [0, 1, 2].map(|host| {
             scene.network.change(host, (host + 2) % 3, |route| route.bytes_per_second = 100_000);
@@ -123,12 +121,16 @@ fn replicas_that_are_all_behind_each_other_stay_ready_but_end_their_watches() {
             let load = Load { host, value_bytes: 100_000, bytes_per_second: 300_000, deadline };
             scene.client.run(load.run(Tally::default()))
         });
+        let mut were_all_behind = false;
         for _ in 0..100 {
             sleep(millis(100)).await;
             let troubles = join_all((0..3).map(|host| scene.trouble(host))).await;
             assert!(troubles.iter().any(String::is_empty), "{troubles:?}");
+            let lags =
+                join_all((0..3).map(|host| scene.metric(host, "epaxos_lag_instances"))).await;
+            were_all_behind |= lags.iter().all(|lag| *lag > 0.0);
         }
-        within(5000, join_all(watches)).await;
+        assert!(were_all_behind);
     });
 }
 

@@ -159,6 +159,8 @@ fn a_full_store_accepts_each_write_that_frees_space() {
         while scene.send(0, named("ann", number, Operation::put("lock", "ann"))).await.is_ok() {
             number += 1;
         }
+        let in_vain = Transaction::swap("lock".into(), Some(b"bob".into()), None);
+        scene.send(0, named("bob", 1, in_vain.into())).await.unwrap_err();
         let exchange = vec![Operation::delete("old"), Operation::put("new", "v")];
         let writes = [
             Transaction::swap("lock".into(), Some(b"ann".into()), None).into(),

@@ -4,10 +4,11 @@ use std::collections::BTreeMap;
 
 use crate::id::{InstanceId, ReplicaId};
 use crate::image::{FetchImage, RunningImage};
-use crate::message::Fetch;
+use crate::message::{Commit, Fetch};
 use crate::quorum::ReplicaSet;
 use crate::replica::Options;
 use crate::thresholds::Threshold;
+use crate::time::Time;
 
 /// The requests for progress and for missed decisions. Each row has at most one request.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -15,6 +16,8 @@ pub struct Fetches {
     rows: BTreeMap<ReplicaId, Fetching>,
     /// The replicas that have not answered a request for their progress.
     progress_requested: ReplicaSet,
+    /// Until when each row is left to its leader; see [`Fetches::record_queued`].
+    left_to_leader: BTreeMap<ReplicaId, Time>,
 }
 
 /// A request for missed decisions of one row.
@@ -30,6 +33,8 @@ struct Fetching {
     committed: u64,
     /// The size of the keys and values received so far, in bytes.
     bytes: u64,
+    /// How much of a reply the leader has delivered meanwhile, in bytes.
+    queued: u64,
 }
 
 impl Fetches {
@@ -50,13 +55,24 @@ impl Fetches {
         self.rows.retain(|_, fetching| fetching.from != from);
     }
 
-    /// Forgets a request to another replica for a decision that its leader has now delivered. That
-    /// decision was only queued, and the next ones probably are too.
-    pub fn leave_to_leader(&mut self, id: InstanceId) {
-        let is_needless = |open: &Fetching| open.from != id.replica && id.slot < open.asked;
-        if self.rows.get(&id.replica).is_some_and(is_needless) {
-            self.rows.remove(&id.replica);
+    /// Records a Commit from a congested leader. If its queue delivers the decisions about as fast as the replica
+    /// that was asked for them, the two probably share a bottleneck. The row is then left to its leader for a while.
+    pub fn record_queued(&mut self, now: Time, commit: &Commit, options: &Options) {
+        let InstanceId { replica: row, slot } = commit.instance;
+        let open = self.rows.get_mut(&row).filter(|open| open.from != row && slot < open.asked);
+        let Some(open) = open else { return };
+        let part_bytes = options.thresholds[Threshold::FetchBytes];
+        open.queued +=
+            commit.payload.bytes().max(part_bytes / options.thresholds[Threshold::FetchSize]);
+        if open.queued > part_bytes / 4 {
+            self.rows.remove(&row);
+            self.left_to_leader.insert(row, now + 2 * options.timeouts.resend_max);
         }
+    }
+
+    /// Whether the decisions of a row are on their way, as replies or in the queue of its leader.
+    pub fn is_expected(&self, now: Time, row: ReplicaId) -> bool {
+        self.is_open(row) || self.left_to_leader.get(&row).is_some_and(|end| now < *end)
     }
 
     /// Whether a row has a request.
@@ -81,7 +97,8 @@ impl Fetches {
     ) -> Fetch {
         let committed = first.slot;
         let asked = end.min(committed.saturating_add(options.thresholds[Threshold::FetchSize]));
-        self.rows.insert(first.replica, Fetching { from, asked, end, committed, bytes: 0 });
+        self.rows
+            .insert(first.replica, Fetching { from, asked, end, committed, bytes: 0, queued: 0 });
         Fetch { instance: first, until: asked - 1 }
     }
 
@@ -107,7 +124,7 @@ impl Fetches {
     }
 
     pub fn store_in(&self, image: &mut RunningImage) {
-        for (row, Fetching { from, asked, end, committed, bytes }) in self.rows.clone() {
+        for (row, Fetching { from, asked, end, committed, bytes, .. }) in self.rows.clone() {
             image.fetches.insert(row, FetchImage { from, asked, end, committed, bytes });
         }
         image.progress_requested = self.progress_requested;
@@ -115,7 +132,7 @@ impl Fetches {
 
     pub fn restore(&mut self, image: &RunningImage) {
         for (row, FetchImage { from, asked, end, committed, bytes }) in image.fetches.clone() {
-            self.rows.insert(row, Fetching { from, asked, end, committed, bytes });
+            self.rows.insert(row, Fetching { from, asked, end, committed, bytes, queued: 0 });
         }
         self.progress_requested = image.progress_requested;
     }

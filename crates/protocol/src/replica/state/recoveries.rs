@@ -31,6 +31,8 @@ struct Schedule {
     due: Option<Time>,
     /// How often the timer was set. Determines the next delay.
     tries: u32,
+    /// Since when the timer has been [postponed](Recoveries::postpone).
+    postponed: Option<Time>,
 }
 
 impl Recoveries {
@@ -58,7 +60,7 @@ impl Recoveries {
             let random = random_number(options.seed, purpose);
             let jitter = wait * u32::try_from(random % 1000).expect("it is below 1000") / 1000;
             let due = now + wait + jitter;
-            *schedule = Schedule { due: Some(due), tries: schedule.tries + 1 };
+            *schedule = Schedule { due: Some(due), tries: schedule.tries + 1, postponed: None };
             self.timers.insert(timer(due, id));
         }
     }
@@ -72,11 +74,18 @@ impl Recoveries {
         }
     }
 
-    /// Sets the timer of an instance to `due`. Unlike a further try, this makes no later delay longer.
-    pub fn postpone(&mut self, due: Time, id: InstanceId) {
+    /// Lets a due timer fire again soon. Unlike a further try, this makes no later delay longer. Returns `false`
+    /// if the timer has been postponed for too long: the owner of the ballot may have given the instance up.
+    pub fn postpone(&mut self, now: Time, id: InstanceId, timeouts: Timeouts) -> bool {
         self.stop(id);
-        self.scheduled.get_or_insert_with(id, Schedule::default).due = Some(due);
+        let schedule = self.scheduled.get_or_insert_with(id, Schedule::default);
+        if now.since(*schedule.postponed.get_or_insert(now)) >= 12 * timeouts.resend_max {
+            return false;
+        }
+        let due = now + timeouts.recover_min();
+        schedule.due = Some(due);
         self.timers.insert(timer(due, id));
+        true
     }
 
     /// Returns the instances whose timer is set.
@@ -156,7 +165,7 @@ impl Recoveries {
     }
 
     pub fn store_in(&self, image: &mut RunningImage) {
-        for (instance, &Schedule { due, tries }) in self.scheduled.iter() {
+        for (instance, &Schedule { due, tries, .. }) in self.scheduled.iter() {
             image.recoveries.push(RecoveryImage { instance, due, tries });
         }
         image.hurries_until = self.hurries_until;
@@ -165,7 +174,7 @@ impl Recoveries {
 
     pub fn restore(&mut self, image: &RunningImage) {
         for &RecoveryImage { instance, due, tries } in &image.recoveries {
-            self.scheduled.insert(instance, Schedule { due, tries });
+            self.scheduled.insert(instance, Schedule { due, tries, postponed: None });
             self.timers.extend(due.map(|due| timer(due, instance)));
         }
         self.hurries_until = image.hurries_until;

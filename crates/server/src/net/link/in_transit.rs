@@ -11,12 +11,19 @@ use epaxos_protocol::message::{Envelope, Message, MessageKind};
 
 #[derive(Debug, Default)]
 pub(super) struct InTransit {
-    /// The number of each message, by its epoch and its content.
-    numbers: BTreeMap<(u64, Content), u64>,
+    /// The messages, by their epoch and their content.
+    messages: BTreeMap<(u64, Content), Tracked>,
     /// The last acknowledgement. While there is none, no message is tracked.
     receipt: Option<Receipt>,
     /// How often it has been the same while messages were in transit.
     repeats: u32,
+}
+
+#[derive(Debug)]
+struct Tracked {
+    number: u64,
+    /// The acknowledgements that have not covered it.
+    age: u32,
 }
 
 /// A cumulative acknowledgement.
@@ -45,7 +52,12 @@ fn key(Envelope { epoch, message, .. }: &Envelope) -> (u64, Content) {
 
 impl InTransit {
     pub fn is_empty(&self) -> bool {
-        self.numbers.is_empty()
+        self.messages.is_empty()
+    }
+
+    /// Returns whether a message takes longer than distance explains.
+    pub fn is_late(&self) -> bool {
+        self.messages.values().any(|tracked| tracked.age >= LATE_AGE)
     }
 
     /// Tracks a message for a stream. Returns `false` if a copy of it is in transit there.
@@ -53,14 +65,14 @@ impl InTransit {
         if self.receipt.is_none_or(|receipt| receipt.stream != stream) {
             return true;
         }
-        let Entry::Vacant(entry) = self.numbers.entry(key(envelope)) else { return false };
-        entry.insert(envelope.id.number);
+        let Entry::Vacant(entry) = self.messages.entry(key(envelope)) else { return false };
+        entry.insert(Tracked { number: envelope.id.number, age: 0 });
         true
     }
 
     /// Forgets a message that the link has lost.
     pub fn remove(&mut self, envelope: &Envelope) {
-        self.numbers.remove(&key(envelope));
+        self.messages.remove(&key(envelope));
     }
 
     /// Forgets the messages that have arrived, or may be lost.
@@ -69,15 +81,21 @@ impl InTransit {
         self.repeats = if before == receipt && !self.is_empty() { self.repeats + 1 } else { 0 };
         match before.zip(receipt) {
             Some((before, now)) if before.stream == now.stream && self.repeats < REPEATS_MAX => {
-                self.numbers.retain(|_, number| *number >= now.received);
+                self.messages.retain(|_, tracked| {
+                    tracked.age += 1;
+                    tracked.number >= now.received
+                });
             }
-            _ => self.numbers.clear(),
+            _ => self.messages.clear(),
         }
     }
 }
 
 /// The size from which a message is worth tracking, in bytes.
 pub(super) const TRACKED_BYTES: u64 = 1 << 10;
+
+/// So many acknowledgements take about a second.
+const LATE_AGE: u32 = 7;
 
 /// After so many equal acknowledgements, which take a minute, the link no longer trusts them. A peer with
 /// streams from two processes of one replica confuses their numbers.
@@ -113,6 +131,18 @@ mod tests {
         assert!(in_transit.insert(&request(9, 2), 0));
         assert!(in_transit.insert(&Envelope { epoch: 1, ..request(10, 1) }, 0));
         assert!(in_transit.insert(&request(11, 1), 1));
+    }
+
+    #[test]
+    fn steady_traffic_is_not_late() {
+        let mut in_transit = with_one_message();
+        for round in 8..30 {
+            in_transit.insert(&request(round.into(), round), 0);
+            in_transit.acknowledge(Some(Receipt { received: u64::from(round) - 2, ..NOTHING }));
+            assert!(!in_transit.is_empty() && !in_transit.is_late());
+        }
+        (0..LATE_AGE).for_each(|_| in_transit.acknowledge(Some(NOTHING)));
+        assert!(in_transit.is_late());
     }
 
     #[test]

@@ -27,7 +27,7 @@ pub(super) struct FlowControl {
 impl Driver {
     /// Passes requests to the node, or lets them wait.
     pub(super) fn request(&mut self, requests: Vec<PendingRequest>, grouping: Grouping) {
-        if self.flow.waiting.is_empty() && (self.has_window() || !self.applies_backpressure()) {
+        if self.flow.waiting.is_empty() && self.may_propose() {
             self.pass_to_node((requests, grouping));
         } else {
             self.flow.waiting.push((requests, grouping));
@@ -39,32 +39,24 @@ impl Driver {
     pub(super) fn release_waiting(&mut self, now: Time) -> bool {
         self.quota.note_proposed();
         self.update_window(now);
-        if self.flow.waiting.is_empty() {
+        if self.flow.waiting.is_empty() || !self.may_propose() {
             return false;
         }
-        let is_limited = self.applies_backpressure();
-        if is_limited && (!self.has_window() || self.flow.window.must_drain(now)) {
-            return false;
-        }
-        // The first instance measures the base latency. Small batches after it keep the links busy.
-        let batch_bytes = self.flow.window.in_flight().min(WINDOW_MIN);
-        while let Some(arrival) = self.flow.waiting.pop() {
+        // Several small batches keep the links and the disks busy at the same time.
+        while self.flow.unproposed < WINDOW_MIN
+            && self.may_propose()
+            && let Some(arrival) = self.flow.waiting.pop()
+        {
             self.pass_to_node(arrival);
-            if is_limited && (self.flow.unproposed >= batch_bytes || !self.has_window()) {
-                break;
-            }
         }
         true
     }
 
     /// A paused replica takes all requests, and one that cannot lead refuses them at once.
-    fn applies_backpressure(&self) -> bool {
-        self.node.is_unattended() && self.node.check_leads().is_ok()
-    }
-
-    fn has_window(&self) -> bool {
-        let held = self.node.host().replica().map_or(0, Replica::held_bytes);
-        self.flow.unproposed + held < self.flow.window.room()
+    fn may_propose(&self) -> bool {
+        self.flow.unproposed < self.flow.window.room()
+            || !self.node.is_unattended()
+            || self.node.check_leads().is_err()
     }
 
     fn pass_to_node(&mut self, (mut requests, grouping): Arrival) {
@@ -102,6 +94,7 @@ impl Driver {
         let (written, stored) = self.rounds.entries;
         window.record_decisions(written, |slot| own(slot).is_none_or(is_over));
         window.record_stored(now, stored);
+        window.record_held(now, self.node.host().replica().map_or(0, Replica::held_bytes));
     }
 
     /// Passes the acknowledgements in the pulses to the links, and tells the replica which peers are congested.
@@ -114,14 +107,13 @@ impl Driver {
             let received = flow.map(|flow| flow.received[me.index()]);
             link.acknowledge(if is_undisturbed && link.is_open() { received } else { None });
         }
-        let congested = self.rounds.neighbours.congested(self.congested_links());
+        let congested = self.rounds.neighbours.congested(self.links_with(PeerLink::is_congested));
         self.node.set_congested(congested);
     }
 
-    /// Returns the peers to which large messages are in transit.
-    pub(super) fn congested_links(&self) -> ReplicaSet {
-        let is_congested =
-            |id: &ReplicaId| self.links[id.index()].as_ref().is_some_and(PeerLink::is_congested);
-        ReplicaId::all(REPLICAS_MAX).filter(is_congested).collect()
+    /// Returns the peers whose links have a property.
+    pub(super) fn links_with(&self, property: fn(&PeerLink) -> bool) -> ReplicaSet {
+        let has_it = |id: &ReplicaId| self.links[id.index()].as_ref().is_some_and(property);
+        ReplicaId::all(REPLICAS_MAX).filter(has_it).collect()
     }
 }

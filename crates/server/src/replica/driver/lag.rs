@@ -16,6 +16,8 @@ pub(super) struct ProgressHistory {
     unstored: VecDeque<(u64, Progress)>,
     /// What the disk had in each round. A watch shows no more.
     stored: VecDeque<Progress>,
+    /// For how many more rounds the replica may stay ready although it is behind.
+    grace: u32,
 }
 
 impl ProgressHistory {
@@ -46,6 +48,9 @@ impl Driver {
         let executed = host.replica().map_or(Dependencies::NONE, Replica::executed_prefixes);
         let progress = Progress { epoch: host.membership().number(), executed };
         self.rounds.history.record(progress, self.rounds.entries);
+        let is_current = self.flows().next().is_some() && self.lag().is_none();
+        let grace = &mut self.rounds.history.grace;
+        *grace = if is_current { GRACE_ROUNDS } else { grace.saturating_sub(1) };
     }
 
     /// Returns what the reachable members have last said.
@@ -58,18 +63,28 @@ impl Driver {
 
     /// Returns why the replica is not current.
     pub(super) fn lag(&self) -> Option<String> {
-        let own = self.rounds.history.stored.back()?;
-        let (peer, ..) = self.flows().find(|(.., flow)| !own.covers(&flow.settled))?;
-        let seconds = (PROBE_INTERVAL * LAG_ROUNDS).as_secs();
-        Some(format!("{} is more than {seconds} s behind {peer}", self.id()))
+        self.lag_behind(|_, _| true)
     }
 
-    /// Returns whether clients would be better served elsewhere. Under overload, each replica may lack the
-    /// latest commands of another one.
-    pub(super) fn has_current_peer(&self) -> bool {
-        self.flows().any(|(_, role, flow)| role == Role::Serves && !flow.is_behind)
+    /// Like [`Driver::lag`], if clients would be better served elsewhere. Under overload, each replica may lack
+    /// the latest commands of another one.
+    pub(super) fn lag_behind_current_peer(&self) -> Option<String> {
+        let is_announced = self.rounds.history.grace == 0;
+        self.lag_behind(|role, flow| is_announced && role == Role::Serves && !flow.is_behind)
+    }
+
+    fn lag_behind(&self, counts: impl Fn(Role, &Flow) -> bool) -> Option<String> {
+        let own = self.rounds.history.stored.back()?;
+        let (peer, ..) = self
+            .flows()
+            .find(|(_, role, flow)| counts(*role, flow) && !own.covers(&flow.settled))?;
+        let seconds = (PROBE_INTERVAL * LAG_ROUNDS).as_secs();
+        Some(format!("{} is more than {seconds} s behind {peer}", self.id()))
     }
 }
 
 /// How many rounds a current replica may be behind.
 const LAG_ROUNDS: u32 = 20;
+
+/// If all replicas fall behind at once, they learn that of each other within so many rounds.
+const GRACE_ROUNDS: u32 = 5;

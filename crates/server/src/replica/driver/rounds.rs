@@ -7,6 +7,7 @@ use tokio::time::Instant;
 
 use crate::net::handshake::Handshake;
 use crate::net::handshake::history::COMPACTION;
+use crate::net::link::PeerLink;
 use crate::net::pulse::{Flow, Pulse, Role};
 use crate::net::reachability::PROBE_INTERVAL;
 use crate::replica::driver::Driver;
@@ -160,9 +161,8 @@ impl Driver {
         let (Some(replica), Some(linker)) = (self.node.host().replica(), &self.linker) else {
             return;
         };
-        if let Some(generation) = self.quota.due_compaction(replica)
-            && linker.admission.all_support(self.peers().iter(), COMPACTION)
-        {
+        self.quota.can_compact = linker.admission.all_support(self.peers().iter(), COMPACTION);
+        if let Some(generation) = self.quota.due_compaction(replica) {
             self.node.compact(now, generation);
         }
     }
@@ -187,7 +187,8 @@ impl Driver {
             awaits: self.peers().without(self.started_peers()),
             decided: host.replica().map_or(Dependencies::NONE, Replica::last_decided),
             flow: Some(Flow {
-                sends_to: self.congested_links(),
+                sends_to: self.links_with(PeerLink::is_sending),
+                congested: self.links_with(PeerLink::is_congested),
                 is_behind: self.lag().is_some(),
                 settled: self.rounds.history.settled(),
                 received: self.flow.received,

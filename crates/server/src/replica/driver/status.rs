@@ -82,9 +82,7 @@ impl Driver {
             .any(|peer| self.contact(peer).is_none_or(Contact::is_probed))
         {
             format!("{id} does not know the progress of its peers yet")
-        } else if let Some(lag) = self.lag()
-            && self.has_current_peer()
-        {
+        } else if let Some(lag) = self.lag_behind_current_peer() {
             lag
         } else {
             format!("{id} still waits for {}", self.rounds.overdue()?)
