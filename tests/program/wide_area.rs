@@ -85,9 +85,9 @@ fn a_benchmark_of_sites_says_whether_it_batches_like_a_replica() {
 fn the_report_says_when_commands_were_held_back() {
     let folder = tempfile::tempdir().unwrap();
     let line = "bench --topology sosp-5 --virtual --conflict 100 --duration 5s";
-    let result = |options| json(folder.path(), &format!("{line} --json {options}"));
-    assert_eq!(result(""), result("--hold-after never"), "the published load is not held back");
-    assert!(result("--hold-after 2")["held"].as_f64().unwrap() > 0.5);
+    let result = |options| json(folder.path(), &format!("{line} --json{options}"));
+    assert_eq!(result(""), result(" --hold-after never"), "the published load is not held back");
+    assert!(result(" --hold-after 2")["held"].as_f64().unwrap() > 0.5);
     let on_grpc = "bench --topology sosp-3 --conflict 100 --count 200 --warm-up 0s";
     for line in [line, on_grpc] {
         let note = contains("% of the commands were held back");

@@ -37,7 +37,7 @@ pub struct Behaviour {
     /// Give each proposal its own instance, unless it was held back
     #[arg(long, help_heading = "Cluster")]
     pub no_batch: bool,
-    /// Hold new commands back while COUNT own instances of their key wait in a conflict [default: 16 for replica and bench, else never]
+    /// Hold new commands back while COUNT own instances of their key wait in a conflict [default: 12 for replica and bench, else never]
     #[arg(long, value_name = "COUNT|never", value_parser = KnownValues::new(parse_hold_after, ["never"]), hide_possible_values = true, help_heading = "Cluster")]
     pub hold_after: Option<HoldAfter>,
     /// Choose when clients receive their answer

@@ -81,7 +81,7 @@ impl Timeouts {
 
 /// The value of [`Options::hold_after`] in servers and benchmarks. Lower values end a chain no sooner, and
 /// delay commands under conflicts that would have ended by themselves.
-pub const HOLD_AFTER: NonZeroU64 = NonZeroU64::new(16).unwrap();
+pub const HOLD_AFTER: NonZeroU64 = NonZeroU64::new(12).unwrap();
 
 /// The highest value of [`Options::hold_after`].
 pub const HOLD_AFTER_MAX: u64 = 1_000_000;
