@@ -19,6 +19,8 @@ pub(super) type Arrival = (Vec<PendingRequest>, Grouping);
 pub(super) struct WaitingRequests {
     /// In the order of their arrival.
     arrivals: VecDeque<Arrival>,
+    /// The size of their keys and values.
+    bytes: u64,
     /// When a client last gave up while requests were waiting.
     abandoned: Option<Instant>,
     turns: u64,
@@ -29,7 +31,12 @@ impl WaitingRequests {
         self.arrivals.is_empty()
     }
 
+    pub fn bytes(&self) -> u64 {
+        self.bytes
+    }
+
     pub fn push(&mut self, arrival: Arrival) {
+        self.bytes += size(&arrival);
         self.arrivals.push_back(arrival);
     }
 
@@ -39,13 +46,12 @@ impl WaitingRequests {
         self.turns += 1;
         let is_overloaded = self.abandoned.is_some_and(|last| last.elapsed() < OVERLOAD_LASTS);
         let is_call = |(_, grouping): &Arrival| *grouping != Grouping::Independent;
-        if is_overloaded
-            && !self.turns.is_multiple_of(TURNS_PER_OLDEST)
-            && let Some(newest) = self.arrivals.iter().rposition(is_call)
-        {
-            return self.arrivals.remove(newest);
-        }
-        self.arrivals.pop_front()
+        let position = if is_overloaded && !self.turns.is_multiple_of(TURNS_PER_OLDEST) {
+            self.arrivals.iter().rposition(is_call).unwrap_or(0)
+        } else {
+            0
+        };
+        self.arrivals.remove(position).inspect(|arrival| self.bytes -= size(arrival))
     }
 
     /// Records that a client has given up before its answer.
@@ -59,9 +65,15 @@ impl WaitingRequests {
         let is_awaited = |pending: &PendingRequest| !pending.responder.is_closed();
         self.arrivals.retain(|(requests, _)| requests.iter().any(is_awaited));
         if self.arrivals.len() < before {
+            self.bytes = self.arrivals.iter().map(size).sum();
             self.note_abandoned();
         }
     }
+}
+
+/// Returns the size of the keys and values in some requests.
+pub(super) fn size((requests, _): &Arrival) -> u64 {
+    requests.iter().map(|pending| pending.request.operation.size() as u64).sum()
 }
 
 /// How long the newest calls go first after a client has given up.

@@ -58,9 +58,9 @@ impl StoreQuota {
         QuotaStatus { bytes: replica.map_or(0, store_bytes), max_bytes, refused }
     }
 
-    /// Records that the backlog of the replica contains all admitted requests.
-    pub fn note_proposed(&mut self) {
-        self.admitted = 0;
+    /// Records that the backlog of the replica contains all admitted requests, apart from so many bytes.
+    pub fn note_proposed(&mut self, waiting_bytes: u64) {
+        self.admitted = waiting_bytes;
     }
 
     /// Answers and removes the requests for which the store has no room. A batch stays or leaves whole.

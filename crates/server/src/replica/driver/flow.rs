@@ -2,7 +2,7 @@
 
 use crate::net::link::PeerLink;
 use crate::net::server::PendingRequest;
-use crate::replica::backpressure::{Arrival, WaitingRequests};
+use crate::replica::backpressure::{Arrival, WaitingRequests, size};
 use crate::replica::driver::Driver;
 use crate::replica::send_window::{SendWindow, WINDOW_MIN};
 use epaxos_protocol::id::{InstanceId, REPLICAS_MAX, ReplicaId};
@@ -26,10 +26,11 @@ pub(super) struct FlowControl {
 
 impl Driver {
     /// Passes requests to the node, or lets them wait.
-    pub(super) fn request(&mut self, requests: Vec<PendingRequest>, grouping: Grouping) {
+    pub(super) fn request(&mut self, mut requests: Vec<PendingRequest>, grouping: Grouping) {
+        self.quota.admit(self.node.host(), &mut requests, grouping);
         if self.flow.waiting.is_empty() && self.may_propose() {
             self.pass_to_node((requests, grouping));
-        } else {
+        } else if !requests.is_empty() {
             self.flow.waiting.push((requests, grouping));
         }
     }
@@ -37,7 +38,7 @@ impl Driver {
     /// Passes one batch of the waiting requests to the node, which must have proposed all earlier ones. Returns
     /// `false` if none can go.
     pub(super) fn release_waiting(&mut self, now: Time) -> bool {
-        self.quota.note_proposed();
+        self.quota.note_proposed(self.flow.waiting.bytes());
         self.update_window(now);
         if self.flow.waiting.is_empty() || !self.may_propose() {
             return false;
@@ -59,11 +60,13 @@ impl Driver {
             || self.node.check_leads().is_err()
     }
 
-    fn pass_to_node(&mut self, (mut requests, grouping): Arrival) {
-        self.quota.admit(self.node.host(), &mut requests, grouping);
-        let requests = requests.into_iter().map(|PendingRequest { request, responder }| {
-            self.flow.unproposed += request.operation.size() as u64;
-            Request { id: request.id, operation: request.operation, client: responder }
+    fn pass_to_node(&mut self, arrival: Arrival) {
+        self.flow.unproposed += size(&arrival);
+        let (requests, grouping) = arrival;
+        let requests = requests.into_iter().map(|PendingRequest { request, responder }| Request {
+            id: request.id,
+            operation: request.operation,
+            client: responder,
         });
         self.node.request(requests, grouping);
     }
