@@ -70,6 +70,8 @@ const DETECTED: &[(Rules, usize, u64, &str)] = &[
     (mutations::UNORDERED_SWEEPS, 5, 32, "visibility"),
     (mutations::SWEEP_FORGETS, 5, 114, "once"),
     (mutations::FORCED_SWEEP_FORGETS, 5, 123, "once"),
+    // This run has compactions, and no forced sweep.
+    (mutations::FORCED_SWEEP_FORGETS, 3, 8717, "once"),
     (mutations::FORGET_FAILED_SWAP, 5, 79, "once"),
     (mutations::OMIT_OTHER_BRANCH, 5, 34, "invariant"),
     (mutations::LIST_MISSES_NEW_KEY, 5, 606, "visibility"),

@@ -37,8 +37,8 @@ pub struct DiskState {
     pub remaining: u32,
     /// The size at which the disk is full, in bytes.
     pub capacity: usize,
-    /// Counts the written bytes, without the zeros with which a new journal grows.
-    pub written: u64,
+    /// Counts the bytes written to each file, without the zeros with which a new journal grows.
+    pub written: [u64; 4],
     /// Whether the disk only claims to sync.
     pub is_false: bool,
     /// The number of syncs before one fails. As on Linux, its writes stay in the cache, and no later sync
@@ -63,7 +63,8 @@ impl DiskChange {
 
 fn write(file: &mut Vec<u8>, offset: usize, bytes: &[u8]) {
     let end = offset + bytes.len();
-    file.resize(file.len().max(end), 0);
+    // Without optimization, `resize` would take most of the time of a run.
+    file.append(&mut vec![0; end.saturating_sub(file.len())]);
     file[offset..end].copy_from_slice(bytes);
 }
 
@@ -76,7 +77,7 @@ impl FaultyDisk {
             unsynced: Default::default(),
             remaining: u32::MAX,
             capacity: usize::MAX,
-            written: 0,
+            written: [0; 4],
             is_false: false,
             good_syncs: None,
         })))
@@ -157,8 +158,8 @@ impl Medium for FaultyFile {
         if state.current.iter().map(Vec::len).sum::<usize>() + growth > state.capacity {
             return Err(io::ErrorKind::StorageFull.into());
         }
-        state.written +=
-            bytes.iter().rposition(|byte| *byte != 0).map_or(0, |last| last as u64 + 1);
+        let sectors = bytes.chunks(512).filter(|sector| **sector != [0; 512]);
+        state.written[self.index] += sectors.map(|sector| sector.len() as u64).sum::<u64>();
         let change = DiskChange::Write(start, bytes.to_vec());
         change.apply(&mut state.current[self.index]);
         state.unsynced[self.index].push(change);

@@ -42,6 +42,11 @@ pub trait World: Send + Sync {
 
     /// Returns a random number.
     fn random(&self) -> u128;
+
+    /// Completes when the last write to a journal would have returned. A simulated disk cannot block.
+    fn finish_write(&self) -> BoxFuture<'_, ()> {
+        Box::pin(async {})
+    }
 }
 
 tokio::task_local! {

@@ -209,6 +209,9 @@ impl StorageWork {
                 let on_end = move |new| requests.send(StorageRequest::EndCheckpoint(new));
                 result = writer.begin_checkpoint(copy, on_end);
             }
+            if let Some(world) = world::current() {
+                world.finish_write().await;
+            }
             ends |= result.is_err();
             // The replica may have stopped in the meantime.
             results.send(result).ok();

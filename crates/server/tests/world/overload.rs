@@ -190,7 +190,8 @@ fn goodput_stays_high_at_twice_the_capacity() {
 }
 
 #[test]
-fn replicas_that_are_all_overloaded_stay_ready_and_keep_their_goodput() {
+#[ignore = "long"]
+fn long_replicas_that_are_all_overloaded_stay_ready_and_keep_their_goodput() {
     // Each link carries the commands of one leader, and each disk those of all three.
     for (bottleneck, share) in [(Links, CAPACITY), (Disks, CAPACITY / 3)] {
         bottleneck.play(default_options(3), async |scene| {

@@ -16,7 +16,7 @@ use fastrand::Rng;
 use futures::FutureExt;
 use futures::future::{BoxFuture, RemoteHandle};
 use tokio::task::{JoinSet, coop::unconstrained};
-use tokio::time::{Instant, sleep, sleep_until};
+use tokio::time::sleep;
 
 use crate::faulty_disk::FaultyDisk;
 use crate::log;
@@ -102,15 +102,6 @@ impl Process {
         state.tasks.is_some() && state.frozen.is_none() && state.write_time.is_some()
     }
 
-    /// Waits until the writes of the last turn have passed a disk of limited speed.
-    async fn wait_for_transfer(&self, turn: Instant) {
-        let written = std::mem::take(&mut self.disk.state().written);
-        let speed = self.state().disk_bytes_per_second;
-        if let Some(speed) = speed {
-            sleep_until(turn + Duration::from_secs(written) / speed).await;
-        }
-    }
-
     async fn wait_for_disk(&self) {
         loop {
             let write_time = self.state().write_time;
@@ -154,7 +145,6 @@ impl World for Process {
         self.spawn(Box::pin(async move {
             loop {
                 process.wait_for_disk().await;
-                let start = Instant::now();
                 let mut is_woken = false;
                 let turn = poll_fn(|context| {
                     if std::mem::replace(&mut is_woken, true) {
@@ -165,7 +155,6 @@ impl World for Process {
                 if turn.await {
                     return;
                 }
-                process.wait_for_transfer(start).await;
             }
         }));
         let process = self.clone();
@@ -191,6 +180,15 @@ impl World for Process {
 
     fn random(&self) -> u128 {
         self.state().rng.u128(..)
+    }
+
+    fn finish_write(&self) -> BoxFuture<'_, ()> {
+        let written = std::mem::take(&mut self.disk.state().written);
+        let to_journal = written[..2].iter().sum();
+        match self.state().disk_bytes_per_second {
+            Some(speed) => sleep(Duration::from_secs(to_journal) / speed).boxed(),
+            None => async {}.boxed(),
+        }
     }
 }
 
