@@ -14,7 +14,7 @@ use crate::network::Host;
 pub struct Evidence {
     /// When the replica of each host has last withheld from a recovery.
     pub withheld: BTreeMap<Host, Instant>,
-    /// When it has last received a part of a snapshot.
+    /// When it was last told that it lags, or has received a part of a snapshot.
     pub lagged: BTreeMap<Host, Instant>,
     /// Whether a replica with an old copy or an empty folder has passed a handshake, and taken part.
     pub has_impostor: bool,
@@ -24,7 +24,7 @@ pub struct Evidence {
 impl Evidence {
     pub fn record(&mut self, host: Host, step: &Step) {
         let kind = step.input.message().map(|envelope| envelope.message.kind());
-        if kind == Some(MessageKind::SnapshotPart) {
+        if matches!(kind, Some(MessageKind::Truncated | MessageKind::SnapshotPart)) {
             self.lagged.insert(host, Instant::now());
         }
         for event in step.effects.iter().filter_map(Effect::event) {

@@ -80,7 +80,7 @@ impl Run {
         Err(Property::MajorityServes.violated("its replicas keep exiting"))
     }
 
-    /// Whether one of these replicas is still fetching snapshots.
+    /// Whether one of these replicas still lags.
     fn lags(&self, hosts: &[Host]) -> bool {
         let lagged = &self.cluster.evidence.lock().unwrap().lagged;
         hosts.iter().filter_map(|host| lagged.get(host)).any(|last| last.elapsed() < 8 * STEP)
