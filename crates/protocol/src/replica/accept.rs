@@ -60,7 +60,7 @@ impl<M: StateMachine> Replica<M> {
         self.check_request(from, MessageKind::Accept, id, ballot)?;
 
         if self.joined_ballot(id) < ballot {
-            self.attempts.end(id);
+            self.yield_attempt(now, id, out);
         }
         let cause = Cause::Accept { from };
         self.update(id, cause, |it| self.rules.records_vote(it, ballot, payload, attributes), out);

@@ -98,7 +98,7 @@ impl<M: StateMachine> Replica<M> {
         ballot: Ballot,
         out: &mut Vec<Output>,
     ) {
-        self.attempts.end(id);
+        self.yield_attempt(now, id, out);
         self.rules.records_promise(self.instance_mut(id), ballot);
         self.emit(out, || Event::Joined { instance: id, ballot });
         self.restart_recovery_timer(now, id);

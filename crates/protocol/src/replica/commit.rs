@@ -53,6 +53,9 @@ impl<M: StateMachine> Replica<M> {
         if let Some(Stage::Recovering(_)) = self.attempts.stage(id) {
             self.report_rule(id, Rule::Q1, out);
         }
+        if path == Path::Recovery {
+            self.yield_attempt(now, id, out);
+        }
         let pass = self.record_decision(message, Cause::Committed { from, path }, out);
         self.fetch_next_part(id, out);
         self.act_on_decision(now, id, path, &pass, out);

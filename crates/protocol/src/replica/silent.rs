@@ -15,7 +15,7 @@
 
 use crate::command::StateMachine;
 use crate::event::Event;
-use crate::id::{InstanceId, ReplicaId};
+use crate::id::{Ballot, InstanceId, ReplicaId};
 use crate::message::MessageKind;
 use crate::quorum::ReplicaSet;
 use crate::replica::{Output, Replica};
@@ -48,6 +48,17 @@ impl<M: StateMachine> Replica<M> {
         }
     }
 
+    /// Ends the attempt for an instance that another replica has taken over.
+    ///
+    /// Load or distance may delay the timers of a leader beyond the recovery timer of a peer. Without the marks,
+    /// the leader would propose its commands again to the same replicas, and lose them again, for ever.
+    pub(super) fn yield_attempt(&mut self, now: Time, id: InstanceId, out: &mut Vec<Output>) {
+        if self.options.is_unattended && self.attempts.ballot(id).is_some_and(Ballot::is_initial) {
+            self.mark_silent(now, id, out);
+        }
+        self.attempts.end(id);
+    }
+
     /// Records that a message has arrived, whether or not the replica acts on it.
     pub(super) fn record_sign_of_life(
         &mut self,
@@ -69,10 +80,10 @@ impl<M: StateMachine> Replica<M> {
 mod tests {
     use super::*;
     use crate::attributes::Attributes;
-    use crate::command::{Command, Operation, RequestId};
-    use crate::id::Ballot;
+    use crate::command::{Command, Operation, Payload, RequestId};
+    use crate::instance::Path;
     use crate::kv::Store;
-    use crate::message::{Message, PreAcceptReply};
+    use crate::message::{Accept, Commit, Message, Nack, PreAcceptReply, Recover};
     use crate::replica::{Input, Options};
 
     /// Returns the replicas that R0 of seven marks silent when the fast-path timer of the first of
@@ -97,6 +108,44 @@ mod tests {
         let due = Time(1) + replica.options.timeouts.fast_path;
         replica.step(due, Input::Wake, &mut out);
         replica.silent()
+    }
+
+    #[test]
+    fn an_unattended_leader_that_loses_an_instance_asks_another_replica_next() {
+        let instance = InstanceId::new(ReplicaId(0), 0);
+        let from = ReplicaId(2);
+        let ballot = Ballot { round: 1, replica: from };
+        let attributes = Attributes::default();
+        let decision = Message::Commit(Commit {
+            instance,
+            payload: Payload::Noop,
+            attributes,
+            path: Path::Recovery,
+        });
+        let takeovers = [
+            Message::Recover(Recover { instance, ballot }),
+            Message::Nack(Nack { instance, ballot }),
+            Message::Accept(Accept { instance, ballot, payload: Payload::Noop, attributes }),
+            decision.clone(),
+        ];
+        for takeover in takeovers {
+            for (is_unattended, expected) in [(false, [1, 1]), (true, [1, 2])] {
+                let mut replica = Replica::new(Options::new(instance.replica, 3), Store::default());
+                replica.set_unattended(is_unattended);
+                let operation = Operation::put("x", "1");
+                let command = Command { request: RequestId::named("ann", 1), operation };
+                let mut out = Vec::new();
+                replica.step(Time(1), Input::Propose(vec![command]), &mut out);
+                for message in [takeover.clone(), decision.clone()] {
+                    replica.step(Time(2), Input::Receive { from, message }, &mut out);
+                }
+                let asked = out.iter().filter_map(|output| match output {
+                    Output::Send { to, message: Message::PreAccept(_) } => Some(to.0),
+                    _ => None,
+                });
+                assert_eq!(asked.collect::<Vec<_>>(), expected, "{takeover}");
+            }
+        }
     }
 
     #[test]

@@ -178,6 +178,8 @@ mod tests {
     use super::*;
     use crate::sim::plan::Plan;
     use crate::sim::simulation::{RecordedParts, check_random_run};
+    use epaxos_protocol::rules::Rules;
+    use epaxos_protocol::rules::node::NodeRules;
 
     /// In the first run, an isolated replica has the highest ballot, and another one needs its vote. In the second,
     /// a replica misses so much that it ignores a Commit. In the third, the clocks differ widely. In the last two,
@@ -193,6 +195,19 @@ mod tests {
                 (None, 1, [0; 3])
             );
         }
+    }
+
+    /// R1 is loaded, and postpones its retransmissions until R3 has recovered the instance.
+    #[test]
+    fn a_leader_that_loses_each_instance_changes_its_quorum() {
+        let mut plan = Plan::from_seed(9_052_645, Some(5));
+        let run = check_random_run(&plan);
+        assert_eq!((run.finding, run.coverage.lasting, run.coverage.excused), (None, 1, [0; 3]));
+
+        let node = NodeRules { is_unattended: |_| false, ..NodeRules::STANDARD };
+        plan.config.options.rules = Box::leak(Rules { node, ..Rules::STANDARD }.into());
+        let finding = check_random_run(&plan).finding.unwrap();
+        assert!(finding.sentence.contains(" does not answer"), "{finding:?}");
     }
 
     #[test]
