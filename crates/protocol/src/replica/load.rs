@@ -50,11 +50,14 @@ impl<M: StateMachine> Replica<M> {
             && self.peers.congested.without(self.unreachable()).contains(peer)
     }
 
-    /// Whether a validation lacks only the replies of congested peers. A new ballot would send the
-    /// commands again.
-    pub(super) fn awaits_congested(&self, id: InstanceId) -> bool {
+    /// Whether a validation lacks only the replies of congested peers, and has not waited too long. A new
+    /// ballot would send the commands again.
+    pub(super) fn awaits_congested(&self, id: InstanceId, resends: u32) -> bool {
         let Some(Stage::Validating(validation)) = self.attempts.stage(id) else { return false };
-        validation.quorum.without(validation.answered).iter().all(|peer| self.is_congested(peer))
+        let timeouts = self.timeouts();
+        let unanswered = validation.quorum.without(validation.answered);
+        unanswered.iter().all(|peer| self.is_congested(peer))
+            && resends * timeouts.resend_max <= timeouts.congestion_max()
     }
 
     fn can_postpone(&self, times: u32) -> bool {
@@ -70,6 +73,7 @@ mod tests {
     use crate::attributes::{Attributes, Dependencies};
     use crate::command::{Command, Operation, Payload, RequestId};
     use crate::id::Ballot;
+    use crate::instance::Proposal;
     use crate::kv::Store;
     use crate::message::{Executed, Message, PreAccept};
     use crate::replica::{Input, Options, Output};
@@ -167,6 +171,30 @@ mod tests {
                 recovered_by(replica, 1, false).is_some_and(|second| seconds.contains(&second))
             );
         }
+    }
+
+    /// Returns the second in which R0 gives up a validation to which R2 does not reply.
+    fn validation_restarted(congested: ReplicaSet) -> Option<u32> {
+        let mut replica = replica();
+        let mut out = Vec::new();
+        replica.set_unattended(true);
+        replica.set_congested(congested);
+        let id = InstanceId::new(ReplicaId(1), 0);
+        let proposal =
+            Proposal { payload: Payload::one(command(0)), attributes: Attributes::FIRST };
+        let quorum = [0, 2].map(ReplicaId).into_iter().collect();
+        replica.recover_instance(Time(0), id, &mut out);
+        replica.validate(Time(0), id, quorum, 1, proposal, &mut out);
+        (1..200).find(|second| {
+            step(&mut replica, Time(0) + SECOND * *second, Input::Wake);
+            replica.joined_ballot(id).round > 1
+        })
+    }
+
+    #[test]
+    fn a_validation_waits_less_than_a_minute_for_a_congested_peer() {
+        assert_eq!(validation_restarted(ReplicaSet::NONE), Some(7));
+        assert_eq!(validation_restarted(ReplicaId(2).into()), Some(52));
     }
 
     #[test]

@@ -77,6 +77,11 @@ impl Timeouts {
     pub(super) fn recover_min(&self) -> Duration {
         2 * self.resend
     }
+
+    /// Returns how long a repair waits for a congested peer.
+    pub(crate) fn congestion_max(&self) -> Duration {
+        12 * self.resend_max
+    }
 }
 
 /// The value of [`Options::hold_after`] in servers and benchmarks. Lower values end a chain no sooner, and
@@ -133,8 +138,8 @@ pub struct Options {
     /// [journal](crate::journal) of its host.
     pub journaled: bool,
     /// Whether no script or recording fixes the steps of the replica. It then keeps the ballot of a recovery that has
-    /// no quorum yet or waits for a conflict, allows for congested peers, and follows rule D6 before the first change
-    /// of the members too.
+    /// no quorum yet or waits for a conflict, allows for congested peers, marks peers silent when it loses an
+    /// instance to a recovery, and follows rule D6 before the first membership change too.
     #[doc(hidden)]
     #[serde(skip)]
     pub is_unattended: bool,

@@ -71,7 +71,7 @@ impl<M: StateMachine> Replica<M> {
             let may_restart = |it: &Stage| it.is_recovery() && !keeps_ballot(it);
             if self.attempts.stage(id).is_some_and(may_restart)
                 && u64::from(resends) > most
-                && !self.awaits_congested(id)
+                && !self.awaits_congested(id, resends)
             {
                 // A member of the quorum may have failed. A new ballot can use another quorum.
                 return self.recover_instance(now, id, out);

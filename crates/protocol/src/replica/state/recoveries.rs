@@ -79,7 +79,7 @@ impl Recoveries {
     pub fn postpone(&mut self, now: Time, id: InstanceId, timeouts: Timeouts) -> bool {
         self.stop(id);
         let schedule = self.scheduled.get_or_insert_with(id, Schedule::default);
-        if now.since(*schedule.postponed.get_or_insert(now)) >= 12 * timeouts.resend_max {
+        if now.since(*schedule.postponed.get_or_insert(now)) >= timeouts.congestion_max() {
             return false;
         }
         let due = now + timeouts.recover_min();
