@@ -56,8 +56,7 @@ use crate::image::ReplicaImage;
 use crate::journal::{JournalEntry, LogProgress};
 use crate::membership::Participant;
 use crate::message::{Envelope, SnapshotContent};
-use crate::quorum::Quorums;
-use crate::quorum::ReplicaSet;
+use crate::quorum::{Quorums, ReplicaSet};
 use crate::replica::{CopyOrder, DurableStore, Input, Options, Output, Replica, StoredState};
 use crate::time::Time;
 use crate::validity::InvalidState;
@@ -222,6 +221,12 @@ impl<M: StateMachine + Default + Clone> Restartable<M> {
                 replica.set_unattended(is_unattended);
             }
         }
+    }
+
+    /// Returns the size of the commands that the replica holds back. A proposal that raises it was held.
+    #[doc(hidden)]
+    pub fn held_bytes(&self) -> u64 {
+        self.replica().map_or(0, Replica::held_bytes)
     }
 
     pub(crate) fn set_congested(&mut self, peers: ReplicaSet) {

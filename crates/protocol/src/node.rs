@@ -268,10 +268,9 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
             return self.actions.extend(requests.map(|it| Action::Refuse(it.client, why.clone())));
         }
         let commands = requests.map(|request| self.clients.add(id, request)).collect();
-        let held_bytes = |node: &Self| node.host().replica().map(Replica::held_bytes);
-        let before = held_bytes(self);
+        let before = self.host().held_bytes();
         self.step(now, StepInput::Propose(commands));
-        if held_bytes(self) > before {
+        if self.host().held_bytes() > before {
             self.held_requests += count as u64;
         }
     }

@@ -14,7 +14,6 @@ use epaxos_protocol::event::Reply;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::message::Envelope;
 use epaxos_protocol::quorum::ReplicaSet;
-use epaxos_protocol::replica::Replica;
 use epaxos_protocol::rng::random_number;
 use epaxos_protocol::time::Time;
 
@@ -150,10 +149,9 @@ impl ClosedLoop {
     }
 
     fn apply(&mut self, id: ReplicaId, input: StepInput, now: Time) -> Vec<Effect> {
-        let held_bytes = |replicas: &Replicas| replicas.host(id).replica().map(Replica::held_bytes);
-        let before = held_bytes(&self.replicas);
+        let before = self.replicas.host(id).held_bytes();
         let effects = self.replicas.apply(id, input, now).effects;
-        if held_bytes(&self.replicas) > before {
+        if self.replicas.host(id).held_bytes() > before {
             self.held[id.index()] += self.batch as u64;
         }
         effects

@@ -2,7 +2,9 @@
 //! of its user, who expects to see one instance for each.
 
 use tonic::Request;
-use tonic::metadata::{MetadataMap, MetadataValue};
+use tonic::metadata::MetadataMap;
+
+use crate::net::flag::Flag;
 
 /// Whether a replica may put a request into one instance with others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -14,18 +16,17 @@ pub(crate) enum Batching {
 impl Batching {
     /// Reads the wish from the metadata of a call.
     pub fn read(metadata: &MetadataMap) -> Self {
-        if metadata.contains_key(KEY) { Self::Refused } else { Self::Allowed }
+        if OWN_INSTANCE.is_set(metadata) { Self::Refused } else { Self::Allowed }
     }
 
     /// Returns a request with this wish. Replicas of earlier releases ignore it.
     pub fn request<T>(self, message: T) -> Request<T> {
         let mut request = Request::new(message);
         if self == Self::Refused {
-            request.metadata_mut().insert(KEY, MetadataValue::from_static("1"));
+            OWN_INSTANCE.set(request.metadata_mut());
         }
         request
     }
 }
 
-/// The metadata key. Its value has no meaning.
-const KEY: &str = "epaxos-own-instance";
+const OWN_INSTANCE: Flag = Flag("epaxos-own-instance");

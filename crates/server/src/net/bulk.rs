@@ -8,26 +8,18 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
 use futures::{Stream, stream};
-use tonic::metadata::{MetadataMap, MetadataValue};
 
+use crate::net::flag::Flag;
 use crate::net::reachability::PROBE_INTERVAL;
 
 /// Metadata key with which the sender asks for a bulk stream, and the receiver agrees.
-const KEY: &str = "epaxos-bulk";
+pub const FLAG: Flag = Flag("epaxos-bulk");
 
 /// The heartbeats after a frame. On a slow link, the next frame may take as long.
 const HEARTBEATS_PER_FRAME: u32 = 12;
 
 /// A smaller frame is no sign of a backlog.
 const FRAME_BYTES_MIN: usize = 1 << 10;
-
-pub fn name(metadata: &mut MetadataMap) {
-    metadata.insert(KEY, MetadataValue::from_static("1"));
-}
-
-pub fn is_named(metadata: &MetadataMap) -> bool {
-    metadata.contains_key(KEY)
-}
 
 /// The number of heartbeats that a receiver has yet to send. Clones share it.
 #[derive(Clone, Debug, Default)]

@@ -251,7 +251,7 @@ impl WatchConnection {
     pub async fn watch(&self, prefix: &str) -> Result<Updates, CallError> {
         let call = || {
             let mut request = Request::new(wire::WatchRequest { prefix: prefix.to_owned() });
-            heartbeat::name(request.metadata_mut());
+            heartbeat::FLAG.set(request.metadata_mut());
             let mut stub = KvClient::new(MapResponse::new(self.0.clone(), heartbeat::expect));
             async move { stub.watch(request).await }
         };

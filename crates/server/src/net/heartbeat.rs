@@ -13,10 +13,11 @@ use tonic::Status;
 use tonic::body::Body;
 use tonic::codegen::Bytes;
 use tonic::codegen::http::Response;
-use tonic::metadata::{MetadataMap, MetadataValue};
+
+use crate::net::flag::Flag;
 
 /// Metadata key with which a client asks for heartbeats, and a replica promises them.
-const KEY: &str = "epaxos-heartbeat";
+pub const FLAG: Flag = Flag("epaxos-heartbeat");
 
 /// The silence after which a replica sends a heartbeat.
 pub const INTERVAL: Duration = Duration::from_millis(500);
@@ -25,17 +26,9 @@ pub const INTERVAL: Duration = Duration::from_millis(500);
 /// replica is not to blame.
 const PATIENCE: u32 = 6;
 
-pub fn name(metadata: &mut MetadataMap) {
-    metadata.insert(KEY, MetadataValue::from_static("1"));
-}
-
-pub fn is_named(metadata: &MetadataMap) -> bool {
-    metadata.contains_key(KEY)
-}
-
 /// Makes a response fail when it falls silent, if the replica has promised heartbeats.
 pub fn expect(response: Response<Body>) -> Response<Body> {
-    if !response.headers().contains_key(KEY) {
+    if !response.headers().contains_key(FLAG.0) {
         return response;
     }
     let mut ticks = interval(INTERVAL);

@@ -438,7 +438,7 @@ impl LinkWriter {
         });
         *request.metadata_mut() = self.handshake.introduce(self.to).await;
         if self.contact.is_some() && state.get() == HANDSHAKE {
-            bulk::name(request.metadata_mut());
+            bulk::FLAG.set(request.metadata_mut());
         }
         let answer =
             ReplicaClient::new(channel.clone()).dispatch(request).await.map_err(|status| {
@@ -450,7 +450,7 @@ impl LinkWriter {
             })?;
         let checked = self.handshake.check_answer(self.to, answer.metadata());
         checked.map_err(|error| OpenError::Rejected(error.to_string()))?;
-        state.set(if bulk::is_named(answer.metadata()) { BULK } else { OPEN });
+        state.set(if bulk::FLAG.is_set(answer.metadata()) { BULK } else { OPEN });
         Ok((answer.into_inner(), channel))
     }
 }

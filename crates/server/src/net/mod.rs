@@ -20,6 +20,7 @@ pub mod convert;
 mod deadline;
 pub mod diagnostics;
 pub mod echo;
+mod flag;
 mod framing;
 pub mod handshake;
 pub mod health;

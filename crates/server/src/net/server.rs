@@ -473,8 +473,8 @@ impl<C: Send + 'static> Replica for Service<C> {
             _ => drop(self.reject("peer", &status.message())),
         })?;
         let Admitted { from, mut answer, ends, open } = admitted;
-        if bulk::is_named(&metadata) {
-            bulk::name(&mut answer);
+        if bulk::FLAG.is_set(&metadata) {
+            bulk::FLAG.set(&mut answer);
             envelopes.heartbeats = Some(Heartbeats::default());
         }
         let heartbeats =

@@ -238,7 +238,7 @@ const SLACK: u64 = 16;
 /// Long records are worth a compaction if they take more than this part of the quota.
 const COMPACTED_PART: u64 = 64;
 
-/// The looks between two compactions. For so long, a retry gets the first answer in any case.
+/// The looks between two compactions. No compaction drops the answer of a younger write.
 const RETRY_LOOKS: u32 = 5;
 
 /// Enough rounds for three compactions.

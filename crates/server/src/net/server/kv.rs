@@ -114,10 +114,10 @@ impl<C: Send + 'static> Kv for Service<C> {
         request: Request<wire::WatchRequest>,
     ) -> Result<Response<WatchResponses>, Status> {
         let receiver = self.open_watch(&admitted_call(&request), &request.get_ref().prefix).await?;
-        let has_heartbeats = heartbeat::is_named(request.metadata());
+        let has_heartbeats = heartbeat::FLAG.is_set(request.metadata());
         let mut response = Response::new(receiver.into_responses(has_heartbeats, self.stopped()));
         if has_heartbeats {
-            heartbeat::name(response.metadata_mut());
+            heartbeat::FLAG.set(response.metadata_mut());
         }
         Ok(response)
     }

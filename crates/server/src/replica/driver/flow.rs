@@ -9,7 +9,6 @@ use epaxos_protocol::id::{InstanceId, REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::instance::Instance;
 use epaxos_protocol::node::{Grouping, Request};
 use epaxos_protocol::quorum::ReplicaSet;
-use epaxos_protocol::replica::Replica;
 use epaxos_protocol::time::Time;
 
 #[derive(Debug, Default)]
@@ -97,7 +96,7 @@ impl Driver {
         let (written, stored) = self.rounds.entries;
         window.record_decisions(written, |slot| own(slot).is_none_or(is_over));
         window.record_stored(now, stored);
-        window.record_held(now, self.node.host().replica().map_or(0, Replica::held_bytes));
+        window.record_held(now, self.node.host().held_bytes());
     }
 
     /// Passes the acknowledgements in the pulses to the links, and tells the replica which peers are congested.
