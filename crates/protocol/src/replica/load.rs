@@ -51,13 +51,14 @@ impl<M: StateMachine> Replica<M> {
     }
 
     /// Whether a validation lacks only the replies of congested peers, and has not waited too long. A new
-    /// ballot would send the commands again.
+    /// ballot would send the commands again. Each one waits longer, so that any link is fast enough in the end.
     pub(super) fn awaits_congested(&self, id: InstanceId, resends: u32) -> bool {
         let Some(Stage::Validating(validation)) = self.attempts.stage(id) else { return false };
         let timeouts = self.timeouts();
+        let patience = timeouts.congestion_max().saturating_mul(self.joined_ballot(id).round);
         let unanswered = validation.quorum.without(validation.answered);
         unanswered.iter().all(|peer| self.is_congested(peer))
-            && resends * timeouts.resend_max <= timeouts.congestion_max()
+            && resends * timeouts.resend_max <= patience
     }
 
     fn can_postpone(&self, times: u32) -> bool {
@@ -173,8 +174,8 @@ mod tests {
         }
     }
 
-    /// Returns the second in which R0 gives up a validation to which R2 does not reply.
-    fn validation_restarted(congested: ReplicaSet) -> Option<u32> {
+    /// Returns the second in which R0 gives up a validation in its `round`th ballot, to which R2 does not reply.
+    fn validation_restarted(congested: ReplicaSet, round: u32) -> Option<u32> {
         let mut replica = replica();
         let mut out = Vec::new();
         replica.set_unattended(true);
@@ -183,18 +184,19 @@ mod tests {
         let proposal =
             Proposal { payload: Payload::one(command(0)), attributes: Attributes::FIRST };
         let quorum = [0, 2].map(ReplicaId).into_iter().collect();
-        replica.recover_instance(Time(0), id, &mut out);
+        (0..round).for_each(|_| replica.recover_instance(Time(0), id, &mut out));
         replica.validate(Time(0), id, quorum, 1, proposal, &mut out);
         (1..200).find(|second| {
             step(&mut replica, Time(0) + SECOND * *second, Input::Wake);
-            replica.joined_ballot(id).round > 1
+            replica.joined_ballot(id).round > round
         })
     }
 
     #[test]
-    fn a_validation_waits_less_than_a_minute_for_a_congested_peer() {
-        assert_eq!(validation_restarted(ReplicaSet::NONE), Some(7));
-        assert_eq!(validation_restarted(ReplicaId(2).into()), Some(52));
+    fn a_validation_waits_for_a_congested_peer_a_minute_longer_in_each_ballot() {
+        assert_eq!(validation_restarted(ReplicaSet::NONE, 1), Some(7));
+        assert_eq!(validation_restarted(ReplicaId(2).into(), 1), Some(52));
+        assert_eq!(validation_restarted(ReplicaId(2).into(), 2), Some(112));
     }
 
     #[test]
