@@ -329,7 +329,21 @@ impl Peers {
                 rejection.replicas = replicas;
             }
         }
-        membership_status(&peers, replicas)
+        let mut rejections = peers.iter().filter_map(|peer| peer.rejection.as_ref());
+        let is_proven = rejections.any(|own| own.incarnation || own.kind == TroubleKind::Moved);
+        match membership_status(&peers, replicas) {
+            MembershipStatus::Rejected(_) if !is_proven && self.may_hear_of_change() => {
+                MembershipStatus::Member
+            }
+            status => status,
+        }
+    }
+
+    /// Whether an accepted caller has seen a membership change. This replica may then count its majority among
+    /// the wrong members or addresses, and must read that caller's messages to learn the right ones.
+    fn may_hear_of_change(&self) -> bool {
+        let mut places = self.streams.iter().filter_map(|stream| stream.caller.history.place);
+        places.any(|place| !place.is_joining())
     }
 }
 

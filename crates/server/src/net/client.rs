@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use futures::stream::BoxStream;
 use futures::{Stream, StreamExt, TryStreamExt};
+use tokio::time::Instant;
 use tonic::metadata::MetadataValue;
 use tonic::transport::Channel;
 use tonic::{Code, ConnectError, Request, Response, Status};
@@ -257,9 +258,19 @@ impl WatchConnection {
         };
         let is_news = |it: &WatchUpdate| !matches!(it, WatchUpdate::Changes(all) if all.is_empty());
         let read = move |it: wire::WatchResponse| std::future::ready(Ok(it.read().filter(is_news)));
-        Ok(send(call).await?.into_inner().err_into().try_filter_map(read).boxed())
+        loop {
+            let start = Instant::now();
+            let response = send(&call).await?;
+            if start.elapsed() <= WATCH_OPENING_MAX {
+                return Ok(response.into_inner().err_into().try_filter_map(read).boxed());
+            }
+        }
     }
 }
+
+/// The first state of a watch may be as old as its call, and no heartbeat reveals a freeze before it. A watch that
+/// takes longer to open is opened again.
+const WATCH_OPENING_MAX: Duration = Duration::from_secs(10);
 
 impl From<Status> for CallError {
     fn from(status: Status) -> Self {

@@ -108,7 +108,7 @@ fn search(seeds: Range<u64>) {
     let (answers, epochs) =
         results.iter().fold((0, 0), |(a, e), it| (a + it.answers, e + it.epochs));
     let swept = results.iter().filter(|played| played.has_swept).count();
-    println!("{answers} answers, {epochs} changes of the members, {swept} runs with compactions");
+    println!("{answers} answers, {epochs} membership changes, {swept} runs with compactions");
     if let Some(Played { seed, longest_wait, .. }) = results.iter().max_by_key(|it| it.longest_wait)
     {
         println!("a majority has served within {longest_wait:?}; seed {seed} took longest");
@@ -122,6 +122,19 @@ fn search(seeds: Range<u64>) {
 #[test]
 fn a_live_majority_serves_in_seeded_runs() {
     search(0..24);
+}
+
+/// A member has missed a move or a shrinking, and a replica with a foreign or empty folder rejects it.
+#[test]
+fn a_member_that_a_stranger_rejects_follows_a_change() {
+    for seed in [8_001_564, 8_002_553, 8_002_640] {
+        assert_eq!(play(seed).0.end, Ok(()), "seed {seed}");
+    }
+}
+
+#[test]
+fn a_watch_is_current_although_its_replica_froze_while_it_opened() {
+    assert_eq!(play(8_000_717).0.end, Ok(()));
 }
 
 #[test]

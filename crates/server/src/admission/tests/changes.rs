@@ -147,3 +147,17 @@ async fn a_change_closes_the_streams_of_an_earlier_release() {
     assert!(has_ended(&mut stream) && zero.admit(&earlier).await.is_err());
     assert!(zero.check_answer(ReplicaId(1), &earlier).is_err());
 }
+
+#[tokio::test]
+async fn a_stranger_does_not_keep_a_replica_from_hearing_of_a_change() {
+    let [zero, one, ..] = cluster(1).await;
+    let [.., stranger] = cluster(2).await;
+    zero.peers().all.iter_mut().for_each(|peer| peer.accepted = false);
+    assert!(call(&zero, &stranger).await.is_none());
+    let _before = call(&one, &zero).await.unwrap();
+    assert!(!is_member(&zero), "without a change, it needs a majority");
+
+    enter(&one, 1, [0; 5], 0);
+    let _after = call(&one, &zero).await.unwrap();
+    assert!(is_member(&zero));
+}
