@@ -190,7 +190,7 @@ pub struct PutRequest {
     /// progress at the same time may execute in any order. A write may be rejected if more than 1,000
     /// later writes of the same key by the same client overtake it and their numbers have gaps.
     /// The writes of keys that were deleted long ago count as writes of every key, with a limit of about
-    /// 250,000 clients.
+    /// 250,000 clients. So do older writes of any key after the store has been near its quota.
     #[prost(uint64, optional, tag = "4")]
     pub number: ::core::option::Option<u64>,
 }
@@ -450,7 +450,8 @@ pub mod kv_client {
     /// branch writes.
     /// Replicas return this status for
     /// * a write that is repeated after more than 100 later writes of its key by named clients,
-    /// * a write that is repeated after its key and more than 20,000 later ones were left without a value, and
+    /// * a write that is repeated after its key and more than 20,000 later ones were left without a value,
+    /// * a write that is repeated after 5 s or more, while the store is near its quota, and
     /// * a new write whose number is too low to tell it from a repeated one: see the number of
     ///   PutRequest.
     #[derive(Debug, Clone)]
@@ -780,7 +781,8 @@ pub mod kv_server {
     /// branch writes.
     /// Replicas return this status for
     /// * a write that is repeated after more than 100 later writes of its key by named clients,
-    /// * a write that is repeated after its key and more than 20,000 later ones were left without a value, and
+    /// * a write that is repeated after its key and more than 20,000 later ones were left without a value,
+    /// * a write that is repeated after 5 s or more, while the store is near its quota, and
     /// * a new write whose number is too low to tell it from a repeated one: see the number of
     ///   PutRequest.
     #[derive(Debug)]
