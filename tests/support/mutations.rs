@@ -1,10 +1,12 @@
 //! Mutations: rule sets with one deliberate bug each, which the tests must detect.
 //!
-//! `docs/testing.md` lists them, and `tests/library/mutations.rs` says how each one is detected.
+//! `tests/library/mutations.rs` says how each one is detected.
 
 // Other packages include this file by its path.
 #[path = "mutations/commands.rs"]
 mod commands;
+#[path = "mutations/forgetting.rs"]
+mod forgetting;
 #[path = "mutations/members.rs"]
 pub mod members;
 #[path = "mutations/node.rs"]
@@ -18,13 +20,14 @@ use epaxos_protocol::durable::Durable;
 use epaxos_protocol::event::{Reason, Rule};
 use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};
 use epaxos_protocol::instance::{Instance, Path, Phase};
-use epaxos_protocol::message::{Commit, MessageKind, SnapshotContent};
+use epaxos_protocol::message::{Commit, MessageKind};
 use epaxos_protocol::quorum::{PreAcceptTally, Quorums, ReplicaSet, Verdict};
 use epaxos_protocol::rules::recovery::{RecoveredValue, Recovery};
 use epaxos_protocol::rules::removed::RemovedRule;
 use epaxos_protocol::rules::{KnownInstances, Rules};
 
 pub use self::commands::*;
+pub use self::forgetting::*;
 pub use self::node::*;
 
 const STANDARD: Rules = Rules::STANDARD;
@@ -34,7 +37,7 @@ pub fn named(name: &str) -> &'static Rules {
     ALL.iter().find(|mutation| mutation.name == name).expect("a mutation")
 }
 
-/// All mutations, in the order of `docs/testing.md`.
+/// All mutations, except those of [membership changes](members).
 pub const ALL: &[Rules] = &[
     SINGLE_BALLOT,
     SKIP_VALIDATE,
@@ -89,6 +92,7 @@ pub const ALL: &[Rules] = &[
     FENCE_ENDS,
     BARE_PROPOSALS,
     NO_LATE_CONFLICTS,
+    // The last four together, as with `--unsafe-forgetting`.
     Rules::UNSAFE_FORGETTING,
     RELEASE_DURING_WRITE,
     ANSWER_EARLY,
@@ -106,9 +110,11 @@ pub const ALL: &[Rules] = &[
     LIST_MISSES_NEW_KEY,
 ];
 
+/// A replica has one ballot variable for promise and vote.
 pub const SINGLE_BALLOT: Rules =
     Rules { name: "single-ballot", ..*RemovedRule::SingleBallot.rules() };
 
+/// The proposal found by rule Q4 is not validated before the vote.
 pub const SKIP_VALIDATE: Rules = Rules {
     name: "skip-validate",
     recovers: |leader, replies, quorums| match (STANDARD.recovers)(leader, replies, quorums) {
@@ -120,6 +126,7 @@ pub const SKIP_VALIDATE: Rules = Rules {
     ..STANDARD
 };
 
+/// Rule Q4 requires f holders.
 pub const HOLDERS_THRESHOLD: Rules = Rules {
     name: "holders-threshold",
     recovers: |leader, replies, quorums| match (STANDARD.recovers)(leader, replies, quorums) {
@@ -131,6 +138,7 @@ pub const HOLDERS_THRESHOLD: Rules = Rules {
     ..STANDARD
 };
 
+/// Replies that equal each other, but not the proposal, make a fast quorum.
 /// The 2013 paper allows this for a leader that asks exactly one fast quorum (section 4.4). It does not
 /// fit our leaders, which may ask more, or our recovery, which looks only for the proposal.
 pub const EQUAL_TO_EACH_OTHER: Rules = Rules {
@@ -143,6 +151,7 @@ pub const EQUAL_TO_EACH_OTHER: Rules = Rules {
     ..STANDARD
 };
 
+/// The fast path does not compare `seq`.
 pub const SEQ_NOT_COMPARED: Rules = Rules {
     name: "seq-not-compared",
     fast_path: |tally, quorums, silent| {
@@ -167,6 +176,7 @@ fn agree(
     (holders.len() + 1 >= quorums.fast()).then_some(Verdict::Fast { holders, attributes })
 }
 
+/// A majority is a fast quorum.
 /// The size in the code of the 2013 paper, which is right for up to five replicas.
 pub const SMALL_FAST_QUORUM: Rules = Rules {
     name: "small-fast-quorum",
@@ -179,6 +189,7 @@ pub const SMALL_FAST_QUORUM: Rules = Rules {
     ..STANDARD
 };
 
+/// A replica records a late Validate after a vote.
 pub const VALIDATE_AFTER_VOTE: Rules = Rules {
     name: "validate-after-vote",
     refuses: |kind, ballot, known| {
@@ -192,6 +203,7 @@ pub const VALIDATE_AFTER_VOTE: Rules = Rules {
     ..STANDARD
 };
 
+/// A replica records a PreAccept after it has joined a recovery.
 pub const PRE_ACCEPT_AFTER_JOIN: Rules = Rules {
     name: "pre-accept-after-join",
     refuses: |kind, ballot, known| {
@@ -206,6 +218,7 @@ pub const PRE_ACCEPT_AFTER_JOIN: Rules = Rules {
     ..STANDARD
 };
 
+/// A replica votes in a lower ballot than it has joined.
 pub const VOTE_BELOW_PROMISE: Rules = Rules {
     name: "vote-below-promise",
     refuses: |kind, ballot, known| {
@@ -220,6 +233,7 @@ pub const VOTE_BELOW_PROMISE: Rules = Rules {
     ..STANDARD
 };
 
+/// A vote replaces a decision.
 pub const VOTE_AFTER_COMMIT: Rules = Rules {
     name: "vote-after-commit",
     refuses: |kind, ballot, known| {
@@ -230,8 +244,10 @@ pub const VOTE_AFTER_COMMIT: Rules = Rules {
     ..STANDARD
 };
 
+/// A replica answers Recover without a promise.
 pub const NO_PROMISE: Rules = Rules { name: "no-promise", records_promise: |_, _| {}, ..STANDARD };
 
+/// A recovering replica uses the ballot of another one.
 pub const SHARED_BALLOTS: Rules = Rules {
     name: "shared-ballots",
     next_ballot: |_, joined| Ballot { round: joined.round + 1, ..joined },
@@ -239,6 +255,7 @@ pub const SHARED_BALLOTS: Rules = Rules {
     ..STANDARD
 };
 
+/// A reply counts in every ballot.
 pub const ANY_BALLOT: Rules = Rules { name: "any-ballot", counts_reply: |_, _| true, ..STANDARD };
 
 /// The second vote of a replica counts as that of another one.
@@ -252,6 +269,7 @@ pub const COUNT_TWICE: Rules = Rules {
     ..STANDARD
 };
 
+/// Rule Q2 proposes the vote in the lowest ballot.
 pub const OLDEST_VOTE: Rules = Rules {
     name: "oldest-vote",
     recovers: |leader, replies, quorums| {
@@ -265,6 +283,7 @@ pub const OLDEST_VOTE: Rules = Rules {
     ..STANDARD
 };
 
+/// Rule Q3 is missing.
 pub const DROP_Q3: Rules = Rules {
     name: "drop-q3",
     recovers: |_, replies, quorums| {
@@ -274,6 +293,7 @@ pub const DROP_Q3: Rules = Rules {
     ..STANDARD
 };
 
+/// Rule Q4 also counts replicas that have changed the proposal.
 pub const COUNT_CHANGED: Rules = Rules {
     name: "count-changed",
     recovers: |leader, replies, quorums| {
@@ -286,6 +306,7 @@ pub const COUNT_CHANGED: Rules = Rules {
     ..STANDARD
 };
 
+/// Rule V3 is missing.
 pub const DROP_V3: Rules = Rules {
     name: "drop-v3",
     validates: |validation, quorums| {
@@ -294,6 +315,7 @@ pub const DROP_V3: Rules = Rules {
     ..STANDARD
 };
 
+/// A recovery does not wait for undecided conflicts (rule V4).
 pub const DO_NOT_WAIT: Rules = Rules {
     name: "do-not-wait",
     validates: |validation, quorums| {
@@ -303,6 +325,7 @@ pub const DO_NOT_WAIT: Rules = Rules {
     ..STANDARD
 };
 
+/// Rule W3 requires one holder fewer.
 pub const W3_AT_BOUND: Rules = Rules {
     name: "w3-at-bound",
     ends_wait: |validation, others, quorums| {
@@ -318,6 +341,7 @@ pub const W3_AT_BOUND: Rules = Rules {
     ..STANDARD
 };
 
+/// The dependencies of a batch come from one of its keys.
 /// Resembles a bug in the code of the 2013 paper, which stops at the first key that raises a row's dependency.
 pub const FIRST_KEY_ONLY: Rules = Rules {
     name: "first-key-only",
@@ -327,8 +351,10 @@ pub const FIRST_KEY_ONLY: Rules = Rules {
     ..STANDARD
 };
 
+/// A read depends on nothing.
 pub const FREE_READS: Rules = Rules { name: "free-reads", ..*RemovedRule::FreeReads.rules() };
 
+/// A command does not depend on earlier ones of its leader.
 pub const SKIP_OWN_ROW: Rules = Rules {
     name: "skip-own-row",
     attributes: |known, accesses, leader| {
@@ -339,6 +365,7 @@ pub const SKIP_OWN_ROW: Rules = Rules {
     ..STANDARD
 };
 
+/// Undecided no-ops interfere with nothing.
 pub const NOOPS_DO_NOT_INTERFERE: Rules = Rules {
     name: "noops-do-not-interfere",
     attributes: |known, accesses, leader| {
@@ -352,8 +379,10 @@ pub const NOOPS_DO_NOT_INTERFERE: Rules = Rules {
     ..STANDARD
 };
 
+/// The slow path proposes the attributes of the leader instead of the union.
 pub const NO_UNION: Rules = Rules { name: "no-union", ..*RemovedRule::NoUnion.rules() };
 
+/// An acceptor answers a repeated PreAccept with new attributes.
 pub const RECOMPUTE_REPLY: Rules = Rules {
     name: "recompute-reply",
     refuses: |kind, ballot, known| {
@@ -364,6 +393,7 @@ pub const RECOMPUTE_REPLY: Rules = Rules {
     ..STANDARD
 };
 
+/// An acceptor answers a PreAccept without recording it.
 pub const UNRECORDED_PROPOSAL: Rules = Rules {
     name: "unrecorded-proposal",
     records_pre_accept: |known, proposal, attributes| {
@@ -395,6 +425,7 @@ pub const LATEST_ONLY: Rules = Rules {
     ..STANDARD
 };
 
+/// A replica executes its own instances first within a component.
 pub const OWN_FIRST: Rules = Rules {
     name: "own-first",
     execution_order: |own, durable, id| {
@@ -404,6 +435,7 @@ pub const OWN_FIRST: Rules = Rules {
     ..STANDARD
 };
 
+/// A replica executes a component in the order in which the decisions arrived.
 pub const BY_ARRIVAL: Rules = Rules {
     name: "by-arrival",
     execution_order: |own, durable, id| {
@@ -415,15 +447,19 @@ pub const BY_ARRIVAL: Rules = Rules {
     ..STANDARD
 };
 
+/// A leader does not propose the commands of a no-op again.
 pub const ABANDON_NOOPS: Rules =
     Rules { name: "abandon-noops", proposes_again: |_| false, ..STANDARD };
 
+/// A leader does not propose the commands that it has held back.
 pub const ABANDON_HELD: Rules =
     Rules { name: "abandon-held", proposes_held: |_| false, ..STANDARD };
 
+/// A repeated request takes effect again.
 pub const EXECUTE_REPEATED: Rules =
     Rules { name: "execute-repeated", settles_request: |_| false, ..STANDARD };
 
+/// A crash deletes promises.
 pub const FORGET_PROMISES: Rules = Rules {
     name: "forget-promises",
     survives: |_, mut durable| {
@@ -435,6 +471,7 @@ pub const FORGET_PROMISES: Rules = Rules {
     ..STANDARD
 };
 
+/// A crash deletes pre-accepted instances.
 pub const FORGET_PRE_ACCEPTS: Rules = Rules {
     name: "forget-pre-accepts",
     survives: |own, mut durable| {
@@ -452,6 +489,7 @@ pub const FORGET_PRE_ACCEPTS: Rules = Rules {
     ..STANDARD
 };
 
+/// A crash deletes the proposals of instances that are decided as no-ops.
 pub const FORGET_REPLACED_PROPOSALS: Rules = Rules {
     name: "forget-replaced-proposals",
     survives: |_, mut durable| {
@@ -467,12 +505,14 @@ pub const FORGET_REPLACED_PROPOSALS: Rules = Rules {
     ..STANDARD
 };
 
+/// A crash deletes the number of the next slot.
 pub const FORGET_NEXT_SLOT: Rules = Rules {
     name: "forget-next-slot",
     survives: |_, durable| Durable { next_slot: 0, ..durable },
     ..STANDARD
 };
 
+/// After a crash, a replica uses the slots again whose proposals it may have forgotten.
 pub const REUSE_RESERVED: Rules = Rules {
     name: "reuse-reserved",
     survives: |own, durable| {
@@ -483,21 +523,25 @@ pub const REUSE_RESERVED: Rules = Rules {
     ..STANDARD
 };
 
+/// After a crash, a replica's commands do not depend on its reserved slots.
 pub const OMIT_RESERVED: Rules = Rules {
     name: "omit-reserved",
     survives: |_, durable| Durable { fence: durable.truncated, ..durable },
     ..STANDARD
 };
 
+/// A crash deletes the results of named requests.
 pub const FORGET_REQUESTS: Rules =
     Rules { name: "forget-requests", keeps_outcomes: |_| false, ..STANDARD };
 
+/// A crash deletes a store that the log can no longer restore.
 pub const FORGET_STORE: Rules = Rules {
     name: "forget-store",
     keeps_store: |durable| durable.truncated != Dependencies::NONE,
     ..STANDARD
 };
 
+/// A replica answers a fetch with undecided instances.
 pub const FETCH_UNDECIDED: Rules = Rules {
     name: "fetch-undecided",
     decision: |id, known| {
@@ -505,58 +549,5 @@ pub const FETCH_UNDECIDED: Rules = Rules {
         let path = known.path.unwrap_or(Path::Slow);
         Some(Commit { instance: id, payload, attributes: known.attributes, path })
     },
-    ..STANDARD
-};
-
-pub const TRUNCATE_EARLY: Rules =
-    Rules { name: "truncate-early", truncates: |own, _| *own, ..STANDARD };
-
-pub const FORGET_KEYS_EARLY: Rules =
-    Rules { name: "forget-keys-early", forgets_keys: |own, _| *own, ..STANDARD };
-
-pub const NO_FENCE: Rules = Rules { name: "no-fence", fence: |_| &Dependencies::NONE, ..STANDARD };
-
-pub const SHORT_FENCE: Rules = Rules {
-    name: "short-fence",
-    fence: |durable| {
-        let is_truncated = durable.truncated.covers(&durable.fence);
-        if is_truncated { &Dependencies::NONE } else { &durable.fence }
-    },
-    ..STANDARD
-};
-
-pub const SNAPSHOT_WITHOUT_REQUESTS: Rules = Rules {
-    name: "snapshot-without-requests",
-    takes_over: |content| SnapshotContent { writes: Vec::new(), ..content },
-    ..STANDARD
-};
-
-pub const SNAPSHOT_WITHOUT_LOG: Rules = Rules {
-    name: "snapshot-without-log",
-    takes_over: |content| SnapshotContent { executed: Vec::new(), ..content },
-    ..STANDARD
-};
-
-pub const HIDE_CONFLICT: Rules =
-    Rules { name: "hide-conflict", may_hide_conflict: |_, _| false, ..STANDARD };
-
-pub const UNFENCED_KEYS: Rules = Rules {
-    name: "unfenced-keys",
-    extends_fence: Rules::UNSAFE_FORGETTING.extends_fence,
-    ..STANDARD
-};
-
-pub const FENCE_ENDS: Rules =
-    Rules { name: "fence-ends", ends_fence: Rules::UNSAFE_FORGETTING.ends_fence, ..STANDARD };
-
-pub const BARE_PROPOSALS: Rules = Rules {
-    name: "bare-proposals",
-    covers_fences: Rules::UNSAFE_FORGETTING.covers_fences,
-    ..STANDARD
-};
-
-pub const NO_LATE_CONFLICTS: Rules = Rules {
-    name: "no-late-conflicts",
-    adds_late_conflict: Rules::UNSAFE_FORGETTING.adds_late_conflict,
     ..STANDARD
 };

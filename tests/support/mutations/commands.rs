@@ -5,12 +5,15 @@ use epaxos_protocol::rules::Rules;
 
 use super::STANDARD;
 
+/// Sweeps and writes do not depend on each other.
 pub const UNORDERED_SWEEPS: Rules =
     Rules { name: "unordered-sweeps", orders_scans: |_, _| {}, ..STANDARD };
 
+/// A sweep drops records without keeping their numbers.
 pub const SWEEP_FORGETS: Rules =
     Rules { name: "sweep-forgets", keeps_swept_numbers: || false, ..STANDARD };
 
+/// Only a forced sweep or a compaction does so.
 pub const FORCED_SWEEP_FORGETS: Rules =
     Rules { name: "forced-sweep-forgets", keeps_forced_numbers: || false, ..STANDARD };
 
