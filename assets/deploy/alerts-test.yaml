@@ -60,7 +60,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: epaxos, instance: r0}
             exp_annotations:
-              summary: A change of the members holds all commands back at r0. epaxos-tui members shows who is missing.
+              summary: A membership change holds all commands back at r0. epaxos-tui members shows who is missing.
       - eval_time: 1m
         alertname: EpaxosDiskHangs
         exp_alerts:

@@ -76,7 +76,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: >-
-            A change of the members holds all commands back at {{ $labels.instance }}. epaxos-tui members shows who
+            A membership change holds all commands back at {{ $labels.instance }}. epaxos-tui members shows who
             is missing.
       - alert: EpaxosCertificateExpires
         expr: (epaxos_certificate_expiry_timestamp_seconds > 0) - time() < 30 * 86400

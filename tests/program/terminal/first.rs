@@ -68,7 +68,7 @@ fn a_command_that_is_typed_into_the_panes_reaches_the_prompt() {
     terminal.keys("put x 1\r");
     terminal.wait("put x 1 = ok");
     terminal.keys("\x1b");
-    terminal.wait("The panes have the keys");
+    terminal.wait("The panes have focus");
     terminal.keys("crash R1\r");
     terminal.wait("Enter runs it");
     terminal.keys("\r");

@@ -61,7 +61,7 @@ fn a_new_user_can_follow_the_tour() {
             };
             if keys == "[" {
                 // Together with the next key, this could be the start of an arrow key.
-                terminal.wait("The panes have the keys");
+                terminal.wait("The panes have focus");
             }
             if keys == "q" {
                 terminal.quit();

@@ -78,7 +78,7 @@ pub enum Property {
     Linearizability,
     /// No command is committed beyond the cut of its epoch. A replica starts an epoch once, if that names its
     /// incarnation, and after the cut or with a snapshot. A removed replica stops only after a majority has.
-    #[strum(message = "a change of the members loses no command or vote")]
+    #[strum(message = "a membership change loses no command or vote")]
     Epochs,
 }
 

@@ -471,7 +471,7 @@ Event::SnapshotInstalled { from, number, .. } => self.add(format!(
         }
         match timer.kind {
             TimerKind::Change => {
-                self.add("times out waiting for the change of the members".to_owned());
+                self.add("times out waiting for the membership change".to_owned());
             }
             TimerKind::FastPath => {
                 self.add(format!("stops waiting for a fast quorum for {id}"));

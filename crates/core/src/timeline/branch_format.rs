@@ -236,7 +236,7 @@ fn change(at: ReplicaId, request: &ChangeRequest, view: &View) -> Result<String,
     match (size == view.quorums_at(at).replicas(), replaced.is_empty()) {
         (true, false) => Ok(format!("replace {} @{at}", replaced.join(" "))),
         (false, true) => Ok(format!("resize {size} @{at}")),
-        _ => Err("neither replace nor resize makes this change of the members".to_owned()),
+        _ => Err("neither replace nor resize makes this membership change".to_owned()),
     }
 }
 

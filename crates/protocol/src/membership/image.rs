@@ -20,7 +20,7 @@ impl<M: StateMachine> Participant<M> {
     pub fn from_image(options: Options, mut image: ReplicaImage) -> Result<Self, InvalidState> {
         let (change, running) = (*image.change.take().unwrap_or_default(), image.learner.take());
         let mut this = Self { change, ..Self::new(Replica::from_image(options, image)?) };
-        ensure!(this.is_possible(), "the change of the members is impossible");
+        ensure!(this.is_possible(), "the membership change is impossible");
         if let Some((epoch, running)) = this.later().zip(running) {
             let empty = this.replica.learner(Time::default(), epoch);
             let image = ReplicaImage { running: Some(running), ..empty.image() };

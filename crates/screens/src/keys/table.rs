@@ -240,7 +240,7 @@ pub const TEXT: &[TableRow] = &[
     bind(Prompt, &[BACK_TAB], CompleteBack, "", "Try the previous completion of the word"),
     bind(Prompt, &[UP], HistoryBack, "history", "Show the previous command of the history"),
     bind(Prompt, &[DOWN], HistoryForward, "", "Show the next command of the history"),
-    bind(Prompt, &[ESC], Back, "keys", "Give the keys to the panes, and keep the text"),
+    bind(Prompt, &[ESC], Back, "pane", "Move the focus to the panes, and keep the text"),
     bind(Filter, &[ENTER], Enter, "keep", "Keep the filter"),
     bind(Filter, &[ESC], Back, "clear", "Remove the filter"),
     bind(Palette, &[ENTER], Enter, "run", "Run the selected command"),

@@ -110,7 +110,7 @@ fn at_empty_prompt(app: &App) -> Vec<Offer> {
     let bindings =
         cx.settings.keys.of(KeyContext::Normal).filter(|it| shared.contains(&it.command));
     hints.extend(bindings.filter_map(|it| hint(app, it)));
-    let own = [(Back, "keys"), (Complete, "complete"), (HistoryBack, "history")];
+    let own = [(Back, "pane"), (Complete, "complete"), (HistoryBack, "history")];
     hints.extend(own.map(|(command, words)| cx.offer(command, words)));
     if cx.settings.offers(Quit.name()) {
         hints.push(Offer::new("quit", vec![END_OF_INPUT], OfferAction::Execute(Quit)));

@@ -23,7 +23,7 @@ pub fn render(frame: &mut Frame, area: Rect, app: &App) {
         return;
     }
     if app.overlay.is_some() {
-        let sentence = echo(app).unwrap_or_else(|| "The window has the keys.".to_owned());
+        let sentence = echo(app).unwrap_or_else(|| "The window has focus.".to_owned());
         return frame.render_widget(Line::styled(format!(" {sentence}"), theme.dim()), area);
     }
     if app.mode == Mode::Normal {
@@ -56,7 +56,7 @@ fn render_without_keys(frame: &mut Frame, area: Rect, app: &App) {
         cx.offer(UiCommand::OpenPrompt, if draft.is_empty() { "to type" } else { "to continue" });
     let end = if draft.is_empty() { ".".to_owned() } else { format!(": {draft}") };
     let object = if draft.is_empty() { " a command" } else { "" };
-    let long = format!("The panes have the keys. Press {}{object}{end}", prompt.text());
+    let long = format!("The panes have focus. Press {}{object}{end}", prompt.text());
     let least = echo(app).unwrap_or_else(|| format!("Press {}{end}", prompt.text()));
     let rest = render_offers(frame, split(area, 1).1, text::width(&least), app);
     let is_long = app.echoed.is_none() && text::width(&long) <= usize::from(rest.width);

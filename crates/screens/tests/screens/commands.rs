@@ -215,7 +215,7 @@ fn custom_key_bindings_work_and_appear_in_hints() {
     user.press("s");
     assert_eq!(user.shown(), Screen::Store);
     user.press("i");
-    assert!(user.text().contains("Ctrl-G keys"));
+    assert!(user.text().contains("Ctrl-G pane"));
     user.press("C-g");
     assert_eq!(user.app.mode, Mode::Normal);
     user.press("?");

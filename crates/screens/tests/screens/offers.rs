@@ -152,7 +152,7 @@ fn is_as_labelled(offer: &Offer, before: &User, after: &User) -> bool {
         "starts it" | "starts the next lesson" => page(after) > page(before),
         "continue" => page(after) > page(before) || text.contains("answer with"),
         "command" | "to type" | "propose" | "type" => after.app.mode == Mode::Prompt,
-        "keys" => after.app.mode == Mode::Normal,
+        "pane" if before.app.mode != Mode::Normal => after.app.mode == Mode::Normal,
         "complete" => !after.app.prompt.text().is_empty(),
         "history" => {
             after.app.prompt.text() == before.app.prompt.history().last().map_or("", |it| it)

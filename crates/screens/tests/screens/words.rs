@@ -56,8 +56,8 @@ fn each_term_of_the_protocol_is_explained_with_help_and_without() {
         let word = term.term.split(", ").next().unwrap();
         let first = word.split(' ').next().unwrap();
         let start: String = term.meaning.chars().take(24).collect();
-        // Alone, this word leads to the pane.
-        let alone = (word != "instance").then(|| word.to_owned());
+        // Alone, these words lead to what they name.
+        let alone = (!["instance", "stage"].contains(&word)).then(|| word.to_owned());
         for line in alone.iter().chain([&format!("help {word}")]).filter(|_| !is_command(first)) {
             let text = command(&mut User::new((300, 60)), line);
             assert!(text.contains(&start), "{line}\n{text}");

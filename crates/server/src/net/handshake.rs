@@ -250,7 +250,7 @@ pub enum Rejection {
     Copy(ReplicaId),
     /// The replica lacks the feature [`MEMBERS`](history::MEMBERS).
     #[error(
-        "{0} runs a release that cannot take part in a change of the members; upgrade and start it"
+        "{0} runs a release that cannot take part in a membership change; upgrade and start it"
     )]
     Earlier(ReplicaId),
 }

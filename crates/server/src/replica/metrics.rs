@@ -117,10 +117,10 @@ impl ReplicaMetrics {
         metrics.gauge("cluster_replicas", "Members of the cluster", self.status.replicas as u64);
         metrics.gauge(
             "epoch",
-            "Changes of the members that this replica has followed",
+            "Membership changes that this replica has followed",
             self.status.epoch,
         );
-        let help = "Time for which a change of the members has held all commands back, or 0";
+        let help = "Time for which a membership change has held all commands back, or 0";
         metrics.gauge("sealed_seconds", help, self.status.seal_wait.as_secs());
     }
 
@@ -152,7 +152,7 @@ impl ReplicaMetrics {
         metrics.latencies("journal_write_seconds", help, &storage.writes);
         let help = "Size of the journal since the last checkpoint";
         metrics.gauge("journal_bytes", help, storage.journal_bytes);
-        let help = "Time for which the disk has finished no write, although one is due, or 0";
+        let help = "Time for which the disk has been stalled on a write, or 0";
         metrics.gauge("journal_wait_seconds", help, self.status.disk_wait.as_secs());
     }
 }

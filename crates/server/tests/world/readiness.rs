@@ -61,7 +61,7 @@ fn a_disk_that_hangs_shows_and_stops_no_other_replica() {
         scene.process(0).state().write_time = None;
         within(5000, scene.put(1, "key", "2")).await;
         sleep(millis(10_000)).await;
-        assert_unready(scene, 0, "the disk of R0 has finished no write").await;
+        assert_unready(scene, 0, "R0: disk stalled for").await;
         assert!(scene.metric(0, "epaxos_journal_wait_seconds").await >= 10.0);
 
         scene.revive(0);
@@ -170,7 +170,7 @@ fn a_lasting_seal_shows_although_a_majority_answers() {
         };
         set_disks(scene, 2500);
         sleep(millis(6000)).await;
-        assert_unready(scene, 0, "R0 still waits for the end of a change").await;
+        assert_unready(scene, 0, "R0 still waits for the end of a membership change").await;
         set_disks(scene, 1);
         assert_eq!(scene.succeed(order).await, 1);
     });

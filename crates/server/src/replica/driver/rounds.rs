@@ -60,7 +60,7 @@ impl Rounds {
     pub fn overdue(&self) -> Option<String> {
         if self.seal_wait() >= SEAL_WAIT_MAX {
             return Some(
-                "the end of a change of the members; 'epaxos-tui members' shows who is missing"
+                "the end of a membership change; 'epaxos-tui members' shows who is missing"
                     .to_owned(),
             );
         }

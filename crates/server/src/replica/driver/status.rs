@@ -70,10 +70,7 @@ impl Driver {
         let why = if let Err(why) = self.node.host().check_serves() {
             why.to_string()
         } else if self.rounds.disk_hangs() {
-            format!(
-                "the disk of {id} has finished no write for {} s",
-                self.rounds.disk_wait().as_secs()
-            )
+            format!("{id}: disk stalled for {} s", self.rounds.disk_wait().as_secs())
         } else if !self.has_majority() {
             format!("{id} reaches {connected} other replicas, and needs {needed} for a majority")
         } else if !self
