@@ -161,28 +161,19 @@ fn anchor(heading: &str) -> String {
     kept.map(|c| if c == ' ' { '-' } else { c }).collect()
 }
 
-/// Returns `docs/glossary.md`: the terms of the protocol, and those of each pane. A term stands at the first
-/// pane that shows it.
+/// Returns `docs/glossary.md`. The signs of a pane make sense only beside it, so the monitor explains them.
 fn glossary() -> String {
-    let mut sections: Vec<(&str, String)> = Vec::new();
-    for term in glossary::terms() {
-        let pane = term.panes().next().unwrap_or_default();
-        let entry = wrapped(&format!("* `{}`: {}", term.term, term.meaning));
-        match sections.iter_mut().find(|(own, _)| *own == pane) {
-            Some((_, entries)) => entries.push_str(&entry),
-            None => sections.push((pane, entry)),
-        }
-    }
-    let mut text =
-        "# Glossary\n\nIn the monitor, `K` explains the focused pane, and `:glossary WORD` \
-                    explains a word.\n\n## The protocol\n\n"
-            .to_owned();
-    text.push_str(&sections.remove(0).1);
-    text.push_str("\n## The screen\n\nA term that several panes show stands at one of them.\n");
-    for (pane, entries) in sections {
-        write!(text, "\n### {pane}\n\n{entries}").expect("infallible");
-    }
-    text
+    let entries = |pane: Option<&str>| -> String {
+        let terms = glossary::terms().filter(|term| term.panes().next() == pane);
+        terms.map(|term| wrapped(&format!("* `{}`: {}", term.term, term.meaning))).collect()
+    };
+    format!(
+        "# Glossary\n\nIn the monitor, `:glossary WORD` explains a word.\n\n## The protocol\n\n{}\n\
+         ## The screen\n\n`K` shows the legend of the focused pane: every column, letter and symbol.\n\
+         [`glossary.txt`](../crates/screens/assets/glossary.txt) has all of them.\n\n### Header\n\n{}",
+        entries(None),
+        entries(Some("Header")),
+    )
 }
 
 const COLUMNS: usize = 120;
@@ -225,7 +216,7 @@ fn the_index_names_every_page() {
 }
 
 #[test]
-fn the_glossary_has_all_terms_of_the_monitor() {
+fn the_glossary_has_the_terms_of_the_protocol_and_the_header() {
     if std::env::var_os("UPDATE_GOLDENFILES").is_some() {
         documents::write("glossary.md", &glossary());
     }
@@ -242,9 +233,6 @@ fn lists_are_complete() {
     for property in Property::ALL {
         assert!(testing.iter().any(|cell| cell == property.name()), "testing.md lacks {property}");
     }
-    for Rules { name, .. } in mutations::ALL.iter().chain(mutations::members::OF_CHANGES) {
-        assert!(testing.iter().any(|cell| cell == name), "testing.md lacks {name}");
-    }
     let script = documents::read("script.md");
     let kinds = script.split("\n\n").find(|it| it.contains("`PreAcceptReply`")).expect("a list");
     let protocol = first_cells(&documents::read("protocol.md"));
@@ -259,6 +247,56 @@ fn lists_are_complete() {
     for (screen, number) in Screen::ALL.into_iter().chain([Screen::Lesson]).zip(1..) {
         let heading = format!("\n### {number} {}\n", screen.name());
         assert!(monitor.contains(&heading), "monitor.md lacks {heading}");
+    }
+}
+
+/// Returns the text of all Rust files below a folder, with continued string literals joined.
+fn sources(folder: &Path) -> String {
+    let paths = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
+    let texts = paths.map(|path| match path.extension() {
+        _ if path.is_dir() => sources(&path),
+        Some(extension) if extension == "rs" => fs::read_to_string(path).unwrap(),
+        _ => String::new(),
+    });
+    texts.collect::<String>().split("\\\n").map(str::trim_start).collect()
+}
+
+/// The manual links to these comments instead of listing the mutations.
+#[test]
+fn each_mutation_describes_its_bug() {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/support/mutations");
+    let text = fs::read_to_string(folder.with_extension("rs")).unwrap() + &sources(&folder);
+    for Rules { name, .. } in mutations::ALL.iter().chain(mutations::members::OF_CHANGES) {
+        let constant = format!("Rules::{},", name.to_uppercase().replace('-', "_"));
+        let start = text.find(&format!("\"{name}\"")).or(text.find(&constant)).expect(name);
+        let mut above = text[..start].lines().rev().skip(1).map(str::trim);
+        let comment = above.find(|line| !line.ends_with(['{', '(', '=']));
+        assert!(comment.is_some_and(|line| line.starts_with("//")), "{name} has no comment");
+    }
+}
+
+/// A reader searches for the words of a message, so they must be those of the program.
+#[test]
+fn troubleshooting_quotes_real_messages() {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let folders = [
+        "src",
+        "crates/protocol/src",
+        "crates/core/src",
+        "crates/screens/src",
+        "crates/server/src",
+    ];
+    let code = folders.map(|folder| sources(&root.join(folder))).concat();
+    let page = documents::read("troubleshooting.md");
+    let symptoms = page.lines().filter_map(|row| row.split('|').nth(1));
+    let messages: Vec<_> = symptoms.flat_map(|cell| cell.split('`').skip(1).step_by(2)).collect();
+    assert!(messages.len() > 30);
+    for message in messages {
+        let words: Vec<_> = message.split(' ').collect();
+        let is_argument = |word: &&str| word.contains(|c: char| c.is_ascii_digit() || c == '…');
+        for fixed in words.split(is_argument).map(|words| words.join(" ")) {
+            assert!(code.contains(&fixed), "no message contains '{fixed}'");
+        }
     }
 }
 

@@ -249,7 +249,7 @@ fn the_documented_procedures_work() {
     let cluster = ProcessCluster::stopped(3);
     let start = "for id in 0 1 2; do epaxos-tui replica --id $id --config config.json --data data & done\n\
                  until epaxos-tui propose --at R0 put x kept; do sleep 0.1; done";
-    let block = format!("{start}\n{}", procedure("## Back up"));
+    let block = format!("{start}\n{}", procedure("## Backup and restore"));
     Assert::new(run_documented(&block, cluster.folder.path())).success().stdout(contains("1 keys"));
 
     for lost in ["data/replica-1", "data/replica-2"] {
