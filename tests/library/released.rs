@@ -94,10 +94,12 @@ fn a_released_state_folder_opens() {
 
 #[test]
 fn a_released_link_opens_at_its_step() {
-    let run = OpenedRun::read("the link", read("2ea6b9e4/link.txt").as_bytes()).unwrap();
-    assert_eq!(run.problems, [""; 0]);
-    assert_eq!(run.recorded.run_tree.main().len(), 23);
-    assert_eq!(run.at, 23);
+    for name in ["2ea6b9e4/link.txt", "51a4c922/link.txt"] {
+        let run = OpenedRun::read("the link", read(name).as_bytes()).unwrap();
+        assert_eq!(run.problems, [""; 0]);
+        assert_eq!(run.recorded.run_tree.main().len(), 23);
+        assert_eq!(run.at, 23);
+    }
 }
 
 #[test]
@@ -111,14 +113,18 @@ fn a_short_link_opens_at_its_step() {
 /// `.ci/page_test.py` continues this lesson in a browser.
 #[test]
 fn the_progress_that_a_browser_has_stored_is_read_whole() {
-    let storage: BTreeMap<String, String> =
-        serde_json::from_str(&read("2ea6b9e4/local-storage.json")).unwrap();
-    let lessons: BTreeMap<String, LessonProgress> =
-        serde_json::from_str(&storage["epaxos-tui progress /site/"]).unwrap();
-    let progress = &lessons["The fast path"];
-    assert_eq!(progress.page, 1);
-    assert_eq!(progress.answers, [(1, 1)].into());
-    assert_eq!(progress.answer_texts, [(1, "three".to_owned())].into());
+    let stored_by = |release: &str| -> BTreeMap<String, LessonProgress> {
+        let storage: BTreeMap<String, String> =
+            serde_json::from_str(&read(&format!("{release}/local-storage.json"))).unwrap();
+        serde_json::from_str(&storage["epaxos-tui progress /site/"]).unwrap()
+    };
+    for release in ["2ea6b9e4", "51a4c922"] {
+        let progress = &stored_by(release)["The fast path"];
+        assert_eq!(progress.page, 1);
+        assert_eq!(progress.answers, [(1, 1)].into());
+        assert_eq!(progress.answer_texts, [(1, "three".to_owned())].into());
+    }
+    assert_eq!(stored_by("51a4c922")["Challenge: Four deliveries"].score, Some(4));
 }
 
 #[test]

@@ -83,22 +83,31 @@ fn every_released_file_opens_whole() {
                     run(&["learn", "--check", path]).ends_with("solves stale-read in 5 moves\n")
                 );
             }
-            ("failure.run", _) => check_failure(path),
+            ("challenge-link.txt", _) => {
+                let verdict = run(&["learn", "--check", path]);
+                assert!(verdict.ends_with("solves four-deliveries in 4 moves\n"), "{verdict}");
+            }
+            ("failure.run", _) => check_failure(&file),
             (_, "gz" | "xz") => check_data(&file),
-            // The cases above and `tests/library/released.rs` read these.
-            ("state" | "local-storage.json", _)
+            // The cases above, `tests/library/released.rs` and `.ci/starters` read these.
+            ("state" | "local-storage.json" | "lab-go.tgz" | "lab-python.tgz", _)
             | (_, "metrics" | "txt" | "lines" | "rs" | "msgpack") => {}
             _ => panic!("no test opens {path}"),
         }
     }
 }
 
-fn check_failure(path: &str) {
+fn check_failure(file: &Path) {
+    let expected = if file.ends_with("next/failure.run") {
+        ["R4 sent the Accept of R4.0", "R4 R4.0 accepted seq=2 deps={}"]
+    } else {
+        ["R3 sent a Commit with only the votes of {R3 R4}", "Step 5: R3 sends Commit to R4."]
+    };
     let mut monitor = assert_cmd::Command::new(program_path());
-    let output = monitor.args(["replay", "--plain", path]).write_stdin("status R4.0\n").output();
+    let output =
+        monitor.args(["replay", "--plain"]).arg(file).write_stdin("status R4.0\n").output();
     let shown = String::from_utf8(output.unwrap().stdout).unwrap();
-    assert!(shown.contains("R4 sent the Accept of R4.0"), "{shown}");
-    assert!(shown.contains("R4 R4.0 accepted seq=2 deps={}"), "{shown}");
+    assert!(expected.iter().all(|line| shown.contains(line)), "{shown}");
 }
 
 fn check_keys_of_backup(file: &Path, keys: usize) {
