@@ -249,6 +249,7 @@ impl WatchConnection {
     }
 
     /// Begins to watch the keys with a prefix. The updates end with an error if the replica falls silent.
+    /// Fails if the replica takes more than 10 s to open the watch, three times in a row.
     pub async fn watch(&self, prefix: &str) -> Result<Updates, CallError> {
         let call = || {
             let mut request = Request::new(wire::WatchRequest { prefix: prefix.to_owned() });
@@ -258,19 +259,26 @@ impl WatchConnection {
         };
         let is_news = |it: &WatchUpdate| !matches!(it, WatchUpdate::Changes(all) if all.is_empty());
         let read = move |it: wire::WatchResponse| std::future::ready(Ok(it.read().filter(is_news)));
-        loop {
+        for _ in 0..WATCH_OPENINGS {
             let start = Instant::now();
             let response = send(&call).await?;
             if start.elapsed() <= WATCH_OPENING_MAX {
                 return Ok(response.into_inner().err_into().try_filter_map(read).boxed());
             }
         }
+        Err(CallError::Unreachable(format!(
+            "the watch took more than {} s to open, {WATCH_OPENINGS} times; ask another replica",
+            WATCH_OPENING_MAX.as_secs()
+        )))
     }
 }
 
 /// The first state of a watch may be as old as its call, and no heartbeat reveals a freeze before it. A watch that
 /// takes longer to open is opened again.
 const WATCH_OPENING_MAX: Duration = Duration::from_secs(10);
+
+/// How often a client tries to open a watch in time.
+const WATCH_OPENINGS: usize = 3;
 
 impl From<Status> for CallError {
     fn from(status: Status) -> Self {

@@ -153,3 +153,15 @@ fn a_quiet_watch_lasts_until_its_replica_freezes() {
         assert_eq!(within(2000, scene.client.run(put)).await, Some(Outcome::Written));
     });
 }
+
+#[test]
+fn a_client_gives_up_a_watch_that_always_opens_too_late() {
+    play(default_options(3), async |scene| {
+        scene.set_delay(0, 1, millis(6000));
+        scene.kill(2).await;
+        let (copy, watch) = scene.watch(0);
+        let why = within(60_000, watch).await;
+        assert_eq!(why, "the watch took more than 10 s to open, 3 times; ask another replica");
+        assert_eq!(copy.get(), None);
+    });
+}
