@@ -182,6 +182,13 @@ impl<'a> Change<'a> {
             return Ok(Round::Refused(target.err().unwrap_or_default()));
         };
         let is_same_step = self.wanted.as_ref().is_some_and(|it| it.epoch == epoch);
+        if let Goal::Replace(id) = self.goal
+            && members == present
+            && self.wanted.as_ref().is_some_and(|wanted| is_same_step && wanted.members != present)
+        {
+            // The new replica has vanished. The member that it should replace is no substitute.
+            return Ok(Round::Refused(not_joining(survey, id)));
+        }
         self.wanted = Some(ChangeRequest { epoch, members: members.clone() });
         let round = self.take_step(survey, latest, members, is_same_step).await?;
         self.target = matches!(round, Round::Waiting(_)).then_some(target).or(self.target.take());

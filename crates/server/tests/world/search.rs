@@ -138,6 +138,11 @@ fn a_watch_is_current_although_its_replica_froze_while_it_opened() {
 }
 
 #[test]
+fn a_replacement_does_not_succeed_because_its_new_replica_has_vanished() {
+    assert_eq!(play(9_100_092).0.end, Ok(()));
+}
+
+#[test]
 fn one_seed_gives_one_log() {
     for seed in 100..104 {
         assert!(play(seed) == play(seed), "seed {seed}");
