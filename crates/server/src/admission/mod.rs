@@ -144,7 +144,7 @@ struct OpenStream(PeerAdmission, u64);
 
 impl Drop for OpenStream {
     fn drop(&mut self) {
-        self.0.peers().streams.retain(|stream| stream.number != self.1);
+        self.0.decide(|peers| peers.streams.retain(|stream| stream.number != self.1));
         self.0.ends().remove(&self.1);
     }
 }

@@ -329,14 +329,7 @@ impl Peers {
                 rejection.replicas = replicas;
             }
         }
-        let mut rejections = peers.iter().filter_map(|peer| peer.rejection.as_ref());
-        let is_proven = rejections.any(|own| own.incarnation || own.kind == TroubleKind::Moved);
-        match membership_status(&peers, replicas) {
-            MembershipStatus::Rejected(_) if !is_proven && self.may_hear_of_change() => {
-                MembershipStatus::Member
-            }
-            status => status,
-        }
+        membership_status(&peers, replicas, self.may_hear_of_change())
     }
 
     /// Whether an accepted caller has seen a membership change. This replica may then count its majority among
@@ -347,8 +340,13 @@ impl Peers {
     }
 }
 
-/// Returns the membership status of a replica in a cluster of `replicas`.
-pub(super) fn membership_status(peers: &[Peer], replicas: usize) -> MembershipStatus {
+/// Returns the membership status of a replica in a cluster of `replicas`. One that
+/// [may hear of a change](Peers::may_hear_of_change) needs no accepting majority, unless it has moved.
+pub(super) fn membership_status(
+    peers: &[Peer],
+    replicas: usize,
+    may_hear_of_change: bool,
+) -> MembershipStatus {
     let rejections: Vec<_> = peers.iter().filter_map(|peer| peer.rejection.as_ref()).collect();
     let Some(first) = rejections.iter().max_by_key(|rejection| rejection.incarnation) else {
         return MembershipStatus::Member;
@@ -360,9 +358,11 @@ pub(super) fn membership_status(peers: &[Peer], replicas: usize) -> MembershipSt
     let accepted = peers.iter().filter(|peer| peer.accepted).count();
     let lasting =
         rejections.iter().filter(|it| it.last.since(it.first) >= LASTING_REJECTION).count();
+    let has_moved = rejections.iter().any(|rejection| rejection.kind == TroubleKind::Moved);
+    let needs_majority = has_moved || !may_hear_of_change;
     if lasting >= majority {
         MembershipStatus::Excluded(reason)
-    } else if first.incarnation || accepted + 1 < replicas / 2 + 1 {
+    } else if first.incarnation || needs_majority && accepted + 1 < replicas / 2 + 1 {
         MembershipStatus::Rejected(reason)
     } else {
         MembershipStatus::Member

@@ -174,16 +174,30 @@ fn a_lasting_rejection_by_a_majority_is_final() {
         (3, &[(5, 9), (5, 9)], excluded.clone(), excluded.clone()),
     ] {
         assert_eq!(
-            membership_status(&peers(replicas, rejecting, true), replicas),
+            membership_status(&peers(replicas, rejecting, true), replicas, false),
             of_incarnation,
             "{rejecting:?}"
         );
         assert_eq!(
-            membership_status(&peers(replicas, rejecting, false), replicas),
+            membership_status(&peers(replicas, rejecting, false), replicas, false),
             of_configuration,
             "{rejecting:?}"
         );
     }
+}
+
+#[test]
+fn a_possible_change_only_excuses_the_lack_of_an_accepting_majority() {
+    let rejected = MembershipStatus::Rejected("no".into());
+    let mut outnumbered = peers(3, &[(3, 0); 2], false);
+    assert_eq!(membership_status(&outnumbered, 3, false), rejected);
+    assert_eq!(membership_status(&outnumbered, 3, true), MembershipStatus::Member);
+
+    outnumbered[0].rejection.as_mut().unwrap().kind = TroubleKind::Moved;
+    assert_eq!(membership_status(&outnumbered, 3, true), rejected);
+    assert_eq!(membership_status(&peers(3, &[(3, 0)], true), 3, true), rejected);
+    let lasting = peers(3, &[(3, 9); 2], false);
+    assert_eq!(membership_status(&lasting, 3, true), MembershipStatus::Excluded("no".into()));
 }
 
 /// Lets all replicas call each other.

@@ -158,6 +158,8 @@ async fn a_stranger_does_not_keep_a_replica_from_hearing_of_a_change() {
     assert!(!is_member(&zero), "without a change, it needs a majority");
 
     enter(&one, 1, [0; 5], 0);
-    let _after = call(&one, &zero).await.unwrap();
+    let after = call(&one, &zero).await.unwrap();
     assert!(is_member(&zero));
+    drop(after);
+    assert!(!is_member(&zero), "no stream can bring the news any more");
 }
