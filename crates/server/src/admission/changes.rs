@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::admission::peers::{Peer, Peers, Stream};
+use crate::admission::peers::{Peers, Stream};
 use crate::net::handshake::history::MEMBERS;
 use epaxos_protocol::epoch::Membership;
 use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
@@ -31,6 +31,12 @@ impl Peers {
                     self.waiting.remove(id);
                 }
                 self.learn_start(&them);
+                // The process at the successor's endpoint is the successor, even if it has answered before a wipe.
+                if self.holder(id) == Some(them.place().incarnation)
+                    || endpoints.get(id.index()) == them.hello.endpoints.get(id.index())
+                {
+                    self.learn_features(&them);
+                }
             }
             if !them.follows_changes() {
                 earlier.insert(id);
@@ -86,11 +92,10 @@ impl Peers {
 
     /// Returns a peer that cannot take part in a change. One that is down counts only if it is `kept`.
     pub fn earlier_release(&self, kept: ReplicaSet) -> Option<ReplicaId> {
-        let lacks =
-            |peer: &Peer| peer.supports.iter().any(|all| !all.iter().any(|it| it == MEMBERS));
+        let lacks = |id| self.features_of(id).is_some_and(|names| !names.contains(MEMBERS));
         ReplicaId::all(REPLICAS_MAX).find(|id| {
             self.callers(*id).any(|it| !it.follows_changes())
-                || self.own.is_none() && kept.contains(*id) && lacks(&self.all[id.index()])
+                || self.own.is_none() && kept.contains(*id) && lacks(*id)
         })
     }
 

@@ -24,6 +24,7 @@
 
 mod changes;
 mod checks;
+mod features;
 mod metadata;
 mod peers;
 mod verdicts;
@@ -42,7 +43,7 @@ use tonic::metadata::MetadataMap;
 use tracing::warn;
 
 use crate::admission::peers::{Effect, NoTransactions, Peers};
-use crate::net::handshake::history::{Footprint, Roster, Starts};
+use crate::net::handshake::history::{Footprint, KnownFeatures, Roster, Starts};
 use crate::net::handshake::{Admitted, AnswerError, Handshake, Hello, LogIncarnation};
 use crate::net::trouble::TroubleKind;
 use epaxos_protocol::epoch::{self, Membership};
@@ -104,6 +105,15 @@ impl fmt::Debug for PeerRecorder {
     }
 }
 
+/// A callback that stores the known features of all peers.
+struct FeatureRecorder(Box<dyn Fn(KnownFeatures) + Send + Sync>);
+
+impl fmt::Debug for FeatureRecorder {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("FeatureRecorder")
+    }
+}
+
 /// What the handshakes need from a replica with a data folder.
 pub struct StoredPast {
     /// The footprints of all replicas in the stored state, at the start.
@@ -135,6 +145,7 @@ struct AdmissionState {
     ends: Mutex<BTreeMap<u64, CancellationToken>>,
     /// `None` without a data folder.
     stored: OnceLock<StoredPast>,
+    record_features: OnceLock<FeatureRecorder>,
     status: watch::Sender<MembershipStatus>,
     waiting: watch::Sender<ReplicaSet>,
 }
@@ -171,6 +182,7 @@ impl PeerAdmission {
             record,
             ends: Mutex::default(),
             stored: OnceLock::new(),
+            record_features: OnceLock::new(),
             status: watch::Sender::new(MembershipStatus::Member),
             waiting: watch::Sender::default(),
         }))
@@ -186,6 +198,18 @@ impl PeerAdmission {
         self.0.stored.set(past).expect("a replica has one data folder");
     }
 
+    /// Continues with the stored features of the peers, and records their changes. Call this once, before the first
+    /// handshake.
+    pub(crate) fn recall_features(
+        &self,
+        stored: KnownFeatures,
+        record: impl Fn(KnownFeatures) + Send + Sync + 'static,
+    ) {
+        self.peers().features = stored;
+        let recorder = FeatureRecorder(Box::new(record));
+        self.0.record_features.set(recorder).expect("a replica has one data folder");
+    }
+
     /// Takes over and stores the origin of a cluster. Call this only for a replica that executes nothing
     /// before it has installed a snapshot of that cluster.
     pub fn adopt_origin(&self, origin: Option<u64>) {
@@ -194,7 +218,7 @@ impl PeerAdmission {
 
     /// Returns the features of a peer. `None` before its first handshake.
     pub fn features_of(&self, peer: ReplicaId) -> Option<Vec<String>> {
-        self.peers().all[peer.index()].supports.clone()
+        self.peers().features_of(peer).map(|names| names.iter().cloned().collect())
     }
 
     /// Returns whether each of these peers has named a feature.
@@ -203,7 +227,7 @@ impl PeerAdmission {
         mut peers: impl Iterator<Item = ReplicaId>,
         feature: &str,
     ) -> bool {
-        peers.all(|peer| self.features_of(peer).iter().flatten().any(|it| it == feature))
+        peers.all(|peer| self.peers().supports(self.now(), peer, feature))
     }
 
     /// Excludes this replica from its cluster, for a reason of its own.
@@ -250,6 +274,9 @@ impl PeerAdmission {
                 Effect::StorePeers(known) => (self.0.record.0)(known),
                 Effect::StoreStarts(starts) => {
                     self.0.stored.get().inspect(|stored| (stored.record)(starts));
+                }
+                Effect::StoreFeatures(features) => {
+                    self.0.record_features.get().inspect(|record| (record.0)(features));
                 }
                 Effect::EndStream(number) => {
                     self.ends().get(&number).inspect(|end| end.cancel());

@@ -4,7 +4,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::net::handshake::history::{Footprint, MEMBERS, PeerHistory, Roster, Starts, features};
+use crate::net::handshake::history::{
+    Footprint, KnownFeatures, MEMBERS, PeerHistory, Roster, Starts, features,
+};
 use crate::net::handshake::place::Place;
 use crate::net::handshake::{Hello, LogIncarnation, Rejection};
 use crate::net::trouble::TroubleKind;
@@ -73,6 +75,7 @@ pub(super) enum Effect {
     /// Store the roster, without the own entry.
     StorePeers(Vec<(ReplicaId, LogIncarnation)>),
     StoreStarts(Starts),
+    StoreFeatures(KnownFeatures),
     /// End the stream with this number.
     EndStream(u64),
 }
@@ -99,7 +102,10 @@ pub(super) struct Peers {
     pub origin: Option<u64>,
     /// Whether a peer was accepted since the start, so that messages may have left.
     pub has_spoken: bool,
-    /// The peers that are known to have the feature `TRANSACTIONS`.
+    pub features: KnownFeatures,
+    /// The peers that have named their features since the start.
+    pub met: ReplicaSet,
+    /// The peers that have the feature `TRANSACTIONS`, also by the word of others.
     pub transacting: ReplicaSet,
     /// Whether all peers run in this process.
     pub is_embedded: bool,
@@ -124,8 +130,6 @@ pub(super) struct Peer {
     pub accepted: bool,
     /// The peer's rejection of this replica, until the peer accepts it.
     pub rejection: Option<PeerRejection>,
-    /// The features of the peer at its last successful handshake.
-    pub supports: Option<Vec<String>>,
     /// Its last introduction, also if it was rejected. An earlier release sends none with a rejection.
     pub introduced: Option<Introduction>,
     /// Why this replica is outdated, or displaced, if this peer has shown that.
@@ -174,6 +178,8 @@ impl Peers {
             starts: None,
             origin: None,
             has_spoken: false,
+            features: KnownFeatures::new(),
+            met: ReplicaSet::NONE,
             transacting: ReplicaSet::NONE,
             is_embedded: false,
             streams: Vec::new(),

@@ -1,4 +1,5 @@
 mod changes;
+mod features;
 
 use std::time::Duration;
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::admission::peers::{Effect, Introduction, PeerRejection, Peers, Stream};
-use crate::net::handshake::history::{Footprint, Roster, Starts, TRANSACTIONS, features};
+use crate::net::handshake::history::{Footprint, Roster, Starts, TRANSACTIONS};
 use crate::net::handshake::{COPY, MOVED, OUTDATED, REMOVED, RESTARTED, Rejection, SECOND};
 use crate::net::trouble::TroubleKind;
 use epaxos_protocol::epoch::{Incarnation, Standing};
@@ -220,31 +220,24 @@ impl Peers {
 
     /// Records what an accepted peer has said.
     pub fn learn(&mut self, them: &Introduction) {
-        let (id, history) = (them.hello.replica, &them.history);
         self.has_spoken = true;
+        if self.holder(them.hello.replica) == Some(them.place().incarnation) {
+            self.learn_features(them);
+        }
         // Until an epoch names a joining replica, it has nothing in common with the cluster.
         if them.place().is_joining() || self.roster().is_empty() {
             return;
         }
-        let supports: Vec<_> = history.supports.iter().cloned().collect();
-        let lacking: Vec<_> = features().filter(|it| !history.supports.contains(*it)).collect();
-        let before = self.all[id.index()].supports.replace(supports.clone());
-        if before != Some(supports) && !lacking.is_empty() {
-            let lacking = lacking.join(", ");
-            self.effects.push(Effect::Warn(format!(
-                "{id} runs an earlier release, without these features: {lacking}"
-            )));
-        }
         // The features reach the disk first: a stored incarnation without them means an earlier release.
         self.learn_transacting(them);
-        self.learn_roster(&history.roster);
+        self.learn_roster(&them.history.roster);
     }
 
     /// Updates the peers with transactions. A peer's own handshake counts more than the word of `them`.
     fn learn_transacting(&mut self, them: &Introduction) {
-        let transacts = |id: &ReplicaId| match &self.all[id.index()].supports {
-            Some(features) => features.iter().any(|it| it == TRANSACTIONS),
-            None => self.transacting.contains(*id) || them.history.transacting.contains(*id),
+        let transacts = |id: &ReplicaId| match self.features_of(*id) {
+            Some(names) if self.met.contains(*id) => names.contains(TRANSACTIONS),
+            _ => self.transacting.contains(*id) || them.history.transacting.contains(*id),
         };
         let transacting =
             self.me.replica.successors(self.me.endpoints.len()).filter(transacts).collect();

@@ -14,7 +14,7 @@ use tracing::{error, info};
 use crate::admission::{PeerAdmission, PeerRecorder, RejectionReporter, StoredPast};
 use crate::net::bounds::Limits;
 use crate::net::convert::MessageCodec;
-use crate::net::handshake::history::{Footprint, Starts};
+use crate::net::handshake::history::{Footprint, KnownFeatures, Starts};
 use crate::net::handshake::{Hello, LogIncarnation};
 use crate::net::health::Health;
 use crate::net::listen::Port;
@@ -166,13 +166,14 @@ impl ClusterContext {
         let peers = storage.peers()?.into_iter();
         let peers = peers.map(|(id, incarnation)| (id, LogIncarnation(incarnation))).collect();
         let incarnation = LogIncarnation(storage.identity().incarnation);
+        let features = storage.features()?;
         let mut starts = storage.starts();
         starts.add_own((random_incarnation()?.0 >> 96) as u32);
         // No peer may know a start that is not on the disk.
         storage.write(&StorageChanges { starts: Some(starts.clone()), ..Default::default() })?;
         let thread =
             StorageThread::start(storage, self.options(id)).map_err(StartError::Runtime)?;
-        Ok(OpenStorage { incarnation, peers, starts, state, thread })
+        Ok(OpenStorage { incarnation, peers, starts, features, state, thread })
     }
 
     /// Returns the handshakes of replica `id`.
@@ -366,6 +367,7 @@ struct OpenStorage {
     peers: Vec<(ReplicaId, LogIncarnation)>,
     /// The known starts, with the present one.
     starts: Starts,
+    features: KnownFeatures,
     /// `None` if the replica has never stored anything.
     state: Option<StoredState<Store>>,
     thread: StorageThread,
@@ -387,6 +389,9 @@ impl OpenStorage {
             record: Box::new(move |starts| storage.set_starts(starts)),
         };
         replica.admission.compare_past(self.starts.clone(), past);
+        let storage = self.thread.peers();
+        let record = move |features| storage.set_features(features);
+        replica.admission.recall_features(self.features.clone(), record);
     }
 }
 

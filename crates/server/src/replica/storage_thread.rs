@@ -15,7 +15,7 @@ use std::time::Duration;
 use tokio::sync::mpsc;
 use tracing::error;
 
-use crate::net::handshake::history::Starts;
+use crate::net::handshake::history::{KnownFeatures, Starts};
 use crate::replica::storage_stats::{StorageCounters, StorageStats};
 use crate::replica::storage_writer::{StorageWriter, Stored};
 use crate::storage::error::StorageCause;
@@ -48,6 +48,8 @@ enum StorageRequest {
     SetPeers(Vec<(ReplicaId, u128)>),
     /// Replaces the known starts.
     SetStarts(Starts),
+    /// Replaces the known features.
+    SetFeatures(KnownFeatures),
     /// Begins a checkpoint of the state after the earlier entries, and contains a copy of this state
     /// if it is small.
     BeginCheckpoint(Option<Box<StoredState<Store>>>),
@@ -81,6 +83,11 @@ impl PeerStorage {
     /// Replaces the stored starts.
     pub fn set_starts(&self, starts: Starts) {
         self.0.send(StorageRequest::SetStarts(starts));
+    }
+
+    /// Replaces the stored features.
+    pub(super) fn set_features(&self, features: KnownFeatures) {
+        self.0.send(StorageRequest::SetFeatures(features));
     }
 }
 
@@ -189,6 +196,7 @@ impl StorageWork {
                     StorageRequest::Append(entry) => changes.entries.push(*entry),
                     StorageRequest::SetPeers(known) => changes.peers = Some(known),
                     StorageRequest::SetStarts(known) => changes.starts = Some(known),
+                    StorageRequest::SetFeatures(known) => self.writer.features = Some(known),
                     StorageRequest::BeginCheckpoint(copy) => {
                         begun = Some(copy);
                         // The state does not contain the next entries.

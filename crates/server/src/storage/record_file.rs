@@ -191,7 +191,7 @@ impl RecordFile {
     }
 
     /// Writes a record. `add_body` appends the body, which has `length` bytes.
-    fn write_with(
+    pub(super) fn write_with(
         &self,
         position: u64,
         number: u64,

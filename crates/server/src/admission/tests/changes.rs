@@ -8,13 +8,18 @@ fn follow(replica: &PeerAdmission, own: Membership) -> ReplicaSet {
     replica.follow(Arc::new(own), &replica.identity().endpoints)
 }
 
-fn joining(replica: PeerAdmission, incarnation: u128) -> PeerAdmission {
+pub(super) fn joining(replica: PeerAdmission, incarnation: u128) -> PeerAdmission {
     follow(&replica, Membership::joining(epoch::Incarnation(incarnation)));
     replica
 }
 
 /// Lets a replica be in an epoch with these incarnations, which the first members have `started`.
-fn enter(replica: &PeerAdmission, number: u64, members: [u128; 5], started: usize) -> ReplicaSet {
+pub(super) fn enter(
+    replica: &PeerAdmission,
+    number: u64,
+    members: [u128; 5],
+    started: usize,
+) -> ReplicaSet {
     let member = |it| Member { endpoint: String::new(), incarnation: epoch::Incarnation(it) };
     let members = members.map(member).to_vec();
     let incarnation = members[replica.identity().replica.index()].incarnation;

@@ -8,7 +8,7 @@
 //! * A copy from the same start lacks no number. But a peer may know a **footprint** of the replica that
 //!   is not in the copy: a slot of its row, or a progress report.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use tonic::metadata::MetadataMap;
 
@@ -62,6 +62,17 @@ pub(crate) const COMPACTION: &str = "compaction";
 pub(crate) fn features() -> impl Iterator<Item = &'static str> {
     FEATURES.into_iter().chain([COMPACTION])
 }
+
+/// The features that a peer has named in its last handshake.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct PeerFeatures {
+    /// The incarnation of the peer. Its successor may run another release.
+    pub holder: epoch::Incarnation,
+    pub names: BTreeSet<String>,
+}
+
+/// The features of the peers that a replica has ever met.
+pub(crate) type KnownFeatures = BTreeMap<ReplicaId, PeerFeatures>;
 
 /// The incarnations of the founders of a cluster, as far as one replica knows. No change of the members
 /// alters it.
