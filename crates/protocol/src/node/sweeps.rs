@@ -26,7 +26,9 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
             && self.can_sweep()
     }
 
-    fn can_sweep(&self) -> bool {
+    /// Returns whether the node leads commands, and has no open sweep or compaction.
+    #[doc(hidden)]
+    pub fn can_sweep(&self) -> bool {
         let is_open = |last| self.host().replica().is_some_and(|it| it.is_open(last));
         !self.last_sweep.as_ref().is_some_and(is_open) && self.check_leads().is_ok()
     }

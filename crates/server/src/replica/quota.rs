@@ -147,6 +147,17 @@ impl StoreQuota {
     }
 }
 
+/// Tells the operator that a replica proposes a compaction, because the first one rules out a rollback.
+pub(super) fn log_compaction(replica: &Replica<Store>) {
+    warn!(
+        target: LOG_TARGET,
+        "{} proposes a compaction of {} bytes of deduplication records; afterwards, no replica can roll back \
+         to a release without compaction",
+        replica.id(),
+        replica.long_record_bytes()
+    );
+}
+
 /// Returns the approximate memory of the store, in bytes. Short records beyond the keys do not count:
 /// sweeps bound them, and a store without room could never reach its next sweep.
 fn store_bytes(replica: &Replica<Store>) -> u64 {

@@ -10,6 +10,7 @@ use tokio::time::sleep;
 
 use crate::clients::{anonymous, connect};
 use crate::cluster::default_options;
+use crate::log;
 use crate::network::Host;
 use crate::scene::{Scene, millis, play, within};
 
@@ -143,6 +144,28 @@ fn one_client_does_not_fill_the_store_and_its_retries_get_their_first_answers() 
             sleep(millis(40)).await;
         }
     });
+}
+
+#[test]
+fn compaction_continues_without_a_dead_member_after_the_others_restart() {
+    for is_replaced in [false, true] {
+        let options = ClusterOptions { max_store_bytes: Some(50_000), ..default_options(3) };
+        play(options, async |scene| {
+            let dead = if is_replaced { scene.migrate(2).await } else { 2 };
+            sleep(millis(100)).await;
+            for host in [dead, 0, 1] {
+                scene.kill(host).await;
+            }
+            (0..2).for_each(|host| scene.restart(host));
+            sleep(millis(100)).await;
+            for number in 0..600 {
+                let put = named("ann", number, Operation::put(&format!("k{}", number % 20), "v"));
+                assert_eq!(scene.send(0, put).await, Ok(Outcome::Written));
+                sleep(millis(50)).await;
+            }
+            assert!(log::count(0, "R0 proposes a compaction") >= 2);
+        });
+    }
 }
 
 #[test]

@@ -12,7 +12,9 @@ use crate::net::pulse::{Flow, Pulse, Role};
 use crate::net::reachability::PROBE_INTERVAL;
 use crate::replica::driver::Driver;
 use crate::replica::driver::lag::ProgressHistory;
+use crate::replica::driver::stragglers::Blockers;
 use crate::replica::neighbours::{Neighbours, count};
+use crate::replica::quota::log_compaction;
 use crate::replica::status::Vitals;
 use epaxos_protocol::attributes::Dependencies;
 use epaxos_protocol::id::{InstanceId, REPLICAS_MAX, ReplicaId};
@@ -162,7 +164,10 @@ impl Driver {
             return;
         };
         self.quota.can_compact = linker.admission.all_support(self.peers().iter(), COMPACTION);
-        if let Some(generation) = self.quota.due_compaction(replica) {
+        if let Some(generation) = self.quota.due_compaction(replica)
+            && self.node.can_sweep()
+        {
+            log_compaction(replica);
             self.node.compact(now, generation);
         }
     }
