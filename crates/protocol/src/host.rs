@@ -203,7 +203,7 @@ impl<M: StateMachine + Default + Clone> Restartable<M> {
     /// See [`Replica::read_copy`].
     #[doc(hidden)]
     pub fn read_copy(&mut self) -> Option<SnapshotContent> {
-        self.replicas_mut().next()?.read_copy()
+        self.replica_mut()?.read_copy()
     }
 
     /// Sets whether the replica emits events from now on.
@@ -256,6 +256,11 @@ impl<M: StateMachine + Default + Clone> Restartable<M> {
             replica.follow(rules, thresholds);
         }
         self
+    }
+
+    /// Like [`Restartable::replica`].
+    pub(crate) fn replica_mut(&mut self) -> Option<&mut Replica<M>> {
+        self.replicas_mut().next()
     }
 
     fn replicas_mut(&mut self) -> impl Iterator<Item = &mut Replica<M>> {

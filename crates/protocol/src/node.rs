@@ -25,6 +25,7 @@ mod epochs;
 mod gate;
 mod outbox;
 mod split;
+mod stragglers;
 mod sweeps;
 mod watch_queue;
 mod watches;
@@ -245,6 +246,9 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
     fn pass(&mut self, now: Time, passage: Passage) {
         match passage {
             Passage::Deliver(envelope) if self.takes_part() => {
+                if self.may_be_unattended {
+                    self.shed_lost_commands(&envelope);
+                }
                 self.step(now, StepInput::Deliver(envelope));
             }
             // A rejected replica receives nothing, because it might vote.

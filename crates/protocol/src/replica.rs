@@ -20,6 +20,7 @@
 //! | conflicts never end | `holding` | `Held` |
 //! | a few commands of a batch conflict | `contention` | |
 //! | a peer is known to be down | `unreachable` | `Peers` |
+//! | a leader is slow | `stragglers` | |
 //! | a leader has crashed | `recovery`, `validation` | `Recoveries` |
 //! | a decision is missing | `catch_up` | `Fetches` |
 //! | the log grows | `truncation`, `lagging`, `limits` | `Truncation` |
@@ -58,6 +59,7 @@ mod silent;
 mod snapshot;
 mod state;
 mod stored_state;
+mod stragglers;
 mod succession;
 mod timers;
 mod truncation;

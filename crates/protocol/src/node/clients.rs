@@ -77,6 +77,18 @@ impl<C: Requester> Clients<C> {
         }
     }
 
+    /// Removes the clients of a command if it has some, and all have left. Returns whether it did.
+    pub fn remove_abandoned(&mut self, command: &Command) -> bool {
+        if let Client::Anonymous(_) = command.request.client {
+            let number = command.request.number;
+            self.anonymous.get(number).is_some_and(C::has_left)
+                && self.anonymous.remove(number).is_some()
+        } else {
+            self.named.get(command).is_some_and(|clients| clients.iter().all(C::has_left))
+                && self.named.remove(command).is_some()
+        }
+    }
+
     /// Removes all clients.
     pub fn take_all(&mut self) -> Vec<C> {
         let numbers: Vec<_> = self.anonymous.iter().map(|(number, _)| number).collect();

@@ -44,10 +44,16 @@ impl<M: StateMachine> Replica<M> {
         self.peers.congested = peers;
     }
 
-    /// Whether a peer works, and large messages from or to it are still in transit.
+    /// Whether a peer works, and large messages between it and this replica are still in transit.
     pub(super) fn is_congested(&self, peer: ReplicaId) -> bool {
         self.options.is_unattended
             && self.peers.congested.without(self.unreachable()).contains(peer)
+    }
+
+    /// Whether this replica can decide an instance without a congested link.
+    #[doc(hidden)]
+    pub fn has_uncongested_majority(&self) -> bool {
+        (self.peers.congested | self.unreachable()).len() <= self.options.quorums.failures()
     }
 
     /// Whether a validation lacks only the replies of congested peers, and has not waited too long. A new
@@ -167,11 +173,19 @@ mod tests {
         for (is_unattended, seconds) in [(false, 3..=6), (true, 63..=66)] {
             let mut replica = replica();
             replica.set_unattended(is_unattended);
-            replica.set_congested(ReplicaId(1).into());
+            replica.set_congested(replica.others());
             assert!(
                 recovered_by(replica, 1, false).is_some_and(|second| seconds.contains(&second))
             );
         }
+    }
+
+    #[test]
+    fn an_uncongested_majority_does_not_wait_for_a_congested_leader() {
+        let mut replica = replica();
+        replica.set_unattended(true);
+        replica.set_congested(ReplicaId(1).into());
+        assert!(recovered_by(replica, 1, false).is_some_and(|second| (3..=6).contains(&second)));
     }
 
     /// Returns the second in which R0 gives up a validation in its `round`th ballot, to which R2 does not reply.

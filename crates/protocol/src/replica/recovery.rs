@@ -44,6 +44,7 @@ impl<M: StateMachine> Replica<M> {
     /// Recovers an instance that no replica has decided in time.
     pub(super) fn on_recover_timer(&mut self, now: Time, id: InstanceId, out: &mut Vec<Output>) {
         if self.is_congested(self.joined_ballot(id).replica)
+            && !self.has_uncongested_majority()
             && self.recoveries.postpone(now, id, self.timeouts())
         {
             return;

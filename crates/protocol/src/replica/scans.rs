@@ -37,7 +37,8 @@ impl<M: StateMachine> Replica<M> {
     }
 
     /// Returns whether a command arrived here and is not executed.
-    pub(crate) fn is_open(&self, command: &Command) -> bool {
+    #[doc(hidden)]
+    pub fn is_open(&self, command: &Command) -> bool {
         self.store.requests.is_open(command)
     }
 }

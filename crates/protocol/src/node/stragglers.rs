@@ -1,0 +1,41 @@
+//! Both sides of a takeover from a slow leader, for an unattended replica.
+
+use crate::command::Payload;
+use crate::id::InstanceId;
+use crate::message::{Commit, Envelope, Message};
+use crate::node::{MessageGate, Node, Requester};
+use crate::time::Time;
+
+impl<C: Requester, G: MessageGate> Node<C, G> {
+    /// Lets the next [tick](Node::tick) fire the recovery timer of one of the replica's
+    /// [blockers](crate::replica::Replica::blockers).
+    #[doc(hidden)]
+    pub fn hurry_recovery(&mut self, now: Time, id: InstanceId) {
+        if let Some(replica) = self.stepper.host.replica_mut() {
+            replica.hurry_recovery(now, id);
+        }
+    }
+
+    /// If a message turns an own instance into a no-op, drops those of its commands whose clients have left.
+    ///
+    /// A slow leader would propose them again, and lose them again. Each turn would delay the majority.
+    pub(super) fn shed_lost_commands(&mut self, envelope: &Envelope) {
+        let Message::Commit(Commit { instance, payload: Payload::Noop, .. }) = envelope.message
+        else {
+            return;
+        };
+        let is_own = instance.replica == self.id()
+            && envelope.epoch == self.host().durable().membership().number();
+        if !is_own || !self.is_unattended() {
+            return;
+        }
+        let Some(replica) = self.stepper.host.replica_mut() else { return };
+        let instances = &replica.durable().instances;
+        let proposal = instances.get(instance).and_then(|known| known.initial.clone());
+        for command in proposal.iter().flat_map(|proposal| proposal.payload.commands()) {
+            if self.clients.remove_abandoned(command) {
+                replica.abandon(command);
+            }
+        }
+    }
+}
