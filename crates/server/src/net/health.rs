@@ -63,10 +63,8 @@ impl health_server::Health for HealthService {
             ServingStatus::ServiceUnknown => Err(Status::not_found("service not registered")),
             status => {
                 let mut response = Response::new(HealthCheckResponse { status: status.into() });
-                if let Some(pulse) =
-                    self.pulse.get().filter(|_| request.metadata().contains_key(pulse::KEY))
-                {
-                    pulse.write(response.metadata_mut());
+                if request.metadata().contains_key(pulse::KEY) {
+                    self.pulse.write(response.metadata_mut());
                 }
                 Ok(response)
             }

@@ -11,6 +11,7 @@
 //! message before the peer has identified itself.
 
 mod in_transit;
+mod probes;
 mod queue;
 #[cfg(test)]
 mod tests;
@@ -29,25 +30,24 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tonic::transport::Channel;
 use tonic::{Code, Request, Status, Streaming};
-use tonic_health::pb::HealthCheckRequest;
-use tonic_health::pb::health_client::HealthClient;
 use tracing::{debug, info, warn};
 
 use crate::net::bulk;
 use crate::net::bytes::StreamEncoder;
 use crate::net::convert::MessageCodec;
 use crate::net::convert::stream_dictionary::DictionaryEncoder;
-use crate::net::handshake::{Handshake, insert};
-use crate::net::link::in_transit::{InTransit, Receipt, TRACKED_BYTES};
+use crate::net::handshake::Handshake;
+use crate::net::link::in_transit::{InTransit, Receipt};
 use crate::net::link::queue::{CHUNK, LinkQueue, QueueEnd, QueuedMessages};
 use crate::net::liveness::{Dialer, Distance};
-use crate::net::pulse::{self, Pulse};
 use crate::net::reachability::Contact;
 use crate::net::wire;
 use crate::net::wire::replica_client::ReplicaClient;
 use crate::security::credentials::Credentials;
 use epaxos_protocol::id::{MessageId, ReplicaId};
 use epaxos_protocol::message::Envelope;
+
+pub(crate) use self::in_transit::TRACKED_BYTES;
 
 const LOG_TARGET: &str = "epaxos_tui::net::link";
 
@@ -408,18 +408,7 @@ impl LinkWriter {
     /// Probes the peer on the connection of the stream. Never completes.
     async fn keep_probing(&self, channel: Channel, opening: Duration) {
         let Some(contact) = &self.contact else { return std::future::pending().await };
-        // An error of the peer shows that it runs, too. One of the transport also ends the stream.
-        let probe = || {
-            let mut client = HealthClient::new(channel.clone());
-            let mut request = Request::new(HealthCheckRequest::default());
-            insert(request.metadata_mut(), pulse::KEY, "?");
-            async move {
-                let answer = client.check(request).await.ok();
-                contact.pulse().set(answer.and_then(|it| Pulse::read(it.metadata())));
-            }
-        };
-        contact.pulse().set(None);
-        contact.keep_probing(opening, probe).await;
+        probes::keep_probing(contact, channel, self.dialer.connect_lazy(), opening).await;
     }
 
     /// Opens a stream at the peer. The returned stream has only heartbeats.

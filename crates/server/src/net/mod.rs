@@ -13,6 +13,7 @@ pub(crate) mod batching;
 pub mod bounds;
 mod bulk;
 pub mod bytes;
+pub(crate) mod claims;
 pub mod client;
 mod codec;
 mod conformance;

@@ -4,10 +4,11 @@
 //! sends none. A pulse only tells a replica when to ask or to wait, so it may be late or wrong.
 
 use std::fmt;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use tonic::metadata::MetadataMap;
 
+use crate::net::claims::Claims;
 use crate::net::handshake::insert;
 use epaxos_protocol::attributes::Dependencies;
 use epaxos_protocol::id::{REPLICAS_MAX, ReplicaId};
@@ -132,10 +133,6 @@ impl fmt::Display for Pulse {
 }
 
 impl Pulse {
-    pub fn write(&self, metadata: &mut MetadataMap) {
-        insert(metadata, KEY, &self.to_string());
-    }
-
     /// Reads a pulse. A later release may add words.
     pub fn read(metadata: &MetadataMap) -> Option<Self> {
         let (role, numbers) = metadata.get(KEY)?.to_str().ok()?.split_once(' ')?;
@@ -154,17 +151,44 @@ impl Pulse {
     }
 }
 
-/// The last pulse of one replica. Clones share it.
+/// The last pulse of one replica, and its claims. Clones share them.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct LastPulse(Arc<Mutex<Option<Pulse>>>);
+pub(crate) struct LastPulse {
+    pulse: Arc<Mutex<Option<Pulse>>>,
+    claims: Arc<Mutex<Claims>>,
+}
 
 impl LastPulse {
     pub fn get(&self) -> Option<Pulse> {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        *self.pulse.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     pub fn set(&self, pulse: Option<Pulse>) {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = pulse;
+        *self.pulse.lock().unwrap_or_else(PoisonError::into_inner) = pulse;
+    }
+
+    pub fn claims(&self) -> MutexGuard<'_, Claims> {
+        self.claims.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Writes the answer to a probe.
+    pub fn write(&self, metadata: &mut MetadataMap) {
+        let Some(pulse) = self.get() else { return };
+        insert(metadata, KEY, &pulse.to_string());
+        self.claims().write(metadata);
+    }
+
+    /// Records the answer to a probe.
+    pub fn record(&self, metadata: &MetadataMap) {
+        if self.claims().record(metadata) {
+            self.set(Pulse::read(metadata));
+        }
+    }
+
+    /// Forgets all answers. The next one may come from another process.
+    pub fn clear(&self) {
+        self.set(None);
+        *self.claims() = Claims::default();
     }
 }
 

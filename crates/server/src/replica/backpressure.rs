@@ -35,6 +35,10 @@ impl WaitingRequests {
         self.bytes
     }
 
+    pub fn iter(&self) -> impl Iterator<Item = &Arrival> {
+        self.arrivals.iter()
+    }
+
     pub fn push(&mut self, arrival: Arrival) {
         self.bytes += size(&arrival);
         self.arrivals.push_back(arrival);
@@ -62,13 +66,17 @@ impl WaitingRequests {
     /// Drops the requests whose clients have given up.
     pub fn shed(&mut self) {
         let before = self.arrivals.len();
-        let is_awaited = |pending: &PendingRequest| !pending.responder.is_closed();
-        self.arrivals.retain(|(requests, _)| requests.iter().any(is_awaited));
+        self.arrivals.retain(is_awaited);
         if self.arrivals.len() < before {
             self.bytes = self.arrivals.iter().map(size).sum();
             self.note_abandoned();
         }
     }
+}
+
+/// Returns whether a client still waits for one of some requests.
+pub(super) fn is_awaited((requests, _): &Arrival) -> bool {
+    requests.iter().any(|pending| !pending.responder.is_closed())
 }
 
 /// Returns the size of the keys and values in some requests.

@@ -3,6 +3,7 @@
 
 mod control;
 mod flow;
+mod hedges;
 mod lag;
 mod members;
 mod monitors;
@@ -10,6 +11,7 @@ mod operation;
 mod reports;
 mod rounds;
 mod status;
+mod stragglers;
 mod watchers;
 
 use std::collections::BTreeMap;
@@ -32,6 +34,7 @@ use crate::net::{limits, next_number};
 use crate::replica::breakpoints::{Breakpoints, StopSignal};
 use crate::replica::clock::Clock;
 use crate::replica::driver::flow::FlowControl;
+use crate::replica::driver::hedges::Hedges;
 use crate::replica::driver::members::{Followed, for_all_ids};
 use crate::replica::driver::monitors::Monitors;
 use crate::replica::driver::rounds::Rounds;
@@ -127,6 +130,7 @@ pub struct Driver {
     callers: members::Callers,
     rounds: Rounds,
     flow: FlowControl,
+    hedges: Hedges,
     monitors: Monitors,
     watchers: Watchers,
     quota: StoreQuota,
@@ -177,6 +181,7 @@ impl Driver {
             callers: members::Callers::default(),
             rounds: Rounds::default(),
             flow: FlowControl::default(),
+            hedges: Hedges::default(),
             monitors,
             watchers: Watchers::default(),
             quota: StoreQuota::default(),

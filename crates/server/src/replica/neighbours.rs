@@ -94,12 +94,13 @@ impl Neighbours {
         unreachable.without(alive) | self.in_role(Role::Hangs)
     }
 
-    /// Returns the serving peers that have lately had a congested link: one of their own, or one of the `links` of
-    /// this replica. Call this once in each round.
-    pub fn congested(&mut self, links: ReplicaSet) -> ReplicaSet {
+    /// Returns the serving peers that have lately had a congested link to the replica `me`, or are among its
+    /// congested `links`. Call this once in each round.
+    pub fn congested(&mut self, me: ReplicaId, links: ReplicaSet) -> ReplicaSet {
         for id in ReplicaId::all(REPLICAS_MAX) {
             let flow = self.pulses[id.index()].and_then(|pulse| pulse.flow);
-            let is_busy = links.contains(id) || flow.is_some_and(|flow| !flow.congested.is_empty());
+            let is_busy =
+                links.contains(id) || flow.is_some_and(|flow| flow.congested.contains(me));
             let rounds = &mut self.congested[id.index()];
             *rounds = if is_busy { 2 * PATIENCE } else { rounds.saturating_sub(1) };
         }

@@ -25,6 +25,8 @@ pub(super) struct SendWindow {
     released: Time,
     /// Whether that was so long ago that their keys must be blocked.
     is_blocked: bool,
+    /// How long the last completed instance has taken.
+    latency: Duration,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -51,6 +53,12 @@ impl SendWindow {
     pub fn room(&self) -> u64 {
         let used = self.in_flight + if self.is_blocked { 0 } else { self.held };
         (WINDOW_MIN + self.credit).min(WINDOW_MAX).saturating_sub(used)
+    }
+
+    /// Returns how long the leader takes at present to decide and store an instance.
+    pub fn latency(&self, now: Time) -> Duration {
+        let oldest = self.unstored.front().or(self.undecided.front());
+        oldest.map_or(self.latency, |(_, flight)| now.since(flight.proposed).max(self.latency))
     }
 
     /// Counts the commands that wait at hot keys. Those of a blocked key must not stop all others.
@@ -83,6 +91,7 @@ impl SendWindow {
         {
             self.unstored.pop_front();
             self.in_flight -= flight.bytes;
+            self.latency = now.since(flight.proposed);
             earned += flight.credit(now);
         }
         if earned > 0 {

@@ -92,7 +92,7 @@ impl InTransit {
 }
 
 /// The size from which a message is worth tracking, in bytes.
-pub(super) const TRACKED_BYTES: u64 = 1 << 10;
+pub(crate) const TRACKED_BYTES: u64 = 1 << 10;
 
 /// So many acknowledgements take about a second.
 const LATE_AGE: u32 = 7;

@@ -14,7 +14,9 @@ use epaxos_protocol::time::Time;
 #[derive(Debug, Default)]
 pub(super) struct FlowControl {
     pub waiting: WaitingRequests,
-    window: SendWindow,
+    pub window: SendWindow,
+    /// Why the replica refuses requests as a [straggler](Driver::straggles).
+    pub refusal: Option<String>,
     /// The epoch, and the first own slot that the window has not counted.
     counted: Option<(u64, u64)>,
     /// The bytes of the requests that the node has received, and not proposed yet.
@@ -27,17 +29,22 @@ impl Driver {
     /// Passes requests to the node, or lets them wait.
     pub(super) fn request(&mut self, mut requests: Vec<PendingRequest>, grouping: Grouping) {
         self.quota.admit(self.node.host(), &mut requests, grouping);
+        if requests.is_empty() {
+            return;
+        }
+        let arrival = (requests, grouping);
+        self.claim(&arrival);
         if self.flow.waiting.is_empty() && self.may_propose() {
-            self.pass_to_node((requests, grouping));
-        } else if !requests.is_empty() {
-            self.flow.waiting.push((requests, grouping));
+            self.dispatch(arrival);
+        } else {
+            self.flow.waiting.push(arrival);
         }
     }
 
     /// Passes one batch of the waiting requests to the node, which must have proposed all earlier ones. Returns
     /// `false` if none can go.
     pub(super) fn release_waiting(&mut self, now: Time) -> bool {
-        self.quota.note_proposed(self.flow.waiting.bytes());
+        self.quota.note_proposed(self.flow.waiting.bytes() + self.hedges.parked.bytes());
         self.update_window(now);
         if self.flow.waiting.is_empty() || !self.may_propose() {
             return false;
@@ -47,7 +54,7 @@ impl Driver {
             && self.may_propose()
             && let Some(arrival) = self.flow.waiting.pop()
         {
-            self.pass_to_node(arrival);
+            self.dispatch(arrival);
         }
         true
     }
@@ -57,9 +64,22 @@ impl Driver {
         self.flow.unproposed < self.flow.window.room()
             || !self.node.is_unattended()
             || self.node.check_leads().is_err()
+            || self.flow.refusal.is_some()
     }
 
-    fn pass_to_node(&mut self, arrival: Arrival) {
+    /// Handles requests whose turn has come.
+    fn dispatch(&mut self, arrival: Arrival) {
+        if let Some(why) = &self.flow.refusal {
+            let (requests, _) = arrival;
+            for mut pending in requests {
+                pending.responder.reject(why);
+            }
+        } else {
+            self.propose_or_park(arrival);
+        }
+    }
+
+    pub(super) fn pass_to_node(&mut self, arrival: Arrival) {
         self.flow.unproposed += size(&arrival);
         let (requests, grouping) = arrival;
         let requests = requests.into_iter().map(|PendingRequest { request, responder }| Request {
@@ -103,14 +123,20 @@ impl Driver {
     pub(super) fn follow_congestion(&mut self) {
         let me = self.id();
         // What a monitor drops or holds has arrived, for all that the links know.
-        let is_undisturbed = self.node.is_unattended() && self.node.gate().conditions().is_open();
+        let is_undisturbed = self.is_undisturbed();
         for link in self.links.iter_mut().flatten() {
             let flow = link.contact().and_then(|contact| contact.pulse().get()?.flow);
             let received = flow.map(|flow| flow.received[me.index()]);
             link.acknowledge(if is_undisturbed && link.is_open() { received } else { None });
         }
-        let congested = self.rounds.neighbours.congested(self.links_with(PeerLink::is_congested));
+        let congested =
+            self.rounds.neighbours.congested(me, self.links_with(PeerLink::is_congested));
         self.node.set_congested(congested);
+    }
+
+    /// Returns whether the replica is unattended, and no monitor holds, drops or delays its messages.
+    pub(super) fn is_undisturbed(&self) -> bool {
+        self.node.is_unattended() && self.node.gate().conditions().is_open()
     }
 
     /// Returns the peers whose links have a property.

@@ -66,11 +66,14 @@ impl Driver {
         self.lag_behind(|_, _| true)
     }
 
-    /// Like [`Driver::lag`], if clients would be better served elsewhere. Under overload, each replica may lack
-    /// the latest commands of another one.
+    /// Like [`Driver::lag`], if clients would be better served elsewhere. A majority may be behind: under
+    /// overload, or if the Commits of one leader leave it slowly.
     pub(super) fn lag_behind_current_peer(&self) -> Option<String> {
-        let is_announced = self.rounds.history.grace == 0;
-        self.lag_behind(|role, flow| is_announced && role == Role::Serves && !flow.is_behind)
+        let others_behind = self.flows().filter(|(.., flow)| flow.is_behind).count();
+        if self.rounds.history.grace > 0 || others_behind >= self.peers().len() / 2 {
+            return None;
+        }
+        self.lag_behind(|role, flow| role == Role::Serves && !flow.is_behind)
     }
 
     fn lag_behind(&self, counts: impl Fn(Role, &Flow) -> bool) -> Option<String> {

@@ -30,6 +30,7 @@ pub(super) struct Rounds {
     pub neighbours: Neighbours,
     pub vitals: Vitals,
     pub history: ProgressHistory,
+    pub blockers: Blockers,
     /// Whether entries of the journal wait for the disk, and none has reached it since the last round.
     pub is_writing: bool,
     /// The entries that the storage has received, and those that it has stored.
@@ -88,6 +89,9 @@ impl Driver {
         self.count_waits();
         self.record_progress();
         self.follow_congestion();
+        self.take_over_from_stragglers(now);
+        self.flow.refusal = self.straggles(now);
+        self.follow_hedges();
         self.flow.waiting.shed();
         self.locate_unreachable();
         if let Some(linker) = self.linker.as_ref().filter(|_| self.node.exclusion().is_some()) {

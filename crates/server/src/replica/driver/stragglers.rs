@@ -1,0 +1,65 @@
+//! Keeps a slow minority from delaying the majority.
+//!
+//! A replica whose own commits are quick has a quick majority, whatever slows the others down. While its commands
+//! are blocked, it therefore takes over each instance that stays undecided for much longer than such a commit.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use crate::net::reachability::PROBE_INTERVAL;
+use crate::replica::driver::Driver;
+use epaxos_protocol::id::{Ballot, InstanceId};
+use epaxos_protocol::time::Time;
+
+/// For how many rounds each instance has blocked the own commands in its present ballot.
+pub(super) type Blockers = BTreeMap<(InstanceId, Ballot), u32>;
+
+impl Driver {
+    /// Returns how long the replica waits for another leader.
+    pub(super) fn patience(&self, now: Time) -> Duration {
+        self.patience_min().max(COMMITS * self.flow.window.latency(now))
+    }
+
+    /// Half the recovery delay, but enough for a leader to retransmit its request.
+    fn patience_min(&self) -> Duration {
+        let timeouts = self.node.host().options().timeouts;
+        (timeouts.recover.unwrap_or_default() / 2).max(2 * timeouts.resend)
+    }
+
+    /// Recovers the instances that have blocked the own commands for too long. Call this once in each round.
+    pub(super) fn take_over_from_stragglers(&mut self, now: Time) {
+        let before = std::mem::take(&mut self.rounds.blockers);
+        let Some(replica) = self.node.host().replica() else { return };
+        if !self.is_undisturbed() || !self.has_majority() {
+            return;
+        }
+        let patience = self.patience(now);
+        let mut overdue = BTreeSet::new();
+        for (id, ballot) in replica.blockers() {
+            let rounds = before.get(&(id, ballot)).map_or(0, |rounds| rounds + 1);
+            self.rounds.blockers.insert((id, ballot), rounds);
+            // Exponential backoff ends a duel of recoveries.
+            let backoff = 2_u32.saturating_pow(ballot.round.saturating_sub(1));
+            if PROBE_INTERVAL * rounds >= patience.saturating_mul(backoff) {
+                overdue.insert(ballot);
+            }
+        }
+        // The later instances of the same owner would only prolong the chain of dependencies.
+        for (id, ballot) in self.rounds.blockers.keys() {
+            if overdue.contains(ballot) {
+                self.node.hurry_recovery(now, *id);
+            }
+        }
+    }
+
+    /// Returns why this replica should lead no commands: it would answer them late, and delay those of the others.
+    pub(super) fn straggles(&self, now: Time) -> Option<String> {
+        let is_slow = !self.node.host().replica()?.has_uncongested_majority()
+            || self.flow.window.latency(now) > self.patience_min();
+        let lag = self.lag_behind_current_peer()?;
+        (is_slow && self.is_undisturbed()).then(|| format!("{lag}; ask another replica"))
+    }
+}
+
+/// Another leader may take as long as so many own commits. A slow path alone takes two.
+const COMMITS: u32 = 4;
