@@ -14,9 +14,11 @@ mod faults;
 #[path = "../../../../tests/support/faulty_disk.rs"]
 #[expect(dead_code, reason = "other tests use the rest")]
 mod faulty_disk;
+mod hedging;
 mod isolation;
 mod load;
 mod log;
+mod minority;
 mod network;
 mod operator;
 mod overload;

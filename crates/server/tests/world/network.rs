@@ -38,12 +38,19 @@ pub fn host_of(address: &str) -> Option<Host> {
 pub struct Route {
     pub delay: Duration,
     pub bytes_per_second: u32,
+    /// A lower bandwidth for the bytes of one side, first of the one that dials.
+    throttles: [Option<u32>; 2],
     pub is_cut: bool,
 }
 
 impl Default for Route {
     fn default() -> Self {
-        Self { delay: Duration::from_millis(1), bytes_per_second: 1 << 30, is_cut: false }
+        Self {
+            delay: Duration::from_millis(1),
+            bytes_per_second: 1 << 30,
+            throttles: [None; 2],
+            is_cut: false,
+        }
     }
 }
 
@@ -110,6 +117,12 @@ impl Network {
         let mut state = self.0.lock().unwrap();
         change(state.routes.entry((from, to)).or_default());
         state.update(|_| {});
+    }
+
+    /// Limits the bytes that flow from one host to another on each connection, whichever has opened it.
+    pub fn throttle(&self, from: Host, to: Host, bytes_per_second: Option<u32>) {
+        self.change(from, to, |route| route.throttles[0] = bytes_per_second);
+        self.change(to, from, |route| route.throttles[1] = bytes_per_second);
     }
 
     pub fn limit_interface(&self, host: Host, bytes_per_second: u32) {
@@ -246,7 +259,8 @@ impl Connection {
         if pipe.has_no_reader {
             return;
         }
-        let duration = Duration::from_secs(bytes.len() as u64) / bytes_per_second;
+        let speed = self.route.throttles[side].unwrap_or(bytes_per_second);
+        let duration = Duration::from_secs(bytes.len() as u64) / speed;
         let sent = pipe.sent.map_or(Instant::now(), |it| it.max(Instant::now())) + duration;
         (pipe.sent, pipe.bytes) = (Some(sent), pipe.bytes + bytes.len());
         pipe.segments.push_back((sent + delay, Bytes::copy_from_slice(bytes)));
@@ -341,8 +355,10 @@ impl AsyncWrite for End {
         {
             return Poll::Ready(Err(ErrorKind::BrokenPipe.into()));
         }
+        let is_throttled = connection.route.throttles[self.side].is_some();
+        let segment = if is_throttled { THROTTLED_SEGMENT_BYTES } else { SEGMENT_BYTES };
         let pipe = &mut connection.pipes[self.side];
-        let count = bytes.len().min(BUFFER_BYTES - pipe.bytes).min(SEGMENT_BYTES);
+        let count = bytes.len().min(BUFFER_BYTES - pipe.bytes).min(segment);
         if count > 0 {
             connection.send(self.side, &bytes[..count]);
         } else if !bytes.is_empty() {
@@ -377,3 +393,6 @@ const BUFFER_BYTES: usize = 2 << 20;
 
 /// The most bytes that arrive together.
 const SEGMENT_BYTES: usize = 64 << 10;
+
+/// With larger segments, a slow link would be silent for so long that its peer counts as failed.
+const THROTTLED_SEGMENT_BYTES: usize = 4 << 10;
