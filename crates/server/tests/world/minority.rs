@@ -367,3 +367,33 @@ fn replicas_that_are_all_slow_leave_each_other_their_instances() {
         });
     }
 }
+
+#[test]
+fn the_patience_grows_with_the_own_latency() {
+    play(default_options(3), async |scene| {
+        for host in 0..3 {
+            Handicap::Distance(millis(1200)).afflict(scene, host).await;
+        }
+        sleep(millis(30_000)).await;
+        let recovery = scene.delivery(|envelope| envelope.message.kind() == MessageKind::Recover);
+        // The first put is committed two seconds before the Commit of the second one arrives.
+        let first = scene.put(0, "key", "1");
+        sleep(millis(1000)).await;
+        within(10_000, join_all([first, scene.put(1, "key", "2")])).await;
+        sleep(millis(3000)).await;
+        assert_eq!(recovery.now_or_never(), None);
+    });
+}
+
+#[test]
+fn a_majority_stays_ready_behind_the_slow_commits_of_one_leader() {
+    let options = ClusterOptions { commit_delay: Some(millis(60_000)), ..default_options(3) };
+    play(options, async |scene| {
+        let _load = scene.write_steadily(2, 10, &Tally::default());
+        for _ in 0..15 {
+            sleep(millis(1000)).await;
+            assert_eq!(join_all([0, 1].map(|host| scene.trouble(host))).await, ["", ""]);
+        }
+        assert!(scene.metric(0, "epaxos_lag_instances").await > 0.0);
+    });
+}
