@@ -247,7 +247,7 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
         match passage {
             Passage::Deliver(envelope) if self.takes_part() => {
                 if self.may_be_unattended {
-                    self.shed_lost_commands(&envelope);
+                    self.shed_lost_commands(now, &envelope);
                 }
                 self.step(now, StepInput::Deliver(envelope));
             }

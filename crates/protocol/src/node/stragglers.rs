@@ -19,7 +19,7 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
     /// If a message turns an own instance into a no-op, drops those of its commands whose clients have left.
     ///
     /// A slow leader would propose them again, and lose them again. Each turn would delay the majority.
-    pub(super) fn shed_lost_commands(&mut self, envelope: &Envelope) {
+    pub(super) fn shed_lost_commands(&mut self, now: Time, envelope: &Envelope) {
         let Message::Commit(Commit { instance, payload: Payload::Noop, .. }) = envelope.message
         else {
             return;
@@ -34,7 +34,7 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
         let proposal = instances.get(instance).and_then(|known| known.initial.clone());
         for command in proposal.iter().flat_map(|proposal| proposal.payload.commands()) {
             if self.clients.remove_abandoned(command) {
-                replica.abandon(command);
+                replica.abandon(now, command);
             }
         }
     }

@@ -196,11 +196,6 @@ impl Requests {
         }
     }
 
-    /// Closes a request without an answer.
-    pub(super) fn abandon(&mut self, command: &Command) {
-        self.close(command);
-    }
-
     /// Closes all requests without an answer.
     pub(super) fn close_all(&mut self) {
         self.named.clear();

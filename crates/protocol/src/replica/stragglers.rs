@@ -4,7 +4,7 @@
 //! with the latency of its own commits, and then lets the recovery timer fire early. That is safe at any time.
 
 use crate::attributes::Dependencies;
-use crate::command::{Command, StateMachine};
+use crate::command::{Command, Outcome, StateMachine};
 use crate::id::{Ballot, InstanceId, ReplicaId};
 use crate::replica::Replica;
 use crate::thresholds::Threshold;
@@ -57,7 +57,8 @@ impl<M: StateMachine> Replica<M> {
     }
 
     /// Closes a request as a crash would. The replica neither answers it nor proposes it again.
-    pub(crate) fn abandon(&mut self, command: &Command) {
-        self.store.requests.abandon(command);
+    pub(crate) fn abandon(&mut self, now: Time, command: &Command) {
+        let mut discarded = Vec::new();
+        self.store.requests.answer(now, command, Outcome::Unknown, &mut discarded);
     }
 }
