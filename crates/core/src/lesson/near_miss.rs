@@ -29,8 +29,8 @@ fn is_like_expectation(text: &str) -> bool {
     // The source may be capitalized too, or lack the space after its colon.
     let tidied = claim.split_once(':').map(|(of, text)| format!("{}: {text}", of.trim()));
     let parses = |claim: &str| Expectation::parse(0, claim).is_ok();
-    let has_claim = tidied.is_some_and(|claim| parses(&claim) || parses(&claim.to_lowercase()));
-    distance <= 2 && has_claim || distance == 0 && rest.starts_with(':')
+    let has_claim = || tidied.is_some_and(|claim| parses(&claim) || parses(&claim.to_lowercase()));
+    distance <= 2 && has_claim() || distance == 0 && rest.starts_with(':')
 }
 
 /// Returns the name of the setting that a line resembles: a name and one word.

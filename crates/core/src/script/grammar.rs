@@ -6,9 +6,10 @@ mod tests;
 
 use std::fmt;
 use std::str::FromStr;
+use std::sync::LazyLock;
 use std::time::Duration;
 
-use clap::{CommandFactory, Parser, Subcommand};
+use clap::{FromArgMatches, Subcommand};
 
 use crate::control::cluster::ProposedOperation;
 use crate::control::pending_input::PendingInput;
@@ -327,12 +328,22 @@ pub enum ScriptCommand {
 #[error("{0}")]
 pub struct ParseError(pub(super) String);
 
-/// The clap parser for the words of a line.
-#[derive(Debug, Parser)]
-#[command(multicall = true, disable_help_subcommand = true, disable_help_flag = true)]
-struct Words {
-    #[command(subcommand)]
-    command: ScriptCommand,
+/// The syntax of all commands. To build or copy it takes much longer than to parse a line.
+static GRAMMAR: LazyLock<clap::Command> =
+    LazyLock::new(|| ScriptCommand::augment_subcommands(empty_parser()));
+
+/// Returns a clap parser for the words of a line, without any command.
+fn empty_parser() -> clap::Command {
+    clap::Command::new("script")
+        .multicall(true)
+        .subcommand_required(true)
+        .disable_help_subcommand(true)
+        .disable_help_flag(true)
+}
+
+/// Returns the syntax of one command.
+fn syntax(name: &str) -> Option<clap::Command> {
+    GRAMMAR.find_subcommand(name).cloned()
 }
 
 impl ScriptCommand {
@@ -350,9 +361,15 @@ impl ScriptCommand {
             Some("watch") => return Self::Watch { words: words.collect() }.checked(),
             _ => {}
         }
-        let words = name.into_iter().chain(words);
-        let words = Words::try_parse_from(words).map_err(|error| ParseError(sentence(&error)))?;
-        words.command.checked()
+        let parser = match name.as_deref().and_then(syntax) {
+            Some(command) => empty_parser().subcommand(command),
+            None => GRAMMAR.clone(),
+        };
+        parser
+            .try_get_matches_from(name.into_iter().chain(words))
+            .and_then(|mut matches| Self::from_arg_matches_mut(&mut matches))
+            .map_err(|error| ParseError(sentence(&error)))?
+            .checked()
     }
 
     /// Checks conditions that involve several arguments.
@@ -456,7 +473,7 @@ impl ScriptCommand {
             _ => return None,
         };
         Some(operations::parse(name, words).map_err(|error| {
-            let usage = Words::command().find_subcommand_mut(name).map(usage).unwrap_or_default();
+            let usage = syntax(name).as_mut().map(usage).unwrap_or_default();
             format!("{error}; usage: {usage}")
         }))
     }
@@ -488,7 +505,7 @@ impl ScriptCommand {
 
     /// Returns the names of all commands, each with its description.
     pub fn list() -> Vec<(String, String)> {
-        Words::command()
+        GRAMMAR
             .get_subcommands()
             .map(|command| (command.get_name().to_owned(), about(command)))
             .collect()
@@ -497,8 +514,7 @@ impl ScriptCommand {
     /// Returns the syntax of a command and an explanation of its arguments, or `None` for an
     /// unknown command.
     pub fn explain(name: &str) -> Option<Vec<String>> {
-        let mut words = Words::command();
-        let command = words.find_subcommand_mut(command_name(name))?;
+        let command = &mut syntax(&command_name(name))?;
         let mut lines = vec![format!("{}: {}", usage(command), about(command))];
         let own =
             |argument: &&clap::Arg| !["help", "version"].contains(&argument.get_id().as_str());
