@@ -29,7 +29,7 @@ use tonic::{Code, Request, Status};
 use crate::support::documents;
 use crate::support::ports::Ports;
 use crate::support::process_cluster::ProcessCluster;
-use crate::support::processes::{Process, config};
+use crate::support::processes::{Process, config, search_path};
 use crate::support::waiting::{TIMEOUT, wait_for};
 use crate::support::wire::replica_client::ReplicaClient;
 
@@ -429,8 +429,6 @@ pub fn run_documented(block: &str, folder: &Path) -> Output {
 /// Like [`run_documented`]. After `limit`, it kills the shell and all that it has started.
 fn run_within(limit: Duration, block: &str, folder: &Path) -> Output {
     fs::write(folder.join("block.sh"), block).expect("a file");
-    let program = Path::new(PROGRAM).parent().expect("a folder").display();
-    let path = std::env::var("PATH").unwrap_or_default();
     let script = "trap 'kill $(jobs -p); wait' EXIT; set -e; . ./block.sh";
     let isolated = "ip link set lo up && exec bash -c \"$0\"";
     let mut command = Command::new("unshare");
@@ -443,7 +441,7 @@ fn run_within(limit: Duration, block: &str, folder: &Path) -> Output {
     } else {
         command.args(["-c", script]);
     }
-    command.current_dir(folder).env("PATH", format!("{program}:{path}"));
+    command.current_dir(folder).env("PATH", search_path());
     command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
     let shell = command.process_group(0).spawn().expect("a shell");
     let group = Pid::from_child(&shell);

@@ -15,6 +15,7 @@ mod tour;
 
 use portable_pty::CommandBuilder;
 
+use crate::support::processes::{program_path, search_path};
 use crate::support::terminal::{Terminal, cells};
 
 /// A terminal with a shell that runs the monitor.
@@ -32,6 +33,7 @@ impl Terminal {
         let mut shell = CommandBuilder::new("/bin/sh");
         // An interactive shell has job control, which Ctrl-Z needs.
         shell.arg("-i");
+        shell.env("PATH", search_path());
         shell.env("PS1", "ready> ");
         shell.env("LANG", "C.UTF-8");
         shell.env_remove("NO_COLOR");
@@ -43,8 +45,7 @@ impl Terminal {
     /// Opens a terminal and starts the monitor.
     fn with_monitor(columns: u16, rows: u16, arguments: &str) -> Self {
         let mut terminal = Self::open(columns, rows);
-        let program = env!("CARGO_BIN_EXE_epaxos-tui");
-        terminal.keys(&format!("{program} --theme dark {arguments}\r"));
+        terminal.keys(&format!("epaxos-tui --theme dark {arguments}\r"));
         terminal.wait("Overview");
         terminal
     }
@@ -52,9 +53,8 @@ impl Terminal {
     /// Opens a terminal in a folder and starts the monitor with these environment variables.
     fn in_folder(folder: &std::path::Path, variables: &str) -> Self {
         let mut terminal = Self::open(120, 40);
-        let program = env!("CARGO_BIN_EXE_epaxos-tui");
         terminal.keys(&format!(
-            "cd {}; env -u WAYLAND_DISPLAY -u DISPLAY {variables} {program} --theme dark --replicas 3\r",
+            "cd {}; env -u WAYLAND_DISPLAY -u DISPLAY {variables} epaxos-tui --theme dark --replicas 3\r",
             folder.display()
         ));
         terminal.wait("Overview");
@@ -195,8 +195,7 @@ fn a_signal_restores_the_terminal_and_writes_the_files() {
     let files = tempfile::tempdir().expect("a folder");
     let metrics = files.path().join("metrics.json");
     let mut terminal = Terminal::open(100, 30);
-    let program = env!("CARGO_BIN_EXE_epaxos-tui");
-    let monitor = format!("{program} --theme dark --replicas 3 --metrics {}", metrics.display());
+    let monitor = format!("epaxos-tui --theme dark --replicas 3 --metrics {}", metrics.display());
     let (folder, signal_file) = (files.path().display(), files.path().join("signal"));
     // `exec` keeps the process ID, so `$$` is the ID of the monitor.
     let wait =
@@ -228,8 +227,7 @@ fn a_busy_cluster_is_shown() {
 #[test]
 fn a_too_small_terminal_causes_an_error() {
     let mut terminal = Terminal::open(50, 12);
-    let program = env!("CARGO_BIN_EXE_epaxos-tui");
-    terminal.keys(&format!("{program}; echo status $?\r"));
+    terminal.keys("epaxos-tui; echo status $?\r");
     terminal.wait("the terminal has 50x12 cells");
     terminal.wait("status 1");
 }
@@ -352,8 +350,7 @@ fn a_key_file_changes_the_keys() {
 #[test]
 fn a_whole_lesson_with_a_step_back() {
     let mut terminal = Terminal::open(80, 24);
-    let program = env!("CARGO_BIN_EXE_epaxos-tui");
-    terminal.keys(&format!("{program} learn 1 --theme dark\r"));
+    terminal.keys("epaxos-tui learn 1 --theme dark\r");
     terminal.wait("step 1 of 7, score 0 of 4");
     terminal.keys("\r");
     terminal.wait("step 2 of 7");
@@ -433,8 +430,7 @@ fn a_damaged_recording_opens_up_to_the_damage() {
     let folder = tempfile::tempdir().expect("a folder");
     let (script, file) = (folder.path().join("run.script"), folder.path().join("run.jsonl"));
     std::fs::write(&script, "put x 1\nsettle\nput y 2 @R1\nsettle\n").expect("a file");
-    let program = env!("CARGO_BIN_EXE_epaxos-tui");
-    let recorded = std::process::Command::new(program)
+    let recorded = std::process::Command::new(program_path())
         .args(["run", &script.display().to_string(), "--replicas", "3", "--record"])
         .arg(&file)
         .output()
@@ -447,7 +443,7 @@ fn a_damaged_recording_opens_up_to_the_damage() {
     std::fs::write(&file, bytes).expect("a file");
     let mut terminal = Terminal::open(120, 40);
     terminal.keys(&format!(
-        "cd {}; {program} replay run.jsonl --theme dark\r",
+        "cd {}; epaxos-tui replay run.jsonl --theme dark\r",
         folder.path().display()
     ));
     terminal.wait("RECORDED after #3");

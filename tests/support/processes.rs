@@ -11,6 +11,7 @@ use std::sync::{Arc, LazyLock, Mutex};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
+use epaxos_core::sim::SLOW_BUILD;
 use rustix::process::{Pid, Signal, kill_process};
 use tokio::runtime::Runtime;
 use tokio::signal::unix::SignalKind;
@@ -25,6 +26,17 @@ pub static RUNTIME: LazyLock<Runtime> = LazyLock::new(|| Runtime::new().expect("
 pub fn program_path() -> &'static str {
     limits::apply();
     env!("CARGO_BIN_EXE_epaxos-tui")
+}
+
+/// Returns a `PATH` in which a shell finds the program by its name. Typed in full, its path would need quotes.
+pub fn search_path() -> String {
+    let folder = Path::new(program_path()).parent().expect("a folder");
+    format!("{}:{}", folder.display(), std::env::var("PATH").unwrap_or_default())
+}
+
+/// Returns the standard error of a long `sim` without a violation: advice, unless the build is optimized.
+pub fn advice_of_sim() -> String {
+    SLOW_BUILD.map(|advice| format!("epaxos-tui: {advice}\n")).unwrap_or_default()
 }
 
 /// Writes a configuration with these endpoints and returns its path.

@@ -7,8 +7,8 @@ use crate::support::processes::{Process, config};
 /// Opens a terminal and attaches its monitor to a running cluster.
 fn attach(config: &std::path::Path, options: &str) -> Terminal {
     let mut terminal = Terminal::open(160, 40);
-    let (program, config) = (env!("CARGO_BIN_EXE_epaxos-tui"), config.display());
-    terminal.keys(&format!("{program} attach --config {config} --theme dark {options}\r"));
+    let config = config.display();
+    terminal.keys(&format!("epaxos-tui attach --config {config} --theme dark {options}\r"));
     terminal.wait("Overview");
     terminal
 }
@@ -87,8 +87,7 @@ fn a_monitor_controls_the_replicas_of_other_processes() {
     monitor.wait_gone("PAUSED");
     monitor.quit_elsewhere();
     monitor.check_restored();
-    let program = env!("CARGO_BIN_EXE_epaxos-tui");
-    monitor.keys(&format!("{program} propose --config {} --at 4 get y\r", config.display()));
+    monitor.keys(&format!("epaxos-tui propose --config {} --at 4 get y\r", config.display()));
     monitor.wait("read \"y\": \"5\" from R4");
 }
 
@@ -127,8 +126,7 @@ fn a_monitor_explains_why_it_cannot_attach() {
     let ports = Ports::reserve(3);
     let config = config(folder.path(), "config.json", &ports.endpoints());
     let mut terminal = Terminal::open(160, 40);
-    let program = env!("CARGO_BIN_EXE_epaxos-tui");
-    terminal.keys(&format!("{program} attach --config {}\r", config.display()));
+    terminal.keys(&format!("epaxos-tui attach --config {}\r", config.display()));
     terminal.wait("epaxos-tui: no replica answers: R0, R1, R2: ");
 }
 
@@ -147,7 +145,6 @@ fn a_monitor_restores_the_cluster_before_it_leaves() {
     monitor.wait("the cluster stays paused, and R1 stays down");
     monitor.keys("\x12");
     monitor.check_restored();
-    let program = env!("CARGO_BIN_EXE_epaxos-tui");
-    monitor.keys(&format!("{program} propose --config {} --at 1 put x 1\r", config.display()));
+    monitor.keys(&format!("epaxos-tui propose --config {} --at 1 put x 1\r", config.display()));
     monitor.wait("wrote \"x\": \"1\" to R1");
 }

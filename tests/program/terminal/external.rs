@@ -13,10 +13,9 @@ fn with_python(replicas: usize, command: &str, python: &str, test: impl FnOnce(&
     let config = config(folder.path(), "config.json", &ports.endpoints());
     let mut terminal = Terminal::open(159, 40);
     terminal.keys(&format!(
-        "cd {}/assets/grading; RECOVER_AFTER=600 {} {command} --config {} --theme dark \
+        "cd {}/assets/grading; RECOVER_AFTER=600 epaxos-tui {command} --config {} --theme dark \
          --idle-timeout 500ms --start 'exec python3 python/{python} {{id}} {{config}}'\r",
-        env!("CARGO_MANIFEST_DIR"),
-        env!("CARGO_BIN_EXE_epaxos-tui"),
+        shlex::try_quote(env!("CARGO_MANIFEST_DIR")).expect("a path"),
         config.display(),
     ));
     terminal.wait("INFERRED");

@@ -22,7 +22,7 @@ fn wait_in(terminal: &mut Terminal, title: &str, text: &str) {
 
 fn start(columns: u16, rows: u16, arguments: &str) -> Terminal {
     let mut terminal = Terminal::without_settings(columns, rows);
-    terminal.keys(&format!("{} {arguments}\r", env!("CARGO_BIN_EXE_epaxos-tui")));
+    terminal.keys(&format!("epaxos-tui {arguments}\r"));
     terminal.wait("R0>");
     terminal
 }
@@ -93,7 +93,7 @@ fn the_demo_runs_until_a_key_takes_over() {
 fn a_monitor_that_a_script_has_started_continues_after_a_suspension() {
     let mut terminal = Terminal::without_settings(120, 40);
     let script = terminal.home.path().join("start.sh");
-    let text = format!("{} --replicas 3 --theme dark\nexit $?\n", env!("CARGO_BIN_EXE_epaxos-tui"));
+    let text = "epaxos-tui --replicas 3 --theme dark\nexit $?\n";
     std::fs::write(&script, text).unwrap();
     terminal.keys(&format!("sh {}\r", script.display()));
     terminal.wait("R0>");

@@ -6,8 +6,6 @@ use std::time::Duration;
 
 use super::Terminal;
 
-const PROGRAM: &str = env!("CARGO_BIN_EXE_epaxos-tui");
-
 /// Messages that terminals send, either as answers or unrequested.
 const REPORTS: [&str; 14] = [
     "\x1b]10;rgb:ffff/ffff/ffff\x1b\\",
@@ -103,7 +101,7 @@ fn the_monitor_uses_the_enhanced_keyboard_protocol() {
 #[test]
 fn the_theme_follows_a_late_report_of_the_background() {
     let mut terminal = Terminal::open(120, 40);
-    terminal.keys(&format!("{PROGRAM} --replicas 3\r"));
+    terminal.keys("epaxos-tui --replicas 3\r");
     terminal.wait("Overview");
     let has = |color: u8| {
         move |screen: &vt100::Screen| {
@@ -129,7 +127,7 @@ fn an_explicit_theme_overrides_no_color() {
     };
     for (arguments, expected) in [("", false), ("--theme dark", true), ("--light", true)] {
         let mut terminal = Terminal::open(120, 40);
-        terminal.keys(&format!("NO_COLOR=1 {PROGRAM} --replicas 3 {arguments}\r"));
+        terminal.keys(&format!("NO_COLOR=1 epaxos-tui --replicas 3 {arguments}\r"));
         terminal.wait("Overview");
         terminal.wait("The logs are empty");
         let screen = terminal.screen.lock().expect("a screen");
@@ -141,7 +139,7 @@ fn an_explicit_theme_overrides_no_color() {
 fn a_terminal_type_without_cursor_movement_is_rejected() {
     for (name, arguments) in [("dumb", ""), ("dumb", "learn 1"), ("unknown", "--theme dark")] {
         let mut terminal = Terminal::open(120, 40);
-        terminal.keys(&format!("clear; TERM={name} {PROGRAM} {arguments}; echo status $?\r"));
+        terminal.keys(&format!("clear; TERM={name} epaxos-tui {arguments}; echo status $?\r"));
         terminal.wait("status 2");
         terminal.wait(&format!("TERM={name} is a terminal type without a movable cursor"));
         terminal.wait("epaxos-tui run");
@@ -153,7 +151,7 @@ fn a_terminal_type_without_cursor_movement_is_rejected() {
 #[test]
 fn a_dumb_terminal_shows_no_progress_bar() {
     let mut terminal = Terminal::open(120, 40);
-    terminal.keys(&format!("TERM=dumb {PROGRAM} sim --seeds 0..40; echo status $?\r"));
+    terminal.keys("TERM=dumb epaxos-tui sim --seeds 0..40; echo status $?\r");
     terminal.wait("status 0");
     let written = terminal.written.lock().expect("no thread panics with the lock");
     let written = String::from_utf8_lossy(&written);
@@ -167,14 +165,14 @@ fn a_late_or_missing_terminal_size_is_tolerated() {
         let mut terminal = Terminal::open(120, 40);
         let later = "(sleep 0.3; stty rows 40 cols 120 </dev/tty) &";
         terminal.keys(&format!(
-            "stty rows {rows} cols {columns}; {later} {PROGRAM} --theme dark --replicas 3\r"
+            "stty rows {rows} cols {columns}; {later} epaxos-tui --theme dark --replicas 3\r"
         ));
         terminal.wait("Overview");
         terminal.quit();
         terminal.check_restored();
     }
     let mut terminal = Terminal::open(120, 40);
-    terminal.keys(&format!("stty rows 0 cols 0; {PROGRAM} --theme dark --replicas 3\r"));
+    terminal.keys("stty rows 0 cols 0; epaxos-tui --theme dark --replicas 3\r");
     terminal.wait("Overview");
     // Later changes of the size take effect.
     terminal.resize(100, 30);

@@ -8,7 +8,7 @@ impl Terminal {
     /// Starts the monitor as a newcomer has it: at the prompt.
     fn for_mouse(columns: u16, rows: u16) -> Self {
         let mut terminal = Self::without_settings(columns, rows);
-        terminal.keys(&format!("{} --theme dark\r", env!("CARGO_BIN_EXE_epaxos-tui")));
+        terminal.keys("epaxos-tui --theme dark\r");
         terminal.wait("Overview");
         terminal
     }

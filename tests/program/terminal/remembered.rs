@@ -8,8 +8,8 @@ use super::Terminal;
 
 impl Terminal {
     fn start_at_home(&mut self, arguments: &str) {
-        let (home, program) = (self.home.path().display(), env!("CARGO_BIN_EXE_epaxos-tui"));
-        self.keys(&format!("cd {home}; {program} {arguments} --theme mono\r"));
+        let home = self.home.path().display();
+        self.keys(&format!("cd {home}; epaxos-tui {arguments} --theme mono\r"));
         self.wait_until("the monitor", |it| it.alternate_screen() && it.contents().contains('['));
     }
 

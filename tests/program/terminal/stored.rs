@@ -44,8 +44,7 @@ fn the_monitor_continues_from_its_data_folder() {
     terminal.check_restored();
 
     // The program explains the problem before it opens the screen.
-    let program = env!("CARGO_BIN_EXE_epaxos-tui");
-    terminal.keys(&format!("clear; {program} --data {}; echo status $?\r", data.display()));
+    terminal.keys(&format!("clear; epaxos-tui --data {}; echo status $?\r", data.display()));
     terminal.wait("the data belongs to R0 of 3 replicas, not to R0 of 5");
     terminal.wait("status 1");
 }

@@ -10,8 +10,8 @@ use crate::support::processes::config;
 impl Terminal {
     /// Starts the program in the terminal's own folder, and waits for a text.
     fn launch(&mut self, arguments: &str, text: &str) {
-        let (home, program) = (self.home.path().display(), env!("CARGO_BIN_EXE_epaxos-tui"));
-        self.keys(&format!("cd {home}; {program} {arguments} --theme dark\r"));
+        let home = self.home.path().display();
+        self.keys(&format!("cd {home}; epaxos-tui {arguments} --theme dark\r"));
         self.wait(text);
     }
 

@@ -51,7 +51,7 @@ fn a_new_user_can_follow_the_tour() {
                 "Esc" => "\x1b".to_owned(),
                 line if line.starts_with("`cargo run ") => {
                     let (_, arguments) = line.split_once(" -- ").expect("arguments");
-                    format!("{} {arguments} --theme dark\r", env!("CARGO_BIN_EXE_epaxos-tui"))
+                    format!("epaxos-tui {arguments} --theme dark\r")
                 }
                 line if line.starts_with('`') => format!("{}\r", &line[1..]),
                 key => {
