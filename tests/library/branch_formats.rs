@@ -16,6 +16,7 @@ use epaxos_core::timeline::what_if::StepChange;
 use epaxos_protocol::id::ReplicaId;
 use proptest::prelude::*;
 
+use crate::size::cases;
 use crate::support::actions::{Action, actions, perform};
 
 /// Runs the actions on three replicas. Returns the run tree and the cluster.
@@ -75,7 +76,7 @@ fn check_script(run_tree: &RunTree, branch: BranchId, cluster: &SimulatedCluster
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 48, ..ProptestConfig::default() })]
+    #![proptest_config(cases(48))]
 
     #[test]
     fn a_branch_is_restored_from_a_recording_and_a_token(actions in actions(80)) {

@@ -16,6 +16,7 @@ use epaxos_server::live::embedded::ClusterOptions;
 use epaxos_server::replica::standalone::Standalone;
 use fastrand::Rng;
 
+use crate::size::{scaled, seeds_from};
 use crate::support::documents;
 
 const REMOVED: [RemovedRule; 3] =
@@ -118,7 +119,8 @@ fn random_moves_never_panic_and_are_safe_with_the_real_rule() {
         let own = start(source.text);
         let mut rng = Rng::with_seed(0);
         let mut violations = 0;
-        for _ in 0..60 {
+        // In `decide-twice`, the seventh attempt is the first with a violation.
+        for _ in 0..scaled(60).max(7) {
             let attempt = random_attempt(own.clone(), &mut rng);
             assert!(!attempt.explanation().is_empty());
             if !is_safe(&attempt) {
@@ -139,7 +141,7 @@ fn random_moves_never_panic_and_are_safe_with_the_real_rule() {
 fn a_cluster_with_a_rule_off_stops_before_an_assertion_fails() {
     for removed in REMOVED {
         let mut stopped = 0;
-        for seed in 0..1_500 {
+        for seed in seeds_from(&[1, 2, 815], 1_500) {
             let mut rng = Rng::with_seed(seed);
             let size = [3, 3, 5][rng.usize(..3)];
             let mut config = ClusterConfig::new(size);

@@ -17,6 +17,7 @@ use epaxos_tui::tools::simulate::SimulationSearch;
 
 use crate::images::attached_recording;
 use crate::mutations::play;
+use crate::size::{sample, scaled};
 use crate::support::mutations::members::OF_CHANGES;
 
 /// For each mutation that random runs detect: the first number of replicas, a seed, and the violated
@@ -93,7 +94,8 @@ fn violated(rules: &'static Rules, replicas: usize, seed: u64) -> Option<&'stati
 
 #[test]
 fn random_runs_with_changes_are_sound() {
-    for (replicas, runs) in [(3, 1500), (5, 1000), (7, 200), (9, 100)] {
+    for (replicas, runs) in sample([(3, 1500), (5, 1000), (7, 200), (9, 100)]) {
+        let runs = scaled(runs);
         let search =
             SimulationSearch { changes: true, ..SimulationSearch::new(0..runs, Some(replicas)) };
         let report = search.run(|_| {});
@@ -137,7 +139,7 @@ fn a_read_that_waits_twice_is_proposed_once() {
 
 #[test]
 fn every_mutation_is_detected() {
-    for &(name, replicas, seed, property) in DETECTED {
+    for &(name, replicas, seed, property) in sample(DETECTED) {
         assert_eq!(violated(&Rules::STANDARD, replicas, seed), None, "seed {seed}");
         assert_eq!(violated(mutation(name), replicas, seed), Some(property), "{name}");
     }

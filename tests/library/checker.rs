@@ -17,6 +17,8 @@ use epaxos_protocol::instance::{Path, Phase, Proposal};
 use epaxos_protocol::quorum::Quorums;
 use epaxos_protocol::replica::ReplyOn;
 
+use crate::size::cases;
+
 const R: [ReplicaId; 3] = [ReplicaId(0), ReplicaId(1), ReplicaId(2)];
 
 fn instance(replica: usize, slot: u64) -> InstanceId {
@@ -465,7 +467,7 @@ fn trace() -> Vec<String> {
 proptest::proptest! {
     #![proptest_config(proptest::prelude::ProptestConfig {
         failure_persistence: None,
-        ..proptest::prelude::ProptestConfig::default()
+        ..cases(256)
     })]
 
     /// The checker either rejects a damaged trace with an error message or checks it. It never

@@ -31,6 +31,8 @@ use epaxos_server::net::convert::MessageCodec;
 use commands::Commands;
 use in_memory::{InMemoryCluster, Stage};
 
+use crate::size::sample;
+
 /// The maximum number of allocations per instance in each stage, at an unobserved replica of five:
 /// for a single command and for a batch of a hundred.
 const ALLOCATIONS: [(Stage, [f64; 2]); 4] = [
@@ -123,7 +125,8 @@ fn limit_for(figure: f64) -> f64 {
 }
 
 #[test]
-fn allocations_per_instance_are_within_their_limits() {
+#[ignore = "long"]
+fn long_allocations_per_instance_are_within_their_limits() {
     let counted = BATCHES.map(allocations);
     let mut exceeded = Vec::new();
     println!(
@@ -195,7 +198,7 @@ fn messages_and_bytes_per_command_are_within_their_limits() {
         "{:>3}{:>7}{:>10}{:>10}{:>9}{:>9}{:>9}",
         "N", "asked", "conflict", "messages", "limit", "bytes", "limit"
     );
-    for (replicas, asked, conflict, messages_limit, bytes_limit) in MESSAGES {
+    for (replicas, asked, conflict, messages_limit, bytes_limit) in sample(MESSAGES) {
         assert!(CLUSTER_SIZES.contains(&replicas));
         let (messages, bytes) = messages(replicas, asked, conflict);
         let (asked, conflict) = (format!("{asked:?}"), format!("{conflict:?}"));

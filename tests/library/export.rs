@@ -18,6 +18,8 @@ use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::script::session::Session;
 use epaxos_core::sim::cluster::SimulatedCluster;
 
+use crate::size::sample;
+
 /// Checks that all exports of a run match its view.
 fn check(name: &str, view: &View) {
     shiviz::check(name, view);
@@ -66,7 +68,7 @@ fn long_exports_of_all_scenarios_are_correct() {
 #[test]
 fn exports_of_special_keys_and_values_are_correct() {
     let runs = runs::special();
-    for (index, view) in runs.iter().enumerate() {
+    for (index, view) in sample(runs.iter().enumerate()) {
         check(&format!("special-{index}"), view);
         // The export is short enough to contain the whole run.
         assert!(!export(Format::Mermaid, view).contains("left out"), "special-{index}");
@@ -76,7 +78,8 @@ fn exports_of_special_keys_and_values_are_correct() {
 }
 
 #[test]
-fn exports_of_lost_messages_are_correct() {
+#[ignore = "long"]
+fn long_exports_of_lost_messages_are_correct() {
     let view = runs::lossy();
     check("lossy", &view);
     assert!(view.total().lost > 0 && view.total().dropped > 0);

@@ -11,6 +11,7 @@ use fastrand::Rng;
 use serde_json::Value;
 
 use crate::images::{attached_recording, random_run};
+use crate::size::scaled;
 use crate::support::faulty_disk::{FaultyDisk, Image, identity};
 use crate::support::stored_history::StoredHistory;
 
@@ -140,8 +141,9 @@ fn changed(inputs: &[Vec<u8>], rng: &mut Rng) -> Vec<u8> {
 fn changed_data_files_cause_no_panic() {
     let (inputs, mut rng) = (data_files(), Rng::with_seed(0));
     assert!(inputs.iter().all(|input| targets::data_files(input)));
-    let valid = (0..1000).filter(|_| targets::data_files(&changed(&inputs, &mut rng))).count();
-    assert!((50..950).contains(&valid), "{valid} inputs are valid");
+    let valid =
+        (0..scaled(1000)).filter(|_| targets::data_files(&changed(&inputs, &mut rng))).count();
+    assert!((scaled(50)..scaled(950)).contains(&valid), "{valid} inputs are valid");
 }
 
 #[test]
@@ -149,8 +151,8 @@ fn changed_tokens_backups_and_histories_cause_no_panic() {
     let mut rng = Rng::with_seed(0);
     let mut run = |inputs: Vec<Vec<u8>>, target: fn(&[u8]) -> bool| {
         assert!(inputs.iter().all(|input| target(input)));
-        let valid = (0..300).filter(|_| target(&changed(&inputs, &mut rng))).count();
-        assert!((10..290).contains(&valid), "{valid} inputs are valid");
+        let valid = (0..scaled(300)).filter(|_| target(&changed(&inputs, &mut rng))).count();
+        assert!((scaled(10)..scaled(290)).contains(&valid), "{valid} inputs are valid");
     };
     run(tokens(), |input| targets::tokens(input) > 0);
     run(backups(), targets::backups);

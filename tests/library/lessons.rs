@@ -6,6 +6,7 @@ use epaxos_core::lesson::{LESSONS, Lesson, find_lesson};
 use epaxos_tui::tools::lesson_site;
 use proptest::prelude::*;
 
+use crate::size::{cases, sample};
 use crate::support::documents;
 
 fn check(text: &str) -> Result<LessonReport, String> {
@@ -126,7 +127,7 @@ fn with_line(text: &str, number: usize, line: &str) -> String {
 fn negated_expectations_fail() {
     for source in LESSONS {
         let lesson = Lesson::parse(source.text).expect(source.name);
-        for expectation in lesson.steps.iter().flat_map(|step| &step.expectations) {
+        for expectation in sample(lesson.steps.iter().flat_map(|step| &step.expectations)) {
             let own = source.text.lines().nth(expectation.line - 1).expect("a line");
             let (count, rest) = own.trim_start_matches("expect ").split_once(' ').expect("words");
             let negated = match count.parse::<usize>() {
@@ -295,6 +296,8 @@ fn the_documented_example_is_correct() {
 }
 
 proptest! {
+    #![proptest_config(cases(256))]
+
     /// Any modified lesson either parses or causes an error message with a line number. The parser
     /// never panics.
     #[test]

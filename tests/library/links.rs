@@ -42,7 +42,8 @@ fn a_shared_link_has_the_run_and_the_position() {
 }
 
 #[test]
-fn a_link_to_a_long_run_ends_at_the_position() {
+#[ignore = "long"]
+fn long_a_link_to_a_long_run_ends_at_the_position() {
     let run = Watched::after("load 40/s", 10_000).run;
     assert!(run.main().len() > 3000);
     assert_eq!(open(&fragment_of(&run, BranchId::MAIN, 3000).unwrap()), Ok((3000, 3000)));

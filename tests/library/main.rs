@@ -25,6 +25,8 @@ mod schedules;
 mod search;
 mod simulation;
 mod single_acceptor;
+#[path = "../support/size.rs"]
+mod size;
 mod slow_links;
 mod splitting;
 mod steady_load;

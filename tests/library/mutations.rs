@@ -13,6 +13,7 @@ use epaxos_protocol::host::panic_text;
 use epaxos_protocol::rules::Rules;
 use epaxos_tui::tools::simulate::SimulationSearch;
 
+use crate::size::sample;
 use crate::support::mutations;
 use crate::support::scenario;
 use crate::support::scenario::Scenario;
@@ -108,7 +109,7 @@ fn random_runs_detect_mutations() {
     let mut wrong = Vec::new();
     let immediate = DETECTED.iter().map(|detected| (DiskModel::Immediate, detected));
     let late = DETECTED_WITH_DISKS.iter().map(|detected| (DiskModel::Late, detected));
-    for (disks, (rules, replicas, seed, expected)) in immediate.chain(late) {
+    for (disks, (rules, replicas, seed, expected)) in sample(immediate.chain(late)) {
         let seeds = *seed..seed + 1;
         let correct = SimulationSearch { disks, ..SimulationSearch::new(seeds, Some(*replicas)) };
         let property = |search: &SimulationSearch| {

@@ -16,6 +16,8 @@ use epaxos_core::timeline::opened_run::OpenedRun;
 use epaxos_core::timeline::tree::{BranchId, RunTree};
 use epaxos_protocol::id::ReplicaId;
 
+use crate::size::scaled;
+
 /// Five replicas in slow motion, and what a monitor learns from their reports.
 pub struct Watched {
     cluster: PacedCluster,
@@ -127,7 +129,7 @@ fn runs_with_random_commands_replay() {
                  dup 20;heal;partition R0 R1 / R2 R3 R4;slow off;slow 200ms;load 20/s conflict=50;load off;\
                  wipe R2;replace R2;resize 7;resize 3;hold kind=Commit;release;settle;sleep 1s;delay 30ms";
     let lines: Vec<_> = lines.split(';').collect();
-    for seed in 0..30 {
+    for seed in 0..scaled(30) {
         let (mut random, mut watched) = (fastrand::Rng::with_seed(seed), Watched::after("", 0));
         for _ in 0..30 {
             watched.play(lines[random.usize(..lines.len())], random.u64(..1000));

@@ -18,6 +18,7 @@ use epaxos_tui::tools::check::{CheckReport, check};
 use epaxos_tui::tools::simulate::SimulationSearch;
 use serde_json::{Value, json};
 
+use crate::size::sample;
 use crate::support::documents;
 
 /// Returns a simulated cluster after a script.
@@ -148,7 +149,7 @@ fn a_trace_cut_off_at_any_byte_is_valid() {
     // Cuts the trace at each end of a line and at several bytes within each line, one of them in
     // the middle of a name.
     let ends = trace.match_indices('\n').map(|(end, _)| end + 1).filter(|end| *end >= first);
-    for end in ends.take_while(|end| *end < trace.len()) {
+    for end in sample(ends.take_while(|end| *end < trace.len())) {
         for cut in [end, end + 1, end + 9, end + 22] {
             let part = &trace.as_bytes()[..cut];
             let report = check(part).unwrap_or_else(|error| panic!("{cut}: {error}"));
@@ -347,7 +348,8 @@ fn a_request_number_with_another_operation_is_another_request() {
 /// All commands of a burst on one key are in few components. Still, each event has as many bytes as
 /// in a small run, and its check needs as much memory.
 #[test]
-fn the_size_of_a_trace_is_linear_in_its_events() {
+#[ignore = "long"]
+fn long_the_size_of_a_trace_is_linear_in_its_events() {
     let memory = ["burst 100 conflict=100", "burst 400 conflict=100"].map(|burst| {
         let cluster = play(5, &[burst, "settle"]);
         let lines = lines(cluster.view());

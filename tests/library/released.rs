@@ -110,7 +110,7 @@ fn a_short_link_opens_at_its_step() {
     assert_eq!(run.at, 6);
 }
 
-/// `.ci/page_test.py` continues this lesson in a browser.
+/// `crates/web/tests/page_test.py` continues this lesson in a browser.
 #[test]
 fn the_progress_that_a_browser_has_stored_is_read_whole() {
     let stored_by = |release: &str| -> BTreeMap<String, LessonProgress> {

@@ -16,6 +16,8 @@ use epaxos_protocol::replica::{Options, ReplyOn, Timeouts};
 use proptest::prelude::*;
 use proptest::test_runner::FileFailurePersistence;
 
+use crate::size::cases;
+
 /// An action on a cluster. Indices are taken modulo the number of candidates.
 #[derive(Clone, Debug)]
 enum Action {
@@ -204,7 +206,7 @@ proptest! {
         failure_persistence: Some(Box::new(FileFailurePersistence::Direct(
             concat!(env!("CARGO_MANIFEST_DIR"), "/tests/schedules.regressions"),
         ))),
-        ..ProptestConfig::default()
+        ..cases(256)
     })]
 
     #[test]
@@ -232,7 +234,7 @@ proptest! {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { failure_persistence: None, ..cases(256) })]
 
     /// Without conflicts and message loss, every command takes the fast path, for any order of
     /// deliveries.

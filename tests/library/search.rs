@@ -13,6 +13,7 @@ use epaxos_protocol::rules::Rules;
 use epaxos_screens::completion::{KnownNames, candidates};
 use epaxos_screens::timeline_command::USAGES;
 
+use crate::size::sample;
 use crate::support::mutations;
 
 /// Returns a cluster after these commands.
@@ -71,13 +72,17 @@ fn the_shortest_schedule_for_the_slow_path_is_found() {
 }
 
 #[test]
-fn schedules_for_a_cycle_and_a_noop_are_found() {
+fn a_schedule_for_a_cycle_is_found() {
     let cluster = after(ClusterConfig::new(3), &["pause", "put x 1 @R0", "put x 2 @R2"]);
     let (steps, shortest) = find(&cluster, "component>1");
     assert_eq!(shortest, Some(ShortestAmong::Deliveries));
     let sizes = replay(&cluster, &steps);
     assert!(sizes.view().replicas.iter().any(|replica| replica.counters.executed > 1));
+}
 
+#[test]
+#[ignore = "long"]
+fn long_a_schedule_for_a_noop_is_found() {
     let cluster =
         after(ClusterConfig::new(3), &["pause", "put x 1 @R0", "put x 2 @R1", "crash R0"]);
     let (steps, _) = find(&cluster, "phase(R0.0)=noop");
@@ -165,23 +170,23 @@ fn invalid_conditions_cause_an_error() {
 /// For each mutation that affects a cluster of three replicas, the search finds a violation from an
 /// empty cluster.
 #[test]
-#[ignore = "long"]
-fn long_violations_are_found() {
-    for mutation in [
+fn violations_are_found() {
+    for mutation in sample([
+        &mutations::LATEST_ONLY,
         &mutations::SINGLE_BALLOT,
         &mutations::EQUAL_TO_EACH_OTHER,
         &mutations::NO_PROMISE,
         &mutations::SHARED_BALLOTS,
         &mutations::DROP_Q3,
-        &mutations::LATEST_ONLY,
-    ] {
+    ]) {
         check_violation(mutation);
     }
 }
 
 /// This mutation needs several thousand more runs.
 #[test]
-fn a_rare_violation_is_found() {
+#[ignore = "long"]
+fn long_a_rare_violation_is_found() {
     check_violation(&mutations::SEQ_NOT_COMPARED);
 }
 

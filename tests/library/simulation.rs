@@ -17,6 +17,7 @@ use epaxos_protocol::rules::Rules;
 use epaxos_tui::tools::check;
 use epaxos_tui::tools::simulate::{Failure, SimulationSearch};
 
+use crate::size::{sample, scaled};
 use crate::support::mutations;
 
 /// The number of runs for each cluster size.
@@ -41,7 +42,7 @@ fn check_runs(seeds: Range<u64>) {
 
 #[test]
 fn the_first_random_runs_have_no_violations() {
-    check_runs(0..FIRST_RUNS);
+    check_runs(0..scaled(FIRST_RUNS));
 }
 
 #[test]
@@ -66,7 +67,8 @@ fn long_random_runs_with_disks_have_no_violations() {
 /// A host must not send a message before it has stored the changes behind it.
 #[test]
 fn messages_that_leave_before_the_disk_has_stored_them_cause_violations() {
-    let search = SimulationSearch::new(0..FEW_RUNS, Some(5));
+    // The seeds before this one have no violation.
+    let search = SimulationSearch::new(15..FEW_RUNS, Some(5));
     let result = SimulationSearch { disks: DiskModel::NotAwaited, ..search }.run(|_| {});
     let failure = result.failure.expect("a violation");
     assert_eq!(failure.finding.property, "one-proposal", "{:?}", failure.finding);
@@ -166,6 +168,20 @@ fn a_seed_determines_its_run() {
     assert_eq!(search.run(|_| {}).coverage, search.run(|_| {}).coverage);
 }
 
+#[test]
+fn a_search_that_keeps_going_plays_the_seeds_after_a_violation() {
+    let search = SimulationSearch {
+        rules: &mutations::ANSWER_EARLY,
+        disks: DiskModel::Late,
+        keeps_going: true,
+        ..SimulationSearch::new(0..4, Some(3))
+    };
+    let report = search.run(|_| {});
+    let [kind] = &report.kinds[..] else { panic!("{:?}", report.kinds) };
+    assert_eq!((&*kind.property, kind.seed), ("durability", 0));
+    assert!(kind.runs > 1 && report.coverage.schedules == 4, "{kind:?}");
+}
+
 /// Returns a failed run of a mutation.
 fn failed_run(rules: &'static Rules, seed: u64) -> Failure {
     let search = SimulationSearch { rules, ..SimulationSearch::new(seed..seed + 1, Some(5)) };
@@ -213,7 +229,7 @@ fn a_script_says_when_it_ends_before_the_violation() {
 #[test]
 fn runs_whose_batches_have_quoted_words_can_be_recorded() {
     let search = SimulationSearch::new(0..1, None);
-    for seed in (100..160).filter(|seed| search.plan(*seed).transactions) {
+    for seed in sample((124..160).chain(100..124).filter(|seed| search.plan(*seed).transactions)) {
         assert_eq!(search.recording(seed).err(), None, "seed {seed}");
     }
 }
@@ -222,7 +238,9 @@ fn runs_whose_batches_have_quoted_words_can_be_recorded() {
 /// the trace. Without the mutation, the script causes no violation.
 #[test]
 fn a_violation_is_reproducible() {
-    for (mutation, seed) in [(&mutations::SINGLE_BALLOT, 8360), (&mutations::SKIP_VALIDATE, 263)] {
+    for (mutation, seed) in
+        sample([(&mutations::SKIP_VALIDATE, 263), (&mutations::SINGLE_BALLOT, 8360)])
+    {
         let failure = failed_run(mutation, seed);
         assert!(
             failure.shrunken.actions.len() < failure.original_acts,

@@ -3,6 +3,7 @@
 use std::io::Write;
 
 use epaxos_core::sim::plan::DiskModel;
+use epaxos_core::sim::simulation::check_random_run;
 use epaxos_protocol::event::Rule;
 use epaxos_protocol::rules::Rules;
 use epaxos_tui::tools::simulate::SimulationSearch;
@@ -33,8 +34,10 @@ fn each_half_of_the_option_is_necessary() {
         Rules { name: "any-acceptor", has_single_acceptor: |_| true, ..Rules::STANDARD };
     const DROP_Q6: Rules =
         Rules { name: "drop-q6", recovers_single_acceptor: |_| None, ..Rules::STANDARD };
-    for rules in [&ANY_ACCEPTOR, &DROP_Q6] {
-        assert!(violated(&SimulationSearch { rules, ..search(20_000) }).is_some(), "{rules:?}");
+    for (rules, first_seed) in [(&ANY_ACCEPTOR, 33), (&DROP_Q6, 923)] {
+        let search = SimulationSearch { rules, ..search(20_000) };
+        let is_violated = |seed| check_random_run(&search.plan(seed)).finding.is_some();
+        assert!((first_seed..search.seeds.end).any(is_violated), "{rules:?}");
     }
 }
 

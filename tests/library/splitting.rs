@@ -204,7 +204,8 @@ fn a_hot_key_delays_no_other_commands() {
 
 /// The transactions make their leaders hold back all commands with several keys.
 #[test]
-fn transactions_on_a_hot_key_delay_no_other_commands() {
+#[ignore = "long"]
+fn long_transactions_on_a_hot_key_delay_no_other_commands() {
     let with = measure(BATCHES, |rng, site| {
         let own = own_key(rng, site);
         if rng.u8(..100) < 4 { put_both("hot", own.key()) } else { own }
@@ -214,7 +215,8 @@ fn transactions_on_a_hot_key_delay_no_other_commands() {
 }
 
 #[test]
-fn with_skewed_keys_batches_are_as_fast_as_single_commands() {
+#[ignore = "long"]
+fn long_with_skewed_keys_batches_are_as_fast_as_single_commands() {
     // The inverse of the Zipf distribution with the exponent 0.9, for a million keys.
     let skewed = |rng: &mut Rng, _| put(&format!("{:.0}", (1.0 + 2.98 * rng.f64()).powi(10)));
     let (batched, single) = (measure(BATCHES, skewed), measure(BatchLimits::NONE, skewed));
@@ -223,7 +225,8 @@ fn with_skewed_keys_batches_are_as_fast_as_single_commands() {
 }
 
 #[test]
-fn chains_end_if_all_keys_are_contended() {
+#[ignore = "long"]
+fn long_chains_end_if_all_keys_are_contended() {
     let measured = measure(BATCHES, |rng, _| put(&rng.u8(..100).to_string()));
     assert!(measured.longest < Duration::from_millis(1500), "{measured:?}");
 }

@@ -13,6 +13,8 @@ use epaxos_protocol::round_trips::QuorumOrder;
 use epaxos_protocol::time::Time;
 use epaxos_server::live::embedded::ClusterOptions;
 
+use crate::size::sample;
+
 fn five_sites(hold_after: Option<NonZeroU64>) -> ClusterOptions {
     ClusterOptions {
         topology: Some(named("revisited-5").unwrap().into()),
@@ -46,7 +48,7 @@ fn a_hot_key_executes_only_if_leaders_hold_commands_back() {
     let (interval, end) = (Duration::from_millis(10), Time(6_000_000));
     let unheld = latencies(&mut loaded(&five_sites(None), interval), end, hot);
     assert!(unheld.len() < 100, "{} of about 3,000 commands are answered", unheld.len());
-    for interval in [interval, interval / 20] {
+    for interval in sample([interval, interval / 20]) {
         let mut cluster = loaded(&five_sites(Some(HOLD_AFTER)), interval);
         let all = latencies(&mut cluster, end, hot);
         assert!(all[all.len() * 99 / 100] < Duration::from_millis(700), "{:?}", all.last());
@@ -57,7 +59,7 @@ fn a_hot_key_executes_only_if_leaders_hold_commands_back() {
 /// No two puts conflict, but each list depends on later puts, and these on later lists.
 #[test]
 fn lists_and_puts_execute_under_a_steady_load() {
-    for every in [2, 10, 100] {
+    for every in sample([2, 10, 100]) {
         let mut cluster = loaded(&five_sites(Some(HOLD_AFTER)), Duration::from_millis(10));
         let (end, mut count, mut longest) = (Time(8_000_000), 0, Duration::ZERO);
         let mut next = |_| {
@@ -106,7 +108,7 @@ fn the_commands_of_one_key_do_not_starve_behind_those_of_others() {
 
 #[test]
 fn the_clients_of_the_others_hardly_notice_a_dead_replica() {
-    for (replicas, seed) in [3, 5, 7].into_iter().cycle().zip(0..12) {
+    for (replicas, seed) in sample([3, 5, 7].into_iter().cycle().zip(0..12)) {
         let options =
             ClusterOptions { hold_after: Some(HOLD_AFTER), seed, ..ClusterOptions::new(replicas) };
         let mut conditions = options.network_conditions();

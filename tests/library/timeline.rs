@@ -12,6 +12,7 @@ use epaxos_protocol::command::Operation;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 use proptest::prelude::*;
 
+use crate::size::cases;
 use crate::support::actions::{Action, actions, perform};
 
 /// A run with the digest after each step.
@@ -63,7 +64,7 @@ fn hosts(cluster: &SimulatedCluster) -> Vec<String> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 64, ..ProptestConfig::default() })]
+    #![proptest_config(cases(64))]
 
     /// For random runs with faults, a replay has the same digest at every step, the same replicas
     /// and the same messages in flight.
@@ -125,7 +126,7 @@ fn change() -> impl Strategy<Value = StepChange> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 64, ..ProptestConfig::default() })]
+    #![proptest_config(cases(64))]
 
     /// Each branch can be replayed, and a new branch does not change the existing ones.
     #[test]

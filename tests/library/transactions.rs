@@ -11,6 +11,8 @@ use epaxos_protocol::command::{Command, Operation, RequestId};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::stored_writes::KEPT_READ_BYTES_MAX;
 
+use crate::size::{sample, scaled};
+
 /// Sends each line as the request with its number, each to the next replica. Returns the answers.
 fn answers(requests: &[(u64, &str)]) -> Vec<String> {
     let mut cluster = SimulatedCluster::new(ClusterConfig::new(3));
@@ -37,14 +39,18 @@ fn a_repetition_gets_the_first_reads_unless_they_are_large() {
 
 #[test]
 fn random_runs_with_transactions_are_decided_and_right() {
-    let plans = (0..2_000).map(|seed| Plan::from_seed(seed, None)).filter(|plan| plan.transactions);
-    let (mut runs, mut repeated, mut installed) = (0, 0, 0);
-    for plan in plans {
+    let plans: Vec<_> = (0..2_000)
+        .map(|seed| Plan::from_seed(seed, None))
+        .filter(|plan| plan.transactions)
+        .collect();
+    assert_eq!(plans.len(), 360);
+    let mut repeated = 0;
+    let mut installed = 0;
+    for plan in sample(plans) {
         let run = random_run(&plan);
         assert_eq!((run.finding, run.coverage.undecided), (None, 0), "seed {}", plan.seed);
-        runs += 1;
         repeated += run.coverage.repeated;
         installed += run.coverage.installed;
     }
-    assert!(runs == 360 && repeated > 400 && installed > 0, "{runs}, {repeated}, {installed}");
+    assert!(repeated > scaled(400) && installed > 0, "{repeated}, {installed}");
 }

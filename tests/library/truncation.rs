@@ -20,7 +20,8 @@ const REPLICAS: usize = 3;
 const COMMANDS: u64 = 20_000;
 
 #[test]
-fn a_long_run_keeps_a_short_log() {
+#[ignore = "long"]
+fn long_a_long_run_keeps_a_short_log() {
     let config = ClusterConfig::new(REPLICAS);
     let mut checker = Checker::new(config.options.quorums, config.options.reply_on);
     let mut cluster = SimulatedCluster::new(config);
@@ -122,7 +123,8 @@ fn the_size_of_keys_counts_towards_the_limit() {
 
 /// The run starts with small commands, so the missing instances are larger than the average.
 #[test]
-fn the_log_for_a_crashed_replica_has_a_maximum_size() {
+#[ignore = "long"]
+fn long_the_log_for_a_crashed_replica_has_a_maximum_size() {
     let small = (0..2_000).map(|number| vec![Operation::put("x", &number.to_string())]);
     let mut cluster = execute(new_unthrifty_cluster(), small);
     let crashed = ReplicaId(2);

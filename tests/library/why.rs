@@ -18,6 +18,8 @@ use epaxos_core::sim::simulation;
 use epaxos_protocol::id::{InstanceId, MessageId, ReplicaId};
 use epaxos_protocol::retention::Retention;
 
+use crate::size::scaled;
+
 /// Returns the commands of a random run and the configuration of its cluster.
 fn run(seed: u64, replicas: usize) -> (ClusterConfig, Vec<ScriptCommand>) {
     let mut plan = Plan::basic(seed, Some(replicas));
@@ -135,7 +137,7 @@ fn check(view: &View, question: &Question, answer: &Answer) {
 
 #[test]
 fn every_question_has_a_complete_answer_if_the_log_is_complete() {
-    for (seed, replicas) in (0..SEEDS).flat_map(|seed| [3, 5, 7].map(|n| (seed, n))) {
+    for (seed, replicas) in (0..scaled(SEEDS)).flat_map(|seed| [3, 5, 7].map(|n| (seed, n))) {
         for_each_view(seed, replicas, |view| {
             assert_eq!(view.log.truncated(), 0);
             for question in questions(view) {
@@ -152,7 +154,7 @@ fn every_question_has_a_complete_answer_if_the_log_is_complete() {
 
 #[test]
 fn every_question_has_an_answer_if_the_log_is_truncated() {
-    for seed in 0..SEEDS {
+    for seed in 0..scaled(SEEDS) {
         let (config, commands) = run(seed, 5);
         let mut view = View::with_capacity(config.clone(), 12, 100);
         let mut cluster = SimulatedCluster::new(config);

@@ -14,6 +14,8 @@ use epaxos_tui::bench::wide_area::{SiteResult, WideAreaReport, measure_virtually
 use epaxos_tui::bench::workload::Workload;
 use epaxos_tui::tools::simulate::SimulationSearch;
 
+use crate::size::scaled;
+
 fn nearest(name: &str) -> ClusterOptions {
     let topology = named(name).unwrap();
     let options = ClusterOptions::new(topology.sites.len());
@@ -35,7 +37,7 @@ fn sites(options: &ClusterOptions, conflict: f64) -> Vec<SiteResult> {
         credentials: None,
         workload: Workload { conflict, ..Workload::default() },
         warm_up: Duration::from_secs(1),
-        limit: Limit::Time(Duration::from_secs(20)),
+        limit: Limit::Time(Duration::from_secs(scaled(20))),
     };
     let stats = measure_virtually(options, &load, || false).unwrap();
     WideAreaReport::new(options.topology.as_ref().unwrap(), conflict, &stats).sites
@@ -81,7 +83,8 @@ fn a_single_acceptor_reaches_the_published_medians_of_three_sites() {
 }
 
 #[test]
-fn few_conflicts_leave_most_commands_on_the_fast_path() {
+#[ignore = "long"]
+fn long_few_conflicts_leave_most_commands_on_the_fast_path() {
     for site in sites(&nearest("revisited-5"), 2.0) {
         assert!((0.98..=0.998).contains(&site.fast_share.unwrap()), "{site:?}");
     }

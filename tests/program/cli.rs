@@ -9,7 +9,7 @@ use predicates::str::{contains, ends_with};
 
 use crate::broken;
 use crate::support::mutations;
-use crate::support::processes::program_path;
+use crate::support::processes::{advice_of_sim, program_path};
 
 fn program() -> Command {
     Command::new(program_path())
@@ -239,7 +239,7 @@ fn sim_prints_the_coverage_of_its_runs() {
         .stdout(contains("schedules                          200\n"))
         .stdout(contains("not covered: V2, V3, W1"))
         .stdout(ends_with("\n200 runs, no violation\n"))
-        .stderr("");
+        .stderr(advice_of_sim());
     let json = program().args(runs).arg("--json").assert().success();
     let json: serde_json::Value =
         serde_json::from_slice(&json.get_output().stdout).expect("one object");

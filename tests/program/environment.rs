@@ -88,7 +88,8 @@ fn a_replica_with_a_full_disk_continues_and_counts_lost_lines() {
 }
 
 #[test]
-fn a_replica_continues_after_its_output_is_closed() {
+#[ignore = "long"]
+fn long_a_replica_continues_after_its_output_is_closed() {
     let cluster = ProcessCluster::stopped(3);
     let mut command = cluster.replica(0, &["-d", "1"]);
     let (reader, writer) = std::io::pipe().unwrap();
@@ -101,7 +102,8 @@ fn a_replica_continues_after_its_output_is_closed() {
 }
 
 #[test]
-fn a_replica_with_a_blocked_output_ends_after_a_signal() {
+#[ignore = "long"]
+fn long_a_replica_with_a_blocked_output_ends_after_a_signal() {
     let cluster = ProcessCluster::stopped(3);
     let mut command = cluster.replica(0, &["-d", "2"]);
     let (reader, writer) = std::io::pipe().unwrap();

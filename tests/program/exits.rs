@@ -15,7 +15,7 @@ use serde_json::Value;
 use tempfile::TempDir;
 
 use crate::support::ports::Ports;
-use crate::support::processes::{self, Process, program_path};
+use crate::support::processes::{self, Process, advice_of_sim, program_path};
 use crate::support::terminal::Terminal;
 use crate::support::waiting::{SHORT_TIMEOUT, wait_briefly};
 
@@ -218,7 +218,7 @@ fn an_interrupted_simulation_reports_its_progress() {
         thread::sleep(Duration::from_secs(1));
         process.signal(Signal::INT);
         let (exit, output, stderr) = process.end();
-        assert_eq!((exit.code(), stderr.as_str()), (Some(130), ""), "{output}");
+        assert_eq!((exit.code(), stderr), (Some(130), advice_of_sim()), "{output}");
         if json {
             let output: Value = serde_json::from_str(&output).expect("an object");
             assert_eq!(

@@ -1,4 +1,4 @@
-//! Pages, figures, animations, plain lines and settings. `.ci/browser` opens the pages.
+//! Pages, figures, animations, plain lines and settings. `tests/exported_pages_test.py` opens the pages.
 
 use std::fs;
 
@@ -9,7 +9,8 @@ use crate::support::processes::program_path;
 use crate::wide_area::{assert_labels, run};
 
 #[test]
-fn a_page_of_a_thousand_steps_has_less_than_two_megabytes() {
+#[ignore = "long"]
+fn long_a_page_of_a_thousand_steps_has_less_than_two_megabytes() {
     let folder = tempfile::tempdir().unwrap();
     fs::write(folder.path().join("s"), "burst 120 conflict=50\nsettle").unwrap();
     run(folder.path(), "run s --export html=p.html").success();

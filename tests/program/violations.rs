@@ -56,7 +56,8 @@ fn a_correct_run_passes_its_check_and_is_recorded() {
 }
 
 #[test]
-fn a_search_that_keeps_going_counts_the_kinds_of_violations() {
+#[ignore = "long"]
+fn long_a_search_that_keeps_going_counts_the_kinds_of_violations() {
     let search = |seeds: std::ops::Range<u64>| {
         program(&format!("sim --replicas 5 --unsafe-forgetting --keep-going --seeds {seeds:?}"))
     };

@@ -126,14 +126,29 @@ fn contradictory_options_are_refused() {
 }
 
 #[test]
-fn merged_searches_equal_one_search() {
+fn two_merged_runs_equal_one_search() {
+    check_merge(1, 2);
+}
+
+#[test]
+#[ignore = "long"]
+fn long_merged_searches_equal_one_search() {
+    check_merge(30, 50);
+}
+
+/// Merges the results of the seeds before `middle` with those from there to `end`.
+fn check_merge(middle: u64, end: u64) {
     let folder = tempfile::tempdir().unwrap();
     let at = folder.path();
-    for (file, options) in [("a", "0..30"), ("b", "30..50"), ("c", "50..51 --disks")] {
+    for (file, options) in [
+        ("a", format!("0..{middle}")),
+        ("b", format!("{middle}..{end}")),
+        ("c", "50..51 --disks".to_owned()),
+    ] {
         fs::write(at.join(file), json(at, &format!("sim --json --seeds {options}")).to_string())
             .unwrap();
     }
-    assert_eq!(json(at, "sim --merge b a"), json(at, "sim --json --seeds 0..50"));
+    assert_eq!(json(at, "sim --merge b a"), json(at, &format!("sim --json --seeds 0..{end}")));
     run(at, "sim --merge a b a").code(1).stderr(contains("seed 0 is in two results"));
     run(at, "sim --merge a c").code(1).stderr(contains("c, line 1: the options"));
 }

@@ -1,4 +1,4 @@
-//! The data of the web page. `.ci/browser` tests how the page draws them.
+//! The data of the web page. `tests/exported_pages_test.py` tests how the page draws them.
 
 use std::collections::BTreeMap;
 
@@ -7,6 +7,8 @@ use epaxos_core::observe::cluster_event::{ClusterEvent, StepInput};
 use epaxos_core::observe::view::View;
 use epaxos_protocol::command::text;
 use serde_json::Value;
+
+use crate::size::sample;
 
 /// Checks the messages in flight after each step, and the tables after the last one.
 pub fn check(name: &str, view: &View) {
@@ -29,7 +31,7 @@ fn last<'a>(run: &'a Value, key: &str) -> &'a [Value] {
 #[test]
 fn a_frame_holds_all_shown_members_of_a_component_and_counts_the_others() {
     let waiting = ["hold kind=Accept", "burst 40 conflict=100", "settle"];
-    for lines in [&["burst 40 conflict=100", "settle"][..], &waiting] {
+    for lines in sample([&["burst 40 conflict=100", "settle"][..], &waiting]) {
         let view = super::runs::after(5, lines);
         let run = run_of(&view);
         let names = |members| list(members).iter().map(|it| text_at(&run, &it[0]).parse().unwrap());
@@ -126,7 +128,8 @@ fn check_messages(name: &str, view: &View, run: &Value) {
 
 /// Allocated bytes stand for the time, because they are the same in every run.
 #[test]
-fn the_size_and_the_work_for_a_step_do_not_grow_with_the_run() {
+#[ignore = "long"]
+fn long_the_size_and_the_work_for_a_step_do_not_grow_with_the_run() {
     for truncates in [false, true] {
         let [short, long] = [40, 320].map(|writes| {
             let view = super::runs::growing(writes, truncates);

@@ -374,7 +374,8 @@ fn three_replicas_without_failures() {
 /// The leader of one command may be lost at any time. The leader of the other one recovers the
 /// command.
 #[test]
-fn three_replicas_with_recovery_by_a_leader() {
+#[ignore = "long"]
+fn long_three_replicas_with_recovery_by_a_leader() {
     use Rule::{Q1, Q2, Q3, Q4, Q5, V1};
 
     let mut model = SmallCluster::new(3, two_writes(0, 1));

@@ -8,6 +8,8 @@ use proptest::prelude::*;
 use stateright::semantics::register::{Register, RegisterOp, RegisterRet};
 use stateright::semantics::{ConsistencyTester, LinearizabilityTester};
 
+use crate::size::cases;
+
 /// An operation of a client.
 #[derive(Clone, Copy, Debug)]
 enum Request {
@@ -110,7 +112,7 @@ fn histories(moves: &[Move]) -> (Vec<Call>, LinearizabilityTester<usize, Registe
 const CASES: u32 = 10_000;
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: CASES, failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { failure_persistence: None, ..cases(CASES) })]
 
     #[test]
     fn the_checker_agrees_with_stateright(moves in moves()) {
@@ -161,7 +163,8 @@ fn a_long_history_is_checked_without_backtracking() {
 
 /// If no order exists and there are too many to try, the search stops and reports this.
 #[test]
-fn an_expensive_search_stops() {
+#[ignore = "long"]
+fn long_an_expensive_search_stops() {
     let call = |value: u8, write: bool, asked: u64, answered: u64| {
         let kind = if write { Request::Write(Some(value)) } else { Request::Read };
         let answer = Some((answered, outcome(kind, Some(value))));

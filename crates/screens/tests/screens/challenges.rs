@@ -8,6 +8,7 @@ use epaxos_screens::render::offers;
 use epaxos_screens::screens::layout::{PaneId, Screen};
 use fastrand::Rng;
 
+use crate::size::sample;
 use crate::user::User;
 use crate::{LARGE, SIZES, SMALL, assert_screen};
 
@@ -53,7 +54,7 @@ fn best(user: &User, title: &str) -> Option<usize> {
 
 #[test]
 fn a_challenge_is_solved_by_clicks_and_the_list_has_the_fewest_moves() {
-    for size in [LARGE, SMALL, (60, 40)] {
+    for size in sample([LARGE, SMALL, (60, 40)]) {
         let mut user = open("both-fast", size);
         assert_shows(&user, "□ put x 2 is sent before put x 1 commits");
         deliver(&mut user, "R0-1→R2");
@@ -128,7 +129,7 @@ fn only_the_allowed_moves_are_offered_and_made() {
 
 #[test]
 fn two_hints_come_before_a_solution_that_earns_no_score() {
-    for source in CHALLENGES {
+    for source in sample(CHALLENGES) {
         for size in [LARGE, SMALL] {
             let challenge = source.parse();
             let mut user = open(source.name, size);
@@ -220,7 +221,7 @@ fn lessons_keep_their_numbers_and_lead_to_their_challenges() {
 fn random_keys_and_clicks_never_panic() {
     let keys = "Enter Enter Enter j j k n T p 0 H d W c Tab w Esc 9 2 3 8 s b [ ] { } = N Down";
     let keys: Vec<_> = keys.split(' ').collect();
-    for (seed, source) in (0..).zip(CHALLENGES) {
+    for (seed, source) in sample((0..).zip(CHALLENGES)) {
         let mut rng = Rng::with_seed(seed);
         let mut user = open(source.name, *rng.choice(&[LARGE, SMALL, (60, 16)]).unwrap());
         for _ in 0..120 {

@@ -13,7 +13,8 @@ use epaxos_protocol::message::Message;
 use epaxos_screens::screen_event::ScreenEvent;
 
 use crate::preview::{announced, last_input};
-use crate::random_run::{RandomRun, seeds};
+use crate::random_run::RandomRun;
+use crate::size::{scaled, seeds_from};
 use crate::stage::card;
 
 /// Executes a command that the cluster may refuse.
@@ -146,7 +147,7 @@ fn check_quorum(run: &RandomRun) -> bool {
 #[test]
 fn the_header_and_the_stage_agree_with_the_steps() {
     let mut quorums = 0;
-    for seed in seeds(12) {
+    for seed in 0..scaled(12) {
         let mut run = RandomRun::new(seed);
         run.user.press("V");
         for _ in 0..40 {
@@ -157,13 +158,13 @@ fn the_header_and_the_stage_agree_with_the_steps() {
             }
         }
     }
-    assert!(quorums > 20, "{quorums}");
+    assert!(quorums > scaled(20), "{quorums}");
 }
 
 #[test]
 fn a_new_write_commits_unless_the_header_denies_a_majority() {
     let mut denials = 0;
-    for seed in seeds(30) {
+    for seed in seeds_from(&[2], 30) {
         let mut run = RandomRun::new(seed);
         (0..25).for_each(|_| advance(&mut run));
         for line in ["run", "release", "loss 0", "slow off", "sleep 30s"] {
@@ -188,7 +189,7 @@ fn a_new_write_commits_unless_the_header_denies_a_majority() {
 #[test]
 fn enter_does_what_the_preview_announces() {
     let mut previews = 0;
-    for seed in seeds(12) {
+    for seed in 0..scaled(12) {
         let mut run = RandomRun::new(seed);
         for _ in 0..40 {
             advance(&mut run);
@@ -208,5 +209,5 @@ fn enter_does_what_the_preview_announces() {
             run.user.press("Esc");
         }
     }
-    assert!(previews > 20, "{previews}");
+    assert!(previews > scaled(20), "{previews}");
 }

@@ -12,6 +12,7 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
 use crate::scripted_cluster::ScriptedCluster;
+use crate::size::sample;
 use crate::user::User;
 use crate::{SIZES, sizes};
 
@@ -111,8 +112,8 @@ fn check(user: &User, context: &str) {
 fn clusters() -> Vec<(&'static str, ScriptedCluster)> {
     let many = ["burst 60 keys=5 conflict=40", "settle", "pause", "burst 60 conflict=100"];
     vec![
-        ("a new cluster", ScriptedCluster::new(5)),
         ("a conflict", ScriptedCluster::conflict()),
+        ("a new cluster", ScriptedCluster::new(5)),
         ("messages are held", ScriptedCluster::held()),
         ("long names", ScriptedCluster::after(&many)),
         ("one of each", ScriptedCluster::after(&["hold", "put x 1"])),
@@ -134,7 +135,7 @@ fn clusters() -> Vec<(&'static str, ScriptedCluster)> {
 #[test]
 fn every_pane_is_readable() {
     for (size, _) in SIZES {
-        for (situation, cluster) in clusters() {
+        for (situation, cluster) in sample(clusters()) {
             let mut user = User::with(cluster, size);
             for keys in sizes::view_keys() {
                 user.press(keys);
@@ -198,8 +199,8 @@ fn bindings(app: &App) -> Vec<&'static str> {
 
 #[test]
 fn the_palette_describes_every_key_binding() {
-    for (size, _) in SIZES {
-        for keys in ["1", "2", "7"] {
+    for (size, _) in sample(SIZES) {
+        for keys in sample(["1", "2", "7"]) {
             let mut user = User::held(size);
             user.press(keys);
             let bindings = bindings(&user.app);

@@ -5,6 +5,7 @@ use ratatui::buffer::Cell;
 use ratatui::style::{Color, Modifier};
 
 use crate::scripted_cluster::ScriptedCluster;
+use crate::size::sample;
 use crate::user::User;
 use crate::{LARGE, lessons, sizes, space_time};
 
@@ -54,7 +55,9 @@ fn check(user: &mut User, keys: &str) {
 
 #[test]
 fn every_letter_of_every_screen_is_readable() {
-    for keys in sizes::view_keys().into_iter().chain(["1 ?", "1 w", "1 : x", "1 p p", "1 K"]) {
+    for keys in
+        sample(sizes::view_keys().into_iter().chain(["1 ?", "1 w", "1 : x", "1 p p", "1 K"]))
+    {
         for cluster in [ScriptedCluster::conflict, space_time::message_outcomes] {
             let mut user = User::with(cluster(), LARGE);
             user.press(keys);

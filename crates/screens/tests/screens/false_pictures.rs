@@ -12,8 +12,9 @@ use epaxos_screens::screens::layout::PaneId;
 
 use crate::LARGE;
 use crate::claims::advance;
-use crate::random_run::{RandomRun, seeds};
+use crate::random_run::RandomRun;
 use crate::scripted_cluster::ScriptedCluster;
+use crate::size::seeds_from;
 use crate::times::command;
 use crate::user::User;
 
@@ -129,7 +130,7 @@ const CHECKS: [Check; 6] = [
 #[test]
 fn random_screens_have_no_false_picture() {
     let mut met = [0; CHECKS.len()];
-    for seed in seeds(16) {
+    for seed in seeds_from(&[2, 10, 11], 16) {
         let mut run = RandomRun::new(seed);
         for _ in 0..40 {
             advance(&mut run);

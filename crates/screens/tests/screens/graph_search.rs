@@ -9,7 +9,8 @@ use epaxos_screens::area::inner;
 use epaxos_screens::screens::layout::PaneId;
 
 use crate::drawn_graph::{DrawnGraph, names, rows};
-use crate::random_run::{RandomRun, seeds};
+use crate::random_run::RandomRun;
+use crate::size::seeds_from;
 use crate::traced_logs::{Traced, TracedLog, component, has_edge};
 
 /// How often the search has met each case.
@@ -22,7 +23,7 @@ fn meet(met: &mut Met, case: &'static str, is_met: bool) {
 #[test]
 fn the_graph_and_the_logs_agree_with_the_trace() {
     let mut met = Met::new();
-    for seed in seeds(30) {
+    for seed in seeds_from(&[1, 3], 30) {
         let mut run = RandomRun::new(seed);
         for _ in 0..40 {
             run.advance();

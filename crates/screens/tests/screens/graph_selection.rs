@@ -8,6 +8,7 @@ use epaxos_screens::screens::layout::PaneId;
 
 use crate::drawn_graph::{DrawnGraph, names, rows};
 use crate::scripted_cluster::ScriptedCluster;
+use crate::size::sample;
 use crate::user::User;
 use crate::{LARGE, SMALL, lessons};
 
@@ -34,7 +35,8 @@ fn id(name: &str) -> InstanceId {
 
 #[test]
 fn every_listed_dependency_has_an_arrow_or_a_stub() {
-    for (replicas, size) in [3, 5, 9].into_iter().flat_map(|it| [(it, LARGE), (it, SMALL)]) {
+    for (replicas, size) in sample([3, 5, 9].into_iter().flat_map(|it| [(it, LARGE), (it, SMALL)]))
+    {
         let mut user =
             after(replicas, "burst 20 conflict=30;settle;burst 20 conflict=60;settle", size);
         for own in user.view().replicas[0].executed.clone() {

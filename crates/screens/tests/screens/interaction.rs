@@ -14,6 +14,7 @@ use proptest::prelude::*;
 
 use crate::picture;
 use crate::scripted_cluster::ScriptedCluster;
+use crate::size::cases;
 use crate::user::User;
 
 use crate::{LARGE, SMALL};
@@ -307,7 +308,8 @@ fn a_small_terminal_shows_one_pane_and_a_tiny_one_shows_the_minimum_size() {
 
 /// The app draws only visible rows. `benches/frame.rs` of the program measures the time.
 #[test]
-fn a_frame_of_a_long_run_allocates_as_much_as_one_of_a_short_run() {
+#[ignore = "long"]
+fn long_a_frame_of_a_long_run_allocates_as_much_as_one_of_a_short_run() {
     let [short, long] = [200, 2_000].map(|count| {
         let burst = format!("burst {count} conflict=10");
         let mut user = User::with(ScriptedCluster::after(&[&burst, "settle"]), LARGE);
@@ -369,7 +371,7 @@ fn action() -> impl Strategy<Value = Action> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(48))]
+    #![proptest_config(cases(48))]
 
     /// After any input and at any size, the screen can be drawn.
     #[test]

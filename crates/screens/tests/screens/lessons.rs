@@ -1,6 +1,7 @@
 //! Lessons: stepping forward and back, answering questions, leaving and returning.
 
 use std::collections::BTreeMap;
+use std::sync::LazyLock;
 
 use epaxos_core::lesson::{LESSONS, Lesson, LessonQuestion, find_lesson};
 use epaxos_core::observe::cluster_event::ClusterConfig;
@@ -13,6 +14,7 @@ use epaxos_screens::screens::layout::{PaneId, Screen};
 use epaxos_screens::theme::Theme;
 use serde_json::json;
 
+use crate::size::sample;
 use crate::user::User;
 
 const LARGE: (u16, u16) = (120, 40);
@@ -20,12 +22,15 @@ const SMALL: (u16, u16) = (80, 24);
 
 /// Opens the lesson with the index `chosen`, or the list of lessons for None.
 pub fn open(chosen: Option<usize>, size: (u16, u16)) -> User {
+    static PARSED: LazyLock<Vec<(String, Lesson)>> = LazyLock::new(|| {
+        LESSONS
+            .iter()
+            .map(|source| (source.name.to_owned(), Lesson::parse(source.text).expect(source.name)))
+            .collect()
+    });
     let mut user = User::new(size);
-    let lessons = LESSONS
-        .iter()
-        .map(|source| (source.name.to_owned(), Lesson::parse(source.text).expect(source.name)));
     let app = App::new(ClusterConfig::new(5), MonitorSettings::new(Theme::Dark, key_bindings()));
-    user.app = app.with_lessons(lessons.collect(), chosen);
+    user.app = app.with_lessons(PARSED.clone(), chosen);
     user.send(ScreenEvent::Resize(size.0, size.1));
     user
 }
@@ -169,7 +174,7 @@ fn lessons_are_chosen_from_a_list_and_resumed() {
 
 #[test]
 fn lessons_are_readable_on_a_small_screen() {
-    for (index, source) in LESSONS.iter().enumerate() {
+    for (index, source) in sample(LESSONS.iter().enumerate()) {
         let mut user = open(Some(index), SMALL);
         user.app.context.settings.ascii = true;
         while let Some(step) = user.panes().lesson.shown_lesson().and_then(|it| it.step()).cloned()

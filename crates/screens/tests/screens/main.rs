@@ -44,6 +44,8 @@ mod reading;
 mod restarts;
 mod scripted_cluster;
 mod sites;
+#[path = "../../../../tests/support/size.rs"]
+mod size;
 mod sizes;
 mod space_time;
 mod speed;

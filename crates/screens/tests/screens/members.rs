@@ -19,6 +19,7 @@ use epaxos_screens::screens::layout::PaneId;
 
 use crate::header::header;
 use crate::scripted_cluster::ScriptedCluster;
+use crate::size::sample;
 use crate::times::command;
 use crate::user::User;
 use crate::{LARGE, SIZES, SMALL, assert_screen};
@@ -191,7 +192,7 @@ fn ask_everything(view: &View, first_entry: u64) {
 fn every_step_has_screens_answers_and_exports() {
     let mut user = whole_run();
     ask_everything(user.view(), 0);
-    for step in 0..user.view().log.len() {
+    for step in sample(0..user.view().log.len()) {
         user.app.context.go_to_and_report(BranchId::MAIN, step + 1);
         let (width, height) = if step % 2 == 0 { LARGE } else { SMALL };
         user.resize(width, height);

@@ -8,8 +8,9 @@ use epaxos_core::observe::view::View;
 use epaxos_protocol::event::{Cause, Event};
 use epaxos_screens::screens::layout::PaneId;
 
-use crate::random_run::{RandomRun, seeds};
+use crate::random_run::RandomRun;
 use crate::scripted_cluster::ScriptedCluster;
+use crate::size::seeds_from;
 use crate::user::User;
 
 const ROOMY: (u16, u16) = (150, 60);
@@ -149,7 +150,7 @@ fn check(run: &mut RandomRun) -> Traced {
 #[test]
 fn the_metrics_agree_with_the_trace() {
     let (mut recovered, mut timed) = (0, 0);
-    for seed in seeds(16) {
+    for seed in seeds_from(&[10], 16) {
         let mut run = RandomRun::new(seed);
         run.user.cluster.run(&["delay 2ms"]);
         for _ in 0..4 {

@@ -14,8 +14,9 @@ use epaxos_screens::render::offers;
 use epaxos_screens::screen_event::ScreenEvent;
 use epaxos_screens::screens::layout::{PaneId, Screen};
 
-use crate::random_run::{RandomRun, seeds};
+use crate::random_run::RandomRun;
 use crate::scripted_cluster::ScriptedCluster;
+use crate::size::{sample, scaled};
 use crate::user::User;
 use crate::{LARGE, SIZES, lessons};
 
@@ -186,28 +187,30 @@ fn is_as_labelled(offer: &Offer, before: &User, after: &User) -> bool {
 #[test]
 fn a_click_and_the_named_keys_do_what_the_label_says() {
     let tried = try_offers(false);
-    assert!(tried > 300, "{tried}");
+    assert!(tried > scaled(300), "{tried}");
 }
 
 #[test]
 fn at_the_prompt_a_click_and_the_named_keys_do_what_the_label_says() {
     let tried = try_offers(true);
-    assert!(tried > 200, "{tried}");
+    assert!(tried > scaled(200), "{tried}");
 }
 
 /// Checks the offers of many screens. Returns how many different ones there are.
 fn try_offers(is_at_prompt: bool) -> usize {
     let (mut seen, mut wrong) = (BTreeSet::new(), Vec::new());
     let ways = || 0..WAYS.len() + LESSON_WAYS.len();
-    for (seed, way) in seeds(4).flat_map(|seed| ways().map(move |it| (seed, it))) {
+    for (seed, way) in (0..scaled(4)).flat_map(|seed| ways().map(move |it| (seed, it))) {
         let before = screen(seed, way, is_at_prompt);
-        for offer in offers(&before.app) {
+        let mut unseen = offers(&before.app);
+        unseen.retain(|offer| {
             let is_tab = offer.area.y == 1;
             let place = (!is_tab)
                 .then(|| (before.focused(), offer.area.y + 2 >= before.app.context.area.height));
-            if !seen.insert(format!("{} {:?} {place:?}", offer.label, offer.keys)) {
-                continue;
-            }
+            seen.insert(format!("{} {:?} {place:?}", offer.label, offer.keys))
+        });
+        for offer in sample(unseen) {
+            let is_tab = offer.area.y == 1;
             let shown = before.rows_in(offer.area).concat();
             let first_word = offer.label.split(' ').next().unwrap();
             assert!(is_tab || shown.contains(first_word), "{offer:?}\n{}", before.text());

@@ -11,6 +11,7 @@ use epaxos_screens::prose::Piece;
 use epaxos_screens::{MonitorSettings, ScreenEvent, Theme, key_bindings};
 use fastrand::Rng;
 
+use crate::size::{sample, seeds_from};
 use crate::user::User;
 
 fn visitor() -> User {
@@ -92,7 +93,7 @@ fn long_every_step_of_every_lesson_has_its_whole_text_and_a_link_to_it() {
 
 #[test]
 fn the_link_of_a_solved_challenge_is_short_and_is_no_win_of_its_receiver() {
-    for source in CHALLENGES {
+    for source in sample(CHALLENGES) {
         let mut user = open(&format!("#lesson={}", source.name));
         let offered = texts(&user, Region::Lesson);
         assert!(
@@ -133,7 +134,7 @@ fn a_slower_demo_keeps_each_sentence_longer() {
 /// A page gives the panes fewer cells than any terminal.
 #[test]
 fn random_controls_work_at_every_size() {
-    for seed in 0..24 {
+    for seed in seeds_from(&[0, 1, 2], 24) {
         let mut rng = Rng::with_seed(seed);
         let mut user = match seed % 3 {
             0 => open(&format!("#lesson={}&step=4", rng.usize(1..=LESSONS.len()))),

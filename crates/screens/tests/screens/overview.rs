@@ -7,6 +7,7 @@ use epaxos_screens::screen_event::ScreenEvent;
 use epaxos_screens::screens::layout::PaneId;
 
 use crate::scripted_cluster::ScriptedCluster;
+use crate::size::sample;
 use crate::user::User;
 use crate::{LARGE, SMALL};
 
@@ -241,7 +242,7 @@ fn play_until(user: &mut User, now: &mut Duration, text: &str) {
 
 #[test]
 fn the_demo_does_what_it_says_and_a_key_takes_over() {
-    for replicas in [3, 5, 9] {
+    for replicas in sample([3, 5, 9]) {
         let mut config = epaxos_core::observe::cluster_event::ClusterConfig::new(replicas);
         config.options.adaptive_timeouts = true;
         let (mut user, mut now) =

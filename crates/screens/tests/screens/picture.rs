@@ -3,6 +3,7 @@
 use epaxos_protocol::instance::Phase;
 use epaxos_screens::theme::Theme;
 use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
 use ratatui::style::{Color, Style};
 
 /// Returns the characters, one line per row, without trailing spaces.
@@ -22,6 +23,11 @@ pub fn text(buffer: &Buffer) -> String {
         line.trim_end().to_owned()
     });
     rows.collect::<Vec<_>>().join("\n")
+}
+
+/// Returns the characters of each row of an area.
+pub fn rows(buffer: &Buffer, area: Rect) -> Vec<String> {
+    area.rows().map(|row| row.positions().map(|at| buffer[at].symbol()).collect()).collect()
 }
 
 /// Returns the characters, followed by a list of styles. The list has one line per row with styles,

@@ -19,12 +19,6 @@ pub struct RandomRun {
     script: Vec<String>,
 }
 
-/// Returns the seeds of a search: `count` fixed ones, or as many as `SCREEN_SEEDS` says.
-#[expect(clippy::disallowed_methods, reason = "a longer search by hand")]
-pub fn seeds(count: u64) -> std::ops::Range<u64> {
-    0..std::env::var("SCREEN_SEEDS").map_or(count, |it| it.parse().expect("a number of seeds"))
-}
-
 impl RandomRun {
     /// Starts a cluster of 3 to 9 replicas in a terminal from 80x24 to 200x60. Some truncate early.
     pub fn new(seed: u64) -> Self {

@@ -9,6 +9,7 @@ use epaxos_screens::screens::layout::PaneId;
 use crate::SIZES;
 use crate::mutations;
 use crate::scripted_cluster::ScriptedCluster;
+use crate::size::sample;
 use crate::user::User;
 
 #[test]
@@ -138,7 +139,7 @@ fn words(text: &str) -> String {
 #[test]
 fn the_output_of_a_command_can_be_read_completely() {
     for (size, _) in SIZES {
-        for command in ["order", "help why", "status", "status R0.0", "help"] {
+        for command in sample(["order", "help why", "status", "status R0.0", "help"]) {
             let mut user =
                 User::with(ScriptedCluster::after(&["burst 60 conflict=50", "settle"]), size);
             user.press(":");

@@ -5,6 +5,7 @@ use std::time::Duration;
 use epaxos_screens::screen_event::ScreenEvent;
 use epaxos_screens::screens::layout::PaneId;
 use epaxos_screens::theme::Theme;
+use ratatui::buffer::Buffer;
 
 use crate::scripted_cluster::ScriptedCluster;
 use crate::user::User;
@@ -28,7 +29,11 @@ fn picture(user: &User) -> String {
 
 /// Returns the text in the box of a replica, with its edges.
 pub fn card(user: &User, replica: usize) -> Option<String> {
-    let buffer = user.buffer();
+    card_in(&user.buffer(), user, replica)
+}
+
+/// Like [`card`], in a frame that is already drawn.
+pub fn card_in(buffer: &Buffer, user: &User, replica: usize) -> Option<String> {
     let is_corner = |(x, y): &(u16, u16)| {
         let title: String =
             (1..6).map(|by| buffer.cell((x + by, *y)).map_or("", |it| it.symbol())).collect();

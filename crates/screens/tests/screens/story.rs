@@ -4,11 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use epaxos_protocol::id::InstanceId;
 use epaxos_protocol::instance::{Path, Phase};
+use epaxos_screens::area::inner;
 use epaxos_screens::context::Severity;
 use epaxos_screens::screens::layout::PaneId;
 
-use crate::random_run::seeds;
-use crate::stage::card;
+use crate::picture;
+use crate::size::{sample, scaled};
+use crate::stage::{card, card_in};
 use crate::viewer::Viewer;
 use crate::{LARGE, SMALL, assert_screen};
 
@@ -48,7 +50,7 @@ fn stories(viewer: &mut Viewer) -> Vec<(InstanceId, Vec<String>)> {
 
 #[test]
 fn twenty_seconds_of_a_load_tell_a_slow_path_in_twelve_sentences() {
-    for seed in seeds(6) {
+    for seed in 0..scaled(6) {
         let (replicas, size) = [(5, LARGE), (5, SMALL), (9, LARGE)][(seed % 3) as usize];
         let mut viewer = on_stage(replicas, size, &[&format!("seed {seed}"), "slow", LOAD]);
         let stories = stories(&mut viewer);
@@ -66,7 +68,7 @@ fn twenty_seconds_of_a_load_tell_a_slow_path_in_twelve_sentences() {
 
 #[test]
 fn the_reason_of_a_slow_path_stays_for_two_glances_at_every_size() {
-    for (size, is_stage) in [(LARGE, true), (SMALL, true), (LARGE, false), (SMALL, false)] {
+    for (size, is_stage) in sample([(LARGE, true), (SMALL, true), (LARGE, false), (SMALL, false)]) {
         let mut viewer = Viewer::new(5, size, &["slow", LOAD]);
         if is_stage {
             viewer.press("V");
@@ -82,14 +84,16 @@ fn the_reason_of_a_slow_path_stays_for_two_glances_at_every_size() {
 }
 
 #[test]
-fn the_rival_in_the_picture_is_the_one_that_the_story_names() {
+#[ignore = "long"]
+fn long_the_rival_in_the_picture_is_the_one_that_the_story_names() {
     let mut viewer = on_stage(5, LARGE, &["slow", LOAD]);
     let (mut rivals, mut checked) = (BTreeMap::new(), BTreeSet::new());
     for _ in 0..400 {
         viewer.glance();
         let id = subject(&viewer);
         let own = viewer.user.view().payload(id).unwrap().to_string();
-        let cards = (0..5).map(|at| card(&viewer.user, at).unwrap());
+        let buffer = viewer.user.buffer();
+        let cards = (0..5).map(|at| card_in(&buffer, &viewer.user, at).unwrap());
         let mut titles = cards
             .map(|it| it.split(['─', '╮']).next().unwrap().chars().skip(5).collect::<String>());
         if let Some(other) = titles.find(|it| !it.trim().is_empty() && it.trim() != own) {
@@ -143,16 +147,19 @@ fn all_panes_of_the_overview_keep_the_subject_until_it_is_executed() {
     let (mut before, mut subjects) = (subject(&viewer), BTreeSet::new());
     for _ in 0..300 {
         viewer.glance();
-        let (id, text) = (subject(&viewer), viewer.user.text());
+        let id = subject(&viewer);
+        let buffer = viewer.user.buffer();
+        let text = picture::text(&buffer);
+        let layout = viewer.user.app.screens.layout(&viewer.user.app.context);
         assert!(id == before || phase(&viewer, before) == Phase::Executed, "{text}");
         assert!(text.contains(&format!("Instance {id} ")) && !text.contains("not decided yet"));
         for pane in [PaneId::Logs, PaneId::Graph] {
-            let rows = viewer.user.rows_of(pane).unwrap().concat();
+            let rows = picture::rows(&buffer, inner(layout.pane(pane).unwrap())).concat();
             let mut words = rows.split(|sign: char| !sign.is_ascii_alphanumeric() && sign != '.');
             assert!(words.any(|word| word == id.to_string()), "{id} in {pane:?}\n{text}");
         }
         for pane in [PaneId::Trace, PaneId::Counters] {
-            assert!(viewer.user.rows_of(pane).is_some());
+            assert!(layout.pane(pane).is_some());
         }
         subjects.insert(id);
         before = id;
@@ -241,7 +248,9 @@ fn answers_and_errors_stand_beside_the_story() {
 
 #[test]
 fn a_write_whose_leader_crashes_has_an_unknown_outcome_and_then_its_fate() {
-    for lines in [&["slow", "put x 1", "crash R0"][..], &["slow", LOAD, "put x 1", "crash R0"]] {
+    for lines in
+        sample([&["slow", "put x 1", "crash R0"][..], &["slow", LOAD, "put x 1", "crash R0"]])
+    {
         let mut viewer = on_stage(5, LARGE, lines);
         viewer.watch_for("put x 1: outcome unknown", 0);
         assert!(!viewer.user.text().contains("failed"));

@@ -167,8 +167,7 @@ impl User {
     }
 
     pub fn rows_in(&self, area: Rect) -> Vec<String> {
-        let buffer = self.buffer();
-        area.rows().map(|row| row.positions().map(|at| buffer[at].symbol()).collect()).collect()
+        picture::rows(&self.buffer(), area)
     }
 
     /// Returns the column and row of the first occurrence of a text on the screen.

@@ -4,6 +4,7 @@ use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_screens::screens::layout::{PaneId, Screen};
 use epaxos_screens::{glossary, prompt_command};
 
+use crate::size::sample;
 use crate::times::command;
 use crate::user::User;
 use crate::{LARGE, SIZES, lessons};
@@ -52,7 +53,9 @@ fn each_term_of_the_protocol_is_explained_with_help_and_without() {
     let is_command = |word: &str| {
         ScriptCommand::explain(word).is_some() || prompt_command::names().contains(&word)
     };
-    for term in glossary::terms().filter(|it| it.panes().next().is_none() || it.term == "deps") {
+    for term in
+        sample(glossary::terms().filter(|it| it.panes().next().is_none() || it.term == "deps"))
+    {
         let word = term.term.split(", ").next().unwrap();
         let first = word.split(' ').next().unwrap();
         let start: String = term.meaning.chars().take(24).collect();

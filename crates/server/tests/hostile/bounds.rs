@@ -87,7 +87,8 @@ async fn excess_calls_of_one_connection_wait_and_succeed() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn five_thousand_concurrent_calls_reach_no_limit() {
+#[ignore = "long"]
+async fn long_five_thousand_concurrent_calls_reach_no_limit() {
     let mut cluster = TestCluster::start(None).await;
     put(&cluster, "k", b"v".to_vec()).await;
     let channel = cluster.channel(0).await;
@@ -106,7 +107,8 @@ async fn five_thousand_concurrent_calls_reach_no_limit() {
 
 /// The server finds the messages of all calls in its socket at once.
 #[tokio::test]
-async fn many_small_frames_in_a_row_do_not_close_a_connection() {
+#[ignore = "long"]
+async fn long_many_small_frames_in_a_row_do_not_close_a_connection() {
     const CALLS: u32 = 8000;
     // The types of frames and their flags (RFC 9113, section 6).
     let (data, headers, settings, go_away, end_stream, end_headers) = (0, 1, 4, 7, 1, 4);

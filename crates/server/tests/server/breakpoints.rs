@@ -15,6 +15,7 @@ use epaxos_server::live::cluster::LiveCluster;
 use epaxos_server::live::embedded::ClusterOptions;
 use proptest::prelude::*;
 
+use crate::size::cases;
 use crate::support::actions::{actions, perform};
 use crate::support::live::start_live;
 use crate::support::waiting::wait_for;
@@ -111,7 +112,7 @@ fn breakpoint() -> impl Strategy<Value = Query> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 128, ..ProptestConfig::default() })]
+    #![proptest_config(cases(128))]
 
     /// A replica stops only where the view stops too; otherwise no one would resume the cluster. It
     /// stops at every step where the view stops, except for breakpoints with a key: a replica may

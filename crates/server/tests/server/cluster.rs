@@ -23,6 +23,7 @@ use tokio::sync::mpsc;
 use tonic::Code;
 use tonic::transport::Channel;
 
+use crate::size::cases;
 use crate::support::live::{start, start_embedded, start_live};
 use crate::support::ports::Ports;
 use crate::support::wire;
@@ -391,7 +392,7 @@ fn line() -> impl Strategy<Value = String> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 24, ..ProptestConfig::default() })]
+    #![proptest_config(cases(24))]
 
     #[test]
     fn random_scripts_in_lockstep_match_the_simulator(

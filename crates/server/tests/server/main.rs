@@ -12,6 +12,8 @@ mod leader_kills;
 mod load;
 mod members;
 mod requests;
+#[path = "../../../../tests/support/size.rs"]
+mod size;
 mod storage;
 mod storage_accidents;
 mod storage_epochs;

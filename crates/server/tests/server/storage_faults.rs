@@ -9,6 +9,7 @@ use epaxos_protocol::id::ReplicaId;
 use epaxos_server::storage::replica_storage::StorageChanges;
 use fastrand::Rng;
 
+use crate::size::scaled;
 use crate::support::faulty_disk::{FaultyDisk, Image, in_version_2};
 use crate::support::stored_history::{StoredHistory, kill, plan_fault};
 
@@ -90,7 +91,7 @@ const RUNS: u64 = 300;
 
 #[test]
 fn a_failing_disk_loses_no_confirmed_change() {
-    for seed in 0..RUNS {
+    for seed in 0..scaled(RUNS) {
         run(seed, false).unwrap_or_else(|error| panic!("{error}"));
     }
 }

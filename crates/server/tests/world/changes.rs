@@ -105,7 +105,8 @@ fn two_founders_that_have_moved_together_wait_for_their_operator() {
 }
 
 #[test]
-fn a_move_with_an_old_copy_fails_and_says_why() {
+#[ignore = "long"]
+fn long_a_move_with_an_old_copy_fails_and_says_why() {
     for pause in [0, 1000] {
         play(default_options(3), async |scene| {
             scene.put(2, "key", "1").await;
@@ -166,7 +167,8 @@ fn a_waiting_replace_does_not_undo_the_same_command_of_another_operator() {
 }
 
 #[test]
-fn a_lost_report_of_the_start_is_repeated() {
+#[ignore = "long"]
+fn long_a_lost_report_of_the_start_is_repeated() {
     play(default_options(3), async |scene| {
         // The link stays cut for longer than R0 asks who has started.
         let (reply, joiner) = (scene.next(MessageKind::CloseReply), scene.add_joiner(2));
@@ -229,7 +231,8 @@ fn a_member_that_has_missed_a_change_follows_the_others_to_new_addresses() {
 }
 
 #[test]
-fn a_moved_member_is_found_while_its_messages_keep_arriving() {
+#[ignore = "long"]
+fn long_a_moved_member_is_found_while_its_messages_keep_arriving() {
     play(default_options(3), async |scene| {
         let second = scene.migrate(1).await;
         scene.kill(second).await;

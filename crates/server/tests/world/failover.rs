@@ -218,7 +218,8 @@ fn a_replica_that_hears_nobody_keeps_the_ballot_of_its_recovery() {
 }
 
 #[test]
-fn the_majority_takes_over_from_two_replicas_that_hear_only_each_other() {
+#[ignore = "long"]
+fn long_the_majority_takes_over_from_two_replicas_that_hear_only_each_other() {
     play(default_options(5), async |scene| {
         for (from, to) in (0..3).flat_map(|from| [(from, 3), (from, 4)]) {
             scene.set_cut(from, to, true);

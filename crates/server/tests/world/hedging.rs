@@ -12,6 +12,7 @@ use tokio::time::{Instant, sleep, sleep_until};
 use crate::cluster::default_options;
 use crate::network::Host;
 use crate::scene::{Scene, millis, play, within};
+use crate::size::sample;
 
 const CAPACITY: u32 = 500_000;
 
@@ -106,7 +107,8 @@ impl Stall {
 fn latency_is_normal_again_soon_after_a_stall() {
     let spread =
         Stall { replicas: 3, leaders: 3, value_bytes: 100_000, is_shared: false, frozen: None };
-    for stall in [spread, Stall { leaders: 1, is_shared: true, frozen: Some(0), ..spread }] {
+    for stall in sample([spread, Stall { leaders: 1, is_shared: true, frozen: Some(0), ..spread }])
+    {
         stall.play(millis(12_000));
     }
 }

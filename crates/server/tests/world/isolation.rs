@@ -113,7 +113,8 @@ fn unread_watches_delay_neither_reads_nor_other_watches() {
 }
 
 #[test]
-fn unread_answers_delay_nobody_and_other_calls_do_not_hide_them() {
+#[ignore = "long"]
+fn long_unread_answers_delay_nobody_and_other_calls_do_not_hide_them() {
     play(small_budgets(), async |scene| {
         scene.fill().await;
         let stalling = scene.client.run(join_all((0..5).map(|_| async {

@@ -29,5 +29,7 @@ mod records;
 mod run;
 mod scene;
 mod search;
+#[path = "../../../../tests/support/size.rs"]
+mod size;
 mod truth;
 mod verdict;

@@ -30,6 +30,7 @@ use crate::network::Host;
 use crate::plan::one_of;
 use crate::scene::{Scene, millis, play, within};
 use crate::search::seeds_of_environment;
+use crate::size::sample;
 
 /// What happens to one replica. Each number is a bandwidth in bytes per second.
 #[derive(Clone, Copy, Debug)]
@@ -217,7 +218,8 @@ fn search(seeds: Range<u64>) {
 }
 
 #[test]
-fn a_slow_minority_hardly_delays_the_majority_in_seeded_runs() {
+#[ignore = "long"]
+fn long_a_slow_minority_hardly_delays_the_majority_in_seeded_runs() {
     search(8..12);
 }
 
@@ -255,12 +257,12 @@ fn cost_of_one_list(options: ClusterOptions, handicap: Handicap, after: Duration
 #[test]
 fn a_list_at_a_slow_replica_costs_at_most_two_seconds_more_than_a_freeze() {
     let frozen = cost_of_one_list(default_options(3), Handicap::Frozen, millis(0));
-    for (replicas, handicap, after) in [
+    for (replicas, handicap, after) in sample([
         (3, Handicap::BothWays(30_000), 20_000),
         (5, Handicap::BothWays(30_000), 3000),
         (3, Handicap::CatchUp(200_000), 100),
         (3, Handicap::DiskLatency(millis(2500)), 3000),
-    ] {
+    ]) {
         let cost = cost_of_one_list(default_options(replicas), handicap, millis(after));
         println!("{handicap:?} costs {cost:?}, and a freeze {frozen:?}");
         assert!(cost <= frozen + millis(2000));
@@ -324,11 +326,11 @@ fn a_slow_leader_proposes_a_lost_command_again_only_while_its_client_waits() {
 
 #[test]
 fn a_slow_member_is_replaced_while_the_majority_serves() {
-    for handicap in [
+    for handicap in sample([
         Handicap::BothWays(30_000),
         Handicap::Outbound(30_000),
         Handicap::DiskLatency(millis(2500)),
-    ] {
+    ]) {
         play(default_options(3), async |scene| {
             let served = Tally::default();
             let _loads = [0, 1].map(|host| scene.write_steadily(host, 20_000, &served));
@@ -346,11 +348,11 @@ fn a_slow_member_is_replaced_while_the_majority_serves() {
 /// Without a quick majority, a takeover would only turn commands into no-ops.
 #[test]
 fn replicas_that_are_all_slow_leave_each_other_their_instances() {
-    for handicap in [
+    for handicap in sample([
         Handicap::BothWays(50_000),
         Handicap::Distance(millis(500)),
         Handicap::DiskLatency(millis(500)),
-    ] {
+    ]) {
         play(default_options(3), async |scene| {
             for host in 0..3 {
                 handicap.afflict(scene, host).await;

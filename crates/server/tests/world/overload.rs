@@ -20,6 +20,7 @@ use crate::network::Host;
 use crate::plan::one_of;
 use crate::scene::{Scene, millis, play, within};
 use crate::search::seeds_of_environment;
+use crate::size::sample;
 
 /// The bytes that each bottleneck passes in a second.
 const CAPACITY: u32 = 2_500_000;
@@ -133,7 +134,7 @@ impl Pause {
 
 #[test]
 fn latency_is_normal_again_soon_after_a_pause_of_the_leader() {
-    for bottleneck in BOTTLENECKS {
+    for bottleneck in sample(BOTTLENECKS) {
         Pause { bottleneck, ..Pause::OF_LEADER }.play(default_options(3));
     }
 }
@@ -150,13 +151,15 @@ fn a_distant_link_has_the_same_capacity_as_the_other_bottlenecks() {
 }
 
 #[test]
-fn a_follower_catches_up_although_its_links_share_one_interface() {
+#[ignore = "long"]
+fn long_a_follower_catches_up_although_its_links_share_one_interface() {
     let pause = Pause { bottleneck: Interfaces, percent: 70, host: 1, ..Pause::OF_LEADER };
     pause.play(default_options(3));
 }
 
 #[test]
-fn a_follower_with_one_slow_link_follows_through_the_others() {
+#[ignore = "long"]
+fn long_a_follower_with_one_slow_link_follows_through_the_others() {
     play(default_options(3), async |scene| {
         scene.network.change(0, 2, |route| route.bytes_per_second = CAPACITY / 10);
         let _load = scene.offer(70, 50_000, millis(2000));
@@ -184,7 +187,7 @@ async fn offer_twice_the_capacity(scene: &mut Scene) {
 
 #[test]
 fn goodput_stays_high_at_twice_the_capacity() {
-    for bottleneck in BOTTLENECKS {
+    for bottleneck in sample(BOTTLENECKS) {
         bottleneck.play(default_options(3), offer_twice_the_capacity);
     }
 }
@@ -220,14 +223,16 @@ fn long_replicas_that_are_all_overloaded_stay_ready_and_keep_their_goodput() {
 
 #[test]
 #[should_panic(expected = "the goodput is 0 %")]
-fn without_flow_control_the_goodput_collapses() {
+#[ignore = "long"]
+fn long_without_flow_control_the_goodput_collapses() {
     let node = NodeRules { is_unattended: |_| false, ..NodeRules::STANDARD };
     let rules = Box::leak(Rules { name: "no-flow-control", node, ..Rules::STANDARD }.into());
     Links.play(ClusterOptions { rules, ..default_options(3) }, offer_twice_the_capacity);
 }
 
 #[test]
-fn patient_clients_are_served_in_their_order_while_others_give_up() {
+#[ignore = "long"]
+fn long_patient_clients_are_served_in_their_order_while_others_give_up() {
     Links.play(default_options(3), async |scene| {
         let _load = scene.offer(200, 50_000, millis(1000));
         sleep(millis(3000)).await;

@@ -112,7 +112,8 @@ fn a_restarted_replica_is_not_ready_before_it_has_caught_up() {
 }
 
 #[test]
-fn replicas_that_are_all_behind_each_other_stay_ready() {
+#[ignore = "long"]
+fn long_replicas_that_are_all_behind_each_other_stay_ready() {
     play(default_options(3), async |scene| {
         // Each leader decides with the next replica, and its Commits to the third one are slow.
         let _loads = [0, 1, 2].map(|host| {
@@ -205,7 +206,8 @@ fn status_names_the_replica_of_another_cluster_before_any_change() {
 }
 
 #[test]
-fn idle_connections_are_closed_and_used_ones_stay_open() {
+#[ignore = "long"]
+fn long_idle_connections_are_closed_and_used_ones_stay_open() {
     play(default_options(3), async |scene| {
         // An open call keeps its connection open, even without messages.
         let (_, mut watch) = scene.watch(0);

@@ -110,7 +110,8 @@ impl Scene {
 }
 
 #[test]
-fn the_records_of_many_short_lived_clients_shrink() {
+#[ignore = "long"]
+fn long_the_records_of_many_short_lived_clients_shrink() {
     let thresholds = Thresholds::from_named([("remembered-clients", 50)]).unwrap();
     play(ClusterOptions { thresholds, ..with_quota() }, async |scene| {
         let put = |number: u64| {
@@ -134,7 +135,8 @@ fn the_records_of_many_short_lived_clients_shrink() {
 }
 
 #[test]
-fn one_client_does_not_fill_the_store_and_its_retries_get_their_first_answers() {
+#[ignore = "long"]
+fn long_one_client_does_not_fill_the_store_and_its_retries_get_their_first_answers() {
     play(ClusterOptions { max_store_bytes: Some(50_000), ..default_options(3) }, async |scene| {
         let put = |number| named("ann", number, Operation::put(&format!("k{}", number % 20), "v"));
         for number in 0..800 {
@@ -147,7 +149,8 @@ fn one_client_does_not_fill_the_store_and_its_retries_get_their_first_answers() 
 }
 
 #[test]
-fn compaction_continues_without_a_dead_member_after_the_others_restart() {
+#[ignore = "long"]
+fn long_compaction_continues_without_a_dead_member_after_the_others_restart() {
     for is_replaced in [false, true] {
         let options = ClusterOptions { max_store_bytes: Some(50_000), ..default_options(3) };
         play(options, async |scene| {

@@ -9,6 +9,7 @@ use tokio::time::sleep;
 
 use crate::log::{self, Log};
 use crate::run::{Property, Run, Stop};
+use crate::size::{sample, scaled};
 use crate::truth::Truth;
 
 /// The result of a seed.
@@ -121,13 +122,13 @@ fn search(seeds: Range<u64>) {
 
 #[test]
 fn a_live_majority_serves_in_seeded_runs() {
-    search(0..24);
+    search(0..scaled(24));
 }
 
 /// A member has missed a move or a shrinking, and a replica with a foreign or empty folder rejects it.
 #[test]
 fn a_member_that_a_stranger_rejects_follows_a_change() {
-    for seed in [8_001_564, 8_002_553, 8_002_640] {
+    for seed in sample([8_001_564, 8_002_553, 8_002_640]) {
         assert_eq!(play(seed).0.end, Ok(()), "seed {seed}");
     }
 }
@@ -138,13 +139,14 @@ fn a_watch_is_current_although_its_replica_froze_while_it_opened() {
 }
 
 #[test]
-fn a_replacement_does_not_succeed_because_its_new_replica_has_vanished() {
+#[ignore = "long"]
+fn long_a_replacement_does_not_succeed_because_its_new_replica_has_vanished() {
     assert_eq!(play(9_100_092).0.end, Ok(()));
 }
 
 #[test]
 fn one_seed_gives_one_log() {
-    for seed in 100..104 {
+    for seed in 100..100 + scaled(4) {
         assert!(play(seed) == play(seed), "seed {seed}");
     }
 }

@@ -179,7 +179,8 @@ fn the_bounds_of_all_strategies_contain_the_exact_result() {
 }
 
 #[test]
-fn hundreds_of_calls_without_an_answer_are_decided() {
+#[ignore = "long"]
+fn long_hundreds_of_calls_without_an_answer_are_decided() {
     for (seed, (values, overlap, lost)) in
         (0..).zip([(5, 1, 30), (5, 4, 5), (5, 4, 30), (5, 8, 15), (20, 4, 30), (100_000, 4, 30)])
     {

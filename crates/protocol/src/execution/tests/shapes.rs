@@ -260,14 +260,16 @@ const GROWING_WORK_MAX: u64 = 80;
 const WORK_MAX: u64 = 150;
 
 #[test]
-fn the_work_is_linear_if_all_commits_arrive_at_once() {
+#[ignore = "long"]
+fn long_the_work_is_linear_if_all_commits_arrive_at_once() {
     let shapes = shapes(usize::MAX, &[Seq::Equal, Seq::Rising, Seq::Falling]);
     let found = not_linear(&shapes, 300);
     assert!(found.is_empty(), "{} of {}:\n{}", found.len(), shapes.len(), found.join("\n"));
 }
 
 #[test]
-fn the_work_is_linear_if_commits_arrive_in_small_groups() {
+#[ignore = "long"]
+fn long_the_work_is_linear_if_commits_arrive_in_small_groups() {
     let mut all = shapes(1, &[Seq::Equal, Seq::Rising]);
     all.extend(shapes(50, &[Seq::Equal]));
     let found = not_linear(&all, 300);
