@@ -125,7 +125,7 @@ impl Context {
         match scene {
             DemoScene::Load => {
                 if demo.round == 0 {
-                    self.play_lines(&[&format!("slow {}ms", HOP.as_millis()), LOAD]);
+                    self.play_lines(&[format!("slow {}ms", HOP.as_millis()).as_str(), LOAD]);
                 }
                 self.play_lines(&["put v 1 @R1"]);
                 "Every replica leads commands. Without a conflict, one round trip commits them: the \
