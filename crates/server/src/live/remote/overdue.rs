@@ -26,6 +26,10 @@ pub(super) struct Overdue {
     arrived: BTreeMap<(ReplicaId, ReplicaId), u64>,
     /// The replicas that have reported a step since the last check.
     busy: ReplicaSet,
+    /// The number of steps since the last check.
+    steps: usize,
+    /// The number of checks since the last flood of steps.
+    calm_checks: u32,
 }
 
 impl Overdue {
@@ -39,6 +43,7 @@ impl Overdue {
         }
         if let ClusterEvent::Step(step) = event {
             self.busy.insert(step.replica);
+            self.steps += 1;
         }
         self.in_flight.apply(event);
         if self.in_flight.in_transit() > 0 {
@@ -58,11 +63,14 @@ impl Overdue {
             return Vec::new();
         }
         let (before, busy) = (std::mem::take(&mut self.ages), std::mem::take(&mut self.busy));
+        let is_flood = std::mem::take(&mut self.steps) >= FLOOD_STEPS;
+        self.calm_checks = if is_flood { 0 } else { self.calm_checks.saturating_add(1) };
         let mut lost = Vec::new();
         for Flight { envelope, sent, .. } in self.in_flight.iter().filter(|it| it.held.is_none()) {
             let (age, to) = (before.get(sent).map_or(1, |age| age + 1), envelope.to);
             let is_overtaken = self.arrived.get(&(envelope.id.sender, to)) > Some(sent);
-            if age >= CHECKS && current.contains(to) && (is_overtaken || !busy.contains(to)) {
+            let is_idle = !busy.contains(to) && self.calm_checks >= CHECKS;
+            if age >= CHECKS && current.contains(to) && (is_overtaken || is_idle) {
                 lost.push(envelope.id);
             }
             self.ages.insert(*sent, age);
@@ -76,6 +84,10 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The number of checks for which a message may be in transit.
 const CHECKS: u32 = 5;
+
+/// So many steps between two checks are more than a few timers cause. On a busy machine, the sessions then take turns
+/// for seconds, and a silent replica may still have much to report.
+const FLOOD_STEPS: usize = 50;
 
 #[cfg(test)]
 mod tests {
@@ -120,6 +132,15 @@ mod tests {
         }
         assert_eq!(overdue.deadline().is_some(), overdue.in_flight.in_transit() > 0);
         found
+    }
+
+    #[test]
+    fn silence_proves_no_loss_while_other_sessions_flood_the_monitor() {
+        let mut flood = vec![step(2, StepInput::Wake, &[]); FLOOD_STEPS];
+        assert_eq!(losses(&flood, ReplicaSet::all(3)), []);
+        assert_eq!(losses(&flood[..1], ReplicaSet::all(3)), [(CHECKS, 0), (CHECKS, 1)]);
+        flood.push(step(1, StepInput::Deliver(message(1)), &[]));
+        assert_eq!(losses(&flood, ReplicaSet::all(3)), [(CHECKS, 0)], "it was overtaken");
     }
 
     #[test]
