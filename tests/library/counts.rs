@@ -5,7 +5,7 @@
 //! its limit:
 //!
 //! ```sh
-//! cargo test --test library counts -- --nocapture
+//! .ci/optimized test --test library counts -- --include-ignored --nocapture
 //! ```
 //!
 //! prints the values, the current limits, and new limits that match the values, in the format of

@@ -41,7 +41,7 @@ fn each_half_of_the_option_is_necessary() {
     }
 }
 
-/// `cargo test --test library option_hides_no_mutation -- --ignored`
+/// `.ci/optimized test --test library option_hides_no_mutation -- --ignored`
 #[test]
 #[ignore = "takes minutes"]
 fn the_option_hides_no_mutation() {

@@ -287,7 +287,7 @@ fn copying_uses_the_system_tool_or_the_terminal() {
     std::fs::write(&tool, "#!/bin/sh\ncat > copied.txt\n").expect("a tool");
     let executable = std::os::unix::fs::PermissionsExt::from_mode(0o755);
     std::fs::set_permissions(&tool, executable).expect("a tool");
-    let variables = format!("DISPLAY=:7 PATH={}:$PATH", folder.path().display());
+    let variables = format!("DISPLAY=:7 PATH={}:\"$PATH\"", folder.path().display());
     let mut terminal = Terminal::in_folder(folder.path(), &variables);
     terminal.command("put x 1 @R1");
     terminal.wait("put x 1 = ok");

@@ -32,10 +32,12 @@ fn each_typed_command_has_its_own_instance() {
 #[test]
 fn the_option_and_a_long_burst_form_batches() {
     for (options, burst) in [("--batch", 1000), ("--replicas=3", 1001)] {
-        let (_, total) = typed(&[options], &format!("burst {burst}\nsettle\n"));
+        let (_, total) =
+            typed(&[options, "--recover-after=never"], &format!("burst {burst}\nsettle\n"));
         assert!(total["aggregated"].as_u64() > Some(0), "{options}: {total}");
     }
-    let (_, total) = typed(&["--replicas=3", "--no-batch"], "burst 1001\nsettle\n");
+    let (_, total) =
+        typed(&["--replicas=3", "--no-batch", "--recover-after=never"], "burst 1001\nsettle\n");
     assert_eq!(total["aggregated"], 0);
 }
 

@@ -22,6 +22,12 @@ use tokio::runtime::Handle;
 use super::limits;
 use super::waiting::wait_for;
 
+/// Returns the options for many commands without a crash. On a busy machine, they would outlast the recovery timer,
+/// and their recoveries would multiply the work.
+pub fn without_recovery(replicas: usize) -> ClusterOptions {
+    ClusterOptions { recover_after: None, ..ClusterOptions::new(replicas) }
+}
+
 /// Starts replicas that no monitor observes.
 pub fn start(options: &ClusterOptions) -> EmbeddedCluster {
     start_embedded(options, None).expect("the loopback has free ports")

@@ -50,7 +50,7 @@ fn stories(viewer: &mut Viewer) -> Vec<(InstanceId, Vec<String>)> {
 
 #[test]
 fn twenty_seconds_of_a_load_tell_a_slow_path_in_twelve_sentences() {
-    for seed in 0..scaled(6) {
+    for seed in 0..scaled(6_u64) {
         let (replicas, size) = [(5, LARGE), (5, SMALL), (9, LARGE)][(seed % 3) as usize];
         let mut viewer = on_stage(replicas, size, &[&format!("seed {seed}"), "slow", LOAD]);
         let stories = stories(&mut viewer);

@@ -2,7 +2,8 @@
 
 use std::sync::{Arc, Mutex};
 
-use crate::support::live::{attach, check_replay, perform, record, start_live};
+use crate::size::scaled;
+use crate::support::live::{attach, check_replay, perform, record, start_live, without_recovery};
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::control::pending_input::PendingInput;
 use epaxos_core::observe::cluster_event::ClusterEvent;
@@ -64,7 +65,7 @@ fn monitors_see_who_changes_the_network_conditions() {
 /// causes.
 #[test]
 fn an_attached_monitor_sees_causes_before_their_effects() {
-    let mut owner = start_live(&ClusterOptions::new(5), false).expect("free ports");
+    let mut owner = start_live(&without_recovery(5), false).expect("free ports");
     let mut guest = attach(&owner.view().config.endpoints, "guest", false);
     let unseen = Arc::new(Mutex::new(0));
     let counted = unseen.clone();
@@ -76,11 +77,13 @@ fn an_attached_monitor_sees_causes_before_their_effects() {
             *counted.lock().unwrap() += 1;
         }
     });
-    perform(&mut owner, "burst 500 conflict=30\nsettle");
+    // Even the sample needs several reports of each session.
+    let commands = scaled(500).max(100);
+    perform(&mut owner, &format!("burst {commands} conflict=30\nsettle"));
     perform(&mut guest, "settle");
     assert_eq!(*unseen.lock().unwrap(), 0, "deliveries before their sending");
     for id in ReplicaId::all(5) {
-        assert_eq!(guest.view().replica(id).executed_total(), 500, "{id}");
+        assert_eq!(guest.view().replica(id).executed_total(), commands, "{id}");
     }
     guest.shutdown();
     owner.shutdown();

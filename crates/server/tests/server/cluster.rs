@@ -24,7 +24,7 @@ use tonic::Code;
 use tonic::transport::Channel;
 
 use crate::size::cases;
-use crate::support::live::{start, start_embedded, start_live};
+use crate::support::live::{start, start_embedded, start_live, without_recovery};
 use crate::support::ports::Ports;
 use crate::support::wire;
 use crate::support::wire::kv_client::KvClient;
@@ -144,7 +144,7 @@ async fn a_repeated_request_takes_effect_once_at_any_replica() {
 
 #[test]
 fn concurrent_clients_get_their_own_answers_and_all_stores_are_equal() {
-    let mut script = live(5);
+    let mut script = Script::new(start_live(&without_recovery(5), false).expect("free ports"));
     let endpoints = script.cluster.view().config.endpoints.clone();
     let runtime = tokio::runtime::Runtime::new().unwrap();
     runtime.block_on(async {

@@ -12,7 +12,7 @@ use epaxos_protocol::id::ReplicaId;
 use epaxos_server::live::cluster::LiveCluster;
 use epaxos_server::live::embedded::ClusterOptions;
 
-use crate::support::live::{perform_in, start_live};
+use crate::support::live::{perform_in, start_live, without_recovery};
 
 /// A live cluster and a script session.
 struct LiveSession {
@@ -83,7 +83,7 @@ fn stores_are_equal_after_loss_duplicates_and_delays() {
 
 #[test]
 fn the_rate_of_duplicates_is_correct_under_load() {
-    let mut live = LiveSession::start(&ClusterOptions::new(3));
+    let mut live = LiveSession::start(&without_recovery(3));
     live.run("dup 20\nburst 400 keys=400\nsettle");
     let total = live.total();
     let expected = (total.receives.iter().sum::<u64>() - total.duplicated) / 5;

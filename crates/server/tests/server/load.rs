@@ -3,7 +3,7 @@
 use std::thread::sleep;
 use std::time::Duration;
 
-use crate::support::live::{attach, perform, start_live, try_perform};
+use crate::support::live::{attach, perform, start_live, try_perform, without_recovery};
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::control::request::{Report, Request};
 use epaxos_core::observe::view::View;
@@ -97,7 +97,7 @@ fn an_attached_script_proposes_a_load_unless_it_is_read_only() {
 /// The replicas form batches, as they do by default in their own processes.
 #[test]
 fn only_the_commands_of_monitors_get_an_instance_each() {
-    let options = ClusterOptions { batch: true, separate_commands: true, ..ClusterOptions::new(3) };
+    let options = ClusterOptions { batch: true, separate_commands: true, ..without_recovery(3) };
     let mut owner = start_live(&options, false).expect("free ports");
     let mut guest = attach(&owner.view().config.endpoints, "guest", false);
     perform(&mut guest, "burst 100\nsettle");
