@@ -1,6 +1,6 @@
-"""Fails if a change can stop a program of a release from compiling.
+"""Fails if a change can stop a program of a release from compiling, or makes an item public by accident.
 
-    public_api.py RELEASED PRESENT      two folders with the JSON files of rustdoc
+    public_api.py RELEASED PRESENT LIST     two folders with the JSON files of rustdoc, and the intended new paths
 
 It lists the facts on which a program can rely: paths, signatures, types, traits, and the complete fields or variants
 that it may write out. Each fact of the release must still hold. Hidden items count, and so do types that a
@@ -10,6 +10,7 @@ cargo-semver-checks cannot do this: it compares no types, skips hidden items, an
 moved to another package.
 """
 
+import re
 import sys
 from collections.abc import Iterator
 from pathlib import Path
@@ -174,10 +175,41 @@ def breaks(released: Packages, present: Packages) -> list[str]:
     ]
 
 
-def main(released: str, present: str) -> None:
-    if found := breaks(Packages(Path(released)), Packages(Path(present))):
+def additions(released: Packages, present: Packages) -> set[str]:
+    """Returns the paths that the release lacks, also those of methods, fields and variants."""
+    released_paths = {path for path, _ in released.paths}
+    known = Names(present, released_paths).known
+    # A released type keeps its name, so a shorter path to it does not make its members new.
+    of_new_items = {path for path, item in present.paths if present.renamed_by(item).definition not in known}
+    return subjects(facts(present, released_paths | of_new_items)) - subjects(facts(released, released_paths))
+
+
+def subjects(found: set[Fact]) -> set[str]:
+    """Returns the paths that the facts are about, without generics. An implemented trait is no path."""
+    return {
+        re.sub("<.*>", "", fact.subject)
+        for fact in found
+        if not fact.relation.startswith("implements") and not fact.subject.startswith("<")
+    }
+
+
+def list_errors(added: set[str], text: str) -> list[str]:
+    """Compares the new paths with the text of their list."""
+    intended = {line.partition("#")[0].strip() for line in text.splitlines()} - {""}
+    unlisted = [f"new, but not listed: {path}" for path in sorted(added - intended)]
+    outdated = [f"listed, but not new: {path}" for path in sorted(intended - added)]
+    return unlisted + outdated
+
+
+def main(released_folder: str, present_folder: str, list_file: str) -> None:
+    released = Packages(Path(released_folder))
+    present = Packages(Path(present_folder))
+    if found := breaks(released, present):
         print(*found, sep="\n")
         sys.exit("these changes break programs of a release; docs/stability.md says how to avoid them")
+    if found := list_errors(additions(released, present), Path(list_file).read_text(encoding="utf-8-sig")):
+        print(*found, sep="\n")
+        sys.exit(f"a release promises each public path; make the new ones private, or update {list_file}")
 
 
 if __name__ == "__main__":

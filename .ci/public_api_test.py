@@ -7,7 +7,7 @@ import unittest
 from pathlib import Path
 
 from api_items import Packages
-from public_api import breaks
+from public_api import additions, breaks, list_errors
 
 RELEASE = """
 #[doc(hidden)]
@@ -86,6 +86,21 @@ HARMLESS = {
     "a new name with an export": ("pub enum Phase", "pub use P as Phase; pub enum P"),
 }
 
+# Each change is a text, its replacement, and the new paths below `epaxos_upper`.
+ADDING = {
+    "a type": ("pub use", "pub struct New { pub id: u8, own: u8 } pub use", ["New", "New.id"]),
+    "a generic type": ("pub use", "pub struct G<T>(T); impl G<u8> { pub fn f() {} } pub use", ["G", "G::f"]),
+    "a hidden function": ("pub use", "#[doc(hidden)] pub fn new() {} pub use", ["new"]),
+    "a shorter path": ("pub use", "pub use items::View; pub use", ["View"]),
+    "a method": ("pub fn handle", "pub fn more(&self) {} pub fn handle", ["items::View::more"]),
+    "a provided method": ("fn serve", "fn more(&self) {} fn serve", ["items::Host::more"]),
+    "a field": ("secret: u8", "secret: u8, pub more: u8", ["items::View.more"]),
+    "a variant": ("Late", "Late, Early", ["items::Reason::Early"]),
+    "a derived trait": ("(Clone)", "(Clone, Debug)", []),
+    "a private method": ("pub fn handle", "pub(crate) fn more(&self) {} pub fn handle", []),
+    "an unreachable type": ("pub struct Handle;", "pub struct Handle; pub struct New;", []),
+}
+
 
 class PublicApi(unittest.TestCase):
     @classmethod
@@ -106,6 +121,22 @@ class PublicApi(unittest.TestCase):
                 present, compiles = build(RELEASE.replace(old, new))
                 self.assertTrue(compiles)
                 self.assertEqual(breaks(self.released, present), [])
+
+    def test_each_new_path_is_found(self):
+        for name, (old, new, paths) in ADDING.items():
+            with self.subTest(name):
+                self.assertIn(old, RELEASE)
+                present, _ = build(RELEASE.replace(old, new))
+                expected = {f"epaxos_upper::{path}" for path in paths}
+                self.assertEqual(additions(self.released, present), expected)
+
+    def test_the_list_names_exactly_the_new_paths(self):
+        text = "# Why.\r\n\r\na::kept  # Why.\r\na::gone\r\n"
+        self.assertEqual(list_errors({"a::kept", "a::gone"}, text), [])
+        self.assertEqual(
+            list_errors({"a::kept", "a::new"}, text),
+            ["new, but not listed: a::new", "listed, but not new: a::gone"],
+        )
 
     def test_items_may_move_to_another_package(self):
         present, compiles = build("pub use epaxos_lower::*;", lower=RELEASE)
