@@ -1,6 +1,7 @@
-"""Tests the nightly search with a stand-in for cargo, and a checkout that asks for CRLF."""
+"""Tests the nightly search with a stand-in for cargo, the runner of stages, and a checkout that asks for CRLF."""
 
 import os
+import re
 import subprocess
 import tempfile
 import unittest
@@ -19,6 +20,49 @@ def search(minutes, failing="nothing"):
         command = [ROOT / ".ci/search", "2500", "10"]
         process = subprocess.run(command, env=environment, capture_output=True, text=True, check=False)
     return process, process.stdout.split(" minutes:\n")[1].splitlines()
+
+
+STAGES = """
+set -euo pipefail
+needs() { case $1 in one | two) echo base ;; esac; }
+stage_base() { echo did base; }
+stage_one() { echo did one; }
+stage_two() { echo did two; }
+stage_broken() { echo did broken; false; echo did more; }
+stage_endless() { sleep 600; }
+. .ci/runner.sh
+"""
+
+
+def stages(commands):
+    """Returns the process, and what its stages did."""
+    command = ["bash", "-c", STAGES + commands]
+    process = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False, timeout=60)
+    return process, re.findall(r"did (\w+)", process.stdout)
+
+
+class Stages(unittest.TestCase):
+    def test_each_stage_runs_once_after_what_it_needs(self):
+        process, done = stages("start two; run one one two two")
+        self.assertEqual((process.returncode, done), (0, ["base", "one", "two"]))
+        self.assertCountEqual(re.findall(r"(?m)^(\w+) +\d+ +\d+$", process.stdout), done)
+
+    def test_the_first_failed_command_ends_all_stages(self):
+        for background in ["endless", "endless broken"]:
+            process, done = stages(f"start {background}; run broken one")
+            self.assertEqual((process.returncode, done), (1, ["broken"]))
+            self.assertIn("repeat it with: .ci/run broken", process.stderr)
+
+    def test_an_unknown_stage_is_refused_before_any_runs(self):
+        command = [ROOT / ".ci/run", "build", "tests"]
+        process = subprocess.run(command, capture_output=True, text=True, check=False)
+        self.assertEqual((process.returncode, process.stdout), (2, ""))
+        self.assertRegex(process.stderr, "(?s)unknown stage 'tests'.*quick")
+
+    def test_the_workflow_has_every_usual_stage(self):
+        usual = re.findall(r"(?m)^    run ([a-z ]+)$", (ROOT / ".ci/run").read_text())
+        jobs = re.search(r"stages: \[(.*)\]", (ROOT / ".github/workflows/ci.yml").read_text())[1]
+        self.assertCountEqual(" ".join(usual).split(), re.findall(r"\w+", jobs))
 
 
 class Scripts(unittest.TestCase):

@@ -1,4 +1,4 @@
-"""What the tests of the web page share. They need selenium, pillow, the page of .ci/page, and the program of `cargo test`."""
+"""What the tests of the web page share. They need selenium, pillow, the page of .ci/page, and the program of `cargo build`."""
 
 import atexit
 import re

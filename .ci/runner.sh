@@ -1,0 +1,73 @@
+# shellcheck shell=bash
+# Runs each stage once, in the foreground or in the background, and reports the times.
+#
+# A stage is a function `stage_NAME`. `needs NAME` prints the stages that come before it.
+
+state=$(mktemp -d)
+current=
+
+# Runs stages that have not run yet, and waits for those that `start` has begun. Exits if one fails.
+run() {
+    local name status
+    for name in "$@"; do
+        if [ -e "$state/$name.done" ]; then
+            continue
+        elif [ -e "$state/$name.pid" ]; then
+            current=$name
+            status=0
+            wait "$(cat "$state/$name.pid")" || status=$?
+            rm "$state/$name.pid"
+            cat "$state/$name.log"
+            [ "$status" = 0 ] || exit "$status"
+        else
+            # shellcheck disable=SC2046 # One word for each stage.
+            run $(needs "$name")
+            current=$name
+            timed "$name"
+        fi
+        touch "$state/$name.done"
+    done
+}
+
+# Begins stages in the background, with a low priority. `run` prints their output.
+start() {
+    local name
+    for name in "$@"; do
+        # shellcheck disable=SC2046 # One word for each stage.
+        run $(needs "$name")
+        # With a process group of its own, all of a stage can be slowed down or ended.
+        set -m
+        timed "$name" < /dev/null > "$state/$name.log" 2>&1 &
+        set +m
+        echo $! > "$state/$name.pid"
+        renice -n 10 -g $! > /dev/null 2>&1 || true
+    done
+}
+
+# In a subshell, `time` counts no other stage that ends meanwhile.
+timed() (
+    printf '== %d:%02d %s\n' $((SECONDS / 60)) $((SECONDS % 60)) "$1"
+    TIMEFORMAT="$1 %0R %0U %0S"
+    { time "stage_$1" 2>&3 3>&-; } 3>&2 2> "$state/$1.time"
+    cat "$state/$1.time" >> "$state/times"
+)
+
+finish() {
+    local status=$?
+    local file
+    for file in "$state"/*.pid; do
+        [ ! -e "$file" ] || kill -- "-$(cat "$file")" 2> /dev/null || true
+    done
+    wait
+    [ ! -e "$state/times" ] || report
+    [ "$status" = 0 ] || [ -z "$current" ] || echo "failed; repeat it with: .ci/run $current" >&2
+    rm -r "$state"
+}
+trap finish EXIT
+
+# The processor explains most differences between two runs.
+report() {
+    printf '\n%-14s%10s%14s\n' stage seconds 'CPU seconds'
+    awk '{ printf "%-14s%10d%14d\n", $1, $2, $3 + $4 }' "$state/times"
+    echo "$SECONDS seconds on $(getconf _NPROCESSORS_ONLN) cores$(sed -n '/^model name/ { s/.*:/ of/p; q; }' /proc/cpuinfo 2> /dev/null)"
+}

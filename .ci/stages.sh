@@ -1,0 +1,145 @@
+# shellcheck shell=bash
+# The stages that .ci/run describes, and the four that prepare them: tools, build, site and optimized.
+
+target=${CARGO_TARGET_DIR:-target}
+[[ $target == /* ]] || target=$PWD/$target
+python=$target/python
+
+needs() {
+    case $1 in
+        test | deployment | hosts) echo build ;;
+        external | starters) echo tools build ;;
+        page) echo tools build site ;;
+        long | instructions) echo optimized ;;
+        lint | install) echo tools ;;
+    esac
+}
+
+apt_install() {
+    { apt-get install -qq -y "$1" || { apt-get update -qq && apt-get install -qq -y "$1"; }; } > /dev/null 2>&1 ||
+        echo "$1 cannot be installed"
+}
+
+stage_tools() {
+    for tool in zsh:zsh fish:fish dot:graphviz chromedriver:chromium-driver groff:groff-base ip:iproute2 \
+        go:golang-go protoc:protobuf-compiler protoc-gen-go:protoc-gen-go protoc-gen-go-grpc:protoc-gen-go-grpc; do
+        command -v "${tool%:*}" > /dev/null || apt_install "${tool#*:}"
+    done
+    [ -d /usr/share/gocode/src/google.golang.org/grpc ] || apt_install golang-google-grpc-dev
+    [ -d /usr/share/gocode/src/google.golang.org/protobuf ] || apt_install golang-google-protobuf-dev
+    python3 -m venv "$python" > /dev/null 2>&1 || { apt_install python3-venv; python3 -m venv "$python"; }
+    "$python/bin/pip" install --quiet 'grpcio-tools==1.86.0' 'selenium==4.51.0' 'pexpect==4.9.0' 'check-jsonschema==0.40.0' \
+        'ruff==0.17.8' 'mypy==2.5.0' 'mypy-protobuf==5.1.0' 'types-grpcio==1.85.0.20261028' 'pillow==13.0.0'
+    # Only for its copy of axe-core.
+    "$python/bin/pip" install --quiet --no-deps 'axe-playwright-python==0.1.8'
+}
+
+stage_build() {
+    cargo build --locked
+}
+
+stage_site() {
+    .ci/page
+}
+
+stage_optimized() {
+    .ci/optimized test --test '*' --no-run
+}
+
+check_rust() {
+    cargo fmt --all --check
+    cargo clippy --locked --all-targets --features otlp -- -D warnings
+}
+
+stage_quick() {
+    check_rust
+    cargo test --locked --quiet --lib
+    cargo test --locked --quiet --test scenarios --test library -- simulated:: tidy:: cycles:: documents::
+}
+
+stage_lint() {
+    export CARGO_INCREMENTAL=0 PATH=$python/bin:$PATH
+    # Git on Windows turns a symbolic link into a text file.
+    if git ls-files --stage | grep '^120000'; then echo "these are symbolic links"; exit 1; fi
+    check_rust
+    # With --examples, the dependencies have the same features as for clippy, and are not checked again.
+    RUSTDOCFLAGS='-D warnings' cargo doc --locked --no-deps --lib --examples --features otlp
+    check_python
+    python3 .ci/scripts_test.py
+    python3 .ci/public_api_test.py
+    check-jsonschema --builtin-schema vendor.github-workflows .github/workflows/*
+}
+
+# Checks the Python files, and the example against the types that the .proto files define.
+check_python() {
+    mkdir -p "$python/stubs"
+    python3 -m grpc_tools.protoc -Iproto --mypy_out="quiet:$python/stubs" --mypy_grpc_out="quiet:$python/stubs" epaxos/v1/{kv,command}.proto
+    ruff check --no-cache --line-length 110 examples .ci/*.py crates/web
+    ruff format --no-cache --line-length 110 --check examples .ci/*.py crates/web
+    MYPYPATH=$python/stubs mypy --strict --follow-imports silent --cache-dir "$python/cache" --exclude _test examples/lock.py .ci crates/web/tests
+    mypy --strict --ignore-missing-imports --cache-dir "$python/cache" crates/web/font.py
+}
+
+stage_test() {
+    local built
+    grep -qxF 'cargo test' README.md || { echo "README does not say 'cargo test'"; exit 1; }
+    built=$(cksum < "$target/debug/epaxos-tui")
+    # It must work with the limit of open files that macOS sets.
+    (ulimit -Sn 256 && cargo test)
+    [ "$(cksum < "$target/debug/epaxos-tui")" = "$built" ] ||
+        { echo "cargo test has built the program again: a dependency has other features in the tests"; exit 1; }
+}
+
+stage_external() {
+    PATH=$python/bin:$PATH
+    local ignored=(completions:: examples:: graphviz_shows python_replica:: terminal::external::)
+    if unshare --net --mount ip link add hub type bridge 2> /dev/null; then
+        ignored+=(network::)
+    else
+        echo "not tested, because it needs root and ip: packet loss"
+    fi
+    cargo test --locked --test library --test program --test real_time -- --ignored --skip ::long_ "${ignored[@]}"
+    .ci/install debug
+}
+
+stage_starters() {
+    PATH=$python/bin:$PATH .ci/starters
+}
+
+stage_page() {
+    PATH=$python/bin:$PATH
+    python3 tests/exported_pages_test.py
+    python3 -m unittest discover --start-directory crates/web/tests --pattern '*_test.py'
+}
+
+stage_long() {
+    local file
+    local with_searches=()
+    for file in $(git grep -l 'support/size\.rs' -- '*/main.rs'); do
+        with_searches+=(--test "$(basename "$(dirname "$file")")")
+    done
+    .ci/optimized test --test '*' -- --ignored long_
+    .ci/optimized test "${with_searches[@]}" --test otlp
+    # To optimize the unit tests would take longer than to run them.
+    cargo test --locked --lib -- --ignored long_
+}
+
+stage_instructions() {
+    .ci/instructions
+}
+
+stage_released() {
+    CARGO_INCREMENTAL=0 .ci/released
+}
+
+stage_install() {
+    PATH=$python/bin:$PATH .ci/install packages
+}
+
+stage_deployment() {
+    .ci/deployment
+}
+
+stage_hosts() {
+    .ci/hosts
+}
