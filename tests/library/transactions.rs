@@ -11,7 +11,7 @@ use epaxos_protocol::command::{Command, Operation, RequestId};
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::stored_writes::KEPT_READ_BYTES_MAX;
 
-use crate::size::{sample, scaled};
+use crate::size::{capped, sample};
 
 /// Sends each line as the request with its number, each to the next replica. Returns the answers.
 fn answers(requests: &[(u64, &str)]) -> Vec<String> {
@@ -52,5 +52,5 @@ fn random_runs_with_transactions_are_decided_and_right() {
         repeated += run.coverage.repeated;
         installed += run.coverage.installed;
     }
-    assert!(repeated > scaled(400) && installed > 0, "{repeated}, {installed}");
+    assert!(repeated > capped(400) && installed > 0, "{repeated}, {installed}");
 }

@@ -23,6 +23,11 @@ pub fn scaled<T: TryFrom<u64> + TryInto<u64>>(full: T) -> T {
     share.and_then(|share| share.try_into().ok()).expect("the size fits its type")
 }
 
+/// Like [`scaled`], for a number that does not grow in a search of more than 100 percent.
+pub fn capped<T: TryFrom<u64> + TryInto<u64> + Ord + Copy>(full: T) -> T {
+    scaled(full).min(full)
+}
+
 /// Returns the seeds of a search for rare events: first the `known` ones that have them, and then others from 0.
 pub fn seeds_from(known: &[u64], full: u64) -> impl Iterator<Item = u64> + Clone {
     let others = (0..).filter(|seed| !known.contains(seed));

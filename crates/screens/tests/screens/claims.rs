@@ -14,7 +14,7 @@ use epaxos_screens::screen_event::ScreenEvent;
 
 use crate::preview::{announced, last_input};
 use crate::random_run::RandomRun;
-use crate::size::{scaled, seeds_from};
+use crate::size::{capped, scaled, seeds_from};
 use crate::stage::card;
 
 /// Executes a command that the cluster may refuse.
@@ -158,7 +158,7 @@ fn the_header_and_the_stage_agree_with_the_steps() {
             }
         }
     }
-    assert!(quorums > scaled(20), "{quorums}");
+    assert!(quorums > capped(20), "{quorums}");
 }
 
 #[test]
@@ -209,5 +209,5 @@ fn enter_does_what_the_preview_announces() {
             run.user.press("Esc");
         }
     }
-    assert!(previews > scaled(20), "{previews}");
+    assert!(previews > capped(20), "{previews}");
 }

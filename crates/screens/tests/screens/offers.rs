@@ -16,7 +16,7 @@ use epaxos_screens::screens::layout::{PaneId, Screen};
 
 use crate::random_run::RandomRun;
 use crate::scripted_cluster::ScriptedCluster;
-use crate::size::{sample, scaled};
+use crate::size::{capped, sample, scaled};
 use crate::user::User;
 use crate::{LARGE, SIZES, lessons};
 
@@ -187,13 +187,13 @@ fn is_as_labelled(offer: &Offer, before: &User, after: &User) -> bool {
 #[test]
 fn a_click_and_the_named_keys_do_what_the_label_says() {
     let tried = try_offers(false);
-    assert!(tried > scaled(300), "{tried}");
+    assert!(tried > capped(300), "{tried}");
 }
 
 #[test]
 fn at_the_prompt_a_click_and_the_named_keys_do_what_the_label_says() {
     let tried = try_offers(true);
-    assert!(tried > scaled(200), "{tried}");
+    assert!(tried > capped(200), "{tried}");
 }
 
 /// Checks the offers of many screens. Returns how many different ones there are.

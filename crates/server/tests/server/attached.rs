@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, Mutex};
 
-use crate::size::scaled;
+use crate::size::capped;
 use crate::support::live::{attach, check_replay, perform, record, start_live, without_recovery};
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::control::pending_input::PendingInput;
@@ -78,7 +78,7 @@ fn an_attached_monitor_sees_causes_before_their_effects() {
         }
     });
     // Even the sample needs several reports of each session.
-    let commands = scaled(500).max(100);
+    let commands = capped(500).max(100);
     perform(&mut owner, &format!("burst {commands} conflict=30\nsettle"));
     perform(&mut guest, "settle");
     assert_eq!(*unseen.lock().unwrap(), 0, "deliveries before their sending");
