@@ -10,7 +10,7 @@
 //! runs are too numerous, and the number of states is limited.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::sync::Mutex;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use epaxos_protocol::attributes::{Attributes, Dependencies};
@@ -47,13 +47,14 @@ struct SmallCluster {
     rules: Mutex<BTreeSet<Rule>>,
 }
 
-/// The state of all replicas and the sent messages.
+/// The state of all replicas and the sent messages. An action changes little, so a state shares the
+/// rest with the one before it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct State {
-    hosts: Vec<Restartable<Store>>,
+    hosts: Vec<Arc<Restartable<Store>>>,
     clocks: Vec<Time>,
     wakes: Vec<u8>,
-    sent: BTreeSet<(ReplicaId, ReplicaId, Message)>,
+    sent: BTreeSet<(ReplicaId, ReplicaId, Arc<Message>)>,
     /// The indices of the commands that are not yet proposed.
     open: Vec<usize>,
     /// The decisions of all replicas, including those that they have truncated since.
@@ -100,7 +101,7 @@ impl SmallCluster {
         let mut inputs = VecDeque::from([(at, input)]);
         while let Some((at, input)) = inputs.pop_front() {
             let mut out = Vec::new();
-            let host = &mut state.hosts[at.index()];
+            let host = Arc::make_mut(&mut state.hosts[at.index()]);
             host.step(state.clocks[at.index()], input, &mut out);
             host.replica().expect("the replica is up").check_invariants();
             for output in out {
@@ -111,7 +112,7 @@ impl SmallCluster {
                         inputs.push_back((to, Input::Receive { from: at, message }));
                     }
                     Output::Send { to, message } | Output::SendIn { to, message, .. } => {
-                        state.sent.insert((at, to, message));
+                        state.sent.insert((at, to, Arc::new(message)));
                     }
                     Output::Observe(event) => self.observe(state, *event),
                     Output::Reply(_) => {}
@@ -159,7 +160,7 @@ impl State {
             }
             let committed = |at| instance(at, id).is_some_and(|it| it.phase.is_committed());
             let outdated = instance(*to, id).is_some_and(|it| message.ballot() < Some(it.ballot));
-            match message {
+            match **message {
                 // Replies to a count that has ended.
                 Message::PreAcceptReply(_) => instance(*to, id)
                     .is_some_and(|it| it.phase == Phase::PreAccepted && it.ballot.is_initial()),
@@ -190,7 +191,7 @@ impl Model for SmallCluster {
         let replicas = self.options.quorums.replicas();
         let mut state = State {
             hosts: ReplicaId::all(replicas)
-                .map(|id| Restartable::new(Options { id, ..self.options.clone() }))
+                .map(|id| Arc::new(Restartable::new(Options { id, ..self.options.clone() })))
                 .collect(),
             clocks: vec![Time::default(); replicas],
             wakes: self.wakes.clone(),
@@ -205,7 +206,7 @@ impl Model for SmallCluster {
             }
         }
         for id in &self.lost {
-            state.hosts[id.index()].crash();
+            Arc::make_mut(&mut state.hosts[id.index()]).crash();
         }
         state.remove_ineffective_messages();
         vec![state]
@@ -216,7 +217,7 @@ impl Model for SmallCluster {
         actions.extend(open.filter(|it| state.up(self.proposals[*it].0)).map(Action::Propose));
         for (from, to, message) in &state.sent {
             if state.up(*to) {
-                actions.push(Action::Deliver(*from, *to, message.clone()));
+                actions.push(Action::Deliver(*from, *to, Message::clone(message)));
             }
         }
         for host in &state.hosts {
@@ -245,7 +246,7 @@ impl Model for SmallCluster {
                 self.step(&mut state, id, Input::Wake);
             }
             Action::Lose(id) => {
-                state.hosts[id.index()].crash();
+                Arc::make_mut(&mut state.hosts[id.index()]).crash();
             }
         }
         state.remove_ineffective_messages();
@@ -317,7 +318,7 @@ fn nontriviality(model: &SmallCluster, state: &State) -> bool {
 /// Replicas that have executed the same instances have the same store, since the two writes differ.
 fn one_order(state: &State) -> bool {
     let mut stores: BTreeMap<(Dependencies, Vec<InstanceId>), &Store> = BTreeMap::new();
-    state.hosts.iter().filter_map(Restartable::replica).all(|replica| {
+    state.hosts.iter().filter_map(|host| host.replica()).all(|replica| {
         let instances = replica.durable().instances.iter();
         let executed = instances.filter(|(_, instance)| instance.phase == Phase::Executed);
         let executed: Vec<_> = executed.map(|(id, _)| id).collect();
