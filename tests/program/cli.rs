@@ -230,7 +230,8 @@ fn a_closed_pipe_is_not_an_error() {
 }
 
 #[test]
-fn sim_prints_the_coverage_of_its_runs() {
+#[ignore = "long"]
+fn long_sim_prints_the_coverage_of_its_runs() {
     let runs = ["sim", "--replicas", "3", "--seeds", "0..200"];
     program()
         .args(runs)
