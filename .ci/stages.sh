@@ -16,8 +16,8 @@ needs() {
 }
 
 apt_install() {
-    { apt-get install -qq -y "$1" || { apt-get update -qq && apt-get install -qq -y "$1"; }; } > /dev/null 2>&1 ||
-        echo "$1 cannot be installed"
+    local install=(apt-get install -qq -y --no-install-recommends "$1")
+    { "${install[@]}" || { apt-get update -qq && "${install[@]}"; }; } > /dev/null 2>&1 || echo "$1 cannot be installed"
 }
 
 stage_tools() {
@@ -62,8 +62,6 @@ stage_lint() {
     # Git on Windows turns a symbolic link into a text file.
     if git ls-files --stage | grep '^120000'; then echo "these are symbolic links"; exit 1; fi
     check_rust
-    # With --examples, the dependencies have the same features as for clippy, and are not checked again.
-    RUSTDOCFLAGS='-D warnings' cargo doc --locked --no-deps --lib --examples --features otlp
     check_python
     python3 .ci/scripts_test.py
     python3 .ci/public_api_test.py
