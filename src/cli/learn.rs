@@ -19,7 +19,7 @@ use crate::tools::lesson_site;
 use epaxos_core::challenge::attempt::Attempt;
 use epaxos_core::challenge::{CHALLENGES, Challenge};
 use epaxos_core::export::Format;
-use epaxos_core::lesson::{LESSONS, Lesson, find_lesson};
+use epaxos_core::lesson::{BUILT_IN, Lesson, find_lesson};
 use epaxos_core::observe::count::counted;
 use epaxos_core::timeline::opened_run::OpenedRun;
 
@@ -64,7 +64,7 @@ pub fn run(arguments: &LearnArguments) -> anyhow::Result<()> {
 
 /// Parses the built-in lessons. Returns each with its name.
 fn built_in() -> anyhow::Result<Vec<(String, Lesson)>> {
-    let parsed = LESSONS.iter().map(|source| {
+    let parsed = BUILT_IN.iter().map(|source| {
         let lesson = Lesson::parse(source.text).context(source.name)?;
         Ok((source.name.to_owned(), lesson))
     });
@@ -116,7 +116,7 @@ pub(super) fn read(word: &Path) -> anyhow::Result<Lesson> {
 
 /// Returns the text of the lesson or the challenge with this number, name or file.
 fn text_of(word: &Path) -> anyhow::Result<String> {
-    match named_by(word).map(|index| LESSONS[index].text).or_else(|| challenges::built_in(word)) {
+    match named_by(word).map(|index| BUILT_IN[index].text).or_else(|| challenges::built_in(word)) {
         Some(text) => Ok(text.to_owned()),
         None if is_number(word) => Err(unknown_lesson(word)),
         None => Ok(read_text(word, FileKind::Lesson)?),
@@ -141,13 +141,13 @@ fn is_number(word: &Path) -> bool {
 
 fn unknown_lesson(number: &Path) -> anyhow::Error {
     let number = number.display();
-    let last = LESSONS.len();
+    let last = BUILT_IN.len();
     UsageError(format!("unknown lesson {number}; choose 1 to {last}; --list lists them")).into()
 }
 
 fn list() -> anyhow::Result<()> {
     let mut lines = String::new();
-    for (number, source) in (1..).zip(LESSONS) {
+    for (number, source) in (1..).zip(BUILT_IN) {
         let lesson = Lesson::parse(source.text).context(source.name)?;
         let (name, title) = (source.name, &lesson.title);
         let (steps, questions) = (lesson.steps.len(), lesson.questions());

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::grade::inferred_events::InferredEvents;
 use epaxos_core::lesson::expectation::Expectation;
 use epaxos_core::lesson::play::Scene;
-use epaxos_core::lesson::{LESSONS, Lesson, LessonError, LessonStep};
+use epaxos_core::lesson::{BUILT_IN, Lesson, LessonError, LessonStep};
 use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent, Effect, Step, StepInput};
 use epaxos_core::observe::view::View;
 use epaxos_core::script::grammar::ScriptCommand;
@@ -105,7 +105,7 @@ fn obstacle(command: &ScriptCommand) -> Option<&'static str> {
 }
 
 fn is_built_in(lesson: &Lesson) -> bool {
-    let mut parsed = LESSONS.iter().filter_map(|source| Lesson::parse(source.text).ok());
+    let mut parsed = BUILT_IN.iter().filter_map(|source| Lesson::parse(source.text).ok());
     parsed.any(|built_in| built_in.steps == lesson.steps)
 }
 

@@ -3,7 +3,7 @@
 use epaxos_core::challenge::attempt::{Attempt, Ending};
 use epaxos_core::challenge::{CHALLENGES, Challenge};
 use epaxos_core::export::html;
-use epaxos_core::lesson::{LESSONS, Lesson, find_lesson};
+use epaxos_core::lesson::{BUILT_IN, Lesson, find_lesson};
 use epaxos_core::observe::replay_step::ReplayStep;
 use epaxos_core::timeline::branch_format::{BranchFormat, token};
 use epaxos_core::timeline::opened_run::OpenedRun;
@@ -83,7 +83,7 @@ fn every_challenge_is_correct_and_complete() {
         assert!(find_lesson(source.lesson).is_some() && find_lesson(source.name).is_none());
     }
     let lesson = "# T\nAbout the\ngoal: none.\n## S\ngoal: text";
-    assert!(!Challenge::is_one(lesson) && !LESSONS.iter().any(|own| Challenge::is_one(own.text)));
+    assert!(!Challenge::is_one(lesson) && !BUILT_IN.iter().any(|own| Challenge::is_one(own.text)));
 }
 
 #[test]

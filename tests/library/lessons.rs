@@ -2,7 +2,7 @@
 
 use epaxos_core::lesson::play::LessonReport;
 use epaxos_core::lesson::side_pane::SidePane;
-use epaxos_core::lesson::{LESSONS, Lesson, find_lesson};
+use epaxos_core::lesson::{BUILT_IN, Lesson, find_lesson};
 use epaxos_tui::tools::lesson_site;
 use proptest::prelude::*;
 
@@ -20,7 +20,7 @@ fn error_of(text: &str) -> String {
 
 #[test]
 fn every_lesson_is_correct_and_complete() {
-    for source in LESSONS {
+    for source in BUILT_IN {
         let lesson = Lesson::parse(source.text).expect(source.name);
         let report = lesson.check().unwrap_or_else(|error| panic!("{}: {error}", source.name));
         assert!((6..=12).contains(&report.steps), "{}: {report}", source.name);
@@ -34,7 +34,7 @@ fn every_lesson_is_correct_and_complete() {
 #[test]
 fn no_letter_is_a_good_guess() {
     let mut all = Vec::new();
-    for source in LESSONS {
+    for source in BUILT_IN {
         let steps = Lesson::parse(source.text).expect(source.name).steps;
         let questions = steps.iter().filter_map(|step| step.question.as_ref());
         let right: Vec<_> =
@@ -53,7 +53,7 @@ fn no_letter_is_a_good_guess() {
 
 #[test]
 fn a_reason_in_a_choice_is_no_good_guess() {
-    let steps = LESSONS.iter().flat_map(|source| Lesson::parse(source.text).unwrap().steps);
+    let steps = BUILT_IN.iter().flat_map(|source| Lesson::parse(source.text).unwrap().steps);
     let choices = steps.filter_map(|step| step.question).flat_map(|question| question.choices);
     let reasoned: Vec<_> = choices.filter(|choice| choice.text.contains("because")).collect();
     let percent = 100 * reasoned.iter().filter(|choice| choice.right).count() / reasoned.len();
@@ -77,7 +77,7 @@ fn a_saved_answer_outlasts_a_change_of_its_reason() {
 
 #[test]
 fn web_lessons_name_no_keys_or_screens_of_the_monitor() {
-    for source in LESSONS {
+    for source in BUILT_IN {
         let lesson = Lesson::parse(source.text).expect(source.name);
         let files = lesson_site::files(&[(source.name.to_owned(), lesson)]).expect(source.name);
         let data = files[0].1.split("id=\"data\">").nth(1).expect("data");
@@ -110,7 +110,7 @@ fn panes_and_notes_for_the_monitor_are_not_text() {
 fn lessons_are_found_by_number_and_by_name() {
     assert_eq!(find_lesson("1"), Some(0));
     assert_eq!(find_lesson("two-ballots"), Some(7));
-    for word in ["0", &(LESSONS.len() + 1).to_string(), "", "fast", "two-ballots.lesson"] {
+    for word in ["0", &(BUILT_IN.len() + 1).to_string(), "", "fast", "two-ballots.lesson"] {
         assert_eq!(find_lesson(word), None, "{word}");
     }
 }
@@ -125,7 +125,7 @@ fn with_line(text: &str, number: usize, line: &str) -> String {
 /// Each expectation of each lesson depends on the run: its negation fails.
 #[test]
 fn negated_expectations_fail() {
-    for source in LESSONS {
+    for source in BUILT_IN {
         let lesson = Lesson::parse(source.text).expect(source.name);
         for expectation in sample(lesson.steps.iter().flat_map(|step| &step.expectations)) {
             let own = source.text.lines().nth(expectation.line - 1).expect("a line");
@@ -146,7 +146,7 @@ fn negated_expectations_fail() {
 #[test]
 fn an_incorrectly_marked_choice_is_reported() {
     let mut negated = 0;
-    for source in LESSONS {
+    for source in BUILT_IN {
         let lesson = Lesson::parse(source.text).expect(source.name);
         let questions = lesson.steps.iter().filter_map(|step| step.question.as_ref());
         for choice in questions.clone().flat_map(|question| &question.choices) {
@@ -302,12 +302,12 @@ proptest! {
     /// never panics.
     #[test]
     fn modified_lessons_never_cause_a_panic(
-        which in 0..LESSONS.len(),
+        which in 0..BUILT_IN.len(),
         from in 0usize..200,
         count in 0usize..20,
         line in "[#+=?>%a-z0-9 :-]{0,12}",
     ) {
-        let lines: Vec<&str> = LESSONS[which].text.lines().collect();
+        let lines: Vec<&str> = BUILT_IN[which].text.lines().collect();
         let from = from.min(lines.len());
         let to = (from + count).min(lines.len());
         let text = [&lines[..from], &[line.as_str()], &lines[to..]].concat().join("\n");

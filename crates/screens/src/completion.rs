@@ -8,7 +8,7 @@ use crate::ids::Screen;
 use crate::prompt_command;
 use crate::theme::Theme;
 use epaxos_core::challenge::CHALLENGES;
-use epaxos_core::lesson::LESSONS;
+use epaxos_core::lesson::BUILT_IN;
 use epaxos_core::observe::view::View;
 use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::script::topology;
@@ -157,8 +157,8 @@ fn arguments(command: &str, given: &[&str], word: &str, known: &KnownNames) -> V
             ["faster", "slower"].into_iter().chain(rates()).map(str::to_owned).collect()
         }
         ("learn", 0) => {
-            let numbers = (1..=LESSONS.len()).map(|number| number.to_string());
-            let lessons = LESSONS.iter().map(|lesson| lesson.name);
+            let numbers = (1..=BUILT_IN.len()).map(|number| number.to_string());
+            let lessons = BUILT_IN.iter().map(|lesson| lesson.name);
             let names = lessons.chain(CHALLENGES.iter().map(|challenge| challenge.name));
             names.map(str::to_owned).chain(numbers).collect()
         }

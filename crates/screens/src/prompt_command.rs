@@ -10,7 +10,7 @@ use crate::tasks::Place;
 use crate::theme::Theme;
 use crate::timeline_command;
 use crate::timeline_command::TimelineCommand;
-use epaxos_core::lesson::{LESSONS, find_lesson};
+use epaxos_core::lesson::{BUILT_IN, find_lesson};
 use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::script::typed::TypedLine;
 use epaxos_protocol::id::{ParseIdError, ReplicaId};
@@ -188,7 +188,7 @@ fn no_arguments(name: &str, rest: &str) -> String {
 }
 
 fn parse_lesson(word: &str) -> Result<usize, String> {
-    let last = LESSONS.len();
+    let last = BUILT_IN.len();
     let unknown = || format!("unknown lesson \"{word}\"; choose 1 to {last}; learn lists them");
     find_lesson(&word.to_ascii_lowercase()).ok_or_else(unknown)
 }

@@ -3,7 +3,7 @@
 use crate::monitor::Monitor;
 use crate::run::first_conditions;
 use epaxos_core::challenge::Challenge;
-use epaxos_core::lesson::{LESSONS, Lesson};
+use epaxos_core::lesson::{BUILT_IN, Lesson};
 use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::script::load::LoadWord;
 use epaxos_core::timeline::link::{Link, LinkedLesson};
@@ -77,7 +77,7 @@ fn open_lesson(monitor: &mut Monitor, lesson: &LinkedLesson) -> Result<(), Strin
     if monitor.call(|app| app.open_linked(lesson)) {
         return Ok(());
     }
-    let count = LESSONS.len() + monitor.app().context.settings.own_lessons.len();
+    let count = BUILT_IN.len() + monitor.app().context.settings.own_lessons.len();
     let word = shown::quoted(&lesson.name);
     Err(format!("the link names the lesson {word}; this page has 1 to {count}"))
 }
@@ -109,7 +109,7 @@ pub fn add_lesson(monitor: &mut Monitor, file: &str, text: &str) -> Result<usize
     let own = &mut monitor.app_mut().context.settings.own_lessons;
     let index = own.iter().position(|(name, _)| *name == entry.0).unwrap_or(own.len());
     own.splice(index..own.len().min(index + 1), [entry]);
-    Ok(LESSONS.len() + index)
+    Ok(BUILT_IN.len() + index)
 }
 
 /// Lists a challenge, in place of an earlier one with the same name. Returns that name.

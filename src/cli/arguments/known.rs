@@ -8,7 +8,7 @@ use clap::{Arg, Command, Error};
 
 use crate::grade::suites::SUITES;
 use epaxos_core::challenge::CHALLENGES;
-use epaxos_core::lesson::LESSONS;
+use epaxos_core::lesson::BUILT_IN;
 use epaxos_protocol::quorum::CLUSTER_SIZES;
 
 /// A parser that behaves like `P` and also lists known values.
@@ -44,7 +44,7 @@ impl<P: TypedValueParser> TypedValueParser for KnownValues<P> {
 
 /// Returns the names of the lessons.
 fn lessons() -> impl Iterator<Item = &'static str> {
-    LESSONS.iter().map(|lesson| lesson.name)
+    BUILT_IN.iter().map(|lesson| lesson.name)
 }
 
 /// Returns the names of the lessons and of the challenges.

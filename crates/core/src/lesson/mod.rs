@@ -119,8 +119,8 @@ pub struct BundledLesson {
     pub text: &'static str,
 }
 
-/// The built-in lessons, in the recommended order.
-pub const LESSONS: [BundledLesson; 14] = [
+/// The built-in lessons, in the recommended order. Links name them by number, so a new one comes last.
+pub const BUILT_IN: &[BundledLesson] = &[
     BundledLesson {
         name: "fast-path",
         text: include_str!("../../assets/lessons/1-fast-path.lesson"),
@@ -161,11 +161,14 @@ pub const LESSONS: [BundledLesson; 14] = [
     },
 ];
 
+/// The first 14 lessons of [`BUILT_IN`]. The length is part of the released type.
+pub const LESSONS: [BundledLesson; 14] = *BUILT_IN.first_chunk().expect("no lesson is removed");
+
 /// Returns the index of the built-in lesson with a name or a number from 1.
 pub fn find_lesson(word: &str) -> Option<usize> {
     let number = word.parse::<usize>().ok().and_then(|number| number.checked_sub(1));
-    let number = number.filter(|number| *number < LESSONS.len());
-    number.or_else(|| LESSONS.iter().position(|source| source.name == word))
+    let number = number.filter(|number| *number < BUILT_IN.len());
+    number.or_else(|| BUILT_IN.iter().position(|source| source.name == word))
 }
 
 /// The largest number of choices: one for each letter from `a` to `e`.

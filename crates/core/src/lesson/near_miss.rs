@@ -52,7 +52,7 @@ const SETTINGS: [&str; 7] =
 
 #[cfg(test)]
 mod tests {
-    use crate::lesson::{LESSONS, Lesson};
+    use crate::lesson::{BUILT_IN, Lesson};
 
     /// Parses a lesson with a line in its introduction and in its step.
     fn with_line(line: &str) -> Lesson {
@@ -89,7 +89,7 @@ mod tests {
         for line in prose {
             assert_eq!(with_line(line).warnings, [], "{line}");
         }
-        for lesson in LESSONS {
+        for lesson in BUILT_IN {
             assert_eq!(Lesson::parse(lesson.text).unwrap().warnings, [], "{}", lesson.name);
         }
     }

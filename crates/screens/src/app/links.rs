@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use crate::app::App;
 use crate::context::LessonProgress;
 use crate::panes::lesson::Listed;
-use epaxos_core::lesson::LESSONS;
+use epaxos_core::lesson::BUILT_IN;
 use epaxos_core::timeline::link::{self, LinkedLesson};
 use epaxos_core::timeline::opened_run::OpenedRun;
 
@@ -56,7 +56,7 @@ impl App {
             return Some(LinkedLesson::new(name.to_owned(), None));
         }
         let active = self.screens.panes.lesson.shown_lesson()?;
-        let own = active.index.checked_sub(LESSONS.len());
+        let own = active.index.checked_sub(BUILT_IN.len());
         let own = own.and_then(|index| self.context.settings.own_lessons.get(index));
         let name = own.map_or_else(|| (active.index + 1).to_string(), |(name, _)| name.clone());
         Some(LinkedLesson::new(name, Some(active.page + 1)))

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use crate::command::UiCommand;
 use crate::keys::{KeyBindings, KeyContext, KeyPress, Keyboard};
 use crate::theme::Theme;
-use epaxos_core::lesson::{LESSONS, Lesson, find_lesson};
+use epaxos_core::lesson::{BUILT_IN, Lesson, find_lesson};
 
 /// The settings of the monitor. They survive everything that the user does with the cluster.
 #[derive(Clone, Debug)]
@@ -112,10 +112,10 @@ impl MonitorSettings {
 
     /// Returns the index of the lesson with this number or name, as the list has it.
     pub fn find_lesson(&self, word: &str) -> Option<usize> {
-        let count = LESSONS.len() + self.own_lessons.len();
+        let count = BUILT_IN.len() + self.own_lessons.len();
         let numbered = word.parse().ok().filter(|number| (1..=count).contains(number));
         let own = self.own_lessons.iter().position(|(name, _)| name == word);
-        let index = numbered.map(|number| number - 1).or(own.map(|index| LESSONS.len() + index));
+        let index = numbered.map(|number| number - 1).or(own.map(|index| BUILT_IN.len() + index));
         index.or_else(|| find_lesson(&word.to_ascii_lowercase()))
     }
 

@@ -23,7 +23,7 @@ use crate::panes::lesson::active::ActiveLesson;
 use crate::panes::lesson::challenge_page::ChallengePage;
 use crate::panes::lesson::list::{CONTEXT, LessonEntry, Lessons, Row};
 use epaxos_core::lesson::side_pane::SidePane;
-use epaxos_core::lesson::{LESSONS, Lesson, LessonError, LessonQuestion};
+use epaxos_core::lesson::{BUILT_IN, Lesson, LessonError, LessonQuestion};
 use epaxos_core::observe::cluster_event::ClusterConfig;
 
 pub(crate) use crate::panes::lesson::list::Listed;
@@ -94,11 +94,11 @@ impl LessonPane {
     /// ones there.
     pub(crate) fn choose_built_in(&mut self, chosen: Option<usize>, cx: &mut Context) {
         let entries = self.lessons.as_ref().map_or(&[][..], |lessons| &lessons.entries);
-        let (listed, own) = (entries.iter().skip(LESSONS.len()), &cx.settings.own_lessons);
+        let (listed, own) = (entries.iter().skip(BUILT_IN.len()), &cx.settings.own_lessons);
         let is_current =
             own.is_empty() || listed.map(|it| &it.lesson).eq(own.iter().map(|it| &it.1));
-        if entries.len() < LESSONS.len() || !is_current {
-            let built_in = LESSONS.iter().map(|source| {
+        if entries.len() < BUILT_IN.len() || !is_current {
+            let built_in = BUILT_IN.iter().map(|source| {
                 (source.name.to_owned(), Lesson::parse(source.text).expect("a test parses each"))
             });
             let opened = entries.iter().map(|entry| (entry.name.clone(), entry.lesson.clone()));

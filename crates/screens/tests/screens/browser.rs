@@ -1,6 +1,6 @@
 //! What differs in a web page: its commands, its keys, its lessons, and the screen of a phone.
 
-use epaxos_core::lesson::{LESSONS, Lesson};
+use epaxos_core::lesson::{BUILT_IN, Lesson};
 use epaxos_core::timeline::link::Link;
 use epaxos_screens::screens::layout::PaneId;
 use epaxos_screens::{MonitorSettings, ScreenEvent, Theme, UiEffect, key_bindings, picture};
@@ -87,7 +87,7 @@ fn own_lessons_follow_the_built_in_ones_and_can_change() {
     user.send(ScreenEvent::Paste("learn 1\nlearn mine\n".to_owned()));
     assert!(screen(&user).contains("The second text."), "{}", screen(&user));
     user.press("l");
-    assert!(screen(&user).contains(&format!("{} lessons", LESSONS.len() + 1)));
+    assert!(screen(&user).contains(&format!("{} lessons", BUILT_IN.len() + 1)));
 }
 
 #[test]

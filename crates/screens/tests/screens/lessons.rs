@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
-use epaxos_core::lesson::{LESSONS, Lesson, LessonQuestion, find_lesson};
+use epaxos_core::lesson::{BUILT_IN, Lesson, LessonQuestion, find_lesson};
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_screens::app::App;
 use epaxos_screens::area::inner;
@@ -23,7 +23,7 @@ const SMALL: (u16, u16) = (80, 24);
 /// Opens the lesson with the index `chosen`, or the list of lessons for None.
 pub fn open(chosen: Option<usize>, size: (u16, u16)) -> User {
     static PARSED: LazyLock<Vec<(String, Lesson)>> = LazyLock::new(|| {
-        LESSONS
+        BUILT_IN
             .iter()
             .map(|source| (source.name.to_owned(), Lesson::parse(source.text).expect(source.name)))
             .collect()
@@ -48,7 +48,7 @@ fn step(user: &User) -> usize {
 
 #[test]
 fn every_lesson_can_be_completed_and_reversed() {
-    for (index, source) in LESSONS.iter().enumerate() {
+    for (index, source) in BUILT_IN.iter().enumerate() {
         let mut user = open(Some(index), LARGE);
         let steps = user.panes().lesson.shown_lesson().expect(source.name).lesson.steps.clone();
         for (number, step) in steps.iter().enumerate() {
@@ -174,7 +174,7 @@ fn lessons_are_chosen_from_a_list_and_resumed() {
 
 #[test]
 fn lessons_are_readable_on_a_small_screen() {
-    for (index, source) in sample(LESSONS.iter().enumerate()) {
+    for (index, source) in sample(BUILT_IN.iter().enumerate()) {
         let mut user = open(Some(index), SMALL);
         user.app.context.settings.ascii = true;
         while let Some(step) = user.panes().lesson.shown_lesson().and_then(|it| it.step()).cloned()
@@ -197,7 +197,7 @@ fn lessons_are_readable_on_a_small_screen() {
 #[test]
 fn a_small_list_shows_the_selected_lesson_and_its_summary() {
     let mut user = open(None, (60, 16));
-    for source in LESSONS {
+    for source in BUILT_IN {
         let lesson = Lesson::parse(source.text).expect(source.name);
         assert_shows(&user, &lesson.title);
         assert_shows(&user, &lesson.about[..20]);
@@ -272,7 +272,7 @@ fn assert_readable(mut user: User) {
 #[test]
 #[ignore = "long"]
 fn long_every_question_is_visible_with_all_its_choices() {
-    for index in 0..LESSONS.len() {
+    for index in 0..BUILT_IN.len() {
         for size in [SMALL, LARGE] {
             assert_readable(open(Some(index), size));
         }
@@ -367,7 +367,7 @@ fn a_lesson_or_a_step_names_its_panes() {
 fn answers_of_the_second_release_keep_their_score() {
     let right =
         ["bacb", "bcac", "bbbc", "bab", "ccba", "abac", "bbbb", "acbb", "bca", "bbb", "bbb"];
-    for (source, right) in LESSONS.iter().zip(right) {
+    for (source, right) in BUILT_IN.iter().zip(right) {
         let steps = Lesson::parse(source.text).expect(source.name).steps;
         let asked = || (0..steps.len()).filter(|step| steps[*step].question.is_some());
         for letter in *b"ab" {

@@ -1,7 +1,7 @@
 //! The monitor within a web page: its outline, its controls, and links to its lessons.
 
 use epaxos_core::challenge::CHALLENGES;
-use epaxos_core::lesson::LESSONS;
+use epaxos_core::lesson::BUILT_IN;
 use epaxos_core::timeline::link::LinkedLesson;
 use epaxos_core::timeline::opened_run::OpenedRun;
 use epaxos_screens::command::UiCommand;
@@ -65,7 +65,7 @@ fn press(user: &mut User, label: &str) {
 #[test]
 #[ignore = "long"]
 fn long_every_step_of_every_lesson_has_its_whole_text_and_a_link_to_it() {
-    for number in 1..=LESSONS.len() {
+    for number in 1..=BUILT_IN.len() {
         let mut user = open(&format!("#lesson={number}"));
         let lesson = user.app.screens.lesson().unwrap().clone();
         for (index, step) in lesson.steps.iter().enumerate() {
@@ -137,7 +137,7 @@ fn random_controls_work_at_every_size() {
     for seed in seeds_from(&[0, 1, 2], 24) {
         let mut rng = Rng::with_seed(seed);
         let mut user = match seed % 3 {
-            0 => open(&format!("#lesson={}&step=4", rng.usize(1..=LESSONS.len()))),
+            0 => open(&format!("#lesson={}&step=4", rng.usize(1..=BUILT_IN.len()))),
             1 => open(&format!("#lesson={}", CHALLENGES[rng.usize(..CHALLENGES.len())].name)),
             _ => visitor(),
         };

@@ -1,6 +1,6 @@
 //! `learn`, `demo`, `reset` and `exit` at the prompt, and the way back to the cluster.
 
-use epaxos_core::lesson::{LESSONS, Lesson};
+use epaxos_core::lesson::{BUILT_IN, Lesson};
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_screens::app::Mode;
 use epaxos_screens::context::ShownCluster;
@@ -89,7 +89,7 @@ fn the_live_cluster_continues_behind_a_lesson() {
 fn learn_lists_the_lessons_and_keeps_the_progress() {
     let mut user = at_prompt(ScriptedCluster::new(5));
     enter(&mut user, "learn 99");
-    assert_shows(&user, &format!("unknown lesson \"99\"; choose 1 to {}", LESSONS.len()));
+    assert_shows(&user, &format!("unknown lesson \"99\"; choose 1 to {}", BUILT_IN.len()));
     for line in ["learn", "lessons", "lesson"] {
         let mut user = at_prompt(ScriptedCluster::new(5));
         enter(&mut user, line);
@@ -131,14 +131,14 @@ fn a_lesson_works_beside_a_read_only_cluster_and_a_recording() {
 #[test]
 fn a_monitor_that_begins_with_a_lesson_starts_its_cluster_on_request() {
     let mut user = at_prompt(ScriptedCluster::new(5));
-    let mine = Lesson { title: "Mine".to_owned(), ..Lesson::parse(LESSONS[0].text).unwrap() };
+    let mine = Lesson { title: "Mine".to_owned(), ..Lesson::parse(BUILT_IN[0].text).unwrap() };
     user.app = user.app.with_lessons(vec![("mine".to_owned(), mine)], Some(0));
     user.press("$");
     start_cluster(&mut user);
     enter(&mut user, "put x 1");
     assert_shows(&user, "put x 1 = ok");
     enter(&mut user, "learn");
-    assert_shows(&user, &format!("{} Mine", LESSONS.len() + 1));
+    assert_shows(&user, &format!("{} Mine", BUILT_IN.len() + 1));
     user.press("$");
     assert_eq!((user.view().total().proposals, &user.effects[..]), (1, &[][..]));
 }
