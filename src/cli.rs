@@ -34,7 +34,6 @@ mod monitored_cluster;
 mod order;
 mod output;
 mod plain;
-mod plain_challenge;
 mod preferences;
 mod propose;
 mod replay;

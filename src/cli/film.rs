@@ -26,7 +26,6 @@ use epaxos_screens::app::{App, Mode};
 use epaxos_screens::context::MonitorSettings;
 use epaxos_screens::effect::UiEffect;
 use epaxos_screens::picture;
-use epaxos_screens::prompt_command;
 use epaxos_screens::screen_event::ScreenEvent;
 use epaxos_screens::screens::key_bindings;
 use epaxos_screens::theme::Theme;
@@ -63,10 +62,8 @@ impl FilmedMonitor {
         self.app.overlay = None;
         self.update(ScreenEvent::Paste(line.to_owned()));
         self.press("Enter")?;
-        // The prompt also knows words that are no commands, such as the names of challenges.
-        if self.app.prompt.error().is_some() {
-            prompt_command::parse(line).map_err(anyhow::Error::msg)?;
-            bail!("the monitor refuses this command here");
+        if let Some(error) = self.app.prompt.error() {
+            bail!("{}", error.message);
         }
         self.app.mode = Mode::Normal;
         self.process_reports(Duration::from_millis(150));

@@ -1,7 +1,7 @@
 //! Runs the monitor: a cluster in this process, and the screen that shows it.
 
 use std::io;
-use std::mem::ManuallyDrop;
+use std::mem;
 use std::path::Path;
 
 use anyhow::anyhow;
@@ -19,7 +19,6 @@ use crate::cli::files::{OutputFiles, write_error};
 use crate::cli::host::Host;
 use crate::cli::interrupt::{Interrupt, Interrupted};
 use crate::cli::output::print;
-use crate::cli::plain_challenge;
 use crate::cli::preferences::Preferences;
 use crate::cli::rerun::rerun;
 use crate::cli::{plain, resources, terminal};
@@ -30,7 +29,6 @@ use crate::tui;
 use crate::tui::clusters::ClusterLink;
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_screens::app::App;
-use epaxos_screens::context::MonitorSettings;
 use epaxos_screens::keys::{FileError, KeyBindings};
 use epaxos_screens::screens;
 use epaxos_server::live::cluster::LiveCluster;
@@ -101,23 +99,38 @@ impl MonitorSetup {
 
     fn show_served(mut self, link: ClusterLink) -> anyhow::Result<()> {
         let runtime = resources::screen_runtime()?;
-        let seen = if self.is_plain {
-            let ClusterLink { config, requests, reports, backlog } = link;
-            runtime.block_on(plain::monitor(&self.screen, config, requests, reports, &backlog))
-        } else {
+        if self.is_plain {
+            let told = runtime.block_on(plain::monitor(
+                &self.screen,
+                plain::app(&self.screen, &link),
+                link,
+            ));
+            self.host.end(told.is_ok() && self.interrupt.check().is_ok())?;
+            self.interrupt.check()?;
+            return told;
+        }
+        let seen = {
             let has_outputs = self.host.files.as_ref().is_some_and(OutputFiles::has_any);
+            let opening = self.screen.opening;
             let setup = |mut app: App| {
                 app.context.settings.has_outputs = has_outputs;
-                app
+                prepared_for(opening, app)
             };
             let _runtime = runtime.enter();
-            tui::show(self.screen, link, setup, Some(&mut self.host))
+            // The process exits soon. Freeing the whole view first would delay the shell prompt.
+            tui::show(self.screen, link, setup, Some(&mut self.host)).map(mem::forget)
         };
-        // The process exits soon. Freeing the whole view first would delay the shell prompt.
-        let seen = ManuallyDrop::new(seen);
         self.host.end(seen.is_ok() && self.interrupt.check().is_ok())?;
         end(seen.as_ref().err(), &self.interrupt)
     }
+}
+
+/// A program that presses keys announces itself with `--start-in-panes`.
+fn prepared_for(opening: tui::Opening, mut app: App) -> App {
+    if opening == tui::Opening::Panes {
+        app.expect_program();
+    }
+    app
 }
 
 /// Returns the result of the command after the screen has closed.
@@ -143,14 +156,12 @@ pub(super) fn look_at(
 ) -> anyhow::Result<()> {
     let Some((options, is_plain)) = prepare(screen)? else { return Ok(()) };
     if is_plain {
-        let app = setup(App::new(
-            config,
-            MonitorSettings::new(options.theme.unwrap_or_default(), options.keys),
-        ));
-        return app
-            .challenge_start()
-            .map_or_else(|| plain::finished_run(&app), plain_challenge::play);
+        let link = ClusterLink::closed(config);
+        let app = setup(plain::app(&options, &link));
+        return resources::screen_runtime()?.block_on(plain::monitor(&options, app, link));
     }
+    let wanted = options.opening;
+    let setup = |app| setup(prepared_for(wanted, app));
     let interrupt = Interrupt::listen_and(tui::terminal::restore)?;
     // A person begins a recording or a lesson with keys.
     let opening = tui::Opening::Panes;
@@ -163,7 +174,7 @@ pub(super) fn look_at(
         tui::show(options, ClusterLink::closed(config), setup, Some(&mut host))
     };
     // The process exits soon. Freeing the whole view first would delay the shell prompt.
-    let seen = ManuallyDrop::new(seen);
+    let seen = seen.map(mem::forget);
     host.end(false)?;
     end(seen.as_ref().err(), &interrupt)
 }

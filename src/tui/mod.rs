@@ -166,11 +166,14 @@ pub(crate) fn show(
     let ended = runtime.block_on(monitor.run());
     monitor.app.leave_lessons();
     let chosen = Some(monitor.app.context.theme()).filter(|theme| *theme != monitor.first_theme);
-    if let Some(Err(error)) = monitor.state.map(|folder| folder.save(&monitor.app, &state, chosen))
-    {
-        // The terminal may have closed.
-        writeln!(io::stderr(), "epaxos-tui: {error:#}").ok();
-    }
+    // The terminal may have closed.
+    match monitor.state.map(|folder| folder.save(&monitor.app, &state, chosen)) {
+        Some(Err(error)) => writeln!(io::stderr(), "epaxos-tui: {error:#}").ok(),
+        Some(Ok(())) if monitor.app.context.is_run_saved() => {
+            writeln!(io::stdout(), "The run is saved; epaxos-tui resume opens it.").ok()
+        }
+        Some(Ok(())) | None => None,
+    };
     ended.map(|()| monitor.app.context.view)
 }
 

@@ -70,3 +70,30 @@ fn a_challenge_is_played_in_plain_lines() {
     let said = contains("Goal, open: R0 commits put x 1.").and(contains("Hint: The fast quorum"));
     monitor.assert().success().stdout(said.and(contains("Solved in 4 moves.")));
 }
+
+/// Returns what `learn NAME --plain` prints for an input.
+fn plain(name: &str, input: &[u8]) -> String {
+    let mut monitor = Command::new(program_path());
+    monitor.args(["learn", name, "--plain"]).write_stdin(input);
+    String::from_utf8(monitor.unwrap().stdout).unwrap()
+}
+
+#[test]
+fn a_plain_challenge_starts_again_and_gives_the_token_of_its_win() {
+    let input = b"deliver all\nagain\ndeliver to=R1\ndeliver to=R2\ndeliver to=R0\ntoken\n";
+    let said = plain("four-deliveries", input);
+    assert!(!said.contains("Error"), "{said}");
+    let folder = tempfile::tempdir().unwrap();
+    run(folder.path(), &format!("learn --check {}", said.lines().last().unwrap()))
+        .success()
+        .stdout(contains("solves four-deliveries in 4 moves"));
+}
+
+#[test]
+fn a_plain_lesson_takes_commands_and_quits() {
+    let said = plain("2", b"\xef\xbb\xbfglossary deps\r\n\xff\ncrash R1\nB\nquit\nc\n");
+    for part in ["deps: The", "Error: the line is not UTF-8", "R1 crashes", "Right."] {
+        assert_eq!(said.matches(part).count(), 1, "{part}: {said}");
+    }
+    assert!(!said.contains("Score"), "{said}");
+}

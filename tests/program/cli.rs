@@ -131,11 +131,11 @@ fn help_groups_the_commands_by_audience() {
 }
 
 #[test]
-fn the_plain_monitor_exits_and_names_the_way_to_a_lesson() {
+fn the_plain_monitor_takes_a_lesson_and_exits() {
     let ended =
         program().arg("--plain").write_stdin("learn 2\nexit\nnonsense\n").assert().success();
     let text = String::from_utf8_lossy(&ended.get_output().stdout);
-    assert!(text.contains("epaxos-tui learn 1 --plain") && !text.contains("unknown"), "{text}");
+    assert!(text.contains("Type the letter of your answer") && !text.contains("unknown"), "{text}");
 }
 
 #[test]

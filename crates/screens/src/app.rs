@@ -6,11 +6,11 @@
 
 mod challenges;
 mod clicks;
-mod guard;
+pub(crate) mod guard;
+mod lines;
 mod links;
 mod side;
 mod switching;
-mod words;
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
@@ -18,8 +18,7 @@ use std::sync::atomic::AtomicBool;
 use crate::app::guard::Guard;
 use crate::app::side::Side;
 use crate::command::UiCommand;
-use crate::completion::KnownNames;
-use crate::context::key_route::{KeyHolder, KeyRoute};
+use crate::context::key_route::{KeyHolder, KeyRoute, WindowAtPrompt};
 use crate::context::{Context, MonitorSettings, Navigation, Severity, WayBack};
 use crate::effect::UiEffect;
 use crate::glossary;
@@ -28,21 +27,19 @@ use crate::overlay::Overlay;
 use crate::overlay::output::CommandOutput;
 use crate::overlay::palette::{Palette, PaletteChoice};
 use crate::prompt::Prompt;
-use crate::prompt_command::{self, PromptLine, ScreenCommand};
 use crate::saving::Save;
 use crate::screens::Screens;
 use crate::screens::layout::PaneId;
-use crate::timeline_command::{Destination, TimelineCommand};
+use crate::shell::line::Line;
 use epaxos_core::challenge::Challenge;
 use epaxos_core::lesson::Lesson;
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::observe::count::counted;
-use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::timeline::opened_run::OpenedRun;
 use epaxos_core::timeline::search::SearchOutcome;
 use epaxos_core::timeline::tree::{BranchId, RunTree};
 
-/// The destination of key presses while no window is open.
+/// The destination of key presses. The palette takes them from all three, and another window from the panes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Mode {
     /// Keys execute commands.
@@ -74,7 +71,11 @@ pub struct App {
     /// The cluster while the screen shows lessons, and the lessons afterwards.
     pub(crate) hidden: Option<Box<Side>>,
     /// The pasted lines that wait for a new cluster.
-    after_reset: Vec<PromptLine>,
+    after_reset: Vec<Line>,
+    /// The pasted lines that wait for the effect of those before them.
+    pub(crate) waiting_lines: Vec<Line>,
+    /// Whether the user has announced a program that presses keys.
+    expects_program: bool,
     /// The challenges that follow the built-in ones in the list, each with its name.
     own_challenges: Vec<(String, Challenge)>,
 }
@@ -93,6 +94,8 @@ impl App {
             guard: Guard::default(),
             hidden: None,
             after_reset: Vec::new(),
+            waiting_lines: Vec::new(),
+            expects_program: false,
             own_challenges: Vec::new(),
         }
     }
@@ -134,6 +137,17 @@ impl App {
         self
     }
 
+    /// Prepares for a program that presses keys. Where a key could also be part of a line, it stays a key:
+    /// a window above the empty prompt gets its letters, and Alt with a letter is Esc and that letter.
+    pub fn expect_program(&mut self) {
+        self.expects_program = true;
+    }
+
+    /// Whether a program may press the keys, and not a person.
+    pub(crate) fn is_driven(&self) -> bool {
+        self.expects_program || !self.context.settings.guards_keys
+    }
+
     /// Shows what the last actions requested, and updates everything that is derived from the state.
     pub fn settle(&mut self) {
         // A request for another position concerns the panes that show it.
@@ -171,20 +185,40 @@ impl App {
         }
     }
 
+    /// Returns the window, if it has the focus. Only the palette takes that from the prompt.
+    pub(crate) fn focused_window(&self) -> Option<&Overlay> {
+        let has_focus =
+            |window: &&Overlay| self.mode != Mode::Prompt || matches!(window, Overlay::Palette(_));
+        self.overlay.as_ref().filter(has_focus)
+    }
+
+    /// Closes the window above the prompt, if a command acts on what lies behind it.
+    pub(crate) fn close_window_for(&mut self, command: UiCommand) {
+        if self.focused_window().is_none()
+            && !command.acts_on_window()
+            && !command.leads_to_a_line()
+        {
+            self.overlay = None;
+        }
+    }
+
     /// Whether the prompt has the keys, and no text.
     pub(crate) fn is_at_empty_prompt(&self) -> bool {
-        self.mode == Mode::Prompt && self.overlay.is_none() && self.prompt.text().is_empty()
+        self.mode == Mode::Prompt
+            && self.focused_window().is_none()
+            && self.prompt.text().is_empty()
     }
 
     /// Whether the monitor needs [`Frame`](crate::screen_event::ScreenEvent::Frame) events, because time
     /// alone changes it.
     pub fn is_moving(&self) -> bool {
-        self.guard.typing.is_waiting() || self.screens.is_moving()
+        let holds_letter = self.guard.word.is_some_and(|word| word.held.is_some());
+        holds_letter || self.guard.typing.is_waiting() || self.screens.is_moving()
     }
 
     /// Returns the active key contexts, the most specific first.
     pub fn key_contexts(&self) -> Vec<KeyContext> {
-        let here = match &self.overlay {
+        let here = match self.focused_window() {
             Some(overlay) => vec![overlay.key_context()],
             None => self.key_contexts_below(),
         };
@@ -193,14 +227,20 @@ impl App {
 
     /// Returns where keys go now.
     pub(crate) fn key_route(&self) -> KeyRoute {
-        let holder = match (&self.overlay, self.mode) {
+        let holder = match (self.focused_window(), self.mode) {
             (Some(overlay), _) => KeyHolder::Other(overlay.key_context()),
             (None, Mode::Normal) => KeyHolder::Panes,
             (None, Mode::Prompt) if self.is_at_empty_prompt() => KeyHolder::EmptyPrompt,
             (None, Mode::Prompt) => KeyHolder::Other(KeyContext::Prompt),
             (None, Mode::Filter(_)) => KeyHolder::Other(KeyContext::Filter),
         };
-        KeyRoute { holder, panes: self.screens.key_contexts(&self.context) }
+        let window = self.overlay.as_ref().filter(|_| self.focused_window().is_none());
+        let window = window.map(|window| WindowAtPrompt {
+            context: window.key_context(),
+            takes_up: window.has_moved(&self.context),
+            takes_all: self.is_driven(),
+        });
+        KeyRoute { holder, panes: self.screens.key_contexts(&self.context), window }
     }
 
     /// Returns the key contexts as if no window was open.
@@ -218,13 +258,14 @@ impl App {
             return;
         }
         let is_typed = command == UiCommand::Enter && self.mode == Mode::Prompt;
-        let quit = Some(PromptLine::Screen(ScreenCommand::Ui(UiCommand::Quit)));
-        let is_typed_quit = is_typed && prompt_command::parse(self.prompt.text()) == Ok(quit);
+        let typed = is_typed.then(|| self.parse(self.prompt.text()).ok()??.key());
+        let is_typed_quit = typed.flatten() == Some(UiCommand::Quit);
         self.guard.asked_to_reset &= command.leads_to_a_line();
         match command {
             // The question before the end concerns the cluster, and not the lesson.
             UiCommand::Quit => self.leave_lessons(),
             UiCommand::Now if self.context.way_back.is_some() => return self.go_home(),
+            UiCommand::Show(screen) => return self.show_screen(screen),
             UiCommand::Lesson | UiCommand::Lessons if !self.return_to_lessons() => {
                 return self.learn(None);
             }
@@ -254,7 +295,7 @@ impl App {
                 self.overlay = Some(Overlay::Palette(Box::new(palette)));
             }
             (UiCommand::Complete | UiCommand::CompleteBack, _) => {
-                self.prompt.complete(&KnownNames::at(cx), command == UiCommand::Complete);
+                self.prompt.complete(&cx.known_names(), command == UiCommand::Complete);
             }
             (UiCommand::HistoryBack, _) => self.prompt.back(),
             (UiCommand::HistoryForward, _) => self.prompt.forward(),
@@ -324,18 +365,10 @@ impl App {
             self.overlay = None;
             return match choice {
                 Some(PaletteChoice::Ui(command)) => self.execute(command),
-                Some(PaletteChoice::Typed(name)) => match prompt_command::parse(&name) {
-                    Ok(Some(PromptLine::Cluster(command))) => self.context.submit(command),
-                    Ok(Some(
-                        line @ PromptLine::Screen(
-                            ScreenCommand::Demo
-                            | ScreenCommand::Learn(_)
-                            | ScreenCommand::Reset
-                            | ScreenCommand::Ui(UiCommand::Quit),
-                        ),
-                    )) => self.execute_lines(vec![line]),
+                Some(PaletteChoice::Typed(text)) => match self.parse(&text) {
+                    Ok(Some(line)) if !line.lacks_arguments() => self.execute_lines(vec![line]),
                     // The user adds the arguments.
-                    _ => self.context.navigate(Navigation::Prompt(Some(format!("{name} ")))),
+                    _ => self.context.navigate(Navigation::Prompt(Some(format!("{text} ")))),
                 },
                 None => {}
             };
@@ -371,11 +404,15 @@ impl App {
             Mode::Normal if self.screens.zoomed => self.screens.zoomed = false,
             Mode::Normal => {
                 let focused = self.screens.focused(&self.context);
-                match self.screens.panes.get(focused).filter() {
+                match self.screens.pane(focused).filter() {
                     Some(filter) if !filter.text().is_empty() => {
                         self.change_filter(focused, |line| line.set(""));
                     }
-                    _ => self.screens.back(&mut self.context),
+                    _ => {
+                        if !self.leave_list() {
+                            self.screens.back(&mut self.context);
+                        }
+                    }
                 }
             }
         }
@@ -384,7 +421,7 @@ impl App {
     fn open_filter(&mut self) {
         self.screens.focus_on_list(&self.context);
         let list = self.screens.focused(&self.context);
-        if let Some(filter) = self.screens.panes.get_mut(list).filter_mut() {
+        if let Some(filter) = self.screens.pane_mut(list).filter_mut() {
             filter.line.select();
             self.mode = Mode::Filter(list);
         }
@@ -392,7 +429,7 @@ impl App {
 
     /// Changes the filter of a list, and applies it.
     pub fn change_filter(&mut self, list: PaneId, change: impl FnOnce(&mut Prompt)) {
-        let pane = self.screens.panes.get_mut(list);
+        let pane = self.screens.pane_mut(list);
         if let Some(filter) = pane.filter_mut() {
             change(&mut filter.line);
             filter.parse(&mut self.context);
@@ -403,112 +440,7 @@ impl App {
     /// Returns the filter that the user edits.
     pub fn filter_line(&self) -> Option<&Prompt> {
         let Mode::Filter(list) = self.mode else { return None };
-        self.screens.panes.get(list).filter().map(|filter| &filter.line)
-    }
-
-    /// Executes the line at the prompt, or shows why it is invalid.
-    fn submit(&mut self) {
-        let line = self.prompt.text().trim().to_owned();
-        let result = match line.strip_prefix('@') {
-            Some(replica) => self.context.set_target(replica),
-            None => match self.parse(&line) {
-                Ok(Some(line)) => {
-                    let checked = self.guard.check(&line, self.context.timeline.replay.is_none());
-                    checked.and_then(|()| self.execute_line(line))
-                }
-                Ok(None) => Ok(()),
-                Err(sentence) => {
-                    let followed = self.follow_words(&line);
-                    self.guard.has_strayed &= followed.is_none();
-                    followed.unwrap_or(Err(sentence))
-                }
-            },
-        };
-        match result {
-            Ok(()) => {
-                self.context.feedback.warning = prompt_command::warning(&self.prompt.accept());
-            }
-            Err(sentence) => self.prompt.reject(sentence),
-        }
-    }
-
-    /// Parses a line. The parser alone knows only the built-in lessons.
-    pub(crate) fn parse(&self, line: &str) -> Result<Option<PromptLine>, String> {
-        let word = line.strip_prefix("learn ").map(str::trim);
-        match word.and_then(|word| self.context.settings.find_lesson(word)) {
-            Some(index) => Ok(Some(PromptLine::Screen(ScreenCommand::Learn(Some(index))))),
-            None => prompt_command::parse(line),
-        }
-    }
-
-    /// Executes a typed command, or returns why it cannot. The prompt stays open, so that the next
-    /// characters do not count as keys. It closes when the user leaves it, or if the command needs the
-    /// keys itself.
-    pub(crate) fn execute_line(&mut self, line: PromptLine) -> Result<(), String> {
-        let is_confirmed = std::mem::take(&mut self.guard.asked_to_reset);
-        match line {
-            PromptLine::Cluster(command) => self.context.execute_typed(command),
-            PromptLine::Screen(ScreenCommand::Reset) => self.reset(is_confirmed),
-            PromptLine::Screen(ScreenCommand::Demo) => self.demo(),
-            PromptLine::Screen(ScreenCommand::Time(TimelineCommand::Share))
-                if self.context.settings.is_in_browser =>
-            {
-                self.link().map(|link| self.context.feedback.effects.push(UiEffect::CopyLink(link)))
-            }
-            PromptLine::Screen(ScreenCommand::Learn(chosen)) => {
-                self.learn(chosen);
-                Ok(())
-            }
-            PromptLine::Screen(
-                ScreenCommand::Ui(UiCommand::Now)
-                | ScreenCommand::Time(TimelineCommand::GoTo(Destination::Now)),
-            ) if self.context.way_back.is_some() => {
-                self.go_home();
-                Ok(())
-            }
-            PromptLine::Screen(ScreenCommand::Ui(command)) if self.can_execute(command) => {
-                self.context.feedback.message = None;
-                let mode = std::mem::take(&mut self.mode);
-                self.execute(command);
-                if self.mode == Mode::Normal && !command.needs_keys() {
-                    self.mode = mode;
-                }
-                Ok(())
-            }
-            // The word may also be a script command with missing arguments. Then its error says what
-            // is missing.
-            PromptLine::Screen(ScreenCommand::Ui(command)) => {
-                Err(match ScriptCommand::parse(command.name()) {
-                    Err(error) if ScriptCommand::explain(command.name()).is_some() => {
-                        error.to_string()
-                    }
-                    _ => format!("{} has no effect here now", command.name()),
-                })
-            }
-            PromptLine::Screen(ScreenCommand::Filter(text)) => {
-                let list = self.screens.focused(&self.context);
-                if self.screens.panes.get(list).filter().is_none() {
-                    return Err("the focused pane is not a list; focus one to filter it".to_owned());
-                }
-                self.change_filter(list, |line| line.set(&text));
-                Ok(())
-            }
-            PromptLine::Screen(command) => self.context.execute_screen_command(command),
-        }
-    }
-
-    /// Executes several commands, and shows their errors. Those after `reset` wait for the new cluster.
-    pub(crate) fn execute_lines(&mut self, lines: Vec<PromptLine>) {
-        let mut lines = lines.into_iter();
-        while let Some(line) = lines.next() {
-            let is_reset = line == PromptLine::Screen(ScreenCommand::Reset);
-            let result = self.execute_line(line);
-            self.context.notify_error(result);
-            self.settle();
-            if is_reset {
-                self.after_reset.extend(lines.by_ref());
-            }
-        }
+        self.screens.pane(list).filter().map(|filter| &filter.line)
     }
 
     /// Processes the result of a schedule search. Does not switch to the result while the user types,

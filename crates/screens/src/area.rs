@@ -59,3 +59,16 @@ pub fn window(screen: Rect) -> Rect {
         height,
     }
 }
+
+/// Returns the area of a window for this many lines, directly above the message and the prompt. It leaves
+/// the header in sight.
+pub(crate) fn above_prompt(mut screen: Rect, lines: usize) -> Rect {
+    const HEIGHT_MAX: u16 = 30;
+    /// Longer lines are hard to read.
+    const WIDTH_MAX: u16 = 120;
+    screen.width = screen.width.min(WIDTH_MAX);
+    take_top(&mut screen, 1);
+    take_bottom(&mut screen, 3);
+    let needed = u16::try_from(lines.saturating_add(2)).unwrap_or(u16::MAX);
+    take_bottom(&mut screen, needed.min(HEIGHT_MAX))
+}

@@ -187,6 +187,11 @@ impl UiCommand {
         )
     }
 
+    /// Whether the command acts on the open window. Any other one closes it.
+    pub(crate) fn acts_on_window(self) -> bool {
+        matches!(self, Self::Go(_) | Self::Copy | Self::Back | Self::FollowLink | Self::Save)
+    }
+
     /// Whether the command acts on the displayed cluster.
     pub(crate) fn changes_cluster(self) -> bool {
         matches!(

@@ -25,6 +25,7 @@ pub mod timeline;
 
 pub(crate) mod actions;
 mod addressees;
+mod answers;
 pub(crate) mod challenge;
 mod demo;
 mod doubts;
@@ -42,6 +43,7 @@ use std::time::Duration;
 use ratatui::layout::Rect;
 
 use crate::command::UiCommand;
+use crate::context::answers::{Answers, ONE_LINE, ResultKind};
 use crate::context::challenge::ActiveChallenge;
 use crate::context::checks::Checks;
 use crate::context::demo::Demo;
@@ -59,6 +61,7 @@ use crate::context::subject::Subject;
 use crate::context::timeline::Timeline;
 use crate::context::watching::Watching;
 use crate::keys::KeyContext;
+use crate::shell::arguments::KnownNames;
 use crate::text;
 use crate::theme::Theme;
 use epaxos_core::control::request::ScriptResult;
@@ -111,6 +114,8 @@ pub struct Context {
     pub(crate) challenge: Option<Box<ActiveChallenge>>,
     /// Where the user returns to from a lesson, or from a demo on a cluster of its own.
     pub(crate) way_back: Option<WayBack>,
+    /// The results of the latest commands.
+    pub(crate) answers: Answers,
     /// The watch of a prefix.
     pub(crate) watching: Watching,
     /// The story of the selected instance.
@@ -146,6 +151,7 @@ impl Context {
             demo: None,
             challenge: None,
             way_back: None,
+            answers: Answers::default(),
             watching: Watching::default(),
             subject: Subject::default(),
             key_route: KeyRoute::default(),
@@ -238,15 +244,36 @@ impl Context {
     /// Shows the result of a command: one line above the prompt, several lines in a window.
     pub fn show_result(&mut self, title: String, output: ScriptResult) {
         match output {
-            Err(sentence) => self.notify(sentence, Severity::Bad),
+            Err(sentence) => {
+                self.answers.add_error(sentence.clone());
+                self.notify(sentence, Severity::Bad);
+            }
             Ok(lines) => match lines.as_slice() {
                 [] => {}
                 [line] if text::width(line) < ONE_LINE => {
-                    self.notify(line.clone(), Severity::Plain);
+                    self.show_line(line.clone(), ResultKind::Remark);
                 }
-                _ => self.feedback.output = Some((title, lines)),
+                _ => {
+                    self.answers.add_output(title, lines);
+                    self.feedback.output = self.answers.window();
+                }
             },
         }
+    }
+
+    /// Shows a result of one line, together with the others of the same input.
+    fn show_line(&mut self, line: String, kind: ResultKind) {
+        self.answers.add(line, kind);
+        let (message, severity) = self.answers.message();
+        self.notify(message, severity);
+        if self.answers.overflow() {
+            self.feedback.output = self.answers.window();
+        }
+    }
+
+    /// Collects the names that complete a word at the prompt.
+    pub(crate) fn known_names(&self) -> KnownNames {
+        KnownNames { withheld: self.settings.front_end().withheld(), ..KnownNames::of(&self.view) }
     }
 
     /// Updates what several panes derive from the view.
@@ -297,7 +324,3 @@ pub struct Ticked {
 
 /// The last letter of the Latin scripts. Keyboards that type these also type the English letters.
 const LATIN_LAST: char = '\u{24F}';
-
-/// The longest line, in columns, to show above the prompt. Longer ones open in a window, because a
-/// message covers what is there.
-const ONE_LINE: usize = 200;

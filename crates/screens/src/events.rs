@@ -40,6 +40,7 @@ impl App {
         if self.context.feedback.revision != before {
             self.settle();
         }
+        self.continue_lines();
         self.context.request_preview();
         let hidden = self.hidden.iter_mut().map(|side| &mut side.context);
         let contexts = hidden.chain([&mut self.context]);
@@ -67,6 +68,7 @@ impl App {
         let has_ended_demo = event.is_input() && self.context.end_demo();
         if event.is_input() {
             self.context.feedback.warning = None;
+            self.context.answers.begin();
             self.echoed = None;
         }
         match event {
@@ -98,19 +100,19 @@ impl App {
     fn on_paste(&mut self, text: &str) {
         let lines = pasted_lines(text);
         match (lines.as_slice(), &mut self.overlay, self.mode) {
-            ([line, ..], Some(Overlay::Palette(palette)), _) => palette.insert(line),
-            ([], ..) | (_, Some(_), _) => {}
+            ([], ..) => {}
+            ([line], Some(Overlay::Palette(palette)), _) => palette.insert(line),
             ([line, ..], None, Mode::Filter(list)) => {
                 self.change_filter(list, |filter| filter.insert(line));
             }
-            ([line], None, mode) => {
+            ([line], _, mode) => {
                 if mode == Mode::Normal {
                     self.prompt.select();
                 }
                 self.mode = Mode::Prompt;
                 self.prompt.insert(line);
             }
-            (lines, None, _) => self.paste_commands(lines),
+            (lines, ..) => self.paste_commands(lines),
         }
     }
 
@@ -120,11 +122,9 @@ impl App {
             match self.parse(line) {
                 Ok(command) => commands.extend(command),
                 Err(sentence) => {
-                    self.mode = Mode::Prompt;
-                    self.prompt.begin(line);
                     let (number, count) = (index + 1, lines.len());
                     let place = format!("pasted line {number} of {count}; no line was executed");
-                    return self.prompt.reject(format!("{sentence} ({place})"));
+                    return self.reject(line, format!("{sentence} ({place})"));
                 }
             }
         }
@@ -133,6 +133,6 @@ impl App {
         }
         self.context.notify(counted(commands.len(), "pasted command"), Severity::Plain);
         self.context.feedback.warning = lines.iter().find_map(|line| prompt_command::warning(line));
-        self.execute_lines(commands);
+        self.waiting_lines.extend(commands);
     }
 }

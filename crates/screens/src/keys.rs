@@ -67,6 +67,13 @@ impl KeyBindings {
         self
     }
 
+    /// Removes all keys, so that sentences name the commands in their place.
+    pub(crate) fn unbind_all(&mut self) {
+        for binding in &mut self.bindings {
+            binding.keys.clear();
+        }
+    }
+
     /// Returns all contexts with bindings, each once.
     pub fn contexts(&self) -> Vec<KeyContext> {
         let mut contexts: Vec<KeyContext> = Vec::new();

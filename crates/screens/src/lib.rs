@@ -38,13 +38,13 @@
 //
 // The modules in reading order:
 //
-// * What the user can say: `command`, `keys`, `prompt_command`, `timeline_command`,
-//   `exporting`, `saving`, their `usage`, and the `tasks` that group them. An `offer` is a hint that
-//   a key or a click can follow.
+// * What the user can say: a `command` has `keys`, and the table of `shell` has every line of the prompt.
+//   It wraps the parsers `prompt_command`, `timeline_command`, `exporting` and `saving`, and their
+//   `usage`. An `offer` is a hint that a key or a click can follow.
 // * What enters and leaves: `input`, `screen_event`, `effect`.
 // * The parts of a picture: `theme`, `glyphs`, `text`, `area`, `list`, `graph`, `story`, `draw`.
 // * What all panes share: `context` has the displayed cluster, the run with its branches, and the
-//   selection.
+//   selection. Its playback has one of the `rates`.
 // * The panes: each module of `panes` is a `pane` with its state, its keys and its picture.
 //   No pane knows another. The cost of a list depends on its visible rows, not on its length.
 // * Around the panes: `prompt` with its `completion`, the windows of `overlay`, the `glossary`, and
@@ -52,6 +52,7 @@
 // * The whole: `screens` arranges the panes by their `ids`, `app` has all state, `events` passes input
 //   on, and `render` draws, also into a `picture`. `export_job` prepares the files of `export`.
 // * For a web page: the `outline` has all that surrounds the panes, as `prose`.
+// * For a screen reader: `plain` has the monitor as lines of text.
 
 #[cfg_attr(doc, doc(hidden))]
 pub mod app;
@@ -114,9 +115,11 @@ mod events;
 mod export_job;
 mod graph;
 mod ids;
+mod plain;
+mod rates;
 mod retired;
+mod shell;
 mod story;
-mod tasks;
 mod typing;
 mod usage;
 
@@ -126,6 +129,8 @@ pub use self::app::App;
 pub use self::context::{Context, MonitorSettings};
 #[doc(inline)]
 pub use self::effect::UiEffect;
+#[cfg_attr(doc, doc(hidden))]
+pub use self::plain::PlainMonitor;
 #[doc(inline)]
 pub use self::render::render;
 #[doc(inline)]

@@ -6,7 +6,6 @@
 
 use crate::app::{App, Mode};
 use crate::command::UiCommand;
-use crate::completion::KnownNames;
 use crate::draw::{things, welcome};
 use crate::ids::Screen;
 use crate::offer::Offer;
@@ -92,7 +91,7 @@ impl Outline {
             (Region::Lesson, lesson),
             (Region::Window, window),
             (Region::Narration, narration_of(app)),
-            (Region::Message, Vec::from_iter(message(app))),
+            (Region::Message, message(app).into_iter().chain(bottom::earlier_block(app)).collect()),
             (Region::Selection, Vec::from_iter(selection(app))),
         ];
         let made: Vec<_> =
@@ -174,11 +173,11 @@ fn selection(app: &App) -> Option<Block> {
 fn key_bar(app: &App, made: &[&Offer], has_panes: bool) -> Option<Block> {
     use UiCommand::{Back, Complete, Enter, FocusNext, HistoryBack, OpenPalette, OpenPrompt};
     let cx = &app.context;
-    if cx.is_in_demo() || app.overlay.is_some() {
+    if cx.is_in_demo() || app.focused_window().is_some() {
         return None;
     }
     if app.completes() {
-        let candidates = app.prompt.candidates(&KnownNames::at(cx)).into_iter();
+        let candidates = app.prompt.candidates(&cx.known_names()).into_iter();
         let words: Vec<_> = candidates.map(|(word, _)| word).take(HINTS_MAX).collect();
         let complete = Piece::ready(cx.offer(Complete, "complete"));
         return Some(Block::new(
@@ -214,7 +213,7 @@ fn field(app: &App) -> Field {
         (None, Mode::Filter(_)) => "Filter".to_owned(),
         _ => format!("Command at {}", app.context.selection.target),
     };
-    let placeholder = match app.overlay {
+    let placeholder = match app.focused_window() {
         Some(_) => String::new(),
         None if app.context.is_in_demo() => format!("type {} to take over", welcome::WRITE),
         None => prompt_row::echo(app).unwrap_or_else(|| prompt_row::suggestion(app)),

@@ -8,7 +8,7 @@ use ratatui::layout::{Position, Rect};
 use ratatui::text::{Line, Span};
 use ratatui::widgets::{Block, Clear};
 
-use crate::area::{inner, take_top, window};
+use crate::area::{above_prompt, inner, take_top, window};
 use crate::command::{Movement, UiCommand};
 use crate::context::Context;
 use crate::draw::{answer, draw_lines, offers, row_of};
@@ -54,12 +54,30 @@ impl Overlay {
         }
     }
 
+    /// Returns the place of the window. Only the palette is higher than its text.
+    fn area(&self, screen: Rect, cx: &Context) -> Rect {
+        match self {
+            Self::Palette(_) => window(screen),
+            Self::Output(output) => above_prompt(screen, output.shown().len()),
+            Self::Why => above_prompt(screen, why_lines(most_rows(screen), cx).len()),
+        }
+    }
+
+    /// Whether the user has moved down in the window.
+    pub(crate) fn has_moved(&self, cx: &Context) -> bool {
+        match self {
+            Self::Palette(_) => false,
+            Self::Output(output) => output.place.offset > 0,
+            Self::Why => cx.questions.clause > 0,
+        }
+    }
+
     /// Moves the selection or the visible part.
     pub fn go(&mut self, to: Movement, cx: &mut Context) {
         match self {
             Self::Palette(palette) => palette.go(to),
             Self::Output(output) => {
-                let rows = inner(window(cx.area)).height;
+                let rows = most_rows(cx.area).height;
                 output.place.scroll(to.by(usize::from(rows)));
             }
             Self::Why => cx.move_in_answer(to),
@@ -77,7 +95,8 @@ impl Overlay {
 
     /// Adapts the content to the size of the terminal.
     pub fn sync(&mut self, cx: &Context) {
-        let rows = inner(window(cx.area));
+        let is_palette = matches!(self, Self::Palette(_));
+        let rows = if is_palette { inner(window(cx.area)) } else { most_rows(cx.area) };
         let (width, height) = (usize::from(rows.width), usize::from(rows.height));
         match self {
             Self::Palette(palette) => palette.resize(width, height.saturating_sub(2)),
@@ -88,7 +107,7 @@ impl Overlay {
 
     /// Processes a click.
     pub fn click(&mut self, at: Position, cx: &Context) -> WindowClick {
-        let area = window(cx.area);
+        let area = self.area(cx.area, cx);
         if !area.contains(at) {
             return WindowClick::Close;
         }
@@ -131,12 +150,18 @@ impl Overlay {
 
     /// Draws the window.
     pub fn render(&self, frame: &mut Frame, screen: Rect, cx: &Context) {
+        let area = self.area(screen, cx);
         match self {
-            Self::Palette(palette) => render_palette(frame, window(screen), cx, palette),
-            Self::Output(output) => render_output(frame, window(screen), cx, output),
-            Self::Why => render_why(frame, screen, cx),
+            Self::Palette(palette) => render_palette(frame, area, cx, palette),
+            Self::Output(output) => render_output(frame, area, cx, output),
+            Self::Why => render_why(frame, area, cx),
         }
     }
+}
+
+/// Returns the rows within the largest window above the prompt.
+fn most_rows(screen: Rect) -> Rect {
+    inner(above_prompt(screen, usize::MAX))
 }
 
 /// Draws the frame of a window. Its lower edge has a remark, followed by the offers and the way out.
@@ -148,6 +173,7 @@ fn framed(
     mut own: Vec<Offer>,
 ) -> Rect {
     frame.render_widget(Clear, area);
+    cx.offers.cover(area);
     own.push(cx.offer(UiCommand::Back, "close"));
     let remark = format!("{remark}  {}", offers::joined(&own));
     let remark = remark.trim_start();
@@ -229,20 +255,19 @@ fn take_left(area: &mut Rect, columns: u16) {
     area.width -= columns;
 }
 
-/// Draws the answer in a window that is no higher than its text, so that the subject stays visible.
-fn render_why(frame: &mut Frame, screen: Rect, cx: &Context) {
+fn why_lines(rows: Rect, cx: &Context) -> Vec<Line<'static>> {
     let answer = cx.answer().map(|(.., answer)| answer);
-    let area = window(screen);
-    let width = usize::from(area.width).saturating_sub(2);
-    let needed =
-        answer::lines(cx, answer.as_ref(), width, usize::from(area.height), true).len() + 2;
-    let height = u16::try_from(needed).unwrap_or(u16::MAX).min(area.height);
-    // The place above the prompt hides the least.
-    let area = Rect { y: area.bottom() - height, height, ..area };
-    let own = offers_of_answer(cx, answer.as_ref());
-    let rows = framed(frame, area, cx, ["Why", ""], own);
-    let (width, height) = (usize::from(rows.width), usize::from(rows.height));
-    draw_lines(frame, rows, answer::lines(cx, answer.as_ref(), width, height, true));
+    answer::lines(cx, answer.as_ref(), rows.width.into(), rows.height.into(), true)
+}
+
+fn render_why(frame: &mut Frame, area: Rect, cx: &Context) {
+    let answer = cx.answer().map(|(.., answer)| answer);
+    let rows = framed(frame, area, cx, ["Why", ""], offers_of_answer(cx, answer.as_ref()));
+    draw_lines(
+        frame,
+        rows,
+        answer::lines(cx, answer.as_ref(), rows.width.into(), rows.height.into(), true),
+    );
 }
 
 fn offers_of_answer(cx: &Context, answer: Option<&Answer>) -> Vec<Offer> {
@@ -256,8 +281,11 @@ fn render_output(frame: &mut Frame, area: Rect, cx: &Context, output: &CommandOu
     let shown = output.shown();
     let offset = output.place.offset.min(shown.len().saturating_sub(height));
     let last = (offset + height).min(shown.len());
-    let remark = format!("{}-{last} of {}", offset + 1, shown.len());
-    let rows = framed(frame, area, cx, [&output.title, &remark], Vec::new());
+    let is_whole = shown.len() <= height;
+    let remark =
+        if is_whole { String::new() } else { format!("{}-{last} of {}", offset + 1, shown.len()) };
+    let more = (last < shown.len()).then(|| cx.offer(UiCommand::Go(Movement::PageDown), "more"));
+    let rows = framed(frame, area, cx, [&output.title, &remark], Vec::from_iter(more));
     let seen = shown.iter().skip(offset).take(height);
     draw_lines(frame, rows, seen.map(|line| Line::raw(line.clone())).collect());
 }

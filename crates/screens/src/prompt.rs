@@ -1,18 +1,22 @@
 //! The input line for commands.
 
+pub(crate) mod editing;
+
 use std::collections::VecDeque;
 
 use tui_input::{Input, InputRequest};
 
 use crate::completion;
 use crate::completion::KnownNames;
-use crate::input::{KeyCode, KeyEvent, KeyModifiers, edit_of};
+use crate::input::{KeyCode, KeyEvent, KeyModifiers};
+use crate::prompt::editing::{Edit, Editor};
 use epaxos_protocol::command::shown;
 
 /// An input line with a history and completion.
 #[derive(Clone, Debug, Default)]
 pub struct Prompt {
     input: Input,
+    editor: Editor,
     history: VecDeque<String>,
     /// The visible line of the history, and the draft that it replaced.
     browsing: Option<(usize, String)>,
@@ -116,10 +120,12 @@ impl Prompt {
             KeyCode::Char(c) if !key.modifiers.intersects(command) => Some(c),
             _ => None,
         });
-        if let Some(request) = edit_of(key) {
-            let changed = self.input.handle(request);
+        if let Some(edit) = Edit::of(key) {
+            let before = self.text().to_owned();
+            let cursor = self.cursor_byte();
+            self.editor.apply(edit, &mut self.input, cursor);
             self.completion = None;
-            if changed.is_some_and(|changed| changed.value) {
+            if self.text() != before {
                 self.error = None;
                 self.browsing = None;
             }

@@ -1,12 +1,10 @@
-//! Parses the lines of the prompt: commands of the script language, and commands of the screen.
-//! Each [`UiCommand`] is available by its name. Some commands of the screen also take arguments.
+//! The released parser of the prompt: commands of the script language, and commands of the screen. Its
+//! enums cannot grow, so the table in `shell` wraps it, and has all newer commands.
 
 use crate::command::UiCommand;
 use crate::exporting::Export;
 use crate::ids::Screen;
-use crate::keys::{KeyBindings, KeyContext};
 use crate::saving::Save;
-use crate::tasks::Place;
 use crate::theme::Theme;
 use crate::timeline_command;
 use crate::timeline_command::TimelineCommand;
@@ -15,6 +13,7 @@ use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::script::typed::TypedLine;
 use epaxos_protocol::id::{ParseIdError, ReplicaId};
 
+pub use crate::retired::{explain, help, names, usages};
 pub use crate::usage::CommandUsage;
 
 /// A parsed line.
@@ -53,65 +52,6 @@ pub enum ScreenCommand {
     Learn(Option<usize>),
     /// Replace the live cluster by an empty one.
     Reset,
-}
-
-/// The commands with arguments, except those of [`timeline_command`].
-const USAGES: [CommandUsage; 14] = [
-    CommandUsage {
-        name: "learn",
-        arguments: "[N]",
-        about: "List the lessons and challenges, or take one",
-    },
-    CommandUsage { name: "demo", arguments: "", about: "Watch a conflict, a crash and a recovery" },
-    CommandUsage { name: "reset", arguments: "", about: "Start again with a new, empty cluster" },
-    CommandUsage { name: "exit", arguments: "", about: "Quit the monitor, as quit does" },
-    CommandUsage { name: "screen", arguments: "NAME", about: "Go to a screen, such as graph" },
-    CommandUsage {
-        name: "observer",
-        arguments: "R|all",
-        about: "Show the instances as one replica sees them, or as all do",
-    },
-    CommandUsage {
-        name: "theme",
-        arguments: "NAME",
-        about: "Change the colours: dark, light, mono or contrast",
-    },
-    CommandUsage { name: "filter", arguments: "TEXT", about: "Filter the list that has the focus" },
-    CommandUsage {
-        name: "glossary",
-        arguments: "[WORD]",
-        about: "Explain a word, a column or a sign of the screen",
-    },
-    CommandUsage {
-        name: "speed",
-        arguments: "STEPS",
-        about: "Set the speed of play: steps per second, faster or slower",
-    },
-    CommandUsage {
-        name: "save",
-        arguments: "FILE",
-        about: "Save the screen as text (.txt) or as a picture (.svg)",
-    },
-    CommandUsage {
-        name: "save!",
-        arguments: "FILE",
-        about: "Save the screen, and replace an existing file",
-    },
-    CommandUsage {
-        name: "export",
-        arguments: "FORMAT [FILE]",
-        about: "Export as html, space-time, history, script or another format",
-    },
-    CommandUsage {
-        name: "export!",
-        arguments: "FORMAT FILE",
-        about: "Export, and replace an existing file",
-    },
-];
-
-/// Returns all commands of the screen with arguments.
-pub fn usages() -> impl Iterator<Item = &'static CommandUsage> {
-    USAGES.iter().chain(&timeline_command::USAGES).chain([&timeline_command::SHARE])
 }
 
 /// Parses a line. Returns `None` for an empty line or a comment. The error is one sentence.
@@ -183,19 +123,24 @@ fn screen_command(name: &str, rest: &str) -> Option<Result<ScreenCommand, String
     Some(parsed)
 }
 
-fn no_arguments(name: &str, rest: &str) -> String {
+pub(crate) fn no_arguments(name: &str, rest: &str) -> String {
     format!("{name} takes no arguments; remove \"{rest}\"")
 }
 
 fn parse_lesson(word: &str) -> Result<usize, String> {
-    let last = BUILT_IN.len();
-    let unknown = || format!("unknown lesson \"{word}\"; choose 1 to {last}; learn lists them");
-    find_lesson(&word.to_ascii_lowercase()).ok_or_else(unknown)
+    find_lesson(&word.to_ascii_lowercase()).ok_or_else(|| unknown_lesson(word))
+}
+
+pub(crate) fn unknown_lesson(word: &str) -> String {
+    format!("unknown lesson \"{word}\"; choose 1 to {}; learn lists them", BUILT_IN.len())
 }
 
 fn parse_screen(name: &str) -> Result<Screen, String> {
-    let names = || Screen::ALL.map(|screen| screen.name().to_lowercase());
-    Screen::parse(name).ok_or_else(|| unknown("screen", name, &names()))
+    Screen::parse(name).ok_or_else(|| unknown_screen(name))
+}
+
+pub(crate) fn unknown_screen(name: &str) -> String {
+    unknown("screen", name, &Screen::ALL.map(|screen| screen.name().to_lowercase()))
 }
 
 fn parse_theme(name: &str) -> Result<Theme, String> {
@@ -218,50 +163,6 @@ fn unknown<T: AsRef<str>>(what: &str, name: &str, names: &[T]) -> String {
         "" => format!("{what} needs a name; use {names}"),
         name => format!("unknown {what} \"{name}\"; use {names}"),
     }
-}
-
-/// Returns the names of all commands of the screen, each once.
-pub fn names() -> Vec<&'static str> {
-    let commands = UiCommand::all().map(UiCommand::name);
-    let commands = commands.filter(|name| usages().all(|usage| usage.name != *name));
-    usages().map(|usage| usage.name).chain(commands).collect()
-}
-
-/// Lists the commands of scripts and of the screen under the headings of their tasks, one line each.
-pub fn help(keys: &KeyBindings) -> Vec<String> {
-    let script = ScriptCommand::list().into_iter().map(|(name, about)| (name.clone(), name, about));
-    let usages = usages().map(|it| (it.name.to_owned(), it.line(), it.about.to_owned()));
-    let of_keys = UiCommand::all()
-        .map(|it| (it.name().to_owned(), it.name().to_owned(), keys.about(it).to_owned()));
-    let mut commands: Vec<_> = script.chain(usages).chain(of_keys).collect();
-    commands.sort_by_cached_key(|(name, ..)| Place::of(name));
-    commands.dedup_by(|(name, ..), (other, ..)| name == other);
-    let mut lines =
-        vec!["help NAME explains a command. Its key in the panes is in brackets.".into()];
-    let mut heading = "";
-    for (name, line, about) in commands {
-        let place = Place::of(&name);
-        if std::mem::replace(&mut heading, place.heading()) != place.heading() {
-            lines.extend([String::new(), heading.to_uppercase()]);
-        }
-        let command = match name.as_str() {
-            "pause" | "run" => Some(UiCommand::PauseOrRun),
-            name => UiCommand::parse(name),
-        };
-        let key = command.map(|it| keys.key(KeyContext::Normal, it)).filter(|key| !key.is_empty());
-        let key = key.map(|key| format!(" [{key}]")).unwrap_or_default();
-        lines.push(format!("{line:16} {about}{key}"));
-    }
-    lines
-}
-
-/// Explains a command of the screen. Returns `None` for an unknown name.
-pub fn explain(name: &str, keys: &KeyBindings) -> Option<Vec<String>> {
-    let usages = usages().filter(|usage| usage.name == name);
-    let mut lines: Vec<String> =
-        usages.map(|usage| format!("{}: {}", usage.line(), usage.about)).collect();
-    lines.extend(UiCommand::parse(name).map(|command| format!("{name}: {}", keys.about(command))));
-    Some(lines).filter(|lines| !lines.is_empty())
 }
 
 #[cfg(test)]

@@ -47,8 +47,8 @@ pub fn render(frame: &mut Frame, app: &App) {
 fn render_words(frame: &mut Frame, layout: &Layout, app: &App) {
     bottom::render_message(frame, layout.message, app);
     prompt_row::render(frame, layout.prompt, app);
-    // Only the key bar works beside a window.
-    if app.overlay.is_some() {
+    // Only the key bar works beside a window that has the focus.
+    if app.focused_window().is_some() {
         app.context.offers.take();
     }
     hints::render_hints(frame, layout.hints, app);

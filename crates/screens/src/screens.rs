@@ -1,6 +1,8 @@
 //! The screens: which panes exist, where they are, and which one has the focus. Only this module and
 //! its layout name the panes.
 
+mod added;
+mod all_panes;
 pub mod layout;
 mod titles;
 
@@ -15,38 +17,18 @@ use crate::context::{Context, Navigation, Ticked};
 use crate::keys::table::{ANSWER, GLOBAL, TEXT};
 use crate::keys::{KeyBindings, KeyContext};
 use crate::pane::{Handled, Pane};
-use crate::panes::charts::ChartsPane;
-use crate::panes::checks::ChecksPane;
-use crate::panes::clients::ClientsPane;
-use crate::panes::cluster::{self, ClusterPane};
-use crate::panes::counters::CountersPane;
-use crate::panes::detail::DetailPane;
-use crate::panes::event::EventPane;
-use crate::panes::execution::ExecutionPane;
-use crate::panes::faults::FaultsPane;
-use crate::panes::graph::GraphPane;
-use crate::panes::instances::InstancesPane;
-use crate::panes::lesson::LessonPane;
-use crate::panes::log::LogPane;
-use crate::panes::logs::{self, LogsPane};
-use crate::panes::messages::MessagesPane;
-use crate::panes::metrics::MetricsPane;
-use crate::panes::replicas::ReplicasPane;
-use crate::panes::sites::SitesPane;
-use crate::panes::space_time::SpaceTimePane;
 use crate::panes::space_time::rows::SavedSelection;
-use crate::panes::store::StorePane;
-use crate::panes::time_scale::TimeScalePane;
-use crate::panes::trace::TracePane;
-use crate::panes::why::WhyPane;
 use crate::panes::{checks, execution, faults, graph, instances, lesson, log, messages};
-use crate::panes::{replicas, space_time, trace};
+use crate::panes::{cluster, logs, replicas, space_time, trace};
+use crate::screens::added::BoxedPane;
 use crate::screens::layout::lesson::LessonNeeds;
 use crate::screens::layout::{Layout, LayoutRequest, PaneId, Screen};
 use epaxos_core::explain::answer::ClauseLink;
 use epaxos_core::explain::joined_ballots;
 use epaxos_core::export::space_time::DiagramPart;
 use epaxos_core::lesson::Lesson;
+
+pub use crate::screens::all_panes::Panes;
 
 /// The displayed screen, and the panes of all screens.
 #[derive(Default)]
@@ -63,95 +45,16 @@ pub struct Screens {
     live_panes: Option<Box<Panes>>,
     /// The jump list: where the user followed links, the latest last.
     jump_list: Vec<JumpOrigin>,
+    /// The [added] pane on the screen, and whose place it has.
+    added: Option<(PaneId, BoxedPane)>,
 }
 
-/// The panes with their state.
-#[derive(Clone, Default)]
-#[expect(missing_docs, reason = "the module of each pane describes it")]
-pub struct Panes {
-    pub cluster: ClusterPane,
-    pub logs: LogsPane,
-    pub counters: CountersPane,
-    pub replicas: ReplicasPane,
-    pub instances: InstancesPane,
-    pub messages: MessagesPane,
-    pub trace: TracePane,
-    pub detail: DetailPane,
-    pub space_time: SpaceTimePane,
-    pub event: EventPane,
-    pub graph: GraphPane,
-    pub execution: ExecutionPane,
-    pub why: WhyPane,
-    pub metrics: MetricsPane,
-    pub sites: SitesPane,
-    pub time_scale: TimeScalePane,
-    pub charts: ChartsPane,
-    pub store: StorePane,
-    pub clients: ClientsPane,
-    pub log: LogPane,
-    pub faults: FaultsPane,
-    pub checks: ChecksPane,
-    pub lesson: LessonPane,
-}
-
-impl Panes {
-    /// Returns a pane.
-    pub fn get(&self, id: PaneId) -> &dyn Pane {
-        match id {
-            PaneId::Cluster => &self.cluster,
-            PaneId::Logs => &self.logs,
-            PaneId::Counters => &self.counters,
-            PaneId::Replicas => &self.replicas,
-            PaneId::Instances => &self.instances,
-            PaneId::Messages => &self.messages,
-            PaneId::Trace => &self.trace,
-            PaneId::Detail => &self.detail,
-            PaneId::SpaceTime => &self.space_time,
-            PaneId::Event => &self.event,
-            PaneId::Graph => &self.graph,
-            PaneId::Execution => &self.execution,
-            PaneId::Why => &self.why,
-            PaneId::Metrics => &self.metrics,
-            PaneId::Sites => &self.sites,
-            PaneId::TimeScale => &self.time_scale,
-            PaneId::Charts => &self.charts,
-            PaneId::Store => &self.store,
-            PaneId::Clients => &self.clients,
-            PaneId::Log => &self.log,
-            PaneId::Faults => &self.faults,
-            PaneId::Checks => &self.checks,
-            PaneId::Lesson => &self.lesson,
-        }
-    }
-
-    /// Returns a pane for changes.
-    pub fn get_mut(&mut self, id: PaneId) -> &mut dyn Pane {
-        match id {
-            PaneId::Cluster => &mut self.cluster,
-            PaneId::Logs => &mut self.logs,
-            PaneId::Counters => &mut self.counters,
-            PaneId::Replicas => &mut self.replicas,
-            PaneId::Instances => &mut self.instances,
-            PaneId::Messages => &mut self.messages,
-            PaneId::Trace => &mut self.trace,
-            PaneId::Detail => &mut self.detail,
-            PaneId::SpaceTime => &mut self.space_time,
-            PaneId::Event => &mut self.event,
-            PaneId::Graph => &mut self.graph,
-            PaneId::Execution => &mut self.execution,
-            PaneId::Why => &mut self.why,
-            PaneId::Metrics => &mut self.metrics,
-            PaneId::Sites => &mut self.sites,
-            PaneId::TimeScale => &mut self.time_scale,
-            PaneId::Charts => &mut self.charts,
-            PaneId::Store => &mut self.store,
-            PaneId::Clients => &mut self.clients,
-            PaneId::Log => &mut self.log,
-            PaneId::Faults => &mut self.faults,
-            PaneId::Checks => &mut self.checks,
-            PaneId::Lesson => &mut self.lesson,
-        }
-    }
+/// A copy of what the user can change in the screens with a key.
+pub(crate) struct SavedScreens {
+    shown: Screen,
+    focuses: BTreeMap<Screen, PaneId>,
+    zoomed: bool,
+    panes: Panes,
 }
 
 /// The position before a followed link.
@@ -185,6 +88,39 @@ pub fn key_bindings() -> KeyBindings {
 }
 
 impl Screens {
+    /// Returns the pane in a place.
+    pub(crate) fn pane(&self, id: PaneId) -> &dyn Pane {
+        match &self.added {
+            Some((place, added)) if *place == id => added.as_ref(),
+            _ => self.panes.get(id),
+        }
+    }
+
+    pub(crate) fn pane_mut(&mut self, id: PaneId) -> &mut dyn Pane {
+        match &mut self.added {
+            Some((place, added)) if *place == id => added.as_mut(),
+            _ => self.panes.get_mut(id),
+        }
+    }
+
+    pub(crate) fn save(&self) -> SavedScreens {
+        SavedScreens {
+            shown: self.shown,
+            focuses: self.focuses.clone(),
+            zoomed: self.zoomed,
+            panes: self.panes.clone(),
+        }
+    }
+
+    pub(crate) fn restore(&mut self, saved: SavedScreens, cx: &mut Context) {
+        let mut lesson = std::mem::take(&mut self.panes.lesson);
+        lesson.take_back(saved.panes.lesson, cx);
+        self.panes = Panes { lesson, ..saved.panes };
+        self.shown = saved.shown;
+        self.focuses = saved.focuses;
+        self.zoomed = saved.zoomed;
+    }
+
     /// Offers lessons, which have a name each. Starts the chosen one, or shows the list.
     pub fn open_lessons(
         &mut self,
@@ -312,7 +248,7 @@ impl Screens {
     /// Returns the contexts of the keys that act on panes, the most specific first.
     pub fn key_contexts(&self, cx: &Context) -> Vec<KeyContext> {
         let panes = [Some(self.focused(cx)), self.main_pane()];
-        let own = panes.into_iter().flatten().filter_map(|id| self.panes.get(id).key_context());
+        let own = panes.into_iter().flatten().filter_map(|id| self.pane(id).key_context());
         let mut contexts: Vec<KeyContext> = own.chain([KeyContext::Normal]).collect();
         contexts.dedup();
         contexts
@@ -335,16 +271,16 @@ impl Screens {
         let layout = self.layout(cx);
         let focus = self.focus_in(&layout, cx);
         for id in PaneId::ALL.into_iter().filter(|id| !layout.order.contains(id)) {
-            self.panes.get_mut(id).sync(layout.place(id, focus), cx);
+            self.pane_mut(id).sync(layout.place(id, focus), cx);
         }
         // Only the panes of this screen publish their selection.
         (cx.selection.event, cx.selection.input) = (None, None);
         // Only the list of held messages selects one by itself.
         cx.selection.is_input_chosen = true;
         for id in layout.order {
-            self.panes.get_mut(*id).sync(layout.place(*id, focus), cx);
+            self.pane_mut(*id).sync(layout.place(*id, focus), cx);
         }
-        cx.selection.focused = self.panes.get(focus).focused_item(cx);
+        cx.selection.focused = self.pane(focus).focused_item(cx);
         cx.sync_questions();
     }
 
@@ -353,14 +289,14 @@ impl Screens {
         let shown = self.layout(cx).order;
         let mut changed = false;
         for id in PaneId::ALL {
-            changed |= self.panes.get_mut(id).changes_with(ticked, cx) && shown.contains(&id);
+            changed |= self.pane_mut(id).changes_with(ticked, cx) && shown.contains(&id);
         }
         changed
     }
 
     /// Whether something moves in a pane.
     pub(crate) fn is_moving(&self) -> bool {
-        PaneId::ALL.into_iter().any(|id| self.panes.get(id).is_moving())
+        PaneId::ALL.into_iter().any(|id| self.pane(id).is_moving())
     }
 
     /// Returns the panes that can execute a command, in order of precedence. Only the focused pane
@@ -392,7 +328,7 @@ impl Screens {
         let layout = self.layout(cx);
         let focus = self.focus_in(&layout, cx);
         for id in self.candidates(command, cx) {
-            match self.panes.get_mut(id).handle(command, layout.place(id, focus), cx) {
+            match self.pane_mut(id).handle(command, layout.place(id, focus), cx) {
                 Handled::Ignored => {}
                 Handled::Done => return true,
                 Handled::Shown => {
@@ -416,7 +352,7 @@ impl Screens {
             UiCommand::Show(_) => Some(true),
             _ => {
                 let panes = self.candidates(command, cx).into_iter();
-                panes.map(|id| self.panes.get(id)).find_map(|pane| pane.can_handle(command, cx))
+                panes.map(|id| self.pane(id)).find_map(|pane| pane.can_handle(command, cx))
             }
         }
     }
@@ -436,7 +372,7 @@ impl Screens {
     pub fn click(&mut self, at: Position, cx: &mut Context) -> Option<(PaneId, usize)> {
         let pane = self.focus_at(at, cx)?;
         let place = self.layout(cx).place(pane, pane);
-        Some((pane, self.panes.get_mut(pane).click(at, place, cx)?))
+        Some((pane, self.pane_mut(pane).click(at, place, cx)?))
     }
 
     /// Focuses the pane at a position, and returns it.
@@ -449,7 +385,7 @@ impl Screens {
     /// Focuses the list whose filter the user wants to edit: the focused one. If the focused pane is no
     /// list, this is the main list of the screen, or the trace.
     pub fn focus_on_list(&mut self, cx: &Context) {
-        if self.panes.get(self.focused(cx)).filter().is_some() {
+        if self.pane(self.focused(cx)).filter().is_some() {
             return;
         }
         match self.shown {
@@ -490,7 +426,7 @@ impl Screens {
             | Navigation::Continue => {}
         }
         for id in PaneId::ALL {
-            self.panes.get_mut(id).navigate(to, cx);
+            self.pane_mut(id).navigate(to, cx);
         }
     }
 
@@ -519,6 +455,9 @@ impl Screens {
 
     /// Returns to the position before the last followed link, or else to the main pane or screen.
     pub fn back(&mut self, cx: &mut Context) {
+        if self.added.take().is_some() {
+            return;
+        }
         if let Some(origin) = self.jump_list.pop() {
             self.show(origin.screen, origin.pane);
             self.panes.space_time.rows.restore(origin.event);
@@ -530,6 +469,7 @@ impl Screens {
             (Screen::Overview, PaneId::Detail | PaneId::Replicas | PaneId::Instances) => {
                 self.focuses.remove(&Screen::Overview);
             }
+            (Screen::Overview, _) if cx.settings.has_lessons => cx.navigate(Navigation::Lesson),
             (Screen::Overview, _) => cx.feedback.message = None,
             (Screen::Lesson, pane) if pane == PaneId::Lesson || self.shows_challenge(cx) => {
                 self.handle_in_panes(UiCommand::Lessons, cx);
@@ -555,12 +495,12 @@ impl Screens {
 
     /// Returns the titles under which the glossary explains the focused pane.
     pub fn titles(&self, cx: &Context) -> &'static [&'static str] {
-        self.panes.get(self.focused(cx)).titles()
+        self.pane(self.focused(cx)).titles()
     }
 
     /// Returns the selected item of the focused pane as text, or the whole pane if it has no items.
     pub fn text_to_copy(&self, cx: &Context) -> Option<String> {
-        self.panes.get(self.focused(cx)).text_to_copy(cx)
+        self.pane(self.focused(cx)).text_to_copy(cx)
     }
 
     /// Draws the visible panes. While a window or the prompt has the keys, no frame shows the focus.
@@ -569,7 +509,7 @@ impl Screens {
         for (id, _) in layout.panes.iter().filter(|(_, area)| !area.is_empty()) {
             let mut place = layout.place(*id, focus);
             place.framed = place.focused && !keys_elsewhere;
-            self.panes.get(*id).render(frame, place, cx);
+            self.pane(*id).render(frame, place, cx);
         }
     }
 }

@@ -131,15 +131,20 @@ pub const USAGES: [CommandUsage; 14] = [
 ];
 
 /// This command is not among [`USAGES`], whose length is part of its released type.
-pub(crate) const SHARE: CommandUsage = CommandUsage {
+const SHARE: CommandUsage = CommandUsage {
     name: "share",
     arguments: "",
     about: "Copy a link that opens this run at this step, in the web page",
 };
 
+/// Returns the usage of a command of this module.
+pub(crate) fn usage(name: &str) -> Option<&'static CommandUsage> {
+    USAGES.iter().chain([&SHARE]).find(|usage| usage.name == name)
+}
+
 /// Parses a command. Returns `None` for the name of another command.
 pub fn parse(name: &str, rest: &str) -> Option<Result<TimelineCommand, String>> {
-    let usage = USAGES.iter().chain([&SHARE]).find(|usage| usage.name == name)?;
+    let usage = usage(name)?;
     // `shlex` would treat a leading `#` as the start of a comment.
     let escaped = rest.strip_prefix('#').map(|rest| format!("\\#{rest}"));
     let Some(words) = shlex::split(escaped.as_deref().unwrap_or(rest)) else {

@@ -1,21 +1,20 @@
 //! Tells keys from text that was meant for the prompt, while the panes have the keys.
 //!
-//! Two letters that begin a command continue at the prompt. A key whose effect cannot be undone
+//! Letters that begin a command continue at the prompt, as a [`word`]. A key whose effect cannot be undone
 //! therefore waits a moment for the next one. A harmful key counts only if it stands alone.
 
-use std::sync::LazyLock;
+pub mod word;
+
 use std::time::Duration;
 
 use crate::command::UiCommand;
-use crate::prompt_command::usages;
-use epaxos_core::script::grammar::ScriptCommand;
 
 /// The damage that a key does if it was not meant as one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Risk {
     /// It changes only what the screen shows.
     None,
-    /// It changes the cluster.
+    /// It has an effect that lasts, such as a change of the cluster.
     Change,
     /// It quits, crashes a replica or starts a branch.
     Harm,
@@ -29,6 +28,8 @@ pub struct Stroke {
     /// The command of the key, if it has one.
     pub command: Option<UiCommand>,
     pub risk: Risk,
+    /// Whether the name of a command begins with the character.
+    pub begins_name: bool,
 }
 
 /// What the monitor must do about a stroke.
@@ -38,8 +39,6 @@ pub enum StrokeVerdict {
     Execute(UiCommand),
     /// Ask whether the user meant this key.
     Doubt(char, UiCommand),
-    /// Undo the last key, and continue this text at the prompt.
-    Text(String),
 }
 
 /// The latest strokes.
@@ -58,19 +57,10 @@ impl Typing {
         !self.waiting.is_empty()
     }
 
-    /// Returns the text, if the last stroke and this character begin a command.
-    pub fn word(&mut self, character: char, now: Duration) -> Option<StrokeVerdict> {
-        let last = self.last.filter(|last| now <= last.at + WORD_GAP)?;
-        let text = String::from_iter([last.character, character]);
-        begins_command(&text).then(|| {
-            *self = Self::default();
-            StrokeVerdict::Text(text)
-        })
-    }
-
-    /// Processes a character that has reached the panes.
-    pub fn stroke(&mut self, stroke: Stroke) -> Vec<StrokeVerdict> {
-        let Stroke { character, at, command, risk } = stroke;
+    /// Processes a character that has reached the panes. Returns the verdicts on the keys that have waited,
+    /// and on this one unless it waits.
+    pub fn stroke(&mut self, stroke: Stroke) -> (Vec<StrokeVerdict>, Option<StrokeVerdict>) {
+        let Stroke { character, at, command, risk, begins_name } = stroke;
         let mut verdicts = self.release_due(at);
         let last = self.last.replace(stroke).filter(|last| at <= last.at + GAP);
         if last.is_none() {
@@ -93,17 +83,16 @@ impl Typing {
         if character.is_alphabetic() && !self.letters.contains(&character) {
             self.letters.push(character);
         }
-        let may_be_text = character.is_alphabetic()
-            && (risk == Risk::Harm || begins_command(character.encode_utf8(&mut [0; 4])));
-        match (command, risk) {
-            (None, _) => {}
-            (Some(command), _) if is_doubtful => {
-                verdicts.push(StrokeVerdict::Doubt(character, command));
+        let may_be_text = character.is_alphabetic() && (risk == Risk::Harm || begins_name);
+        let own = match (command, risk) {
+            (Some(command), _) if is_doubtful => Some(StrokeVerdict::Doubt(character, command)),
+            (Some(command), Risk::Harm | Risk::Change) if may_be_text => {
+                self.waiting.push(command);
+                None
             }
-            (Some(command), Risk::Harm | Risk::Change) if may_be_text => self.waiting.push(command),
-            (Some(command), _) => verdicts.push(StrokeVerdict::Execute(command)),
-        }
-        verdicts
+            _ => command.map(StrokeVerdict::Execute),
+        };
+        (verdicts, own)
     }
 
     /// Processes an input that is no character. Releases the keys that wait.
@@ -120,18 +109,5 @@ impl Typing {
     }
 }
 
-/// Whether a command begins with this text. The commands of keys do not count: a person presses those.
-fn begins_command(text: &str) -> bool {
-    // Listing the commands builds the whole grammar, which is too much work for each key.
-    static SCRIPT: LazyLock<Vec<(String, String)>> = LazyLock::new(ScriptCommand::list);
-    let script = SCRIPT.iter().map(|(name, _)| name.as_str());
-    let mut names = script.chain(usages().map(|usage| usage.name)).chain(["quit", "@R"]);
-    names.any(|name| name.starts_with(text))
-}
-
 /// The longest time between two strokes of a sentence. A key waits this long.
 const GAP: Duration = Duration::from_millis(450);
-
-/// The longest time between the first two letters of a command. It delays nothing, so it can allow for
-/// slow typists.
-const WORD_GAP: Duration = Duration::from_secs(1);

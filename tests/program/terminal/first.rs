@@ -54,6 +54,23 @@ fn a_new_user_types_at_once_and_sees_logs_graph_counters_and_trace() {
 }
 
 #[test]
+fn a_new_user_asks_for_help_edits_as_in_a_shell_and_hears_of_resume() {
+    let mut terminal = start(80, 24, "--replicas 3");
+    terminal.keys("help\r");
+    terminal.wait("Topics:");
+    terminal.keys("get y\r");
+    terminal.wait("get y = ");
+    // Alt-Backspace, and then Alt-Left and Shift-Backspace as kitty sends them.
+    terminal.keys("put xy red\x1b\x7fblue\x1b[1;3D\x02\x1b[127;2u\r");
+    terminal.wait("put x blue = ok");
+    terminal.keys("put half\x03get x\r");
+    terminal.wait("get x = blue");
+    terminal.keys("\x03");
+    terminal.wait("epaxos-tui resume opens it");
+    terminal.check_restored();
+}
+
+#[test]
 fn the_prompt_quits_on_a_word() {
     for line in ["q\r", "quit\r", "exit\r"] {
         let mut terminal = start(80, 24, "--replicas 3");

@@ -1,8 +1,6 @@
-//! The challenges of the monitor, and the words that control them.
+//! The challenges of the monitor.
 
 use crate::app::App;
-use crate::command::UiCommand;
-use crate::context::challenge::Onward;
 use epaxos_core::challenge::attempt::Attempt;
 use epaxos_core::challenge::{CHALLENGES, Challenge};
 
@@ -51,22 +49,5 @@ impl App {
     /// Returns the challenge on the screen, before its first move.
     pub fn challenge_start(&self) -> Option<&Attempt> {
         self.screens.panes.lesson.shown_challenge(&self.context).map(|active| &active.start)
-    }
-
-    /// Returns the command for a word on the page of a challenge, or why it does not apply now.
-    pub(super) fn challenge_command(&self, word: &str) -> Option<Result<UiCommand, String>> {
-        let onward = self.screens.panes.lesson.shown_challenge(&self.context)?.onward();
-        Some(match (word, onward) {
-            ("undo", _) => Ok(UiCommand::StepBack),
-            ("start again" | "again", _) => Ok(UiCommand::Start),
-            ("next" | "continue", Onward::RealRule | Onward::NextChallenge) => {
-                Ok(UiCommand::NextPart)
-            }
-            _ if word == onward.label() => Ok(UiCommand::NextPart),
-            ("hint" | "solution", _) => {
-                Err(format!("there is no {word} now; type {}", onward.label()))
-            }
-            _ => return None,
-        })
     }
 }

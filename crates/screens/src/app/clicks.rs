@@ -7,19 +7,23 @@ use crate::command::UiCommand;
 use crate::context::Severity;
 use crate::offer::{Offer, OfferAction};
 use crate::overlay::Overlay;
-use crate::prompt_command::PromptLine;
+use crate::shell::line::Line;
+use crate::shell::table::Row;
 
 impl App {
     /// Performs an offer. On a cluster in other processes, one that writes or breaks something needs a
     /// second click.
     pub(crate) fn accept(&mut self, offer: &Offer) {
-        let lines: Vec<PromptLine> = match &offer.action {
-            OfferAction::Type(lines) => {
-                lines.iter().filter_map(|it| self.parse(it).ok()?).collect()
-            }
-            _ => Vec::new(),
+        let typed = match &offer.action {
+            OfferAction::Type(typed) => &typed[..],
+            _ => &[],
         };
-        let changes = |line: &_| matches!(line, PromptLine::Cluster(it) if !it.is_read_only());
+        let parsed = typed.iter().filter_map(|text| self.parse(text).transpose());
+        let lines: Vec<Line> = match parsed.collect() {
+            Ok(lines) => lines,
+            Err(sentence) => return self.context.notify(sentence, Severity::Bad),
+        };
+        let changes = |line: &Line| line.script().is_some_and(|command| !command.is_read_only());
         let is_harmful =
             lines.iter().any(changes) || offer.command() == Some(UiCommand::CrashOrRestart);
         let is_live = self.context.timeline.replay.is_none();
@@ -30,18 +34,18 @@ impl App {
             return self.context.notify(question, Severity::Bad);
         }
         match &offer.action {
-            OfferAction::Execute(command) => self.execute_clicked(*command),
+            OfferAction::Execute(command) => {
+                self.close_window_for(*command);
+                self.execute_clicked(*command);
+            }
             OfferAction::ExecuteInPane(command) => {
+                self.overlay = None;
                 self.mode = Mode::Normal;
                 self.screens.focus_at(Position::new(offer.area.x, offer.area.y), &self.context);
                 self.settle();
                 self.execute_clicked(*command);
             }
             OfferAction::Type(typed) => {
-                // The name of a challenge is no command.
-                if let ([], [words]) = (&lines[..], &typed[..]) {
-                    self.follow_words(words);
-                }
                 self.execute_lines(lines);
                 self.echo(typed);
             }
@@ -60,7 +64,7 @@ impl App {
         self.execute(command);
         // Nobody would type the commands that edit a line or move in a list.
         if !self.echo_submitted() && !command.leads_to_a_line() {
-            self.echoed = Some(command.name().to_owned());
+            self.echoed = Some(Row::of_key(command).name().to_owned());
         }
     }
 

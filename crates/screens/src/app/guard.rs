@@ -1,17 +1,26 @@
 //! What the monitor remembers to tell keys from text.
 
+use std::collections::BTreeMap;
+
 use crate::command::UiCommand;
 use crate::context::actions::viewpoint::Viewpoint;
+use crate::context::{Context, LessonProgress};
 use crate::offer::Offer;
-use crate::prompt_command::{PromptLine, ScreenCommand};
+use crate::overlay::Overlay;
+use crate::screens::SavedScreens;
+use crate::shell::line::Line;
 use crate::typing::Typing;
+use crate::typing::word::Word;
+use epaxos_core::script::grammar::ScriptCommand;
 
 /// Protects the cluster from text that is typed into the panes.
 #[derive(Default)]
 pub(crate) struct Guard {
     pub typing: Typing,
-    /// What the screen showed before the last letter, and whether one pane filled it.
-    pub before: Option<(Viewpoint, bool)>,
+    /// The last letters, while they may begin a command.
+    pub word: Option<Word>,
+    /// What the screen showed before them, unless the first has had a lasting effect.
+    pub before: Option<Box<BeforeLetter>>,
     /// The command about which the monitor has just asked.
     pub asked: Option<UiCommand>,
     /// The offer about which the monitor has just asked.
@@ -22,13 +31,28 @@ pub(crate) struct Guard {
     pub has_strayed: bool,
 }
 
+/// All that a key can change without a lasting effect.
+pub(crate) struct BeforeLetter {
+    pub viewpoint: Viewpoint,
+    pub screens: SavedScreens,
+    pub window: Option<Overlay>,
+    pub progress: BTreeMap<String, LessonProgress>,
+    pub draft: String,
+}
+
 impl Guard {
-    /// Asks once about a line that began in the panes, unless it does no harm.
-    pub fn check(&mut self, line: &PromptLine, is_live: bool) -> Result<(), String> {
-        let is_harmless = matches!(line, PromptLine::Cluster(command)
-            if command.is_read_only() || is_live && command.proposal().is_some());
-        let is_lesson = matches!(line, PromptLine::Screen(ScreenCommand::Learn(_)));
-        if std::mem::take(&mut self.has_strayed) && !is_harmless && !is_lesson {
+    /// Asks once about a line that began in the panes, if it stops or discards live replicas, or disturbs
+    /// other processes.
+    pub fn check(&mut self, line: &Line, cx: &Context) -> Result<(), String> {
+        let harms_replicas = line.script().is_some_and(|command| match command {
+            ScriptCommand::Crash { .. }
+            | ScriptCommand::Wipe { .. }
+            | ScriptCommand::Replace { .. }
+            | ScriptCommand::Resize { .. } => true,
+            other => cx.is_elsewhere() && !other.is_read_only() && other.proposal().is_none(),
+        });
+        let is_harmful = line.is_reset() || harms_replicas && cx.timeline.replay.is_none();
+        if std::mem::take(&mut self.has_strayed) && is_harmful {
             return Err("you began this line in the panes; Enter runs it, Esc drops it".to_owned());
         }
         Ok(())

@@ -11,6 +11,7 @@ use crate::app::{App, Mode};
 use crate::command::UiCommand;
 use crate::context::{Context, Severity, WayBack};
 use crate::effect::UiEffect;
+use crate::ids::Screen;
 use crate::input::KeyCode;
 use crate::keys::{KeyContext, KeyPress};
 use crate::screen_event::ScreenEvent;
@@ -111,6 +112,31 @@ impl App {
         }
     }
 
+    /// Goes from the list of lessons to the cluster or the recording behind it. The list has no run that
+    /// another screen could show. Returns false if it is not open, or if nothing waits behind it.
+    pub(crate) fn leave_list(&mut self) -> bool {
+        let leaves = self.screens.panes.lesson.listed().is_some() && self.home().is_some();
+        if leaves {
+            self.go_home();
+        }
+        leaves
+    }
+
+    /// Shows another screen. Says so if it is not about the user's own cluster.
+    pub(crate) fn show_screen(&mut self, screen: Screen) {
+        self.leave_list();
+        let leaves_lesson = self.screens.shown == Screen::Lesson && self.home().is_some();
+        let cx = &mut self.context;
+        self.screens.handle(UiCommand::Show(screen), cx);
+        if let Some(way_back) = cx.way_back.filter(|_| leaves_lesson) {
+            let home = cx.offer(UiCommand::Now, format!("returns to {}", way_back.name()));
+            cx.notify(
+                format!("this is the cluster of the lesson; {}", home.text()),
+                Severity::Plain,
+            );
+        }
+    }
+
     /// Says how the user returns to the lessons.
     fn to_lessons(&self) -> String {
         let key = self.context.key(KeyContext::Normal, UiCommand::Lesson);
@@ -132,6 +158,7 @@ impl App {
             self.guard.asked_to_reset = true;
             self.context.notify(format!("{cost}; reset again to go ahead"), Severity::Bad);
         } else {
+            self.waiting_lines.clear();
             self.leave_lessons();
             self.context.feedback.effects.push(UiEffect::Reset);
         }
@@ -192,13 +219,17 @@ impl App {
     pub fn return_from_demo(&mut self, input: ScreenEvent) -> Option<ScreenEvent> {
         let here = self.way_here().name();
         self.context.notify(format!("the demo has ended; this is {here} again"), Severity::Plain);
-        let is_at_prompt = self.is_at_empty_prompt();
         let is_meant = match &input {
             ScreenEvent::Key(event) => {
-                let always = |key| self.context.settings.command(key, &[KeyContext::Always]);
-                let is_letter = matches!(event.code, KeyCode::Char(typed) if typed.is_alphabetic());
-                let begins_line = |key: KeyPress| is_at_prompt && is_letter && key.is_text();
-                KeyPress::pressed(event).is_some_and(|it| always(it).is_some() || begins_line(it))
+                let key = KeyPress::pressed(event)?;
+                let is_letter = matches!(event.code, KeyCode::Char(typed) if typed.is_alphabetic() || typed == '@');
+                let begins_line = is_letter && key.is_text();
+                // The demo has shown an empty prompt.
+                if begins_line {
+                    self.mode = Mode::Prompt;
+                    self.prompt.select();
+                }
+                begins_line || self.context.settings.command(key, &[KeyContext::Always]).is_some()
             }
             other => matches!(other, ScreenEvent::Paste(_)),
         };

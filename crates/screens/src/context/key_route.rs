@@ -1,6 +1,6 @@
 //! Where keys go at the moment. The keyboard and the hints both ask here, so they agree.
 
-use crate::command::UiCommand;
+use crate::command::{Movement, UiCommand};
 use crate::context::settings::MonitorSettings;
 use crate::input::{KeyCode, KeyEvent};
 use crate::keys::table::{char, ctrl};
@@ -23,12 +23,49 @@ pub(crate) struct KeyRoute {
     pub holder: KeyHolder,
     /// The contexts of the panes, the most specific first.
     pub panes: Vec<KeyContext>,
+    pub window: Option<WindowAtPrompt>,
+}
+
+/// A window above the prompt, which keeps the focus. It gets only keys that a shell has no use for.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct WindowAtPrompt {
+    pub context: KeyContext,
+    /// Whether Up moves in the window, and does not recall the last line.
+    pub takes_up: bool,
+    /// Whether it gets all its keys while the line is empty, because a program may press them.
+    pub takes_all: bool,
 }
 
 /// Ends the input at an empty prompt, as in a shell. In a line, it deletes a character.
 pub(crate) const END_OF_INPUT: KeyPress = ctrl('d');
 
 impl KeyRoute {
+    /// Returns the command of a key, if the window above the prompt gets it.
+    pub fn window_command(
+        &self,
+        event: &KeyEvent,
+        settings: &MonitorSettings,
+    ) -> Option<UiCommand> {
+        let window = self.window?;
+        let key = KeyPress::pressed(event)?;
+        let command = settings.command(key, &[window.context, KeyContext::Output])?;
+        let takes_it = match event.code {
+            KeyCode::PageUp | KeyCode::PageDown | KeyCode::Esc => true,
+            _ if self.holder != KeyHolder::EmptyPrompt => false,
+            _ if window.takes_all => settings.command(key, &[window.context]).is_some(),
+            _ if key.is_text() => false,
+            _ => command != UiCommand::Go(Movement::Up) || window.takes_up,
+        };
+        takes_it.then_some(command)
+    }
+
+    /// Whether a character acts as a key, and is not typed into a text field.
+    pub fn is_key(&self, event: &KeyEvent, settings: &MonitorSettings) -> bool {
+        matches!(self.holder, KeyHolder::Other(context) if !context.is_typed_in())
+            || self.window_command(event, settings).is_some()
+            || self.reaches_panes(event, settings)
+    }
+
     /// Whether a key acts on the panes.
     pub fn reaches_panes(&self, event: &KeyEvent, settings: &MonitorSettings) -> bool {
         if self.holder != KeyHolder::EmptyPrompt {
@@ -42,20 +79,41 @@ impl KeyRoute {
             KeyCode::Char(typed) => typed.is_alphabetic() || ['@', '#'].contains(&typed),
             _ => false,
         };
-        !begins_line && command(&[KeyContext::Always, KeyContext::Prompt]).is_none()
+        !begins_line
+            && command(&[KeyContext::Always, KeyContext::Prompt]).is_none()
+            && self.window_command(event, settings).is_none()
     }
 
     /// Returns the command of a key.
     pub fn command(&self, event: &KeyEvent, settings: &MonitorSettings) -> Option<UiCommand> {
         let key = KeyPress::pressed(event)?;
+        if let Some(command) = self.window_command(event, settings) {
+            return Some(command);
+        }
         let own = match self.holder {
             KeyHolder::Other(context) => &[context],
             _ if self.reaches_panes(event, settings) => &self.panes[..],
             _ => &[KeyContext::Prompt],
         };
-        let is_end = key == END_OF_INPUT && self.holder == KeyHolder::EmptyPrompt;
         let bound = settings.command(key, &[&[KeyContext::Always], own].concat());
-        bound.or(is_end.then_some(UiCommand::Quit))
+        bound.or_else(|| self.of_readline(key))
+    }
+
+    /// Returns the command that a key without a binding has in a shell.
+    fn of_readline(&self, key: KeyPress) -> Option<UiCommand> {
+        let keys = [
+            (ctrl('p'), UiCommand::HistoryBack),
+            (ctrl('n'), UiCommand::HistoryForward),
+            (ctrl('j'), UiCommand::Enter),
+            (ctrl('m'), UiCommand::Enter),
+        ];
+        match self.holder {
+            KeyHolder::EmptyPrompt if key == END_OF_INPUT => Some(UiCommand::Quit),
+            KeyHolder::EmptyPrompt | KeyHolder::Other(KeyContext::Prompt) => {
+                keys.into_iter().find_map(|(own, command)| (own == key).then_some(command))
+            }
+            _ => None,
+        }
     }
 
     /// Returns the keys that execute a command now. At the prompt, the first may be the key that leaves it.
@@ -67,9 +125,14 @@ impl KeyRoute {
         if !matches!(self.holder, KeyHolder::EmptyPrompt | KeyHolder::Other(KeyContext::Prompt)) {
             return Vec::new();
         }
-        let in_panes = Self { holder: KeyHolder::Panes, panes: self.panes.clone() };
+        let in_panes = Self { holder: KeyHolder::Panes, panes: self.panes.clone(), window: None };
         let keys = self.key_for(UiCommand::Back, settings).zip(in_panes.key_for(command, settings));
-        keys.map(|(leave, key)| vec![leave, key]).unwrap_or_default()
+        match keys {
+            // The first one closes the window.
+            Some((leave, key)) if self.window.is_some() => vec![leave, leave, key],
+            Some((leave, key)) => vec![leave, key],
+            None => Vec::new(),
+        }
     }
 
     /// Returns the single key that executes a command now.
@@ -79,7 +142,8 @@ impl KeyRoute {
             KeyHolder::EmptyPrompt => Some(KeyContext::Prompt),
             KeyHolder::Other(context) => Some(context),
         };
-        let contexts = own.iter().chain(&self.panes).chain([&KeyContext::Always]);
+        let window = self.window.map(|window| window.context);
+        let contexts = window.iter().chain(&own).chain(&self.panes).chain([&KeyContext::Always]);
         let bindings = contexts.flat_map(|context| settings.keys.of(*context));
         let keys =
             bindings.filter(|it| it.command == command).flat_map(|it| it.keys.iter().copied());

@@ -1,6 +1,10 @@
-//! The state of the automatic playback, and its rates.
+//! The state of the automatic playback.
 
 use std::time::Duration;
+
+use crate::rates::{DEFAULT_RATE, RATES};
+
+pub use crate::rates::rates;
 
 /// The playback: automatic steps at a fixed rate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -44,28 +48,3 @@ impl Playback {
         RATES[self.rate].1
     }
 }
-
-/// The rates, the slowest first: the milliseconds between steps, the text to show, and the steps
-/// per second.
-pub(super) const RATES: [(u64, &str, &str); 9] = [
-    (4_000, "1 step in 4s", "0.25"),
-    (2_000, "1 step in 2s", "0.5"),
-    (1_000, "1 step/s", "1"),
-    (500, "2 steps/s", "2"),
-    (200, "5 steps/s", "5"),
-    (100, "10 steps/s", "10"),
-    (50, "20 steps/s", "20"),
-    (25, "40 steps/s", "40"),
-    (17, "60 steps/s", "60"),
-];
-
-/// Returns the rates in steps per second, the slowest first.
-pub fn rates() -> [&'static str; RATES.len()] {
-    RATES.map(|(.., steps)| steps)
-}
-
-/// The default rate.
-pub(super) const DEFAULT_RATE: usize = 3;
-
-/// The rate in presentation mode.
-pub(super) const PRESENTATION_RATE: usize = 1;

@@ -6,6 +6,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::command::UiCommand;
 use crate::keys::{KeyBindings, KeyContext, KeyPress, Keyboard};
+use crate::shell::row::FrontEnd;
+use crate::shell::table::Row;
 use crate::theme::Theme;
 use epaxos_core::lesson::{BUILT_IN, Lesson, find_lesson};
 
@@ -105,7 +107,7 @@ impl MonitorSettings {
 
     /// Creates the settings of a web page. It leaves function keys and Ctrl with a letter to the browser.
     pub fn in_browser(theme: Theme, keys: KeyBindings) -> Self {
-        let keys = keys.for_browser(|command| !NOT_IN_BROWSER.contains(&command.name()));
+        let keys = keys.for_browser(|command| FrontEnd::Page.offers(Row::of_key(command)));
         let (starts_clusters, guards_keys, is_in_browser) = (true, true, true);
         Self { starts_clusters, guards_keys, is_in_browser, ..Self::new(theme, keys) }
     }
@@ -119,14 +121,14 @@ impl MonitorSettings {
         index.or_else(|| find_lesson(&word.to_ascii_lowercase()))
     }
 
-    /// Returns the names of the commands that this front end cannot execute.
-    pub(crate) fn withheld(&self) -> &'static [&'static str] {
-        if self.is_in_browser { NOT_IN_BROWSER } else { NOT_IN_TERMINAL }
+    /// Returns what shows the screens.
+    pub(crate) fn front_end(&self) -> FrontEnd {
+        if self.is_in_browser { FrontEnd::Page } else { FrontEnd::Terminal }
     }
 
     /// Whether this front end can execute the command with this name.
     pub(crate) fn offers(&self, name: &str) -> bool {
-        !self.withheld().contains(&name)
+        !self.front_end().withheld().contains(&name)
     }
 
     /// Returns the settings for another cluster in this process, without those that describe this one.
@@ -150,14 +152,3 @@ impl MonitorSettings {
         bound.or_else(|| self.keys.command(english()?, contexts))
     }
 }
-
-/// A page has no process, no log and no gRPC, and cannot replace a file.
-#[rustfmt::skip]
-const NOT_IN_BROWSER: &[&str] = &[
-    "quit", "exit", "suspend", "redraw", "run-live", "save!", "export!",
-    "show-log", "log-up", "log-down", "log-left", "log-right", "log-minus", "log-plus",
-    "log-hide", "log-focus", "log-off", "log-page-up", "log-page-down", "log-escape",
-];
-
-/// The program does not know the address of a page.
-const NOT_IN_TERMINAL: &[&str] = &["share"];

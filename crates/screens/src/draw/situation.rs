@@ -21,8 +21,12 @@ pub fn sentence(cx: &Context) -> Option<String> {
 
 /// Returns the command that the sentence suggests.
 pub fn remedy(cx: &Context) -> Option<String> {
+    let is_allowed = |line: &String| match cx.challenge_in_force() {
+        Some(active) => active.is_possible(line),
+        None => !cx.is_read_only() && !cx.timeline.is_in_lesson(),
+    };
     match fault(&cx.view) {
-        Some((_, remedy)) => remedy.filter(|_| !cx.is_read_only() && !cx.timeline.is_in_lesson()),
+        Some((_, remedy)) => remedy.filter(is_allowed),
         None => lacks_overlap(cx).then(|| "slow".to_owned()),
     }
 }

@@ -1,13 +1,19 @@
 //! Gives each key to the open window, to a text field or to the panes.
 
+use std::time::Duration;
+
+use crate::app::guard::BeforeLetter;
 use crate::app::{App, Mode};
 use crate::command::UiCommand;
 use crate::context::Severity;
 use crate::context::key_route::KeyHolder;
 use crate::input::{KeyCode, KeyEvent, KeyEventKind, KeyModifiers};
 use crate::overlay::Overlay;
+use crate::panes::lesson::active::ActiveLesson;
+use crate::prompt::editing::Edit;
 use crate::screens::layout::Screen;
-use crate::typing::{Risk, Stroke, StrokeVerdict};
+use crate::typing::word::{Names, Word};
+use crate::typing::{Risk, Stroke, StrokeVerdict, Typing};
 
 pub(super) fn on_key(app: &mut App, event: KeyEvent) {
     if event.kind == KeyEventKind::Release {
@@ -15,8 +21,15 @@ pub(super) fn on_key(app: &mut App, event: KeyEvent) {
     }
     app.clicked = None;
     app.guard.asked_about_click = None;
-    if event.modifiers.contains(KeyModifiers::ALT) {
-        return on_alt(app, event);
+    if is_escape_and_key(app, event) {
+        on_key(app, KeyEvent::new(KeyCode::Esc, KeyModifiers::NONE));
+        app.settle();
+        return on_key(app, KeyEvent::new(event.code, event.modifiers - KeyModifiers::ALT));
+    }
+    let cancels = event.code == KeyCode::Char('c') && event.modifiers == KeyModifiers::CONTROL;
+    if cancels && app.edited_line().is_some_and(|line| !line.text().is_empty()) {
+        app.guard.has_strayed = false;
+        return app.overwrite_line("", 0);
     }
     let restores = event.code == KeyCode::Char('r') && event.modifiers == KeyModifiers::CONTROL;
     if restores {
@@ -26,77 +39,137 @@ pub(super) fn on_key(app: &mut App, event: KeyEvent) {
             return app.context.restore_and_leave();
         }
     }
-    let character = match event.code {
-        KeyCode::Char(typed) if !event.modifiers.contains(KeyModifiers::CONTROL) => Some(typed),
-        _ => None,
-    };
-    let guarded = character.zip(app.context.clock).filter(|_| app.context.settings.guards_keys);
-    // The letters of a lesson follow each other in any order.
-    if let Some((character, now)) = guarded.filter(|_| app.screens.shown != Screen::Lesson)
-        && let Some(text) = app.guard.typing.word(character, now)
-    {
-        return follow(app, vec![text]);
+    let is_plain = !event.modifiers.intersects(KeyModifiers::CONTROL | KeyModifiers::ALT);
+    match (event.code, app.context.clock) {
+        (KeyCode::Char(character), Some(now)) if is_plain && app.context.settings.guards_keys => {
+            on_character(app, character, now);
+        }
+        _ => press(app, event),
     }
-    let to_panes = app.key_route().reaches_panes(&event, &app.context.settings);
-    if guarded.is_none() || !to_panes {
-        interrupt(app);
-    }
-    let command = bound_command(app, &event);
-    let is_step = command == Some(UiCommand::Enter) && app.is_at_empty_prompt();
-    if !is_step && !matches!(command, Some(UiCommand::Step | UiCommand::StepAll)) {
-        app.context.playback.release_step_key();
-    }
-    if let Some((character, at)) = guarded.filter(|_| to_panes) {
-        let risk = command.map_or(Risk::None, |command| risk(app, command));
-        app.guard.before = Some((app.context.viewpoint(), app.screens.zoomed));
-        let verdicts = app.guard.typing.stroke(Stroke { character, at, command, risk });
-        return follow(app, verdicts);
-    }
+}
+
+/// Gives a key to its receiver at once.
+fn press(app: &mut App, event: KeyEvent) {
+    interrupt(app);
     app.guard.asked = None;
-    match (command, &mut app.overlay, app.mode) {
-        (Some(command), _, _) => app.execute(command),
+    match (bound_command(app, &event), &mut app.overlay, app.mode) {
+        (Some(command), _, _) => execute(app, command),
         (None, Some(Overlay::Palette(palette)), _) => palette.edit(event),
-        (None, Some(Overlay::Output(_) | Overlay::Why), _) | (None, None, Mode::Normal) => {}
-        (None, None, Mode::Prompt) => app.prompt.type_command(event),
+        (None, _, Mode::Prompt) => app.prompt.type_command(event),
         (None, None, Mode::Filter(list)) => app.change_filter(list, |line| line.edit(event)),
+        (None, ..) => {}
+    }
+}
+
+fn execute(app: &mut App, command: UiCommand) {
+    app.close_window_for(command);
+    app.execute(command);
+}
+
+/// Processes a character of a person, who may mean it as a key or as text.
+fn on_character(app: &mut App, character: char, at: Duration) {
+    let event = KeyEvent::new(KeyCode::Char(character), KeyModifiers::NONE);
+    let names = if app.is_driven() { Names::Usual } else { Names::All };
+    while let Some(word) = app.guard.word {
+        let text = word.followed_by(character);
+        if word.has_ended(at) || !names.begin_with(&text) {
+            end_word(app);
+        } else if word.held.is_some()
+            || Names::Usual.begin_with(&text) && !is_key_of_lesson(app, &event)
+        {
+            return continue_at_prompt(app, &text);
+        } else {
+            app.guard.word = Some(word.holding(character, at));
+            return;
+        }
+    }
+    if !app.key_route().is_key(&event, &app.context.settings) {
+        return press(app, event);
+    }
+    let begins_name = names.begin_with(character.encode_utf8(&mut [0; 4]));
+    let command = bound_command(app, &event);
+    let risk = command.map_or(Risk::None, |command| risk(app, command));
+    let stroke = Stroke { character, at, command, risk, begins_name };
+    let (earlier, own) = app.guard.typing.stroke(stroke);
+    follow(app, earlier);
+    app.guard.word = begins_name.then(|| Word::new(character, at));
+    app.guard.before = begins_name.then(|| before_letter(app));
+    follow(app, own);
+}
+
+/// The keys of a lesson or a challenge follow each other in any order, so two of them prove nothing.
+fn is_key_of_lesson(app: &App, event: &KeyEvent) -> bool {
+    let command = app.key_route().command(event, &app.context.settings);
+    app.screens.shown == Screen::Lesson && command.is_some_and(|command| app.can_execute(command))
+}
+
+fn before_letter(app: &App) -> Box<BeforeLetter> {
+    Box::new(BeforeLetter {
+        viewpoint: app.context.viewpoint(),
+        screens: app.screens.save(),
+        window: app.overlay.clone(),
+        progress: app.context.settings.lessons.clone(),
+        draft: app.prompt.text().to_owned(),
+    })
+}
+
+/// Takes back the first letter of a text, and puts the text at the prompt.
+fn continue_at_prompt(app: &mut App, text: &str) {
+    if let Some(before) = app.guard.before.take() {
+        app.screens.restore(before.screens, &mut app.context);
+        app.context.return_to(before.viewpoint);
+        app.context.settings.lessons = before.progress;
+        app.overlay = before.window;
+        app.prompt.set(&before.draft);
+    }
+    app.guard.word = None;
+    app.guard.typing = Typing::default();
+    app.guard.has_strayed = true;
+    app.mode = Mode::Prompt;
+    app.prompt.begin(text);
+}
+
+/// Lets the held letter act, since it has continued no command. It may begin one itself.
+fn end_word(app: &mut App) {
+    if let Some(Word { held: Some(letter), at, .. }) = app.guard.word.take() {
+        on_character(app, letter, at);
     }
 }
 
 /// Executes the keys that wait, because an input follows that cannot continue a word.
 pub(super) fn interrupt(app: &mut App) {
+    end_word(app);
+    app.guard.word = None;
+    app.guard.before = None;
     let verdicts = app.guard.typing.interrupt();
     follow(app, verdicts);
 }
 
 /// Executes the keys that have waited long enough.
 pub(super) fn release_due(app: &mut App) {
-    let verdicts = app.context.clock.map(|now| app.guard.typing.release_due(now));
-    follow(app, verdicts.unwrap_or_default());
+    let Some(now) = app.context.clock else { return };
+    match app.guard.word {
+        Some(word) if word.has_ended(now) => end_word(app),
+        Some(Word { held: Some(_), .. }) => return,
+        _ => {}
+    }
+    let verdicts = app.guard.typing.release_due(now);
+    follow(app, verdicts);
 }
 
-/// Terminals send Alt and a key as Esc and the key. If Esc and a key arrive together, from a script
-/// or over a slow connection, they look the same. They count as two keys, except for the combinations
-/// that edit by words in a text field.
-fn on_alt(app: &mut App, event: KeyEvent) {
-    let typing = matches!(app.overlay, Some(Overlay::Palette(_)))
-        || app.mode != Mode::Normal && !app.is_at_empty_prompt();
-    let by_words = match event.code {
-        KeyCode::Char('b') => Some(KeyCode::Left),
-        KeyCode::Char('f') => Some(KeyCode::Right),
-        KeyCode::Char('d') => Some(KeyCode::Delete),
-        _ => None,
-    };
-    let others = event.modifiers - KeyModifiers::ALT;
-    match by_words {
-        Some(code) if typing && others.is_empty() => {
-            on_key(app, KeyEvent::new(code, KeyModifiers::CONTROL));
-        }
-        _ => {
-            on_key(app, KeyEvent::new(KeyCode::Esc, KeyModifiers::NONE));
-            app.settle();
-            on_key(app, KeyEvent::new(event.code, others));
-        }
+/// Terminals send Alt and a key as Esc and the key. If Esc and a key arrive together, from a program or
+/// over a slow connection, they look the same. They count as two keys, unless someone edits a line.
+fn is_escape_and_key(app: &App, event: KeyEvent) -> bool {
+    if !event.modifiers.contains(KeyModifiers::ALT) {
+        return false;
     }
+    let Some(line) = app.edited_line() else { return true };
+    let edits = Edit::of(event).is_some();
+    if app.is_driven() {
+        return !edits || app.is_at_empty_prompt();
+    }
+    // A shell has more such keys than the prompt, and none of them may reach the panes.
+    !edits && (line.text().is_empty() || line.is_selected() || app.mode != Mode::Prompt)
 }
 
 /// Returns the command of a key.
@@ -106,22 +179,33 @@ fn bound_command(app: &mut App, event: &KeyEvent) -> Option<UiCommand> {
     if let (None, KeyCode::Char(typed), KeyHolder::Panes) = (bound, event.code, route.holder) {
         app.context.explain_keyboard(typed);
     }
+    let is_step = bound == Some(UiCommand::Enter) && app.is_at_empty_prompt();
+    if !is_step && !matches!(bound, Some(UiCommand::Step | UiCommand::StepAll)) {
+        app.context.playback.release_step_key();
+    }
     bound
 }
 
 fn risk(app: &App, command: UiCommand) -> Risk {
     let cx = &app.context;
-    let steps = matches!(command, UiCommand::Step | UiCommand::StepAll | UiCommand::Play);
+    let steps = matches!(command, UiCommand::StepAll | UiCommand::Play);
+    let starts_lesson =
+        app.screens.panes.lesson.shown_lesson().is_none_or(ActiveLesson::is_complete);
     match command {
         UiCommand::Quit | UiCommand::Branch => Risk::Harm,
-        _ if !command.changes_cluster() || !app.can_execute(command) => Risk::None,
+        // People hold this key down, so it cannot wait.
+        UiCommand::Step => Risk::None,
+        UiCommand::Answer(_) | UiCommand::Mouse | UiCommand::LogWidget(_) => Risk::Change,
+        UiCommand::NextPart if starts_lesson => Risk::Change,
+        _ if !command.changes_cluster() => Risk::None,
+        _ if !app.can_execute(command) => Risk::Change,
         UiCommand::CrashOrRestart => Risk::Harm,
         _ if !steps && cx.change_starts_branch() => Risk::Harm,
         _ => Risk::Change,
     }
 }
 
-fn follow(app: &mut App, verdicts: Vec<StrokeVerdict>) {
+fn follow(app: &mut App, verdicts: impl IntoIterator<Item = StrokeVerdict>) {
     for verdict in verdicts {
         let asked = app.guard.asked.take();
         if verdict == StrokeVerdict::Execute(UiCommand::Quit) {
@@ -132,23 +216,20 @@ fn follow(app: &mut App, verdicts: Vec<StrokeVerdict>) {
                 app.context.leave_after_question();
             }
             StrokeVerdict::Execute(command) => {
-                let is_doubtful = app.context.is_elsewhere() && risk(app, command) == Risk::Harm;
+                let risk = risk(app, command);
+                // An answer waits only so that its verdict stays hidden. It can be taken back.
+                if risk != Risk::None && !matches!(command, UiCommand::Answer(_)) {
+                    app.guard.before = None;
+                }
+                let is_doubtful = app.context.is_elsewhere() && risk == Risk::Harm;
                 if is_doubtful && asked != Some(command) {
                     ask(app, command, "the cluster runs in other processes");
                 } else {
-                    app.execute(command);
+                    execute(app, command);
                 }
             }
             StrokeVerdict::Doubt(key, command) => {
                 ask(app, command, &format!("'{key}' came amid other letters"));
-            }
-            StrokeVerdict::Text(text) => {
-                if let Some((viewpoint, zoomed)) = app.guard.before.take() {
-                    app.context.return_to(viewpoint);
-                    app.screens.zoomed = zoomed;
-                }
-                (app.mode, app.overlay, app.guard.has_strayed) = (Mode::Prompt, None, true);
-                app.prompt.begin(&text);
             }
         }
         app.settle();

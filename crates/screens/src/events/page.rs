@@ -4,7 +4,6 @@
 
 use crate::app::{App, Mode};
 use crate::command::{Movement, UiCommand};
-use crate::completion::KnownNames;
 use crate::context::Navigation;
 use crate::ids::{PaneId, Screen};
 use crate::input::{KeyCode, KeyEvent, KeyModifiers};
@@ -38,6 +37,10 @@ impl App {
         self.context.playback.release_step_key();
         self.context.submitted.clear();
         self.accept(offer);
+        // The window of a button gets the focus, so that a screen reader reads it.
+        if region != Region::Window && matches!(self.overlay, Some(Overlay::Why)) {
+            self.mode = Mode::Normal;
+        }
     }
 
     /// Follows the focus of the page.
@@ -77,6 +80,11 @@ impl App {
             )));
         }
         self.interrupt();
+        self.overwrite_line(text, cursor);
+    }
+
+    /// Replaces the line that keys edit now.
+    pub(super) fn overwrite_line(&mut self, text: &str, cursor: usize) {
         match (&mut self.overlay, self.mode) {
             (Some(Overlay::Palette(palette)), _) => palette.overwrite(text, cursor),
             (_, Mode::Filter(list)) => {
@@ -127,7 +135,7 @@ impl App {
 
     /// Returns the line that keys edit now.
     pub(crate) fn edited_line(&self) -> Option<&Prompt> {
-        match (&self.overlay, self.mode) {
+        match (self.focused_window(), self.mode) {
             (Some(Overlay::Palette(palette)), _) => Some(&palette.query),
             (Some(_), _) => None,
             (None, Mode::Prompt) => Some(&self.prompt),
@@ -137,10 +145,13 @@ impl App {
 
     /// Whether the prompt has a begun line, and a completion that it has not yet shown.
     pub(crate) fn completes(&self) -> bool {
-        if self.mode != Mode::Prompt || self.overlay.is_some() || self.prompt.text().is_empty() {
+        if self.mode != Mode::Prompt
+            || self.focused_window().is_some()
+            || self.prompt.text().is_empty()
+        {
             return false;
         }
-        let candidates = self.prompt.candidates(&KnownNames::at(&self.context));
+        let candidates = self.prompt.candidates(&self.context.known_names());
         candidates.last().is_some_and(|(_, is_shown)| !is_shown)
     }
 }

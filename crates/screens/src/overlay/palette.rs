@@ -5,13 +5,13 @@ use std::fmt;
 use crate::command::{Movement, UiCommand};
 use crate::context::Context;
 use crate::input::KeyEvent;
-use crate::keys::KeyContext;
+use crate::keys::{Binding, KeyContext};
 use crate::list::ListState;
 use crate::prompt::Prompt;
-use crate::prompt_command::usages;
-use crate::tasks::Place;
+use crate::shell::help::{ESSENTIALS, row_of};
+use crate::shell::line::{Line, without_sign};
+use crate::shell::table::{Row, TOPICS};
 use crate::text;
-use epaxos_core::script::grammar::ScriptCommand;
 
 /// The open palette.
 #[derive(Clone, Debug)]
@@ -25,6 +25,8 @@ pub struct Palette {
     to_panes: Option<String>,
     /// The indices of the entries that match the query.
     matches: Vec<usize>,
+    /// The query, if it is a whole command. It precedes the matches.
+    typed: Option<PaletteEntry>,
     /// The selection and the scroll position among the matches.
     pub place: ListState,
     /// The number of columns and rows of the list.
@@ -82,6 +84,16 @@ impl fmt::Display for PaletteEntry {
 }
 
 impl PaletteEntry {
+    fn typed(command: &str, arguments: &'static str, about: &str) -> Self {
+        Self {
+            keys: String::new(),
+            command: command.to_owned(),
+            arguments,
+            about: about.to_owned(),
+            choice: PaletteChoice::Typed(command.to_owned()),
+        }
+    }
+
     /// Returns the command with its arguments, as typed at the prompt.
     pub fn name(&self) -> String {
         format!(":{} {}", self.command, self.arguments).trim_end().to_owned()
@@ -102,9 +114,74 @@ impl PaletteEntry {
         format!("{}{separator}{arguments}", self.about)
     }
 
+    /// Whether the name and the description have each of these words, in lower case.
+    fn has_words(&self, words: &str) -> bool {
+        let text = format!("{} {}", self.command, self.about).to_lowercase();
+        let has = |word| text.split(|sign: char| !sign.is_alphabetic()).any(|own| own == word);
+        words.split_whitespace().all(has)
+    }
+
     fn is_long(&self) -> bool {
         text::width(&self.name()) > NAME_MAX
     }
+}
+
+/// The place of an entry in the palette.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Place {
+    Essential(usize),
+    /// A key that only the focused pane has.
+    Pane,
+    Topic {
+        topic: usize,
+        row: usize,
+    },
+}
+
+impl Place {
+    fn of(row: &Row) -> Self {
+        let essential = ESSENTIALS.iter().position(|example| row_of(example).name() == row.name());
+        essential.map_or_else(|| Self::in_topic(row), Self::Essential)
+    }
+
+    fn in_topic(wanted: &Row) -> Self {
+        let found = TOPICS.iter().enumerate().find_map(|(index, topic)| {
+            let row = topic.rows.iter().position(|row| row.name() == wanted.name())?;
+            Some(Self::Topic { topic: index, row })
+        });
+        found.expect("each row has a topic")
+    }
+
+    fn heading(self) -> &'static str {
+        match self {
+            Self::Essential(_) => "Essentials",
+            Self::Pane => "This pane",
+            Self::Topic { topic, .. } => TOPICS[topic].heading,
+        }
+    }
+}
+
+/// Returns the entry of a key. If a script command has the same effect, the entry has its name.
+fn of_binding(binding: &Binding, cx: &Context) -> (Place, PaletteEntry) {
+    let script = cx.script_equivalent(binding.command).and_then(Row::named);
+    let row = script.unwrap_or_else(|| Row::of_key(binding.command));
+    let mut about = binding.about;
+    let place = match (binding.command, binding.context, Place::of(row)) {
+        // The key toggles. It keeps its place, and says what it does now.
+        (UiCommand::PauseOrRun, _, place) => {
+            about = row.description(&cx.settings.keys);
+            Row::named("pause").map_or(place, Place::of)
+        }
+        (UiCommand::Go(_), _, place) => place,
+        (UiCommand::ExplainPane, ..) | (_, KeyContext::Pane(_), Place::Topic { .. }) => Place::Pane,
+        (.., place) => place,
+    };
+    let keys: Vec<String> = binding.keys.iter().map(ToString::to_string).collect();
+    let choice = PaletteChoice::Ui(binding.command);
+    (
+        place,
+        PaletteEntry { keys: keys.join(" "), choice, ..PaletteEntry::typed(row.name(), "", about) },
+    )
 }
 
 impl Palette {
@@ -115,69 +192,33 @@ impl Palette {
         contexts: impl IntoIterator<Item = KeyContext>,
         can_execute: impl Fn(UiCommand) -> bool,
     ) -> Self {
-        let mut commands = ScriptCommand::list();
-        let mut entries: Vec<PaletteEntry> = Vec::new();
-        let mut places = Vec::new();
         let contexts: Vec<_> = contexts.into_iter().collect();
         let to_panes = cx.key(KeyContext::Prompt, UiCommand::Back);
         let to_panes = contexts.contains(&KeyContext::Prompt).then_some(to_panes);
+        let mut listed: Vec<(Place, PaletteEntry)> = Vec::new();
+        let mut shown_with_keys = Vec::new();
         let bindings = contexts.into_iter().flat_map(|context| cx.settings.keys.of(context));
         for binding in bindings.filter(|binding| can_execute(binding.command)) {
             let choice = PaletteChoice::Ui(binding.command);
-            let known = entries.iter().any(|entry| entry.choice == choice);
-            if binding.command == UiCommand::OpenPalette || known {
-                continue;
+            let is_listed = listed.iter().any(|(_, entry)| entry.choice == choice);
+            if binding.command != UiCommand::OpenPalette && !is_listed {
+                shown_with_keys.extend(cx.script_equivalent(binding.command));
+                listed.push(of_binding(binding, cx));
             }
-            let keys: Vec<String> = binding.keys.iter().map(ToString::to_string).collect();
-            // If a script command has the same effect as the key, one entry shows both.
-            let script = cx.script_equivalent(binding.command);
-            let script =
-                script.and_then(|name| commands.iter().position(|(other, _)| other == name));
-            let (script, mut about) = (script.map(|index| commands.remove(index)), binding.about);
-            // The key toggles. The description of the script command says what it does now.
-            if let (Some((_, current)), UiCommand::PauseOrRun) = (&script, binding.command) {
-                about = current;
-            }
-            let about = about.to_owned();
-            let command =
-                script.map_or_else(|| binding.command.name().to_owned(), |(name, _)| name);
-            let keys = keys.join(" ");
-            places.push(match (binding.command, binding.context, Place::of(&command)) {
-                (UiCommand::PauseOrRun, ..) => Place::of("pause"),
-                (UiCommand::Go(_), _, place) => place,
-                (_, KeyContext::Pane(_), place) if !place.is_essential() => Place::PANE,
-                (.., place) => place,
-            });
-            entries.push(PaletteEntry { keys, command, arguments: "", about, choice });
         }
-        let commands = commands.into_iter().filter(|(name, _)| cx.can_run_script(name));
-        entries.extend(commands.map(|(name, about)| PaletteEntry {
-            keys: String::new(),
-            command: name.clone(),
-            arguments: "",
-            about,
-            choice: PaletteChoice::Typed(name),
-        }));
-        let can_reset = cx.settings.has_lessons || cx.check_reset().is_ok();
-        let is_offered = |name| cx.settings.offers(name) && (name != "reset" || can_reset);
-        entries.extend(usages().filter(|usage| is_offered(usage.name)).map(|usage| PaletteEntry {
-            keys: String::new(),
-            command: usage.name.to_owned(),
-            arguments: usage.arguments,
-            about: usage.about.to_owned(),
-            choice: PaletteChoice::Typed(usage.name.to_owned()),
-        }));
-        let (of_keys, typed) = entries.split_at(places.len());
-        places.extend(typed.iter().map(|PaletteEntry { command, .. }| {
-            let has_key = of_keys.iter().any(|other| other.command == *command);
-            if has_key { Place::second(command) } else { Place::of(command) }
-        }));
-        let mut sorted: Vec<_> = places.into_iter().zip(entries).collect();
-        sorted.sort_by_key(|(place, _)| *place);
-        let matches = (0..sorted.len()).collect();
-        let (headings, entries) = sorted.into_iter().map(|(at, it)| (at.heading(), it)).unzip();
+        let is_left = |row: &&Row| !row.is_only_key() && !shown_with_keys.contains(&row.name());
+        for row in Row::all().filter(is_left).filter(|row| cx.is_available(row)) {
+            let has_key = listed.iter().any(|(_, entry)| entry.command == row.name());
+            let place = if has_key { Place::in_topic(row) } else { Place::of(row) };
+            let about = row.description(&cx.settings.keys);
+            listed.push((place, PaletteEntry::typed(row.name(), row.arguments(), about)));
+        }
+        listed.sort_by_key(|(place, _)| *place);
+        let matches = (0..listed.len()).collect();
+        let (headings, entries) =
+            listed.into_iter().map(|(place, entry)| (place.heading(), entry)).unzip();
         let (query, place) = (Prompt::default(), ListState::default());
-        Self { query, entries, headings, to_panes, matches, place, size: (0, 0) }
+        Self { query, entries, headings, to_panes, matches, typed: None, place, size: (0, 0) }
     }
 
     /// Returns the heading above a match that begins a task. The results of a search have none.
@@ -230,6 +271,26 @@ impl Palette {
         matches.sort_by_key(|(_, entry)| rank(entry));
         self.matches = matches.into_iter().map(|(index, _)| index).collect();
         self.place = ListState::default();
+        self.typed = self.whole_command();
+    }
+
+    /// Returns the entry for a query that is a valid line. Words that describe another command, such as
+    /// "delete branch", remain a search.
+    fn whole_command(&self) -> Option<PaletteEntry> {
+        let query = without_sign(self.query.text());
+        let row = Line::parse(query).ok()??.row;
+        let lower = query.to_lowercase();
+        let mut matches = self.matches.iter().map(|index| &self.entries[*index]);
+        let is_search = if let Some((first, _)) = lower.split_once(' ') {
+            let described: Vec<_> = matches.filter(|entry| entry.has_words(&lower)).collect();
+            !described.is_empty() && described.iter().all(|entry| entry.command != first)
+        } else {
+            // An alias may be the start of another word.
+            matches.any(|entry| {
+                entry.command == lower || row.name() != lower && entry.command.starts_with(&lower)
+            })
+        };
+        (!is_search).then(|| PaletteEntry::typed(query, "", "Run this line"))
     }
 
     /// Returns the columns for a window of this width. They do not depend on the query.
@@ -252,16 +313,19 @@ impl Palette {
 
     /// Returns the number of matches.
     pub fn len(&self) -> usize {
-        self.matches.len()
+        usize::from(self.typed.is_some()) + self.matches.len()
     }
 
     /// Whether no entry matches the query.
     pub fn is_empty(&self) -> bool {
-        self.matches.is_empty()
+        self.len() == 0
     }
 
     /// Returns the match with this index.
     pub fn entry(&self, index: usize) -> Option<&PaletteEntry> {
+        let Some(index) = index.checked_sub(usize::from(self.typed.is_some())) else {
+            return self.typed.as_ref();
+        };
         self.matches.get(index).and_then(|index| self.entries.get(*index))
     }
 
@@ -279,7 +343,7 @@ impl Palette {
             fits
         });
         let page = visible.count();
-        self.place.go(to.by(page), self.matches.len());
+        self.place.go(to.by(page), self.len());
     }
 
     /// Selects the entry at a row of the window. Returns whether the row has an entry.
@@ -291,7 +355,7 @@ impl Palette {
             }
             (index, top) = (index + 1, top + height);
         }
-        let is_entry = index < self.matches.len() && (row > top || self.heading(index).is_none());
+        let is_entry = index < self.len() && (row > top || self.heading(index).is_none());
         if is_entry {
             self.place.selected = index;
         }

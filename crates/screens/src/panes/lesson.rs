@@ -212,6 +212,20 @@ impl LessonPane {
         }
     }
 
+    /// Returns to an earlier state of the same lesson. Its branch keeps the steps of a later page.
+    pub(crate) fn take_back(&mut self, mut before: Self, cx: &mut Context) {
+        let page = |pane: &Self| pane.shown_lesson().map(|active| active.page);
+        if let Some((then, now)) = page(&before).zip(page(self))
+            && then != now
+        {
+            self.show_page(then, cx);
+            if let Some((earlier, later)) = before.lessons.as_mut().zip(self.lessons.take()) {
+                earlier.active = later.active;
+            }
+        }
+        *self = before;
+    }
+
     /// Shows the list of lessons.
     fn list_lessons(&mut self, cx: &mut Context) {
         let Some(lessons) = &mut self.lessons else { return };

@@ -8,12 +8,13 @@ use ratatui::text::Line;
 use ratatui::widgets::Clear;
 
 use crate::app::{App, Mode};
-use crate::area::take_bottom;
+use crate::area::{split, take_bottom};
 use crate::command::UiCommand;
 use crate::context::Severity;
 use crate::draw::{draw_lines, offers, reason, situation};
 use crate::offer::Offer;
-use crate::prose::{Block, UNWRAPPED};
+use crate::overlay::Overlay;
+use crate::prose::{Block, BlockKind, Piece, UNWRAPPED};
 use crate::render::narration;
 use crate::text;
 
@@ -30,6 +31,11 @@ pub fn render_message(frame: &mut Frame, mut area: Rect, app: &App) {
     let (sentence, style) = message.unwrap_or_default();
     let mut lines = text::wrap(&sentence, usize::from(own.width).saturating_sub(2));
     lines.truncate(SENTENCE_ROWS);
+    // A window would cover the first rows.
+    if lines.len() > 1 && matches!(app.overlay, Some(Overlay::Output(_) | Overlay::Why)) {
+        lines = vec![text::cut(&sentence, usize::from(own.width).saturating_sub(2))];
+    }
+    let used = lines.last().map_or(0, |line| text::width(line));
     let extra = u16::try_from(lines.len()).unwrap_or(1).saturating_sub(1).min(area.y);
     own.y -= extra;
     own.height += extra;
@@ -51,7 +57,45 @@ pub fn render_message(frame: &mut Frame, mut area: Rect, app: &App) {
     if !sentence.is_empty() {
         offers::mark(frame, own, offers_in_messages(app), cx);
     }
+    let free = usize::from(own.width).saturating_sub(used + GAP);
+    if app.mode == Mode::Prompt
+        && let Some(earlier) = earlier(app, &sentence, free)
+    {
+        let row = take_bottom(&mut own, 1);
+        let (_, end) = split(row, row.width.saturating_sub(offers::columns(&earlier) + 1));
+        frame.render_widget(Line::styled(earlier, cx.theme().dim()), end);
+    }
 }
+
+/// Returns the answers before a message, the newest first, as many as fit.
+fn earlier(app: &App, message: &str, columns: usize) -> Option<String> {
+    let mut fitting = None;
+    for answer in app.context.answers.beside(message) {
+        let answer = text::cut(answer, EARLIER_ANSWER_MAX);
+        let longer = match &fitting {
+            None => format!("earlier: {answer}"),
+            Some(newer) => format!("{newer}; {answer}"),
+        };
+        if text::width(&longer) > columns {
+            break;
+        }
+        fitting = Some(longer);
+    }
+    fitting
+}
+
+/// Returns the answers before the last message, for a web page. A screen reader does not repeat an item.
+pub(crate) fn earlier_block(app: &App) -> Option<Block> {
+    let (sentence, _) = message(app).unwrap_or_default();
+    let words = earlier(app, &sentence, app.context.area.width.into())?;
+    Some(Block::new(BlockKind::Item, [Piece::Text(words, app.context.theme().dim())]))
+}
+
+/// The least columns around and between a message and the earlier answers.
+const GAP: usize = 5;
+
+/// The most columns of an earlier answer.
+const EARLIER_ANSWER_MAX: usize = 40;
 
 /// Returns the last message, for a web page.
 pub(crate) fn block(app: &App) -> Option<Block> {
@@ -102,7 +146,9 @@ fn remark(app: &App, screen: Rect, narration_rows: u16) -> Option<(String, Style
     {
         return Some((sentence, cx.theme().notable()));
     }
-    if narration_rows > 0 || !app.screens.needs_summary(screen, cx) {
+    // At the prompt, the earlier answers matter more than the selection.
+    let has_answers = app.mode == Mode::Prompt && !cx.answers.is_empty();
+    if narration_rows > 0 || has_answers || !app.screens.needs_summary(screen, cx) {
         return None;
     }
     let why = format!("{} {}", cx.selection.instance?, reason::in_short(cx)?);

@@ -110,7 +110,8 @@ fn at_empty_prompt(app: &App) -> Vec<Offer> {
     let bindings =
         cx.settings.keys.of(KeyContext::Normal).filter(|it| shared.contains(&it.command));
     hints.extend(bindings.filter_map(|it| hint(app, it)));
-    let own = [(Back, "pane"), (Complete, "complete"), (HistoryBack, "history")];
+    let back = if app.overlay.is_some() { "close" } else { "pane" };
+    let own = [(Back, back), (Complete, "complete"), (HistoryBack, "history")];
     hints.extend(own.map(|(command, words)| cx.offer(command, words)));
     if cx.settings.offers(Quit.name()) {
         hints.push(Offer::new("quit", vec![END_OF_INPUT], OfferAction::Execute(Quit)));
@@ -129,6 +130,7 @@ fn hint(app: &App, binding: &Binding) -> Option<Offer> {
         UiCommand::Open if cx.selection.flight(&cx.view).is_some() => "deliver",
         UiCommand::PauseOrRun if cx.view.conditions.paused => "run",
         UiCommand::Play if cx.playback.on => "stop",
+        UiCommand::Back if app.overlay.is_some() => "close",
         UiCommand::Cut if is_cut() => "uncut",
         UiCommand::Slower | UiCommand::Faster if !cx.shows_speed() => return None,
         UiCommand::Now if cx.way_back == Some(WayBack::Recording) => "back to the recording",

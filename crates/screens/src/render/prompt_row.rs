@@ -9,7 +9,6 @@ use unicode_segmentation::UnicodeSegmentation;
 use crate::app::{App, Mode};
 use crate::area::split;
 use crate::command::UiCommand;
-use crate::completion::KnownNames;
 use crate::draw::{offers, things, welcome};
 use crate::offer::Offer;
 use crate::prompt::Prompt;
@@ -22,7 +21,7 @@ pub fn render(frame: &mut Frame, area: Rect, app: &App) {
     if area.is_empty() {
         return;
     }
-    if app.overlay.is_some() {
+    if app.focused_window().is_some() {
         let sentence = echo(app).unwrap_or_else(|| "The window has focus.".to_owned());
         return frame.render_widget(Line::styled(format!(" {sentence}"), theme.dim()), area);
     }
@@ -103,7 +102,7 @@ pub(crate) fn of_selection(app: &App) -> Option<(String, Vec<Offer>)> {
     if app.mode != Mode::Normal || app.overlay.is_some() || cx.is_read_only() {
         return None;
     }
-    let thing = app.screens.panes.get(app.screens.focused(cx)).selected_thing(cx)?;
+    let thing = app.screens.pane(app.screens.focused(cx)).selected_thing(cx)?;
     Some(things::offers(thing, cx))
 }
 
@@ -180,7 +179,7 @@ fn candidates(app: &App, prompt: &Prompt, room: usize) -> Vec<Span<'static>> {
     }
     let mut left = room;
     let mut spans = Vec::new();
-    for (candidate, shown) in prompt.candidates(&KnownNames::at(&app.context)) {
+    for (candidate, shown) in prompt.candidates(&app.context.known_names()) {
         let needed = text::width(&candidate) + 1;
         if needed > left {
             break;

@@ -30,7 +30,7 @@ fn visible(user: &User) -> Vec<PaneId> {
 fn a_page_offers_nothing_that_it_cannot_do() {
     let mut user = visitor((160, 48));
     assert!(screen(&user).contains("5 Store   7 Faults") && !screen(&user).contains("quit"));
-    enter(&mut user, "help");
+    enter(&mut user, "help all");
     let help = user.app.text_to_copy().unwrap();
     assert!(help.contains("\nshare "), "{help}");
     for word in [

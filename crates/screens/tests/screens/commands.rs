@@ -178,7 +178,7 @@ fn command_names_are_completed_listed_and_explained() {
     user.type_in("show-sp");
     user.press("Tab Enter");
     assert_eq!(user.shown(), Screen::SpaceTime);
-    enter(&mut user, "help");
+    enter(&mut user, "help all");
     let Some(Overlay::Output(output)) = &user.app.overlay else { panic!("help opens its output") };
     for name in ["burst", "crash-or-restart", "theme NAME", "log-page-up"] {
         assert!(output.lines.iter().any(|line| line.starts_with(name)), "{name}");

@@ -1,5 +1,6 @@
 //! What a newcomer finds: the first screen, the palette and `help`.
 
+use crate::shell::go;
 use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_screens::app::Mode;
 use epaxos_screens::overlay::Overlay;
@@ -115,22 +116,33 @@ fn a_click_in_the_palette_runs_a_command_and_no_heading() {
 }
 
 #[test]
-fn help_begins_with_the_essentials_and_names_each_command_once() {
+fn help_fits_one_screen_and_its_topics_name_each_command_once() {
     let mut user = User::new(SMALL);
-    user.type_in(":help");
-    user.press("Enter");
-    let Some(Overlay::Output(output)) = &user.app.overlay else { panic!("help opens its output") };
-    let groups: Vec<_> = output.lines.split(String::is_empty).skip(1).collect();
-    let names = |group: &[String]| -> Vec<String> {
-        group[1..].iter().map(|line| line.split(' ').next().unwrap().to_owned()).collect()
+    let mut output = |line: &str| {
+        go(&mut user, line);
+        (user.app.text_to_copy().unwrap(), user.text())
     };
-    assert_eq!(groups[0][0], "ESSENTIALS");
-    assert_eq!(names(groups[0]), essentials(&[]));
-    assert!(groups[0].iter().any(|line| line.starts_with("pause") && line.ends_with("[Space]")));
-    assert_eq!(groups.last().unwrap()[0], "EDIT THE LINE");
-    let listed: Vec<_> = groups.iter().flat_map(|group| names(group)).collect();
+    let (help, screen) = output("help");
+    assert!(help.lines().all(|line| screen.contains(line)), "{screen}");
+    let examples = help.lines().map_while(|line| Some(line.split_once(' ')?.0));
+    assert_eq!(examples.collect::<Vec<_>>(), essentials(&[]));
+
+    let (_, topics) = help.split_once("Topics:").unwrap();
+    let topics = topics.split(',').map(str::trim).filter(|topic| *topic != "all.");
+    let listed =
+        topics.map(|topic| output(&format!("help {topic}")).0).collect::<Vec<_>>().join("\n");
+    assert!(listed.lines().any(|line| line.starts_with("pause") && line.ends_with("[Space]")));
     let script = ScriptCommand::list().into_iter().map(|(name, _)| name);
-    for name in script.chain(prompt_command::names().into_iter().map(str::to_owned)) {
-        assert_eq!(listed.iter().filter(|other| **other == name).count(), 1, "{name}");
+    let names: Vec<_> =
+        script.chain(prompt_command::names().into_iter().map(str::to_owned)).collect();
+    let name_of = |line: &str| {
+        let fitting = names.iter().filter(|name| line.starts_with(&format!("{name} ")));
+        fitting.max_by_key(|name| name.len()).filter(|_| !line.starts_with("help NAME"))
+    };
+    let listed: Vec<_> = listed.lines().filter_map(name_of).collect();
+    for name in &names {
+        // Only the web page has links.
+        let expected = usize::from(name != "share");
+        assert_eq!(listed.iter().filter(|other| **other == name).count(), expected, "{name}");
     }
 }

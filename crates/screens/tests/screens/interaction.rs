@@ -198,7 +198,7 @@ fn the_palette_offers_only_available_commands() {
 fn long_output_can_be_scrolled() {
     let mut user = User::new(SMALL);
     user.press("i");
-    user.type_in("help");
+    user.type_in("help all");
     user.press("Enter");
     assert!(matches!(user.app.overlay, Some(Overlay::Output(_))));
     let first = user.text();
@@ -212,7 +212,7 @@ fn long_output_can_be_scrolled() {
 }
 
 #[test]
-fn escape_never_quits_and_control_c_always_does() {
+fn escape_never_quits_and_control_c_does() {
     let mut user = User::conflict(SMALL);
     user.press("6 f i Esc Esc Esc Esc Esc Esc");
     assert_eq!(user.effects, []);

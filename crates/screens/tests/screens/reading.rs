@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
-use epaxos_screens::area::{inner, window};
+use epaxos_screens::area::inner;
 use epaxos_screens::overlay::Overlay;
 use epaxos_screens::screens::layout::PaneId;
+use ratatui::layout::Rect;
 
 use crate::SIZES;
 use crate::mutations;
@@ -139,7 +140,7 @@ fn words(text: &str) -> String {
 #[test]
 fn the_output_of_a_command_can_be_read_completely() {
     for (size, _) in SIZES {
-        for command in sample(["order", "help why", "status", "status R0.0", "help"]) {
+        for command in sample(["order", "help why", "status", "status R0.0", "help all"]) {
             let mut user =
                 User::with(ScriptedCluster::after(&["burst 60 conflict=50", "settle"]), size);
             user.press(":");
@@ -148,7 +149,8 @@ fn the_output_of_a_command_can_be_read_completely() {
             let Some(Overlay::Output(output)) = user.app.overlay.clone() else {
                 panic!("{command}")
             };
-            let area = inner(window(user.app.context.area));
+            let (_, top) = user.find(&format!("┌ {command} ")).unwrap();
+            let area = inner(Rect::new(0, top, size.0, size.1 - 3 - top));
             let mut seen = Vec::new();
             for _ in output.shown() {
                 let buffer = user.buffer();

@@ -173,7 +173,8 @@ fn only_an_answer_from_a_branch_is_called_simulated() {
         user.press(keys);
         user.type_in("put k 2");
         user.press("Enter");
-        let line = user.text().lines().nth(37).unwrap().to_owned() + "\n";
+        let row = user.text().lines().nth(37).unwrap().to_owned();
+        let line = row.split("  ").next().unwrap().to_owned() + "\n";
         assert!(line.contains(expected), "{}", user.text());
     }
 }

@@ -188,6 +188,7 @@ pub fn key(name: &str) -> KeyEvent {
         "Esc" => plain(KeyCode::Esc),
         "Tab" => plain(KeyCode::Tab),
         "BackTab" => KeyEvent::new(KeyCode::BackTab, KeyModifiers::SHIFT),
+        "Backspace" => plain(KeyCode::Backspace),
         "Up" => plain(KeyCode::Up),
         "Down" => plain(KeyCode::Down),
         "Left" => plain(KeyCode::Left),
@@ -197,8 +198,7 @@ pub fn key(name: &str) -> KeyEvent {
         "Space" => plain(KeyCode::Char(' ')),
         "F1" => plain(KeyCode::F(1)),
         name if name.starts_with("C-") => {
-            let c = name.chars().next_back().unwrap();
-            KeyEvent::new(KeyCode::Char(c), KeyModifiers::CONTROL)
+            KeyEvent::new(key(&name[2..]).code, KeyModifiers::CONTROL)
         }
         name if name.starts_with("A-") => {
             let key = key(&name[2..]);

@@ -127,7 +127,10 @@ fn answer(lines: &[&str], question: &str) -> String {
     user.press("i");
     user.type_in(question);
     user.press("Enter");
-    user.text()
+    // The window breaks its sentences.
+    let screen = user.text();
+    let rows = screen.lines().skip_while(|row| !row.starts_with("┌ Why"));
+    rows.filter_map(|row| row.split('│').nth(1)).map(str::trim).collect::<Vec<_>>().join(" ")
 }
 
 #[test]

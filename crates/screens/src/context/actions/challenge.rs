@@ -2,8 +2,8 @@
 
 use crate::command::UiCommand;
 use crate::context::challenge::{ActiveChallenge, progress_key};
-use crate::context::playback::PRESENTATION_RATE;
 use crate::context::{Context, Navigation, Severity};
+use crate::rates::PRESENTATION_RATE;
 use epaxos_core::challenge::attempt::Attempt;
 use epaxos_core::observe::log::instance_of;
 use epaxos_core::observe::network::NetworkConditions;

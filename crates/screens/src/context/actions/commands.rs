@@ -6,6 +6,7 @@ use crate::context::faults::is_faulty;
 use crate::context::{Context, Navigation, Severity};
 use crate::effect::UiEffect;
 use crate::keys::KeyContext;
+use crate::shell::table::{Row, When};
 use crate::timeline_command::{Destination, TimelineCommand};
 use epaxos_core::observe::in_flight::Flight;
 use epaxos_core::observe::links::LinkId;
@@ -146,25 +147,35 @@ impl Context {
 
     /// Whether a script command can have an effect now. Only its name is known.
     pub fn can_run_script(&self, name: &str) -> bool {
+        Row::named(name).map_or(!self.is_read_only(), |row| self.is_available(row))
+    }
+
+    /// Whether a command of the table can have an effect now.
+    pub(crate) fn is_available(&self, row: &Row) -> bool {
         let conditions = &self.view.conditions;
         let is_held = || self.view.in_flight.held().next().is_some();
-        let replicas = &self.view.replicas;
-        match name {
-            _ if self.is_read_only() => ["status", "order", "help", "why", "watch"].contains(&name),
-            "pause" => !conditions.paused,
-            "wipe" | "replace" | "resize" => !self.view.config.external,
-            "run" => conditions.paused,
-            "step" | "round" => self.can_handle(UiCommand::Step) == Some(true),
-            "unbreak" => !conditions.breakpoints.is_empty(),
-            "preview" => {
-                is_held() || conditions.paused && replicas.iter().any(|it| it.timer.is_some())
+        let has_timer = || self.view.replicas.iter().any(|replica| replica.timer.is_some());
+        match row.when {
+            When::EvenReadOnly => true,
+            _ if self.is_read_only() && row.is_script() => false,
+            When::Always => self.settings.front_end().offers(row),
+            When::Running => !conditions.paused,
+            When::Paused => conditions.paused,
+            When::Playing => self.playback.on,
+            When::Steppable => {
+                !self.is_read_only() && self.can_handle(UiCommand::Step) == Some(true)
             }
-            "release" => !conditions.holds.is_empty(),
-            "deliver" | "drop" | "dup" => is_held(),
-            "uncut" => !conditions.cuts.is_empty(),
-            "restart" => replicas.iter().any(|replica| !replica.up),
-            "wake" => replicas.iter().any(|replica| replica.timer.is_some()),
-            _ => true,
+            When::Previewable => is_held() || conditions.paused && has_timer(),
+            When::Resettable => self.settings.has_lessons || self.check_reset().is_ok(),
+            When::OwnReplicas => !self.view.config.external,
+            When::Breakpoint => !conditions.breakpoints.is_empty(),
+            When::HoldRule => !conditions.holds.is_empty(),
+            When::HeldMessage => is_held(),
+            When::CutLink => !conditions.cuts.is_empty(),
+            When::CrashedReplica => self.view.replicas.iter().any(|replica| !replica.up),
+            When::Timer => has_timer(),
+            When::Challenge => self.challenge.is_some(),
+            When::LessonOrChallenge => self.challenge.is_some() || self.timeline.lesson.is_some(),
         }
     }
 

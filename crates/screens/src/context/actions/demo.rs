@@ -173,6 +173,7 @@ impl Context {
     }
 
     fn play_lines(&mut self, lines: &[impl AsRef<str>]) {
+        self.answers.begin();
         for line in lines {
             let command = ScriptCommand::parse(line.as_ref()).ok().flatten();
             self.submit(command.expect("the demo has only valid commands"));

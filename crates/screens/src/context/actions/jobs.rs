@@ -9,6 +9,7 @@ use epaxos_core::control::cluster::Cluster;
 use epaxos_core::control::free_run::{self, FREE_RUN_MAX};
 use epaxos_core::control::stepwise::{Stepwise, TimedEvent};
 use epaxos_core::observe::count::counted;
+use epaxos_core::script::words::time_word;
 use epaxos_core::timeline::goal::Goal;
 use epaxos_core::timeline::tree::{Branch, BranchId, Seek};
 use epaxos_core::timeline::what_if::WhatIf;
@@ -192,7 +193,7 @@ impl Context {
             && let Some((_, timer)) = self.view.replica(replica).timer
         {
             let wait = Duration::from_millis(u64::try_from(wait.as_millis()).unwrap_or(0) + 1);
-            let wait = humantime::format_duration(wait);
+            let wait = time_word(wait);
             output.push(format!("{replica} waits for its timer {timer}; sleep {wait} fires it"));
         }
         output

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use crate::context::playback::{DEFAULT_RATE, PRESENTATION_RATE, RATES, rates};
 use crate::context::{Context, Navigation, Severity};
+use crate::rates::{DEFAULT_RATE, PRESENTATION_RATE, RATES, rates};
 use epaxos_core::observe::log::EntryId;
 use epaxos_core::observe::slow_motion::SlowMotion;
 use epaxos_core::script::grammar::ScriptCommand;

@@ -1,10 +1,13 @@
 //! Sends commands to the cluster, and processes its reports.
 
 use crate::context::addressees::Addressees;
+use crate::context::answers::ResultKind;
 use crate::context::doubts::Doubt;
 use crate::context::outage::Outage;
 use crate::context::{Context, Navigation, Severity, ShownCluster};
-use crate::{glossary, prompt_command};
+use crate::shell::help;
+use crate::shell::row::FrontEnd;
+use crate::shell::table::{Row, When};
 use epaxos_core::control::cluster::ProposalResult;
 use epaxos_core::control::load::is_of_load;
 use epaxos_core::control::request::Report;
@@ -16,7 +19,6 @@ use epaxos_core::observe::log::instance_of;
 use epaxos_core::observe::results::{ENTRIES_SHOWN, brief};
 use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::script::load::LoadWord;
-use epaxos_core::script::session;
 use epaxos_protocol::command::{Outcome, text};
 use epaxos_protocol::event::Event;
 use epaxos_protocol::id::InstanceId;
@@ -28,8 +30,9 @@ impl Context {
         self.submitted.push(command.clone());
         // The help includes the commands of the screen, which the cluster does not know.
         if let ScriptCommand::Help { command } = &command {
-            self.help(command.as_deref());
-            return;
+            let result =
+                self.help(command.as_deref().unwrap_or_default(), self.settings.front_end());
+            return self.notify_error(result);
         }
         self.watching.mark_seen();
         // The changes arrive between commands too, so the monitor derives them from its own view.
@@ -167,32 +170,22 @@ impl Context {
         }
     }
 
-    /// Lists all commands of the script language and of the screen, or explains one, or a term.
-    fn help(&mut self, name: Option<&str>) {
-        let keys = &self.settings.keys;
-        let output = match name {
-            None => {
-                let mut lines = prompt_command::help(keys);
-                if self.settings.is_in_browser {
-                    lines.retain(|line| {
-                        self.settings.offers(line.split(' ').next().unwrap_or_default())
-                    });
-                }
-                Ok(lines)
-            }
-            Some(name) => match prompt_command::explain(name, keys) {
-                Some(mut lines) => {
-                    lines.splice(0..0, ScriptCommand::explain(name).unwrap_or_default());
-                    Ok(lines)
-                }
-                None if ScriptCommand::explain(name).is_none() && glossary::has(name) => {
-                    glossary::find(name)
-                }
-                None => session::help(Some(name)),
-            },
+    /// Shows the main commands, or explains a command, a topic or a term.
+    pub(crate) fn help(&mut self, name: &str, front: FrontEnd) -> Result<(), String> {
+        // A later state may allow the other examples.
+        let applies = |row: &Row| {
+            self.is_available(row) || !self.is_read_only() && row.when != When::Resettable
         };
-        let title = name.map_or_else(|| "help".to_owned(), |name| format!("help {name}"));
-        self.show_result(title, output);
+        let lines = match name {
+            "" if self.challenge_in_force().is_some() => {
+                help::overview(help::IN_CHALLENGE, front, applies)
+            }
+            "" => help::overview(help::ESSENTIALS, front, applies),
+            name => help::about(name, front, &self.settings.keys)?,
+        };
+        self.feedback.message = None;
+        self.show_result(format!("help {name}").trim_end().to_owned(), Ok(lines));
+        Ok(())
     }
 
     fn on_command_result(&mut self, request: u64, output: ScriptResult) {
@@ -239,7 +232,8 @@ impl Context {
         match &answer.result {
             Ok(outcome @ Outcome::Unknown) => {
                 let reason = "an earlier attempt may have taken effect";
-                self.notify(format!("{name} = {outcome}: {reason}{source}"), Severity::Bad);
+                let error = format!("{name} = {outcome}: {reason}{source}");
+                self.show_result(name, Err(error));
             }
             Ok(outcome @ Outcome::Listed(page)) if page.entries.len() > ENTRIES_SHOWN => {
                 let entries = page
@@ -248,10 +242,17 @@ impl Context {
                     .map(|(key, value)| format!("{} = {}", text(key.as_bytes()), text(value)));
                 let next = page.continues_after().map(|key| text(key.as_bytes()));
                 let next = next.map(|key| format!("the list continues after {key}"));
-                self.notify(format!("{name} = {}{source}", brief(outcome)), Severity::Good);
+                self.show_line(format!("{name} = {}{source}", brief(outcome)), ResultKind::Answer);
                 self.show_result(name, Ok(entries.chain(next).collect()));
             }
-            Ok(outcome) => self.notify(format!("{name} = {outcome}{source}"), Severity::Good),
+            Ok(outcome) => {
+                let kind = if *outcome == Outcome::Written {
+                    ResultKind::Written
+                } else {
+                    ResultKind::Answer
+                };
+                self.show_line(format!("{name} = {outcome}{source}"), kind);
+            }
             Err(error) => {
                 // A process may end before the monitor hears of its last proposal.
                 let error = if instance.is_some() || self.is_elsewhere() {
@@ -260,7 +261,7 @@ impl Context {
                     format!("{name} failed: {error}{source}")
                 };
                 self.requests.outage = Some(Outage::of_answer(&error, &self.view));
-                self.notify(error, Severity::Bad);
+                self.show_result(name.clone(), Err(error));
                 if let Some(instance) = instance {
                     self.doubt(answer, name, instance, is_simulated);
                 }

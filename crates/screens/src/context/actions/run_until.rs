@@ -78,7 +78,7 @@ impl Context {
     }
 
     /// Sends a request to the live cluster, also while a replay is shown.
-    pub(super) fn request(&mut self, command: ScriptCommand) {
+    pub(crate) fn request(&mut self, command: ScriptCommand) {
         let id = self.requests.next;
         self.requests.next += 1;
         self.requests.pending.insert(id, command.to_string());

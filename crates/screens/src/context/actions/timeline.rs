@@ -435,6 +435,7 @@ impl Context {
         let name = name.or_else(free).unwrap_or_default();
         let place = self.timeline.position();
         self.timeline.bookmarks.insert(name.clone(), place);
+        let name = shlex::try_quote(&name).unwrap_or_default();
         self.notify(format!("goto {name} returns to this position"), Severity::Good);
     }
 

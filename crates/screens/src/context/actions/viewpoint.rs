@@ -1,7 +1,7 @@
 //! What the user looks at, so that the monitor can take back a key that was meant as a letter.
 
+use crate::context::Context;
 use crate::context::selection::Selection;
-use crate::context::{Context, Navigation};
 use epaxos_core::timeline::tree::BranchId;
 
 /// The displayed position and the selection.
@@ -9,23 +9,29 @@ pub struct Viewpoint {
     /// `None` for the live cluster.
     position: Option<(BranchId, u64)>,
     selection: Selection,
+    branches: usize,
 }
 
 impl Context {
     pub(crate) fn viewpoint(&self) -> Viewpoint {
         let position = self.timeline.replay.as_ref().map(|_| self.timeline.position());
-        Viewpoint { position, selection: self.selection.clone() }
+        let branches = self.timeline.run_tree.iter().count();
+        Viewpoint { position, selection: self.selection.clone(), branches }
     }
 
-    pub(crate) fn return_to(&mut self, Viewpoint { position, selection }: Viewpoint) {
-        self.feedback.message = None;
+    pub(crate) fn return_to(&mut self, Viewpoint { position, selection, branches }: Viewpoint) {
+        let (left, _) = self.timeline.position();
         match position {
             None => self.show_live(),
             Some(position) if position == self.timeline.position() => {}
             Some((branch, at)) => self.go_to_and_report(branch, at),
         }
+        // In a challenge, the key that goes back starts a branch.
+        if self.timeline.run_tree.iter().count() > branches && left != self.timeline.position().0 {
+            self.timeline.run_tree.delete(left).ok();
+        }
+        self.feedback.message = None;
         self.selection = selection;
-        self.navigate(Navigation::LastStep);
     }
 
     /// Whether a command for the cluster would start a branch here.

@@ -1,0 +1,179 @@
+//! Lessons and challenges as lines of text.
+
+use crate::app::App;
+use crate::command::UiCommand;
+use crate::context::Context;
+use crate::context::challenge::ActiveChallenge;
+use crate::offer::OfferAction;
+use crate::panes::lesson::active::ActiveLesson;
+use crate::prose::Block;
+use epaxos_core::challenge::attempt::Attempt;
+use epaxos_core::explain::sentence;
+use epaxos_core::observe::count::counted;
+use epaxos_core::observe::view::View;
+
+/// What the user has been told last.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub(super) enum Course {
+    #[default]
+    Nothing,
+    List,
+    Lesson {
+        index: usize,
+        page: usize,
+    },
+    Challenge {
+        name: String,
+        hints: usize,
+        /// How often the displayed cluster was replaced, and its number of steps.
+        position: (u64, u64),
+    },
+}
+
+impl Course {
+    /// Returns what is new in the list, the challenge or the lesson. A lesson goes on to its next question.
+    pub fn news(&mut self, app: &mut App) -> Vec<String> {
+        let pane = &app.screens.panes.lesson;
+        if pane.listed().is_some() {
+            let is_new = std::mem::replace(self, Self::List) != Self::List;
+            return if is_new { list(&pane.blocks(&app.context)) } else { Vec::new() };
+        }
+        if let Some(active) = pane.shown_challenge(&app.context) {
+            return self.of_challenge(active, &app.context);
+        }
+        let mut lines = Vec::new();
+        while let Some(active) = app.screens.panes.lesson.shown_lesson() {
+            lines.extend(self.of_page(active));
+            match active.question() {
+                Some((question, Some(chosen))) => {
+                    let verdict = if question.choices[chosen].right { "Right." } else { "Wrong." };
+                    lines.push(format!("{verdict} {}", question.explanation));
+                }
+                None if !active.is_complete() => {}
+                _ => return lines,
+            }
+            turn_page(app);
+        }
+        *self = Self::Nothing;
+        lines
+    }
+
+    /// Returns the remaining pages of the lesson, without answers.
+    pub fn rest_of_lesson(&mut self, app: &mut App) -> Vec<String> {
+        let mut lines = Vec::new();
+        while app.screens.panes.lesson.shown_lesson().is_some_and(|active| !active.is_complete()) {
+            turn_page(app);
+            lines.extend(self.news(app));
+        }
+        lines
+    }
+
+    fn of_page(&mut self, active: &ActiveLesson) -> Vec<String> {
+        let lesson = &active.lesson;
+        let told = std::mem::replace(self, Self::Lesson { index: active.index, page: active.page });
+        let mut lines = match told {
+            _ if told == *self => return Vec::new(),
+            Self::Lesson { index, .. } if index == active.index => Vec::new(),
+            _ => vec![lesson.title.clone(), lesson.about.clone()],
+        };
+        let Some(step) = active.step() else {
+            lines.push(format!("Score: {} of {}.", active.score(), lesson.questions()));
+            return lines;
+        };
+        lines.extend([String::new(), step.heading.clone()]);
+        lines.extend(active.scene().transcript());
+        lines.extend(step.narration.clone());
+        if let Some((question, chosen)) = active.question() {
+            lines.push(question.text.clone());
+            let choices = ('a'..).zip(&question.choices);
+            lines.extend(choices.map(|(letter, choice)| format!("{letter}: {}", choice.text)));
+            lines.extend(chosen.is_none().then(|| "Type the letter of your answer.".to_owned()));
+        }
+        lines
+    }
+
+    fn of_challenge(&mut self, active: &ActiveChallenge, cx: &Context) -> Vec<String> {
+        let challenge = active.challenge();
+        let now = (cx.timeline.switches, cx.view.log.len());
+        let next =
+            Self::Challenge { name: active.name.clone(), hints: active.hints, position: now };
+        let mut lines = Vec::new();
+        let (hints_told, has_moved) = match std::mem::replace(self, next) {
+            Self::Challenge { name, hints, position } if name == active.name => {
+                (hints, position != now)
+            }
+            _ => {
+                let advice = "Type a move, a question such as why R0.0, undo, hint, help or quit.";
+                lines =
+                    vec![challenge.opening().title.clone(), challenge.situation(), advice.into()];
+                (0, true)
+            }
+        };
+        let hints = challenge.hints().iter().take(active.hints).skip(hints_told);
+        lines.extend(hints.map(|hint| format!("Hint: {hint}")));
+        if !has_moved {
+            return lines;
+        }
+        let first = active.first_move();
+        if active.shows_solution() && cx.view.log.len() == first {
+            lines.push(format!("Solution: {}", challenge.explanation()));
+            lines.extend(steps(active.solution.view(), first));
+        }
+        match (&active.rescue, &active.shown) {
+            (Some(rescue), _) => lines.push(format!("With the real rule: {}.", rescue.real)),
+            (None, Ok(attempt)) => lines.extend(standing(attempt)),
+            (None, Err(reason)) => lines.push(format!("Not solved: {reason}. Type again.")),
+        }
+        if active.shows_own_moves() && active.win().is_some() {
+            lines.push(format!("Type token to hand it in, {} or quit.", active.onward().label()));
+        }
+        lines
+    }
+}
+
+/// Goes to the next page. The first attempts may only leave the user's branch, or remind of the question.
+fn turn_page(app: &mut App) {
+    let page = |app: &App| app.screens.panes.lesson.shown_lesson().map(|active| active.page);
+    let before = page(app);
+    while page(app) == before {
+        app.execute(UiCommand::NextPart);
+        app.settle();
+    }
+}
+
+/// Returns the command that opens each item of the list, with its title.
+fn list(blocks: &[Block]) -> Vec<String> {
+    let items = blocks.iter().flat_map(Block::controls).filter_map(|offer| {
+        let OfferAction::Type(lines) = &offer.action else { return None };
+        let title = offer.label.trim_start_matches(|sign: char| !sign.is_alphabetic());
+        Some(format!("{}: {title}", lines.concat()))
+    });
+    items.collect()
+}
+
+/// Returns a sentence for each step from the one with this number on.
+pub(super) fn steps(view: &View, first: u64) -> Vec<String> {
+    let entries = (first..view.log.len()).filter_map(|id| view.log.get(id));
+    entries.map(|entry| format!("Step {}: {}", entry.id, sentence(view, entry))).collect()
+}
+
+/// Describes the goal, and the moves that are possible or the end of the attempt.
+fn standing(attempt: &Attempt) -> Vec<String> {
+    let part = |(text, holds)| format!("Goal, {}: {text}.", if holds { "reached" } else { "open" });
+    let mut lines: Vec<String> = attempt.goal().map(part).collect();
+    if attempt.is_solved() {
+        let moves = counted(attempt.moves(), "move");
+        lines.push(format!("Solved in {moves}. {}", attempt.challenge().conclusion()));
+        lines.push(attempt.explanation());
+        lines.extend(attempt.rescue().map(|rescue| {
+            format!("With the real rule: {}, in place of {}.", rescue.real, rescue.broken)
+        }));
+    } else if let Some(ending) = attempt.ending() {
+        lines.push(format!("Not solved: {ending}. Type undo."));
+    } else {
+        let held = attempt.view().in_flight.held().map(|flight| &flight.envelope);
+        lines.extend(held.map(|own| format!("Held: {}, {} to {}.", own.id, own.message, own.to)));
+        lines.push(format!("Moves: {}.", attempt.possible_moves().join(", ")));
+    }
+    lines
+}

@@ -1,0 +1,145 @@
+//! The output of `help`: an overview of one screen, a topic, a command, or a term.
+
+use crate::command::UiCommand;
+use crate::keys::{KeyBindings, KeyContext};
+use crate::shell::line::Line;
+use crate::shell::row::FrontEnd;
+use crate::shell::table::{Row, TOPICS};
+use crate::{glossary, text};
+use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::session;
+
+/// A line to type, and its effect.
+type Example = (&'static str, &'static str);
+
+/// The overview. The palette begins with these commands too.
+pub const ESSENTIALS: &[Example] = &[
+    ("put x 1", "write a value; get x reads it"),
+    ("slow", "let every message take a visible time"),
+    ("load 3/s conflict=80", "propose conflicting commands, until load off"),
+    ("pause", "hold every message; run goes on"),
+    ("step", "deliver one held message; back shows the step before"),
+    ("crash R1", "stop a replica; restart R1 brings it back"),
+    ("why R0.0", "explain what has happened to an instance"),
+    ("learn", "take a lesson or a challenge"),
+    ("demo", "watch a conflict, a crash and a recovery"),
+    ("present", "show a large picture for an audience"),
+    ("reset", "start again with an empty cluster"),
+    ("quit", "leave the monitor"),
+];
+
+/// The overview in a challenge, which refuses most of the essentials.
+pub const IN_CHALLENGE: &[Example] = &[
+    ("step", "deliver the oldest message"),
+    ("deliver all", "deliver messages until none is left"),
+    ("undo", "take back your last move"),
+    ("again", "take back all moves"),
+    ("hint", "get a hint; after the last one, type solution"),
+    ("why R0.0", "explain what has happened to an instance"),
+    ("token", "show your moves as one line, to hand them in"),
+    ("lessons", "list the lessons and challenges"),
+    ("quit", "leave the monitor"),
+];
+
+/// The word that lists every command.
+const ALL: &str = "all";
+
+/// The width of the overview. With its frame, it fits a terminal of 80 columns.
+const COLUMNS: usize = 78;
+
+/// Returns the row of an example.
+pub fn row_of((example, _): &Example) -> &'static Row {
+    let row = Row::named(example).or_else(|| Row::named(example.split(' ').next()?));
+    row.expect("an example is a command")
+}
+
+/// Returns the words that `help` accepts besides commands and terms.
+pub fn topics(front: FrontEnd) -> Vec<&'static str> {
+    let mut words = Vec::new();
+    for topic in TOPICS.iter().filter(|topic| topic.rows.iter().any(|row| front.offers(row))) {
+        if !words.contains(&topic.word) {
+            words.push(topic.word);
+        }
+    }
+    words.push(ALL);
+    words
+}
+
+/// Returns the examples that apply, and the way to all other commands.
+pub fn overview(
+    examples: &[Example],
+    front: FrontEnd,
+    applies: impl Fn(&Row) -> bool,
+) -> Vec<String> {
+    let width = text::column(examples.iter().map(|(example, _)| example), 0);
+    let offered =
+        examples.iter().filter(|example| front.offers(row_of(example)) && applies(row_of(example)));
+    let mut lines: Vec<String> =
+        offered.map(|(example, effect)| format!("{example:width$} {effect}")).collect();
+    lines.push(String::new());
+    lines.push("help put explains a command, help ballot a term, and help faults a topic.".into());
+    lines.extend(text::wrap(&format!("Topics: {}.", topics(front).join(", ")), COLUMNS));
+    lines
+}
+
+/// Explains a command, a topic or a term.
+pub fn about(name: &str, front: FrontEnd, keys: &KeyBindings) -> Result<Vec<String>, String> {
+    let word = name.to_lowercase();
+    if let Some(row) = Row::named(name) {
+        Ok(of_row(row, keys))
+    } else if topics(front).contains(&word.as_str()) {
+        Ok(list(Some(word.as_str()).filter(|word| *word != ALL), front, keys))
+    } else if glossary::has(name) {
+        glossary::find(name)
+    } else {
+        // A whole line asks about its command.
+        let line = Line::parse(name)?;
+        line.map_or_else(|| session::help(Some(name)), |line| Ok(of_row(line.row, keys)))
+    }
+}
+
+/// Explains each form of a command.
+pub fn of_row(row: &Row, keys: &KeyBindings) -> Vec<String> {
+    let name = row.name();
+    let mut lines = match row.own_usage() {
+        Some(usage) => vec![format!("{}: {}", usage.line(), usage.about)],
+        None => ScriptCommand::explain(name).unwrap_or_default(),
+    };
+    let of_key = row.key_command().filter(|command| lines.is_empty() || command.name() == name);
+    lines.extend(of_key.map(|command| format!("{name}: {}", keys.about(command))));
+    if !row.aliases.is_empty() {
+        lines.push(format!("Other names: {}", row.aliases.join(", ")));
+    }
+    lines
+}
+
+/// Lists the commands of one topic, or of all.
+pub fn list(word: Option<&str>, front: FrontEnd, keys: &KeyBindings) -> Vec<String> {
+    let brackets =
+        if front == FrontEnd::Plain { "" } else { " Its key in the panes is in brackets." };
+    let mut lines = vec![format!("help NAME explains a command.{brackets}")];
+    for topic in TOPICS.iter().filter(|topic| word.is_none_or(|word| word == topic.word)) {
+        let mut rows: Vec<&Row> = topic.rows.iter().filter(|row| front.offers(row)).collect();
+        // People press the others.
+        rows.sort_by_key(|row| row.is_only_key());
+        if !rows.is_empty() {
+            lines.extend([String::new(), topic.heading.to_uppercase()]);
+        }
+        for row in rows {
+            let usage = format!("{} {}", row.name(), row.arguments());
+            let key = key_of(row, keys).unwrap_or_default();
+            lines.push(format!("{usage:17} {}{key}", row.description(keys)));
+        }
+    }
+    lines
+}
+
+fn key_of(row: &Row, keys: &KeyBindings) -> Option<String> {
+    let command = match row.name() {
+        "pause" | "run" => UiCommand::PauseOrRun,
+        _ => row.key_command()?,
+    };
+    let contexts = std::iter::once(KeyContext::Normal).chain(keys.contexts());
+    let key = contexts.map(|context| keys.key(context, command)).find(|key| !key.is_empty())?;
+    Some(format!(" [{key}]"))
+}

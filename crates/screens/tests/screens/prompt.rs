@@ -1,0 +1,247 @@
+//! The habits of a shell: editing, output that leaves the keys to the prompt, and answers that stay.
+
+use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
+use epaxos_screens::app::Mode;
+use epaxos_screens::overlay::Overlay;
+use epaxos_screens::screens::layout::Screen;
+use epaxos_screens::{ScreenEvent, UiEffect};
+
+use crate::scripted_cluster::ScriptedCluster;
+use crate::shell::{go, person, refusal, type_line};
+use crate::user::{User, key};
+
+fn after(way: &str) -> User {
+    let mut user = person(ScriptedCluster::new(5));
+    go(&mut user, way);
+    user
+}
+
+#[track_caller]
+fn assert_shows(user: &User, text: &str) {
+    assert!(user.text().contains(text), "no {text}:\n{}", user.text());
+}
+
+fn answers(user: &User) -> Vec<usize> {
+    user.panes().lesson.shown_lesson().unwrap().answers.values().copied().collect()
+}
+
+#[test]
+fn a_line_arrives_after_any_output_at_any_speed() {
+    for output in ["help", "status", "why R0.0", "legend"] {
+        for gap in [0, 700, 10_000] {
+            for (line, answer) in [("put y 2", "put y 2 = ok"), ("get x", "get x = 1")] {
+                let mut user = after(&format!("put x 1; {output}"));
+                assert!(user.app.overlay.is_some());
+                type_line(&mut user, gap, line);
+                assert_shows(&user, answer);
+                assert!(user.app.overlay.is_none() && user.effects.is_empty(), "{output}");
+            }
+        }
+    }
+}
+
+#[test]
+fn output_scrolls_and_is_copied_while_the_prompt_has_the_focus() {
+    let mut user = after("help all");
+    user.press("Up");
+    assert_eq!(user.app.prompt.text(), "help all");
+    assert_shows(&user, " 1-18 of ");
+    user.press("PgDn");
+    assert_shows(&user, " 19-36 of ");
+    user.press("C-c");
+    go(&mut user, "copy");
+    assert!(matches!(&user.effects[..], [UiEffect::Copy(text)] if text.starts_with("help NAME")));
+    user.press("3");
+    assert!(user.app.overlay.is_none() && user.shown() == Screen::Graph);
+}
+
+#[test]
+fn a_program_keeps_the_letters_of_a_window() {
+    let mut user = after("status");
+    user.app.expect_program();
+    user.press("y q");
+    assert!(matches!(user.effects[..], [UiEffect::Copy(_)]) && user.app.overlay.is_none());
+    assert_eq!(user.app.prompt.text(), "");
+}
+
+#[test]
+fn output_has_the_height_of_its_lines_directly_above_the_message() {
+    let user = after("status");
+    let rows = ["┌ status", "Esc close ┘", " R0> "].map(|text| user.find(text).unwrap().1);
+    assert_eq!(rows, [14, 20, 22]);
+}
+
+#[test]
+fn a_command_typed_into_a_lesson_answers_nothing() {
+    for gap in [0, 300, 900] {
+        for line in ["crash R1", "del x", "batch 'get x'", "cas x 1 2"] {
+            let mut user = after("learn 2");
+            type_line(&mut user, gap, line);
+            assert_shows(&user, "alt");
+            assert_eq!((answers(&user), refusal(&user)), (vec![], None), "{line}, {gap}");
+        }
+        let mut user = after("learn 1");
+        while !user.text().contains("learn four-deliveries") {
+            user.press("Enter");
+        }
+        type_line(&mut user, gap, "learn four-deliveries");
+        assert_eq!(user.app.shown_challenge(), Some("four-deliveries"));
+    }
+}
+
+#[test]
+fn the_letters_of_a_lesson_remain_keys() {
+    let mut user = after("learn 2");
+    user.type_in("ancn");
+    user.wait(2_000);
+    assert_eq!((answers(&user), user.app.mode), (vec![0, 2], Mode::Normal));
+    assert_shows(&user, "step 3 of");
+}
+
+#[test]
+fn the_words_of_a_challenge_leave_the_focus_at_the_prompt() {
+    let mut user = after("learn four-deliveries");
+    for (line, shown) in [
+        ("hint", "Hint 1"),
+        ("deliver all", "4 of 4"),
+        ("undo", "0 of 4"),
+        ("step", "1 of 4"),
+        ("again", "0 of 4"),
+    ] {
+        type_line(&mut user, 100, line);
+        assert_shows(&user, shown);
+        assert_eq!(user.app.mode, Mode::Prompt, "{line}");
+    }
+    assert_shows(&after("undo"), "undo works only in a challenge");
+}
+
+#[test]
+fn back_and_rewind_show_the_step_before() {
+    let user = after("put x 1; back; rewind");
+    assert_eq!(user.view().log.len() + 2, user.cluster.view().log.len());
+    assert_shows(&after("learn 1; next; back"), "step 1 of");
+}
+
+#[test]
+fn the_list_of_lessons_leads_back_to_the_work_of_the_user() {
+    for (way, keys) in
+        [("learn", "Esc"), ("learn", "1"), ("learn 1", "Esc Esc"), ("learn; logs", ":")]
+    {
+        let mut user = after(&format!("put x 7; {way}"));
+        user.press(keys);
+        assert_shows(&user, "9 steps");
+    }
+    let mut user = after("put x 7; learn 1");
+    user.press("1");
+    assert_shows(&user, "this is the cluster of the lesson; $ returns to your live cluster");
+    user.press("Esc");
+    assert_eq!(user.shown(), Screen::Lesson);
+}
+
+#[test]
+fn the_first_letter_after_a_separate_demo_begins_a_line() {
+    let mut user = after("learn 2");
+    let passed = user.app.return_from_demo(ScreenEvent::Key(key("c"))).unwrap();
+    user.send(passed);
+    user.wait(2_000);
+    assert_eq!((user.app.prompt.text(), answers(&user)), ("c", vec![]));
+}
+
+#[test]
+fn the_palette_runs_a_whole_line_and_searches_a_description() {
+    let mut user = after("put branch 1");
+    user.press("?");
+    type_line(&mut user, 0, "get branch");
+    assert_shows(&user, "get branch = 1");
+    user.press("?");
+    type_line(&mut user, 0, "delete branch");
+    assert_eq!((user.app.prompt.text(), user.view().total().proposals), ("delete-branch ", 2));
+}
+
+#[test]
+fn the_keys_of_readline_edit_the_line() {
+    for (keys, edited) in [
+        ("A-Backspace", "put a-b |"),
+        ("C-Backspace A-Backspace", "put a-|"),
+        ("C-w C-w", "put |"),
+        ("C-w C-w C-y", "put a-b red|"),
+        ("A-Left", "put a-b |red"),
+        ("C-a A-Right A-f", "put a|-b red"),
+        ("C-a A-d", "| a-b red"),
+        ("A-b C-u", "|red"),
+        ("C-Left C-k C-a C-y", "red|put a-b "),
+        ("C-a C-f C-d C-e C-h", "pt a-b re|"),
+        ("C-t", "put a-b rde|"),
+        ("C-p", "get x|"),
+        ("C-p C-n", "put a-b red|"),
+        ("A-c A-q A-.", "put a-b red|"),
+        ("C-u A-Backspace A-Left A-b A-d", "|"),
+        ("C-c", "|"),
+    ] {
+        let mut user = after("get x");
+        user.type_in("put a-b red");
+        user.press(keys);
+        user.wait(2_000);
+        user.app.prompt.insert("|");
+        assert_eq!((user.app.prompt.text(), user.app.mode), (edited, Mode::Prompt), "{keys}");
+        assert_eq!(user.effects, [], "{keys}");
+    }
+}
+
+#[test]
+fn shift_changes_no_editing_key() {
+    let mut user = after("");
+    user.type_in("put X");
+    for code in [KeyCode::Backspace, KeyCode::Left, KeyCode::Delete] {
+        user.send(ScreenEvent::Key(KeyEvent::new(code, KeyModifiers::SHIFT)));
+    }
+    assert_eq!(user.app.prompt.text(), "put");
+}
+
+#[test]
+fn control_c_quits_only_without_a_line() {
+    for field in [":", "?", "Esc /"] {
+        let mut user = after("");
+        user.press(&format!("{field} x C-c"));
+        assert_eq!(user.effects, [], "{field}");
+        user.press("C-c");
+        assert_eq!(user.effects, [UiEffect::Quit], "{field}");
+    }
+}
+
+#[test]
+fn answers_stay() {
+    let mut user = after("put x 1; put y 2; batch 'get x' 'get y'");
+    assert_shows(&user, " get x = 1; get y = 2 ");
+    assert_shows(&user, "earlier: put y 2 = ok; put x 1 = ok");
+    go(&mut user, "status");
+    assert_shows(&user, "earlier: get y = 2; get x = 1; put y 2 = ok");
+    go(&mut user, &format!("batch{}", " 'get x'".repeat(30)));
+    let Some(Overlay::Output(output)) = &user.app.overlay else { panic!("{}", user.text()) };
+    assert_eq!(output.lines, ["get x = 1"; 30]);
+    go(&mut user, "burst 20");
+    assert!(user.app.overlay.is_none());
+    assert_shows(&user, "17 earlier answers; put ");
+}
+
+#[test]
+fn no_result_of_a_paste_hides_another() {
+    let mut user = after("crash R4");
+    user.send(ScreenEvent::Paste("put x 1 @R4\nput x 2\nstatus\norder".to_owned()));
+    for result in ["R4 is down", "put x 2 = ok", "┌ status", "│order:"] {
+        assert_shows(&user, result);
+    }
+}
+
+#[test]
+fn a_pasted_line_waits_for_the_effect_of_those_before_it() {
+    let mut user = after("");
+    user.send(ScreenEvent::Paste("@R2\n> put x 1\n:goto #0\nlogs".to_owned()));
+    assert_eq!((user.view().log.len(), refusal(&user)), (1, None));
+    assert_shows(&user, "R2.0");
+}
+
+#[test]
+fn a_misspelt_command_of_the_screen_gets_a_suggestion() {
+    assert_shows(&after("lern 1"), "unknown command 'lern'; did you mean learn?");
+}

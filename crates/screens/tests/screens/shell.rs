@@ -1,0 +1,315 @@
+//! One prompt: each command of the table works however it is entered, from wherever the user is.
+
+use epaxos_core::challenge::CHALLENGES;
+use epaxos_core::lesson::BUILT_IN;
+use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_screens::app::Mode;
+use epaxos_screens::completion::{KnownNames, candidates};
+use epaxos_screens::context::Severity;
+use epaxos_screens::overlay::Overlay;
+use epaxos_screens::screens::layout::PaneId;
+use epaxos_screens::{PlainMonitor, ScreenEvent, prompt_command};
+use fastrand::Rng;
+
+use crate::SMALL;
+use crate::scripted_cluster::ScriptedCluster;
+use crate::size::scaled;
+use crate::user::User;
+
+/// For each command that needs them: a line with arguments, and the way to a place where it has an effect.
+/// All others work by their name in [`ScriptedCluster::held`].
+const EXAMPLES: &[(&str, &str)] = &[
+    ("put y 2", ""),
+    ("get x", ""),
+    ("del x", ""),
+    ("cas x 1 2", ""),
+    ("txn put x 1", ""),
+    ("watch x", ""),
+    ("batch 'get x' 'get y'", ""),
+    ("burst 2", ""),
+    ("@R2", ""),
+    ("stop", "play"),
+    ("speed 5", ""),
+    ("preview R1-1", ""),
+    ("deliver R1-1", ""),
+    ("dup R1-1", ""),
+    ("wake R0", ""),
+    ("clock R0 1s", ""),
+    ("sleep 1ms", ""),
+    ("why R0.0", ""),
+    ("observer R1", ""),
+    ("answered", "branch"),
+    ("until path=slow", ""),
+    ("find path=slow", ""),
+    ("cancel", "find path=slow"),
+    ("crash R3", ""),
+    ("crash-or-restart", "release; run"),
+    ("restart R3", "crash R3"),
+    ("partition R0", ""),
+    ("heal-all", "cut R0 R1"),
+    ("heal-link", "cut R0 R1; faults"),
+    ("cut R0 R1", ""),
+    ("uncut R0 R1", "cut R0 R1"),
+    ("loss 10", ""),
+    ("delay 1ms", ""),
+    ("unreachable R0", ""),
+    ("reconnect R0", ""),
+    ("seed 1", ""),
+    ("resize 3", ""),
+    ("wipe R3", ""),
+    ("replace R3", ""),
+    ("now", "back"),
+    ("goto #1", ""),
+    ("next-action", "start"),
+    ("previous-fork", "branch; step"),
+    ("next-fork", "branch; step; start"),
+    ("switch main", ""),
+    ("what-if #2 drop", ""),
+    ("compare", "branch"),
+    ("rename-branch mine", "branch"),
+    ("delete-branch alt1", "branch"),
+    ("again", "learn four-deliveries; step"),
+    ("undo", "learn four-deliveries; step"),
+    ("hint", "learn four-deliveries"),
+    ("solution", "learn four-deliveries; hint; hint; hint"),
+    ("real rule", "learn stale-read; hint; hint; hint; solution; deliver all"),
+    ("next challenge", "learn four-deliveries; deliver to=R1; deliver to=R2; deliver to=R0"),
+    ("next-part", "learn 1"),
+    ("previous-part", "learn 1; next"),
+    ("answer-a", "learn five"),
+    ("answer-b", "learn five"),
+    ("answer-c", "learn five"),
+    ("answer-d", "learn five"),
+    ("answer-e", "learn five"),
+    ("screen graph", ""),
+    ("filter Commit", ""),
+    ("theme light", ""),
+    ("show-lanes", "space-time; hide-lane"),
+    ("walk-forward", "release; run; graph; walk"),
+    ("walk-back", "release; run; graph; walk; walk-forward"),
+    ("save! screen.txt", ""),
+    ("export! dot graph.dot", ""),
+];
+
+/// A lesson whose question has all five letters.
+const FIVE: &str =
+    "# Five\n## One\nChoose.\n\n? Which?\n+ a\n- b\n- c\n- d\n- e\n= Any.\n## Two\nThe end.";
+
+/// Returns the names of all rows.
+fn names() -> Vec<String> {
+    let script = ScriptCommand::list().into_iter().map(|(name, _)| name);
+    let mut names: Vec<_> =
+        script.chain(prompt_command::names().into_iter().map(str::to_owned)).collect();
+    names.sort();
+    names.dedup();
+    names
+}
+
+fn example(name: &str) -> (&str, &'static str) {
+    let is_of_name = |line: &str| {
+        line.strip_prefix(name).is_some_and(|rest| rest.is_empty() || rest.starts_with([' ', '2']))
+    };
+    let found = EXAMPLES.iter().find(|(line, _)| is_of_name(line) && name != "next");
+    found.copied().unwrap_or((name, ""))
+}
+
+/// Returns a person at the prompt, whose keys take time.
+pub fn person(cluster: ScriptedCluster) -> User {
+    let mut user = User::with(cluster, SMALL);
+    let settings = &mut user.app.context.settings;
+    settings.guards_keys = true;
+    settings.starts_clusters = true;
+    user.wait(0);
+    user.press(":");
+    user
+}
+
+/// Types a line with this many milliseconds between two keys, and presses Enter.
+pub fn type_line(user: &mut User, gap: u64, line: &str) {
+    for character in line.chars() {
+        user.type_in(&character.to_string());
+        user.wait(gap);
+    }
+    user.press("Enter");
+}
+
+/// Enters lines at the prompt. `way` separates them with semicolons.
+pub fn go(user: &mut User, way: &str) {
+    for line in way.split("; ").filter(|line| !line.is_empty()) {
+        user.send(ScreenEvent::Paste(line.to_owned()));
+        user.press("Enter");
+    }
+}
+
+/// The monitor executes a paste of several lines at once.
+fn paste(user: &mut User, line: &str) {
+    user.send(ScreenEvent::Paste(format!("# a comment\n{line}\n")));
+}
+
+/// Returns why the last line was refused.
+pub fn refusal(user: &User) -> Option<String> {
+    let failed = user.app.context.feedback.message.clone();
+    let failed = failed.and_then(|(said, severity)| (severity == Severity::Bad).then_some(said));
+    user.app.prompt.error().map(|error| error.message.clone()).or(failed)
+}
+
+/// Returns all that a line can change, except the focus of the prompt and the last message.
+fn outcome(mut user: User) -> String {
+    let refusal = refusal(&user);
+    user.app.mode = Mode::Normal;
+    user.app.prompt.clear();
+    user.app.context.feedback.message = None;
+    user.wait(60_000);
+    user.send(ScreenEvent::Frame);
+    let cx = &user.app.context;
+    let live = user.cluster.view();
+    format!(
+        "{}\nrefusal: {refusal:?}\neffects: {:?}\nlive: {} {:?}\nposition: {:?} of {}\nprogress: {:?}\nfocus: {:?}",
+        user.text(),
+        user.effects,
+        live.log.len(),
+        live.conditions,
+        cx.timeline.position(),
+        cx.timeline.run_tree.iter().count(),
+        cx.settings.lessons,
+        user.focused(),
+    )
+}
+
+fn before_example(name: &str) -> User {
+    let mut user = person(ScriptedCluster::held());
+    let settings = &mut user.app.context.settings;
+    settings.is_in_browser = name == "share";
+    settings.own_lessons =
+        vec![("five".to_owned(), epaxos_core::lesson::Lesson::parse(FIVE).unwrap())];
+    go(&mut user, example(name).1);
+    user.press(":");
+    user
+}
+
+#[test]
+fn every_row_works_typed_and_pasted() {
+    let mut wrong = Vec::new();
+    for name in names() {
+        let (line, _) = example(&name);
+        let mut typed = before_example(&name);
+        type_line(&mut typed, 0, line);
+        wrong.extend(refusal(&typed).map(|reason| format!("{line}: {reason}")));
+        let mut pasted = before_example(&name);
+        paste(&mut pasted, line);
+        let (typed, pasted) = (outcome(typed), outcome(pasted));
+        if typed != pasted {
+            wrong.push(format!("{line}\n{typed}\n{pasted}"));
+        }
+    }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+#[test]
+fn every_row_has_help_and_completion() {
+    let mut user = person(ScriptedCluster::new(5));
+    let known = KnownNames::of(user.view());
+    for name in names() {
+        go(&mut user, &format!("help {name}"));
+        let help = match (&user.app.overlay, &user.app.context.feedback.message) {
+            (Some(Overlay::Output(output)), _) => &output.lines[0],
+            (_, said) => &said.as_ref().expect(&name).0,
+        };
+        let (usage, about) = help.split_once(": ").expect(help);
+        assert!(usage.starts_with(&name) && about.len() > 5, "{name}: {help}");
+        let (start, words) = candidates(&name[..name.len() - 1], &known);
+        assert!(words.iter().any(|word| word.starts_with(&name[start..])), "{name}: {words:?}");
+    }
+}
+
+#[test]
+fn every_row_works_in_plain_lines_or_says_that_it_needs_the_screen() {
+    let mut working = 0;
+    for name in names() {
+        let User { app, mut cluster, .. } = before_example(&name);
+        let mut monitor = PlainMonitor::new(app);
+        monitor.take();
+        monitor.enter(Some(example(&name).0));
+        let (mut said, requests) = monitor.take();
+        for report in requests.iter().flat_map(|request| cluster.serve(request)) {
+            monitor.report(report);
+        }
+        said.extend(monitor.take().0);
+        assert!(!monitor.is_busy(), "{name}");
+        match said.iter().find(|line| line.starts_with("Error: ")) {
+            Some(error) if name == "drop" => assert!(error.contains("usage: drop <"), "{error}"),
+            Some(error) => assert!(error.contains("needs the screen"), "{name}: {error}"),
+            None => working += 1,
+        }
+    }
+    assert!(working > 80, "{working}");
+}
+
+/// Returns a person in some state, and the way there. The same seed gives the same state.
+pub fn somewhere(seed: u64) -> (User, String) {
+    let mut random = Rng::with_seed(seed);
+    let lesson = format!("learn {}", random.usize(1..=BUILT_IN.len()));
+    let challenge = format!("learn {}", random.choice(CHALLENGES).unwrap().name);
+    let (cluster, place) = match seed % 8 {
+        0 => (ScriptedCluster::conflict(), String::new()),
+        1 => (ScriptedCluster::held(), String::new()),
+        2 => (ScriptedCluster::conflict(), format!("goto #{}", random.u8(..20))),
+        3 => (ScriptedCluster::conflict(), "goto #5; crash R0; run".to_owned()),
+        4 => (ScriptedCluster::held(), lesson + &"; next".repeat(random.usize(..10))),
+        5 => (ScriptedCluster::held(), challenge + &"; step".repeat(random.usize(..4))),
+        6 => (ScriptedCluster::held(), "learn".to_owned()),
+        _ => (ScriptedCluster::new(5), "demo".to_owned()),
+    };
+    let mut user = person(cluster);
+    go(&mut user, &place);
+    user.tick(1);
+    let (window, keys) = match random.u8(..4) {
+        0 => ("", ""),
+        1 => (random.choice(["help", "status", "why R0.0", "help all", "putt"]).unwrap(), ""),
+        _ => ("", random.choice(["1", "2", "3", "4", "7", "Tab", "K", "w", "?", "V"]).unwrap()),
+    };
+    go(&mut user, window);
+    if !keys.is_empty() {
+        if user.app.mode == Mode::Prompt {
+            user.press("Esc");
+        }
+        user.press(keys);
+    }
+    user.wait(2_000);
+    // The graph keeps the place of its last frame.
+    user.buffer();
+    (user, format!("{place}; {window}; {keys}"))
+}
+
+/// No letter of a paste acts as a key, so it shows what the line alone does.
+#[test]
+fn a_typed_line_does_what_it_says_and_nothing_else() {
+    let names = names();
+    let mut wrong = Vec::new();
+    for seed in 0..scaled(800) {
+        let mut random = Rng::with_seed(!seed);
+        let (mut typed, way) = somewhere(seed);
+        let (line, _) = example(random.choice(&names).unwrap());
+        let is_at_prompt = typed.app.mode == Mode::Prompt;
+        // The key for a step cannot wait for the next letter, and nothing takes back a new delivery.
+        let delivers = typed.focused() != PaneId::Lesson && !typed.app.context.has_next_step();
+        let steps = line.starts_with('n') && !is_at_prompt && delivers;
+        let line = if steps { &format!(":{line}") } else { line };
+        let gap = random.u64(..if is_at_prompt { 5_000 } else { 450 });
+        typed.app.context.feedback.message = None;
+        type_line(&mut typed, gap, line);
+        if refusal(&typed).is_some_and(|reason| reason.contains("Enter runs it")) {
+            typed.press("Enter");
+        }
+        let (mut pasted, _) = somewhere(seed);
+        pasted.app.mode = Mode::Prompt;
+        pasted.wait(gap * line.len() as u64);
+        paste(&mut pasted, line);
+        let (typed, pasted) = (outcome(typed), outcome(pasted));
+        if typed != pasted {
+            let differing = typed.lines().zip(pasted.lines()).find(|(one, other)| one != other);
+            wrong.push(format!("seed {seed}: {way}: {line}, every {gap} ms\n{differing:?}"));
+        }
+    }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
