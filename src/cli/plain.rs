@@ -3,8 +3,10 @@
 
 use std::io::{self, ErrorKind};
 use std::mem::ManuallyDrop;
+use std::time::Duration;
 
 use tokio::sync::mpsc;
+use tokio::time::timeout;
 
 use crate::cli::challenges::rule_off;
 use crate::cli::output::{OutputError, print};
@@ -48,15 +50,17 @@ pub(super) async fn monitor(
             link.requests.send(request).ok();
         }
         if monitor.has_ended() {
-            return Ok(());
+            return Ok(timeout(ENDING_MAX, tell_rest(&mut monitor, &mut link))
+                .await
+                .unwrap_or(Ok(()))?);
         }
         tokio::select! {
             () = options.ended.cancelled() => return Ok(()),
-            line = lines.recv(), if !monitor.is_busy() => match line.transpose() {
+            input = lines.recv(), if !monitor.is_busy() => match input.transpose() {
                 Err(error) if error.kind() == ErrorKind::InvalidData => {
                     print("Error: the line is not UTF-8\n")?;
                 }
-                line => monitor.enter(line?.as_deref()),
+                input => monitor.enter(input?.as_deref()),
             },
             report = link.reports.recv(), if is_live => {
                 let Some(report) = report else { return Ok(()) };
@@ -67,6 +71,15 @@ pub(super) async fn monitor(
             }
         }
     }
+}
+
+/// Prints reports until the cluster is quiet. A pipe ends before the answer to its last line arrives.
+async fn tell_rest(monitor: &mut PlainMonitor, link: &mut ClusterLink) -> Result<(), OutputError> {
+    while let Ok(Some(report)) = timeout(QUIET, link.reports.recv()).await {
+        monitor.report(report);
+        say(monitor.take().0)?;
+    }
+    Ok(())
 }
 
 fn say(lines: impl IntoIterator<Item = String>) -> Result<(), OutputError> {
@@ -80,3 +93,30 @@ fn spoken(line: &str) -> String {
 
 /// The weight of the events that may wait for a slow reader.
 const BACKLOG_MAX: u64 = 100_000;
+
+/// The time without a report after which the cluster counts as quiet.
+const QUIET: Duration = Duration::from_millis(300);
+
+/// The longest wait for that, since a load never ends.
+const ENDING_MAX: Duration = Duration::from_secs(1);
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use epaxos_core::ClusterConfig;
+
+    #[tokio::test(start_paused = true)]
+    async fn the_end_waits_for_a_late_report() {
+        let (sender, reports) = mpsc::unbounded_channel();
+        let mut link = ClusterLink { reports, ..ClusterLink::closed(ClusterConfig::new(3)) };
+        let mut monitor = PlainMonitor::new(app(&MonitorOptions::default(), &link));
+        monitor.enter(Some("pause"));
+        assert!(monitor.is_busy());
+        let late = async {
+            tokio::time::sleep(QUIET / 2).await;
+            sender.send(Report::CommandOutput { request: 0, result: Ok(Vec::new()) }).unwrap();
+        };
+        let (told, ()) = tokio::join!(tell_rest(&mut monitor, &mut link), late);
+        assert!(told.is_ok() && !monitor.is_busy());
+    }
+}

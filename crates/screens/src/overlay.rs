@@ -273,6 +273,10 @@ fn render_why(frame: &mut Frame, area: Rect, cx: &Context) {
 fn offers_of_answer(cx: &Context, answer: Option<&Answer>) -> Vec<Offer> {
     let mut own = vec![cx.offer(UiCommand::Go(Movement::Down), "next clause")];
     own.extend(answer::offers(cx, answer, |command, label| cx.offer(command, label)));
+    // A begun line has the keys, and the way past it would close the window.
+    for offer in own.iter_mut().filter(|offer| offer.keys.len() > 1) {
+        offer.keys.clear();
+    }
     own
 }
 

@@ -82,13 +82,8 @@ impl PlainMonitor {
         let cx = &mut self.app.context;
         let first = cx.view.log.len();
         let was_paused = cx.view.conditions.paused;
-        match &report {
-            // The sentence of a step names a successful answer.
-            Report::Answer(answer) if answer.result.is_ok() => return,
-            Report::Event(event) if cx.timeline.replay.is_none() => {
-                self.said.extend(describe(event, &cx.view));
-            }
-            _ => {}
+        if let (Report::Event(event), None) = (&report, &cx.timeline.replay) {
+            self.said.extend(describe(event, &cx.view));
         }
         cx.on_reports(vec![report]);
         self.said.extend(steps(&cx.view, first));
@@ -126,7 +121,7 @@ impl PlainMonitor {
         match (line.script().cloned(), line.key(), &line.action) {
             // A screen has a window for the answer, and a row for the changes. The cluster prints both.
             (Some(watch @ ScriptCommand::Watch { .. }), ..) if cx.timeline.replay.is_none() => {
-                cx.request(watch)
+                cx.request(watch);
             }
             (Some(command), ..) => cx.submit(command),
             (_, Some(UiCommand::Quit), _) => self.has_quit = true,

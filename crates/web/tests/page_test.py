@@ -74,6 +74,22 @@ class Monitor(Page):
         page.enter("why R0.0")
         page.see("Why")
 
+    def test_a_typed_line_arrives_after_help_and_in_a_lesson(self):
+        page.open("#replicas=3")
+        page.enter("help")
+        page.see("Topics:")
+        self.assertEqual(page.value("document.activeElement.id"), "field")
+        page.enter("put y 2")
+        page.see("put y 2 = ok")
+        page.enter("get y")
+        page.see("get y = 2")
+        page.see("earlier: put y 2 = ok")
+        page.enter("learn 2")
+        page.see("Choose an answer.")
+        page.enter("crash R1")
+        page.see("You are on your own branch")
+        self.assertNotIn("Not quite", page.screen())
+
     def test_faults_members_the_stage_the_demo_and_a_reset(self):
         page.open("#replicas=7")
         page.see("7 replicas")

@@ -46,6 +46,11 @@ impl App {
     pub(crate) fn submit(&mut self) {
         // The command may begin the next line.
         let text = self.prompt.accept();
+        // It must not overtake a paste.
+        while !self.waiting_lines.is_empty() {
+            let lines = mem::take(&mut self.waiting_lines);
+            self.execute_lines(lines);
+        }
         let result = self.parse(&text).and_then(|line| {
             let Some(line) = line else { return Ok(()) };
             self.guard.check(&line, &self.context)?;
@@ -113,10 +118,10 @@ impl App {
         self.check_available(line.row)?;
         match line.action {
             Action::Released(PromptLine::Cluster(command)) => {
-                self.context.execute_typed(command)?
+                self.context.execute_typed(command)?;
             }
             Action::Released(PromptLine::Screen(ScreenCommand::Reset)) => {
-                self.reset(is_confirmed)?
+                self.reset(is_confirmed)?;
             }
             Action::Released(PromptLine::Screen(ScreenCommand::Ui(command))) => {
                 self.execute_named(command, line.row)?;
@@ -137,16 +142,19 @@ impl App {
             Action::Back => self.execute_at_prompt(UiCommand::StepBack),
             Action::NextOr(command) => match self.onward() {
                 Some(Onward::RealRule | Onward::NextChallenge) => {
-                    self.execute_at_prompt(UiCommand::NextPart)
+                    self.execute_at_prompt(UiCommand::NextPart);
                 }
                 None if self.context.settings.has_lessons => {
-                    self.execute_named(UiCommand::NextPart, line.row)?
+                    self.execute_named(UiCommand::NextPart, line.row)?;
                 }
                 _ => self.context.execute_typed(command)?,
             },
             Action::Again if self.onward().is_some() => self.execute_at_prompt(UiCommand::Start),
             Action::Again => self.screens.panes.lesson.start_again(&mut self.context),
             Action::Onward => match self.onward().map(Onward::label) {
+                Some("hint") if line.row.name() == "solution" => {
+                    return Err("the solution follows the last hint; type hint".to_owned());
+                }
                 Some(label) if label != line.row.name() => {
                     return Err(format!("there is no {} now; type {label}", line.row.name()));
                 }

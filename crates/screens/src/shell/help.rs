@@ -18,7 +18,7 @@ pub const ESSENTIALS: &[Example] = &[
     ("slow", "let every message take a visible time"),
     ("load 3/s conflict=80", "propose conflicting commands, until load off"),
     ("pause", "hold every message; run goes on"),
-    ("step", "deliver one held message; back shows the step before"),
+    ("step", "deliver one message; back rewinds, and now returns"),
     ("crash R1", "stop a replica; restart R1 brings it back"),
     ("why R0.0", "explain what has happened to an instance"),
     ("learn", "take a lesson or a challenge"),
@@ -89,6 +89,8 @@ pub fn about(name: &str, front: FrontEnd, keys: &KeyBindings) -> Result<Vec<Stri
         Ok(of_row(row, keys))
     } else if topics(front).contains(&word.as_str()) {
         Ok(list(Some(word.as_str()).filter(|word| *word != ALL), front, keys))
+    } else if TOPICS.iter().any(|topic| topic.word == word) {
+        Err("the commands of this topic need the screen".to_owned())
     } else if glossary::has(name) {
         glossary::find(name)
     } else {

@@ -225,7 +225,7 @@ const PAST: &[Row] = &[
         .about("", "Show the step before, in the lesson or in the run")
         .means(|| Action::Back),
     anywhere("step-back").also(&["step back"]),
-    anywhere("now").also(&["back to live"]),
+    anywhere("now").also(&["live", "back to live", "$"]),
     anywhere("start"),
     anywhere("goto").tab(|line| line.first_of(["start", "end", "now"])),
     anywhere("previous-action"),
@@ -269,7 +269,10 @@ const LEARNING: &[Row] = &[
     onward("solution", "Watch the solution of the challenge, after its last hint"),
     onward("real rule", "Repeat your winning moves with the rule that was off"),
     onward("next challenge", "After a win, take the next unsolved challenge"),
-    anywhere("lesson").reads(|name| Ok(learn_or(UiCommand::Lesson, name))).tab(tab::lesson),
+    anywhere("lesson")
+        .also(&["back to the lesson"])
+        .reads(|name| Ok(learn_or(UiCommand::Lesson, name)))
+        .tab(tab::lesson),
     anywhere("lessons").also(&["all lessons"]).reads(|name| Ok(learn_or(UiCommand::Lessons, name))),
     anywhere("next-part"),
     anywhere("previous-part"),
@@ -347,6 +350,7 @@ const FILES: &[Row] = &[
 
 const MONITOR: &[Row] = &[
     anywhere("help")
+        .also(&["?"])
         .about("[NAME]", "Show the main commands, or explain a command, a topic or a term")
         .reads(|name| Ok(Action::Help(name.to_owned())))
         .when(When::EvenReadOnly),

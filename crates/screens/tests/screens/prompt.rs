@@ -2,6 +2,7 @@
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use epaxos_screens::app::Mode;
+use epaxos_screens::context::ShownCluster;
 use epaxos_screens::overlay::Overlay;
 use epaxos_screens::screens::layout::Screen;
 use epaxos_screens::{ScreenEvent, UiEffect};
@@ -242,6 +243,51 @@ fn a_pasted_line_waits_for_the_effect_of_those_before_it() {
 }
 
 #[test]
+fn a_typed_line_does_not_overtake_a_paste() {
+    let mut user = after("");
+    // The cluster never gets this sleep, so it never ends.
+    user.app.update(ScreenEvent::Paste("sleep 1h\ngraph\nput x 1".to_owned()));
+    assert_eq!(user.shown(), Screen::Overview);
+    go(&mut user, "get x");
+    assert_shows(&user, "get x = 1");
+}
+
+#[test]
 fn a_misspelt_command_of_the_screen_gets_a_suggestion() {
     assert_shows(&after("lern 1"), "unknown command 'lern'; did you mean learn?");
+}
+
+#[test]
+fn enter_right_after_an_answer_leaves_its_verdict_in_sight() {
+    for keys in ["b Enter", ": b Enter"] {
+        let mut user = after("learn 2");
+        user.press(keys);
+        assert_shows(&user, "Right. ");
+    }
+}
+
+#[test]
+fn the_ways_back_can_be_typed_as_the_screen_names_them() {
+    assert_shows(&after("learn 1; put q 1; back to the lesson"), "◄ LESSON");
+    let mut user = after("put x 1; back; learn; back to live");
+    assert_shows(&user, "for the present");
+    go(&mut user, "now");
+    assert!(user.app.context.timeline.replay.is_none());
+}
+
+#[test]
+fn an_answer_names_no_keys_while_a_line_has_them() {
+    let mut user = after("put x 1; why R0.0");
+    assert_shows(&user, "─ ↓ next clause  Enter evidence");
+    user.press("g");
+    assert_shows(&user, "─ next clause  evidence");
+}
+
+#[test]
+fn the_help_of_a_read_only_monitor_has_no_changes() {
+    let mut user = after("");
+    user.app.context.settings.cluster = ShownCluster::ReadOnly;
+    go(&mut user, "help");
+    let help = user.app.text_to_copy().unwrap();
+    assert!(help.starts_with("why R0.0") && !help.contains("reset"), "{help}");
 }

@@ -197,7 +197,8 @@ fn every_row_works_typed_and_pasted() {
         wrong.extend(refusal(&typed).map(|reason| format!("{line}: {reason}")));
         let mut pasted = before_example(&name);
         paste(&mut pasted, line);
-        let (typed, pasted) = (outcome(typed), outcome(pasted));
+        let typed = outcome(typed);
+        let pasted = outcome(pasted);
         if typed != pasted {
             wrong.push(format!("{line}\n{typed}\n{pasted}"));
         }
@@ -305,7 +306,8 @@ fn a_typed_line_does_what_it_says_and_nothing_else() {
         pasted.app.mode = Mode::Prompt;
         pasted.wait(gap * line.len() as u64);
         paste(&mut pasted, line);
-        let (typed, pasted) = (outcome(typed), outcome(pasted));
+        let typed = outcome(typed);
+        let pasted = outcome(pasted);
         if typed != pasted {
             let differing = typed.lines().zip(pasted.lines()).find(|(one, other)| one != other);
             wrong.push(format!("seed {seed}: {way}: {line}, every {gap} ms\n{differing:?}"));
