@@ -18,8 +18,10 @@ use epaxos_protocol::event::Rule;
 use epaxos_protocol::message::MessageKind;
 use epaxos_protocol::rules::Rules;
 use epaxos_screens::glossary;
+use epaxos_screens::input::{KeyCode, KeyEvent, KeyModifiers};
 use epaxos_screens::screens::key_bindings;
 use epaxos_screens::screens::layout::Screen;
+use epaxos_screens::{App, MonitorSettings, ScreenEvent, Theme};
 
 use crate::support::documents;
 use crate::support::mutations;
@@ -300,7 +302,34 @@ fn troubleshooting_quotes_real_messages() {
     }
 }
 
-/// Tables of keys must name keys that are bound.
+/// Whether a key such as `Ctrl-W` changes the line at the prompt, or moves its cursor.
+fn edits_the_line(name: &str) -> bool {
+    let event = |name: &str| {
+        let (modifier, key) = name.split_once('-')?;
+        let modifier = if modifier == "Alt" { KeyModifiers::ALT } else { KeyModifiers::CONTROL };
+        let code = match key {
+            "←" => KeyCode::Left,
+            "→" => KeyCode::Right,
+            "Backspace" => KeyCode::Backspace,
+            letter => KeyCode::Char(letter.to_lowercase().parse().ok()?),
+        };
+        Some(ScreenEvent::Key(KeyEvent::new(code, modifier)))
+    };
+    let mut app =
+        App::new(ClusterConfig::new(3), MonitorSettings::new(Theme::Dark, key_bindings()));
+    app.prompt.remember("get x");
+    app.prompt.remember("put x red");
+    app.update(ScreenEvent::Paste("cut text".to_owned()));
+    // With cut text, within the history, and amid a line, each key has something to do.
+    for key in ["Ctrl-W", "Ctrl-P", "Alt-B"] {
+        app.update(event(key).unwrap());
+    }
+    let line = |app: &App| (app.prompt.text().to_owned(), app.prompt.cursor_column());
+    let before = line(&app);
+    event(name).is_some_and(|key| app.update(key).is_empty() && line(&app) != before)
+}
+
+/// Tables of keys must name keys that are bound, or that edit the line.
 #[test]
 fn documented_keys_are_bound() {
     let keys = key_bindings();
@@ -315,7 +344,10 @@ fn documented_keys_are_bound() {
     let rows = tables.flat_map(|table| table.lines().take_while(|line| line.starts_with('|')));
     for cell in rows.skip(1).filter_map(|row| row.split('|').nth(1)) {
         for key in cell.split('`').skip(1).step_by(2) {
-            assert!(bound.iter().any(|own| own == key), "monitor.md names the key {key}");
+            assert!(
+                bound.iter().any(|own| own == key) || edits_the_line(key),
+                "monitor.md names the key {key}"
+            );
         }
     }
 }
