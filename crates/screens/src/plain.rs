@@ -76,6 +76,10 @@ impl PlainMonitor {
 
     /// Processes a report of the live cluster.
     pub fn report(&mut self, report: Report) {
+        // The sentence of a step names a successful answer, and `settle` repeats it.
+        if matches!(&report, Report::Answer(answer) if answer.result.is_ok()) {
+            return;
+        }
         if let Some(cluster) = self.app.hidden.as_mut().filter(|side| side.is_home()) {
             return cluster.on_reports(vec![report]);
         }

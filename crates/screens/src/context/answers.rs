@@ -60,6 +60,10 @@ impl Answers {
             self.recent.truncate(RECENT_MAX);
         }
         let Results { said, omitted, .. } = &mut self.results;
+        // `settle` repeats the answers.
+        if kind == ResultKind::Remark && said.iter().any(|earlier| earlier.text == text) {
+            return;
+        }
         said.push_back(Said { text, kind });
         let writes = (0..said.len()).filter(|index| said[*index].kind == ResultKind::Written);
         let surplus = writes.rev().nth(WRITES_MAX).or((said.len() > RESULTS_MAX).then_some(0));

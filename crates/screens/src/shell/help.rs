@@ -142,6 +142,9 @@ fn key_of(row: &Row, keys: &KeyBindings) -> Option<String> {
         _ => row.key_command()?,
     };
     let contexts = std::iter::once(KeyContext::Normal).chain(keys.contexts());
-    let key = contexts.map(|context| keys.key(context, command)).find(|key| !key.is_empty())?;
-    Some(format!(" [{key}]"))
+    let mut bound = contexts.map(|context| (context, keys.key(context, command)));
+    Some(match bound.find(|(_, key)| !key.is_empty())? {
+        (KeyContext::Normal | KeyContext::Always, key) => format!(" [{key}]"),
+        (context, key) => format!(" [{key} in {}]", context.name()),
+    })
 }

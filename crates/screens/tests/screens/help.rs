@@ -132,6 +132,7 @@ fn help_fits_one_screen_and_its_topics_name_each_command_once() {
     let listed =
         topics.map(|topic| output(&format!("help {topic}")).0).collect::<Vec<_>>().join("\n");
     assert!(listed.lines().any(|line| line.starts_with("pause") && line.ends_with("[Space]")));
+    assert!(listed.contains("[b in faults]"), "{listed}");
     let script = ScriptCommand::list().into_iter().map(|(name, _)| name);
     let names: Vec<_> =
         script.chain(prompt_command::names().into_iter().map(str::to_owned)).collect();

@@ -226,6 +226,13 @@ fn answers_stay() {
 }
 
 #[test]
+fn an_output_that_repeats_an_answer_appears_once() {
+    let mut user = after("put x 1");
+    user.app.context.show_result("settle".to_owned(), Ok(vec!["put x 1 = ok".to_owned()]));
+    assert_eq!(user.app.context.feedback.message.unwrap().0, "put x 1 = ok");
+}
+
+#[test]
 fn no_result_of_a_paste_hides_another() {
     let mut user = after("crash R4");
     user.send(ScreenEvent::Paste("put x 1 @R4\nput x 2\nstatus\norder".to_owned()));

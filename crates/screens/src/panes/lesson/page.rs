@@ -11,6 +11,7 @@ use crate::area::split;
 use crate::command::{Movement, UiCommand};
 use crate::context::Context;
 use crate::context::challenge::fewest_moves;
+use crate::context::key_route::KeyHolder;
 use crate::draw::{draw_lines, framed, offers, row_of};
 use crate::glyphs;
 use crate::offer::{Offer, OfferAction};
@@ -298,6 +299,7 @@ fn how_to_answer(cx: &Context) -> &'static str {
     match offer(cx, UiCommand::Answer(0), "").keys.len() {
         _ if cx.is_embedded => "Choose an answer.",
         1 => "Click a choice, or press its letter.",
+        _ if cx.key_route.holder == KeyHolder::EmptyPrompt => "Click a choice, or type its letter.",
         _ => "Click a choice.",
     }
 }
