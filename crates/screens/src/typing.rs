@@ -57,11 +57,6 @@ impl Typing {
         !self.waiting.is_empty()
     }
 
-    /// Whether the letter of an answer waits.
-    pub fn is_answering(&self) -> bool {
-        matches!(self.waiting[..], [UiCommand::Answer(_)])
-    }
-
     /// Processes a character that has reached the panes. Returns the verdicts on the keys that have waited,
     /// and on this one unless it waits.
     pub fn stroke(&mut self, stroke: Stroke) -> (Vec<StrokeVerdict>, Option<StrokeVerdict>) {

@@ -44,10 +44,6 @@ pub(super) fn on_key(app: &mut App, event: KeyEvent) {
         (KeyCode::Char(character), Some(now)) if is_plain && app.context.settings.guards_keys => {
             on_character(app, character, now);
         }
-        // As at the prompt, Enter ends the answer. It must not skip the verdict.
-        (KeyCode::Enter, _) if app.guard.typing.is_answering() && !app.is_driven() => {
-            interrupt(app);
-        }
         _ => press(app, event),
     }
 }

@@ -265,11 +265,13 @@ fn a_misspelt_command_of_the_screen_gets_a_suggestion() {
 }
 
 #[test]
-fn enter_right_after_an_answer_leaves_its_verdict_in_sight() {
-    for keys in ["b Enter", ": b Enter"] {
+fn enter_after_an_answer_continues_only_in_the_pane() {
+    for (keys, shown) in
+        [("b Enter", "step 2 of 6, score 1"), (": b Enter", "step 1 of 6, score 1")]
+    {
         let mut user = after("learn 2");
         user.press(keys);
-        assert_shows(&user, "Right. ");
+        assert_shows(&user, shown);
     }
 }
 
