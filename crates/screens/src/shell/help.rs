@@ -86,7 +86,12 @@ pub fn overview(
 pub fn about(name: &str, front: FrontEnd, keys: &KeyBindings) -> Result<Vec<String>, String> {
     let word = name.to_lowercase();
     if let Some(row) = Row::named(name) {
-        Ok(of_row(row, keys))
+        let mut lines = of_row(row, keys);
+        // An alias such as `stage` is a term too.
+        if row.aliases.contains(&word.as_str()) && glossary::has(name) {
+            lines.extend(glossary::find(name)?);
+        }
+        Ok(lines)
     } else if topics(front).contains(&word.as_str()) {
         Ok(list(Some(word.as_str()).filter(|word| *word != ALL), front, keys))
     } else if TOPICS.iter().any(|topic| topic.word == word) {
