@@ -51,7 +51,11 @@ impl Guard {
             | ScriptCommand::Resize { .. } => true,
             other => cx.is_elsewhere() && !other.is_read_only() && other.proposal().is_none(),
         });
-        let is_harmful = line.is_reset() || harms_replicas && cx.timeline.replay.is_none();
+        let names_harmful_key = line.key().is_some_and(|command| {
+            command == UiCommand::CrashOrRestart || cx.is_elsewhere() && command.changes_cluster()
+        });
+        let is_harmful = line.is_reset()
+            || (harms_replicas || names_harmful_key) && cx.timeline.replay.is_none();
         if std::mem::take(&mut self.has_strayed) && is_harmful {
             return Err("you began this line in the panes; Enter runs it, Esc drops it".to_owned());
         }

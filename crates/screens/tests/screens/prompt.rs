@@ -300,3 +300,21 @@ fn the_help_of_a_read_only_monitor_has_no_changes() {
     let help = user.app.text_to_copy().unwrap();
     assert!(help.starts_with("why R0.0") && !help.contains("reset"), "{help}");
 }
+
+#[test]
+fn the_name_of_a_harmful_key_asks_if_it_began_in_the_panes() {
+    for (cluster, line) in
+        [(ShownCluster::Own, "crash-or-restart"), (ShownCluster::Attached, "cut-both-ways")]
+    {
+        let mut user = after("");
+        user.app.context.settings.cluster = cluster;
+        let is_healthy =
+            |user: &User| user.view().replicas[0].up && user.view().conditions.cuts.is_empty();
+        user.press("Esc");
+        type_line(&mut user, 100, line);
+        assert_shows(&user, "Enter runs it");
+        assert!(is_healthy(&user), "{line}");
+        user.press("Enter");
+        assert!(!is_healthy(&user), "{line}");
+    }
+}
