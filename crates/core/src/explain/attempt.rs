@@ -273,7 +273,7 @@ impl Replies<'_> {
 pub(super) struct Reachability {
     at: ReplicaId,
     /// The other replicas that are up, with no link cut in either direction.
-    up: Vec<ReplicaId>,
+    pub(super) up: Vec<ReplicaId>,
     down: Vec<ReplicaId>,
     /// The replicas that are up, but have not started the epoch or have lost their disks.
     absent: Vec<ReplicaId>,

@@ -43,12 +43,10 @@ pub(super) fn why_listed(
         return (format!("it knew {other}, and the log no longer shows since when"), None);
     };
     let payload = &answer.fact.payload;
-    let mut earlier = evidence.changes(at, other).filter(|change| change.id() <= answer.id());
     if evidence.has_lost_history(at, other) && evidence.entries(at, other).next().is_none() {
         return (format!("it knew {other}, and the log no longer shows since when"), None);
     }
-    let tied =
-        earlier.find_map(|change| tie(&change.fact.payload, payload).map(|tie| (change, tie)));
+    let tied = known_conflict(evidence, answer, other);
     let validated = validated(
         evidence,
         at,
@@ -91,6 +89,23 @@ pub(super) fn why_listed(
     }
 }
 
+/// Returns the first change, up to a proposal or a reply, in which its replica has seen that `other`
+/// interferes, and the reason.
+pub(super) fn known_conflict<'a>(
+    evidence: Evidence<'a>,
+    answer: RecordedChange<'a>,
+    other: InstanceId,
+) -> Option<(RecordedChange<'a>, String)> {
+    let mut earlier =
+        evidence.changes(answer.at(), other).filter(|change| change.id() <= answer.id());
+    earlier.find_map(|change| Some((change, tie(&change.fact.payload, &answer.fact.payload)?)))
+}
+
+/// Returns the dependencies that a reply adds to the proposal. An explanation names the first.
+pub(super) fn added(proposal: &Attributes, reply: &Attributes) -> impl Iterator<Item = InstanceId> {
+    reply.deps.iter().filter(|other| !proposal.deps.contains(*other))
+}
+
 /// Returns the first entry before `before` in which a replica recorded an instance because a
 /// recovery validated it. No event records this, so the function looks for the Validate message.
 fn validated(
@@ -127,8 +142,7 @@ pub(super) fn why_differs(
     proposal: &Attributes,
     answer: &Attributes,
 ) -> (String, Option<ClauseLink>) {
-    let more = |other: &InstanceId| !proposal.deps.contains(*other);
-    let mut more = answer.deps.iter().filter(more);
+    let mut more = added(proposal, answer);
     if let Some(other) = more.next() {
         let (text, link) = why_listed(evidence, at, id, other);
         return match more.count() {

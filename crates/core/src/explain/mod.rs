@@ -10,6 +10,8 @@
 //! - `evidence.rs`: finds the evidence in the event log.
 //! - `attempt.rs`: the replies that a replica has received in a ballot that it started.
 //! - [`sentence()`]: describes one entry of the event log in one sentence.
+//! - `standing.rs`: who tries to decide an instance now, and who could take over.
+//! - [`Story`]: the short form of the answers about one instance, told while it happens.
 //! - The other files each answer one kind of question.
 //!
 //! The module is pure. An answer reads the history of the instances involved and at most a few
@@ -46,6 +48,8 @@ mod sentence;
 mod seq;
 mod slow_path;
 mod split;
+mod standing;
+mod story;
 
 use crate::explain::answer::{Answer, AnswerBuilder};
 use crate::explain::evidence::Evidence;
@@ -57,6 +61,7 @@ use epaxos_protocol::id::{Ballot, InstanceId};
 
 pub use crate::explain::open::waits_for;
 pub use crate::explain::sentence::sentence;
+pub use crate::explain::story::{Story, StoryLine};
 
 /// Answers a question from the view. Every question gets an answer, even if it only says that no
 /// replica knows the instance.

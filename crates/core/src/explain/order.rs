@@ -170,7 +170,7 @@ fn explain_executed(
 }
 
 /// Returns whether an instance has an edge to another one in the execution graph.
-fn depends(one: &InstanceView, other: &InstanceView, on: InstanceId) -> bool {
+pub(super) fn depends(one: &InstanceView, other: &InstanceView, on: InstanceId) -> bool {
     one.attributes.deps.contains(on) && one.payload.interferes_with(&other.payload)
 }
 
@@ -184,20 +184,40 @@ fn lower(
     let (first, second) = if key(one) < key(other) { (one, other) } else { (other, one) };
     let (a, b) = (first.0, second.0);
     let (mine, theirs) = (first.1.attributes.seq, second.1.attributes.seq);
-    let why = if mine != theirs {
-        format!("the smaller seq goes first ({a} has {mine}, {b} has {theirs})")
-    } else if a.replica != b.replica {
-        format!(
+    let why = match Tiebreak::between(first, second) {
+        Tiebreak::Seq => format!("the smaller seq goes first ({a} has {mine}, {b} has {theirs})"),
+        Tiebreak::Replica => format!(
             "both have seq={mine}, so the lower replica goes first ({} before {})",
             a.replica, b.replica
-        )
-    } else {
-        format!(
+        ),
+        Tiebreak::Slot => format!(
             "both have seq={mine} and belong to {}, so the lower slot goes first ({} before {})",
             a.replica, a.slot, b.slot
-        )
+        ),
     };
     (a, why)
+}
+
+/// What orders two members of a component.
+pub(super) enum Tiebreak {
+    Seq,
+    Replica,
+    Slot,
+}
+
+impl Tiebreak {
+    pub(super) fn between(
+        (one, mine): (InstanceId, &InstanceView),
+        (other, theirs): (InstanceId, &InstanceView),
+    ) -> Self {
+        if mine.attributes.seq != theirs.attributes.seq {
+            Self::Seq
+        } else if one.replica != other.replica {
+            Self::Replica
+        } else {
+            Self::Slot
+        }
+    }
 }
 
 /// Returns the instances on the shortest chain of dependencies between two instances, without its

@@ -2,18 +2,17 @@
 //! missing, and where it is.
 
 use crate::explain::answer::{AnswerBuilder, ClauseLink};
-use crate::explain::attempt::{
-    BallotAttempt, BallotStage, JOINING, PROPOSING, Reachability, Replies, VALIDATING, VOTING,
-};
+use crate::explain::attempt::{BallotAttempt, JOINING, PROPOSING, Reachability, Replies, VOTING};
 use crate::explain::cut;
 use crate::explain::evidence::{Evidence, FLIGHTS, sent};
 use crate::explain::phrase::{have, names, whereabouts};
 use crate::explain::rule::{conflicts, explain_rule};
 use crate::explain::slow_path::explain_slow_path;
+use crate::explain::standing::{Standing, Takeover, helpful_flights};
 use crate::observe::in_flight::Flight;
 use crate::observe::links::LinkId;
-use epaxos_protocol::event::{Event, Rule, TimerKind};
-use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};
+use epaxos_protocol::event::{Rule, TimerKind};
+use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_protocol::instance::Phase;
 use epaxos_protocol::message::{Envelope, MessageKind};
 
@@ -127,21 +126,19 @@ pub(super) fn explain_undecided(builder: &mut AnswerBuilder<'_>, id: InstanceId)
         return;
     }
     let evidence = builder.evidence;
-    let ballots = evidence.replicas().filter_map(|at| Some(evidence.ballot(at, id)?.0));
-    let ballot = ballots.max().unwrap_or(Ballot::initial(id.replica));
+    let standing = Standing::of(evidence, id);
+    let Standing { ballot, attempt, .. } = standing;
     let proposer = ballot.replica;
-    let stage = if ballot.is_initial() {
-        Some(explain_leader_progress(builder, id))
-    } else {
-        explain_recovery_progress(builder, id, ballot)
-    };
+    match attempt.filter(|_| ballot.is_initial()) {
+        Some(attempt) => explain_leader_progress(builder, attempt),
+        None => explain_recovery_progress(builder, id, standing),
+    }
     cut::explain_limits(builder, id);
     if !evidence.has(proposer) {
         builder.add(format!("{proposer} has lost its disk."), ClauseLink::Replica(proposer));
         return explain_takeover(builder, id, proposer);
     }
     if !evidence.replica(proposer).up {
-        let attempt = stage.map(|stage| BallotAttempt { id, ballot, stage });
         if let Some((attempt, replies)) = attempt.and_then(|it| Some((it, it.replies(evidence)?))) {
             attempt.explain_lost_replies(builder, &replies);
         }
@@ -149,17 +146,17 @@ pub(super) fn explain_undecided(builder: &mut AnswerBuilder<'_>, id: InstanceId)
         return explain_takeover(builder, id, proposer);
     }
     let stuck = Reachability::of(evidence, proposer).explain(builder);
-    // Without a stage, the attempt waits for another instance and for no message.
-    if let Some(stage) = stage {
-        explain_messages(builder, BallotAttempt { id, ballot, stage }, stuck);
+    if let Some(attempt) = attempt {
+        explain_messages(builder, attempt, stuck);
     }
     if stuck {
         explain_takeover(builder, id, proposer);
     }
 }
 
-/// Explains the progress of the command leader's own attempt, and returns its stage.
-fn explain_leader_progress(builder: &mut AnswerBuilder<'_>, id: InstanceId) -> BallotStage {
+/// Explains the progress of the command leader's own attempt.
+fn explain_leader_progress(builder: &mut AnswerBuilder<'_>, attempt: BallotAttempt) {
+    let id = attempt.id;
     let evidence = builder.evidence;
     let leader = id.replica;
     let quorums = evidence.0.quorums();
@@ -168,20 +165,17 @@ fn explain_leader_progress(builder: &mut AnswerBuilder<'_>, id: InstanceId) -> B
             .replicas()
             .filter(move |at| evidence.instance(*at, id).is_some_and(|known| known.phase == phase))
     };
-    let accepted: Vec<_> = in_phase(Phase::Accepted).collect();
-    let ballot = Ballot::initial(leader);
-    if !accepted.is_empty() {
+    if attempt.stage == VOTING {
+        let accepted: Vec<_> = in_phase(Phase::Accepted).collect();
         if let Some(slow) = evidence.slow_path(id) {
             explain_slow_path(builder, id, slow);
         }
         let needs = format!("It needs {} votes, including {leader}'s", quorums.slow());
-        explain_count(builder, BallotAttempt { id, ballot, stage: VOTING }, &needs, &accepted);
-        return VOTING;
+        return explain_count(builder, attempt, &needs, &accepted);
     }
     let holders: Vec<_> = in_phase(Phase::PreAccepted).collect();
     let needs = format!("A fast quorum needs {} replicas, including {leader}", quorums.fast());
-    explain_count(builder, BallotAttempt { id, ballot, stage: PROPOSING }, &needs, &holders);
-    PROPOSING
+    explain_count(builder, attempt, &needs, &holders);
 }
 
 /// Explains how many replicas the stage needs, and how many it has: those whose replies have
@@ -264,34 +258,26 @@ fn explain_changed_attributes(
     }
 }
 
-/// Explains the progress of a recovery, and returns its stage, or `None` if it waits for other
-/// instances.
+/// Explains the progress of a recovery.
 fn explain_recovery_progress(
     builder: &mut AnswerBuilder<'_>,
     id: InstanceId,
-    ballot: Ballot,
-) -> Option<BallotStage> {
+    Standing { ballot, rule, .. }: Standing,
+) {
     let evidence = builder.evidence;
     let proposer = ballot.replica;
     let slow = evidence.0.quorums().slow();
     super::ballot::explain_recovery_start(builder, id, ballot);
-    let events = evidence.events(proposer, id).skip_while(
-        |event| !matches!(event.fact, Event::Recovering { ballot: other, .. } if *other == ballot),
-    );
-    let rule = events.filter_map(|event| match event.fact {
-        Event::RuleApplied { rule, .. } => Some((*rule, event.id())),
-        _ => None,
-    });
     let joined: Vec<_> = evidence
         .replicas()
         .filter(|at| evidence.ballot(*at, id).is_some_and(|(other, _)| other == ballot))
         .collect();
-    let (text, link, stage) = match rule.last() {
+    let (text, link) = match rule {
         None => {
             let attempt = BallotAttempt { id, ballot, stage: JOINING };
             let needs = format!("The recovery needs {slow} replicas to join, including {proposer}");
             explain_count(builder, attempt, &needs, &joined);
-            return Some(JOINING);
+            return;
         }
         Some((Rule::Q4, entry)) => (
             format!(
@@ -299,7 +285,6 @@ fn explain_recovery_progress(
                  for conflicting instances."
             ),
             ClauseLink::Entry(entry),
-            Some(VALIDATING),
         ),
         Some((Rule::V4, entry)) => {
             let conflicts = conflicts(evidence, id, proposer, ballot, entry);
@@ -310,7 +295,7 @@ fn explain_recovery_progress(
                  V4).",
                 names(conflicts.keys())
             );
-            (text, first.unwrap_or(ClauseLink::Entry(entry)), None)
+            (text, first.unwrap_or(ClauseLink::Entry(entry)))
         }
         Some(_) => {
             let voted = evidence.replicas().filter(|at| {
@@ -323,29 +308,18 @@ fn explain_recovery_progress(
             let attempt = BallotAttempt { id, ballot, stage: VOTING };
             let needs = format!("It needs {slow} votes, including {proposer}'s");
             explain_count(builder, attempt, &needs, &voted);
-            return Some(VOTING);
+            return;
         }
     };
     builder.add(text, link);
-    stage
 }
 
 /// Explains which replicas will finish an instance in place of its proposer.
 fn explain_takeover(builder: &mut AnswerBuilder<'_>, id: InstanceId, proposer: ReplicaId) {
     let evidence = builder.evidence;
-    if evidence.0.config.options.timeouts.recover.is_none() {
+    let Some(Takeover { successors, able }) = Takeover::of(evidence, id, proposer) else {
         return builder.add("Recovery is disabled in this cluster.".to_owned(), None);
-    }
-    let knows = |at: &ReplicaId| {
-        let replica = evidence.replica(*at);
-        replica.up
-            && evidence.ballot(*at, id).is_some()
-            && replica.limit().is_none_or(|it| it.contains(id))
     };
-    let successors: Vec<_> =
-        evidence.replicas().filter(|at| *at != proposer && knows(at)).collect();
-    let reaches = |at: &&ReplicaId| Reachability::of(evidence, **at).is_enough(evidence);
-    let able: Vec<_> = successors.iter().filter(reaches).collect();
     let text = match (successors.as_slice(), able.as_slice()) {
         ([], _) => "No other running replica knows the instance.".to_owned(),
         ([successor], []) => {
@@ -375,15 +349,8 @@ fn explain_takeover(builder: &mut AnswerBuilder<'_>, id: InstanceId, proposer: R
 /// next.
 fn explain_messages(builder: &mut AnswerBuilder<'_>, attempt: BallotAttempt, stuck: bool) {
     let evidence = builder.evidence;
-    let (stage, proposer) = (attempt.stage, attempt.ballot.replica);
-    let matters = |flight: &&Flight| {
-        let envelope = &flight.envelope;
-        stage.contains(envelope.message.kind())
-            && evidence.replica(envelope.to).up
-            && evidence.has(envelope.to)
-            && (envelope.to == proposer || envelope.id.sender == proposer)
-    };
-    let flights: Vec<_> = evidence.flights(attempt.id).filter(matters).collect();
+    let proposer = attempt.ballot.replica;
+    let flights = helpful_flights(evidence, attempt);
     for flight in flights.iter().take(MESSAGES_LISTED) {
         let Flight { envelope, held, .. } = flight;
         let (kind, place) = (envelope.message.kind(), whereabouts(evidence, envelope, *held));

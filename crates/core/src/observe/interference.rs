@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use epaxos_protocol::command::{Key, Operation, Payload, text};
+use epaxos_protocol::command::{Command, Key, Operation, Payload, text};
 
 /// The cause of an edge.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -74,6 +74,22 @@ impl<'a> AccessedKeys<'a> {
         })
     }
 }
+
+/// Returns the command that gives a batch its name beside another payload: the first one that interferes
+/// with it, or else the first of all. `None` for a no-op.
+pub fn namesake<'a>(payload: &'a Payload, beside: Option<&Payload>) -> Option<&'a Command> {
+    let commands = payload.commands();
+    let conflict = beside.filter(|_| commands.len() > 1).and_then(|other| {
+        let keys = AccessedKeys::of(other);
+        let interferes =
+            |command: &&Command| keys.interference(&Payload::one((*command).clone())).is_some();
+        commands.iter().take(COMMANDS_SEARCHED).find(interferes)
+    });
+    conflict.or(commands.first())
+}
+
+/// The most commands of a batch that [`namesake`] looks at. A screen asks for every frame.
+const COMMANDS_SEARCHED: usize = 256;
 
 /// The most keys that the cause of an edge names.
 pub const KEYS_NAMED: usize = 2;
