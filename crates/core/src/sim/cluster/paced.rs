@@ -5,6 +5,7 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use crate::control::cluster::Cluster;
+use crate::control::error::ControlError;
 use crate::control::request::{Report, ScriptResult};
 use crate::control::stepwise::{Stepwise, TimedEvent, next_to_deliver};
 use crate::observe::cluster_event::ClusterConfig;
@@ -98,57 +99,66 @@ impl PacedCluster {
         self.reported = self.cluster.answers.len();
     }
 
-    /// Runs the events of this real time, up to a breakpoint.
     fn run_for(&mut self, elapsed: Duration) {
-        let conditions = &self.cluster.view.conditions;
+        self.cluster.run_for(elapsed).expect("a due event is possible");
+    }
+}
+
+impl SimulatedCluster {
+    /// Runs the events of this real time, up to a breakpoint. The work of a call is limited. Fails at the
+    /// first violation in a cluster with a rule off.
+    pub fn run_for(&mut self, elapsed: Duration) -> Result<(), ControlError> {
+        let conditions = &self.view.conditions;
         if conditions.paused {
-            return;
+            return Ok(());
         }
-        let until = self.cluster.now + conditions.slow.on_clocks(elapsed);
-        let last_hit = self.cluster.view.breakpoint_hit.clone();
+        let until = self.now + conditions.slow.on_clocks(elapsed);
+        let last_hit = self.view.breakpoint_hit.clone();
         for _ in 0..EVENTS_AT_ONCE {
             let Some((time, event)) = self.next_event().filter(|(time, _)| *time <= until) else {
-                return self.set_clocks(until);
+                self.set_clocks(until);
+                return Ok(());
             };
             self.set_clocks(time);
-            self.cluster.run_timed_event(time, event).expect("a due event is possible");
-            if self.cluster.view.breakpoint_hit != last_hit {
-                pause_at_breakpoint(&mut self.cluster, last_hit.as_ref()).ok();
-                return;
+            self.run_timed_event(time, event)?;
+            if self.view.breakpoint_hit != last_hit {
+                pause_at_breakpoint(self, last_hit.as_ref()).ok();
+                return Ok(());
             }
         }
+        Ok(())
     }
 
     /// Returns the next event, with its time on the common clock.
     fn next_event(&self) -> Option<(Time, TimedEvent)> {
-        let (cluster, now) = (&self.cluster, self.cluster.now);
-        if let Some(id) = next_to_deliver(cluster) {
+        let now = self.now;
+        if let Some(id) = next_to_deliver(self) {
             return Some((now, TimedEvent::Message(id)));
         }
-        let timers = cluster.view.ids().filter_map(|id| {
-            let (due, _) = cluster.view.replica(id).timer?;
+        let timers = self.view.ids().filter_map(|id| {
+            let (due, _) = self.view.replica(id).timer?;
             Some((now + due.since(now + self.lead(id)), TimedEvent::Timer(id)))
         });
-        let delayed = cluster.next_delayed().map(|(time, id)| (time, TimedEvent::Message(id)));
-        let load = cluster.load.due(&cluster.view).map(|time| (time, TimedEvent::Load));
+        let delayed = self.next_delayed().map(|(time, id)| (time, TimedEvent::Message(id)));
+        let load = self.load.due(&self.view).map(|time| (time, TimedEvent::Load));
         timers.chain(delayed).chain(load).min()
     }
 
     /// Returns how far `wake` or `clock` has set a replica's clock ahead of the common one.
     fn lead(&self, id: ReplicaId) -> Duration {
-        self.cluster.replicas.clock(id).since(self.cluster.now)
+        self.replicas.clock(id).since(self.now)
     }
 
     /// Sets the common clock forward. A clock that is ahead keeps its lead; if it waited for the common
     /// one, the timers of its replica would stand still.
     fn set_clocks(&mut self, time: Time) {
-        for id in ReplicaId::all(self.cluster.view.replicas.len()) {
+        for id in ReplicaId::all(self.view.replicas.len()) {
             let lead = self.lead(id);
             if !lead.is_zero() {
-                self.cluster.replicas.set_clock(id, time + lead);
+                self.replicas.set_clock(id, time + lead);
             }
         }
-        self.cluster.now = self.cluster.now.max(time);
+        self.now = self.now.max(time);
     }
 }
 
