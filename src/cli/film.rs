@@ -198,6 +198,7 @@ pub fn run(arguments: &FilmArguments) -> anyhow::Result<()> {
     files.record(&mut live);
     let theme = if arguments.light { Theme::Light } else { Theme::Dark };
     let mut app = App::new(live.view().config.clone(), MonitorSettings::new(theme, key_bindings()));
+    app.use_script_time();
     app.screens.panes.log = log_pane();
     if arguments.demo {
         app.mode = Mode::Prompt;

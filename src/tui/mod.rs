@@ -278,8 +278,8 @@ impl Monitor<'_> {
                     Some(ScreenEvent::Reports(reports))
                 }
                 // In play mode, the app needs ticks at the rate of the steps.
-                () = tokio::time::sleep_until(next_play_tick), if self.app.context.pace().is_some() => {
-                    next_play_tick = now() + self.app.context.pace().unwrap_or(TICK);
+                () = tokio::time::sleep_until(next_play_tick), if self.shown().context.pace().is_some() => {
+                    next_play_tick = now() + self.shown().context.pace().unwrap_or(TICK);
                     Some(ScreenEvent::Tick(self.start.elapsed()))
                 }
                 // A background job of the app has the lowest priority.

@@ -69,7 +69,9 @@ fn every_released_file_opens_whole() {
                 assert!(run(&["learn", "--check", path]).contains("all expectations hold"));
             }
             ("keys.txt", _) => {
-                assert_eq!(run(&["--keys", path, "--print-keys"]), run(&["--print-keys"]));
+                // The file names the keys of `step-back`, so it does not gain the later one.
+                let defaults = run(&["--print-keys"]).replace(" p,Comma ", " p       ");
+                assert_eq!(run(&["--keys", path, "--print-keys"]), defaults);
             }
             ("config.toml", _) => drop(run(&["--config-file", path, "--print-keys"])),
             (_, "backup") if file.ends_with("next/store.backup") => check_backup(&file, 3),

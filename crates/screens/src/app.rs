@@ -143,6 +143,12 @@ impl App {
         self.expects_program = true;
     }
 
+    /// Prepares for a script whose results must not depend on the clock. Time then passes in a branch only
+    /// with `sleep`, and `play` delivers one message after another.
+    pub fn use_script_time(&mut self) {
+        self.context.has_script_time = true;
+    }
+
     /// Whether a program may press the keys, and not a person.
     pub(crate) fn is_driven(&self) -> bool {
         self.expects_program || !self.context.settings.guards_keys
@@ -213,7 +219,10 @@ impl App {
     /// alone changes it.
     pub fn is_moving(&self) -> bool {
         let holds_letter = self.guard.word.is_some_and(|word| word.held.is_some());
-        holds_letter || self.guard.typing.is_waiting() || self.screens.is_moving()
+        holds_letter
+            || self.guard.typing.is_waiting()
+            || self.screens.is_moving()
+            || self.context.is_branch_moving()
     }
 
     /// Returns the active key contexts, the most specific first.
@@ -377,7 +386,7 @@ impl App {
             Mode::Prompt if self.is_at_empty_prompt() => {
                 if let Some(input) = self.context.chosen_input() {
                     self.context.trigger(input);
-                } else if self.can_execute(UiCommand::Step) {
+                } else if self.enter_steps() {
                     self.execute(UiCommand::Step);
                 }
             }
@@ -385,6 +394,11 @@ impl App {
             Mode::Filter(_) => self.mode = Mode::Normal,
             Mode::Normal => {}
         }
+    }
+
+    /// Whether Enter at the empty prompt takes a step. It leaves a running cluster alone.
+    pub(crate) fn enter_steps(&self) -> bool {
+        self.context.stands_still() && self.can_execute(UiCommand::Step)
     }
 
     /// Goes back one level. Never quits the program.

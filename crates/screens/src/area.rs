@@ -54,7 +54,8 @@ pub fn window(screen: Rect) -> Rect {
     let height = screen.height.saturating_sub(4).min(30);
     Rect {
         x: screen.x + (screen.width - width) / 2,
-        y: screen.y + (screen.height - height) / 2,
+        // The three rows from the prompt on stay in sight.
+        y: screen.y + (screen.height - height).saturating_sub(1) / 2,
         width,
         height,
     }
@@ -68,7 +69,7 @@ pub(crate) fn above_prompt(mut screen: Rect, lines: usize) -> Rect {
     const WIDTH_MAX: u16 = 120;
     screen.width = screen.width.min(WIDTH_MAX);
     take_top(&mut screen, 1);
-    take_bottom(&mut screen, 3);
+    take_bottom(&mut screen, 4);
     let needed = u16::try_from(lines.saturating_add(2)).unwrap_or(u16::MAX);
     take_bottom(&mut screen, needed.min(HEIGHT_MAX))
 }

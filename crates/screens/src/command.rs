@@ -192,6 +192,20 @@ impl UiCommand {
         matches!(self, Self::Go(_) | Self::Copy | Self::Back | Self::FollowLink | Self::Save)
     }
 
+    /// Whether the command is a control of the player.
+    pub(crate) fn is_of_player(self) -> bool {
+        matches!(
+            self,
+            Self::StepBack
+                | Self::PauseOrRun
+                | Self::Play
+                | Self::Step
+                | Self::Slower
+                | Self::Faster
+                | Self::Now
+        )
+    }
+
     /// Whether the command acts on the displayed cluster.
     pub(crate) fn changes_cluster(self) -> bool {
         matches!(

@@ -33,9 +33,11 @@ mod feedback;
 pub(crate) mod key_route;
 mod offers;
 mod outage;
+mod picture_clock;
 pub(crate) mod reach;
 mod settings;
 mod subject;
+mod timers;
 mod watching;
 
 use std::time::Duration;
@@ -53,12 +55,14 @@ use crate::context::jobs::Jobs;
 use crate::context::key_route::KeyRoute;
 use crate::context::neighbourhood::Neighbourhood;
 use crate::context::offers::DrawnOffers;
+use crate::context::picture_clock::PictureClock;
 use crate::context::playback::Playback;
 use crate::context::questions::QuestionSelection;
 use crate::context::requests::PendingCommands;
 use crate::context::selection::Selection;
 use crate::context::subject::Subject;
 use crate::context::timeline::Timeline;
+use crate::context::timers::Timers;
 use crate::context::watching::Watching;
 use crate::keys::KeyContext;
 use crate::shell::arguments::KnownNames;
@@ -66,6 +70,7 @@ use crate::text;
 use crate::theme::Theme;
 use epaxos_core::control::request::ScriptResult;
 use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_core::observe::network::HeldBy;
 use epaxos_core::observe::view::View;
 use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_protocol::id::ReplicaId;
@@ -108,6 +113,15 @@ pub struct Context {
     pub clock: Option<Duration>,
     /// Whether the area has only the panes, within a web page.
     pub(crate) is_embedded: bool,
+    /// Whether a script decides when time passes in a branch, although the screen has a clock.
+    pub(crate) has_script_time: bool,
+    picture_clock: PictureClock,
+    /// The time of the last tick.
+    ticked: Option<Duration>,
+    /// Whether it has moved the time axis of a chart.
+    pub(crate) has_axis_moved: bool,
+    /// The next timer of each replica.
+    pub(crate) timers: Timers,
     /// The demo, while it runs.
     pub(crate) demo: Option<Demo>,
     /// The challenge that the displayed run belongs to.
@@ -148,6 +162,11 @@ impl Context {
             area: Rect::ZERO,
             clock: None,
             is_embedded: false,
+            has_script_time: false,
+            picture_clock: PictureClock::default(),
+            ticked: None,
+            has_axis_moved: false,
+            timers: Timers::default(),
             demo: None,
             challenge: None,
             way_back: None,
@@ -200,9 +219,12 @@ impl Context {
         self.settings.cluster != ShownCluster::Own || self.view.config.external
     }
 
-    /// Whether messages wait for the user.
+    /// Whether the screen lists the messages that wait for the user. The list would replace a paused story.
     pub(crate) fn is_holding(&self) -> bool {
         let flights = &self.view.in_flight;
+        if self.is_frozen() && self.running_story().is_some() {
+            return flights.held().any(|flight| flight.held == Some(HeldBy::Rule));
+        }
         self.view.conditions.paused || flights.len() > flights.in_transit() + flights.delayed()
     }
 
@@ -282,6 +304,7 @@ impl Context {
         self.held.sync(&self.view);
         self.watching.sync(&self.view, self.timeline.switches);
         self.selection.sync(&self.view);
+        self.sync_clocks();
         self.sync_subject();
         self.report_fates();
         self.neighbourhood.follow(&self.view, self.selection.instance, self.selection.observer);
@@ -314,7 +337,7 @@ impl WayBack {
 /// What a tick has changed.
 #[derive(Clone, Copy, Debug)]
 pub struct Ticked {
-    /// The time since the start.
+    /// The time since the start, without that in which a pause has frozen the picture.
     pub now: Duration,
     /// Whether the digest of a store has changed.
     pub stores: bool,

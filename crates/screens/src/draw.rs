@@ -1,6 +1,8 @@
 //! Drawing helpers that all panes and windows use.
 
 pub mod answer;
+pub(crate) mod clock;
+pub(crate) mod command_name;
 pub mod dependencies;
 pub mod instance;
 pub(crate) mod legend;

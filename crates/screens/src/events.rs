@@ -4,7 +4,7 @@ mod keys;
 mod mouse;
 mod page;
 
-use ratatui::layout::Rect;
+use ratatui::layout::{Position, Rect};
 
 use crate::app::{App, Mode};
 use crate::command::UiCommand;
@@ -13,6 +13,7 @@ use crate::effect::UiEffect;
 use crate::overlay::Overlay;
 use crate::prompt::pasted_lines;
 use crate::prompt_command;
+use crate::render::player;
 use crate::screen_event::ScreenEvent;
 use epaxos_core::observe::count::counted;
 
@@ -47,21 +48,28 @@ impl App {
         contexts.flat_map(|cx| std::mem::take(&mut cx.feedback.effects)).collect()
     }
 
-    /// Whether an input pauses or resumes the demo. Any other input ends it.
+    /// Whether an input is a control of the player during the demo. Any other input ends the demo.
     pub fn pauses_demo(&self, event: &ScreenEvent) -> bool {
+        self.demo_control(event).is_some()
+    }
+
+    fn demo_control(&self, event: &ScreenEvent) -> Option<UiCommand> {
         if !self.context.is_in_demo() || !event.is_input() {
-            return false;
+            return None;
         }
         let command = match event {
             ScreenEvent::Key(key) => self.key_route().command(key, &self.context.settings),
-            _ => mouse::clicked_offer(self, event).and_then(|offer| offer.command()),
+            ScreenEvent::Mouse(mouse) => {
+                player::command_at(Position::new(mouse.column, mouse.row), self)
+            }
+            _ => None,
         };
-        command == Some(UiCommand::PauseOrRun)
+        command.filter(|command| command.is_of_player())
     }
 
     fn process(&mut self, event: ScreenEvent) {
-        if self.pauses_demo(&event) {
-            return self.context.pause_or_resume_demo();
+        if let Some(control) = self.demo_control(&event) {
+            return self.context.steer_demo(control);
         }
         // The user has aimed at the screen as it was before the input.
         let offer = mouse::clicked_offer(self, &event);
@@ -84,7 +92,10 @@ impl App {
                 keys::interrupt(self);
                 self.on_paste(&text);
             }
-            ScreenEvent::Frame => keys::release_due(self),
+            ScreenEvent::Frame => {
+                self.context.run_branch();
+                keys::release_due(self);
+            }
             ScreenEvent::Resize(width, height) => {
                 self.context.area = Rect::new(0, 0, width, height);
             }

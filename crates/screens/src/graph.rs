@@ -1,12 +1,14 @@
 //! The picture of the dependency graph: one lane for each leader, from left to right in the order of
-//! execution, and a line of Braille dots for each edge.
+//! execution, and an arrow for each edge. Where the lanes would be a tangle, it shows only the selected
+//! instance and its neighbours.
 //!
 //! | Step | Files |
 //! |---|---|
 //! | order the instances, and find their dependencies | `order`, `relation` |
 //! | find what belongs to the selected instance | `surroundings` |
 //! | choose the instances that fit, and place their labels | `window`, `label`, `layout` |
-//! | find a line for each edge | `route`, `detour`, `grid`, `geometry` |
+//! | find a line for each edge | `edges`, `route`, `geometry` |
+//! | or list the neighbours, with the edges of the selected instance | `fan` |
 //! | connect these steps | `picture` |
 //! | fill the cells | `paint` |
 
@@ -17,8 +19,8 @@ pub mod picture;
 pub mod surroundings;
 pub mod window;
 
-mod detour;
-mod grid;
+mod edges;
+mod fan;
 mod label;
 mod layout;
 pub mod relation;

@@ -11,6 +11,7 @@ use crate::ids::Screen;
 use crate::offer::Offer;
 use crate::overlay::{NO_MATCH, Overlay};
 use crate::prose::{Block, BlockKind, ControlState, Piece};
+use crate::render::player::Control;
 use crate::render::{bottom, header, hints, narration, prompt_row};
 
 /// Everything on the screen except the cells.
@@ -108,36 +109,18 @@ impl Outline {
     }
 }
 
-/// These offers keep their places while the cluster runs, so that a finger can aim at them.
+/// The controls keep their places in every state, so that a finger can aim at them.
 fn playback(app: &App) -> Block {
-    use UiCommand::{Faster, PauseOrRun, Play, Slower, Step, StepBack, Why};
-    let cx = &app.context;
-    let toggle = match () {
-        () if cx.playback.on => (Play, "Stop"),
-        () if cx.has_next_step() => (Play, "Play"),
-        () if cx.view.conditions.paused => (PauseOrRun, "Run"),
-        () => (PauseOrRun, "Pause"),
+    let mut why = app.context.offer(UiCommand::Why, "why");
+    // Its key would end the demo.
+    why.keys.retain(|_| !app.context.is_in_demo());
+    let offers = Control::ALL.into_iter().map(|control| control.offer(app)).chain([why]);
+    let button = |mut offer: Offer| {
+        offer.label[..1].make_ascii_uppercase();
+        let is_ready = offer.command().is_some_and(|command| app.can_execute(command));
+        Piece::Control(offer, if is_ready { ControlState::Ready } else { ControlState::Disabled })
     };
-    let speed = [toggle, (Slower, "Slower"), (Faster, "Faster")];
-    let steps = [(StepBack, "Step back"), (Step, "Step"), (Why, "Why")];
-    // The text of a lesson or a challenge has the offers that continue it.
-    let is_guided = cx.timeline.is_in_lesson() || cx.challenge.is_some();
-    let commands = match () {
-        () if cx.is_in_demo() => speed.to_vec(),
-        () if is_guided && app.screens.shown == Screen::Lesson => vec![(Why, "Why")],
-        () => [speed, steps].concat(),
-    };
-    let control = |(command, label)| {
-        let mut offer = cx.offer(command, label);
-        // All other keys end the demo.
-        if cx.is_in_demo() && command != PauseOrRun {
-            offer.keys.clear();
-        }
-        let state =
-            if app.can_execute(command) { ControlState::Ready } else { ControlState::Disabled };
-        Piece::Control(offer, state)
-    };
-    Block::new(BlockKind::Offers, commands.into_iter().map(control))
+    Block::new(BlockKind::Offers, offers.map(button))
 }
 
 fn narration_of(app: &App) -> Vec<Block> {

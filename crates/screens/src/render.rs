@@ -4,6 +4,7 @@ pub mod bottom;
 pub mod header;
 pub(crate) mod hints;
 pub(crate) mod narration;
+pub(crate) mod player;
 pub(crate) mod prompt_row;
 pub mod timeline;
 
@@ -33,7 +34,7 @@ pub fn render(frame: &mut Frame, app: &App) {
         header::render_tabs(frame, layout.tabs, app.screens.shown, cx);
         let has_keys = app.overlay.is_none() && app.mode != Mode::Prompt;
         app.screens.render(frame, &layout, !has_keys, cx);
-        timeline::render(frame, layout.timeline, cx);
+        player::render_track(frame, layout.timeline, cx);
         if !cx.is_embedded {
             render_words(frame, &layout, app);
         }
@@ -47,10 +48,11 @@ pub fn render(frame: &mut Frame, app: &App) {
 fn render_words(frame: &mut Frame, layout: &Layout, app: &App) {
     bottom::render_message(frame, layout.message, app);
     prompt_row::render(frame, layout.prompt, app);
-    // Only the key bar works beside a window that has the focus.
+    // Only the player and the key bar work beside a window that has the focus.
     if app.focused_window().is_some() {
         app.context.offers.take();
     }
+    player::render_controls(frame, layout.timeline, app);
     hints::render_hints(frame, layout.hints, app);
     if let Some(overlay) = &app.overlay {
         overlay.render(frame, frame.area(), &app.context);

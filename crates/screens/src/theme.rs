@@ -3,7 +3,7 @@
 //! Text has the terminal's own colour, or one of the 240 fixed colours of a terminal. The 16 named
 //! colours and dimmed text differ between terminals, so no theme could promise their contrast. The
 //! background stays that of the terminal, except behind a component: a selection has reversed
-//! colours and a mark. No information depends on colour alone.
+//! colours and a mark. No information depends on colour alone, and each colour has one meaning.
 
 use ratatui::style::{Color, Modifier, Style};
 use serde::{Deserialize, Serialize};
@@ -116,8 +116,8 @@ impl Theme {
     /// Keys, links and the focus.
     pub fn accent(self) -> Style {
         match self {
-            Self::Mono => self.color(BLUE).patch(self.strong()),
-            _ => self.color(BLUE),
+            Self::Mono => self.color(CYAN).patch(self.strong()),
+            _ => self.color(CYAN),
         }
     }
 
@@ -137,12 +137,9 @@ impl Theme {
         self.color(GREEN)
     }
 
-    /// A notable state or a warning.
+    /// A notable state or a warning. It has no colour, since it has no single meaning.
     pub fn notable(self) -> Style {
-        match self {
-            Self::Mono => self.strong(),
-            _ => self.color(YELLOW),
-        }
+        self.title(false)
     }
 
     /// A change of the members.
@@ -170,7 +167,7 @@ impl Theme {
     /// The path on which an instance was committed.
     pub fn path(self, path: Path) -> Style {
         match path {
-            Path::Fast => self.good(),
+            Path::Fast => self.text(),
             Path::Slow | Path::Recovery => self.notable(),
         }
     }
@@ -189,7 +186,8 @@ const RED: Hue = Hue { dark: 210, light: 160, bright: 210 };
 const ORANGE_OR_INDIGO: Hue = Hue { dark: 215, light: 55, bright: 215 };
 const YELLOW: Hue = Hue { dark: 221, light: 94, bright: 227 };
 const GREEN: Hue = Hue { dark: 78, light: 22, bright: 120 };
-const BLUE: Hue = Hue { dark: 81, light: 26, bright: 123 };
+const CYAN: Hue = Hue { dark: 80, light: 23, bright: 123 };
+const BLUE: Hue = Hue { dark: 111, light: 26, bright: 111 };
 const PURPLE: Hue = Hue { dark: 177, light: 127, bright: 219 };
 const GREY: Hue = Hue { dark: 247, light: 241, bright: 255 };
 const PALE: Hue = Hue { dark: 241, light: 248, bright: 255 };
@@ -271,6 +269,25 @@ mod tests {
                 let is_far = |other: &f64| (45.0..=315.0).contains(&(hue - other).abs());
                 assert!(hues[..index].iter().all(is_far), "{:?} in {theme:?}", phases[index]);
             }
+        }
+    }
+
+    #[test]
+    fn each_colour_has_one_meaning() {
+        for theme in [Theme::Dark, Theme::Light, Theme::Contrast] {
+            let others = [
+                theme.accent(),
+                theme.membership(),
+                theme.bad(),
+                theme.notable(),
+                theme.path(Path::Fast),
+            ];
+            let phases = Phase::ALL[1..].iter().map(|phase| theme.phase(*phase));
+            let colours: Vec<_> = phases.chain(others).map(|style| style.fg).collect();
+            for (index, colour) in colours.iter().enumerate() {
+                assert!(!colours[..index].contains(colour), "{colour:?} in {theme:?}");
+            }
+            assert_eq!(theme.path(Path::Slow).fg, Some(Color::Reset));
         }
     }
 

@@ -106,7 +106,7 @@ class FirstScreen(Page):
         for label, text in [
             ("Slower", "SLOW 800ms"),
             ("Pause", "PAUSED"),
-            ("Run", "SLOW 800ms"),
+            ("Play", "SLOW 800ms"),
             ("Faster", "SLOW 400ms"),
         ]:
             page.click(label)
@@ -123,6 +123,19 @@ class FirstScreen(Page):
         page.click("Free play")
         page.see("0 steps")
         self.assertTrue(is_in_view(find("[aria-label=Cluster]")))
+
+    def test_the_controls_of_the_player_keep_their_places(self):
+        places = "[...playback.querySelectorAll('button')].map(it => [it.offsetLeft, it.offsetTop, it.offsetWidth])"
+        for device in [LAPTOP, PHONE]:
+            page.use(device)
+            page.open("#replicas=3")
+            page.click("put x 1")
+            page.see("5 steps")
+            first = page.value(places)
+            for label, text in [("Back", "#3"), ("Back", "#2"), ("Slower", "1 step"), ("Play", "PLAY"), ("Now", "SLOW")]:
+                page.click(label)
+                page.see(text)
+                self.assertEqual(page.value(places), first, label)
 
     def test_the_invitation_to_free_play_is_whole_on_a_phone(self):
         page.use(PHONE)
@@ -146,8 +159,8 @@ class FirstScreen(Page):
                 ("Step", "put x 1 = ok"),
                 ("Why", "take the fast path?"),
                 ("close", "PAUSED"),
-                ("Step back", "◄"),
-                ("back to live", "PAUSED"),
+                ("Back", "◄"),
+                ("Now", "PAUSED"),
             ]:
                 page.tap(label)
                 page.see(text)

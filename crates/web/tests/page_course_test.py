@@ -174,7 +174,7 @@ class NothingIsLost(Page):
         page.browser.back()
         page.see("3 replicas ▶ SLOW 400ms 5 steps")
         page.open(link)
-        click("Step back", "Challenges")
+        click("Back", "Challenges")
         page.browser.back()
         page.see("RECORDED after #3")
 

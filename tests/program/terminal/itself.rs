@@ -110,10 +110,10 @@ fn the_theme_follows_a_late_report_of_the_background() {
             colors.any(|cell| cell.fgcolor() == vt100::Color::Idx(color))
         }
     };
-    terminal.wait_until("the cyan of the dark theme", has(81));
+    terminal.wait_until("the cyan of the dark theme", has(80));
     terminal.keys("\x1b]11;rgb:ffff/ffff/ffff\x07");
-    terminal.wait_until("the blue of the light theme", has(26));
-    terminal.wait_until("no cyan", |screen| !has(81)(screen));
+    terminal.wait_until("the teal of the light theme", has(23));
+    terminal.wait_until("no cyan", |screen| !has(80)(screen));
     terminal.quit();
     terminal.check_restored();
 }

@@ -59,8 +59,8 @@ fn the_main_job_needs_no_key() {
         terminal.click_for("write  read", "put x 2 @R3", "put x 2 = ok");
         terminal.click_for("read  conflict", "get x @R3", "get x = 2");
         terminal.wait(" 0 in flight");
-        terminal.click_for("< slower", "slow 100ms", "SLOW 100ms");
-        terminal.click_for("> faster", "slow off", "▶ RUN");
+        terminal.click_for("< ", "slow 100ms", "SLOW 100ms");
+        terminal.click_for("> ", "slow off", "▶ RUN");
         terminal.click_for("Space pause", "pause", "PAUSED");
         terminal.click_for("conflict  c", "put x 3 @R4", "Deliverable");
 
@@ -72,17 +72,17 @@ fn the_main_job_needs_no_key() {
         terminal.click_at((x + 4, y + 3));
         terminal.wait(" R4-");
         terminal.click_for("d drop", "drop R4-", "3 messages");
-        terminal.click_for("Space run", "run", "▶ RUN");
+        terminal.click_for("Space play", "run", "▶ RUN");
         // The dropped request is repeated after a timeout, and only then can both writes execute.
         terminal.wait("same order in every log");
 
         terminal.select("  at R1", "R1");
-        terminal.wait("Enter open");
+        terminal.wait("w why");
         terminal.click_for("w why", "why", "Why did");
         terminal.click("Esc close");
         terminal.wait_gone("┌ Why ─");
         terminal.click_for("p back", "step-back", "BACK");
-        terminal.click_for("$ back to live", "now", "▶ RUN");
+        terminal.click_for("$ now", "now", "▶ RUN");
 
         terminal.select("  at R3", "R3");
         terminal.click_for("c crash", "crash R3", "R3 DOWN");

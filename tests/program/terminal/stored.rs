@@ -20,7 +20,7 @@ fn the_monitor_continues_from_its_data_folder() {
     terminal.quit();
     terminal.check_restored();
 
-    let mut terminal = Terminal::with_monitor(120, 40, &options);
+    let mut terminal = Terminal::with_monitor(190, 40, &options);
     // The trace has soon scrolled past the first steps, but the timeline keeps them.
     terminal.wait("load R0  restart R0");
     terminal.keys("5");

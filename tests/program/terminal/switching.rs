@@ -79,7 +79,8 @@ fn the_live_cluster_waits_behind_a_lesson_and_the_demo() {
     terminal.enter("demo", "Any other key returns");
     terminal.wait("R1.0");
     terminal.keys(" ");
-    terminal.wait("DEMO  Space run");
+    terminal.wait("Space play");
+    terminal.wait("DEMO");
     terminal.keys("\r");
     terminal.wait("the demo has ended");
     terminal.wait("PAUSED  1 step  2 in flight");

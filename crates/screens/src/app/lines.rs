@@ -4,6 +4,7 @@ use std::mem;
 
 use crate::app::{App, Mode};
 use crate::command::UiCommand;
+use crate::context::Severity;
 use crate::context::challenge::Onward;
 use crate::effect::UiEffect;
 use crate::glossary;
@@ -195,6 +196,11 @@ impl App {
                 (UiCommand::Answer(_), _) => "no open question has this choice".to_owned(),
                 _ => format!("{name} has no effect here now"),
             });
+        }
+        // The key toggles, but the word must not pause.
+        if row.name() == "play" && self.context.has_real_time() && self.context.is_playing() {
+            self.context.notify("it is playing already; pause stops it", Severity::Plain);
+            return Ok(());
         }
         if command == UiCommand::Now && self.context.way_back.is_some() {
             self.go_home();

@@ -36,6 +36,7 @@ impl App {
         let was_presenting = to.settings.presenting;
         to.settings.adopt(&from.settings);
         to.is_embedded = from.is_embedded;
+        to.has_script_time = from.has_script_time;
         // A page opens on the stage, which is no wish of the user about the lessons.
         if to.is_embedded {
             to.settings.presenting = was_presenting;

@@ -2,6 +2,7 @@
 
 mod branch_execution;
 mod challenge;
+mod clocks;
 mod commands;
 pub mod comparing;
 mod demo;
@@ -9,6 +10,7 @@ mod jobs;
 mod leaving;
 mod offers;
 mod playback;
+mod player;
 mod preview;
 mod questions;
 mod requests;
@@ -34,6 +36,7 @@ impl Context {
         let mut fresh = Self::new(config.clone(), self.settings.clone());
         (fresh.area, fresh.clock, fresh.way_back) = (self.area, self.clock, self.way_back);
         fresh.is_embedded = self.is_embedded;
+        fresh.has_script_time = self.has_script_time;
         fresh.timeline.switches = self.timeline.switches + 1;
         fresh.feedback.effects = std::mem::take(&mut self.feedback.effects);
         fresh.feedback.revision = self.feedback.revision + 1;
@@ -44,6 +47,8 @@ impl Context {
 
     /// Processes the time since the start. Returns what has changed.
     pub fn tick(&mut self, now: Duration) -> Ticked {
+        self.run_branch();
+        self.extend_charts(now);
         let stores = self.digests.tick(&self.view, now);
         let checks = self.checks.tick(now);
         self.report_violation();
@@ -56,7 +61,8 @@ impl Context {
         self.check_until_idle();
         self.play_next_step(now);
         self.advance_demo(now);
+        self.sync_clocks();
         self.sync_subject();
-        Ticked { now, stores, checks }
+        Ticked { now: self.picture_clock.at(now), stores, checks }
     }
 }

@@ -13,8 +13,6 @@ pub struct Demo {
     pub(super) round: usize,
     /// The time of the last tick.
     pub(super) ticked: Duration,
-    /// Whether the user has paused it.
-    pub(super) is_paused: bool,
     /// What happens now.
     pub sentence: String,
 }

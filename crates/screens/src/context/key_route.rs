@@ -137,6 +137,13 @@ impl KeyRoute {
 
     /// Returns the single key that executes a command now.
     pub fn key_for(&self, command: UiCommand, settings: &MonitorSettings) -> Option<KeyPress> {
+        let keys = self.all_keys_for(command, settings).into_iter();
+        // The documents begin each command with a colon, and not every keyboard has function keys.
+        keys.min_by_key(|key| (*key != char(':'), matches!(key.event().code, KeyCode::F(_))))
+    }
+
+    /// Returns each key that executes a command now.
+    pub fn all_keys_for(&self, command: UiCommand, settings: &MonitorSettings) -> Vec<KeyPress> {
         let own = match self.holder {
             KeyHolder::Panes => None,
             KeyHolder::EmptyPrompt => Some(KeyContext::Prompt),
@@ -147,8 +154,6 @@ impl KeyRoute {
         let bindings = contexts.flat_map(|context| settings.keys.of(*context));
         let keys =
             bindings.filter(|it| it.command == command).flat_map(|it| it.keys.iter().copied());
-        // The documents begin each command with a colon, and not every keyboard has function keys.
-        keys.filter(|key| self.command(&key.event(), settings) == Some(command))
-            .min_by_key(|key| (*key != char(':'), matches!(key.event().code, KeyCode::F(_))))
+        keys.filter(|key| self.command(&key.event(), settings) == Some(command)).collect()
     }
 }

@@ -88,9 +88,7 @@ impl Neighbourhood {
         let GraphPicture { nodes, edges, .. } = &self.picture;
         let line = |own: usize| {
             let forward = edges.iter().filter(|edge| edge.from == own).map(|edge| edge.to);
-            let mutual = edges.iter().filter(|edge| edge.to == own && edge.route.back.is_some());
-            let all = forward.chain(mutual.map(|edge| edge.from));
-            let names: Vec<String> = all.map(|other| nodes[other].id.to_string()).collect();
+            let names: Vec<String> = forward.map(|other| nodes[other].id.to_string()).collect();
             let names = if names.is_empty() { "no instance shown" } else { &names.join(" ") };
             format!("[{}] depends on {names}", nodes[own].label)
         };

@@ -15,15 +15,15 @@ pub struct Playback {
     pub(super) rate: usize,
     /// The time of the last step.
     pub(super) last: Option<Duration>,
-    /// Set when stepping through a replay reaches the live cluster, until the user releases the
+    /// Set when stepping through a replay reaches the end of its run, until the user releases the
     /// key. Contains whether a step key arrived since the last tick. Without this, a held key would
-    /// continue to step the live cluster.
-    pub(super) reached_live: Option<bool>,
+    /// go on to deliver messages.
+    pub(super) reached_end: Option<bool>,
 }
 
 impl Default for Playback {
     fn default() -> Self {
-        Self { on: false, rate: DEFAULT_RATE, last: None, reached_live: None }
+        Self { on: false, rate: DEFAULT_RATE, last: None, reached_end: None }
     }
 }
 
@@ -33,14 +33,24 @@ impl Playback {
         Duration::from_millis(RATES[self.rate].0)
     }
 
+    /// Returns the next higher or lower rate, or the present one if there is none.
+    pub(super) fn next_rate(self, faster: bool) -> usize {
+        if faster { (self.rate + 1).min(RATES.len() - 1) } else { self.rate.saturating_sub(1) }
+    }
+
+    /// Returns the rate in steps per second.
+    pub(crate) fn steps_per_second(self) -> &'static str {
+        RATES[self.rate].2
+    }
+
     /// Processes a tick. If no step key arrived since the last one, the user has released it.
     pub(super) fn tick(&mut self) {
-        self.reached_live = self.reached_live.filter(|pressed| *pressed).map(|_| false);
+        self.reached_end = self.reached_end.filter(|pressed| *pressed).map(|_| false);
     }
 
     /// Records that the user pressed another key than one for steps.
     pub fn release_step_key(&mut self) {
-        self.reached_live = None;
+        self.reached_end = None;
     }
 
     /// Returns the rate as text.

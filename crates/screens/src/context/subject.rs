@@ -1,9 +1,9 @@
-//! The subject: the one instance that all panes show while the cluster runs. A person reads about four words
-//! a second, so the subject stays until its story is told and read.
+//! The subject: the one instance that all panes show while the cluster runs. It
+//! stays until its story is told and read.
 
 use std::time::Duration;
 
-use crate::story::{Story, StoryLine, rival, stall};
+use epaxos_core::explain::Story;
 use epaxos_core::observe::log::EntryId;
 use epaxos_core::observe::view::View;
 use epaxos_protocol::command::Operation;
@@ -14,18 +14,21 @@ use epaxos_protocol::instance::{Path, Phase};
 /// The story of the selected instance, and the time for the next one.
 #[derive(Debug, Default)]
 pub(crate) struct Subject {
-    /// `None` while the cluster stands still.
+    /// `None` while the user steps.
     pub story: Option<Story>,
+    /// What the instance waits for, once its next turning point is overdue.
+    pub obstacle: Option<String>,
     /// The operation that the user has submitted last, until a replica proposes it.
     pub awaited: Option<Operation>,
     /// Whether the monitor has picked the subject.
     pub is_picked: bool,
-    /// The story without the reason for a stall, and the version of the view that it describes.
-    told: Option<(Story, u64)>,
+    /// Whether the story stays while the cluster stands still: from a pause to the next step.
+    pub is_held: bool,
+    /// The version of the view that the story has read.
+    version: u64,
     /// When the story began, and when its last turning point appeared.
     began: Duration,
     turned: Duration,
-    is_stalled: bool,
     /// The first step that may bring the next subject.
     unread: EntryId,
 }
@@ -39,29 +42,36 @@ impl Subject {
 
     /// Brings the story of an instance up to date. Returns whether it has changed.
     pub fn tell(&mut self, view: &View, id: Option<InstanceId>, now: Duration) -> bool {
-        let before = self.told.take().filter(|(story, _)| Some(story.id) == id);
-        let is_fresh = before.as_ref().is_some_and(|(_, version)| *version == view.version);
-        let before = before.map(|(story, _)| story);
-        let rival = before.as_ref().and_then(|story| story.rival);
-        // Under a load, the replicas may truncate the instance before its story is read.
-        let fresh = id.filter(|_| !is_fresh).and_then(|id| Story::of(view, id, rival));
-        let is_gone = !is_fresh && fresh.is_none();
-        let kept = before.clone().filter(|it| is_fresh || view.load.is_some() || it.is_over);
-        let Some(mut story) = fresh.or(kept) else { return self.story.take().is_some() };
-        story.is_over |= is_gone;
-        if before.is_none() {
-            self.began = now;
-            self.unread = view.log.len();
+        let before = self.extent();
+        let is_stale = std::mem::replace(&mut self.version, view.version) != view.version;
+        match self.story.as_mut().filter(|story| Some(story.id) == id) {
+            Some(story) if is_stale => story.follow(view),
+            Some(_) => {}
+            None => self.begin(view, id, now),
         }
-        if before.is_none_or(|before| before.lines != story.lines) {
+        let has_turned = self.extent() != before;
+        if has_turned {
             self.turned = now;
         }
-        self.told = Some((story.clone(), view.version));
-        self.is_stalled = !story.is_over && now >= self.stalls_at(view);
-        if self.is_stalled {
-            story.lines.push(StoryLine { text: stall::reason(view, story.id), is_reason: true });
+        let stalled = self.story.as_ref().filter(|_| now >= self.stalls_at(view));
+        let obstacle = stalled.and_then(|story| story.obstacle(view));
+        std::mem::replace(&mut self.obstacle, obstacle) != self.obstacle || has_turned
+    }
+
+    fn begin(&mut self, view: &View, id: Option<InstanceId>, now: Duration) {
+        self.story = id.and_then(|id| Story::of(view, id));
+        let Some(story) = &mut self.story else { return };
+        self.began = now;
+        self.unread = view.log.len();
+        // All stories of a load open alike, and the picture shows whom the leader asks.
+        if self.is_picked && view.load.is_some() && story.lines.len() == 1 && !story.is_over {
+            story.lines.clear();
         }
-        self.story.replace(story) != self.story
+    }
+
+    /// Returns the instance of the story, and the number of its sentences.
+    fn extent(&self) -> Option<(InstanceId, usize)> {
+        self.story.as_ref().map(|story| (story.id, story.lines.len()))
     }
 
     /// Returns the next subject, if the present one has been read and another one is worth telling.
@@ -93,13 +103,13 @@ impl Subject {
     /// Returns when a person has read the story. `None` while it goes on.
     fn read_at(&self, view: &View) -> Option<Duration> {
         let Some(story) = &self.story else { return Some(Duration::ZERO) };
-        let last = match (story.is_over, self.is_stalled) {
-            (true, _) => self.turned,
-            (false, true) => self.stalls_at(view),
+        let last = match (story.is_over, self.obstacle.is_some()) {
+            (true, _) => self.turned + LINE,
+            (false, true) => self.stalls_at(view).saturating_add(LINGER),
             (false, false) => return None,
         };
         let lines = u32::try_from(story.lines.len()).unwrap_or(u32::MAX);
-        Some((self.began + LINE * lines).max(last + LINGER))
+        Some((self.began + LINE * lines.max(LINES_MIN)).max(last))
     }
 }
 
@@ -123,16 +133,19 @@ impl Appeal {
             is_timely: known.phase == phase,
             conflicts: match known.path {
                 Some(path) => path == Path::Slow,
-                None => rival::of(view, id).is_some(),
+                None => Story::of(view, id)?.rival.is_some(),
             },
         })
     }
 }
 
 /// The time to read one sentence.
-const LINE: Duration = Duration::from_secs(2);
+const LINE: Duration = Duration::from_millis(1_700);
 
-/// How long a story stays after its last sentence, at least.
+/// A shorter story stays as long as one of this many sentences.
+const LINES_MIN: u32 = 3;
+
+/// How long a stalled story stays with its obstacle, at least.
 const LINGER: Duration = Duration::from_secs(3);
 
 /// How much longer than a round trip a story may take for its next turning point.

@@ -1,16 +1,17 @@
 //! The run, its branches, and the displayed position.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use crate::context::checks::Checks;
 use crate::context::selection::Selection;
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::control::stepwise::Stepwise;
-use epaxos_core::control::stepwise::next_to_deliver;
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::observe::log::EntryId;
 use epaxos_core::observe::view::{BreakpointHit, View};
 use epaxos_core::script::session::Session;
+use epaxos_core::script::stepping::steppable;
 use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_core::timeline::tree::{Branch, BranchId, RunTree};
 
@@ -20,6 +21,8 @@ pub struct Timeline {
     pub run_tree: RunTree,
     /// The displayed replay. None if the live cluster is shown.
     pub replay: Option<Box<Replay>>,
+    /// The end of the branch that the user has left last. Its steps alone lack its clock and its load.
+    pub(super) parked: Option<Box<Replay>>,
     /// The bookmarks, by name.
     pub bookmarks: BTreeMap<String, (BranchId, u64)>,
     /// How often the display has switched to another cluster. After a switch, everything that was
@@ -42,6 +45,8 @@ pub struct Replay {
     pub at: u64,
     pub(super) cluster: SimulatedCluster,
     pub(super) session: Session,
+    /// The time of the screen up to which the branch has run. None while the user only looks at it.
+    pub(super) ran_until: Option<Duration>,
     /// The live cluster. None for a recording.
     pub(super) live: Option<LiveState>,
 }
@@ -65,7 +70,7 @@ impl Replay {
     pub(super) fn can_move(&self) -> bool {
         let paused = self.cluster.view().conditions.paused;
         let delayed = !paused && self.cluster.next_delayed().is_some();
-        delayed || next_to_deliver(&self.cluster).is_some()
+        delayed || steppable(self.cluster.view()).next().is_some()
     }
 }
 
@@ -75,6 +80,7 @@ impl Timeline {
         Self {
             run_tree: RunTree::new(config),
             replay: None,
+            parked: None,
             bookmarks: BTreeMap::new(),
             switches: 0,
             last_step_start: None,

@@ -1,13 +1,10 @@
 //! Legends on the lower edge of a pane's frame.
 
-use std::time::Duration;
-
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Clear;
 
-use crate::context::Context;
 use crate::draw::phases::COUNTED;
 use crate::theme::Theme;
 use epaxos_protocol::instance::Phase;
@@ -28,17 +25,4 @@ pub fn phases(theme: Theme) -> Line<'static> {
     let meaning =
         |phase: Phase| Span::styled(format!(" {} {phase} ", phase.letter()), theme.phase(phase));
     COUNTED.map(meaning).into_iter().collect()
-}
-
-/// Returns how much slower than the user's clock those of the replicas run, if they do.
-pub fn slowdown(cx: &Context) -> Option<f64> {
-    let factor = cx.view.conditions.slow.in_real_time(Duration::from_secs(1)).as_secs_f64();
-    (factor > 1.0).then_some(factor)
-}
-
-/// Names the clock of latencies, if it differs from that of the user.
-pub fn clock(cx: &Context) -> Line<'static> {
-    let name =
-        |factor| format!(" latencies: replicas' clocks, {factor}× slower; rates: your clock ");
-    Line::styled(slowdown(cx).map(name).unwrap_or_default(), cx.theme().dim())
 }

@@ -32,7 +32,7 @@ pub fn counts(cx: &Context, id: ReplicaId, columns: [usize; COUNTED.len()]) -> V
 
 /// Returns the colour of a message kind: the colour of the phase that an instance reaches with this
 /// message. Messages of a recovery and of catching up lead to no particular phase, and have the
-/// colour for unusual events. Those of a change of the members have their own.
+/// style for unusual events. Those of a change of the members have their own.
 pub fn kind_style(theme: Theme, kind: MessageKind) -> Style {
     let phase = match kind {
         MessageKind::Recover

@@ -45,7 +45,7 @@ fn lacks_overlap(cx: &Context) -> bool {
     let view = &cx.view;
     view.load.is_some_and(|load| load.conflict > 0)
         && cx.settings.cluster == ShownCluster::Own
-        && !cx.stands_still()
+        && !cx.is_stepping()
         && !view.conditions.delays_any()
         && view.replicas.iter().all(|replica| replica.counters.slows == 0)
 }

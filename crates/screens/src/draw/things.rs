@@ -47,7 +47,7 @@ fn of_replica(id: ReplicaId, cx: &Context) -> Vec<Offer> {
     if !replica.up {
         return vec![cx.offer(UiCommand::CrashOrRestart, "restart")];
     }
-    let has_timer = replica.timer.is_some() && (cx.view.load.is_none() || cx.stands_still());
+    let has_timer = replica.timer.is_some() && (cx.view.load.is_none() || cx.is_stepping());
     let mut offers = Vec::from_iter(has_timer.then(|| cx.offer(UiCommand::Wake, "fire timer")));
     if replica.serves(id) {
         let value = next_value(&cx.view);
@@ -66,7 +66,7 @@ fn conflict(id: ReplicaId, value: u64, cx: &Context) -> Option<Offer> {
     let other = id.successors(view.replicas.len()).find(|it| view.replica(*it).serves(*it))?;
     let brake = match () {
         () if view.conditions.paused => None,
-        () if cx.timeline.replay.is_some() => Some("pause"),
+        () if cx.timeline.replay.is_some() && !cx.has_real_time() => Some("pause"),
         () => (!view.conditions.delays_any()).then_some("slow"),
     };
     // The last write is the one that the screen follows.
@@ -109,7 +109,7 @@ pub fn next_steps(cx: &Context) -> Vec<Offer> {
         return Vec::new();
     }
     let experiment = match () {
-        () if cx.is_elsewhere() || cx.view.conditions.paused => None,
+        () if cx.is_elsewhere() || cx.is_stepping() => None,
         () if cx.view.conditions.slow.is_off() => Some("slow"),
         () if cx.view.load.is_none() => Some(welcome::LOAD),
         () => Some("load off"),

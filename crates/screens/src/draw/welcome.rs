@@ -37,8 +37,9 @@ pub(crate) fn render(frame: &mut Frame, mut area: Rect, cx: &Context) {
     let first = FIRST.map(line);
     let slow = SLOW.map(line);
     let keys = KEYS.map(key);
-    let is_list = usize::from(area.height) > FIRST.len() + SLOW.len() + KEYS.len();
-    if usize::from(area.height) > FIRST.len() {
+    let all = FIRST.len() + SLOW.len() + KEYS.len();
+    let is_list = usize::from(area.height) >= all;
+    if usize::from(area.height) > if is_list { all } else { FIRST.len() } {
         let advice = " The logs are empty. Click a command, or type it and press Enter:";
         frame.render_widget(Line::raw(advice), take_top(&mut area, 1));
     }
@@ -86,7 +87,7 @@ const FIRST: [(&str, &str); 3] =
 
 /// The way to a slow path. Commands conflict only if their messages take time.
 const SLOW: [(&str, &str); 2] =
-    [("slow", "first slow motion, then"), (LOAD, "slow paths, until load off")];
+    [("slow", "watch in slow motion"), (LOAD, "slow paths, until load off")];
 
 const KEYS: [(UiCommand, &str); 2] =
     [(UiCommand::Present, "stage for a projector"), (UiCommand::OpenPalette, "help")];

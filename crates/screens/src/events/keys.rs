@@ -188,13 +188,14 @@ fn bound_command(app: &mut App, event: &KeyEvent) -> Option<UiCommand> {
 
 fn risk(app: &App, command: UiCommand) -> Risk {
     let cx = &app.context;
-    let steps = matches!(command, UiCommand::StepAll | UiCommand::Play);
+    let steps = matches!(command, UiCommand::StepAll | UiCommand::Play | UiCommand::PauseOrRun);
     let starts_lesson =
         app.screens.panes.lesson.shown_lesson().is_none_or(ActiveLesson::is_complete);
     match command {
         UiCommand::Quit | UiCommand::Branch => Risk::Harm,
         // People hold this key down, so it cannot wait.
         UiCommand::Step => Risk::None,
+        UiCommand::PauseOrRun if cx.has_next_step() => Risk::None,
         UiCommand::Answer(_) | UiCommand::Mouse | UiCommand::LogWidget(_) => Risk::Change,
         UiCommand::NextPart if starts_lesson => Risk::Change,
         _ if !command.changes_cluster() => Risk::None,
@@ -243,7 +244,7 @@ fn ask(app: &mut App, command: UiCommand, reason: &str) {
         UiCommand::Quit => "quit".to_owned(),
         UiCommand::CrashOrRestart if cx.view.replica(replica).up => format!("crash {replica}"),
         UiCommand::CrashOrRestart => format!("restart {replica}"),
-        UiCommand::PauseOrRun if !cx.change_starts_branch() => "pause or run".to_owned(),
+        UiCommand::PauseOrRun => "pause or run".to_owned(),
         _ => "start a branch".to_owned(),
     };
     app.guard.asked = Some(command);

@@ -8,7 +8,7 @@ use crate::context::Navigation;
 use crate::input::{MouseButton, MouseEvent, MouseEventKind};
 use crate::offer::Offer;
 use crate::overlay::WindowClick;
-use crate::render::{offer_at, timeline};
+use crate::render::{offer_at, player, timeline};
 use crate::screen_event::ScreenEvent;
 
 /// Returns the offer under the pointer, if the event is a click.
@@ -38,7 +38,8 @@ pub(super) fn on_mouse(app: &mut App, event: MouseEvent, offer: Option<Offer>) {
 /// Goes to the position of a click on the timeline. Returns whether the click is on it.
 fn seek_at(app: &mut App, at: Position) -> bool {
     let cx = &mut app.context;
-    let Some(step) = timeline::place_at(cx, at, app.screens.layout(cx).timeline) else {
+    let Some(step) = timeline::place_at(cx, at, player::track(app.screens.layout(cx).timeline, cx))
+    else {
         return false;
     };
     let (branch, _) = cx.timeline.position();
@@ -86,8 +87,10 @@ fn click(app: &mut App, at: Position) {
         }
         return;
     }
-    app.mode = Mode::Normal;
-    if !seek_at(app, at) {
+    if layout.timeline.contains(at) {
+        seek_at(app, at);
+    } else {
+        app.mode = Mode::Normal;
         let item = app.screens.click(at, &mut app.context);
         // A click beside all items separates two clicks on the same item.
         let last = std::mem::replace(&mut app.clicked, item);

@@ -19,10 +19,12 @@ impl App {
         self.context.is_embedded = true;
     }
 
-    /// Performs an offer of a region. The demo goes on if the offer only concerns its speed, or a window.
+    /// Performs an offer of a region. The demo goes on if the offer belongs to the player, or to a window.
     pub fn press(&mut self, region: Region, offer: &Offer) {
-        if self.context.is_in_demo() && offer.command() == Some(UiCommand::PauseOrRun) {
-            return self.context.pause_or_resume_demo();
+        if self.context.is_in_demo()
+            && let Some(control) = offer.command().filter(|command| command.is_of_player())
+        {
+            return self.context.steer_demo(control);
         }
         if !matches!(region, Region::Playback | Region::Window) {
             self.interrupt();

@@ -5,7 +5,8 @@ use strum::EnumCount;
 use crate::glyphs;
 use crate::graph::relation::KnownInstance;
 use crate::text;
-use epaxos_protocol::command::Operation;
+use epaxos_core::observe::interference::namesake;
+use epaxos_protocol::command::{Operation, Payload};
 use epaxos_protocol::instance::Phase;
 
 /// How much a label says about its instance.
@@ -23,9 +24,10 @@ pub enum LabelForm {
 
 /// Returns the labels of an instance, in the order of [`LabelForm`], for a picture with room for `columns`.
 /// An instance that is not executed has the letter of its phase. One without a state is unknown if it
-/// `is_waiting`, and truncated otherwise.
+/// `is_waiting`, and truncated otherwise. A batch has the name of its command that conflicts with `beside`.
 pub fn labels(
     instance: KnownInstance,
+    beside: Option<&Payload>,
     is_waiting: bool,
     columns: usize,
 ) -> [String; LabelForm::COUNT] {
@@ -35,7 +37,7 @@ pub fn labels(
         return [unknown.clone(), unknown.clone(), unknown, name];
     };
     let commands = known.payload.commands();
-    let (command, key) = match commands.first() {
+    let (command, key) = match namesake(&known.payload, beside) {
         Some(first) if first.is_sweep() => (first.to_string(), first.to_string()),
         Some(first) => (brief(&first.operation), access(&first.operation)),
         None => (known.payload.to_string(), known.payload.to_string()),

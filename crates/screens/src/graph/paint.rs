@@ -6,9 +6,10 @@ use ratatui::buffer::{Buffer, Cell};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 
-use crate::graph::geometry::{LabelArea, Point, point, signed, thinned};
-use crate::graph::picture::{GraphPicture, PlacedNode, RoutedEdge};
-use crate::graph::route::Arrowhead;
+use crate::glyphs;
+use crate::graph::fan;
+use crate::graph::geometry::{LabelArea, Point, direction, point, signed};
+use crate::graph::picture::{GraphPicture, PlacedNode, Shape};
 use crate::text;
 use crate::theme::Theme;
 
@@ -32,11 +33,10 @@ pub fn paint(
         painter.text(point(node.area.x, node.area.y), &node.label, style);
     }
     painter.edges(picture);
-    let selected = picture.selected_node().and_then(|node| node.component);
     let mut is_told = true;
     let components = picture.nodes.chunk_by(|one, next| one.component == next.component);
-    for members in components.filter(|members| members[0].component.is_some() && !picture.is_ring) {
-        is_told &= painter.component(members, members[0].component == selected);
+    for members in components.filter(|members| members[0].component.is_some()) {
+        is_told &= painter.component(picture, members);
     }
     if let Some(column) = picture.boundary {
         painter.boundary(column, picture.epoch);
@@ -49,6 +49,9 @@ pub fn as_text(picture: &GraphPicture, (columns, rows): (u16, u16), ascii: bool)
     let area = Rect::new(0, 0, columns, rows);
     let mut buffer = Buffer::empty(area);
     paint(picture, &mut buffer, area, Theme::Mono, ascii);
+    if ascii {
+        glyphs::to_ascii(&mut buffer);
+    }
     let line = |cells: &[Cell]| {
         // The cell after a wide character is part of it.
         let covered = |index: usize| index > 0 && text::width(cells[index - 1].symbol()) > 1;
@@ -59,33 +62,38 @@ pub fn as_text(picture: &GraphPicture, (columns, rows): (u16, u16), ascii: bool)
     text.join("\n").trim_matches('\n').lines().map(str::to_owned).collect()
 }
 
-/// What a line means for the selected node. A later role covers an earlier one.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum EdgeRole {
-    Other,
-    /// The line comes from an instance that depends on the selected one.
-    Dependent,
-    /// The line leads to an instance that the selected one depends on.
-    Dependency,
+/// The part of a line in one cell.
+#[derive(Clone, Copy)]
+struct Piece {
+    /// The sides of the cell that it touches, with one bit for each direction.
+    sides: usize,
+    /// Whether it leads to a dependency of the selected node.
+    is_bright: bool,
+    is_listed: bool,
 }
 
-impl EdgeRole {
-    /// Returns the roles of the first and the second half of an edge. Each half of a mutual edge has
-    /// the role of its arrowhead.
-    fn of(edge: &RoutedEdge, selected: Option<usize>) -> [Self; 2] {
-        let (forward, backward) = match selected {
-            Some(own) if own == edge.from => (Self::Dependency, Self::Dependent),
-            Some(own) if own == edge.to => (Self::Dependent, Self::Dependency),
-            _ => (Self::Other, Self::Other),
-        };
-        [if edge.route.back.is_some() { backward } else { forward }, forward]
+impl Piece {
+    /// Returns what a cell with two pieces shows. Lines that share a side join. At a crossing, one passes
+    /// over the other, so that neither seems to turn.
+    fn with(self, other: Self) -> Self {
+        if self.sides & other.sides == 0 {
+            return std::cmp::max_by_key(self, other, |piece| (piece.is_bright, piece.sides));
+        }
+        Self {
+            sides: self.sides | other.sides,
+            is_listed: self.is_listed || other.is_listed,
+            ..self
+        }
     }
 
-    fn style(self, theme: Theme) -> Style {
-        match self {
-            Self::Other => theme.dim(),
-            Self::Dependent => theme.accent(),
-            Self::Dependency => theme.notable(),
+    fn sign(self, ascii: bool) -> char {
+        const SIGNS: [char; 16] =
+            [' ', '─', '─', '─', '│', '╯', '╰', '┴', '│', '╮', '╭', '┬', '│', '┤', '├', '┼'];
+        match (SIGNS[self.sides], self.is_listed) {
+            ('─' | '│', false) if ascii => '.',
+            ('─', false) => '┄',
+            ('│', false) => '┆',
+            (sign, _) => sign,
         }
     }
 }
@@ -115,61 +123,68 @@ impl GraphPainter<'_> {
     }
 
     fn edges(&mut self, picture: &GraphPicture) {
-        // A cell has one colour, so it shows only the lines with the highest role.
-        let mut marks: BTreeMap<Point, (EdgeRole, char)> = BTreeMap::new();
-        let mut heads: BTreeMap<Point, (EdgeRole, bool, char)> = BTreeMap::new();
+        let theme = self.theme;
+        let style = |is_bright| if is_bright { theme.strong() } else { theme.dim() };
+        let mut pieces: BTreeMap<Point, Piece> = BTreeMap::new();
+        let mut heads = BTreeMap::new();
         for edge in &picture.edges {
-            let roles = EdgeRole::of(edge, picture.selected);
-            let line =
-                if self.ascii { strokes(&edge.route.dots) } else { braille(&edge.route.dots) };
-            for (index, (cell, sign)) in line.iter().enumerate() {
-                let half = 2 * index / line.len();
-                let role = roles[half];
-                let sign = if edge.is_listed[half] { *sign } else { dotted(*sign) };
-                let mark = marks.entry(*cell).or_insert((role, sign));
-                if role > mark.0 {
-                    *mark = (role, sign);
-                } else if role == mark.0 && !self.ascii {
-                    mark.1 = char::from_u32(u32::from(mark.1) | u32::from(sign)).unwrap_or(sign);
-                }
+            let is_bright = picture.selected == Some(edge.from);
+            for three in edge.cells.windows(3) {
+                let sides =
+                    1 << direction(three[0] - three[1]) | 1 << direction(three[2] - three[1]);
+                let piece = Piece { sides, is_bright, is_listed: edge.is_listed };
+                pieces
+                    .entry(three[1])
+                    .and_modify(|other| *other = other.with(piece))
+                    .or_insert(piece);
             }
-            for (half, head) in [edge.route.back, Some(edge.route.head)].into_iter().enumerate() {
-                let Some(head) = head else { continue };
-                let own = (roles[half], edge.is_listed[half], arrow(head, self.ascii));
-                heads.entry(head.cell).and_modify(|other| *other = own.max(*other)).or_insert(own);
+            if let [.., head, target] = edge.cells[..] {
+                heads.insert(head, direction(target - head));
             }
         }
-        marks.retain(|cell, _| !heads.contains_key(cell));
-        let theme = self.theme;
-        let lines = marks.into_iter().map(|(at, (role, sign))| (at, sign, role.style(theme)));
-        let heads = heads.into_iter().map(|(at, (role, is_listed, sign))| {
-            let is_strong = is_listed && role != EdgeRole::Other;
-            (
-                at,
-                sign,
-                role.style(theme).patch(if is_strong { theme.strong() } else { theme.text() }),
-            )
-        });
-        for (at, sign, style) in lines.chain(heads) {
+        for (at, piece) in pieces {
+            let sign = match heads.get(&at) {
+                Some(way) if piece.is_listed => ['◄', '►', '▲', '▼'][*way],
+                Some(way) => ['◁', '▷', '△', '▽'][*way],
+                None => piece.sign(self.ascii),
+            };
             if let Some(cell) = self.cell(at) {
-                cell.set_char(sign).set_style(style);
+                cell.set_char(sign).set_style(style(piece.is_bright));
             }
         }
     }
 
-    /// Gives the members of a component a background, and brackets in the cells that are still empty.
-    /// Returns false if the frame of the selected one lacks the number of its members.
-    fn component(&mut self, members: &[PlacedNode], is_selected: bool) -> bool {
+    /// Returns the first and the last column, and the same rows, of the frame around a component.
+    fn frame(&self, picture: &GraphPicture, members: &[PlacedNode]) -> [[i64; 2]; 2] {
         let areas = || members.iter().map(|node| node.area);
-        let (left, right) = (members[0].area.x - 1, areas().map(LabelArea::end).fold(0, i64::max));
-        let top = (areas().map(|it| it.y).fold(i64::MAX, i64::min) - 1).max(0);
-        let bottom =
-            areas().map(|it| it.y + 1).fold(0, i64::max).min(i64::from(self.area.height) - 1);
-        let (theme, ascii) = (self.theme, self.ascii);
+        let top = areas().map(|area| area.y).fold(i64::MAX, i64::min);
+        let bottom = areas().map(|area| area.y).fold(0, i64::max);
+        if picture.shape == Shape::Fan {
+            let all: Vec<_> = picture.nodes.iter().map(|node| node.area).collect();
+            let [left, right] = fan::trunks(&all);
+            return [
+                [left - 2, (right + CAPTION_COLUMNS).min(i64::from(self.area.width) - 2)],
+                [top, bottom],
+            ];
+        }
+        let columns = [members[0].area.x - 1, areas().map(LabelArea::end).fold(0, i64::max)];
+        [columns, [(top - 1).max(0), (bottom + 1).min(i64::from(self.area.height) - 1)]]
+    }
+
+    /// Gives the members of a component a background, and dots at its sides. Returns false if the frame of
+    /// the selected one lacks the number of its members.
+    fn component(&mut self, picture: &GraphPicture, members: &[PlacedNode]) -> bool {
+        let is_selected =
+            picture.selected_node().is_some_and(|node| node.component == members[0].component);
+        if picture.is_ring() || picture.shape == Shape::Fan && !is_selected {
+            return true;
+        }
+        let [[left, right], [top, bottom]] = self.frame(picture, members);
+        let theme = self.theme;
         let (shown, size) = (members.len(), members[0].members);
         let (is_whole, total) = (size.is_reached_by(shown), size.text());
         let captions = if is_whole {
-            vec![CAPTION.to_owned()]
+            vec![format!("{CAPTION} of {shown}"), CAPTION.to_owned()]
         } else {
             let part = format!("{shown} of {total}");
             vec![format!("{CAPTION}, {part}"), part, format!("{shown}:{total}")]
@@ -181,18 +196,10 @@ impl GraphPainter<'_> {
             return true;
         }
         for at in (top..=bottom).flat_map(|y| (left..=right).map(move |x| point(x, y))) {
-            let sign = match (at.x == left, at.x == right, at.y == top, at.y == bottom) {
-                (true, _, true, _) => Some('╭'),
-                (_, true, true, _) => Some('╮'),
-                (true, _, _, true) => Some('╰'),
-                (_, true, _, true) => Some('╯'),
-                (false, false, ..) => None,
-                _ => Some(if ascii { ':' } else { '┆' }),
-            };
             let Some(cell) = self.cell(at) else { continue };
             cell.set_style(theme.band());
-            if let Some(sign) = sign.filter(|_| cell.symbol() == " ") {
-                cell.set_char(sign).set_style(theme.faint());
+            if [left, right].contains(&at.x) && cell.symbol() == " " {
+                cell.set_char(':').set_style(theme.faint());
             }
         }
         is_true
@@ -234,52 +241,7 @@ impl GraphPainter<'_> {
     }
 }
 
-/// Returns the sign of a line with only one of its dots.
-fn dotted(sign: char) -> char {
-    let Some(dots) = u32::from(sign).checked_sub(0x2800) else { return '.' };
-    char::from_u32(0x2800 | dots & dots.wrapping_neg()).unwrap_or(sign)
-}
+const CAPTION: &str = "cycle";
 
-/// Returns the cells of a line with their Braille patterns.
-fn braille(dots: &[Point]) -> Vec<(Point, char)> {
-    let bit = |dot: &Point| match (dot.x & 1, dot.y & 3) {
-        (column, 3) => 0x40 << column,
-        (column, row) => 1 << (3 * column + row),
-    };
-    let cells = dots.chunk_by(|one, next| one.cell() == next.cell());
-    let pattern = |dots: &[Point]| dots.iter().fold(0x2800, |pattern, dot| pattern | bit(dot));
-    cells.filter_map(|dots| Some((dots[0].cell(), char::from_u32(pattern(dots))?))).collect()
-}
-
-/// Returns the cells of a line with their ASCII characters.
-fn strokes(dots: &[Point]) -> Vec<(Point, char)> {
-    let cells = thinned(dots.iter().map(|dot| dot.cell()));
-    let stroke = |(index, cell): (usize, &Point)| {
-        let next = cells.get(index + 1).map(|next| *next - *cell);
-        let way = next.unwrap_or_else(|| *cell - cells[index.saturating_sub(1)]);
-        let sign = match (way.x, way.y) {
-            (_, 0) => '-',
-            (0, _) => '|',
-            (x, y) if x == y => '\\',
-            _ => '/',
-        };
-        (*cell, sign)
-    };
-    cells.iter().enumerate().map(stroke).collect()
-}
-
-fn arrow(head: Arrowhead, ascii: bool) -> char {
-    let (unicode, plain) = match (head.direction.x, head.direction.y) {
-        (1, 0) => ('→', '>'),
-        (_, 0) => ('←', '<'),
-        (0, 1) => ('↓', 'v'),
-        (1, 1) => ('↘', 'v'),
-        (_, 1) => ('↙', 'v'),
-        (0, _) => ('↑', '^'),
-        (1, _) => ('↗', '^'),
-        _ => ('↖', '^'),
-    };
-    if ascii { plain } else { unicode }
-}
-
-const CAPTION: &str = "component";
+/// The room for the caption beside a fan.
+const CAPTION_COLUMNS: i64 = 19;

@@ -1,18 +1,17 @@
 //! A part of the dependency graph with the places of its nodes and the lines of its edges.
 
+use crate::graph::edges::{self, EdgeNeed, RoutedEdge};
+use crate::graph::fan;
 use crate::graph::geometry::{LabelArea, Point, point};
 use crate::graph::order::{ComponentSize, InstanceOrder};
 use crate::graph::relation::{KnownInstance, Successors};
-use crate::graph::route::{EdgeNeed, EdgeRouter, Route};
+use crate::graph::route::EdgeRouter;
 use crate::graph::surroundings::{Stub, Surroundings, stubs};
-use crate::graph::window::GraphWindow;
+use crate::graph::window::{GraphWindow, Shown};
 use epaxos_core::observe::view::View;
 use epaxos_protocol::command::Payload;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_protocol::instance::Phase;
-
-/// The indexes of two nodes with an edge in either direction, the lower one first.
-type NodePair = (usize, usize);
 
 /// Everything that determines a picture, apart from the state of the cluster.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -24,6 +23,8 @@ pub struct PictureRequest {
     /// The replica whose execution order the picture shows.
     pub executor: ReplicaId,
     pub selected: Option<InstanceId>,
+    /// The instance that the story of the selected one names.
+    pub rival: Option<InstanceId>,
     /// Whether the picture shows the latest instances, beside the selected one.
     pub follows: bool,
     /// How close the nodes are; see [`ZOOM`](crate::graph::window::ZOOM).
@@ -50,10 +51,21 @@ pub struct GraphPicture {
     pub boundary: Option<i64>,
     /// Whether the selected instance certainly has no edge, in the picture or outside.
     pub is_alone: bool,
-    /// Whether the nodes are members of one component, on a ring.
-    pub is_ring: bool,
+    pub shape: Shape,
+    /// Whether its lines are hard to follow, or an important one is missing.
+    is_tangled: bool,
     pub anchor: PictureAnchor,
     pub omitted: Omissions,
+}
+
+/// How the nodes are arranged.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Shape {
+    #[default]
+    Lanes,
+    Ring,
+    /// See [`fan`].
+    Fan,
 }
 
 /// What the next picture keeps of this one if it can, so that the nodes do not jump.
@@ -61,8 +73,8 @@ pub struct GraphPicture {
 pub struct PictureAnchor {
     /// The first of the consecutive instances.
     first: Option<InstanceId>,
-    /// Whether the labels are shorter than the zoom asks.
-    is_short: bool,
+    /// The instance whose fan it is.
+    fan_of: Option<InstanceId>,
 }
 
 /// What a picture does not show.
@@ -96,17 +108,6 @@ pub struct PlacedNode {
     pub members: ComponentSize,
 }
 
-/// An edge in a picture: the node with the index `from` depends on the node `to`.
-#[derive(Clone, Debug)]
-pub struct RoutedEdge {
-    pub from: usize,
-    pub to: usize,
-    pub route: Route,
-    /// For the arrowheads at `from` and at `to`: whether the dependencies at the other end name this node.
-    /// Otherwise they include it only as an earlier instance of its row.
-    pub is_listed: [bool; 2],
-}
-
 impl GraphPicture {
     /// Lays out the part of the graph around the selected instance, or else its end. `anchor` is
     /// that of the previous picture. The work does not grow with the length of the run.
@@ -115,34 +116,141 @@ impl GraphPicture {
         let size =
             point(request.size.0.min(SIZE_MAX.0).into(), request.size.1.min(SIZE_MAX.1).into());
         let selected = request.selected.and_then(|id| order.position(id));
-        let empty = |last| Self {
+        let surroundings =
+            selected.map(|at| Surroundings::of(&order, at, request.rival)).unwrap_or_default();
+        let scene = Scene { order: &order, surroundings, request, selected, size };
+        let last = order.count().checked_sub(1);
+        last.and_then(|last| scene.picture(last, anchor)).unwrap_or_else(|| Self {
             epoch: order.epoch(),
-            omitted: outside(&order, &[], last),
+            omitted: outside(&order, &[], last.unwrap_or(0)),
             ..Self::default()
-        };
-        let Some(last) = order.count().checked_sub(1) else { return empty(0) };
-        let surroundings = selected.map(|at| Surroundings::of(&order, at)).unwrap_or_default();
+        })
+    }
+
+    /// Returns the nodes to which an arrow leads from the selected one.
+    pub fn dependencies(&self) -> impl Iterator<Item = usize> {
+        self.edges.iter().filter(|edge| self.selected == Some(edge.from)).map(|edge| edge.to)
+    }
+
+    /// Whether an edge leads to an instance that the dependencies include without naming it.
+    pub fn has_unlisted_edge(&self) -> bool {
+        self.edges.iter().any(|edge| !edge.is_listed)
+    }
+
+    /// Returns the selected node.
+    pub fn selected_node(&self) -> Option<&PlacedNode> {
+        self.nodes.get(self.selected?)
+    }
+
+    /// Whether the nodes are members of one component, on a ring.
+    pub fn is_ring(&self) -> bool {
+        self.shape == Shape::Ring
+    }
+
+    /// Adds the edges.
+    fn connect(&mut self, graph: &Successors, instances: &[KnownInstance], size: Point) {
+        let areas: Vec<LabelArea> = self.nodes.iter().map(|node| node.area).collect();
+        let names = self.lanes.iter().map(|(_, y)| LabelArea { x: 0, y: *y, width: 2 });
+        let mut router = EdgeRouter::new(size, areas.iter().copied().chain(names));
+        let [left, right] = fan::trunks(&areas);
+        for (need, from, to) in edges::by_need(graph, instances, self.selected, self.is_ring()) {
+            let cells = match (self.shape, need) {
+                (Shape::Fan, _) if self.selected == Some(from) => {
+                    Some(fan::line(areas[from], areas[to], left))
+                }
+                (Shape::Fan, _) if self.selected == Some(to) => {
+                    Some(fan::line(areas[from], areas[to], right))
+                }
+                (Shape::Fan, _) | (_, EdgeNeed::Implied) => None,
+                _ => router.add(areas[from], areas[to], need != EdgeNeed::Welcome),
+            };
+            let is_listed = instances[from].lists(instances[to].id);
+            match (cells, need) {
+                (Some(cells), _) => self.edges.push(RoutedEdge { from, to, cells, is_listed }),
+                (None, EdgeNeed::Essential | EdgeNeed::Selected) => self.omitted.unrouted += 1,
+                (None, EdgeNeed::Welcome | EdgeNeed::Implied) => self.omitted.implied += 1,
+            }
+        }
+        self.is_tangled = self.omitted.unrouted > 0 || router.crossings > CROSSINGS_MAX;
+    }
+}
+
+/// What all shapes of one picture have in common.
+struct Scene<'a> {
+    order: &'a InstanceOrder<'a>,
+    surroundings: Surroundings,
+    request: PictureRequest,
+    /// The position of the selected instance.
+    selected: Option<usize>,
+    size: Point,
+}
+
+impl Scene<'_> {
+    /// Chooses the shape: the ring that the user has opened, else tidy lanes, else the fan.
+    fn picture(&self, last: usize, anchor: PictureAnchor) -> Option<GraphPicture> {
+        let Self { order, request, .. } = *self;
+        let window = self.window(self.selected.unwrap_or(last));
         let opened = request.ring.and_then(|id| order.component(order.position(id)?));
-        let is_opened =
-            opened.is_some() && selected.is_some_and(|at| order.component(at) == opened);
-        let first = anchor.first.and_then(|id| order.position(id));
-        let around = |focus| {
-            let window = GraphWindow::new(&order, size, focus, &surroundings);
-            let ring = is_opened.then(|| window.ring()).flatten();
-            let is_ring = ring.is_some();
-            let shown = ring.or_else(|| window.whole(request.zoom)).map(|shown| (shown, false));
-            let (shown, is_short) =
-                shown.or_else(|| window.part(request.zoom, first, anchor.is_short))?;
-            let has_needed = surroundings.needed.iter().all(|it| shown.0.contains(it));
-            (has_needed || selected == Some(focus))
-                .then_some((focus, window, shown, is_ring, is_short))
+        if opened.is_some()
+            && self.selected.is_some_and(|at| order.component(at) == opened)
+            && let Some(ring) = window.ring()
+        {
+            return Some(GraphPicture { anchor, ..self.draw(&window, ring, Shape::Ring) });
+        }
+        let fan = self.selected.and_then(|_| window.fan(request.zoom));
+        let whole = window.whole(request.zoom);
+        let is_crowded =
+            self.surroundings.needed.len() > NEEDED_IN_LANES || anchor.fan_of == request.selected;
+        let lanes = match whole {
+            Some(whole) => Some(self.draw(&window, whole, Shape::Lanes)),
+            None if is_crowded && fan.is_some() => None,
+            None => self.part(&window, last, anchor),
+        };
+        match fan {
+            Some(fan)
+                if lanes
+                    .as_ref()
+                    .is_none_or(|lanes| lanes.is_tangled || !self.has_needed(lanes)) =>
+            {
+                Some(self.draw(&window, fan, Shape::Fan))
+            }
+            _ => lanes,
+        }
+    }
+
+    /// Shows a part of the order in lanes.
+    fn part(
+        &self,
+        window: &GraphWindow,
+        last: usize,
+        anchor: PictureAnchor,
+    ) -> Option<GraphPicture> {
+        let first = anchor.first.and_then(|id| self.order.position(id));
+        let around = |window: &GraphWindow| {
+            Some(self.draw(window, window.part(self.request.zoom, first)?, Shape::Lanes))
         };
         // The latest proposal may be executed long before others, which a following picture also shows.
-        let latest = (request.follows && !is_opened).then(|| around(last)).flatten();
-        let found = latest.or_else(|| around(selected.unwrap_or(last)));
-        let Some((focus, window, (positions, arrangement), is_ring, is_short)) = found else {
-            return empty(last);
-        };
+        let latest =
+            (self.request.follows && window.focus != last).then(|| around(&self.window(last)));
+        latest.flatten().filter(|picture| self.has_needed(picture)).or_else(|| around(window))
+    }
+
+    fn has_needed(&self, picture: &GraphPicture) -> bool {
+        let mut needed = self.surroundings.needed.iter().map(|position| self.order.id(*position));
+        needed.all(|id| picture.nodes.iter().any(|node| node.id == id))
+    }
+
+    fn window(&self, focus: usize) -> GraphWindow<'_> {
+        GraphWindow::new(self.order, self.size, focus, &self.surroundings, self.request.rival)
+    }
+
+    fn draw(
+        &self,
+        window: &GraphWindow,
+        (positions, arrangement): Shown,
+        shape: Shape,
+    ) -> GraphPicture {
+        let order = self.order;
         let instances: Vec<_> =
             positions.iter().map(|position| order.instance(*position)).collect();
         let nodes = positions.iter().zip(&instances).zip(&arrangement.areas);
@@ -156,128 +264,33 @@ impl GraphPicture {
             members: order.members(*position),
         });
         let mut runs = positions.chunk_by(|one, next| one + 1 == *next);
-        let first = runs.find(|run| run.contains(&focus)).map(|run| order.id(run[0]));
-        let previous = instances.iter().zip(&arrangement.areas).filter(|(it, _)| it.is_previous);
-        let mut picture = Self {
+        let first = runs.find(|run| run.contains(&window.focus)).map(|run| order.id(run[0]));
+        let previous =
+            instances.iter().zip(&arrangement.areas).filter(|(instance, _)| instance.is_previous);
+        let boundary = match shape {
+            Shape::Lanes => previous.map(|(_, area)| area.end() + 1).max(),
+            Shape::Fan => previous.map(|_| self.size.x - 1).next(),
+            Shape::Ring => None,
+        };
+        let mut picture = GraphPicture {
             nodes: nodes.collect(),
-            edges: Vec::new(),
             lanes: arrangement.lanes,
-            selected: positions.iter().position(|position| Some(*position) == selected),
-            stubs: Vec::new(),
+            selected: positions.iter().position(|position| Some(*position) == self.selected),
             epoch: order.epoch(),
-            boundary: previous.map(|(_, area)| area.end() + 1).max().filter(|_| !is_ring),
-            is_alone: surroundings.is_alone,
-            is_ring,
-            anchor: if is_ring { anchor } else { PictureAnchor { first, is_short } },
-            omitted: outside(&order, &positions, focus),
+            boundary,
+            is_alone: self.surroundings.is_alone,
+            shape,
+            anchor: PictureAnchor {
+                first,
+                fan_of: self.request.selected.filter(|_| shape == Shape::Fan),
+            },
+            omitted: outside(order, &positions, window.focus),
+            ..GraphPicture::default()
         };
-        picture.connect(&Successors::among(view, &instances), &instances, size);
+        picture.connect(&Successors::among(order.view, &instances), &instances, self.size);
         let has_arrow = |id| picture.dependencies().any(|to| picture.nodes[to].id == id);
-        picture.stubs = selected.map(|at| stubs(&order, at, has_arrow)).unwrap_or_default();
+        picture.stubs = self.selected.map(|at| stubs(order, at, has_arrow)).unwrap_or_default();
         picture
-    }
-
-    /// Returns the nodes to which an arrow leads from the selected one.
-    pub fn dependencies(&self) -> impl Iterator<Item = usize> {
-        self.edges.iter().filter_map(|edge| match self.selected? {
-            own if own == edge.from => Some(edge.to),
-            own => edge.route.back.filter(|_| own == edge.to).map(|_| edge.from),
-        })
-    }
-
-    /// Whether an edge leads to an instance that the dependencies include without naming it.
-    pub fn has_unlisted_edge(&self) -> bool {
-        self.edges.iter().any(|edge| edge.is_listed != [true; 2])
-    }
-
-    /// Returns the selected node.
-    pub fn selected_node(&self) -> Option<&PlacedNode> {
-        self.nodes.get(self.selected?)
-    }
-
-    /// Adds the edges.
-    fn connect(&mut self, graph: &Successors, instances: &[KnownInstance], size: Point) {
-        let areas: Vec<LabelArea> = self.nodes.iter().map(|node| node.area).collect();
-        let (mut wanted, implied) = self.wanted_edges(graph, instances);
-        let mut router = EdgeRouter::new(size, &areas);
-        for attempt in 1..=ATTEMPTS {
-            let mut failed = Vec::new();
-            (self.edges, self.omitted.implied) = (Vec::new(), implied);
-            for &((one, other), need) in &wanted {
-                let (from, to) = if graph.has(other, one) { (other, one) } else { (one, other) };
-                let route = router.add([areas[from], areas[to]], graph.has(to, from), need);
-                match need {
-                    EdgeNeed::Essential => failed.extend(route.is_none().then_some((one, other))),
-                    EdgeNeed::Implied(_) => self.omitted.implied -= usize::from(route.is_some()),
-                }
-                let forward = instances[from].lists(instances[to].id);
-                let back = if graph.has(to, from) {
-                    instances[to].lists(instances[from].id)
-                } else {
-                    forward
-                };
-                let is_listed = [back, forward];
-                self.edges.extend(route.map(|route| RoutedEdge { from, to, route, is_listed }));
-            }
-            self.omitted.unrouted = failed.len();
-            if failed.is_empty() || attempt == ATTEMPTS || !router.restart(size, &areas) {
-                return;
-            }
-            // Other edges have taken the places at their labels.
-            wanted.sort_by_key(|(pair, _)| !failed.contains(pair));
-        }
-    }
-
-    /// Returns the pairs of nodes that should have a line, in the order of routing, and the number of all
-    /// implied ones. Those that only the selected node shows come last, so the others stay in place when
-    /// the selection moves.
-    fn wanted_edges(
-        &self,
-        graph: &Successors,
-        instances: &[KnownInstance],
-    ) -> (Vec<(NodePair, EdgeNeed)>, usize) {
-        let reduced = graph.reduced();
-        let is_essential =
-            |(one, other): &_| reduced.has(*one, *other) || reduced.has(*other, *one);
-        let (essential, implied): (Vec<_>, Vec<_>) =
-            graph.pairs().into_iter().partition(is_essential);
-        let is_shown =
-            |(one, other): &&_| implied.len() <= IMPLIED_FEW || self.shows_all_edges(*one, *other);
-        let (inner, outer): (Vec<NodePair>, Vec<NodePair>) = implied.iter().partition(is_shown);
-        let tolerance = EdgeNeed::Implied(if self.is_ring { 4 * CLUTTER } else { CLUTTER });
-        let mut wanted: Vec<_> =
-            essential.into_iter().map(|it| (it, EdgeNeed::Essential)).collect();
-        wanted.extend(inner.into_iter().map(|pair| (pair, tolerance)));
-        if self.is_ring {
-            // Flat lines need the sides of their labels, and each label has only two.
-            let row = |node: &usize| self.nodes[*node].area.y;
-            wanted.sort_by_key(|((one, other), _)| (row(one) - row(other)).abs());
-        } else {
-            // The edges of a new node come after those that the previous picture had.
-            wanted.sort_by_key(|((_, later), need)| (*need != EdgeNeed::Essential, *later));
-        }
-        // A ring shows all edges of the selected node, and lanes those that its dependencies name.
-        let is_own = |from: usize, to: usize| {
-            let is_listed = graph.has(from, to) && instances[from].lists(instances[to].id);
-            self.selected == Some(from) && (self.is_ring || is_listed)
-        };
-        let is_own = |(one, other): NodePair| is_own(one, other) || is_own(other, one);
-        wanted.extend(outer.into_iter().filter(|pair| is_own(*pair)).map(|pair| (pair, tolerance)));
-        for (pair, need) in &mut wanted {
-            if *need != EdgeNeed::Essential && is_own(*pair) {
-                *need = EdgeNeed::Implied(4 * CLUTTER);
-            }
-        }
-        (wanted, implied.len())
-    }
-
-    /// Whether two nodes belong to a component that is small enough to show its implied edges.
-    fn shows_all_edges(&self, one: usize, other: usize) -> bool {
-        let component = self.nodes[one].component;
-        let members = || self.nodes.iter().filter(|node| node.component == component).count();
-        component.is_some()
-            && self.nodes[other].component == component
-            && members() <= if self.is_ring { COMPLETE_RING_MAX } else { COMPLETE_MAX }
     }
 }
 
@@ -300,17 +313,8 @@ fn outside(order: &InstanceOrder, shown: &[usize], focus: usize) -> Omissions {
 /// The largest picture, in columns and rows.
 pub const SIZE_MAX: (u16, u16) = (400, 120);
 
-/// How often the edges are routed if some find no room.
-const ATTEMPTS: usize = 3;
+/// The most crossings that a reader can follow.
+const CROSSINGS_MAX: usize = 2;
 
-/// The number of implied edges that a picture shows in any case.
-const IMPLIED_FEW: usize = 2;
-
-/// The largest component in lanes that shows its implied edges.
-const COMPLETE_MAX: usize = 3;
-
-/// The same on a ring.
-const COMPLETE_RING_MAX: usize = 7;
-
-/// How much more than a free line an implied edge may cost.
-const CLUTTER: i64 = 70;
+/// How many instances the selection may need, with itself, in lanes that show only a part of the graph.
+const NEEDED_IN_LANES: usize = 4;

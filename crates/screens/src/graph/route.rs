@@ -1,197 +1,204 @@
-//! The lines of the edges. An edge takes the cheapest of a few curves between its labels. No line
-//! passes a label or an arrowhead.
+//! Finds a line for each edge, with few corners and crossings (A*). Lines run along rows and columns, and
+//! share a cell only where they cross.
 
-use crate::graph::detour;
-use crate::graph::geometry::{LabelArea, Point, curve, point, thinned};
-use crate::graph::grid::{EdgeEnd, RoutingGrid};
+use std::cmp::Reverse;
+use std::collections::BinaryHeap;
 
-/// The line of an edge.
-#[derive(Clone, Debug)]
-pub struct Route {
-    /// The dots, from the dependent instance to its dependency.
-    pub dots: Vec<Point>,
-    /// The arrowhead at the dependency.
-    pub head: Arrowhead,
-    /// The arrowhead at the other end, if the dependency is mutual.
-    pub back: Option<Arrowhead>,
-}
-
-/// An arrowhead. The next cell in its direction belongs to its label.
-#[derive(Clone, Copy, Debug)]
-pub struct Arrowhead {
-    pub cell: Point,
-    pub direction: Point,
-}
-
-/// How much a picture needs an edge.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum EdgeNeed {
-    /// Without the edge, the picture is incomplete. It takes any way.
-    Essential,
-    /// The other edges imply it. It needs a curve that costs at most this much more than a free line.
-    Implied(i64),
-}
+use crate::graph::geometry::{DIRECTIONS, LabelArea, Point, direction, point};
 
 /// Routes the edges of a picture, one after the other.
 pub struct EdgeRouter {
-    grid: RoutingGrid,
-    /// The number of cells that the searches for detours may still examine.
+    size: Point,
+    cells: Vec<Cell>,
+    /// How often the lines so far cross.
+    pub crossings: usize,
+    /// The number of steps that all further searches may examine.
     budget: usize,
-    /// The length of the curves that the router may still try, in dots.
-    effort: i64,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Cell {
+    /// An empty cell, with the cost of passing it.
+    Free(i64),
+    /// A straight piece, which another line may cross.
+    Line {
+        is_vertical: bool,
+    },
+    Blocked,
+}
+
+/// The step into a cell. The search takes the one with the lowest `estimate` first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Advance {
+    estimate: Reverse<i64>,
+    cost: i64,
+    cell: Point,
+    way: Point,
+    /// The direction of the step before.
+    previous: Point,
+    /// Whether the cell can take the arrowhead.
+    is_head: bool,
 }
 
 impl EdgeRouter {
-    /// Creates the router of a picture with these labels.
-    pub fn new(size: Point, labels: &[LabelArea]) -> Self {
-        Self {
-            grid: RoutingGrid::new(size, labels),
-            budget: SEARCHED_CELLS_MAX,
-            effort: TRIED_DOTS_MAX,
+    /// Creates the router of a picture with these texts.
+    pub fn new(size: Point, labels: impl Iterator<Item = LabelArea>) -> Self {
+        let cells = vec![Cell::Free(0); usize::try_from(size.x * size.y).unwrap_or(0)];
+        let mut router = Self { size, cells, crossings: 0, budget: STEPS_MAX };
+        for label in labels {
+            for x in label.x..label.end() {
+                router.set(point(x, label.y), Cell::Blocked);
+            }
+            for (cell, _) in label.border() {
+                let toll = match (cell.x - label.x).min(label.end() - 1 - cell.x) {
+                    ..0 => BESIDE_LABEL,
+                    0 => AT_CORNER,
+                    _ => NEAR,
+                };
+                router.add_toll(cell, toll);
+            }
         }
+        router
     }
 
-    /// Removes all edges. Returns false if too little work is left to route them again.
-    pub fn restart(&mut self, size: Point, labels: &[LabelArea]) -> bool {
-        self.grid = RoutingGrid::new(size, labels);
-        self.effort > TRIED_DOTS_MAX / 2 && self.budget > SEARCHED_CELLS_MAX / 4
+    /// Adds an edge, and returns its cells, from one in the first label to one in the second. `None` if it
+    /// has no room.
+    pub fn add(&mut self, from: LabelArea, to: LabelArea, may_cross: bool) -> Option<Vec<Point>> {
+        let cells = self.search(from, to, may_cross)?;
+        for (index, three) in cells.windows(3).enumerate() {
+            let cell = three[1];
+            let way = cell - three[0];
+            let crosses = matches!(self.get(cell), Cell::Line { .. });
+            self.crossings += usize::from(crosses);
+            // A crossing must not part a line from its start or from its head.
+            let is_open =
+                !crosses && three[2] - cell == way && index > 0 && index + 4 < cells.len();
+            self.set(
+                cell,
+                if is_open { Cell::Line { is_vertical: way.x == 0 } } else { Cell::Blocked },
+            );
+            self.add_toll(cell + point(1, 0), NEAR);
+            self.add_toll(cell - point(1, 0), NEAR);
+        }
+        Some(cells)
     }
 
-    /// Adds an edge between two labels. None if there is no room for it.
-    pub fn add(
-        &mut self,
-        labels: [LabelArea; 2],
-        is_mutual: bool,
-        need: EdgeNeed,
-    ) -> Option<Route> {
-        if self.effort < 0 {
-            return None;
-        }
-        let ends = [self.grid.ends(labels[0], is_mutual), self.grid.ends(labels[1], true)];
-        let extra = match need {
-            EdgeNeed::Essential => ESSENTIAL_CURVE,
-            EdgeNeed::Implied(extra) => extra,
+    fn search(&mut self, from: LabelArea, to: LabelArea, may_cross: bool) -> Option<Vec<Point>> {
+        let advance = |cost: i64, cell: Point, way, previous, is_head| {
+            let nearest = point(cell.x.clamp(to.x, to.end() - 1), to.y);
+            Advance {
+                estimate: Reverse(cost + length(nearest - cell)),
+                cost,
+                cell,
+                way,
+                previous,
+                is_head,
+            }
         };
-        let found = self.best_curve(labels, &ends, extra);
-        let (dots, [start, goal]) = match need {
-            EdgeNeed::Essential => found.or_else(|| self.detour(&ends)),
-            EdgeNeed::Implied(_) => found,
-        }?;
-        let dots = thinned(dots);
-        let head = arrowhead(goal, labels[1], dots[dots.len().saturating_sub(TANGENT)]);
-        let back =
-            is_mutual.then(|| arrowhead(start, labels[0], dots[TANGENT.min(dots.len() - 1)]));
-        self.grid.add_line(&dots);
-        self.grid.add_end(start.cell, is_mutual.then_some(labels[0]));
-        self.grid.add_end(goal.cell, Some(labels[1]));
-        Some(Route { dots, head, back })
-    }
-
-    fn best_curve(
-        &mut self,
-        [from, to]: [LabelArea; 2],
-        [starts, goals]: &[Vec<EdgeEnd>; 2],
-        extra: i64,
-    ) -> Option<(Vec<Point>, [EdgeEnd; 2])> {
-        let (one, other) = (from.nearest(to.middle()), to.nearest(from.middle()));
-        let (mut best, mut limit) = (None, one.distance(other) + extra);
-        let shortest = from.nearest(other).distance(to.nearest(one)) - 8;
-        for aside in BENDS {
-            let bend = if aside == 0 { 0 } else { 4 + aside.abs() / 2 };
-            let is_hurried = best.is_some() && self.effort < TRIED_DOTS_MAX / 2;
-            if shortest + bend > limit || is_hurried {
-                break;
+        let starts = from.border().filter_map(|(cell, inward)| {
+            let Cell::Free(toll) = self.get(cell) else { return None };
+            let way = point(0, 0) - inward;
+            Some(advance(at_label(toll, way), cell, way, way, false))
+        });
+        let mut queue: BinaryHeap<Advance> = starts.collect();
+        // For each cell and each direction into it, the direction of the step before.
+        let mut reached = vec![[None::<u8>; 4]; self.cells.len()];
+        while let Some(Advance { cost, cell, way, previous, is_head, .. }) = queue.pop() {
+            if is_head {
+                return self.trace_back(&reached, vec![cell + way, cell, cell - way], previous);
             }
-            self.effort -= BEND_EFFORT;
-            let aim = one.halfway(other, aside);
-            let goals = nearest(goals, aim);
-            for start in nearest(starts, aim) {
-                for goal in goals.iter().copied() {
-                    let length = start.dot.distance(goal.dot);
-                    let cost = length.max(2 * SHORT - length) + bend + start.cost + goal.cost;
-                    if cost > limit || start.cell.steps(goal.cell) < 2 {
-                        continue;
+            let seen = &mut reached[self.index(cell)?][direction(way)];
+            if seen.is_some() {
+                continue;
+            }
+            *seen = u8::try_from(direction(previous)).ok();
+            self.budget = self.budget.checked_sub(1)?;
+            let is_free = matches!(self.get(cell), Cell::Free(_));
+            let is_allowed = |turn: &Point| *turn == way || is_free && *turn + way != point(0, 0);
+            for turn in DIRECTIONS.into_iter().filter(is_allowed) {
+                let next = cell + turn;
+                let (toll, is_head) = match self.get(next) {
+                    Cell::Free(toll) if is_free && to.contains(next + turn) => {
+                        (at_label(toll, turn), true)
                     }
-                    let control = start.dot.halfway(goal.dot, aside);
-                    let cost = cost + slant(start, control) + slant(goal, control);
-                    if cost > limit {
-                        continue;
+                    Cell::Free(toll) => (toll, false),
+                    Cell::Line { is_vertical } if may_cross && is_vertical == (turn.y == 0) => {
+                        (CROSSING, false)
                     }
-                    self.effort -= length + aside.abs();
-                    let dots = curve(start.dot, control, goal.dot);
-                    let tolls = self.grid.tolls(dots, [start.cell, goal.cell], limit - cost);
-                    if let Some(tolls) = tolls {
-                        (best, limit) = (Some((control, [start, goal])), cost + tolls - 1);
-                    }
-                }
+                    Cell::Line { .. } | Cell::Blocked => continue,
+                };
+                let corner = if turn == way { 0 } else { CORNER };
+                queue.push(advance(cost + length(turn) + toll + corner, next, turn, way, is_head));
             }
         }
-        best.map(|(control, ends)| (curve(ends[0].dot, control, ends[1].dot).collect(), ends))
+        None
     }
 
-    fn detour(
-        &mut self,
-        [starts, goals]: &[Vec<EdgeEnd>; 2],
-    ) -> Option<(Vec<Point>, [EdgeEnd; 2])> {
-        let way = detour::search(&self.grid, starts, goals, &mut self.budget)?;
-        let start = *starts.iter().find(|start| way.first() == Some(&start.cell))?;
-        let goal = *goals.iter().find(|goal| way.last() == Some(&goal.cell))?;
-        Some((detour::smoothed(&self.grid, &way), [start, goal]))
+    /// Completes the end of a line, which `cells` has in reverse, back to its label.
+    fn trace_back(
+        &self,
+        reached: &[[Option<u8>; 4]],
+        mut cells: Vec<Point>,
+        mut way: Point,
+    ) -> Option<Vec<Point>> {
+        let mut cell = *cells.last()?;
+        while let Some(previous) = reached[self.index(cell)?][direction(way)] {
+            cell = cell - way;
+            way = DIRECTIONS[usize::from(previous)];
+            // A line that loops over itself would have a gap.
+            if cells.contains(&cell) {
+                return None;
+            }
+            cells.push(cell);
+        }
+        cells.reverse();
+        Some(cells)
     }
-}
 
-/// Returns the few ends that suit a line to a dot best.
-fn nearest(ends: &[EdgeEnd], aim: Point) -> Vec<EdgeEnd> {
-    let mut best: Vec<(i64, EdgeEnd)> = Vec::with_capacity(ENDS_TRIED + 1);
-    for end in ends {
-        let cost = end.cost + end.dot.distance(aim);
-        if best.len() < ENDS_TRIED || cost < best[ENDS_TRIED - 1].0 {
-            best.insert(best.partition_point(|(other, _)| *other <= cost), (cost, *end));
-            best.truncate(ENDS_TRIED);
+    fn index(&self, cell: Point) -> Option<usize> {
+        let is_inside = (0..self.size.x).contains(&cell.x) && (0..self.size.y).contains(&cell.y);
+        usize::try_from(cell.y * self.size.x + cell.x).ok().filter(|_| is_inside)
+    }
+
+    fn get(&self, cell: Point) -> Cell {
+        self.index(cell).map_or(Cell::Blocked, |index| self.cells[index])
+    }
+
+    fn set(&mut self, cell: Point, content: Cell) {
+        if let Some(index) = self.index(cell) {
+            self.cells[index] = content;
         }
     }
-    best.into_iter().map(|(_, end)| end).collect()
+
+    fn add_toll(&mut self, cell: Point, more: i64) {
+        if let Cell::Free(toll) = self.get(cell) {
+            self.set(cell, Cell::Free(toll + more));
+        }
+    }
 }
 
-/// Returns the cost of the angle at which a line from a dot meets a label. A line that runs along the
-/// label does not seem to end there.
-fn slant(end: EdgeEnd, from: Point) -> i64 {
-    let way = end.dot - from;
-    let towards = way.x * end.inward.x + way.y * end.inward.y;
-    let length = from.distance(end.dot).max(1);
-    (6 - 10 * towards / length).max(0)
+/// Returns the cost of a way without obstacles. A cell is twice as high as wide.
+fn length(way: Point) -> i64 {
+    2 * way.x.abs() + 4 * way.y.abs()
 }
 
-/// Returns the arrowhead of a line that comes from a dot.
-fn arrowhead(end: EdgeEnd, label: LabelArea, from: Point) -> Arrowhead {
-    let way = end.dot - from;
-    let diagonal = point(way.x.signum(), end.inward.y);
-    let is_diagonal =
-        end.inward.y != 0 && 2 * way.x.abs() > way.y.abs() && label.contains(end.cell + diagonal);
-    Arrowhead { cell: end.cell, direction: if is_diagonal { diagonal } else { end.inward } }
+/// Returns the toll of a cell for the start or the head of a line, which belong beside a label.
+fn at_label(toll: i64, way: Point) -> i64 {
+    if way.y == 0 { toll - BESIDE_LABEL } else { toll }
 }
 
-/// The distances of a curve's control point from the straight line, in dots.
-const BENDS: [i64; 15] = [0, 4, -4, 8, -8, 12, -12, 17, -17, 23, -23, 30, -30, 40, -40];
+const CORNER: i64 = 7;
 
-/// The number of places that are tried at each label for each bend.
-const ENDS_TRIED: usize = 3;
+const CROSSING: i64 = 24;
 
-/// The length below which a line is hard to see, in dots.
-const SHORT: i64 = 8;
+/// The toll above or below a label, and beside a line.
+const NEAR: i64 = 1;
 
-/// The number of dots at the end of a line that determine the direction of its arrowhead.
-const TANGENT: usize = 6;
+/// A head at the corner of a label seems to miss it.
+const AT_CORNER: i64 = 5;
 
-/// The extra cost from which an essential edge takes a detour and no curve.
-const ESSENTIAL_CURVE: i64 = 160;
+/// A line that passes the side of a label seems to end there.
+const BESIDE_LABEL: i64 = 12;
 
-/// The number of cells that all searches for detours in a picture may examine.
-const SEARCHED_CELLS_MAX: usize = 16_000;
-
-/// The length of all curves that the router tries for a picture, in dots. After half of it, an edge takes
-/// the first bend that is free.
-const TRIED_DOTS_MAX: i64 = 300_000;
-
-/// The work of choosing the ends for a bend, in dots.
-const BEND_EFFORT: i64 = 100;
+/// The most steps that the searches of one picture examine.
+const STEPS_MAX: usize = 40_000;

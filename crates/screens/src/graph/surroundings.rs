@@ -8,8 +8,8 @@ use epaxos_protocol::id::InstanceId;
 /// The positions of the instances with a connection to the selected one.
 #[derive(Debug, Default)]
 pub struct Surroundings {
-    /// The instance itself, its component, the dependencies that it lists, and its nearest neighbour on
-    /// each side. The most important one comes first.
+    /// The instance itself, its rival, its component, the dependencies that it lists, and its nearest
+    /// neighbour on each side. The most important one comes first.
     pub needed: Vec<usize>,
     /// The near instances with an edge to it, in order.
     pub connected: Vec<usize>,
@@ -36,8 +36,8 @@ pub enum StubReason {
 }
 
 impl Surroundings {
-    /// Returns the surroundings of the instance at a position.
-    pub fn of(order: &InstanceOrder, position: usize) -> Self {
+    /// Returns the surroundings of the instance at a position, whose story names `rival`.
+    pub fn of(order: &InstanceOrder, position: usize, rival: Option<InstanceId>) -> Self {
         let (before, has_all_before) = neighbours(order, position, (0..position).rev());
         let (after, has_all_after) = neighbours(order, position, position + 1..order.count());
         let own = order.instance(position);
@@ -60,7 +60,10 @@ impl Surroundings {
             weight <= COMMANDS_MAX
         };
         let mut needed = vec![position];
-        for at in ranks.into_iter().flatten().chain(nearest) {
+        let rival = rival
+            .and_then(|id| order.position(id))
+            .filter(|at| own.covers(order.view, order.instance(*at)));
+        for at in rival.into_iter().chain(ranks.into_iter().flatten()).chain(nearest) {
             if !needed.contains(&at) && is_affordable(&at) {
                 needed.push(at);
             }

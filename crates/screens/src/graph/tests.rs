@@ -5,10 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use fastrand::Rng;
 use ratatui::buffer::{Buffer, Cell};
 use ratatui::layout::Rect;
+use ratatui::style::Modifier;
 
-use crate::graph::geometry::{LabelArea, Point, point, signed};
+use crate::graph::geometry::{self, DIRECTIONS, LabelArea, Point, point, signed};
 use crate::graph::paint::paint;
-use crate::graph::picture::{GraphPicture, PictureAnchor, PictureRequest};
+use crate::graph::picture::{GraphPicture, PictureAnchor, PictureRequest, Shape};
+use crate::graph::surroundings::StubReason;
 use crate::graph::window::{ZOOM, ZOOM_MAX};
 use crate::theme::Theme;
 use epaxos_core::observe::cluster_event::ClusterConfig;
@@ -121,18 +123,10 @@ impl Painted {
         self.labels.iter().find(|(_, label)| label.contains(next)).map(|(id, _)| *id)
     }
 
-    /// Whether painted lines lead from one cell to another, within some cells.
-    fn connects(&self, from: Point, to: Point, within: &BTreeSet<Point>) -> bool {
-        let is_open = |cell: &Point| self.signs.get(cell).is_some_and(|sign| is_line(*sign));
-        let mut open: Vec<Point> = within.iter().copied().filter(is_open).collect();
-        let mut front = vec![from];
-        while let Some(cell) = front.pop() {
-            if cell.steps(to) == 1 && is_open(&cell) {
-                return true;
-            }
-            front.extend(open.extract_if(.., |next| next.steps(cell) == 1));
-        }
-        false
+    /// Whether the sign in a cell reaches the next cell.
+    fn touches(&self, cell: Point, next: Point) -> bool {
+        let signs = ["─┄╯╮┤.", "─┄╰╭├.", "│┆╯╰┤├.", "│┆╮╭┤├."][geometry::direction(next - cell)];
+        self.signs.get(&cell).is_some_and(|sign| signs.contains(*sign))
     }
 
     /// Checks the cells of each edge, and returns the dependencies that they show.
@@ -140,43 +134,47 @@ impl Painted {
         let (mut shown, mut explained, text) = (Pairs::new(), BTreeSet::new(), &self.text);
         for edge in &picture.edges {
             let (from, to) = (picture.nodes[edge.from].id, picture.nodes[edge.to].id);
-            let cells: BTreeSet<Point> = edge.route.dots.iter().map(|dot| dot.cell()).collect();
-            let start = edge.route.dots[0].cell();
-            let end = edge.route.dots[edge.route.dots.len() - 1].cell();
-            let crosses = |label: &LabelArea| cells.iter().any(|cell| label.contains(*cell));
-            assert!(!self.labels.values().any(crosses), "{from} to {to} crosses a label: {text}");
-            assert!(self.labels[&from].border().any(|(cell, _)| cell == start), "{from}: {text}");
-            assert_eq!(self.target(end), Some(to), "from {from}: {text}");
-            assert!(self.connects(start, end, &cells), "{from} to {to} has a gap: {text}");
-            shown.insert((from, to));
-            if let Some(back) = self.target(start) {
-                assert_eq!(back, from, "from {to}: {text}");
-                shown.insert((to, from));
+            let [source, ref line @ .., head, target] = edge.cells[..] else { panic!("{text}") };
+            assert!(
+                self.labels[&from].contains(source) && self.touches(line[0], source),
+                "{from}: {text}"
+            );
+            assert_eq!(self.target(head), Some(to), "from {from}: {text}");
+            assert!(self.touches(head - (target - head), head), "the head at {to} floats: {text}");
+            for three in edge.cells[..edge.cells.len() - 1].windows(3) {
+                let [before, cell, after] = *three else { unreachable!() };
+                let way = after - cell;
+                let is_crossed =
+                    cell - before == way && self.touches(cell, cell + point(way.y, way.x));
+                let is_drawn = self.touches(cell, before) && self.touches(cell, after);
+                assert!(is_drawn || is_crossed, "{from} to {to} has a gap: {text}");
             }
-            explained.extend(cells);
+            shown.insert((from, to));
+            explained.extend(edge.cells.iter().copied());
         }
         assert!(self.signs.keys().all(|cell| explained.contains(cell)), "a stray sign: {text}");
         shown
     }
 
-    /// Returns the instances at which the arrowheads with the colour of a style point.
-    fn targets(&self, style: ratatui::style::Style) -> BTreeSet<InstanceId> {
-        let colour = |cell: Point| {
-            self.buffer[(u16::try_from(cell.x).unwrap(), u16::try_from(cell.y).unwrap())].fg
+    /// Returns the instances at which the bold arrowheads point.
+    fn bright_targets(&self) -> BTreeSet<InstanceId> {
+        let is_bold = |cell: &&Point| {
+            let at = (u16::try_from(cell.x).unwrap(), u16::try_from(cell.y).unwrap());
+            self.buffer[at].modifier.contains(Modifier::BOLD)
         };
-        let cells = self.signs.keys().filter(|cell| Some(colour(**cell)) == style.fg);
-        cells.filter_map(|cell| self.target(*cell)).collect()
+        self.signs.keys().filter(is_bold).filter_map(|cell| self.target(*cell)).collect()
     }
 }
 
 fn is_line(sign: char) -> bool {
-    matches!(sign, '\u{2801}'..='\u{28FF}' | '.' | '-' | '|' | '/' | '\\')
+    matches!(sign, '─'..='╿' | '.')
 }
 
 fn direction(sign: char) -> Option<Point> {
-    let signs = ["↖", "↑^", "↗", "←<", "", "→>", "↙", "↓v", "↘"];
-    let index = signed(signs.iter().position(|own| own.contains(sign))?);
-    Some(point(index % 3 - 1, index / 3 - 1))
+    ["◄◁", "►▷", "▲△", "▼▽"]
+        .iter()
+        .position(|heads| heads.contains(sign))
+        .map(|way| DIRECTIONS[way])
 }
 
 /// Returns for each instance the set of those that a path leads to, with one bit for each.
@@ -202,8 +200,7 @@ fn check(view: &View, request: PictureRequest, ascii: bool, seed: u64) -> (Graph
     let all = ids.iter().flat_map(|from| ids.iter().map(|to| (*from, *to)));
     let real: Pairs = all.filter(|(from, to)| depends(view, AT, *from, *to)).collect();
     assert!(shown.is_subset(&real), "{text}");
-    let missing = real.difference(&shown).map(|(one, other)| (*one.min(other), *one.max(other)));
-    let missing = missing.collect::<Pairs>().len();
+    let missing = real.difference(&shown).count();
     assert_eq!(missing, picture.omitted.implied + picture.omitted.unrouted, "{text}");
     let paths = closure(&real, &ids);
     assert!(picture.omitted.unrouted > 0 || closure(&shown, &ids) == paths, "{text}");
@@ -222,10 +219,7 @@ fn check(view: &View, request: PictureRequest, ascii: bool, seed: u64) -> (Graph
         let is_own = |(from, to): &(InstanceId, InstanceId)| [from, to].contains(&&own);
         assert!(!picture.is_alone || !real.iter().any(is_own), "{text}");
         let awaited = shown.iter().filter(|pair| pair.0 == own).map(|pair| pair.1).collect();
-        assert_eq!(painted.targets(Theme::Dark.notable()), awaited, "{text}");
-        let is_awaited = shown.iter().any(|pair| pair.1 == own);
-        let own = is_awaited.then_some(own).into_iter().collect();
-        assert_eq!(painted.targets(Theme::Dark.accent()), own, "{text}");
+        assert_eq!(painted.bright_targets(), awaited, "{text}");
     }
     (picture, painted.text)
 }
@@ -235,7 +229,7 @@ fn request(size: (u16, u16), selected: InstanceId) -> PictureRequest {
 }
 
 #[test]
-fn a_thousand_graphs_have_all_labels_and_edges_that_can_be_followed() {
+fn a_thousand_graphs_have_all_dependencies_of_the_selection_and_edges_that_can_be_followed() {
     let (mut mutual, mut largest) = (0, 0);
     for seed in 0..1_000 {
         let mut random = Rng::with_seed(seed);
@@ -243,8 +237,16 @@ fn a_thousand_graphs_have_all_labels_and_edges_that_can_be_followed() {
         let (view, ids) = random_graph(&mut random, count);
         let request = request(GRAPH_SCREEN, ids[random.usize(..count)]);
         let (picture, text) = check(&view, request, seed % 5 == 0, seed);
-        assert_eq!((picture.nodes.len(), picture.omitted.unrouted), (count, 0), "{text}");
-        mutual += picture.edges.iter().filter(|edge| edge.route.back.is_some()).count();
+        assert!(picture.shape == Shape::Fan || picture.omitted.unrouted == 0, "{text}");
+        assert!(picture.stubs.iter().all(|stub| stub.reason != StubReason::NoRoom), "{text}");
+        let own = picture.selected_node().unwrap();
+        let members = picture.nodes.iter().filter(|node| node.component == own.component);
+        assert!(own.members.is_reached_by(members.count()), "{text}");
+        let (closest, text) =
+            check(&view, PictureRequest { zoom: ZOOM_MAX, ..request }, false, seed);
+        assert_eq!(closest.nodes.len(), count, "{text}");
+        let has = |from, to| picture.edges.iter().any(|edge| (edge.from, edge.to) == (from, to));
+        mutual += picture.edges.iter().filter(|edge| has(edge.to, edge.from)).count();
         let components = picture.nodes.chunk_by(|one, next| one.component == next.component);
         let components = components.filter(|members| members[0].component.is_some());
         largest = components.map(<[_]>::len).fold(largest, usize::max);
@@ -271,7 +273,7 @@ fn windows_and_rings_of_any_size_show_the_selection_and_true_edges() {
         let (picture, text) = check(&view, request, seed % 5 == 0, seed);
         assert_eq!(picture.selected_node().map(|node| node.id), Some(selected), "{text}");
         assert_eq!(picture.nodes.len() as u64 + picture.omitted.waiting, count as u64);
-        rings += usize::from(picture.is_ring);
+        rings += usize::from(picture.is_ring());
     }
     assert!(rings > 30, "{rings}");
 }

@@ -5,6 +5,7 @@ use std::ops::Range;
 
 use strum::EnumCount;
 
+use crate::graph::fan;
 use crate::graph::geometry::{Point, signed};
 use crate::graph::label::LabelForm::{self, Command, Key, Name, Whole};
 use crate::graph::label::labels;
@@ -12,6 +13,7 @@ use crate::graph::layout::{self, Arrangement, NodeOutline, NodeSpacing};
 use crate::graph::order::{COMMANDS_MAX, InstanceOrder};
 use crate::graph::surroundings::Surroundings;
 use crate::text;
+use epaxos_protocol::id::InstanceId;
 
 /// The positions of the shown instances in their order, and the places of their labels.
 pub type Shown = (Vec<usize>, Arrangement);
@@ -21,7 +23,7 @@ pub struct GraphWindow<'a> {
     order: &'a InstanceOrder<'a>,
     size: Point,
     /// The position that the picture must show.
-    focus: usize,
+    pub focus: usize,
     /// The positions around it that the picture may show.
     near: Range<usize>,
     /// The positions that the picture shows first, at any distance.
@@ -36,6 +38,7 @@ impl<'a> GraphWindow<'a> {
         size: Point,
         focus: usize,
         surroundings: &'a Surroundings,
+        rival: Option<InstanceId>,
     ) -> Self {
         let most = usize::try_from(size.x / 3).unwrap_or(0).clamp(1, NODES_MAX);
         let (mut near, mut weight) = (focus..focus + 1, order.instance(focus).weight());
@@ -49,9 +52,12 @@ impl<'a> GraphWindow<'a> {
             }
         }
         let room = usize::try_from(size.x - layout::margin(size) - 1).unwrap_or(0);
+        let selected = surroundings.needed.first().map(|position| order.id(*position));
         let node = |position| {
             let instance = order.instance(position);
-            let labels = labels(instance, position >= order.executed().end, room);
+            let counterpart = if selected == Some(instance.id) { rival } else { selected };
+            let beside = counterpart.and_then(|id| order.view.payload(id));
+            let labels = labels(instance, beside, position >= order.executed().end, room);
             let widths = labels.each_ref().map(|label| signed(text::width(label)));
             let (id, component) = (order.id(position), order.component(position));
             (
@@ -70,41 +76,21 @@ impl<'a> GraphWindow<'a> {
         self.nodes[&position].1[form as usize].clone()
     }
 
-    /// Shows all instances with the widest spacing that has room for them. A few instances take any
-    /// spacing; more take none that is closer than the one for `zoom`.
+    /// Shows all instances with the widest spacing that has room for them, and that `zoom` allows.
     pub fn whole(&self, zoom: usize) -> Option<Shown> {
-        let few = if self.is_small() { FEW_IN_SMALL } else { FEW };
-        let is_few = self.near.len() <= few && zoom >= ZOOM;
-        let closest = if is_few { SPACINGS.len() - 1 } else { self.level(zoom) };
         let all: Vec<usize> = (0..self.order.count().min(NODES_MAX + 1)).collect();
         if self.near.len() != self.order.count() {
             return None;
         }
-        let mut spacings = SPACINGS[..=closest].iter().filter(|it| is_few || !it.is_staggered);
+        let mut spacings = SPACINGS[..=level(zoom)].iter();
         let arrangement = spacings.find_map(|spacing| self.arrange(&all, *spacing))?;
         Some((all, arrangement))
     }
 
-    /// Shows as many instances as fit around the focus, and returns whether their labels are shorter than
-    /// `zoom` asks, because too few would fit. Such labels stay until the long ones have room to spare.
-    pub fn part(
-        &self,
-        zoom: usize,
-        first: Option<usize>,
-        was_short: bool,
-    ) -> Option<(Shown, bool)> {
-        let long = self.part_at(self.level(zoom), zoom >= ZOOM, first)?;
-        let least = usize::try_from(self.size.x / COLUMNS_PER_NODE).unwrap_or(0);
-        let least = (least + if was_short { 2 } else { 0 }).min(self.near.len());
-        let is_sparse = zoom == ZOOM && !self.is_small() && long.0.len() < least;
-        let short = is_sparse.then(|| self.part_at(SHORT_LEVEL, true, first)).flatten();
-        Some(short.map_or((long, false), |short| (short, true)))
-    }
-
     /// Fills the picture in three rounds: with what the selection needs, with its other neighbours, and
     /// with the instances around the focus.
-    fn part_at(&self, level: usize, may_shrink: bool, first: Option<usize>) -> Option<Shown> {
-        let (spacing, needed) = self.spacing_for_needed(level, may_shrink)?;
+    pub fn part(&self, zoom: usize, first: Option<usize>) -> Option<Shown> {
+        let (spacing, needed) = self.spacing_for_needed(zoom)?;
         let mut connected = self.surroundings.connected.clone();
         connected.push(self.focus);
         connected.sort_unstable();
@@ -116,38 +102,31 @@ impl<'a> GraphWindow<'a> {
         self.slide(&self.near.clone().collect::<Vec<_>>(), first, &shown, spacing)
     }
 
-    /// Returns the widest spacing with room for the most needed instances, and these instances. For their
-    /// sake, a picture that `may_shrink` is closer than `level` asks, as long as its edges stay legible.
-    fn spacing_for_needed(
-        &self,
-        level: usize,
-        may_shrink: bool,
-    ) -> Option<(NodeSpacing, Vec<usize>)> {
+    /// Returns the spacing for a zoom, and the needed instances that have room with it.
+    fn spacing_for_needed(&self, zoom: usize) -> Option<(NodeSpacing, Vec<usize>)> {
         let leaders = self.near.clone().map(|position| self.nodes[&position].0.id.replica);
         let is_staggered =
             2 * leaders.collect::<BTreeSet<_>>().len() <= self.order.view.replicas.len();
-        let closest = if may_shrink { level.max(CLOSEST_FOR_NEEDED) } else { level };
-        let needed = &self.surroundings.needed;
-        let mut best: Option<(NodeSpacing, Vec<usize>)> = None;
-        for (index, spacing) in SPACINGS.iter().enumerate().skip(level) {
-            if index > closest && best.is_some() {
-                break;
-            }
+        SPACINGS[level(zoom)..].iter().find_map(|spacing| {
             let spacing = NodeSpacing { is_staggered, ..*spacing };
-            let Some((mut kept, _)) = self.show(&[], &[self.focus], spacing) else { continue };
-            if let Some((all, _)) = self.show(&kept, needed, spacing) {
-                return Some((spacing, all));
-            }
-            for position in needed {
+            let (mut kept, _) = self.show(&[], &[self.focus], spacing)?;
+            for position in &self.surroundings.needed {
                 kept = self.show(&kept, &[*position], spacing).map_or(kept, |(more, _)| more);
             }
-            if best.as_ref().is_none_or(|(_, most)| kept.len() > most.len()) {
-                best = Some((spacing, kept));
-            }
-        }
-        let mut bare = BARE_STEPS.into_iter().map(|step| spacing(Name, step, is_staggered));
-        let all = |spacing| Some((spacing, self.show(&[self.focus], needed, spacing)?.0));
-        may_shrink.then(|| bare.find_map(all)).flatten().or(best)
+            Some((spacing, kept))
+        })
+    }
+
+    /// Shows as many of the needed instances as fit, one in each row. `None` for a zoom that asks for more.
+    pub fn fan(&self, zoom: usize) -> Option<Shown> {
+        let needed = &self.surroundings.needed;
+        (1..=needed.len().min(*FAN_ROWS.get(zoom)?)).rev().find_map(|count| {
+            let mut positions = needed[..count].to_vec();
+            positions.sort_unstable();
+            let nodes = self.outlines(&positions);
+            let mut forms = [Whole, Command].into_iter();
+            Some((positions, forms.find_map(|form| fan::arrange(&nodes, form, self.size))?))
+        })
     }
 
     /// Shows `pinned` and a part of `candidates` that contains the focus. The part begins at `first`, or as
@@ -191,7 +170,7 @@ impl<'a> GraphWindow<'a> {
         let is_member = |position: &usize| self.nodes[position].0.component == Some(component);
         let members: Vec<usize> = self.near.clone().filter(is_member).collect();
         let focus = members.iter().position(|position| *position == self.focus)?;
-        (2..=members.len().min(FEW)).rev().find_map(|count| {
+        (2..=members.len().min(RING_MAX)).rev().find_map(|count| {
             let first = focus.saturating_sub(count / 2).min(members.len() - count);
             let positions = members[first..first + count].to_vec();
             let nodes = self.outlines(&positions);
@@ -209,16 +188,11 @@ impl<'a> GraphWindow<'a> {
     fn outlines(&self, positions: &[usize]) -> Vec<NodeOutline> {
         positions.iter().map(|position| self.nodes[position].0).collect()
     }
+}
 
-    fn is_small(&self) -> bool {
-        self.size.x < 56 || self.size.y < 8
-    }
-
-    /// Returns the index of the spacing for a zoom.
-    fn level(&self, zoom: usize) -> usize {
-        let levels = if self.is_small() { SMALL_LEVELS } else { LEVELS };
-        levels[zoom.min(ZOOM_MAX)]
-    }
+/// Returns the index of the closest spacing for a zoom.
+fn level(zoom: usize) -> usize {
+    LEVELS[zoom.min(ZOOM_MAX)]
 }
 
 const fn spacing(form: LabelForm, step: i64, is_staggered: bool) -> NodeSpacing {
@@ -244,20 +218,11 @@ const SPACINGS: [NodeSpacing; 15] = [
     spacing(Name, 2, true),
 ];
 
-/// The index of the closest spacing that a picture takes for the sake of the selection.
-const CLOSEST_FOR_NEEDED: usize = 11;
+/// For each zoom, the index of its spacing. Up to the default, every label has its command.
+const LEVELS: [usize; ZOOM_MAX + 1] = [4, 5, 8, 12, 14];
 
-/// The steps with which a picture shows only names, if all that the selection needs fits no other way.
-const BARE_STEPS: [i64; 3] = [8, 6, 4];
-
-/// The index of the spacing for a picture in which the default zoom shows too few instances.
-const SHORT_LEVEL: usize = 11;
-
-/// For each zoom, the index of its spacing.
-const LEVELS: [usize; ZOOM_MAX + 1] = [4, 5, 7, 12, 13];
-
-/// The same for a small picture.
-const SMALL_LEVELS: [usize; ZOOM_MAX + 1] = [4, 5, 9, 12, 13];
+/// The most instances of a fan, for each zoom up to the default.
+const FAN_ROWS: [usize; ZOOM + 1] = [3, 5, NODES_MAX];
 
 /// The default zoom. A higher one shows more instances.
 pub const ZOOM: usize = 2;
@@ -265,14 +230,8 @@ pub const ZOOM: usize = 2;
 /// The highest zoom.
 pub const ZOOM_MAX: usize = 4;
 
-/// The number of instances that a picture shows together even if their labels must be short.
-const FEW: usize = 12;
-
-/// The same for a small picture.
-const FEW_IN_SMALL: usize = 5;
+/// The most instances on a ring.
+const RING_MAX: usize = 12;
 
 /// The maximum number of instances in a picture.
 const NODES_MAX: usize = 40;
-
-/// A picture with more columns than this for each instance takes shorter labels.
-const COLUMNS_PER_NODE: i64 = 8;

@@ -13,6 +13,7 @@ use std::str::FromStr;
 
 use crate::command::UiCommand;
 use crate::input::KeyCode;
+use crate::keys::table::char;
 use crate::keys::{Binding, KeyBindings, KeyContext, KeyPress};
 
 /// An error in a key file.
@@ -80,6 +81,9 @@ impl KeyBindings {
 const LATER_COMMANDS: [UiCommand; 3] =
     [UiCommand::ExplainPane, UiCommand::Open, UiCommand::NextPart];
 
+/// A later key of a command that the first release had.
+const LATER_KEY: (UiCommand, KeyPress) = (UiCommand::StepBack, char(','));
+
 /// Parses a line. Returns `None` for an empty line or a comment.
 fn parse_line(
     text: &str,
@@ -121,13 +125,15 @@ impl KeyBindings {
 
     /// Takes the keys that a file uses away from the [`LATER_COMMANDS`] that it does not mention.
     fn yield_later_defaults(&mut self, lines: &[FileLine]) {
-        let is_later = |binding: &&mut Binding| {
-            LATER_COMMANDS.contains(&binding.command) && !lines.iter().any(|it| it.is_of(binding))
-        };
-        for binding in self.bindings.iter_mut().filter(is_later) {
+        let is_default = |binding: &&mut Binding| !lines.iter().any(|line| line.is_of(binding));
+        for binding in self.bindings.iter_mut().filter(is_default) {
+            let command = binding.command;
+            let is_later = |key| LATER_COMMANDS.contains(&command) || (command, key) == LATER_KEY;
             let contexts = [binding.context, KeyContext::Always];
             let overlapping = || lines.iter().filter(|line| contexts.contains(&line.context));
-            binding.keys.retain(|key| !overlapping().any(|line| line.keys.contains(key)));
+            binding.keys.retain(|key| {
+                !is_later(*key) || !overlapping().any(|line| line.keys.contains(key))
+            });
         }
     }
 

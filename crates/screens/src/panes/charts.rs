@@ -2,17 +2,15 @@
 
 use std::collections::BTreeMap;
 
-use hdrhistogram::Histogram;
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
-use ratatui::style::Style;
 use ratatui::symbols::Marker;
 use ratatui::text::Line;
 use ratatui::widgets::{Axis, Bar, BarChart, Chart, Dataset, GraphType};
 
 use crate::area::take_top;
 use crate::command::UiCommand;
-use crate::context::Context;
+use crate::context::{Context, Ticked};
 use crate::draw::{framed, legend, offers};
 use crate::pane::{Pane, Placement};
 use crate::text;
@@ -32,15 +30,41 @@ enum Plot {
     Counts(Vec<(String, u64)>),
 }
 
+impl Plot {
+    fn has_values(&self, cx: &Context) -> bool {
+        match self {
+            Self::OverTime(measure) => over_period(*measure, cx).any(|(_, value)| value > 0),
+            Self::Counts(counts) => counts.iter().any(|(_, count)| *count > 0),
+        }
+    }
+}
+
+/// Returns the seconds of the displayed period that have a value.
+fn over_period((value, _): Measure, cx: &Context) -> impl Iterator<Item = (u64, u64)> + Clone {
+    let series = &cx.view.series;
+    series
+        .seconds
+        .range(series.period())
+        .filter_map(move |(at, second)| Some((*at, value(second)?)))
+}
+
 impl Pane for ChartsPane {
     fn titles(&self) -> &'static [&'static str] {
         &["Charts"]
     }
 
+    /// The time axis ends at the present.
+    fn changes_with(&mut self, _ticked: Ticked, cx: &Context) -> bool {
+        cx.has_axis_moved
+    }
+
     fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
-        let (theme, plots, inner) = (cx.theme(), Self::plots(cx), place.rows(0));
+        let theme = cx.theme();
+        let inner = place.rows(0);
+        let plots: Vec<_> =
+            Self::plots(cx).into_iter().filter(|(_, plot)| plot.has_values(cx)).collect();
         let columns = usize::from((inner.width + 2) / 25).clamp(1, 3);
-        let rows = usize::from(inner.height / 5).clamp(1, plots.len().div_ceil(columns));
+        let rows = usize::from(inner.height / 5).clamp(1, plots.len().div_ceil(columns).max(2));
         let numbers = cx.offer_in_pane(place.focused, UiCommand::FocusNext, "shows numbers");
         let remark = match plots.len().saturating_sub(rows * columns) {
             _ if cx.view.replicas.iter().any(|it| it.counters.skipped > 0) => {
@@ -55,21 +79,29 @@ impl Pane for ChartsPane {
         };
         framed(frame, place, theme, "Charts", &remark);
         offers::mark_in_title(frame, place.area, [numbers], cx);
-        legend::render(frame, place.area, legend::clock(cx));
+        if cx.view.series.was_slowed() {
+            legend::render(
+                frame,
+                place.area,
+                Line::styled(" all times on your clock ", theme.dim()),
+            );
+        }
         let gap = u16::from(usize::from(inner.height) >= 7 * rows);
         let rows = Layout::vertical(vec![Constraint::Fill(1); rows]).spacing(gap).split(inner);
         let across = Layout::horizontal(vec![Constraint::Fill(1); columns]).spacing(2);
         let areas = rows.iter().flat_map(|row| across.split(*row).to_vec());
-        for ((title, style, plot), mut area) in plots.into_iter().zip(areas) {
+        if plots.is_empty() {
+            frame.render_widget(
+                Line::styled("Charts appear with the first command.", theme.dim()),
+                inner,
+            );
+        }
+        for ((title, plot), mut area) in plots.into_iter().zip(areas) {
             frame.render_widget(Line::styled(title, theme.strong()), take_top(&mut area, 1));
-            let drawn = match plot {
-                Plot::OverTime(measure) => Self::over_time(frame, area, measure, style, cx),
-                Plot::Counts(counts) => bars(frame, area, &counts, style, cx),
+            match plot {
+                Plot::OverTime(measure) => Self::over_time(frame, area, measure, cx),
+                Plot::Counts(counts) => bars(frame, area, &counts, cx),
             };
-            if drawn.is_none() {
-                let none = if cx.view.config.external { "unknown" } else { "no values yet" };
-                frame.render_widget(Line::styled(none, theme.dim()), area);
-            }
         }
     }
 }
@@ -78,24 +110,28 @@ impl Pane for ChartsPane {
 type Measure = (fn(&Second) -> Option<u64>, fn(u64) -> String);
 
 impl ChartsPane {
-    fn plots(cx: &Context) -> [(&'static str, Style, Plot); 9] {
-        let (theme, total) = (cx.theme(), cx.view.total());
-        let plain = theme.accent();
+    fn plots(cx: &Context) -> [(&'static str, Plot); 9] {
+        let total = cx.view.total();
         // Both paths have the same classes, so that a reader can compare them.
-        let limits = latency_limits(&total);
+        let limits = latency_limits(&cx.view.series.commits);
         let latencies = |path, committed: u64| {
-            let timed = &total.commit_latency_by_path[path as usize];
-            let mut counts = classes(values(timed), &limits);
-            let rest = committed.saturating_sub(timed.len());
+            let timed = &cx.view.series.commits[path as usize];
+            let mut counts = classes(timed, &limits);
+            let rest = committed.saturating_sub(timed.values().sum());
             counts.extend(
                 (rest > 0 && !cx.view.config.external).then(|| ("untimed".to_owned(), rest)),
             );
             Plot::Counts(counts)
         };
-        let by_size = |counts: &BTreeMap<u64, u64>, one| {
+        let by_size = |counts: &BTreeMap<u64, u64>, one: &str| {
             let sizes = [(1, one), (3, "2-3"), (15, "4-15"), (u64::MAX, "16+")];
             let sizes = sizes.map(|(max, label)| (max, label.to_owned()));
-            Plot::Counts(classes(counts.iter().map(|(size, count)| (*size, *count)), &sizes))
+            let mut counts = classes(counts, &sizes);
+            // Without a batch or a cycle, the chart would only count the instances again.
+            if counts.iter().all(|(class, _)| class == one) {
+                counts.clear();
+            }
+            Plot::Counts(counts)
         };
         let components = &cx.view.replica(cx.view.furthest_replica()).counters.components;
         let load = cx.view.replicas.iter().enumerate().map(|(id, replica)| {
@@ -104,29 +140,16 @@ impl ChartsPane {
         [
             (
                 "commands per second",
-                plain,
                 Plot::OverTime((|it| Some(it.answers.into()), |it| text::brief(it, 6))),
             ),
-            ("mean commit latency", plain, Plot::OverTime((|it| it.commit.micros(), text::micros))),
-            (
-                "mean execute latency",
-                plain,
-                Plot::OverTime((|it| it.execute.micros(), text::micros)),
-            ),
-            ("instances by path", plain, paths(&total, cx.view.recovered)),
-            (
-                "fast commands by latency",
-                theme.path(Path::Fast),
-                latencies(Path::Fast, cx.view.series.fast_commands),
-            ),
-            (
-                "slow commands by latency",
-                theme.path(Path::Slow),
-                latencies(Path::Slow, cx.view.series.slow_commands),
-            ),
-            ("messages sent+received", plain, Plot::Counts(load.collect())),
-            ("instances by size", plain, by_size(&cx.view.series.batches, "1 command")),
-            ("components by size", plain, by_size(components, "1 instance")),
+            ("mean commit latency", Plot::OverTime((|it| it.commit.micros(), text::micros))),
+            ("mean execute latency", Plot::OverTime((|it| it.execute.micros(), text::micros))),
+            ("instances by path", paths(&total, cx.view.recovered)),
+            ("fast commands by latency", latencies(Path::Fast, cx.view.series.fast_commands)),
+            ("slow commands by latency", latencies(Path::Slow, cx.view.series.slow_commands)),
+            ("messages sent+received", Plot::Counts(load.collect())),
+            ("instances by size", by_size(&cx.view.series.batches, "1 command")),
+            ("components by size", by_size(components, "1 instance")),
         ]
     }
 
@@ -134,11 +157,10 @@ impl ChartsPane {
     fn over_time(
         frame: &mut Frame,
         area: Rect,
-        (value, notation): Measure,
-        style: Style,
+        measure @ (_, notation): Measure,
         cx: &Context,
     ) -> Option<()> {
-        let values = cx.view.series.seconds.iter().filter_map(|(at, it)| Some((*at, value(it)?)));
+        let values = over_period(measure, cx);
         let top = values.clone().map(|(_, value)| value).max()?;
         let points: Vec<_> = values.map(|(at, value)| (at as f64, value as f64)).collect();
         let marker = if cx.settings.ascii { Marker::Block } else { Marker::HalfBlock };
@@ -150,19 +172,16 @@ impl ChartsPane {
             .bounds(period.map(|it| it as f64))
             .labels(period.map(|it| format!("{it}s")));
         let height = axis.bounds([0.0, top as f64]).labels(["0".to_owned(), notation(top)]);
-        frame.render_widget(Chart::new(vec![bars.style(style)]).x_axis(time).y_axis(height), area);
+        frame.render_widget(
+            Chart::new(vec![bars.style(cx.theme().dim())]).x_axis(time).y_axis(height),
+            area,
+        );
         Some(())
     }
 }
 
 /// Draws counts as bars: lying with their numbers if the rows suffice, and otherwise upright.
-fn bars(
-    frame: &mut Frame,
-    area: Rect,
-    counts: &[(String, u64)],
-    style: Style,
-    cx: &Context,
-) -> Option<()> {
+fn bars(frame: &mut Frame, area: Rect, counts: &[(String, u64)], cx: &Context) -> Option<()> {
     let top = counts.iter().map(|(_, count)| *count).max().filter(|top| *top > 0)?;
     let number = u16::try_from(counts.len()).ok()?;
     let names = counts.iter().map(|(name, _)| text::width(name)).max()?;
@@ -185,7 +204,7 @@ fn bars(
     } else {
         BarChart::vertical(bars).bar_width((area.width / number).saturating_sub(1).max(1))
     };
-    frame.render_widget(chart.bar_style(style).label_style(cx.theme().text()), area);
+    frame.render_widget(chart.bar_style(cx.theme().dim()).label_style(cx.theme().text()), area);
     Some(())
 }
 
@@ -198,39 +217,41 @@ fn paths(total: &Counters, recovered: u64) -> Plot {
     Plot::Counts(counts)
 }
 
-fn values(histogram: &Histogram<u64>) -> impl Iterator<Item = (u64, u64)> {
-    let recorded = histogram.iter_recorded();
-    recorded.map(|it| (it.value_iterated_to(), it.count_at_value()))
+/// Returns the least value that so many percent of the counted ones do not exceed.
+fn percentile(counts: &BTreeMap<u64, u64>, percent: u64) -> Option<u64> {
+    let rank = (counts.values().sum::<u64>() * percent).div_ceil(100);
+    let mut seen = 0;
+    counts.iter().find_map(|(value, count)| {
+        seen += count;
+        (seen >= rank).then_some(*value)
+    })
 }
 
-/// Adds the count of each value to the first class whose limit includes it.
-fn classes(
-    values: impl Iterator<Item = (u64, u64)>,
-    limits: &[(u64, String)],
-) -> Vec<(String, u64)> {
+/// Adds the count of each value to the first class whose limit includes it. Omits empty classes.
+fn classes(values: &BTreeMap<u64, u64>, limits: &[(u64, String)]) -> Vec<(String, u64)> {
     let mut counts: Vec<_> = limits.iter().map(|(_, label)| (label.clone(), 0)).collect();
     for (value, count) in values {
-        let class = limits.partition_point(|(limit, _)| *limit < value);
+        let class = limits.partition_point(|(limit, _)| limit < value);
         counts[class.min(limits.len() - 1)].1 += count;
     }
+    counts.retain(|(_, count)| *count > 0);
     counts
 }
 
 /// Returns the limits of four classes of latencies, in microseconds. They are round and evenly spaced. If
 /// both paths occur, their medians lie in different classes, and else the classes cover most values.
-fn latency_limits(total: &Counters) -> [(u64, String); 4] {
+fn latency_limits(commits: &[BTreeMap<u64, u64>]) -> [(u64, String); 4] {
     let mut rounds = (0..48_u32).map(|index| [1, 2, 5][index as usize % 3] * 10_u64.pow(index / 3));
-    let median = |path: Path| {
-        let latencies = &total.commit_latency_by_path[path as usize];
-        (!latencies.is_empty()).then(|| latencies.value_at_quantile(0.5))
-    };
+    let median = |path: Path| percentile(&commits[path as usize], 50);
     let (lowest, step) = match (median(Path::Fast), median(Path::Slow)) {
         (Some(fast), Some(slow)) if slow > fast + fast / 10 => {
             (fast, rounds.rfind(|step| *step <= (slow - fast).div_ceil(2)))
         }
         _ => {
-            let (least, most) =
-                (total.commit_latency.min(), total.commit_latency.value_at_quantile(0.95));
+            let of_paths =
+                |percent| commits.iter().filter_map(move |counts| percentile(counts, percent));
+            let least = of_paths(0).min().unwrap_or(0);
+            let most = of_paths(95).max().unwrap_or(0);
             (least, rounds.find(|step| *step >= (most.saturating_sub(least) / 3).max(most / 10)))
         }
     };

@@ -1,7 +1,6 @@
 //! The clients: which requests they wait for, and how long their last answers took.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::time::Duration;
 
 use ratatui::Frame;
 use ratatui::layout::Position;
@@ -10,7 +9,7 @@ use ratatui::text::Line;
 use crate::area::take_top;
 use crate::command::UiCommand;
 use crate::context::Context;
-use crate::draw::{draw_lines, framed, row_of};
+use crate::draw::{clock, draw_lines, framed, row_of};
 use crate::glyphs;
 use crate::list::ListState;
 use crate::pane::{Handled, ListFilter, Pane, Placement};
@@ -21,6 +20,7 @@ use epaxos_core::observe::count::counted;
 use epaxos_core::observe::fields::EventFields;
 use epaxos_core::observe::log::{Entry, EntryId};
 use epaxos_core::observe::results::brief;
+use epaxos_core::observe::view::View;
 use epaxos_protocol::command::{Client, Command};
 use epaxos_protocol::event;
 use epaxos_protocol::id::ReplicaId;
@@ -39,9 +39,9 @@ pub struct ClientsPane {
 /// What a client has asked, and what it was answered.
 #[derive(Clone, Debug, Default)]
 struct ClientActivity {
-    /// The unanswered requests by number, with the replica that received them and the time on its
-    /// clock. The replicas limit them.
-    waiting: BTreeMap<u64, (ReplicaId, Time)>,
+    /// The unanswered requests by number, with the replica that received them, the time on its
+    /// clock, and the step. The replicas limit them.
+    waiting: BTreeMap<u64, (ReplicaId, Time, EntryId)>,
     /// The replica that received the last request.
     replica: ReplicaId,
     answered: u64,
@@ -51,39 +51,44 @@ struct ClientActivity {
     unknown: u64,
     /// The last answers with their latencies, the newest first. The steps of another implementation
     /// have only the times at which the monitor relayed them, so their latencies are unknown.
-    answers: VecDeque<(Option<Duration>, String)>,
+    answers: VecDeque<(String, String)>,
 }
 
 impl ClientActivity {
-    fn propose(&mut self, command: &Command, replica: ReplicaId, now: Time) {
-        let earlier = self.waiting.insert(command.request.number, (replica, now));
+    fn propose(&mut self, command: &Command, entry: &Entry) {
+        let replica = entry.step.replica;
+        let earlier =
+            self.waiting.insert(command.request.number, (replica, entry.step.now, entry.id));
         self.repeated += u64::from(earlier.is_some());
         self.replica = replica;
     }
 
-    fn answer(&mut self, reply: &event::Reply, now: Option<Time>) {
-        let Some((_, since)) = self.waiting.remove(&reply.command.request.number) else { return };
+    fn answer(&mut self, reply: &event::Reply, entry: &Entry, view: &View) {
+        let Some((_, since, step)) = self.waiting.remove(&reply.command.request.number) else {
+            return;
+        };
         self.answered += 1;
         let answer = format!("{} = {}", reply.command, brief(&reply.outcome));
-        self.answers.push_front((now.map(|now| now.since(since)), answer));
+        let latency = if entry.inferred {
+            "?".to_owned()
+        } else {
+            clock::between(view, [step, entry.id], entry.step.now.since(since))
+        };
+        self.answers.push_front((latency, answer));
         self.answers.truncate(ANSWERS);
     }
 
     fn crash(&mut self, replica: ReplicaId) {
         let before = self.waiting.len();
-        self.waiting.retain(|_, (receiver, _)| *receiver != replica);
+        self.waiting.retain(|_, (receiver, ..)| *receiver != replica);
         self.unknown += u64::try_from(before - self.waiting.len()).unwrap_or(0);
     }
 
     /// Returns the latencies of the last answers.
     fn latencies(&self) -> String {
-        let latencies = self.answers.iter().map(|(latency, _)| took(*latency));
+        let latencies = self.answers.iter().map(|(latency, _)| latency.as_str());
         latencies.collect::<Vec<_>>().join(" ")
     }
-}
-
-fn took(latency: Option<Duration>) -> String {
-    latency.map_or_else(|| "?".to_owned(), text::duration)
 }
 
 impl ClientsPane {
@@ -95,19 +100,19 @@ impl ClientsPane {
         }
         for id in self.read.1.max(cx.view.log.truncated())..cx.view.log.len() {
             if let Some(entry) = cx.view.log.get(id) {
-                self.read_entry(entry);
+                self.read_entry(entry, &cx.view);
             }
         }
         self.read.1 = cx.view.log.len();
     }
 
-    fn read_entry(&mut self, entry: &Entry) {
-        let (replica, now) = (entry.step.replica, entry.step.now);
+    fn read_entry(&mut self, entry: &Entry, view: &View) {
+        let replica = entry.step.replica;
         match &entry.step.input {
             StepInput::Propose(commands) => {
                 for command in commands {
                     let client = self.clients.entry(command.request.client.clone()).or_default();
-                    client.propose(command, replica, now);
+                    client.propose(command, entry);
                 }
             }
             StepInput::Crash | StepInput::Panic(_) => {
@@ -119,7 +124,7 @@ impl ClientsPane {
             if let Effect::Reply(reply) = effect
                 && let Some(client) = self.clients.get_mut(&reply.command.request.client)
             {
-                client.answer(reply, (!entry.inferred).then_some(now));
+                client.answer(reply, entry, view);
             }
         }
     }
@@ -179,7 +184,7 @@ impl Pane for ClientsPane {
         let (client, history) = listed.get(self.list.selected)?;
         let waiting = counted(history.waiting.len(), "waiting request");
         let answers = history.answers.iter();
-        let answers = answers.map(|(latency, answer)| format!("\n  {} {answer}", took(*latency)));
+        let answers = answers.map(|(latency, answer)| format!("\n  {latency} {answer}"));
         Some(format!(
             "{client}: {waiting}, {} answered{}",
             history.answered,

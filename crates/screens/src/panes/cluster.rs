@@ -8,7 +8,6 @@ mod labels;
 mod links;
 mod map;
 mod places;
-mod timers;
 mod traffic;
 
 use std::sync::Arc;
@@ -35,7 +34,6 @@ use crate::panes::cluster::card::Card;
 use crate::panes::cluster::labels::Label;
 use crate::panes::cluster::map::Map;
 use crate::panes::cluster::places::Point;
-use crate::panes::cluster::timers::Timers;
 use crate::panes::cluster::traffic::{Marker, MovingMessages};
 use crate::text;
 use epaxos_core::control::pending_input::PendingInput;
@@ -68,7 +66,6 @@ pub struct ClusterPane {
     traffic: MovingMessages,
     border: Border,
     attempts: Attempts,
-    timers: Timers,
     /// Whether the replicas have boxes.
     has_cards: bool,
 }
@@ -92,8 +89,7 @@ impl Pane for ClusterPane {
         self.link.take_if(|link| link.from.max(link.to) > cx.last_replica());
         self.picked.take_if(|id| cx.view.in_flight.get(*id).is_none());
         let moves = !place.area.is_empty() && !cx.settings.reduces_motion;
-        self.traffic.sync(cx.clock.filter(|_| moves), cx);
-        self.timers.sync(cx);
+        self.traffic.sync(cx.picture_clock().filter(|_| moves), cx);
         let map = Map::of(&self.places, place.rows(0), cx);
         self.border.sync(reach::sides(&cx.view), &map);
         self.has_cards = map.card.is_some();
@@ -102,8 +98,8 @@ impl Pane for ClusterPane {
         }
     }
 
-    fn changes_with(&mut self, _ticked: Ticked, _cx: &Context) -> bool {
-        self.has_cards && self.timers.is_running()
+    fn changes_with(&mut self, _ticked: Ticked, cx: &Context) -> bool {
+        self.has_cards && cx.timers.is_running()
     }
 
     fn is_moving(&self) -> bool {
@@ -176,7 +172,7 @@ impl Pane for ClusterPane {
         self.border.render(frame, theme.bad());
         for Label { marker, text, cells } in labels::of(&map, &markers, &self.border, cx) {
             let is_next =
-                cx.stands_still() && cx.selection.input == Some(PendingInput::Deliver(marker.id));
+                cx.is_stepping() && cx.selection.input == Some(PendingInput::Deliver(marker.id));
             let style = kind_style(theme, marker.kind).patch(theme.strong());
             let style = match () {
                 () if marker.is_background(cx) => theme.dim(),
@@ -213,7 +209,7 @@ impl ClusterPane {
     fn remark(&self, cx: &Context) -> String {
         match cx.view.in_flight.len() {
             // The boxes show the present, and would seem to be ahead of the messages.
-            _ if self.has_cards && !cx.stands_still() && !cx.view.conditions.delays_any() => {
+            _ if self.has_cards && !cx.is_stepping() && !cx.view.conditions.delays_any() => {
                 "messages are replayed; type slow to see them live".to_owned()
             }
             0 => String::new(),
@@ -244,8 +240,7 @@ impl ClusterPane {
             let is_selected = place.framed && self.link.is_none() && id.index() == self.selected;
             let name = label(cx, id, is_selected, map.site);
             match map.card {
-                Some(_) => Card { id, attempts: &self.attempts, timers: &self.timers, cx }
-                    .render(frame, cells, name),
+                Some(_) => Card { id, attempts: &self.attempts, cx }.render(frame, cells, name),
                 None => map.put(frame, map.point(id), name),
             }
         }

@@ -11,7 +11,7 @@ use crate::command::UiCommand;
 use crate::context::Context;
 use crate::context::neighbourhood::observer;
 use crate::context::selection::FocusedItem;
-use crate::draw::{dependencies, draw_lines, framed, instance, reason, story};
+use crate::draw::{clock, dependencies, draw_lines, framed, instance, reason, story};
 use crate::list::ListState;
 use crate::pane::{Handled, Pane, Placement};
 use crate::text;
@@ -110,7 +110,7 @@ fn lines(cx: &Context, place: Placement, width: usize) -> Vec<Line<'static>> {
     let known = cx.view.instance(id);
     // The full reasons change with every message, so they wait until the user opens the pane.
     let story = cx.running_story().filter(|_| !place.framed && !place.elsewhere.answer);
-    let story = story.map(|it| story::lines(it, width.min(TABLE_MOST), usize::MAX, theme));
+    let story = story.map(|it| story::lines(it, width.min(TABLE_MOST), usize::MAX, cx));
     let Some(best) = cx.view.best_known(id) else {
         if let Some(story) = story {
             return story;
@@ -170,7 +170,14 @@ fn summary(
     }
     first.extend(path);
     let leader = cx.view.replica(id.replica).instances.get(id);
-    let took = |time: Option<Duration>| time.map_or_else(|| "-".to_owned(), text::duration);
+    let proposed =
+        cx.view.replica(id.replica).history.get(id).and_then(|steps| steps.first().copied());
+    let took = |time: Option<Duration>| match time.zip(leader) {
+        Some((time, leader)) => {
+            clock::between(&cx.view, [proposed.unwrap_or(leader.since), leader.since], time)
+        }
+        None => "-".to_owned(),
+    };
     let committed = leader.filter(|leader| leader.phase.is_committed());
     let executed = leader.filter(|leader| leader.phase == Phase::Executed);
     let committed = committed.map(|leader| format!("  commit {}", took(leader.committed_after)));
@@ -416,7 +423,7 @@ fn vote_lines(
         union.merge(attributes);
         let (role, verdict, style) = match (*replica == id.replica, *attributes == proposal) {
             (true, _) => ("proposed", "", theme.dim()),
-            (false, true) => ("replied", "same", theme.good()),
+            (false, true) => ("replied", "same", theme.text()),
             (false, false) => ("replied", "DIFFERENT", theme.notable()),
         };
         let mut attributes = text::wrap(&listed(*replica, attributes), room).into_iter();

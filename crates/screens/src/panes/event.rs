@@ -9,7 +9,7 @@ use ratatui::text::Line;
 use crate::command::UiCommand;
 use crate::context::Context;
 use crate::context::selection::{FocusedItem, SelectedEvent};
-use crate::draw::{draw_lines, framed};
+use crate::draw::{clock, draw_lines, framed};
 use crate::list::ListState;
 use crate::pane::{Handled, Pane, Placement};
 use crate::text;
@@ -246,7 +246,8 @@ fn times(cx: &Context, entry: &Entry) -> Vec<String> {
         facts.push(format!("{} in flight", counted(steps, "step")));
         let sent = cx.view.log.get(cause).map(|sent| sent.step.now);
         let took = sent.map(|sent| entry.step.now.since(sent));
-        facts.extend(took.filter(|took| !took.is_zero()).map(text::duration));
+        let took = took.filter(|took| !took.is_zero());
+        facts.extend(took.map(|took| clock::between(&cx.view, [cause, entry.id], took)));
     }
     let replicas = cx.replicas();
     facts.push(format!("clock {}", entry.moment.clock.text(replicas)));

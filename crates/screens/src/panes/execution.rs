@@ -307,7 +307,7 @@ impl ExecutionColumns {
             whole(mark, 1, theme.accent()),
             number(&order, self.order, theme.dim()),
             Span::raw(" "),
-            whole(lanes, self.lanes, theme.accent()),
+            whole(lanes, self.lanes, theme.dim()),
             cell(bracket(known.component.as_deref(), id), 2, theme.notable()),
             cell(&id.to_string(), self.instance, theme.strong()),
             whole(&known.payload.to_string(), self.command, theme.text()),
@@ -362,7 +362,7 @@ fn summary(cx: &Context, columns: usize, rows: usize) -> Vec<Line<'static>> {
     let (same, style) = match cx.checks.status(Property::Order) {
         PropertyStatus::Broken => ("interfering commands have DIFFERENT orders", theme.bad()),
         PropertyStatus::HeldAt(0) => ("the orders of the replicas are not compared", theme.dim()),
-        _ => ("interfering commands have one order everywhere so far", theme.good()),
+        _ => ("interfering commands have one order everywhere so far", theme.text()),
     };
     let waiting = cx.view.ids().filter_map(|id| {
         let replica = cx.view.replica(id);

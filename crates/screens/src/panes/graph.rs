@@ -374,7 +374,7 @@ fn walk(cx: &Context, state: &GraphState, columns: usize, rows: usize) -> Vec<Li
     let found: Vec<String> = found.collect();
     let found = if found.is_empty() { "none yet".to_owned() } else { found.join(" ") };
     let found = text::wrap(&format!("components in execution order: {found}"), columns);
-    lines.extend(found.into_iter().map(|line| Line::styled(line, theme.good())));
+    lines.extend(found.into_iter().map(|line| Line::styled(line, theme.text())));
     lines
 }
 

@@ -12,7 +12,7 @@ use crate::command::UiCommand;
 use crate::context::selection::FocusedItem;
 use crate::context::{Context, Navigation, Severity};
 use crate::draw::phases::kind_style;
-use crate::draw::{draw_lines, framed, legend, offers, row_of, welcome};
+use crate::draw::{clock, draw_lines, framed, legend, offers, row_of, welcome};
 use crate::glyphs;
 use crate::keys::KeyContext;
 use crate::keys::table::{ENTER, TableRow, bind, char};
@@ -366,9 +366,8 @@ impl MessageColumns {
 
     fn timer_row(&self, cx: &Context, id: ReplicaId) -> Vec<Span<'static>> {
         let theme = cx.theme();
-        let Some((due, timer)) = cx.view.replica(id).timer else { return Vec::new() };
-        let ahead =
-            cx.view.conditions.slow.in_real_time(due.since(cx.view.replica(id).now)).as_millis();
+        let Some((_, timer)) = cx.view.replica(id).timer else { return Vec::new() };
+        let ahead = clock::until_timer(cx, id).as_millis();
         let ahead = if ahead == 0 { "due now".to_owned() } else { format!("in {ahead}ms") };
         let name = if self.wide { "timer".to_owned() } else { format!("timer {id}") };
         vec![

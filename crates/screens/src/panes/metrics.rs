@@ -4,12 +4,11 @@ mod histograms;
 mod rate;
 
 use ratatui::Frame;
-use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
 use crate::command::UiCommand;
 use crate::context::{Context, Ticked};
-use crate::draw::{COPIED_COLUMNS, draw_lines, framed, legend, plain};
+use crate::draw::{COPIED_COLUMNS, clock, draw_lines, framed, legend, plain};
 use crate::glyphs;
 use crate::list::ListState;
 use crate::pane::{Handled, Pane, Placement};
@@ -80,7 +79,7 @@ impl Pane for MetricsPane {
             below => format!("{below} more below"),
         };
         let rows = framed(frame, place, cx.theme(), "Metrics", &remark);
-        legend::render(frame, place.area, legend::clock(cx));
+        legend::render(frame, place.area, clock::legend(cx));
         draw_lines(frame, rows, lines.into_iter().skip(offset).take(height).collect());
     }
 }
@@ -282,7 +281,7 @@ fn execution_rate(rate: &Rate, cx: &Context, columns: usize) -> Line<'static> {
         cell("executed", NAMES - 2, theme.text()),
         number(&now, NUMBER, theme.strong()),
         Span::styled("  instances", theme.text()),
-        Span::styled(format!("  {bars}"), theme.accent()),
+        Span::styled(format!("  {bars}"), theme.dim()),
     ])
 }
 
@@ -299,8 +298,8 @@ fn share(cx: &Context, total: &Counters) -> Line<'static> {
         cell("fast path", NAMES - 2, theme.text()),
         number(&share, NUMBER, theme.strong()),
         Span::styled("  of instances:", theme.text()),
-        Span::styled(format!(" {} fast", total.fasts), theme.good()),
-        Span::styled(format!("  {} slow", total.slows), Style::new().patch(theme.notable())),
+        Span::styled(format!(" {} fast", total.fasts), theme.text()),
+        Span::styled(format!("  {} slow", total.slows), theme.text()),
         Span::styled(recovered, theme.text()),
     ])
 }

@@ -35,7 +35,12 @@ impl Pane for SitesPane {
 
     fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
         let (theme, order) = (cx.theme(), cx.view.config.options.quorum_order);
-        let remark = format!("median commit of commands, and round trips; {order} quorums");
+        let measured = if cx.view.series.was_slowed() {
+            "on the replicas' clocks"
+        } else {
+            "of commands, and round trips"
+        };
+        let remark = format!("median commit {measured}; {order} quorums");
         let rows = framed(frame, place, theme, "Sites", &remark);
         draw_lines(frame, rows, lines(cx, usize::from(rows.width)));
         if let Some(reason) = reason(cx) {

@@ -112,8 +112,8 @@ const SENTENCE_ROWS: usize = 8;
 /// Returns an error in the typed line, the result of a command, or the news of a watch.
 fn message(app: &App) -> Option<(String, Style)> {
     let (cx, theme) = (&app.context, app.context.theme());
-    if let Some(demo) = &cx.demo {
-        return Some((demo.sentence.clone(), theme.notable().patch(theme.strong())));
+    if let Some(demo) = cx.demo.as_ref().filter(|_| cx.timeline.replay.is_none()) {
+        return Some((demo.sentence.clone(), theme.strong()));
     }
     if let Some(warning) = &cx.feedback.warning {
         let said = cx.feedback.message.as_ref().map(|(said, _)| format!("{said}; "));
@@ -128,7 +128,7 @@ fn message(app: &App) -> Option<(String, Style)> {
             return Some((format!("! {}", error.message), theme.bad()));
         }
         (_, Some((said, Severity::Bad))) => return Some((format!("! {said}"), theme.bad())),
-        (_, Some((said, Severity::Good))) => (said, theme.good()),
+        (_, Some((said, Severity::Good))) => (said, theme.strong()),
         (_, Some((said, Severity::Plain))) => (said, theme.text()),
         (_, None) => return news.map(|news| (news, theme.text())),
     };

@@ -9,7 +9,7 @@ use crate::area::split;
 use crate::command::UiCommand;
 use crate::context::{Context, ShownCluster, reach};
 use crate::draw::situation::spaced;
-use crate::draw::{legend, members, offers};
+use crate::draw::{clock, members, offers};
 use crate::glyphs;
 use crate::offer::Offer;
 use crate::prose::{Block, BlockKind, Piece};
@@ -43,21 +43,27 @@ pub fn render(frame: &mut Frame, area: Rect, cx: &Context) {
             theme.bad().patch(theme.strong()),
         ));
     }
-    let (state, style) = if let Some(place) = place(cx, wide) {
-        (format!("  {} {place}", glyphs::BACK), theme.accent())
-    } else if cx.playback.on {
-        (format!("  {} PLAY {}", glyphs::RUNNING, cx.playback.rate()), theme.notable())
-    } else if cx.view.conditions.paused {
-        (format!("  {} PAUSED", glyphs::PAUSED), theme.notable())
-    } else if !cx.view.conditions.slow.is_off() {
-        (format!("  {} SLOW {}", glyphs::RUNNING, cx.view.conditions.slow), theme.good())
-    } else {
-        (format!("  {} RUN", glyphs::RUNNING), theme.good())
-    };
-    spans.push(Span::styled(state, style.patch(theme.strong())));
+    let place = place(cx, wide).map(|place| format!("  {} {place}", glyphs::BACK));
+    spans.extend(place.map(|place| Span::styled(place, theme.accent().patch(theme.strong()))));
+    spans.extend(motion(cx).map(|motion| Span::styled(format!("  {motion}"), theme.strong())));
     let left = usize::from(area.width).saturating_sub(Line::from(spans.clone()).width());
     spans.extend(fitting(cx, wide, left));
     frame.render_widget(Line::from(spans), area);
+}
+
+/// Returns how the cluster moves. `None` at a position that the user only looks at.
+fn motion(cx: &Context) -> Option<String> {
+    let slow = cx.view.conditions.slow;
+    if cx.playback.on {
+        Some(format!("{} PLAY {}", glyphs::RUNNING, cx.playback.rate()))
+    } else if cx.stands_still() {
+        let is_at_end = cx.timeline.replay.is_none() || cx.is_speed_of_cluster();
+        (is_at_end && cx.view.conditions.paused).then(|| format!("{} PAUSED", glyphs::PAUSED))
+    } else if slow.is_off() {
+        Some(format!("{} RUN", glyphs::RUNNING))
+    } else {
+        Some(format!("{} SLOW {slow}", glyphs::RUNNING))
+    }
 }
 
 /// A fact in the header.
@@ -140,8 +146,8 @@ fn checks(cx: &Context, wide: bool) -> (String, Style) {
         return (format!("{} BROKEN", violation.property), theme.bad());
     }
     match cx.checks.checked() {
-        None => ("checks ok".to_owned(), theme.good()),
-        Some(0) if cx.checks.is_partial() => ("decisions ok".to_owned(), theme.good()),
+        None => ("checks ok".to_owned(), theme.text()),
+        Some(0) if cx.checks.is_partial() => ("decisions ok".to_owned(), theme.text()),
         // A look back checks the run from its start, which takes too long for so many steps.
         Some(0) if cx.timeline.replay.is_some() && wide => {
             ("too many steps to check here".to_owned(), theme.notable())
@@ -181,8 +187,7 @@ fn place(cx: &Context, wide: bool) -> Option<String> {
         (Some(last), true) => format!("after #{last}"),
         (Some(last), false) => format!("#{last}"),
     };
-    let playing = if cx.playback.on { " PLAY" } else { "" };
-    Some(format!("{shown} {last}{playing}"))
+    Some(format!("{shown} {last}"))
 }
 
 /// Returns the facts to show before the result of the checks.
@@ -190,12 +195,12 @@ fn facts(cx: &Context, wide: bool) -> Vec<HeaderFact> {
     let (theme, view) = (cx.theme(), &cx.view);
     let mut facts = Vec::from_iter(epoch(cx));
     let notable = |text: String| HeaderFact::new(Rank::Condition, text, theme.notable());
-    let accent = |text: &str| HeaderFact::new(Rank::Condition, text, theme.accent());
+    let setting = |text: &str| HeaderFact::new(Rank::Condition, text, theme.strong());
     if let Some((command, waiting)) = cx.requests.busy_with() {
         let others = if waiting > 0 { format!(", {waiting} waiting") } else { String::new() };
         facts.push(notable(format!("busy: {command}{others}")));
     }
-    facts.extend(view.config.external.then(|| accent("INFERRED")));
+    facts.extend(view.config.external.then(|| setting("INFERRED")));
     let steps = match cx.timeline.replay {
         Some(_) => {
             format!("{} of {}", view.log.len(), counted(cx.timeline.branch().len(), "step"))
@@ -203,7 +208,7 @@ fn facts(cx: &Context, wide: bool) -> Vec<HeaderFact> {
         None => counted(view.log.len(), "step"),
     };
     // Under a load, the counts of the paths say more.
-    let rank = if view.load.is_some() && !cx.stands_still() { Rank::Detail } else { Rank::Count };
+    let rank = if view.load.is_some() && !cx.is_stepping() { Rank::Detail } else { Rank::Count };
     facts.push(HeaderFact::new(rank, steps, theme.text()));
     facts.push(HeaderFact::new(
         Rank::Count,
@@ -220,7 +225,7 @@ fn facts(cx: &Context, wide: bool) -> Vec<HeaderFact> {
         facts.push(HeaderFact::new(Rank::Fault, format!("{stopped}{later}"), theme.bad()));
     }
     facts.extend(slow_motion(cx));
-    facts.extend(view.load.map(|load| accent(&format!("load {}", load.rate))));
+    facts.extend(view.load.map(|load| setting(&format!("load {}", load.rate))));
     let holds: Vec<String> = view.conditions.holds.iter().map(name).collect();
     if !holds.is_empty() {
         let shown = format!("holding {}", holds.join(", "));
@@ -228,19 +233,19 @@ fn facts(cx: &Context, wide: bool) -> Vec<HeaderFact> {
         let brief = counted(holds.len(), "hold rule");
         facts.push(notable(if text::width(&shown) > most { brief } else { shown }));
     }
-    facts.extend(cx.selection.observer.map(|observer| accent(&format!("as {observer} sees it"))));
+    facts.extend(cx.selection.observer.map(|observer| setting(&format!("as {observer} sees it"))));
     facts.extend(faults(cx));
     if let Some(sites) = &view.conditions.topology {
-        facts.push(accent(topology::name_of(sites).unwrap_or("distant sites")));
+        facts.push(setting(topology::name_of(sites).unwrap_or("distant sites")));
     }
     match cx.settings.cluster {
         ShownCluster::Own => {}
-        ShownCluster::Attached => facts.push(accent("ATTACHED")),
-        ShownCluster::ReadOnly => facts.push(accent("READ-ONLY")),
+        ShownCluster::Attached => facts.push(setting("ATTACHED")),
+        ShownCluster::ReadOnly => facts.push(setting("READ-ONLY")),
     }
     // A branch runs in the simulator, and stores nothing.
     if cx.settings.has_data && cx.timeline.position().0 == BranchId::MAIN {
-        facts.push(accent("ON DISK").or("DATA ON DISK"));
+        facts.push(setting("ON DISK").or("DATA ON DISK"));
     }
     facts.extend(view.conditions_by.as_ref().map(|by| notable(format!("conditions set by {by}"))));
     facts.extend(cx.settings.insecure.then(|| notable("INSECURE".to_owned())));
@@ -255,11 +260,11 @@ fn facts(cx: &Context, wide: bool) -> Vec<HeaderFact> {
 /// Returns what the state of the cluster does not say about its slow motion.
 fn slow_motion(cx: &Context) -> Vec<HeaderFact> {
     let (theme, slow, mut facts) = (cx.theme(), cx.view.conditions.slow, Vec::new());
-    if cx.is_speed_of_cluster() && cx.view.conditions.paused {
-        facts.push(HeaderFact::new(Rank::Condition, format!("SLOW {slow}"), theme.accent()));
+    if cx.is_speed_of_cluster() && cx.stands_still() && !slow.is_off() {
+        facts.push(HeaderFact::new(Rank::Condition, format!("SLOW {slow}"), theme.text()));
     }
-    // Latencies are times on these clocks, and shorter than the user's wait.
-    if let Some(factor) = legend::slowdown(cx).filter(|_| cx.timeline.replay.is_none()) {
+    // Timeouts take this much longer.
+    if let Some(factor) = clock::slowdown(cx).filter(|_| cx.is_speed_of_cluster()) {
         facts.push(HeaderFact::new(Rank::Detail, format!("clocks {factor}× slower"), theme.dim()));
     }
     facts

@@ -1,4 +1,4 @@
-//! The key bar: the keys that work now, as many as fit.
+//! The key bar: the most useful keys that work now, beside those of the player.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
@@ -12,6 +12,7 @@ use crate::context::key_route::END_OF_INPUT;
 use crate::draw::offers;
 use crate::keys::{Binding, KeyContext};
 use crate::offer::{Offer, OfferAction};
+use crate::render::player::Control;
 use crate::render::prompt_row;
 use crate::screens::layout::PaneId;
 
@@ -27,14 +28,10 @@ pub fn render_hints(frame: &mut Frame, area: Rect, app: &App) {
 fn render_demo(frame: &mut Frame, area: Rect, app: &App) {
     let cx = &app.context;
     let theme = cx.theme();
-    let pause = if cx.view.conditions.paused { "run" } else { "pause" };
-    let pause = cx.offer(UiCommand::PauseOrRun, pause);
     let effect = cx.way_back.map(|back| format!("returns to {}", back.name()));
-    let rest =
-        format!("  {}  Any other key {}.", pause.text(), effect.as_deref().unwrap_or("takes over"));
+    let rest = format!("  Any other key {}.", effect.as_deref().unwrap_or("takes over"));
     let spans = vec![Span::styled("DEMO", theme.title(true)), Span::styled(rest, theme.dim())];
     frame.render_widget(Line::from(spans), area);
-    offers::mark(frame, area, [pause], cx);
 }
 
 /// Returns the hints of the keys that work now.
@@ -47,6 +44,7 @@ fn fitting(area: Rect, app: &App) -> Vec<Offer> {
     let mut hints = all(app);
     // The row above has the offers of the selection.
     let (_, above) = prompt_row::of_selection(app).unwrap_or_default();
+    let mut places = HINTS_MAX.saturating_sub(above.len() + prompt_row::next_steps(app).len());
     hints.retain(|hint| above.iter().all(|other| other.action != hint.action));
     // The way back to the live cluster comes first, and the palette last.
     let is = |hint: &Offer, command| hint.command() == Some(command);
@@ -57,7 +55,8 @@ fn fitting(area: Rect, app: &App) -> Vec<Offer> {
             if rank(hint, app) != wanted {
                 return true;
             }
-            let fits = offers::width(hint) <= left;
+            let fits = places > 0 && offers::width(hint) <= left;
+            places -= usize::from(fits);
             left -= if fits { offers::width(hint) } else { 0 };
             fits
         });
@@ -68,18 +67,18 @@ fn fitting(area: Rect, app: &App) -> Vec<Offer> {
 /// Hints of a lower rank get their room first.
 pub(crate) fn rank(hint: &Offer, app: &App) -> u8 {
     use UiCommand::{
-        Branch, ExplainPane, FocusNext, Lesson, Now, Observer, Open, OpenFilter, OpenPalette,
-        OpenPrompt, PauseOrRun, Play, Present, Quit, Release, Step, Wake, Zoom,
+        Branch, Complete, ExplainPane, FocusNext, HistoryBack, Lesson, Now, Observer, Open,
+        OpenFilter, OpenPalette, Present, Quit, Release, Step, Wake, Why, Zoom,
     };
     let cx = &app.context;
     match hint.command() {
         // The palette lists all other keys.
         Some(OpenPalette | Now | Present) => 0,
         Some(FocusNext) if cx.settings.presenting => 3,
-        Some(PauseOrRun | Step | FocusNext | Quit) => 1,
+        Some(Step | FocusNext | Quit | Why) => 1,
         Some(Open) if app.screens.focused(cx) == PaneId::Logs => 3,
         Some(
-            Play | OpenPrompt | OpenFilter | ExplainPane | Wake | Branch | Release | Observer
+            Complete | HistoryBack | OpenFilter | ExplainPane | Wake | Branch | Release | Observer
             | Zoom | Lesson,
         ) => 3,
         _ => 2,
@@ -100,13 +99,12 @@ fn of_contexts(app: &App) -> Vec<Offer> {
 
 /// Returns the keys of the prompt, and those of the panes that begin no line.
 fn at_empty_prompt(app: &App) -> Vec<Offer> {
-    use UiCommand::{Back, Complete, Enter, Faster, HistoryBack, Now, OpenPalette, PauseOrRun};
-    use UiCommand::{Present, Quit, Slower, Step};
+    use UiCommand::{Back, Complete, Enter, HistoryBack, Now, OpenPalette, Present, Quit, Step};
     let cx = &app.context;
     let step = Offer { action: OfferAction::Execute(Step), ..cx.offer(Enter, "step") };
     let chosen = cx.chosen_input().map(|_| cx.offer(Enter, "deliver"));
-    let mut hints = Vec::from_iter(chosen.or(app.can_execute(Step).then_some(step)));
-    let shared = [Now, PauseOrRun, Slower, Faster, Present, OpenPalette];
+    let mut hints = Vec::from_iter(chosen.or(app.enter_steps().then_some(step)));
+    let shared = [Now, Present, OpenPalette];
     let bindings =
         cx.settings.keys.of(KeyContext::Normal).filter(|it| shared.contains(&it.command));
     hints.extend(bindings.filter_map(|it| hint(app, it)));
@@ -128,13 +126,13 @@ fn hint(app: &App, binding: &Binding) -> Option<Offer> {
         UiCommand::Present if cx.settings.presenting => "leave stage",
         _ if binding.hint.is_empty() => return None,
         UiCommand::Open if cx.selection.flight(&cx.view).is_some() => "deliver",
-        UiCommand::PauseOrRun if cx.view.conditions.paused => "run",
-        UiCommand::Play if cx.playback.on => "stop",
         UiCommand::Back if app.overlay.is_some() => "close",
         UiCommand::Cut if is_cut() => "uncut",
-        UiCommand::Slower | UiCommand::Faster if !cx.shows_speed() => return None,
         UiCommand::Now if cx.way_back == Some(WayBack::Recording) => "back to the recording",
-        UiCommand::Now if !cx.timeline.is_live() && cx.way_back.is_none() => return None,
+        UiCommand::Now if cx.way_back.is_some() => binding.hint,
+        // The player and the row of the prompt name these keys.
+        _ if command.is_of_player() || command == Control::Back.command(app) => return None,
+        UiCommand::OpenPrompt => return None,
         UiCommand::Lesson if !cx.settings.has_lessons && app.hidden.is_none() => return None,
         _ => binding.hint,
     };
@@ -142,3 +140,6 @@ fn hint(app: &App, binding: &Binding) -> Option<Offer> {
     let key = cx.key_route.key_for(command, &cx.settings).filter(|it| binding.keys.contains(it))?;
     app.can_execute(command).then(|| Offer::new(words, vec![key], OfferAction::Execute(command)))
 }
+
+/// The most hints in the key bar and at the end of the prompt together.
+const HINTS_MAX: usize = 8;

@@ -12,9 +12,8 @@ use crate::context::Context;
 use crate::draw::{draw_lines, offers, situation, story};
 use crate::prose;
 use crate::screens::layout::Screen;
-use crate::story::Story;
 use crate::text;
-use epaxos_core::explain::sentence;
+use epaxos_core::explain::{Story, sentence};
 use epaxos_core::observe::epochs::ChangePhase;
 
 /// Draws the narration. On the screens beside the stage, it has a frame.
@@ -56,11 +55,8 @@ pub(crate) fn blocks(cx: &Context) -> Vec<prose::Block> {
     if let Some(story) = cx.story() {
         let subject = format!("{} ({}):", story.command, story.id);
         blocks.push(prose::Block::paragraph(subject, theme.accent()));
-        blocks.extend(story.lines.iter().map(|line| {
-            prose::Block::paragraph(
-                &line.text,
-                if line.is_reason { theme.strong() } else { theme.text() },
-            )
+        blocks.extend(cx.story_lines().into_iter().map(|(sentence, is_reason)| {
+            prose::Block::paragraph(sentence, if is_reason { theme.strong() } else { theme.text() })
         }));
     } else {
         blocks.push(prose::Block::paragraph(last_step(cx), theme.text()));
@@ -82,7 +78,7 @@ pub(crate) fn blocks(cx: &Context) -> Vec<prose::Block> {
 /// fault that stops a running cluster, or a change of its members.
 fn notice(cx: &Context) -> Option<String> {
     let preview = cx.chosen_input().and_then(|_| cx.preview(false));
-    if cx.stands_still() {
+    if cx.is_stepping() {
         return preview;
     }
     let change = cx.view.change_phase().map(|phase| match phase {
@@ -103,7 +99,7 @@ fn render_story(frame: &mut Frame, area: Rect, story: &Story, cx: &Context) {
         vec![Line::styled(story.command.clone(), theme.strong()), Line::styled(place, theme.dim())];
     draw_lines(frame, heading, heading_lines);
     let (columns, rows) = (usize::from(rest.width), usize::from(rest.height));
-    draw_lines(frame, rest, story::lines(story, columns, rows, theme));
+    draw_lines(frame, rest, story::lines(story, columns, rows, cx));
 }
 
 fn last_step(cx: &Context) -> String {

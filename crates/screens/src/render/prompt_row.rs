@@ -85,7 +85,7 @@ fn render_offers(frame: &mut Frame, area: Rect, reserved: usize, app: &App) -> R
     offers::render_row(frame, end, own, cx);
 
     let mut free = usize::from(area.width);
-    let mut steps = things::next_steps(cx);
+    let mut steps = next_steps(app);
     steps.retain(|step| {
         let fits = reserved + 1 + offers::width(step) <= free;
         free -= if fits { offers::width(step) } else { 0 };
@@ -94,6 +94,11 @@ fn render_offers(frame: &mut Frame, area: Rect, reserved: usize, app: &App) -> R
     let (area, end) = split(area, u16::try_from(free).unwrap_or(u16::MAX));
     offers::render_row(frame, end, steps, cx);
     area
+}
+
+/// Returns what the empty prompt suggests to try next.
+pub(super) fn next_steps(app: &App) -> Vec<Offer> {
+    if app.is_at_empty_prompt() { things::next_steps(&app.context) } else { Vec::new() }
 }
 
 /// Returns the name of what the focused pane has selected, and its offers.

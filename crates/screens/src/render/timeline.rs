@@ -5,6 +5,7 @@ use ratatui::layout::{Position, Rect};
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
+use crate::area::split;
 use crate::context::Context;
 use crate::draw::members;
 use crate::draw::phases::kind_style;
@@ -18,62 +19,49 @@ use epaxos_protocol::command::Command;
 use epaxos_protocol::event::{Cause, Event, StatusChange};
 use epaxos_protocol::id::ReplicaId;
 
-/// Draws as many steps as fit around the current position, and in the past a slider for the whole run.
+/// Draws as many steps as fit around the current position, and a slider for the whole run.
 pub fn render(frame: &mut Frame, area: Rect, cx: &Context) {
-    if area.is_empty() {
-        return;
+    let (steps, slider) = parts(area);
+    if !steps.is_empty() {
+        let line: Line = cells(cx, steps.width.into()).into_iter().map(|cell| cell.span).collect();
+        frame.render_widget(line, steps);
     }
-    let theme = cx.theme();
-    let mut spans = vec![Span::styled(TITLE, theme.strong())];
-    spans.extend(cells(cx, width_for_cells(cx, area)).into_iter().map(|cell| cell.span));
-    if cx.timeline.branch().is_empty() && cx.view.log.is_empty() {
-        spans.push(Span::styled(" nothing has happened yet", theme.dim()));
-    }
-    frame.render_widget(Line::from(spans), area);
-    if let Some((place, width)) = slider(cx, area) {
-        frame.render_widget(knob(cx, width), place);
-    }
+    frame.render_widget(knob(cx, slider.width.saturating_sub(1).into()), slider);
 }
-
-const TITLE: &str = " Timeline ";
 
 /// Returns the step at a position on the screen, as the number of steps up to and including it. On
 /// the slider, the result corresponds to the place along it.
 pub fn place_at(cx: &Context, place: Position, area: Rect) -> Option<u64> {
-    if let Some((own, width)) = slider(cx, area).filter(|(own, _)| own.contains(place)) {
-        let along = u64::from(place.x - own.x).min(width);
-        return Some(cx.timeline.branch().len() * along / width.max(1));
+    let (steps, slider) = parts(area);
+    if slider.contains(place) {
+        let along = u64::from(place.x - slider.x);
+        return (cx.timeline.branch().len() * along).checked_div((slider.width - 1).into());
     }
-    let mut left = usize::from(place.x.checked_sub(area.x)?).checked_sub(TITLE.len())?;
+    let mut left = usize::from(place.x.checked_sub(area.x)?);
     let is_hit = |cell: &TimelineCell| {
         let is_hit = left < cell.span.width();
         left = left.saturating_sub(cell.span.width());
         is_hit
     };
-    area.contains(place).then(|| cells(cx, width_for_cells(cx, area)))?.into_iter().find(is_hit)?.at
+    steps.contains(place).then(|| cells(cx, steps.width.into()))?.into_iter().find(is_hit)?.at
 }
 
-/// Returns the area and the length of the slider at the end of the line, if the screen shows the past.
-fn slider(cx: &Context, area: Rect) -> Option<(Rect, u64)> {
-    let width = area.width / 4;
-    let place = Rect { x: area.right() - width, width, ..area };
-    (width > 1 && cx.timeline.replay.is_some()).then(|| (place, u64::from(width - 1)))
+/// Returns the areas of the steps and of the slider. A short line has only the slider.
+fn parts(area: Rect) -> (Rect, Rect) {
+    split(area, if area.width >= WITH_STEPS { area.width - area.width / 4 } else { 0 })
 }
 
-/// Returns the width that the steps can take.
-fn width_for_cells(cx: &Context, area: Rect) -> usize {
-    let beside = slider(cx, area).map_or(0, |(place, _)| place.width + 1);
-    usize::from(area.width.saturating_sub(beside)).saturating_sub(TITLE.len())
-}
+/// The width from which the line shows single steps.
+const WITH_STEPS: u16 = 36;
 
 fn knob(cx: &Context, width: u64) -> Line<'static> {
     let (_, at) = cx.timeline.position();
-    let len = cx.timeline.branch().len().max(1);
-    let before = usize::try_from(width * at / len).unwrap_or(0);
+    let before = (width * at).checked_div(cx.timeline.branch().len()).unwrap_or(width);
+    let before = usize::try_from(before.min(width)).unwrap_or(0);
     let rest = usize::try_from(width).unwrap_or(0).saturating_sub(before);
     let theme = cx.theme();
     Line::from(vec![
-        Span::styled("━".repeat(before), theme.accent()),
+        Span::styled("━".repeat(before), theme.faint()),
         Span::styled(glyphs::DECISION, theme.accent()),
         Span::styled("─".repeat(rest), theme.faint()),
     ])
@@ -208,8 +196,10 @@ fn describe(cx: &Context, entry: &Entry) -> (Option<String>, Style) {
         | StepInput::Show(_)
         | StepInput::Unreachable(_)
         | StepInput::Wipe(_)
-        | StepInput::Change(_) => theme.notable(),
-        StepInput::Restart | StepInput::Reconnect(_) | StepInput::Load(_) => theme.good(),
+        | StepInput::Change(_)
+        | StepInput::Restart
+        | StepInput::Reconnect(_)
+        | StepInput::Load(_) => theme.notable(),
     };
     (words(cx, &ReplayInput::of(&entry.step.input), entry.step.replica), style)
 }

@@ -30,7 +30,7 @@ pub struct Layout {
     pub panes: Vec<(PaneId, Rect)>,
     /// All panes of the screen, in the order of the focus.
     pub order: &'static [PaneId],
-    /// The timeline.
+    /// The player with its timeline.
     pub timeline: Rect,
     /// The last message to the user, and the narration above it.
     pub message: Rect,
@@ -57,14 +57,17 @@ impl Layout {
         let size = size_class(area.width, area.height);
         let mut rest = area;
         let header = take_top(&mut rest, 1);
-        let tabs = take_top(&mut rest, 1);
-        let hints = take_bottom(&mut rest, 1);
-        let prompt = take_bottom(&mut rest, 1);
         let is_overview = request.screen == Screen::Overview;
+        let is_stage = is_overview && request.presenting;
+        let tabs = take_top(&mut rest, u16::from(!is_stage));
+        let hints = take_bottom(&mut rest, 1);
+        // Below the prompt, neither a long message nor a window can move or cover the player.
+        let timeline = take_bottom(&mut rest, 1);
+        let prompt = take_bottom(&mut rest, 1);
         let narration = match (request.presenting, size) {
             (_, SizeClass::Large) if lesson.is_challenge => 3,
             _ if lesson.is_challenge => 2 * u16::from(area.height >= 22),
-            (true, _) if is_overview => stage::narration_rows(area.height, request.is_replay),
+            (true, _) if is_overview => stage::narration_rows(area.height),
             (true, SizeClass::Large) => 5,
             (true, _) => 4,
             // A larger overview has the story in the pane Instance.
@@ -72,12 +75,6 @@ impl Layout {
             (false, _) => 0,
         };
         let message = take_bottom(&mut rest, narration + 1);
-        let timeline = match size {
-            _ if request.presenting && !request.is_replay => Rect::ZERO,
-            SizeClass::Large if is_overview => take_bottom(&mut rest, 1),
-            SizeClass::Compact if is_overview && request.is_replay => take_bottom(&mut rest, 1),
-            _ => Rect::ZERO,
-        };
         let (order, panes) = panes_of(rest, size, request, lesson);
         Self { size, header, tabs, panes, order, timeline, message, prompt, hints }
     }
@@ -205,7 +202,7 @@ fn graph_panes(area: Rect, size: SizeClass, request: LayoutRequest) -> Panes {
     let mut rest = area;
     if size == SizeClass::Large {
         let (mut left, mut right) = split(rest, area.width.saturating_sub(46));
-        let graph = take_top(&mut left, area.height * 3 / 5);
+        let graph = take_top(&mut left, (area.height * 3).div_ceil(5));
         let detail = take_top(&mut right, area.height / 2);
         return (ORDER, ORDER.iter().copied().zip([left, graph, detail, right]).collect());
     }

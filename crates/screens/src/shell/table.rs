@@ -144,9 +144,9 @@ const STEPPING: &[Row] = &[
     anywhere("round").when(When::Steppable),
     anywhere("step-all"),
     on_screen("play"),
-    on_screen("stop").about("", "Stop the steps of play").key(UiCommand::Play).when(When::Playing),
+    on_screen("stop").about("", "Pause what is playing").key(UiCommand::Play).when(When::Playing),
     on_screen("speed")
-        .about("STEPS", "Set the speed of play: steps per second, faster or slower")
+        .about("STEPS", "Set the speed of recorded steps: per second, faster or slower")
         .tab(tab::speed),
     on_screen("faster"),
     on_screen("slower"),

@@ -85,13 +85,14 @@ fn the_stage_names_the_value_in_a_message_and_a_second_click_delivers_it() {
 }
 
 #[test]
-fn undo_takes_back_a_command_and_leaves_no_later_steps() {
+fn undo_takes_back_a_command_and_starts_no_branch() {
     let mut user = open("four-deliveries", SMALL);
     user.press("Enter T");
     assert_shows(&user, "Not solved: the limit of 4 moves is reached. Undo, or start again.");
+    let branches = user.app.context.timeline.run_tree.iter().count();
     click(&mut user, "undo");
     assert_shows(&user, "1 of 4 moves used");
-    assert!(!user.app.context.has_next_step());
+    assert_eq!(user.app.context.timeline.run_tree.iter().count(), branches);
     user.press("p p");
     assert_shows(&user, "this is the start of the challenge");
     user.press("n");
@@ -113,10 +114,12 @@ fn only_the_allowed_moves_are_offered_and_made() {
     }
     assert!(!user.text().contains("timer R"));
     let start = user.view().log.len();
-    for key in ["d", "u", "Space", "c"] {
+    for key in ["d", "u", "c"] {
         user.press(key);
         assert_shows(&user, "is not allowed here; the moves are deliver");
     }
+    enter(&mut user, "run");
+    assert_shows(&user, "is not allowed here; the moves are deliver");
     for line in ["find path=slow", "until path=slow", "what-if #1 drop"] {
         enter(&mut user, line);
         assert_shows(&user, "you make every move yourself");

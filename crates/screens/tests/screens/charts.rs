@@ -38,7 +38,9 @@ fn one_put_is_one_component_also_after_a_restart() {
     for (size, _) in SIZES {
         let mut user = User::with(ScriptedCluster::after(&lines), size);
         user.press("4");
-        assert!(words(&user).contains("1 instance 1 "), "{}", user.text());
+        for empty in ["by size", "slow commands", "no values"] {
+            assert!(!words(&user).contains(empty), "{}", user.text());
+        }
         user.press("Tab f");
         for row in ["component size 1 component 1 1 1 1 instances", "chain depth 1 step at R0 1 "] {
             assert!(words(&user).contains(row), "{row}\n{}", user.text());
@@ -72,6 +74,7 @@ fn the_numbers_of_a_batch_name_their_units() {
 fn a_wide_overview_gives_its_room_to_text() {
     for size in [(180, 56), (200, 60)] {
         let text = User::conflict(size).text();
+        let (text, _player) = text.split_once("◄ p back").unwrap();
         let line = "R3 R4.0 committed seq=2 deps={R0.0} (Commit from R4, slow path)";
         assert!(text.contains(line) && text.contains("received") && !text.contains("… "), "{text}");
     }
@@ -83,14 +86,13 @@ fn a_wide_overview_gives_its_room_to_text() {
 fn a_small_graph_screen_has_the_graph() {
     let mut user = User::conflict(SMALL);
     user.press("3 j");
-    assert!(user.text().contains("component"), "{}", user.text());
+    assert!(user.text().contains("cycle"), "{}", user.text());
 }
 
 #[test]
 fn a_click_on_a_hint_runs_its_command() {
     let mut user = User::new(LARGE);
-    let text = user.text();
-    let (before, _) = text.lines().last().unwrap().split_once("pause").expect(&text);
-    user.click(before.chars().count().try_into().unwrap(), LARGE.1 - 1);
+    let (x, y) = user.find("pause").unwrap();
+    user.click(x, y);
     assert!(user.view().conditions.paused);
 }

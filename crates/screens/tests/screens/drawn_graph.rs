@@ -44,9 +44,8 @@ pub fn names(text: &str) -> Vec<InstanceId> {
 }
 
 fn direction(sign: &str) -> Option<(i16, i16)> {
-    let index = ["↖", "↑", "↗", "←", "", "→", "↙", "↓", "↘"].iter().position(|it| *it == sign)?;
-    let index = i16::try_from(index).ok()?;
-    Some((index % 3 - 1, index / 3 - 1))
+    let heads = [("◄◁", (-1, 0)), ("►▷", (1, 0)), ("▲△", (0, -1)), ("▼▽", (0, 1))];
+    heads.into_iter().find_map(|(signs, way)| signs.contains(sign).then_some(way))
 }
 
 impl DrawnGraph {
@@ -67,12 +66,12 @@ impl DrawnGraph {
             nodes.push(DrawnNode { id, label, area: Rect::new(x, y, width, 1), frame });
         }
         nodes.sort_by_key(|node| node.area.x);
-        let bright = area.positions().filter(|at| Some(buffer[*at].fg) == theme.notable().fg);
+        let bright = area.positions().filter(|at| buffer[*at].modifier.contains(Modifier::BOLD));
         let arrows = bright.filter_map(|at| {
             let (x, y) = direction(buffer[at].symbol())?;
             let next = Position::new(at.x.saturating_add_signed(x), at.y.saturating_add_signed(y));
             let target = nodes.iter().find(|node| node.area.contains(next)).expect("a target");
-            Some((target.id, buffer[at].modifier.contains(Modifier::BOLD)))
+            Some((target.id, "◄►▲▼".contains(buffer[at].symbol())))
         });
         let arrows = arrows.collect();
         let boundary = area.positions().find(|at| buffer[*at].symbol() == "┃").map(|at| at.x);

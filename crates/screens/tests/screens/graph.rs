@@ -98,7 +98,7 @@ fn the_matrix_shows_each_dependency_of_a_component() {
         "{screen}"
     );
     user.press("m");
-    assert!(user.text().contains("component"), "m returns to the graph");
+    assert!(user.text().contains("cycle"), "m returns to the graph");
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! The picture of the dependency graph in its pane. `src/graph/tests.rs` checks its edges.
 
+use crate::drawn_graph::DrawnGraph;
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_screens::screen_event::ScreenEvent;
 use epaxos_screens::screens::key_bindings;
@@ -94,7 +95,8 @@ fn the_first_command_appears_without_any_edge() {
 
 #[test]
 fn nodes_lie_in_the_lanes_of_their_leaders_in_the_order_of_execution() {
-    let user = picture_of(ScriptedCluster::after(&["burst 10 conflict=50", "settle"]));
+    let mut user = picture_of(ScriptedCluster::after(&["burst 10 conflict=50", "settle"]));
+    user.press("+");
     let executed = &user.view().replica(user.app.context.selection.order_observer()).executed;
     assert_eq!(names(&user), executed.iter().map(ToString::to_string).collect::<Vec<_>>());
     let mut nodes = nodes(&user);
@@ -121,7 +123,7 @@ fn a_large_graph_shows_a_window_on_the_selection_and_counts_the_rest() {
         assert!(names.len() > 1 && names.contains(&selected(&user)), "{keys}\n{text}");
         let outside = number_before(&user, " earlier") + number_before(&user, " later");
         assert_eq!(names.len() + outside, 60, "{keys}\n{text}");
-        assert!(text.contains(|c| ('\u{2801}'..='\u{28FF}').contains(&c)), "{keys}\n{text}");
+        assert!(!DrawnGraph::of(&user).unwrap().arrows.is_empty(), "{keys}\n{text}");
     }
 }
 
@@ -234,7 +236,7 @@ fn without_colours_and_unicode_the_picture_has_lines_outlines_and_phases() {
     (user.app.context.settings.ascii, user.app.context.settings.theme) = (true, Theme::Mono);
     let text = pane(&user);
     assert!(text.is_ascii() && !text.contains('?'), "{text}");
-    for part in ["R0.0 put x 0", "R1.1 P get x", "\\", "^", "v", "component +", ":"] {
+    for part in ["R0.0 put x 0", "R1.1 P get x", "->", "<-", "cycle of 5", ":"] {
         assert!(text.contains(part), "{part}\n{text}");
     }
 }

@@ -23,7 +23,7 @@ fn meet(met: &mut Met, case: &'static str, is_met: bool) {
 #[test]
 fn the_graph_and_the_logs_agree_with_the_trace() {
     let mut met = Met::new();
-    for seed in seeds_from(&[1, 3], 30) {
+    for seed in seeds_from(&[1, 2, 3, 4], 30) {
         let mut run = RandomRun::new(seed);
         for _ in 0..40 {
             run.advance();
@@ -165,8 +165,8 @@ impl<'a> TracedGraph<'a> {
         for (to, is_named) in &drawn.arrows {
             assert!(has_edge(&self.known, id, *to), "no edge from {id} to {to}: {run}");
             assert_eq!(*is_named, own.deps.iter().any(|it| it == *to), "{id} to {to}: {run}");
-            assert!(*is_named || drawn.rows[0].contains("dotted"), "no legend: {run}");
-            meet(met, "dotted arrow", !is_named);
+            assert!(*is_named || drawn.rows[0].contains("dashed"), "no legend: {run}");
+            meet(met, "dashed arrow", !is_named);
         }
         let view = run.user.view();
         let running = view.replicas_in(self.executor.epoch).filter(|at| view.replica(*at).up);
@@ -204,7 +204,8 @@ impl<'a> TracedGraph<'a> {
             let is_whole = members.iter().all(|id| drawn.nodes.iter().any(|it| it.id == *id));
             let (shown, size) = (framed.len(), members.len());
             if node.frame.is_none() {
-                let is_excused = waiting.len() > 48 && self.is_waiting(node.id);
+                let is_neighbour = !is_selected && drawn.rows[0].contains("only ");
+                let is_excused = is_neighbour || waiting.len() > 48 && self.is_waiting(node.id);
                 assert!(
                     size < 2 || !is_selected && !is_whole || is_excused,
                     "{} has no frame: {run}",

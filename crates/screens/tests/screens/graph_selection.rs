@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use crate::viewer::Viewer;
 use epaxos_protocol::id::InstanceId;
 use epaxos_screens::area::inner;
 use epaxos_screens::screens::layout::PaneId;
@@ -50,11 +51,11 @@ fn every_listed_dependency_has_an_arrow_or_a_stub() {
 }
 
 #[test]
-fn an_edge_to_an_earlier_instance_of_a_row_is_dotted_and_explained() {
+fn an_edge_to_an_earlier_instance_of_a_row_is_dashed_and_explained() {
     let mut user = after(3, "get x @R1;settle;get x @R1;settle;put x 1;settle", LARGE);
     let drawn = DrawnGraph::of(&user).unwrap();
     assert_eq!(drawn.arrows, [(id("R1.0"), false), (id("R1.1"), true)].into());
-    assert!(drawn.rows[0].contains("dotted: precedes a listed dep in its row"), "{}", user.text());
+    assert!(drawn.rows[0].contains("dashed: precedes a listed dep in its row"), "{}", user.text());
     user.app.context.settings.ascii = true;
     assert!(pane(&user, PaneId::Graph).concat().contains("...."), "{}", user.text());
 }
@@ -151,8 +152,8 @@ fn lesson_at(number: usize, text: &str) -> User {
 fn the_chain_of_lesson_12_has_few_lines() {
     let user = lesson_at(12, "It can grow for ever");
     let text = pane(&user, PaneId::Graph).concat();
-    let heads = text.chars().filter(|sign| "↖↑↗←→↙↓↘".contains(*sign)).count();
-    assert!(names(&text).len() == 5 && heads <= 10, "{heads}\n{}", user.text());
+    let heads = text.chars().filter(|sign| "◄►▲▼◁▷△▽".contains(*sign)).count();
+    assert!(names(&text).len() == 5 && (4..=10).contains(&heads), "{heads}\n{}", user.text());
 }
 
 #[test]
@@ -175,4 +176,32 @@ fn the_matrix_has_a_cycle_that_waits() {
     assert!(drawn.nodes.iter().all(|it| it.frame.is_some()), "{}", user.text());
     user.press("3 m");
     assert!(!user.text().contains("the only member"), "{}", user.text());
+}
+
+#[test]
+fn a_cycle_of_two_has_two_arrows() {
+    let mut user = User::conflict(LARGE);
+    for (own, other) in [("R0.0", "R4.0"), ("R4.0", "R0.0")] {
+        assert_eq!(select(&mut user, id(own)).arrows, [(id(other), true)].into());
+        assert_eq!(pane(&user, PaneId::Graph).concat().matches(['◄', '►', '▲', '▼']).count(), 2);
+    }
+}
+
+#[test]
+fn under_a_load_each_node_has_its_command_and_the_subject_its_arrows() {
+    for replicas in [5, 9] {
+        let mut viewer = Viewer::new(replicas, LARGE, &["slow", "load 3/s conflict=80"]);
+        for _ in 0..15 {
+            viewer.watch(1);
+            let user = &viewer.user;
+            let drawn = DrawnGraph::of(user).unwrap();
+            for node in &drawn.nodes {
+                let command = user.view().payload(node.id).unwrap().to_string();
+                assert!(node.label.ends_with(&command), "{}", user.text());
+            }
+            let subject = user.app.context.selection.instance.unwrap();
+            let deps = user.view().best_known(subject).unwrap().attributes.deps;
+            assert!(deps.iter().all(|on| drawn.arrows.contains(&(on, true))), "{}", user.text());
+        }
+    }
 }

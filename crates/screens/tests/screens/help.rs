@@ -59,7 +59,7 @@ fn the_first_screen_offers_slow_motion_the_lessons_and_the_demo_at_every_size() 
             for offer in ["put x 1 ", "slow ", "load ", "learn ", "demo ", "V ", "? "] {
                 assert!(text.contains(&format!("→ {offer}")), "{offer}\n{text}");
             }
-            for effect in ["first slow motion, then", "until load off", "take a lesson", "?  "] {
+            for effect in ["watch in slow motion", "until load off", "take a lesson", "?  "] {
                 assert!(text.contains(effect), "{effect}\n{text}");
             }
         }

@@ -38,6 +38,7 @@ mod offers;
 mod outline;
 mod overview;
 mod picture;
+mod player;
 mod preview;
 mod prompt;
 mod random_run;
@@ -60,6 +61,7 @@ mod times;
 mod traced_logs;
 mod transactions;
 mod traps;
+mod true_story;
 mod typing;
 mod user;
 mod viewer;
@@ -270,7 +272,7 @@ fn the_timeline_marks_recovered_instances() {
     let lines = ["hold kind=PreAcceptReply", "put x 1 @R0", "settle", "crash R0", "sleep 10s"];
     let user = User::with(ScriptedCluster::after(&lines), LARGE);
     let text = user.text();
-    let timeline = text.lines().find(|line| line.contains("Timeline")).unwrap();
+    let timeline = text.lines().find(|line| line.contains("◄ p back")).unwrap();
     assert!(timeline.contains("●R0.0 recovery"), "{text}");
 }
 

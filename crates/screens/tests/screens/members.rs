@@ -93,8 +93,10 @@ fn the_diagram_marks_the_seal_the_cut_and_the_start() {
     for (size, name) in SIZES {
         let mut user = after(3, &["pause;replace R2;deliver kind=Seal to=R1", CUT], size);
         user.press("2");
-        assert_shows(&user, &["empty disk", "sealed {}", "epoch 1", "║", "┊"]);
+        assert_shows(&user, &["sealed {}", "epoch 1", "║", "┊"]);
         assert_screen!(format!("members_space_time_{name}"), user);
+        user.press("g");
+        assert_shows(&user, &["empty disk"]);
     }
     let mut user = after(3, &[SEALED, CUT], LARGE);
     user.press("2");

@@ -15,9 +15,10 @@ use crate::user::User;
 
 const ROOMY: (u16, u16) = (150, 60);
 
-/// Returns the rows of the chart with this title, with single spaces and without bars.
+/// Returns the rows of the chart with this title, with single spaces and without bars. A chart without
+/// values is absent.
 pub fn chart(user: &User, title: &str) -> Vec<String> {
-    let (x, y) = user.find(title).expect(title);
+    let Some((x, y)) = user.find(title) else { return Vec::new() };
     let text = user.text();
     let rows = text.lines().skip(usize::from(y) + 1).take(12).map(|line| {
         let row: String = line.chars().skip(x.into()).take(46).filter(|it| *it != '█').collect();

@@ -17,7 +17,7 @@ fn mutually_dependent_instances_are_drawn_as_a_component() {
     picture.update(cluster.view(), Some(selected), None);
     let text = picture.lines.join("\n");
     assert!(text.contains("R0.0") && text.contains("R4.0"), "{text}");
-    assert!(text.contains("component"), "{text}");
+    assert!(text.contains("cycle of 2"), "{text}");
     let sentences = picture.text_lines();
     assert!(sentences.contains(&"[R0.0 put x 1] depends on R4.0".to_owned()), "{sentences:?}");
     let text =

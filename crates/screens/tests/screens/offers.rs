@@ -78,6 +78,10 @@ fn outcome(mut user: User) -> (String, Vec<UiEffect>) {
     (prompt + &user.text(), user.effects)
 }
 
+fn is_tab(offer: &Offer) -> bool {
+    offer.area.y == 1 && offer.command().is_some()
+}
+
 fn last_input(user: &User) -> &StepInput {
     &user.view().log.iter().next_back().expect("a step").step.input
 }
@@ -101,9 +105,11 @@ fn is_as_labelled(offer: &Offer, before: &User, after: &User) -> bool {
     };
     let link = before.panes().faults.link_cell;
     match offer.label.trim_start_matches("→ ").trim_start_matches("Type ") {
-        name if offer.area.y == 1 => after.shown().name() == name,
+        name if is_tab(offer) => after.shown().name() == name,
         "pause" | "holds every message" => conditions.paused,
-        "run" if before.app.overlay.is_none() => !conditions.paused,
+        "step" if offer.command() == Some(UiCommand::NextPart) => {
+            page(after) > page(before) || text.contains("answer with")
+        }
         "step" | "deliver" => steps(after) > steps(before),
         "back" if before.shown() == Screen::Lesson && page(after) != page(before) => {
             page(after) < page(before)
@@ -111,8 +117,16 @@ fn is_as_labelled(offer: &Offer, before: &User, after: &User) -> bool {
         "back" if before.shown() != Screen::Graph || offer.area.y > 3 => {
             steps(after) + 1 == steps(before)
         }
-        "back to live" => new.timeline.replay.is_none(),
-        "play" => new.playback.on,
+        "back to live" | "now" => new.timeline.replay.is_none(),
+        "play" => {
+            if old.has_next_step() {
+                new.playback.on
+            } else {
+                !conditions.paused
+            }
+        }
+        "slower" if hop(after) == hop(before) => new.playback.interval() > old.playback.interval(),
+        "faster" if hop(after) == hop(before) => new.playback.interval() < old.playback.interval(),
         "slower" | "slow" | "type slow" => hop(after) > hop(before),
         "faster" => hop(after) < hop(before),
         "stage" | "stage for a projector" => new.settings.presenting,
@@ -204,16 +218,15 @@ fn try_offers(is_at_prompt: bool) -> usize {
         let before = screen(seed, way, is_at_prompt);
         let mut unseen = offers(&before.app);
         unseen.retain(|offer| {
-            let is_tab = offer.area.y == 1;
-            let place = (!is_tab)
+            let place = (!is_tab(offer))
                 .then(|| (before.focused(), offer.area.y + 2 >= before.app.context.area.height));
             seen.insert(format!("{} {:?} {place:?}", offer.label, offer.keys))
         });
         for offer in sample(unseen) {
-            let is_tab = offer.area.y == 1;
+            let is_sign = is_tab(&offer) || ["slower", "faster"].contains(&&*offer.label);
             let shown = before.rows_in(offer.area).concat();
             let first_word = offer.label.split(' ').next().unwrap();
-            assert!(is_tab || shown.contains(first_word), "{offer:?}\n{}", before.text());
+            assert!(is_sign || shown.contains(first_word), "{offer:?}\n{}", before.text());
             let mut clicked = screen(seed, way, is_at_prompt);
             click(&mut clicked, &offer);
             if !is_as_labelled(&offer, &before, &clicked) {

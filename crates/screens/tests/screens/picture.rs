@@ -73,9 +73,10 @@ fn color_name(color: Color) -> String {
         let purple = theme.phase(Phase::Accepted);
         [
             ("red", theme.bad()),
-            ("yellow", theme.notable()),
+            ("yellow", theme.phase(Phase::PreAccepted)),
             ("green", theme.good()),
-            ("blue", theme.accent()),
+            ("cyan", theme.accent()),
+            ("blue", theme.phase(Phase::Committed)),
             ("purple", purple),
             ("grey", theme.dim()),
             ("pale", theme.faint()),

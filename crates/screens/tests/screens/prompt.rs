@@ -46,9 +46,9 @@ fn output_scrolls_and_is_copied_while_the_prompt_has_the_focus() {
     let mut user = after("help all");
     user.press("Up");
     assert_eq!(user.app.prompt.text(), "help all");
-    assert_shows(&user, " 1-18 of ");
+    assert_shows(&user, " 1-17 of ");
     user.press("PgDn");
-    assert_shows(&user, " 19-36 of ");
+    assert_shows(&user, " 18-34 of ");
     user.press("C-c");
     go(&mut user, "copy");
     assert!(matches!(&user.effects[..], [UiEffect::Copy(text)] if text.starts_with("help NAME")));
@@ -69,7 +69,7 @@ fn a_program_keeps_the_letters_of_a_window() {
 fn output_has_the_height_of_its_lines_directly_above_the_message() {
     let user = after("status");
     let rows = ["┌ status", "Esc close ┘", " R0> "].map(|text| user.find(text).unwrap().1);
-    assert_eq!(rows, [14, 20, 22]);
+    assert_eq!(rows, [13, 19, 21]);
 }
 
 #[test]

@@ -20,9 +20,9 @@ fn the_keys_change_the_speed_that_the_header_shows() {
         ("Space", "SLOW 400ms"),
         (">", "SLOW 200ms"),
         ("Esc", "SLOW 200ms"),
-        ("s", "PLAY 2 steps/s"),
+        ("0 Space", "PLAY 2 steps/s"),
         ("<", "PLAY 1 step/s"),
-        ("s", "SLOW 200ms"),
+        ("$", "SLOW 200ms"),
         ("Space", "▶ SLOW 200ms"),
         (">", "▶ SLOW 100ms"),
         (">", "▶ RUN"),
@@ -46,10 +46,9 @@ fn the_charts_show_what_the_slow_path_costs() {
         let timed = bars.filter(|(name, count)| *count > 0 && name != "untimed");
         timed.map(|(name, _)| name).collect::<Vec<_>>()
     };
-    assert_eq!([filled("fast"), filled("slow")], [["<300ms"], ["400-500ms"]]);
-    assert!(
-        viewer.user.text().contains("latencies: replicas' clocks, 4× slower; rates: your clock")
-    );
+    assert_eq!([filled("fast"), filled("slow")], [["<1s"], ["1.4s+"]]);
+    viewer.watch_for("all times on your clock", 0);
+    assert!(chart(&viewer.user, "mean commit latency")[0].starts_with("1.6s"));
     let seconds = &viewer.user.view().series.seconds;
     let answers: u32 = seconds.values().map(|it| it.answers).sum();
     assert!((40..80).contains(&answers) && seconds.keys().next_back() >= Some(&18), "{seconds:?}");
@@ -58,6 +57,7 @@ fn the_charts_show_what_the_slow_path_costs() {
         most < 10 && chart(&viewer.user, "commands per second")[0].starts_with(&format!("{most}│"))
     );
     viewer.enter("next-pane");
+    viewer.watch_for("latencies: replicas' clocks, 4× slower; rates: your clock", 0);
     let rows = viewer.user.rows_of(PaneId::Metrics).unwrap();
     for (path, time) in [("  fast path", " 200."), ("  slow path", " 400.")] {
         assert!(rows.iter().any(|row| row.starts_with(path) && row.contains(time)), "{rows:#?}");
@@ -78,7 +78,7 @@ fn space_pauses_the_demo_as_it_is() {
     let steps = viewer.user.view().log.len();
     viewer.watch(40);
     let text = viewer.user.text();
-    for part in ["PAUSED", "R2 DOWN", "crashes before it commits", "DEMO  Space run"] {
+    for part in ["PAUSED", "R2 DOWN", "crashes before it commits", "DEMO", "Space play"] {
         assert!(text.contains(part), "{part}\n{text}");
     }
     assert_eq!(viewer.user.view().log.len(), steps);
@@ -109,4 +109,48 @@ fn the_demo_shows_the_cluster_and_a_story_at_every_size() {
         assert!(size.0 < 80 || text.contains("X executed ─┘"), "no pane is covered\n{text}");
         assert!(size.0 < 80 || size == LARGE || card(&viewer.user, 4).is_some(), "{text}");
     }
+}
+
+#[test]
+fn the_time_axis_ends_at_the_present_whatever_the_speed_was() {
+    let mut viewer = Viewer::new(5, (150, 60), &["put x 1", "screen metrics"]);
+    let end = |viewer: &Viewer| *viewer.user.view().series.period().end();
+    viewer.watch(22);
+    viewer.enter("slow");
+    viewer.enter("load 3/s");
+    viewer.watch(10);
+    assert!((31..=32).contains(&end(&viewer)), "{}", end(&viewer));
+    viewer.press(",");
+    assert!((31..=32).contains(&end(&viewer)), "in the past: {}", end(&viewer));
+    viewer.press("$");
+    viewer.enter("load off");
+    viewer.watch(20);
+    assert!((51..=52).contains(&end(&viewer)), "while idle: {}", end(&viewer));
+    viewer.watch_for(&format!(" {}s ", end(&viewer)), 0);
+    viewer.watch(50);
+    assert!(chart(&viewer.user, "commands per second").is_empty());
+}
+
+#[test]
+fn a_latency_is_the_time_that_the_user_has_waited() {
+    let mut viewer = Viewer::new(5, LARGE, &["slow", "put x 1", "put x 2 @R4"]);
+    viewer.watch(3);
+    viewer.enter("slow off");
+    for (screen, time) in [("2", "400.0ms"), ("5", "1.6s 800.0ms"), ("1", "commit 1.6s")] {
+        viewer.press(screen);
+        viewer.watch_for(time, 0);
+    }
+    viewer.enter("slow");
+    viewer.enter("put y 1");
+    viewer.glance();
+    viewer.press("<");
+    viewer.watch_for("commit 200.0ms (replica's clock)", 3);
+}
+
+#[test]
+fn a_listed_timer_has_the_time_that_is_left() {
+    let mut viewer = Viewer::new(5, LARGE, &["slow 1s", "hold", "put x 1"]);
+    viewer.watch(2);
+    viewer.press("Space");
+    viewer.watch_for("in 1000ms", 0);
 }

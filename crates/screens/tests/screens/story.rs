@@ -56,9 +56,8 @@ fn twenty_seconds_of_a_load_tell_a_slow_path_in_twelve_sentences() {
         let stories = stories(&mut viewer);
         let sentences: usize = stories.iter().map(|(_, told)| told.len()).sum();
         assert!(sentences <= 12, "seed {seed}: {stories:#?}");
-        let parts = [" asked ", " knew a conflict, ", "executed it", "committed it"];
-        // If one step commits and executes, two rows have no room for the commit.
-        let parts = &parts[..if size == SMALL { 3 } else { 4 }];
+        let parts = [" knew a conflict, ", "executed it", "committed it"];
+
         let is_whole = |told: &[String]| parts.iter().all(|part| told.concat().contains(part));
         let whole = stories.iter().find(|(_, told)| is_whole(told));
         let (id, _) = whole.unwrap_or_else(|| panic!("seed {seed}: {stories:#?}"));
@@ -126,8 +125,8 @@ fn only_the_subject_and_its_rival_have_labels_and_boxes() {
     let picture = viewer.user.rows_of(PaneId::Cluster).unwrap().join("\n");
     assert!(picture.contains("PreAccept put x 1") && picture.contains("PreAccept put x 2"));
     assert!(!picture.contains("PreAccept put other") && picture.contains('•'), "{picture}");
-    // A pause is for looking at everything.
-    viewer.press("Space");
+    // Steps are for looking at everything.
+    viewer.press("Space .");
     assert!(viewer.user.text().contains("PreAccept put other 9"), "{}", viewer.user.text());
 
     let mut viewer = on_stage(5, LARGE, &["slow", "load 10/s"]);
@@ -164,7 +163,7 @@ fn all_panes_of_the_overview_keep_the_subject_until_it_is_executed() {
         subjects.insert(id);
         before = id;
     }
-    assert!((3..=5).contains(&subjects.len()), "{subjects:?}");
+    assert!((4..=6).contains(&subjects.len()), "{subjects:?}");
 }
 
 #[test]
@@ -197,7 +196,7 @@ fn at_full_speed_each_story_has_just_ended() {
 fn a_stuck_subject_says_why_and_gives_way() {
     let cases: [(&[&str], &str); 3] = [
         (&["hold from=R4 kind=PreAccept"], "A hold rule keeps its PreAccept back."),
-        (&["partition R4"], "R4 gets too few replies, and keeps asking."),
+        (&["partition R4"], "R4 tries to decide it, but can get only 1 of 3 votes."),
         (&["hold instance=R3.0", "put mine 0 @R3", "put y 1 @R3", "put y 2 @R3", "sleep 2s"], ""),
     ];
     for (faults, reason) in cases {
@@ -290,4 +289,18 @@ fn a_write_that_no_replica_accepts_is_not_unknown() {
     let viewer = on_stage(5, LARGE, &["crash R0", "put x 1"]);
     let text = viewer.user.text();
     assert!(text.contains("R0 is down") && !text.contains("unknown"), "{text}");
+}
+
+/// A slow path takes five messages from its proposal to its last execution, and five seconds to read.
+#[test]
+fn the_slower_the_messages_the_less_time_a_finished_story_has() {
+    for (slow, most_percent) in [("slow", 70), ("slow 800ms", 40)] {
+        let mut viewer = on_stage(5, SMALL, &[slow, LOAD]);
+        let mut finished = 0;
+        for _ in 0..100 {
+            (0..7).for_each(|_| viewer.glance());
+            finished += u32::from(viewer.sentences().concat().contains("executed it"));
+        }
+        assert!(finished <= most_percent, "{slow}: {finished} %");
+    }
 }

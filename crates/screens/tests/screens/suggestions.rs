@@ -35,8 +35,6 @@ const FRAMES: &[(&str, &str)] = &[
 
 /// Ways to a message that suggests a command.
 const MESSAGES: &[&str] = &[
-    "put x 1; goto #1; crash R0; run",
-    "put x 1; branch; load 1/s",
     "put x 1; bookmark 'my mark'",
     "put x 1; what-if #1 drop",
     "put x 1; find noop; find noop",
@@ -124,6 +122,17 @@ fn assert_accepts(mut user: User, line: &str, way: &str) {
 fn the_command_in_a_message_is_accepted() {
     for way in MESSAGES {
         let user = after(way);
+        let line = in_message(&user).unwrap_or_else(|| panic!("{way}\n{}", user.text()));
+        assert_accepts(user, &line, way);
+    }
+}
+
+#[test]
+fn the_sleep_that_a_scripted_branch_suggests_is_accepted() {
+    for way in ["put x 1; goto #1; crash R0; run", "put x 1; branch; load 1/s"] {
+        let mut user = after("");
+        user.app.use_script_time();
+        go(&mut user, way);
         let line = in_message(&user).unwrap_or_else(|| panic!("{way}\n{}", user.text()));
         assert_accepts(user, &line, way);
     }

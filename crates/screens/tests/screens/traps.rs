@@ -144,10 +144,11 @@ fn an_idle_screen_is_not_redrawn() {
     for keys in ["1", "2", "3", "4", "5", "7", "8"] {
         let mut user = User::conflict(SIZES[0]);
         user.press(keys);
-        // The periodic checks complete in the first seconds.
-        (1..6).for_each(|second| user.tick(second));
+        // The periodic checks complete in the first seconds, and the charts show the last minute.
+        let quiet = if keys == "4" { 66 } else { 6 };
+        (1..quiet).for_each(|second| user.tick(second));
         let before = (user.app.context.feedback.revision, user.view().version);
-        for second in 6..40 {
+        for second in quiet..quiet + 34 {
             user.send(ScreenEvent::Tick(Duration::from_secs(second)));
         }
         assert_eq!((user.app.context.feedback.revision, user.view().version), before, "{keys}");

@@ -38,6 +38,11 @@ fn down(user: &User) -> Vec<usize> {
     (0..5).filter(|index| !user.view().replicas[*index].up).collect()
 }
 
+fn is_offered(user: &User, words: &str) -> bool {
+    let offers = epaxos_screens::render::offers(&user.app);
+    offers.iter().any(|offer| format!("{} {}", offer.key_names(), offer.label).contains(words))
+}
+
 fn hints(user: &User) -> String {
     user.text().lines().last().unwrap().to_owned()
 }
@@ -151,15 +156,15 @@ fn the_prompt_looks_like_one_only_while_it_has_the_keys() {
 }
 
 #[test]
-fn the_hints_always_have_the_step_and_the_way_back() {
+fn the_player_always_has_the_step_and_the_way_back() {
     for (size, _) in SIZES {
         let mut user = User::held(size);
-        assert!(hints(&user).contains("Space run  n step"), "{}", hints(&user));
+        assert!(user.text().contains("Space play   n step"), "{}", user.text());
         user.press(":");
-        assert!(hints(&user).starts_with(" Enter step  Space run"), "{}", hints(&user));
+        assert!(hints(&user).starts_with(" Enter step"), "{}", hints(&user));
         for keys in ["Esc p", "b", ":"] {
             user.press(keys);
-            assert!(hints(&user).starts_with(" $ back to live"), "{}", hints(&user));
+            assert!(is_offered(&user, "$ now"), "{}", user.text());
         }
         user.press("$");
         assert!(user.app.context.timeline.replay.is_none());
@@ -173,7 +178,7 @@ fn only_an_answer_from_a_branch_is_called_simulated() {
         user.press(keys);
         user.type_in("put k 2");
         user.press("Enter");
-        let row = user.text().lines().nth(37).unwrap().to_owned();
+        let row = user.text().lines().nth(36).unwrap().to_owned();
         let line = row.split("  ").next().unwrap().to_owned() + "\n";
         assert!(line.contains(expected), "{}", user.text());
     }
@@ -185,8 +190,8 @@ fn a_read_only_monitor_offers_no_change() {
     user.app.context.settings.cluster = ShownCluster::ReadOnly;
     for keys in ["1", "2", "7", "1 :"] {
         user.press(keys);
-        for refused in ["Space", "step", "deliver", "drop", "cut", "play", "hold", "wake"] {
-            assert!(!hints(&user).contains(refused), "{keys}: {}", hints(&user));
+        for refused in ["Space ", "step", "deliver", "drop", "cut", "play", "hold", "wake"] {
+            assert!(!is_offered(&user, refused), "{keys}: {}", user.text());
         }
     }
     user.press("?");
@@ -195,5 +200,5 @@ fn a_read_only_monitor_offers_no_change() {
     // The past is simulated, and open to changes.
     user.press("Esc Esc p");
     user.send(ScreenEvent::Tick(Duration::ZERO));
-    assert!(hints(&user).contains("n step"), "{}", hints(&user));
+    assert!(is_offered(&user, "n step"), "{}", user.text());
 }

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use crossterm::event::{KeyModifiers, MouseButton, MouseEvent, MouseEventKind};
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::observe::network::NetworkConditions;
 use epaxos_core::sim::cluster::paced::PacedCluster;
@@ -37,9 +38,30 @@ impl Viewer {
         self.press("Enter");
     }
 
-    pub fn press(&mut self, name: &str) {
-        self.send(ScreenEvent::Key(key(name)));
+    /// Presses keys. `names` separates them with spaces.
+    pub fn press(&mut self, names: &str) {
+        for name in names.split(' ') {
+            self.send(ScreenEvent::Key(key(name)));
+            self.advance(Duration::ZERO);
+        }
+    }
+
+    pub fn click(&mut self, column: u16, row: u16) {
+        let kind = MouseEventKind::Down(MouseButton::Left);
+        self.send(ScreenEvent::Mouse(MouseEvent {
+            kind,
+            column,
+            row,
+            modifiers: KeyModifiers::NONE,
+        }));
         self.advance(Duration::ZERO);
+    }
+
+    /// Replaces the cluster by one that reports nothing.
+    pub fn end_cluster(&mut self) {
+        self.cluster =
+            PacedCluster::new(self.user.view().config.clone(), NetworkConditions::default());
+        self.cluster.advance(Duration::ZERO);
     }
 
     /// Lets a tenth of a second pass.
@@ -78,7 +100,8 @@ impl Viewer {
         let reports = self.cluster.advance(time);
         if !reports.is_empty() {
             self.send(ScreenEvent::Reports(reports));
-        } else if self.user.app.is_moving() {
+        }
+        if self.user.app.is_moving() {
             self.send(ScreenEvent::Frame);
         }
     }

@@ -16,23 +16,8 @@ impl Context {
     /// Executes a command on the displayed replay. If the command has an effect, and the branch is
     /// read-only or has later steps, the command starts a new branch.
     pub(super) fn execute_on_branch(&mut self, command: &ScriptCommand) {
-        let (branch, at) = self.timeline.position();
-        if let ScriptCommand::Step { count } = command {
-            // The next steps are recorded, so a step moves along the recording.
-            if self.has_next_step() {
-                let by = match count {
-                    StepCount::Some(count) => u64::from(*count),
-                    StepCount::All => u64::MAX,
-                };
-                self.go_to_and_report(branch, at.saturating_add(by));
-                self.playback.reached_live = self.timeline.replay.is_none().then_some(true);
-                return;
-            }
-            if branch == BranchId::MAIN {
-                self.playback.on = false;
-                self.notify(self.end_of_steps_message(), Severity::Plain);
-                return;
-            }
+        if self.follow_recording(command) {
+            return;
         }
         if self.challenge_in_force().is_some() && !command.is_read_only() {
             let result = self.play_move(command);
@@ -59,10 +44,50 @@ impl Context {
                 return;
             }
         }
+        // A user who picks deliveries wants to pick the next one too.
+        let is_by_hand = matches!(
+            command,
+            ScriptCommand::Step { count: StepCount::Some(_) }
+                | ScriptCommand::Round
+                | ScriptCommand::Deliver { .. }
+        );
+        if is_by_hand && self.has_real_time() && self.stands_still() {
+            self.pause_branch();
+        }
         match self.apply_on_branch(command) {
             Ok(Some(advance)) => self.continue_advance(advance),
             Ok(None) => {}
             Err(sentence) => self.notify(sentence, Severity::Bad),
+        }
+    }
+
+    /// Executes a command as a control of the player, if the run has a recorded course from here. Returns
+    /// whether nothing is left to do.
+    fn follow_recording(&mut self, command: &ScriptCommand) -> bool {
+        let is_main = self.timeline.position().0 == BranchId::MAIN;
+        // After an undo, a command is a new move.
+        let has_next = self.has_next_step() && !self.makes_moves();
+        match command {
+            ScriptCommand::Step { count: StepCount::Some(count) } if has_next => {
+                self.skip_steps((*count).into());
+            }
+            ScriptCommand::Step { count: StepCount::All } if has_next => self.skip_steps(u64::MAX),
+            ScriptCommand::Step { .. } if is_main => self.report_end(),
+            _ if !self.has_real_time() => return false,
+            ScriptCommand::Run if has_next && self.has_steps_to_play() => self.start_playback(),
+            ScriptCommand::Run if is_main => self.report_end(),
+            ScriptCommand::Pause if self.playback.on => self.playback.on = false,
+            _ => return false,
+        }
+        true
+    }
+
+    /// Whether a command only says how the run goes on. It needs no branch, and sets none in motion.
+    fn is_preparation(&self, command: &ScriptCommand) -> bool {
+        match command {
+            ScriptCommand::Break { .. } | ScriptCommand::Unbreak { .. } => true,
+            ScriptCommand::Pause | ScriptCommand::Slow { .. } => self.has_real_time(),
+            _ => false,
         }
     }
 
@@ -100,21 +125,14 @@ impl Context {
         }
     }
 
-    fn end_of_steps_message(&self) -> &'static str {
-        if self.timeline.is_live() {
-            "this is the last recorded step; goto now shows the live cluster"
-        } else {
-            "this is the end of the recording; branch continues it in the simulator"
-        }
-    }
-
     /// Tests whether a command has an effect here. Returns None if it has one, otherwise its
-    /// output. A breakpoint does not need a branch: it applies to branches that start here.
+    /// output. A preparation applies to branches that start here.
     fn dry_run(&mut self, command: &ScriptCommand) -> Result<Option<Vec<String>>, String> {
+        let is_preparation = self.is_preparation(command);
         let Some(replay) = &mut self.timeline.replay else { return Ok(None) };
         let mut session = Session::default();
         session.at = self.selection.target;
-        if let ScriptCommand::Break { .. } | ScriptCommand::Unbreak { .. } = command {
+        if is_preparation {
             let mut output = session.perform(&mut replay.cluster, command)?;
             for event in replay.cluster.take_events() {
                 self.view.apply(event);
@@ -155,19 +173,18 @@ impl Context {
         } else {
             replay.session.perform(&mut replay.cluster, command)
         };
-        let sets_breakpoint =
-            matches!(command, ScriptCommand::Break { .. } | ScriptCommand::Unbreak { .. });
         let paused = replay.cluster.view().conditions.paused;
         self.record_branch_events();
         let output = output?;
         let title = command.to_string();
-        if all || !(command.is_read_only() || sets_breakpoint || paused) {
+        if all || !(command.is_read_only() || self.is_preparation(command) || paused) {
+            self.start_branch_clock();
             return Ok(Some(BranchAdvance {
                 title,
                 output,
                 message_before: self.feedback.message.clone(),
                 goal: None,
-                delayed: true,
+                delayed: all || !self.has_real_time(),
                 deadline: None,
             }));
         }

@@ -26,6 +26,11 @@ impl Context {
         self.challenge.as_deref().filter(|active| active.rescue.is_none())
     }
 
+    /// Whether the screen shows the user's own moves in a challenge.
+    pub(super) fn makes_moves(&self) -> bool {
+        self.challenge.as_deref().is_some_and(ActiveChallenge::shows_own_moves)
+    }
+
     /// Judges the displayed position, and records a win of the user.
     pub(crate) fn sync_challenge(&mut self) {
         let Some(active) = &mut self.challenge else { return };
@@ -66,15 +71,15 @@ impl Context {
         Ok(())
     }
 
-    /// Takes back the last command of the user.
+    /// Goes back to before the last command of the user.
     pub(super) fn undo_move(&mut self) {
         let Some(active) = &self.challenge else { return };
-        let (_, at) = self.timeline.position();
+        let (branch, at) = self.timeline.position();
         if at <= active.first_move() {
             return self.notify("this is the start of the challenge", Severity::Plain);
         }
         let before = active.commands.iter().copied().rfind(|earlier| *earlier < at);
-        self.continue_from(before.unwrap_or(at - 1));
+        self.go_to_and_report(branch, before.unwrap_or(at - 1));
     }
 
     /// Takes back all moves.
@@ -138,12 +143,6 @@ impl Context {
         self.show_steps(branch, shared, steps, at).is_some()
     }
 
-    /// Goes to an earlier position, in a branch without the later steps.
-    fn continue_from(&mut self, at: u64) {
-        self.show_steps(self.timeline.position().0, at, Vec::new(), at);
-        self.feedback.message = None;
-    }
-
     /// Creates a paused branch with more steps after the first `shared` ones of another, and goes to a
     /// position in it.
     fn show_steps(
@@ -166,13 +165,17 @@ impl Context {
 
     /// Whether a challenge leaves no use for a command.
     pub(crate) fn challenge_excludes(&self, command: UiCommand) -> bool {
-        use UiCommand::{CrashOrRestart, Drop, Duplicate, Play, Round, Step, StepAll, Wake};
+        use UiCommand::{
+            CrashOrRestart, Drop, Duplicate, PauseOrRun, Play, Round, Step, StepAll, Wake,
+        };
         let Some(active) = self.challenge_in_force() else { return false };
         let replica = self.selection.replica();
         let is_possible = |verb: &str| active.is_possible(&format!("{verb} {replica}"));
         match command {
-            Step | StepAll | Play if self.has_next_step() => false,
-            Step | StepAll | Play | Round => !active.is_possible("deliver"),
+            Play | PauseOrRun if self.playback.on => false,
+            Step | Play | PauseOrRun if self.has_next_step() => false,
+            StepAll if self.has_next_step() && !self.makes_moves() => false,
+            Step | StepAll | Play | PauseOrRun | Round => !active.is_possible("deliver"),
             UiCommand::Open => self.selection.focused.previews && active.possible.is_empty(),
             Drop => !active.is_possible("drop"),
             Duplicate => !active.is_possible("dup"),

@@ -1,7 +1,6 @@
 //! Executes the key commands that act on the cluster, on the displayed time, and on the settings.
 
 use crate::command::UiCommand;
-use crate::context::challenge::ActiveChallenge;
 use crate::context::faults::is_faulty;
 use crate::context::{Context, Navigation, Severity};
 use crate::effect::UiEffect;
@@ -14,19 +13,19 @@ use epaxos_core::observe::network::HeldBy;
 use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::script::stepping::steppable;
 use epaxos_core::script::words::{MessageTerm, StepCount};
+use epaxos_core::timeline::tree::BranchId;
 use epaxos_protocol::id::ReplicaId;
 
 impl Context {
     /// Executes a command of the shared state. Returns false for all other commands.
     pub fn handle(&mut self, command: UiCommand) -> bool {
         match command {
-            UiCommand::PauseOrRun if self.view.conditions.paused => self.submit(ScriptCommand::Run),
-            UiCommand::PauseOrRun => self.submit(ScriptCommand::Pause),
+            UiCommand::PauseOrRun => self.play_or_pause(),
             UiCommand::Step | UiCommand::StepAll if self.waits_for_release(command) => {}
-            UiCommand::Step => self.step_once(),
+            UiCommand::Step => self.step(),
             UiCommand::StepAll => self.submit(ScriptCommand::Step { count: StepCount::All }),
             UiCommand::Round => self.submit(ScriptCommand::Round),
-            UiCommand::Play => self.play_or_stop(),
+            UiCommand::Play => self.play(),
             UiCommand::Faster | UiCommand::Slower => {
                 self.change_speed(command == UiCommand::Faster);
             }
@@ -52,12 +51,9 @@ impl Context {
 
     /// Executes a command for time travel or branches. Returns false for all other commands.
     fn handle_time(&mut self, command: UiCommand) -> bool {
+        self.playback.on &= command != UiCommand::StepBack;
         match command {
-            UiCommand::StepBack
-                if self.challenge.as_deref().is_some_and(ActiveChallenge::shows_own_moves) =>
-            {
-                self.undo_move();
-            }
+            UiCommand::StepBack if self.makes_moves() => self.undo_move(),
             UiCommand::Start if self.challenge.is_some() => self.start_again(),
             UiCommand::StepBack => self.step_by(false),
             UiCommand::PreviousAction => self.go_to_action(false),
@@ -95,30 +91,30 @@ impl Context {
         let conditions = &self.view.conditions;
         let is_held = || self.view.in_flight.held().next().is_some();
         Some(match command {
-            UiCommand::Step if self.has_next_step() => true,
-            UiCommand::Step | UiCommand::Round | UiCommand::StepAll => {
-                conditions.paused && is_held()
-            }
+            UiCommand::Step => self.can_step(),
+            UiCommand::PauseOrRun | UiCommand::Play => self.can_play(),
+            UiCommand::Round | UiCommand::StepAll => conditions.paused && is_held(),
             UiCommand::Start if self.challenge.is_some() => true,
             UiCommand::StepBack | UiCommand::PreviousAction | UiCommand::Start => {
                 self.timeline.position().1 > 0
             }
             UiCommand::NextAction | UiCommand::NextFork => self.has_next_step(),
-            UiCommand::Now => self.timeline.replay.is_some(),
+            UiCommand::Now if self.timeline.is_live() => self.timeline.replay.is_some(),
+            UiCommand::Now => {
+                self.way_back.is_some()
+                    || self.has_next_step()
+                    || self.timeline.position().0 != BranchId::MAIN
+            }
             UiCommand::WhatIf => !self.view.log.is_empty(),
             UiCommand::Release => !conditions.holds.is_empty(),
             UiCommand::Wake => self.view.replica(self.selection.replica()).timer.is_some(),
             UiCommand::HealAll => {
                 LinkId::all(self.replicas()).any(|link| is_faulty(conditions, link))
             }
-            UiCommand::Faster | UiCommand::Slower if self.is_speed_of_cluster() => {
-                self.next_slow_motion(command == UiCommand::Faster).is_some()
+            UiCommand::Faster | UiCommand::Slower => {
+                self.can_change_speed(command == UiCommand::Faster)
             }
-            UiCommand::Faster
-            | UiCommand::Slower
-            | UiCommand::PauseOrRun
-            | UiCommand::Play
-            | UiCommand::Present
+            UiCommand::Present
             | UiCommand::CrashOrRestart
             | UiCommand::Observer
             | UiCommand::Mouse
@@ -135,7 +131,7 @@ impl Context {
     /// Returns the script command with the same effect at the moment.
     pub fn script_equivalent(&self, command: UiCommand) -> Option<&'static str> {
         match command {
-            UiCommand::PauseOrRun if self.view.conditions.paused => Some("run"),
+            UiCommand::PauseOrRun if !self.is_playing() => Some("run"),
             UiCommand::PauseOrRun => Some("pause"),
             UiCommand::Step => Some("step"),
             UiCommand::Round => Some("round"),
@@ -159,9 +155,9 @@ impl Context {
             When::EvenReadOnly => true,
             _ if self.is_read_only() && row.is_script() => false,
             When::Always => self.settings.front_end().offers(row),
-            When::Running => !conditions.paused,
-            When::Paused => conditions.paused,
-            When::Playing => self.playback.on,
+            When::Running => self.playback.on || !conditions.paused,
+            When::Paused => self.stands_still(),
+            When::Playing => self.playback.on || self.has_real_time() && self.is_playing(),
             When::Steppable => {
                 !self.is_read_only() && self.can_handle(UiCommand::Step) == Some(true)
             }
@@ -179,13 +175,14 @@ impl Context {
         }
     }
 
-    /// Whether a step key is still pressed after steps through a replay reached the live cluster.
-    /// Without this check, a held key would continue to step the live cluster.
+    /// Whether a step key is still pressed after steps through a replay reached the end of its run.
     fn waits_for_release(&mut self, command: UiCommand) -> bool {
-        let Some(pressed) = &mut self.playback.reached_live else { return false };
+        let Some(pressed) = &mut self.playback.reached_end else { return false };
         *pressed = true;
         let key = self.key(KeyContext::Normal, command);
-        let message = format!("this is the live cluster; release {key} before the next step");
+        let place =
+            if self.timeline.replay.is_some() { "the last step" } else { "the live cluster" };
+        let message = format!("this is {place}; release {key} before the next step");
         self.notify(message, Severity::Plain);
         true
     }

@@ -1,8 +1,9 @@
 //! The demo: a slow load, and now and then a conflict, a crash and a recovery, each with a sentence. It
-//! sends the commands that a person could type, and ends with the first key that does not pause it.
+//! sends the commands that a person could type, and ends with the first key that is no control of the player.
 
 use std::time::Duration;
 
+use crate::command::UiCommand;
 use crate::context::demo::{Demo, DemoScene};
 use crate::context::{Context, Severity};
 use epaxos_core::script::grammar::ScriptCommand;
@@ -15,12 +16,19 @@ impl Context {
         self.demo = Some(Demo::default());
     }
 
-    /// Pauses the demo as it is, or lets it continue.
-    pub(crate) fn pause_or_resume_demo(&mut self) {
-        let Some(demo) = &mut self.demo else { return };
-        demo.is_paused = !demo.is_paused;
-        let line = if demo.is_paused { "pause" } else { "run" };
-        self.play_lines(&[line]);
+    /// Executes a control of the player. The cluster waits while the user looks back.
+    pub(crate) fn steer_demo(&mut self, control: UiCommand) {
+        if self.can_handle(control) != Some(true) {
+            return;
+        }
+        if control == UiCommand::StepBack && !self.stands_still() {
+            self.play_lines(&["pause"]);
+        }
+        self.handle(control);
+        // The front end continues only the jobs of the user's own monitor.
+        while self.has_job() {
+            self.continue_job();
+        }
     }
 
     /// Ends the demo, and returns whether it ran. It leaves a healthy and idle cluster, unless the user has
@@ -28,7 +36,7 @@ impl Context {
     pub(crate) fn end_demo(&mut self) -> bool {
         let Some(demo) = self.demo.take() else { return false };
         self.play_lines(&["load off"]);
-        if demo.is_paused {
+        if self.stands_still() {
             self.notify("the demo has ended; the paused cluster is yours", Severity::Plain);
             return true;
         }
@@ -48,7 +56,7 @@ impl Context {
     pub(super) fn advance_demo(&mut self, now: Duration) {
         let Some(mut demo) = self.demo.take() else { return };
         let passed = now.saturating_sub(std::mem::replace(&mut demo.ticked, now));
-        if demo.is_paused {
+        if self.stands_still() {
             demo.scene = demo.scene.map(|(scene, since)| (scene, since + passed));
             self.demo = Some(demo);
             return;

@@ -7,8 +7,9 @@ use crate::context::{Context, Severity};
 use crate::timeline_command::TimelineCommand;
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::control::free_run::{self, FREE_RUN_MAX};
-use epaxos_core::control::stepwise::{Stepwise, TimedEvent};
+use epaxos_core::control::stepwise::{Stepwise, TimedEvent, deliver_with_faults};
 use epaxos_core::observe::count::counted;
+use epaxos_core::script::stepping::steppable;
 use epaxos_core::script::words::time_word;
 use epaxos_core::timeline::goal::Goal;
 use epaxos_core::timeline::tree::{Branch, BranchId, Seek};
@@ -153,7 +154,9 @@ impl Context {
                 Some(goal) => {
                     Err(format!("{goal} was not reached, and no message is left to deliver"))
                 }
-                None if self.feedback.message == advance.message_before => {
+                None if !self.has_real_time()
+                    && self.feedback.message == advance.message_before =>
+                {
                     Ok(self.suggest_sleep(advance.output))
                 }
                 None => Ok(advance.output),
@@ -183,8 +186,8 @@ impl Context {
         self.view.load.is_some() && !self.view.conditions.paused
     }
 
-    /// If a command has no output, and a load or a timer waits, explains how to continue: in a
-    /// branch, only `sleep` lets time pass.
+    /// If a command has no output, and a load or a timer waits, explains how to continue: without
+    /// real time, only `sleep` lets time pass in a branch.
     fn suggest_sleep(&self, mut output: Vec<String>) -> Vec<String> {
         if output.is_empty() && self.has_branch_load() {
             output.push("in a branch, the load runs while time passes; try sleep 2s".to_owned());
@@ -238,8 +241,11 @@ impl Context {
             let deadline = advance.deadline.unwrap_or_else(|| free_run::deadline(&replay.cluster));
             advance.deadline = Some(deadline);
             free_run::advance(&mut replay.cluster, deadline)?
+        } else if paused {
+            let next = steppable(replay.cluster.view()).next().map(|flight| flight.envelope.id);
+            next.map(|id| deliver_with_faults(&mut replay.cluster, id)).transpose()?.is_some()
         } else {
-            replay.cluster.move_one(advance.delayed && !paused)?
+            replay.cluster.move_one(advance.delayed)?
         };
         self.record_branch_events();
         Ok(advanced)
@@ -255,7 +261,7 @@ impl Context {
     }
 
     /// Pauses the branch after a goal or a breakpoint.
-    fn pause_branch(&mut self) {
+    pub(super) fn pause_branch(&mut self) {
         let (branch, _) = self.timeline.position();
         if self.is_protected(branch) || !self.timeline.is_at_end() {
             return;

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
+use crate::command::UiCommand;
 use crate::context::{Context, Navigation, Severity};
 use crate::rates::{DEFAULT_RATE, PRESENTATION_RATE, RATES, rates};
 use epaxos_core::observe::log::EntryId;
-use epaxos_core::observe::slow_motion::SlowMotion;
 use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::script::words::DupTarget;
 use epaxos_protocol::id::ReplicaId;
@@ -16,65 +16,17 @@ impl Context {
         self.playback.on.then(|| self.playback.interval())
     }
 
-    /// Starts or stops the playback. Pauses a running cluster first.
-    pub(super) fn play_or_stop(&mut self) {
-        self.playback.on = !self.playback.on;
+    /// Takes one step after another, from the next tick on.
+    pub(super) fn start_playback(&mut self) {
+        self.playback.on = true;
         self.playback.last = None;
-        if self.playback.on {
-            self.report_rate();
-            if !self.view.conditions.paused && !self.has_next_step() {
-                self.submit(ScriptCommand::Pause);
-            }
-        } else {
-            self.notify("stopped playing", Severity::Plain);
-        }
-    }
-
-    /// Whether the header shows a speed: that of the live cluster, or the rate of the playback.
-    pub(crate) fn shows_speed(&self) -> bool {
-        self.playback.on || self.is_speed_of_cluster()
-    }
-
-    /// Whether the speed on the screen is that of the live cluster. In the past and in a branch, messages
-    /// take no time.
-    pub(crate) fn is_speed_of_cluster(&self) -> bool {
-        let conditions = &self.view.conditions;
-        let is_live = self.timeline.replay.is_none() && !self.playback.on;
-        is_live && !(conditions.paused && conditions.slow.is_off())
-    }
-
-    /// Returns the next faster or slower motion of the live cluster, if there is one.
-    pub(super) fn next_slow_motion(&self, faster: bool) -> Option<SlowMotion> {
-        let now = self.view.conditions.slow.hop().unwrap_or_default();
-        // In a browser, a message at full speed would take no time at all.
-        let hops = &HOPS[usize::from(self.settings.is_in_browser)..];
-        let mut hops = hops.iter().map(|millis| Duration::from_millis(*millis));
-        let next = if faster { hops.rfind(|hop| *hop < now) } else { hops.find(|hop| *hop > now) };
-        next.filter(|_| !self.is_read_only()).map(SlowMotion::new)
-    }
-
-    /// Changes the speed that the header shows. Without one, it changes the rate of the next playback.
-    pub(super) fn change_speed(&mut self, faster: bool) {
-        if !self.is_speed_of_cluster() {
-            self.change_rate(faster);
-            self.report_rate();
-        } else if let Some(slow) = self.next_slow_motion(faster) {
-            self.feedback.message = None;
-            self.submit(ScriptCommand::Slow { duration: Some(slow) });
-        }
-    }
-
-    /// Selects the next higher or lower rate.
-    fn change_rate(&mut self, faster: bool) {
-        let rate = self.playback.rate;
-        self.playback.rate =
-            if faster { (rate + 1).min(RATES.len() - 1) } else { rate.saturating_sub(1) };
+        self.report_rate();
     }
 
     /// Sets the rate, in steps per second or as `faster` or `slower`.
     pub(super) fn set_rate(&mut self, steps: &str) -> Result<(), String> {
         if let "faster" | "slower" = steps {
-            self.change_rate(steps == "faster");
+            self.playback.rate = self.playback.next_rate(steps == "faster");
             return Ok(());
         }
         let named = RATES.iter().position(|(.., name)| *name == steps);
@@ -93,8 +45,7 @@ impl Context {
     /// Takes the next step if it is due.
     pub(super) fn play_next_step(&mut self, now: Duration) {
         // The playback waits for the previous step.
-        let steps = self.has_next_step() || self.view.conditions.paused;
-        if !self.playback.on || !steps || !self.requests.is_idle() {
+        if !self.playback.on || !self.requests.is_idle() {
             return;
         }
         // If a tick arrives slightly early, the step must not wait for the next tick.
@@ -104,13 +55,13 @@ impl Context {
             return;
         }
         self.playback.last = Some(now);
-        if self.has_next_step() {
+        if self.has_steps_to_play() {
             self.step_by(true);
-            self.playback.on &= self.has_next_step();
+            self.start_branch_clock();
             self.feedback.revision += 1;
             return;
         }
-        if self.view.in_flight.held().next().is_none() {
+        if !self.can_step() || self.challenge_excludes(UiCommand::Step) {
             self.playback.on = false;
             self.notify("no message is left to deliver", Severity::Plain);
             return;
@@ -158,7 +109,11 @@ impl Context {
             self.selection.follow_again();
             self.navigate(Navigation::Continue);
         }
+        if *command == ScriptCommand::Pause {
+            self.subject.is_held = self.clock.is_some();
+        }
         if steps {
+            self.subject.is_held = false;
             self.timeline.last_step_start =
                 self.view.conditions.paused.then(|| self.view.log.len());
         }
@@ -172,17 +127,9 @@ impl Context {
     /// Whether the last step changed something, given the entry of its last change. Nothing is
     /// marked while the cluster runs.
     pub fn is_changed(&self, since: EntryId) -> bool {
-        self.stands_still() && self.timeline.last_step_start.is_some_and(|start| since >= start)
-    }
-
-    /// Whether messages move only by the user's steps.
-    pub(crate) fn stands_still(&self) -> bool {
-        self.view.conditions.paused || self.timeline.replay.is_some()
+        self.is_stepping() && self.timeline.last_step_start.is_some_and(|start| since >= start)
     }
 }
-
-/// The times of a message through which the keys for the speed go, in milliseconds. 0 is full speed.
-const HOPS: [u64; 7] = [0, 100, 200, 400, 800, 1_600, 3_200];
 
 /// How early a tick may arrive.
 const TICK_TOLERANCE: Duration = Duration::from_millis(5);

@@ -1,6 +1,5 @@
 //! The selected message or timer: predicts its effect, and triggers it.
 
-use crate::command::UiCommand;
 use crate::context::{Context, Navigation, Severity};
 use crate::effect::UiEffect;
 use epaxos_core::control::pending_input::PendingInput;
@@ -39,7 +38,7 @@ impl Context {
         }
         let next = self.selection.input.filter(|_| self.selection.focused.previews)?;
         if is_at_prompt && self.chosen_input().is_none() {
-            let steps = self.can_handle(UiCommand::Step) == Some(true) && !self.has_next_step();
+            let steps = self.stands_still() && self.can_step() && !self.has_next_step();
             let envelope = &self.next_message().filter(|_| steps)?.envelope;
             if next != PendingInput::Deliver(envelope.id) {
                 return None;
@@ -71,6 +70,7 @@ impl Context {
         if held != HeldBy::Rule && !self.stands_still() && !self.is_elsewhere() {
             self.submit(ScriptCommand::Pause);
         }
+        self.subject.is_held = false;
         self.navigate(Navigation::Deliverable(id));
     }
 

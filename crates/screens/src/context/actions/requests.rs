@@ -127,6 +127,7 @@ impl Context {
     pub(super) fn report_breakpoint(&mut self) {
         let Some(hit) = self.view.breakpoint_hit.clone() else { return };
         self.playback.on = false;
+        self.subject.is_held = false;
         self.notify(hit.to_string(), Severity::Bad);
         self.timeline.stopped = Some(hit.clone());
         let instance = self.view.log.get(hit.entry).and_then(|entry| instance_of(entry));

@@ -26,6 +26,7 @@ impl Context {
             return Ok(());
         }
         if self.timeline.replay.is_some() {
+            self.subject.is_held = false;
             self.continue_advance(BranchAdvance {
                 title: format!("until {goal}"),
                 output: Vec::new(),

@@ -2,24 +2,40 @@
 //! else one that the monitor picks.
 
 use crate::context::Context;
-use crate::story::Story;
 use epaxos_core::control::load::is_of_load;
+use epaxos_core::explain::Story;
 use epaxos_core::script::grammar::{BatchWord, ScriptCommand};
-use epaxos_protocol::command::Command;
+use epaxos_protocol::command::{Command, Payload};
 use epaxos_protocol::id::InstanceId;
 
 impl Context {
-    /// Returns the story of the selected instance. `None` while the cluster stands still, since each step
+    /// Returns the story of the selected instance. `None` while the user steps, since each step
     /// then has a sentence of its own.
     pub(crate) fn story(&self) -> Option<&Story> {
         self.subject.story.as_ref()
     }
 
     /// Returns the story, if the cluster keeps changing without the user: in slow motion, under a load, or
-    /// through other clients.
+    /// through other clients. A branch always has it, since the user has asked what would happen.
     pub(crate) fn running_story(&self) -> Option<&Story> {
         let has_clients = self.view.load.is_some() || self.is_elsewhere() && self.subject.is_picked;
-        self.story().filter(|_| has_clients || !self.view.conditions.slow.is_off())
+        self.story().filter(|_| {
+            has_clients || self.timeline.replay.is_some() || !self.view.conditions.slow.is_off()
+        })
+    }
+
+    /// Returns the sentences of the story, each with whether it gives a reason. An obstacle comes last.
+    pub(crate) fn story_lines(&self) -> Vec<(&str, bool)> {
+        let told = self.story().into_iter().flat_map(|story| &story.lines);
+        let obstacle = self.subject.obstacle.as_deref().map(|text| (text, true));
+        told.map(|line| (line.text.as_str(), line.is_reason)).chain(obstacle).collect()
+    }
+
+    /// Returns the commands whose conflict with a batch gives it its name, as in the story: those of the
+    /// rival for the selected instance, and those of the selected instance for all others.
+    pub(crate) fn counterpart(&self, id: InstanceId) -> Option<&Payload> {
+        let selected = self.selection.instance?;
+        self.view.payload(if id == selected { self.story()?.rival? } else { selected })
     }
 
     /// Remembers a proposal of the user, which will be the next subject.
@@ -43,7 +59,7 @@ impl Context {
         };
         let is_typed = self.subject.awaited.take_if(is_awaited).is_some();
         let is_next = if self.selection.follow {
-            is_typed || self.clock.is_none() || self.stands_still()
+            is_typed || self.clock.is_none() || self.is_stepping()
         } else {
             self.selection.instance.is_none()
         };
@@ -55,13 +71,15 @@ impl Context {
 
     /// Continues the story, and begins the next one when it is due.
     pub(crate) fn sync_subject(&mut self) {
-        if self.stands_still() {
+        if self.is_stepping() {
             return self.subject.rest(&self.view);
         }
-        let now = self.clock.unwrap_or_default();
+        let now = self.picture_clock().unwrap_or_default();
+        self.subject.is_picked &= self.selection.follow || self.is_elsewhere();
         let mut has_changed = self.subject.tell(&self.view, self.selection.instance, now);
         if self.selection.follow
             && self.clock.is_some()
+            && !self.stands_still()
             && let Some(next) = self.subject.successor(&self.view, now)
         {
             self.selection.instance = Some(next);

@@ -5,6 +5,7 @@ use crate::context::checks::Checks;
 use crate::context::jobs::AfterSeek;
 use crate::context::selection::Selection;
 use crate::context::timeline::{LiveState, Replay};
+use crate::context::timers::Timers;
 use crate::context::{Context, Navigation, Severity};
 use crate::effect::UiEffect;
 use crate::timeline_command::{Destination, TimelineCommand};
@@ -63,6 +64,15 @@ impl Context {
             self.show_live();
             return Ok(());
         }
+        if self.is_at_open_end() && self.timeline.position() == (branch, at) {
+            return Ok(());
+        }
+        if let Some(parked) =
+            self.timeline.parked.take_if(|end| (end.branch, end.at) == (branch, at))
+        {
+            self.show_replay(branch, at, parked.cluster);
+            return Ok(());
+        }
         let next =
             self.timeline.replay.as_ref().is_some_and(|it| it.branch == branch && it.at + 1 == at);
         if next {
@@ -99,8 +109,8 @@ impl Context {
         let view = std::mem::replace(&mut self.view, cluster.view().clone());
         let checks = std::mem::replace(&mut self.checks, checks);
         let session = Session::default();
-        let live = match self.timeline.replay.take() {
-            Some(replay) => replay.live,
+        let live = match self.timeline.replay {
+            Some(_) => self.leave_replay(),
             None => Some(LiveState {
                 last_hit: view.breakpoint_hit.clone(),
                 view,
@@ -108,8 +118,26 @@ impl Context {
                 selection: self.selection.clone(),
             }),
         };
-        self.timeline.replay = Some(Box::new(Replay { branch, at, cluster, session, live }));
+        self.timeline.replay =
+            Some(Box::new(Replay { branch, at, cluster, session, ran_until: None, live }));
         self.after_switch();
+    }
+
+    /// Ends the displayed replay, and returns the live cluster behind it.
+    fn leave_replay(&mut self) -> Option<LiveState> {
+        let is_open_end = self.is_at_open_end();
+        let mut replay = self.timeline.replay.take()?;
+        let live = replay.live.take();
+        if is_open_end {
+            self.timeline.parked = Some(replay);
+        }
+        live
+    }
+
+    /// Whether the screen shows the end of a branch that can follow the clock.
+    pub(super) fn is_at_open_end(&self) -> bool {
+        let exists = self.timeline.run_tree.get(self.timeline.position().0).is_some();
+        exists && self.timeline.replay.is_some() && self.has_real_time() && self.can_pass_time()
     }
 
     /// Replays the next step of the displayed branch.
@@ -130,30 +158,38 @@ impl Context {
             self.view.apply(event);
         }
         self.timeline.last_step_start = self.view.log.len().checked_sub(1);
+        self.playback.on &= self.has_steps_to_play();
         Ok(())
     }
 
     /// Shows the live cluster.
     pub(super) fn show_live(&mut self) {
         self.stop_job();
-        let Some(replay) = self.timeline.replay.take() else { return };
-        match replay.live {
-            Some(live) => {
-                (self.view, self.checks) = (live.view, live.checks);
-                self.after_switch();
-                // The observer and the target are choices of the user, not positions.
-                let Selection { observer, target, .. } = self.selection;
-                self.selection = Selection { observer, target, ..live.selection };
-                self.timeline.last_step_start = None;
-                // The playback belongs to the replay and must not step the live cluster.
-                self.playback.on = false;
-                // The live cluster hit a breakpoint in the meantime.
-                if self.view.breakpoint_hit != live.last_hit {
-                    self.report_breakpoint();
-                }
-            }
-            None => self.timeline.replay = Some(replay),
+        if !self.timeline.is_live() {
+            return;
         }
+        let Some(live) = self.leave_replay() else { return };
+        (self.view, self.checks) = (live.view, live.checks);
+        self.after_switch();
+        // The observer and the target are choices of the user, not positions.
+        let Selection { observer, target, .. } = self.selection;
+        self.selection = Selection { observer, target, ..live.selection };
+        self.timeline.last_step_start = None;
+        // The live cluster hit a breakpoint in the meantime.
+        if self.view.breakpoint_hit != live.last_hit {
+            self.report_breakpoint();
+        }
+    }
+
+    /// Shows the live cluster, and names the way back to a branch.
+    fn return_to_present(&mut self) {
+        let left = self.timeline.branch();
+        let way_back = left.fork.map(|_| format!("; switch {} returns to the branch", left.name));
+        self.show_live();
+        self.notify(
+            format!("this is the live cluster{}", way_back.unwrap_or_default()),
+            Severity::Plain,
+        );
     }
 
     /// Discards what belongs to the previous view. All that was derived from it updates itself.
@@ -162,6 +198,10 @@ impl Context {
         self.selection.fit(&self.view);
         self.view.version = self.timeline.switches << VERSION_SHIFT;
         self.requests.preview.forget_all();
+        self.subject.rest(&self.view);
+        self.timers = Timers::default();
+        // The playback shows recorded steps, and must not deliver messages after them.
+        self.playback.on &= self.has_steps_to_play();
         self.timeline.stopped = None;
         self.timeline.last_step_start = self.view.log.len().checked_sub(1);
         let known = |id: &_| self.view.replicas.iter().any(|it| it.instances.get(*id).is_some());
@@ -315,8 +355,7 @@ impl Context {
             TimelineCommand::GoTo(destination) => {
                 let (branch, at) = self.resolve_destination(&destination)?;
                 if destination == Destination::Now && self.timeline.is_live() {
-                    self.show_live();
-                    self.report_position(Ok(()));
+                    self.return_to_present();
                     return Ok(());
                 }
                 let result = self.go_to(branch, at);

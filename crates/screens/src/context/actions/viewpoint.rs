@@ -9,26 +9,26 @@ pub struct Viewpoint {
     /// `None` for the live cluster.
     position: Option<(BranchId, u64)>,
     selection: Selection,
-    branches: usize,
+    /// Whether time passes there.
+    runs: bool,
 }
 
 impl Context {
     pub(crate) fn viewpoint(&self) -> Viewpoint {
         let position = self.timeline.replay.as_ref().map(|_| self.timeline.position());
-        let branches = self.timeline.run_tree.iter().count();
-        Viewpoint { position, selection: self.selection.clone(), branches }
+        Viewpoint { position, selection: self.selection.clone(), runs: !self.stands_still() }
     }
 
-    pub(crate) fn return_to(&mut self, Viewpoint { position, selection, branches }: Viewpoint) {
-        let (left, _) = self.timeline.position();
+    pub(crate) fn return_to(&mut self, Viewpoint { position, selection, runs }: Viewpoint) {
         match position {
             None => self.show_live(),
             Some(position) if position == self.timeline.position() => {}
+            // The branch may have gone on since.
+            Some(_) if runs && !self.stands_still() => {}
             Some((branch, at)) => self.go_to_and_report(branch, at),
         }
-        // In a challenge, the key that goes back starts a branch.
-        if self.timeline.run_tree.iter().count() > branches && left != self.timeline.position().0 {
-            self.timeline.run_tree.delete(left).ok();
+        if runs && self.stands_still() {
+            self.start_branch_clock();
         }
         self.feedback.message = None;
         self.selection = selection;

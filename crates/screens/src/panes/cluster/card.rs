@@ -10,9 +10,8 @@ use ratatui::widgets::{Block, BorderType, Clear, Paragraph};
 
 use crate::context::Context;
 use crate::draw::phases::kind_style;
-use crate::draw::{dependencies, members};
+use crate::draw::{command_name, dependencies, members};
 use crate::panes::cluster::attempts::{Attempt, Attempts, Round};
-use crate::panes::cluster::timers::Timers;
 use crate::text;
 use epaxos_core::observe::view::InstanceView;
 use epaxos_protocol::event::TimerKind;
@@ -23,7 +22,6 @@ use epaxos_protocol::message::MessageKind;
 pub(super) struct Card<'a> {
     pub id: ReplicaId,
     pub attempts: &'a Attempts,
-    pub timers: &'a Timers,
     pub cx: &'a Context,
 }
 
@@ -38,7 +36,7 @@ impl Card<'_> {
         let (mut lines, mut border, mut below) = (Vec::new(), theme.dim(), self.timer(columns));
         if let Some((id, instance)) = featured {
             let room = columns.saturating_sub(name.width() + 1);
-            let command = text::cut(&instance.payload.to_string(), room);
+            let command = text::cut(&command_name::of(id, &instance.payload, cx), room);
             name.push_span(Span::styled(format!("{command} "), theme.strong()));
             let attempt = self.attempts.of(&cx.view, self.id, id);
             lines = match attempt {
@@ -137,7 +135,7 @@ impl Card<'_> {
         reason = "the share is at most 1"
     )]
     fn timer(&self, columns: usize) -> Option<Line<'static>> {
-        let (timer, left, share) = self.timers.of(self.id)?;
+        let (timer, left, share) = self.cx.timers.of(self.id)?;
         // Under a load, a timer runs at every moment. It matters only to a subject that has lost its leader.
         let view = &self.cx.view;
         let story = self.cx.story();

@@ -3,6 +3,7 @@
 use ratatui::layout::{Rect, Size};
 
 use crate::context::Context;
+use crate::draw::command_name;
 use crate::panes::cluster::border::Border;
 use crate::panes::cluster::map::Map;
 use crate::panes::cluster::places::Point;
@@ -75,7 +76,10 @@ fn wordings(map: &Map, marker: &Marker, cx: &Context) -> Vec<String> {
         _ if name.ends_with("Reply") => vec![name.to_owned(), "reply".to_owned()],
         (_, Some(payload)) if names_instance(marker.kind) => {
             vec![
-                format!("{name} {}", text::cut(&payload.to_string(), COMMAND_MAX)),
+                format!(
+                    "{name} {}",
+                    text::cut(&command_name::of(marker.instance, payload, cx), COMMAND_MAX)
+                ),
                 name.to_owned(),
             ]
         }

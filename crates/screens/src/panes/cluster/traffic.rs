@@ -80,14 +80,14 @@ impl MovingMessages {
                 self.start(entry, now, cx);
             }
         }
-        self.is_moving = self.ways.values().any(|way| way.end > now);
+        self.is_moving = !cx.is_frozen() && self.ways.values().any(|way| way.end > now);
     }
 
     fn start(&mut self, entry: &Entry, now: Duration, cx: &Context) {
         let mut start = now;
         if let StepInput::Deliver(cause) | StepInput::Drop(cause) = &entry.step.input {
             // In slow motion, the picture is never behind the cluster.
-            if cx.stands_still() || !cx.view.conditions.slow.is_off() {
+            if cx.is_stepping() || !cx.view.conditions.slow.is_off() {
                 self.ways.remove(&cause.id);
             }
             start = self.ways.get(&cause.id).map_or(now, |way| way.end.clamp(now, now + LAG_MAX));
@@ -106,7 +106,7 @@ impl MovingMessages {
     /// Returns the messages to draw. Those that wait form a queue in front of their receiver, or in front
     /// of the cut that will stop them.
     pub fn markers(&self, cx: &Context) -> Vec<Marker> {
-        let (now, cuts) = (cx.clock.unwrap_or_default(), &cx.view.conditions.cuts);
+        let (now, cuts) = (cx.picture_clock().unwrap_or_default(), &cx.view.conditions.cuts);
         let share = |way: &Way| {
             now.saturating_sub(way.start)
                 .div_duration_f64(way.end.saturating_sub(way.start))
@@ -137,13 +137,17 @@ impl MovingMessages {
 
 /// Whether a message stays at its gate, and is not merely delayed.
 fn waits(flight: &Flight, cx: &Context) -> bool {
-    flight.held.is_some_and(|held| cx.stands_still() || !matches!(held, HeldBy::Delay(_)))
+    flight.held.is_some_and(|held| match held {
+        HeldBy::Rule => true,
+        HeldBy::Pause => !cx.is_frozen(),
+        HeldBy::Delay(_) => cx.is_stepping(),
+    })
 }
 
 fn duration(envelope: &Envelope, cx: &Context) -> Duration {
     let conditions = &cx.view.conditions;
     let delay = conditions.delay_of(envelope).map(|it| conditions.slow.in_real_time(it));
-    if cx.stands_still() { 2 * HOP } else { delay.unwrap_or_default().max(HOP) }
+    if cx.is_stepping() { 2 * HOP } else { delay.unwrap_or_default().max(HOP) }
 }
 
 /// Returns the place on a cut link at which it stops messages: the middle, unless the other direction works.

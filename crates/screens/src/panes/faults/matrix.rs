@@ -5,6 +5,7 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
 use crate::context::Context;
+use crate::draw::clock;
 use crate::draw::members;
 use crate::glyphs;
 use crate::text::{self, cell, left, whole};
@@ -146,10 +147,10 @@ fn timer(cx: &Context, id: ReplicaId, room: usize) -> (String, Style) {
         }
         (_, Some(_)) => ("DOWN, failed".to_owned(), theme.bad()),
         (None, None) => ("DOWN".to_owned(), theme.bad()),
-        (Some((due, timer)), None) => {
+        (Some((_, timer)), None) => {
             let brief = timer.to_string();
             // The clock is exact only during a pause; otherwise it is that of the last step.
-            let long = format!("{brief} in {}", text::duration(due.since(replica.now)));
+            let long = format!("{brief} in {}", text::duration(clock::until_timer(cx, id)));
             let fits = cx.view.conditions.paused && text::width(&long) <= room;
             (if fits { long } else { brief }, theme.text())
         }

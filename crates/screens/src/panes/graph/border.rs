@@ -6,7 +6,7 @@ use ratatui::text::{Line, Span};
 
 use crate::context::Context;
 use crate::glyphs;
-use crate::graph::picture::{GraphPicture, Omissions, PlacedNode};
+use crate::graph::picture::{GraphPicture, Omissions, PlacedNode, Shape};
 use crate::graph::surroundings::{Stub, StubReason};
 use crate::text;
 use epaxos_core::observe::count::counted;
@@ -18,30 +18,30 @@ use epaxos_protocol::id::InstanceId;
 
 /// Returns the end of the title: the size of the selected component, unless the picture `is_told` itself.
 pub(super) fn component(picture: &GraphPicture, is_told: bool) -> String {
-    let own = picture.selected_node().filter(|_| picture.is_ring || !is_told);
+    let own = picture.selected_node().filter(|_| picture.is_ring() || !is_told);
     let Some(own) = own else { return String::new() };
     let shown = picture.nodes.iter().filter(|node| node.component == own.component).count();
-    match (own.members.is_reached_by(shown), picture.is_ring) {
+    match (own.members.is_reached_by(shown), picture.is_ring()) {
         (true, _) => format!(": component of {shown}"),
         (false, true) => format!(": component, {shown} of {}", own.members.text()),
         (false, false) => format!(": {shown} of {}", own.members.text()),
     }
 }
 
-/// Returns the remark on the upper edge, in at most `columns`: the meaning of dotted lines, the edges
+/// Returns the remark on the upper edge, in at most `columns`: the meaning of dashed lines, the edges
 /// that the picture lacks, and the offer of a key.
 pub(super) fn remark(picture: &GraphPicture, offer: Option<String>, columns: usize) -> String {
-    let dotted = DOTTED.map(|it| if picture.has_unlisted_edge() { it } else { "" });
-    let (omitted, offer) = (omitted_edges(picture.omitted), offer.unwrap_or_default());
+    let dashed = DASHED.map(|it| if picture.has_unlisted_edge() { it } else { "" });
+    let (omitted, offer) = (omitted_edges(picture), offer.unwrap_or_default());
     let forms = [
-        [dotted[0], &omitted[0], &offer],
-        [dotted[1], &omitted[0], &offer],
-        [dotted[1], &omitted[1], &offer],
-        [dotted[1], &omitted[1], ""],
-        [dotted[2], &omitted[1], ""],
-        [dotted[1], "", ""],
-        [dotted[2], "", ""],
-        [dotted[3], "", ""],
+        [dashed[0], &omitted[0], &offer],
+        [dashed[1], &omitted[0], &offer],
+        [dashed[1], &omitted[1], &offer],
+        [dashed[1], &omitted[1], ""],
+        [dashed[2], &omitted[1], ""],
+        [dashed[1], "", ""],
+        [dashed[2], "", ""],
+        [dashed[3], "", ""],
     ];
     let join = |parts: [&str; 3]| {
         parts.into_iter().filter(|it| !it.is_empty()).collect::<Vec<_>>().join("  ")
@@ -50,8 +50,11 @@ pub(super) fn remark(picture: &GraphPicture, offer: Option<String>, columns: usi
 }
 
 /// Says which edges between the nodes the picture lacks, in a long and a short form.
-fn omitted_edges(omitted: Omissions) -> [String; 2] {
-    match omitted {
+fn omitted_edges(picture: &GraphPicture) -> [String; 2] {
+    if let Some(own) = picture.selected_node().filter(|_| picture.shape == Shape::Fan) {
+        return [format!("only the edges of {}", own.id), "only its edges".to_owned()];
+    }
+    match picture.omitted {
         Omissions { unrouted: 0, implied: 0, .. } => Default::default(),
         Omissions { unrouted: 0, implied, .. } => {
             [format!("{} omitted", counted(implied, "implied edge")), "implied omitted".to_owned()]
@@ -109,7 +112,7 @@ fn waiting(picture: &GraphPicture, cx: &Context) -> Option<Span<'static>> {
     let node = picture.selected_node()?;
     let (at, _) = node.source.as_ref()?;
     let awaited = cx.view.replica(*at).waits_for(node.id)?;
-    Some(Span::styled(format!(" {} waits for {awaited} to commit ", node.id), cx.theme().strong()))
+    Some(Span::styled(format!(" {} waits for {awaited} to commit ", node.id), cx.theme().notable()))
 }
 
 /// Returns the forms of the numbers of instances outside the picture, the longest first. Each has a text
@@ -201,17 +204,9 @@ fn legends(picture: &GraphPicture, cx: &Context) -> Vec<Line<'static>> {
         let at = undecided.map(|(at, _)| format!(" at {at}")).unwrap_or_default();
         return vec![Line::styled(format!(" {id} {own}{at} "), theme.dim())];
     }
-    let both = |dependencies: String, dependents: String| {
-        Line::from(vec![
-            Span::styled(format!(" {dependencies} "), theme.notable()),
-            Span::styled(format!(" {dependents} "), theme.accent()),
-        ])
-    };
     let mut legends = causes(picture, id, cx);
-    legends.extend([
-        both(format!("{id} → what it depends on"), format!("what depends on it → {id}")),
-        both("→ dependency".to_owned(), "dependent →".to_owned()),
-    ]);
+    let meanings = [" A ─► B: A depends on B ", " ─► depends on "];
+    legends.extend(meanings.map(|meaning| Line::styled(meaning, theme.dim())));
     legends
 }
 
@@ -223,7 +218,10 @@ fn causes(picture: &GraphPicture, id: InstanceId, cx: &Context) -> Vec<Line<'sta
         return Vec::new();
     };
     let dependencies: Vec<usize> = picture.dependencies().collect();
-    let dependents = picture.edges.iter().filter(|it| it.to == selected && it.route.back.is_none());
+    let dependents = picture
+        .edges
+        .iter()
+        .filter(|edge| edge.to == selected && !dependencies.contains(&edge.from));
     let ends =
         dependencies.iter().map(|to| (false, *to)).chain(dependents.map(|it| (true, it.from)));
     let mut edges: Vec<_> = ends
@@ -239,7 +237,7 @@ fn causes(picture: &GraphPicture, id: InstanceId, cx: &Context) -> Vec<Line<'sta
     let spans = edges.iter().filter_map(|(is_dependent, other, theirs)| {
         let cause = text::cut(&keys.interference(theirs)?.to_string(), CAUSE_COLUMNS);
         Some(if *is_dependent {
-            Span::styled(format!(" ← {other}: {cause} "), theme.accent())
+            Span::styled(format!(" ← {other}: {cause} "), theme.dim())
         } else {
             Span::styled(format!(" → {other}: {cause} "), theme.notable())
         })
@@ -263,10 +261,10 @@ const CAUSE_COLUMNS: usize = 24;
 
 const EARLIER: &str = "depends on earlier instances";
 
-/// The meaning of a dotted line, the longest form first.
-const DOTTED: [&str; 4] = [
-    "dotted: precedes a listed dep in its row",
-    "dotted: before a listed dep",
-    "dotted: by row",
-    "dotted: row",
+/// The meaning of a dashed line, the longest form first.
+const DASHED: [&str; 4] = [
+    "dashed: precedes a listed dep in its row",
+    "dashed: older in its row",
+    "dashed: by row",
+    "dashed: row",
 ];

@@ -50,6 +50,7 @@ impl GraphDiagram {
             observer: cx.selection.observer,
             executor: cx.selection.order_observer(),
             selected: cx.selection.instance,
+            rival: cx.story().and_then(|story| story.rival),
             follows: cx.selection.follow,
             zoom: cx.neighbourhood.depth(),
             ring: self.ring,
@@ -84,7 +85,7 @@ impl GraphDiagram {
     pub fn open_or_close_ring(&mut self, place: Placement, cx: &mut Context) {
         let picture = self.picture(size(place), cx);
         let Some(&PlacedNode { id, component, .. }) = picture.selected_node() else { return };
-        if picture.is_ring {
+        if picture.is_ring() {
             self.ring = None;
         } else if component.is_some() {
             self.ring = Some(id);
@@ -111,16 +112,16 @@ impl GraphDiagram {
         let Some(last) = order.count().checked_sub(1) else { return };
         let here = selected.and_then(|id| order.position(id)).unwrap_or(last);
         let there = here.saturating_add_signed(by).min(last);
-        let leaves_ring = picture.is_ring && order.component(there) != order.component(here);
+        let leaves_ring = picture.is_ring() && order.component(there) != order.component(here);
         let id =
             match picture.nodes.first().zip(picture.nodes.last()) {
-                Some((first, last)) if leaves_ring || picture.is_ring && there == here => {
+                Some((first, last)) if leaves_ring || picture.is_ring() && there == here => {
                     if by > 0 { first.id } else { last.id }
                 }
                 _ => order.id(there),
             };
         cx.selection.select(id);
-        cx.selection.follow = by > 0 && there == last && !picture.is_ring;
+        cx.selection.follow = by > 0 && there == last && !picture.is_ring();
     }
 
     /// Selects the node at a position. Returns a number that identifies it.
@@ -148,7 +149,7 @@ impl GraphDiagram {
         let is_told = paint(&picture, frame.buffer_mut(), area, theme, cx.settings.ascii);
         let title = format!("Dependencies{at}{}", border::component(&picture, is_told));
         let room = usize::from(place.area.width).saturating_sub(text::width(&title) + 7);
-        let label = if picture.is_ring { "lanes" } else { "ring" };
+        let label = if picture.is_ring() { "lanes" } else { "ring" };
         let is_offered = place.framed && self.has_component(cx);
         let offer = is_offered.then(|| cx.offer_in_pane(true, UiCommand::Open, label));
         let remark = border::remark(&picture, offer.as_ref().map(Offer::text), room);

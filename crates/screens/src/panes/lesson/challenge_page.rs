@@ -256,14 +256,14 @@ fn labelled(label: &str, items: Vec<Span>, cx: &Context, columns: usize) -> Vec<
 
 /// Returns what the user can do besides single moves.
 fn own_offers(active: &ActiveChallenge, cx: &Context) -> Vec<Offer> {
-    use UiCommand::{Back, Lessons, NextPart, Play, Start, Step, StepAll, StepBack};
+    use UiCommand::{Back, Lessons, NextPart, Start, Step, StepAll, StepBack};
     let onward = (NextPart, active.onward().label());
     let again = (Start, "start again");
     let rest = (StepAll, "deliver all");
     let commands = if active.shows_own_moves() {
         vec![onward, (StepBack, "undo"), again, rest]
     } else if cx.has_next_step() {
-        vec![(Step, "next move"), (Play, if cx.playback.on { "stop" } else { "play" }), again]
+        vec![(Step, "next move"), again]
     } else if active.rescue.is_some() && !cx.view.in_flight.is_empty() {
         vec![rest, onward, again]
     } else {

@@ -6,6 +6,7 @@ use crate::context::Context;
 use crate::glyphs;
 use crate::panes::logs::conflicts::{Conflicts, MARK};
 use crate::text::{self, cell, whole};
+use epaxos_core::observe::interference::namesake;
 use epaxos_core::observe::view::InstanceView;
 use epaxos_protocol::command::{Operation, Payload};
 use epaxos_protocol::id::InstanceId;
@@ -36,7 +37,10 @@ impl<'a> Form<'a> {
         let room = columns.saturating_sub(2);
         let name = text::column(entries.iter().map(|(id, _)| id.to_string()), 5).min(room);
         let width = |is_short| {
-            text::column(entries.iter().map(|(_, it)| command(&it.payload, is_short).concat()), 0)
+            text::column(
+                entries.iter().map(|(_, it)| command(&it.payload, None, is_short).concat()),
+                0,
+            )
         };
         let left = room - name;
         let long = width(false);
@@ -73,7 +77,7 @@ impl<'a> Form<'a> {
             _ if is_marked => whole(MARK, 1, theme.strong()),
             _ => whole(if is_selected { glyphs::SELECTED } else { " " }, 1, theme.accent()),
         };
-        let [first, more] = command(&known.payload, self.is_short);
+        let [first, more] = command(&known.payload, cx.counterpart(id), self.is_short);
         // A batch must not look like one command, however little room there is.
         let first = text::cut(&first, self.command.saturating_sub(1 + more.len()));
         let spans = [
@@ -104,13 +108,14 @@ impl<'a> Form<'a> {
     }
 }
 
-/// Returns the first command of an instance, and the number of further ones.
-fn command(payload: &Payload, is_short: bool) -> [String; 2] {
-    let mut operations = payload.operations();
-    let first = match operations.next() {
-        None => return [payload.to_string(), String::new()],
-        Some(_) if payload.commands()[0].is_sweep() => payload.commands()[0].to_string(),
-        Some(Operation::Put(key, value)) => {
+/// Returns the command that names an instance, and the number of further ones.
+fn command(payload: &Payload, beside: Option<&Payload>, is_short: bool) -> [String; 2] {
+    let Some(command) = namesake(payload, beside) else {
+        return [payload.to_string(), String::new()];
+    };
+    let first = match &command.operation {
+        _ if command.is_sweep() => command.to_string(),
+        Operation::Put(key, value) => {
             let written = |bytes: &[u8]| match bytes.len() {
                 ..=TEXT_MAX => epaxos_protocol::command::text(bytes),
                 length => format!("<{length} bytes>"),
@@ -118,12 +123,12 @@ fn command(payload: &Payload, is_short: bool) -> [String; 2] {
             let (key, value) = (written(key.as_bytes()), written(value));
             if is_short { format!("{key}={value}") } else { format!("put {key} {value}") }
         }
-        Some(operation @ Operation::Transaction(_)) if operation.size() > TEXT_MAX => {
+        operation @ Operation::Transaction(_) if operation.size() > TEXT_MAX => {
             format!("{} <{} bytes>", text::verb(operation), operation.size())
         }
-        Some(operation) => operation.to_string(),
+        operation => operation.to_string(),
     };
-    match operations.len() {
+    match payload.commands().len() - 1 {
         0 => [first, String::new()],
         more => [first, format!(" +{more}")],
     }

@@ -86,7 +86,7 @@ fn large(area: Rect, request: LayoutRequest) -> Vec<(PaneId, Rect)> {
 
 fn compact(area: Rect, request: LayoutRequest) -> Vec<(PaneId, Rect)> {
     let (mut middle, mut panes) = (area, Vec::new());
-    let bottom = take_bottom(&mut middle, area.height / 3);
+    let bottom = take_bottom(&mut middle, area.height.saturating_sub(1) / 3);
     let (trace, counters) = split(bottom, area.width - COUNTERS);
     panes.extend([(PaneId::Trace, trace), (PaneId::Counters, counters)]);
     if matches!(request.focus, PaneId::Replicas | PaneId::Instances | PaneId::Detail) {

@@ -32,16 +32,14 @@ pub(super) fn panes(mut area: Rect, size: SizeClass, request: LayoutRequest) -> 
     (ORDER, panes)
 }
 
-/// Returns the rows of the narration in a terminal of this height. A slow path has four sentences. The past
-/// has only one at a time, and needs a row for the timeline.
-pub(super) fn narration_rows(height: u16, is_replay: bool) -> u16 {
-    let rows = match height {
+/// Returns the rows of the narration in a terminal of this height. A slow path has four sentences.
+pub(super) fn narration_rows(height: u16) -> u16 {
+    match height {
         ..27 => 2,
         27..34 => 3,
         34..40 => 4,
         40.. => 5,
-    };
-    (rows - u16::from(is_replay)).max(2)
+    }
 }
 
 /// The height in which the logs show their heading and two instances.

@@ -3,20 +3,18 @@
 
 use std::time::Duration;
 
-use crate::context::Context;
 use epaxos_core::observe::slow_motion::SlowMotion;
+use epaxos_core::observe::view::View;
 use epaxos_protocol::event::Timer;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::time::Time;
 
 /// The timers of all replicas.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Timers {
+pub(crate) struct Timers {
     by_replica: Vec<Countdown>,
     /// The time of the last update, and the speed of the clocks since. `None` while they stand still.
     running: Option<(Duration, SlowMotion)>,
-    /// The displayed cluster.
-    switches: u64,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -29,20 +27,22 @@ struct Countdown {
 }
 
 impl Timers {
-    pub fn sync(&mut self, cx: &Context) {
-        if std::mem::replace(&mut self.switches, cx.timeline.switches) != cx.timeline.switches {
-            self.by_replica.clear();
-        }
+    /// `clock` is the time of the screen, if the clocks of the replicas run. A `simulated` cluster knows
+    /// its time.
+    pub fn sync(&mut self, view: &View, clock: Option<Duration>, simulated: Option<Time>) {
         let passed = self
             .running
-            .zip(cx.clock)
+            .zip(clock)
             .map(|((then, slow), now)| slow.on_clocks(now.saturating_sub(then)));
-        self.running =
-            cx.clock.filter(|_| !cx.stands_still()).map(|now| (now, cx.view.conditions.slow));
-        self.by_replica.resize(cx.replicas(), Countdown::default());
-        for (own, replica) in self.by_replica.iter_mut().zip(&cx.view.replicas) {
+        self.running = clock.map(|now| (now, view.conditions.slow));
+        self.by_replica.resize(view.replicas.len(), Countdown::default());
+        for (own, replica) in self.by_replica.iter_mut().zip(&view.replicas) {
             let is_idle = own.clock.0 == replica.steps;
-            let now = if is_idle { own.clock.1 + passed.unwrap_or_default() } else { replica.now };
+            let now = match simulated {
+                Some(common) if common >= replica.now => common,
+                _ if is_idle => own.clock.1 + passed.unwrap_or_default(),
+                _ => replica.now,
+            };
             let since = if own.timer == replica.timer { own.since } else { replica.now };
             *own = Countdown { clock: (replica.steps, now), timer: replica.timer, since };
         }

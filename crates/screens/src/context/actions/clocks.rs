@@ -1,0 +1,91 @@
+//! Lets the time of the screen pass: in a running branch, in the picture, and on the axes of the charts.
+
+use std::time::Duration;
+
+use crate::context::{Context, Severity};
+use epaxos_core::control::stepwise::Stepwise;
+use epaxos_core::observe::series::Series;
+
+impl Context {
+    /// Whether a branch follows the clock of the screen. In a film and without a screen, only the commands
+    /// of the script let time pass there.
+    pub(crate) fn has_real_time(&self) -> bool {
+        self.clock.is_some() && !self.has_script_time
+    }
+
+    /// Whether no time passes in the displayed cluster.
+    pub(crate) fn stands_still(&self) -> bool {
+        let replay = self.timeline.replay.as_ref();
+        self.view.conditions.paused || replay.is_some_and(|replay| replay.ran_until.is_none())
+    }
+
+    /// Whether a pause keeps the picture of the running cluster.
+    pub(crate) fn is_frozen(&self) -> bool {
+        self.stands_still() && self.subject.is_held && self.subject.story.is_some()
+    }
+
+    /// Whether the screen has the detail of single steps, and no story.
+    pub(crate) fn is_stepping(&self) -> bool {
+        self.stands_still() && !self.is_frozen()
+    }
+
+    /// Returns the time of the picture.
+    pub(crate) fn picture_clock(&self) -> Option<Duration> {
+        self.clock.map(|now| self.picture_clock.at(now))
+    }
+
+    pub(crate) fn sync_clocks(&mut self) {
+        self.picture_clock.set_frozen(self.is_frozen(), self.clock.unwrap_or_default());
+        let simulated = self.timeline.replay.as_ref().map(|replay| replay.cluster.now());
+        self.timers.sync(&self.view, self.clock.filter(|_| !self.stands_still()), simulated);
+    }
+
+    /// Lets the displayed branch follow the clock from now on, until the user goes to another position.
+    pub(super) fn start_branch_clock(&mut self) {
+        let now = self.clock.filter(|_| self.is_at_open_end());
+        if let Some(replay) = &mut self.timeline.replay {
+            replay.ran_until = now;
+        }
+    }
+
+    /// Whether time alone will change the displayed branch.
+    pub(crate) fn is_branch_moving(&self) -> bool {
+        let running = self.timeline.replay.as_ref().filter(|_| !self.stands_still());
+        running.is_some_and(|replay| replay.can_move() || replay.cluster.next_due().is_some())
+    }
+
+    /// Runs the displayed branch up to the present.
+    pub(crate) fn run_branch(&mut self) {
+        let Some(now) = self.clock.filter(|_| !self.stands_still() && !self.has_job()) else {
+            return;
+        };
+        let Some(replay) = &mut self.timeline.replay else { return };
+        let elapsed = now.saturating_sub(replay.ran_until.replace(now).unwrap_or(now));
+        let error = replay.cluster.run_for(elapsed.min(LEAP_MAX)).err();
+        let version = self.view.version;
+        self.record_branch_events();
+        self.feedback.revision += u64::from(self.view.version != version);
+        let full = self.timeline.branch().ended.map(|ended| ended.to_string());
+        if let Some(reason) = error.map(|error| error.to_string()).or(full) {
+            self.pause_branch();
+            self.notify(format!("the branch is paused: {reason}"), Severity::Bad);
+        }
+    }
+
+    /// Tells the charts of each running cluster how much time has passed.
+    pub(super) fn extend_charts(&mut self, now: Duration) {
+        let axis = |series: &Series| (!series.seconds.is_empty()).then(|| series.period());
+        let before = axis(&self.view.series);
+        let passed = now.saturating_sub(self.ticked.replace(now).unwrap_or(now));
+        let shown = (!self.stands_still()).then_some(&mut self.view);
+        let live = self.timeline.replay.as_mut().and_then(|replay| replay.live.as_mut());
+        let hidden = live.map(|live| &mut live.view).filter(|view| !view.conditions.paused);
+        for view in shown.into_iter().chain(hidden) {
+            view.series.wait(passed, view.conditions.slow);
+        }
+        self.has_axis_moved = axis(&self.view.series) != before;
+    }
+}
+
+/// The most time that a branch makes up for, after a lesson has covered it or the process was suspended.
+const LEAP_MAX: Duration = Duration::from_secs(1);

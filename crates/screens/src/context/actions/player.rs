@@ -1,0 +1,177 @@
+//! Play, pause, step and speed. Their meaning depends only on what lies [`Ahead`], and none of them starts
+//! a branch.
+
+use std::time::Duration;
+
+use crate::context::{Context, Severity};
+use epaxos_core::observe::slow_motion::SlowMotion;
+use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::stepping::steppable;
+use epaxos_core::timeline::tree::BranchId;
+
+/// What follows the displayed position.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Ahead {
+    RecordedSteps,
+    /// The end of the live run or of a branch: messages travel, and timers fire.
+    Time,
+    /// The end of a run in a challenge, whose timers are moves of the user.
+    Deliveries,
+    /// The end of a recording, of a solution, or of a lesson's step.
+    Nothing,
+}
+
+impl Context {
+    fn ahead(&self) -> Ahead {
+        // After a page back, the lesson's run has the steps of the later pages.
+        if self.has_next_step() && !self.timeline.is_in_lesson() {
+            Ahead::RecordedSteps
+        } else if self.change_starts_branch() {
+            Ahead::Nothing
+        } else if self.challenge_in_force().is_some() {
+            Ahead::Deliveries
+        } else {
+            Ahead::Time
+        }
+    }
+
+    /// Whether play shows recorded steps.
+    pub(crate) fn has_steps_to_play(&self) -> bool {
+        self.ahead() == Ahead::RecordedSteps
+    }
+
+    /// Whether time can pass in the displayed cluster.
+    pub(super) fn can_pass_time(&self) -> bool {
+        self.ahead() == Ahead::Time
+    }
+
+    /// Whether the screen goes on by itself.
+    pub(crate) fn is_playing(&self) -> bool {
+        self.playback.on || !self.stands_still()
+    }
+
+    pub(super) fn can_play(&self) -> bool {
+        self.ahead() != Ahead::Nothing
+    }
+
+    pub(super) fn play_or_pause(&mut self) {
+        match self.ahead() {
+            _ if self.playback.on => self.playback.on = false,
+            Ahead::RecordedSteps | Ahead::Deliveries => self.start_playback(),
+            Ahead::Time if self.is_paused() => self.submit(ScriptCommand::Run),
+            Ahead::Time => self.submit(ScriptCommand::Pause),
+            Ahead::Nothing => self.report_end(),
+        }
+    }
+
+    /// In a script, a branch stands still between any two commands.
+    fn is_paused(&self) -> bool {
+        if self.has_real_time() { self.stands_still() } else { self.view.conditions.paused }
+    }
+
+    /// Executes `play`. In a script, it pauses the cluster and delivers one message at a time.
+    pub(super) fn play(&mut self) {
+        if self.has_real_time() || self.playback.on || !self.can_pass_time() {
+            return self.play_or_pause();
+        }
+        self.start_playback();
+        if !self.view.conditions.paused {
+            self.submit(ScriptCommand::Pause);
+        }
+    }
+
+    pub(super) fn can_step(&self) -> bool {
+        match self.ahead() {
+            Ahead::RecordedSteps => true,
+            Ahead::Nothing => false,
+            _ if self.view.conditions.paused => self.view.in_flight.held().next().is_some(),
+            _ => self.pauses_for_step(),
+        }
+    }
+
+    /// Whether a step pauses the cluster first. Other processes have clients that would wait unasked.
+    fn pauses_for_step(&self) -> bool {
+        self.has_real_time()
+            && !self.view.conditions.paused
+            && (self.timeline.replay.is_some() || !self.is_elsewhere())
+            && steppable(&self.view).next().is_some()
+    }
+
+    /// Shows the next step, and stays there.
+    pub(super) fn step(&mut self) {
+        self.playback.on = false;
+        match self.ahead() {
+            Ahead::RecordedSteps => self.skip_steps(1),
+            Ahead::Nothing => self.report_end(),
+            Ahead::Time | Ahead::Deliveries => {
+                if self.pauses_for_step() {
+                    self.submit(ScriptCommand::Pause);
+                }
+                self.step_once();
+            }
+        }
+    }
+
+    /// Moves along the recorded steps. A held key stops at their end.
+    pub(super) fn skip_steps(&mut self, count: u64) {
+        let (branch, at) = self.timeline.position();
+        self.go_to_and_report(branch, at.saturating_add(count));
+        let is_open_end =
+            self.has_real_time() && matches!(self.ahead(), Ahead::Time | Ahead::Deliveries);
+        self.playback.reached_end = (self.timeline.replay.is_none() || is_open_end).then_some(true);
+    }
+
+    /// Says why nothing follows.
+    pub(super) fn report_end(&mut self) {
+        let message = if self.challenge.is_some() {
+            "this is the end of the solution"
+        } else if self.timeline.position().0 != BranchId::MAIN {
+            "the lesson waits here; branch continues its run in the simulator"
+        } else if self.timeline.is_live() {
+            "this is the last recorded step; goto now shows the live cluster"
+        } else {
+            "this is the end of the recording; branch continues it in the simulator"
+        };
+        self.notify(message, Severity::Plain);
+    }
+
+    /// Whether the speed is the time of a message, and not a rate of steps.
+    pub(crate) fn is_speed_of_cluster(&self) -> bool {
+        let conditions = &self.view.conditions;
+        let only_steps =
+            self.timeline.replay.is_some() || conditions.paused && conditions.slow.is_off();
+        self.can_pass_time() && !self.playback.on && (self.has_real_time() || !only_steps)
+    }
+
+    pub(super) fn can_change_speed(&self, faster: bool) -> bool {
+        if self.is_speed_of_cluster() {
+            self.next_slow_motion(faster).is_some()
+        } else {
+            self.playback.next_rate(faster) != self.playback.rate
+        }
+    }
+
+    /// Changes the speed that the player shows.
+    pub(super) fn change_speed(&mut self, faster: bool) {
+        if !self.is_speed_of_cluster() {
+            self.playback.rate = self.playback.next_rate(faster);
+            self.report_rate();
+        } else if let Some(slow) = self.next_slow_motion(faster) {
+            self.feedback.message = None;
+            self.submit(ScriptCommand::Slow { duration: Some(slow) });
+        }
+    }
+
+    /// Returns the next faster or slower motion of the cluster, if there is one.
+    fn next_slow_motion(&self, faster: bool) -> Option<SlowMotion> {
+        let now = self.view.conditions.slow.hop().unwrap_or_default();
+        // In a browser, a message at full speed would take no time at all.
+        let hops = &HOPS[usize::from(self.settings.is_in_browser)..];
+        let mut hops = hops.iter().map(|millis| Duration::from_millis(*millis));
+        let next = if faster { hops.rfind(|hop| *hop < now) } else { hops.find(|hop| *hop > now) };
+        next.filter(|_| !self.is_read_only() && !self.view.config.external).map(SlowMotion::new)
+    }
+}
+
+/// The times of a message through which the keys for the speed go, in milliseconds. 0 is full speed.
+const HOPS: [u64; 7] = [0, 100, 200, 400, 800, 1_600, 3_200];

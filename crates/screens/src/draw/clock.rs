@@ -1,0 +1,47 @@
+//! Times as the user has seen them pass. In slow motion, the clocks of the replicas show less.
+
+use std::time::Duration;
+
+use ratatui::text::Line;
+
+use crate::context::Context;
+use crate::text;
+use epaxos_core::observe::log::EntryId;
+use epaxos_core::observe::view::View;
+use epaxos_protocol::id::ReplicaId;
+
+/// Formats the time that a replica has measured between two steps. If the speed has changed in between, only
+/// the replica's clock knows it, and the text says so.
+pub fn between(view: &View, steps: [EntryId; 2], measured: Duration) -> String {
+    let real = |step| Some(view.conditions_at(step)?.slow.in_real_time(measured));
+    match steps.map(real) {
+        [Some(first), Some(last)] if first == last => text::duration(first),
+        _ if view.series.was_slowed() => format!("{} (replica's clock)", text::duration(measured)),
+        _ => text::duration(measured),
+    }
+}
+
+/// Returns how long the cluster must run until the next timer of a replica fires.
+pub fn until_timer(cx: &Context, id: ReplicaId) -> Duration {
+    let left = cx.timers.of(id).map(|(_, left, _)| left).unwrap_or_default();
+    cx.view.conditions.slow.in_real_time(left)
+}
+
+/// Returns how much slower than the user's clock those of the replicas run, if they do.
+pub fn slowdown(cx: &Context) -> Option<f64> {
+    let factor = cx.view.conditions.slow.in_real_time(Duration::from_secs(1)).as_secs_f64();
+    (factor > 1.0).then_some(factor)
+}
+
+/// Names the clock of the replicas' counters, if it has differed from that of the user.
+pub fn legend(cx: &Context) -> Line<'static> {
+    let speed = match slowdown(cx) {
+        Some(factor) => format!(", {factor}× slower"),
+        None if cx.view.series.was_slowed() => String::new(),
+        None => return Line::default(),
+    };
+    Line::styled(
+        format!(" latencies: replicas' clocks{speed}; rates: your clock "),
+        cx.theme().text(),
+    )
+}

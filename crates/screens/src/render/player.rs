@@ -1,0 +1,163 @@
+//! The row of the player. Each control keeps its cells in every state, and is dim while it cannot act.
+
+use ratatui::Frame;
+use ratatui::layout::{Position, Rect};
+use ratatui::text::{Line, Span};
+
+use crate::app::App;
+use crate::area::split;
+use crate::command::UiCommand;
+use crate::context::Context;
+use crate::glyphs;
+use crate::ids::Screen;
+use crate::offer::{Offer, OfferAction};
+use crate::render::timeline;
+use crate::text;
+
+/// A control, from left to right.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Control {
+    Back,
+    Play,
+    Step,
+    Slower,
+    Faster,
+    Now,
+}
+
+impl Control {
+    pub const ALL: [Self; 6] =
+        [Self::Back, Self::Play, Self::Step, Self::Slower, Self::Faster, Self::Now];
+
+    /// On the page of a lesson, a step is one of the lesson.
+    pub fn command(self, app: &App) -> UiCommand {
+        let turns_pages =
+            app.screens.shown == Screen::Lesson && app.context.timeline.is_in_lesson();
+        match self {
+            Self::Back if turns_pages => UiCommand::PreviousPart,
+            Self::Step if turns_pages => UiCommand::NextPart,
+            Self::Back => UiCommand::StepBack,
+            Self::Step => UiCommand::Step,
+            Self::Play => UiCommand::PauseOrRun,
+            Self::Slower => UiCommand::Slower,
+            Self::Faster => UiCommand::Faster,
+            Self::Now => UiCommand::Now,
+        }
+    }
+
+    /// Returns the offer, with the first key that works now and fits its cells.
+    pub fn offer(self, app: &App) -> Offer {
+        let cx = &app.context;
+        let command = self.command(app);
+        let label = match self {
+            Self::Back => "back",
+            Self::Play if cx.is_playing() => "pause",
+            Self::Play => "play",
+            Self::Step => "step",
+            Self::Slower => "slower",
+            Self::Faster => "faster",
+            Self::Now => "now",
+        };
+        let mut keys = cx.key_route.all_keys_for(command, &cx.settings).into_iter();
+        let key = keys.find(|key| text::width(&key.to_string()) <= self.key_columns());
+        Offer::new(label, Vec::from_iter(key), OfferAction::Execute(command))
+    }
+
+    fn key_columns(self) -> usize {
+        if self == Self::Play { "Space".len() } else { 1 }
+    }
+
+    fn area(self, row: Rect) -> Rect {
+        let (start, width) = match self {
+            Self::Back => (1, 8),
+            Self::Play => (11, 13),
+            Self::Step => (26, 8),
+            Self::Slower => (SPEED - 3, 3),
+            Self::Faster => (SPEED + speed_columns(row), 3),
+            Self::Now => (row.width.saturating_sub(9), 8),
+        };
+        split(split(row, start).1, width).0
+    }
+
+    /// Returns the text before the key, the key, and the text after it.
+    fn face(self, offer: &Offer, cx: &Context) -> [String; 3] {
+        let label = &offer.label;
+        let key = text::right(&offer.key_names(), self.key_columns());
+        let sign = |sign: &str| [" ", sign, " "].map(str::to_owned);
+        match self {
+            Self::Back => [format!("{} ", glyphs::BACK), key, format!(" {label}")],
+            Self::Play => {
+                let glyph = if cx.is_playing() { glyphs::PAUSED } else { glyphs::RUNNING };
+                [format!("{glyph} "), key, format!(" {label}")]
+            }
+            Self::Step => [String::new(), key, format!(" {label} ►")],
+            Self::Now => [String::new(), key, format!(" {label} ►|")],
+            Self::Slower if offer.keys.is_empty() => sign("<"),
+            Self::Faster if offer.keys.is_empty() => sign(">"),
+            Self::Slower | Self::Faster => sign(&key),
+        }
+    }
+}
+
+/// Draws the controls, and the speed between them.
+pub(super) fn render_controls(frame: &mut Frame, row: Rect, app: &App) {
+    let cx = &app.context;
+    let theme = cx.theme();
+    for control in Control::ALL {
+        let offer = control.offer(app);
+        let is_ready = app.can_execute(control.command(app));
+        let styles = if is_ready {
+            [theme.strong(), theme.accent(), theme.strong()]
+        } else {
+            [theme.dim(); 3]
+        };
+        let parts = control.face(&offer, cx).into_iter().zip(styles);
+        let line: Line = parts.map(|(part, style)| Span::styled(part, style)).collect();
+        frame.render_widget(line, control.area(row));
+        if is_ready {
+            cx.offers.add(offer, control.area(row));
+        }
+    }
+    let area = split(split(row, SPEED).1, speed_columns(row)).0;
+    frame.render_widget(Line::raw(speed(cx, area.width.into())).centered(), area);
+}
+
+/// Draws the timeline between the controls.
+pub(super) fn render_track(frame: &mut Frame, row: Rect, cx: &Context) {
+    timeline::render(frame, track(row, cx), cx);
+}
+
+/// Returns the cells of the timeline. A web page has the controls as buttons.
+pub(crate) fn track(row: Rect, cx: &Context) -> Rect {
+    if cx.is_embedded {
+        return row;
+    }
+    let x = Control::Faster.area(row).right();
+    Rect { x, width: Control::Now.area(row).x.saturating_sub(x + 1), ..row }
+}
+
+/// Returns the command of the control at a position, even if it is dim.
+pub(crate) fn command_at(at: Position, app: &App) -> Option<UiCommand> {
+    let row = app.screens.layout(&app.context).timeline;
+    let control = Control::ALL.into_iter().find(|control| control.area(row).contains(at))?;
+    (!app.context.is_embedded).then(|| control.command(app))
+}
+
+fn speed(cx: &Context, columns: usize) -> String {
+    let slow = cx.view.conditions.slow;
+    let [long, short] = if !cx.is_speed_of_cluster() {
+        [cx.playback.rate().to_owned(), format!("{}/s", cx.playback.steps_per_second())]
+    } else if slow.is_off() {
+        ["full speed", "full"].map(str::to_owned)
+    } else {
+        [format!("slow {slow}"), slow.to_string()]
+    };
+    if long.len() <= columns { long } else { text::cut(&short, columns) }
+}
+
+fn speed_columns(row: Rect) -> u16 {
+    if row.width >= 100 { 12 } else { 6 }
+}
+
+/// The column at which the speed begins.
+const SPEED: u16 = 38;
