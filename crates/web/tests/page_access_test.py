@@ -132,7 +132,13 @@ class FirstScreen(Page):
             page.click("put x 1")
             page.see("5 steps")
             first = page.value(places)
-            for label, text in [("Back", "#3"), ("Back", "#2"), ("Slower", "1 step"), ("Play", "PLAY"), ("Now", "SLOW")]:
+            for label, text in [
+                ("Back", "#3"),
+                ("Back", "#2"),
+                ("Slower", "1 step"),
+                ("Play", "PLAY"),
+                ("Now", "SLOW"),
+            ]:
                 page.click(label)
                 page.see(text)
                 self.assertEqual(page.value(places), first, label)

@@ -16,7 +16,7 @@ use epaxos_protocol::instance::{Path, Phase};
 pub(crate) struct Subject {
     /// `None` while the user steps.
     pub story: Option<Story>,
-    /// What the instance waits for, once its next turning point is overdue.
+    /// What the instance waits for, once its next turning point is overdue or its leader is down.
     pub obstacle: Option<String>,
     /// The operation that the user has submitted last, until a replica proposes it.
     pub awaited: Option<Operation>,
@@ -53,7 +53,8 @@ impl Subject {
         if has_turned {
             self.turned = now;
         }
-        let stalled = self.story.as_ref().filter(|_| now >= self.stalls_at(view));
+        let is_stalled = |story: &&Story| now >= self.stalls_at(view) || is_orphan(view, story.id);
+        let stalled = self.story.as_ref().filter(is_stalled);
         let obstacle = stalled.and_then(|story| story.obstacle(view));
         std::mem::replace(&mut self.obstacle, obstacle) != self.obstacle || has_turned
     }
@@ -111,6 +112,12 @@ impl Subject {
         let lines = u32::try_from(story.lines.len()).unwrap_or(u32::MAX);
         Some((self.began + LINE * lines.max(LINES_MIN)).max(last))
     }
+}
+
+/// Whether an instance has lost its leader before any vote, and so needs a recovery.
+fn is_orphan(view: &View, id: InstanceId) -> bool {
+    view.best_known(id).is_some_and(|known| known.phase == Phase::PreAccepted)
+        && !view.replica(id.replica).up
 }
 
 /// What makes an instance a good subject, the most important property first.

@@ -103,10 +103,17 @@ fn of_link(link: LinkId, cx: &Context) -> Vec<Offer> {
     offer("cut", "cut", working).into_iter().chain(offer("heal", "heal", cut)).collect()
 }
 
-/// Returns what a person can try next with the live cluster, the most important step first.
+/// Returns what a person can try next, the most important step first.
 pub fn next_steps(cx: &Context) -> Vec<Offer> {
-    if cx.settings.has_lessons || cx.timeline.replay.is_some() {
+    if cx.settings.has_lessons {
         return Vec::new();
+    }
+    let suggest = |line: &str| Offer::typed(format!("{} {line}", glyphs::TO), [line.to_owned()]);
+    if cx.timeline.replay.is_some() {
+        // At full speed, a branch is over before the user has seen it.
+        let is_fast =
+            cx.has_real_time() && cx.view.conditions.slow.is_off() && !cx.view.config.external;
+        return Vec::from_iter(is_fast.then(|| suggest("slow")));
     }
     let experiment = match () {
         () if cx.is_elsewhere() || cx.is_stepping() => None,
@@ -116,7 +123,7 @@ pub fn next_steps(cx: &Context) -> Vec<Offer> {
     };
     let remedy = situation::remedy(cx);
     let lines = remedy.as_deref().or(experiment).into_iter().chain(["learn"]);
-    let typed = lines.map(|line| Offer::typed(format!("{} {line}", glyphs::TO), [line.to_owned()]));
+    let typed = lines.map(suggest);
     let stage = (!cx.settings.presenting).then(|| cx.offer(UiCommand::Present, "stage"));
     typed.chain(stage).collect()
 }

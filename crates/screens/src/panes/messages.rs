@@ -227,7 +227,7 @@ fn render_nothing(frame: &mut Frame, area: Rect, cx: &Context) {
         ),
         (false, _) => {
             let pause = cx.offer(UiCommand::PauseOrRun, "holds every message");
-            ("Nothing is held.", "", Some(pause))
+            ("Nothing is held.", "", (!cx.stands_still()).then_some(pause))
         }
     };
     let advice = offer.as_ref().map(|offer| format!("{advice}{}.", offer.text()));

@@ -133,7 +133,8 @@ fn a_recording_plays_to_its_end_and_stops() {
 #[test]
 fn a_branch_recovers_from_the_crash_of_its_leader() {
     let mut viewer = Viewer::new(5, LARGE, &["put x 1", "goto #1", "crash R0", "run"]);
-    viewer.watch_for("The others wait for a timeout", 3);
+    viewer.watch_for("The others wait for a timeout", 0);
+    viewer.watch_for("→ slow", 0);
     viewer.watch_for("put x 1 was executed, after a recovery", 5);
     viewer.watch_for("began a recovery", 0);
 

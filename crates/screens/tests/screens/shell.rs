@@ -256,7 +256,10 @@ pub fn somewhere(seed: u64) -> (User, String) {
         0 => (ScriptedCluster::conflict(), String::new()),
         1 => (ScriptedCluster::held(), String::new()),
         2 => (ScriptedCluster::conflict(), format!("goto #{}", random.u8(..20))),
-        3 => (ScriptedCluster::conflict(), "goto #5; crash R0; run; sleep 20s".to_owned()),
+        3 => (
+            ScriptedCluster::conflict(),
+            "goto #5; crash R0; run; sleep 20s; branch; run".to_owned(),
+        ),
         4 => (ScriptedCluster::held(), lesson + &"; next".repeat(random.usize(..10))),
         5 => (ScriptedCluster::held(), challenge + &"; step".repeat(random.usize(..4))),
         6 => (ScriptedCluster::held(), "learn".to_owned()),

@@ -43,7 +43,13 @@ fn check(user: &mut User, width: u16, height: u16) {
     user.resize(width, height);
     // Hide the message while drawing, since a long one covers the frames above it.
     let message = user.app.context.feedback.message.replace((String::new(), Severity::Plain));
+    // A window covers them too. It must only be drawn without a panic.
+    if user.app.overlay.is_some() {
+        user.buffer();
+    }
+    let window = user.app.overlay.take();
     let buffer = user.buffer();
+    user.app.overlay = window;
     user.app.context.feedback.message = message;
     let app = &user.app;
     let layout = app.screens.layout(&user.app.context);

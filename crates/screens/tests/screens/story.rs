@@ -96,7 +96,8 @@ fn long_the_rival_in_the_picture_is_the_one_that_the_story_names() {
         let mut titles = cards
             .map(|it| it.split(['─', '╮']).next().unwrap().chars().skip(5).collect::<String>());
         if let Some(other) = titles.find(|it| !it.trim().is_empty() && it.trim() != own) {
-            rivals.entry(id).or_insert(other);
+            // A later conflict can reach the acceptor first, and replace the expected one.
+            rivals.insert(id, other);
         }
         let reason = viewer.sentences().into_iter().find(|it| it.contains("knew a conflict"));
         if let Some((reason, rival)) = reason.zip(rivals.get(&id)) {

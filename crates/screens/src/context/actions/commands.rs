@@ -100,11 +100,8 @@ impl Context {
             }
             UiCommand::NextAction | UiCommand::NextFork => self.has_next_step(),
             UiCommand::Now if self.timeline.is_live() => self.timeline.replay.is_some(),
-            UiCommand::Now => {
-                self.way_back.is_some()
-                    || self.has_next_step()
-                    || self.timeline.position().0 != BranchId::MAIN
-            }
+            UiCommand::Now if self.settings.has_lessons => self.way_back.is_some(),
+            UiCommand::Now => self.has_next_step() || self.timeline.position().0 != BranchId::MAIN,
             UiCommand::WhatIf => !self.view.log.is_empty(),
             UiCommand::Release => !conditions.holds.is_empty(),
             UiCommand::Wake => self.view.replica(self.selection.replica()).timer.is_some(),
