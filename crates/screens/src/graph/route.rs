@@ -157,7 +157,7 @@ impl EdgeRouter {
 
     fn index(&self, cell: Point) -> Option<usize> {
         let is_inside = (0..self.size.x).contains(&cell.x) && (0..self.size.y).contains(&cell.y);
-        usize::try_from(cell.y * self.size.x + cell.x).ok().filter(|_| is_inside)
+        if is_inside { usize::try_from(cell.y * self.size.x + cell.x).ok() } else { None }
     }
 
     fn get(&self, cell: Point) -> Cell {

@@ -101,7 +101,7 @@ impl Pane for ChartsPane {
             match plot {
                 Plot::OverTime(measure) => Self::over_time(frame, area, measure, cx),
                 Plot::Counts(counts) => bars(frame, area, &counts, cx),
-            };
+            }
         }
     }
 }
@@ -154,14 +154,9 @@ impl ChartsPane {
     }
 
     #[expect(clippy::cast_precision_loss, reason = "a chart has few rows and columns")]
-    fn over_time(
-        frame: &mut Frame,
-        area: Rect,
-        measure @ (_, notation): Measure,
-        cx: &Context,
-    ) -> Option<()> {
+    fn over_time(frame: &mut Frame, area: Rect, measure @ (_, notation): Measure, cx: &Context) {
         let values = over_period(measure, cx);
-        let top = values.clone().map(|(_, value)| value).max()?;
+        let top = values.clone().map(|(_, value)| value).max().unwrap_or(0);
         let points: Vec<_> = values.map(|(at, value)| (at as f64, value as f64)).collect();
         let marker = if cx.settings.ascii { Marker::Block } else { Marker::HalfBlock };
         let bars = Dataset::default().data(&points).graph_type(GraphType::Bar).marker(marker);
@@ -176,15 +171,14 @@ impl ChartsPane {
             Chart::new(vec![bars.style(cx.theme().dim())]).x_axis(time).y_axis(height),
             area,
         );
-        Some(())
     }
 }
 
 /// Draws counts as bars: lying with their numbers if the rows suffice, and otherwise upright.
-fn bars(frame: &mut Frame, area: Rect, counts: &[(String, u64)], cx: &Context) -> Option<()> {
-    let top = counts.iter().map(|(_, count)| *count).max().filter(|top| *top > 0)?;
-    let number = u16::try_from(counts.len()).ok()?;
-    let names = counts.iter().map(|(name, _)| text::width(name)).max()?;
+fn bars(frame: &mut Frame, area: Rect, counts: &[(String, u64)], cx: &Context) {
+    let top = counts.iter().map(|(_, count)| *count).max().unwrap_or(0);
+    let number = u16::try_from(counts.len()).unwrap_or(u16::MAX);
+    let names = counts.iter().map(|(name, _)| text::width(name)).max().unwrap_or(0);
     let lies = number <= area.height;
     let bars = counts.iter().map(|(name, count)| {
         let label = match area.width / number {
@@ -205,7 +199,6 @@ fn bars(frame: &mut Frame, area: Rect, counts: &[(String, u64)], cx: &Context) -
         BarChart::vertical(bars).bar_width((area.width / number).saturating_sub(1).max(1))
     };
     frame.render_widget(chart.bar_style(cx.theme().dim()).label_style(cx.theme().text()), area);
-    Some(())
 }
 
 /// Returns the number and the share of the instances on each path.

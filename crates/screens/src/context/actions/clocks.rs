@@ -37,12 +37,13 @@ impl Context {
     pub(crate) fn sync_clocks(&mut self) {
         self.picture_clock.set_frozen(self.is_frozen(), self.clock.unwrap_or_default());
         let simulated = self.timeline.replay.as_ref().map(|replay| replay.cluster.now());
-        self.timers.sync(&self.view, self.clock.filter(|_| !self.stands_still()), simulated);
+        let running = if self.stands_still() { None } else { self.clock };
+        self.timers.sync(&self.view, running, simulated);
     }
 
     /// Lets the displayed branch follow the clock from now on, until the user goes to another position.
     pub(super) fn start_branch_clock(&mut self) {
-        let now = self.clock.filter(|_| self.is_at_open_end());
+        let now = if self.is_at_open_end() { self.clock } else { None };
         if let Some(replay) = &mut self.timeline.replay {
             replay.ran_until = now;
         }
@@ -50,13 +51,16 @@ impl Context {
 
     /// Whether time alone will change the displayed branch.
     pub(crate) fn is_branch_moving(&self) -> bool {
-        let running = self.timeline.replay.as_ref().filter(|_| !self.stands_still());
-        running.is_some_and(|replay| replay.can_move() || replay.cluster.next_due().is_some())
+        let Some(replay) = &self.timeline.replay else { return false };
+        !self.stands_still() && (replay.can_move() || replay.cluster.next_due().is_some())
     }
 
     /// Runs the displayed branch up to the present.
     pub(crate) fn run_branch(&mut self) {
-        let Some(now) = self.clock.filter(|_| !self.stands_still() && !self.has_job()) else {
+        if self.stands_still() || self.has_job() {
+            return;
+        }
+        let Some(now) = self.clock else {
             return;
         };
         let Some(replay) = &mut self.timeline.replay else { return };
