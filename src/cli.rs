@@ -21,6 +21,7 @@ mod files;
 mod film;
 // Tests another implementation of a replica with scenarios.
 mod grade;
+mod homework;
 mod host;
 mod install;
 mod interrupt;

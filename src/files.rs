@@ -3,7 +3,7 @@
 //!
 //! * Input is UTF-8 text, with or without a byte order mark, and with the line endings of any
 //!   system. It has a size limit, because a device or a pipe may be endless. Only backups (`large`) are binary
-//!   and unlimited.
+//!   and unlimited. Homework may have any encoding, because its reader cannot ask for another.
 //! * Output never destroys another file of the program ([`output`]).
 
 mod claims;
@@ -15,5 +15,6 @@ pub(crate) mod large;
 pub mod output;
 
 pub use crate::files::error::ReadError;
+pub(crate) use crate::files::input::read_any_text;
 pub use crate::files::input::{list_folder, open_lines, read_bytes, read_text};
 pub use crate::files::kind::FileKind;

@@ -276,9 +276,12 @@ pub struct LearnArguments {
     /// List the lessons and challenges, and exit
     #[arg(long, conflicts_with_all = ["lesson", "check"])]
     pub list: bool,
-    /// Verify lessons and challenges without a screen, or that a link or token solves a challenge
+    /// Verify lessons, challenges, links or tokens without a screen, or mark a folder of homework
     #[arg(long, value_name = "LESSON", num_args = 1.., conflicts_with = "lesson", value_parser = KnownValues::new(PathBufValueParser::new(), lessons_and_challenges()), hide_possible_values = true)]
     pub check: Vec<PathBuf>,
+    /// Write the marks for the folder of --check to FILE, as CSV
+    #[arg(long, value_name = "FILE", requires = "check", conflicts_with_all = ["lesson", "list", "export"])]
+    pub csv: Option<PathBuf>,
     /// The monitor's screen.
     #[command(flatten)]
     pub screen: ScreenArguments,

@@ -2,14 +2,13 @@
 
 use std::path::Path;
 
-use anyhow::{Context, anyhow, bail};
+use anyhow::{Context, anyhow};
 
 use crate::cli::output::warn_about;
 use epaxos_core::ClusterConfig;
 use epaxos_core::challenge::attempt::Attempt;
 use epaxos_core::challenge::{CHALLENGES, Challenge};
 use epaxos_core::observe::count::counted;
-use epaxos_core::timeline::opened_run::OpenedRun;
 use epaxos_core::timeline::tree::{BranchId, RunTree};
 use epaxos_protocol::rules::removed::RemovedRule;
 
@@ -50,21 +49,34 @@ impl Judge {
         Ok(format!("{name}: the solution wins in {moves}, and a cluster that just runs does not"))
     }
 
-    /// Checks a run from a file, or else from an argument. Returns a line about it.
-    pub fn check_run(&mut self, file: Option<&Path>, text: &str) -> anyhow::Result<String> {
+    /// Checks the runs from a file, or else from an argument. Returns a line about each.
+    pub fn check_runs(
+        &mut self,
+        file: Option<&Path>,
+        runs: Vec<Result<RunTree, String>>,
+    ) -> anyhow::Result<String> {
         self.runs += 1;
         let name =
             file.map_or_else(|| format!("run {}", self.runs), |file| file.display().to_string());
-        let verdict = self.judge(text).with_context(|| name.clone())?;
-        Ok(format!("{name}: {verdict}"))
+        let mut lines = Vec::new();
+        let mut failures = Vec::new();
+        for run in runs {
+            match run.map_err(anyhow::Error::msg).and_then(|run| self.judge(&run)) {
+                Ok(verdict) => lines.push(format!("{name}: {verdict}")),
+                Err(error) => failures.push(format!("{name}: {error:#}")),
+            }
+        }
+        // Beside the win of a named challenge, a learner hands in those of others.
+        let has_failed = lines.is_empty() || self.named.is_none() && !failures.is_empty();
+        if has_failed {
+            lines.append(&mut failures);
+        }
+        lines.sort();
+        lines.dedup();
+        if has_failed { Err(anyhow!(lines.join("; "))) } else { Ok(lines.join("\n")) }
     }
 
-    fn judge(&self, text: &str) -> anyhow::Result<String> {
-        let run = OpenedRun::read("the run", text.as_bytes()).map_err(anyhow::Error::msg)?;
-        if let Some(problem) = run.problems.first() {
-            bail!("the run is damaged: {problem}");
-        }
-        let run_tree = &run.recorded.run_tree;
+    fn judge(&self, run_tree: &RunTree) -> anyhow::Result<String> {
         let mut failure =
             anyhow!("the run lacks the start of a built-in challenge; name yours first");
         for (name, start) in self.candidates(run_tree)? {

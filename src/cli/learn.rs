@@ -4,7 +4,7 @@ use std::fmt::Write;
 use std::io::{self, IsTerminal};
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, anyhow};
+use anyhow::{Context, anyhow, bail};
 
 use crate::cli::arguments::LearnArguments;
 use crate::cli::arguments::outputs::ExportArgument;
@@ -12,14 +12,15 @@ use crate::cli::arguments::screen::ScreenArguments;
 use crate::cli::challenges::{self, Judge};
 use crate::cli::error::UsageError;
 use crate::cli::files::write_folder;
+use crate::cli::homework::{self, Task, runs};
 use crate::cli::monitor;
 use crate::cli::output::{print, warn_about};
-use crate::files::{FileKind, read_text};
+use crate::files::{FileKind, read_any_text, read_text};
 use crate::tools::lesson_site;
 use epaxos_core::challenge::attempt::Attempt;
 use epaxos_core::challenge::{CHALLENGES, Challenge};
 use epaxos_core::export::Format;
-use epaxos_core::lesson::{BUILT_IN, Lesson, find_lesson};
+use epaxos_core::lesson::{BUILT_IN, Lesson, LessonStep, find_lesson};
 use epaxos_core::observe::count::counted;
 use epaxos_core::timeline::opened_run::OpenedRun;
 
@@ -27,6 +28,9 @@ use epaxos_core::timeline::opened_run::OpenedRun;
 pub fn run(arguments: &LearnArguments) -> anyhow::Result<()> {
     if arguments.list {
         return list();
+    }
+    if arguments.csv.is_some() || arguments.check.iter().any(|word| is_folder(word)) {
+        return check_class(&arguments.check, arguments.csv.as_deref());
     }
     if !arguments.check.is_empty() {
         return check(&arguments.check);
@@ -188,18 +192,74 @@ fn check(words: &[PathBuf]) -> anyhow::Result<()> {
 
 fn check_one(word: &Path, judge: &mut Judge) -> anyhow::Result<String> {
     if let Some(run) = word.to_str().filter(|word| OpenedRun::is_one(word)) {
-        return judge.check_run(None, run);
+        return judge.check_runs(None, vec![runs::open(run)]);
     }
-    let text = text_of(word)?;
-    if OpenedRun::is_one(&text) {
-        judge.check_run(Some(word), &text)
-    } else if Challenge::is_one(&text) {
-        judge.check_challenge(word, &text)
-    } else {
-        let name = word.display();
-        let report = parse(word, &text)?.check().with_context(|| name.to_string())?;
-        Ok(format!("{name}: {report}"))
+    let text = match text_of(word) {
+        Err(error) if word.is_file() => {
+            let found = runs::in_text(&read_any_text(word, FileKind::Lesson)?);
+            return if found.is_empty() { Err(error) } else { judge.check_runs(Some(word), found) };
+        }
+        text => text?,
+    };
+    let name = word.display();
+    if !is_of_author(word, &text) {
+        let mut found = runs::in_text(&text);
+        if found.is_empty() && OpenedRun::is_one(&text) {
+            found.push(runs::open(&text));
+        }
+        if !found.is_empty() {
+            return judge.check_runs(Some(word), found);
+        }
+        // Any note with two headings has the form of a lesson.
+        if word.extension().is_some() && Lesson::parse(&text).is_ok() {
+            bail!(
+                "{name} has no link, token, command or question to check; if it is a lesson, \
+                 let its name end in .lesson"
+            );
+        }
     }
+    if Challenge::is_one(&text) {
+        return judge.check_challenge(word, &text);
+    }
+    let report = parse(word, &text)?.check().with_context(|| name.to_string())?;
+    Ok(format!("{name}: {report}"))
+}
+
+/// Whether a file is surely a lesson or a challenge, and no homework.
+fn is_of_author(file: &Path, text: &str) -> bool {
+    let is_prose = |step: &LessonStep| {
+        step.commands.is_empty() && step.expectations.is_empty() && step.question.is_none()
+    };
+    let is_named = file.extension().is_some_and(|own| own == "lesson" || own == "challenge");
+    is_named && !OpenedRun::is_one(text)
+        || Challenge::parse(text).is_ok()
+        || Lesson::parse(text).is_ok_and(|lesson| !lesson.steps.iter().all(is_prose))
+}
+
+/// A folder does not hide a built-in lesson or challenge with its name.
+fn is_folder(word: &Path) -> bool {
+    let is_built_in =
+        named_by(word).is_some() || CHALLENGES.iter().any(|own| word.as_os_str() == own.name);
+    word.is_dir() && !is_built_in
+}
+
+/// Marks the folder among the words. The other words are the challenges.
+fn check_class(words: &[PathBuf], csv: Option<&Path>) -> anyhow::Result<()> {
+    let usage = "name the challenges, and one folder with a file or a folder for each student";
+    let (folders, sources): (Vec<_>, Vec<_>) = words.iter().partition(|word| is_folder(word));
+    let mut tasks = Vec::new();
+    for source in sources {
+        let name = source.display();
+        let text = text_of(source)?;
+        if !Challenge::is_one(&text) {
+            bail!(UsageError(format!("{name} is no challenge; {usage}")));
+        }
+        let challenge = challenges::parse(source, &text)?;
+        challenge.check().with_context(|| name.to_string())?;
+        tasks.push(Task { source: source.clone(), start: Attempt::new(challenge)? });
+    }
+    let [folder] = folders[..] else { bail!(UsageError(usage.to_owned())) };
+    homework::mark(folder, tasks, csv)
 }
 
 /// Writes lessons as a web site. Without names, these are the built-in ones.

@@ -91,6 +91,21 @@ pub fn read_text(path: &Path, kind: FileKind) -> Result<String, ReadError> {
     })
 }
 
+/// Like [`read_text`], for a file in which only ASCII matters. Such text in UTF-16 or UTF-32 differs just by its
+/// zero bytes.
+pub(crate) fn read_any_text(path: &Path, kind: FileKind) -> Result<String, ReadError> {
+    let mut bytes = match read_bytes(path, kind) {
+        Err(ReadError::Encoding { .. })
+            if path.metadata().is_ok_and(|file| file.is_file() && file.len() <= kind.limit()) =>
+        {
+            std::fs::read(path).map_err(|source| ReadError::unreadable(path, source))?
+        }
+        other => other?,
+    };
+    bytes.retain(|byte| *byte != 0);
+    Ok(String::from_utf8_lossy(&bytes).into_owned())
+}
+
 /// Like [`read_bytes`], for files that are read line by line. Reading fails if a line or the file exceeds its limit.
 pub fn open_lines(path: &Path, kind: FileKind) -> Result<impl BufRead, ReadError> {
     let (limit, line_limit) = (kind.limit(), TRACE_LINE_MAX);

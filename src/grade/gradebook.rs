@@ -1,18 +1,18 @@
 //! The gradebook: the points of every submission in every scenario, as a table, as CSV, as JUnit XML
 //! and as JSON.
 
+pub(crate) mod sheet;
 mod spreadsheet;
 
-use std::fmt::{self, Write};
+use std::fmt;
 use std::sync::Arc;
 
 use quick_junit::{NonSuccessKind, Property, Report, TestCase, TestCaseStatus, TestSuite};
 use serde_json::{Value, json};
-use unicode_width::UnicodeWidthStr;
 
 use crate::grade::class::{Class, Course, FinishedScenario, Marked};
 use crate::grade::evidence::Evidence;
-use crate::grade::gradebook::spreadsheet::{text_cell, with_byte_order_mark};
+use crate::grade::gradebook::sheet::{MarkSheet, SheetRow};
 use crate::grade::marks::Marks;
 
 /// The results of a class so far.
@@ -122,20 +122,19 @@ impl Gradebook {
 
     /// Returns the gradebook as CSV, with one line for each submission.
     pub fn to_csv(&self) -> anyhow::Result<Vec<u8>> {
-        let mut writer = csv::Writer::from_writer(Vec::new());
-        let scenarios = self.class.scenarios.iter().map(|(name, _)| name.as_str());
-        let head = ["submission", "points", "maximum"].into_iter().chain(scenarios);
-        writer.write_record(head.chain(["reasons"]).map(text_cell))?;
-        for (index, submission) in self.class.submissions.iter().enumerate() {
-            let sums = [text_cell(&submission.name), self.total(index).to_string()];
-            let sums = sums.into_iter().chain([self.maximum().to_string()]);
-            let points = (0..self.class.scenarios.len()).map(|own| self.points(index, own));
-            // An arrow alone should not give the file a byte order mark.
-            let reasons = text_cell(&self.reasons(index).join("; ").replace('→', "->"));
-            let cells = sums.chain(points.map(|own| own.to_string())).chain([reasons]);
-            writer.write_record(cells.collect::<Vec<_>>())?;
-        }
-        Ok(with_byte_order_mark(writer.into_inner()?))
+        self.sheet().to_csv()
+    }
+
+    fn sheet(&self) -> MarkSheet {
+        let Course { submissions, scenarios, .. } = &*self.class;
+        let rows = submissions.iter().enumerate().map(|(index, submission)| SheetRow {
+            name: submission.name.clone(),
+            points: (0..scenarios.len()).map(|own| Some(self.marks(index, own)?.points)).collect(),
+            reasons: self.reasons(index),
+            remarks: self.remarks(index),
+        });
+        let columns = scenarios.iter().map(|(name, scenario)| (name.clone(), scenario.maximum()));
+        MarkSheet { columns: columns.collect(), rows: rows.collect() }
     }
 
     /// Returns the gradebook as JUnit XML: a test suite for each submission, and in it a test case for
@@ -207,45 +206,8 @@ impl Gradebook {
 impl fmt::Display for Gradebook {
     /// Writes a table of the points, and below it the reasons for lost points.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Course { submissions, scenarios, .. } = &*self.class;
-        let heads = scenarios.iter().map(|(name, _)| name.clone());
-        let mut lines = vec![row("submission", heads, "points".to_owned())];
-        for (index, submission) in submissions.iter().enumerate() {
-            let points = (0..scenarios.len()).map(|own| match &self.results[index][own] {
-                Some(Ok(_)) => self.points(index, own).to_string(),
-                Some(Err(_)) | None => "–".to_owned(),
-            });
-            lines.push(row(&submission.name, points, self.total(index).to_string()));
-        }
-        let maximum = scenarios.iter().map(|(_, scenario)| scenario.maximum().to_string());
-        lines.push(row("maximum", maximum, self.maximum().to_string()));
-        let width = |column: usize| lines.iter().map(|line| line[column].width()).max();
-        let widths: Vec<_> = (0..scenarios.len() + 2).filter_map(width).collect();
-        for line in &lines {
-            let mut text = String::new();
-            for (column, (cell, width)) in line.iter().zip(&widths).enumerate() {
-                let space = " ".repeat(width - cell.width());
-                match column {
-                    0 => write!(text, "{cell}{space}")?,
-                    _ => write!(text, "  {space}{cell}")?,
-                }
-            }
-            writeln!(f, "{text}")?;
-        }
-        for (index, submission) in submissions.iter().enumerate() {
-            let notes = [self.reasons(index), self.remarks(index)].concat();
-            if !notes.is_empty() {
-                writeln!(f, "\n{}", submission.name)?;
-            }
-            notes.iter().try_for_each(|note| writeln!(f, "  {note}"))?;
-        }
-        Ok(())
+        self.sheet().fmt(f)
     }
-}
-
-/// Returns a line of the table.
-fn row(name: &str, cells: impl Iterator<Item = String>, sum: String) -> Vec<String> {
-    [name.to_owned()].into_iter().chain(cells).chain([sum]).collect()
 }
 
 fn is_passed(result: Option<&Result<Marks, String>>) -> bool {
