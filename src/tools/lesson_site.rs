@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::export::html::{document, escape, page};
 use epaxos_core::lesson::play::Scene;
-use epaxos_core::lesson::{Lesson, LessonStep};
+use epaxos_core::lesson::{Lesson, LessonStep, TextLine};
 
 /// Returns the name and the content of each file. Fails if a lesson cannot be played.
 pub fn files(lessons: &[(String, Lesson)]) -> anyhow::Result<Vec<(String, String)>> {
@@ -18,7 +18,8 @@ pub fn files(lessons: &[(String, Lesson)]) -> anyhow::Result<Vec<(String, String
         let view = scenes.last().context("a lesson needs a step")?.cluster.view();
         let pages = lesson.steps.iter().zip(&scenes).map(lesson_page).collect();
         let (file, title) = (format!("lesson-{number}.html"), escape(&lesson.title));
-        let about = escape(&lesson.about);
+        let about = TextLine::all(&lesson.about).map(|line| escape(&line.to_string()));
+        let about = about.collect::<Vec<_>>().join("<br>");
         writeln!(
             index,
             "<section><h2><a href=\"{file}\">{number}. {title}</a></h2><p>{about}</p></section>"
@@ -31,15 +32,26 @@ pub fn files(lessons: &[(String, Lesson)]) -> anyhow::Result<Vec<(String, String
 
 fn lesson_page((step, scene): (&LessonStep, &Scene)) -> Value {
     let question = step.question.as_ref().map(|question| {
-        let choices = question.choices.iter().map(|it| json!({"text": it.text, "right": it.right}));
+        let choices = question
+            .choices
+            .iter()
+            .map(|choice| json!({"text": marked(&choice.text), "right": choice.right}));
         let choices: Value = choices.collect();
-        json!({"text": question.text, "choices": choices, "explanation": question.explanation})
+        json!({
+            "text": marked(&question.text),
+            "choices": choices,
+            "explanation": marked(&question.explanation),
+        })
     });
     json!({
         "heading": step.heading,
-        "narration": step.narration,
+        "narration": marked(&step.narration.join("\n")),
         "output": scene.transcript(),
         "steps": scene.at(),
         "question": question,
     })
+}
+
+fn marked(text: &str) -> Value {
+    TextLine::all(text).map(|line| json!(line)).collect()
 }

@@ -2,6 +2,7 @@
 
 use epaxos_core::challenge::attempt::{Attempt, Ending};
 use epaxos_core::challenge::{CHALLENGES, Challenge};
+use epaxos_core::check::Property;
 use epaxos_core::export::html;
 use epaxos_core::lesson::{BUILT_IN, Lesson, find_lesson};
 use epaxos_core::observe::replay_step::ReplayStep;
@@ -258,7 +259,7 @@ fn a_removed_rule_is_recorded_and_stays_in_the_simulator() {
 fn an_error_in_a_challenge_names_its_line_and_its_cause() {
     let text = text_of("four-deliveries");
     for (from, to, error) in [
-        ("moves: deliver", "", "line 17: a line such as \"moves: deliver, drop\" is missing"),
+        ("moves: deliver", "", "line 21: a line such as \"moves: deliver, drop\" is missing"),
         ("moves: deliver", "moves: deliver, cut", "line 6: \"cut\" is no move"),
         ("moves: deliver", "moves: crash R7", "line 6: a cluster of 5 replicas has no R7"),
         ("moves: deliver", "moves: drop", "deliver kind=PreAccept to=R1 is not allowed here"),
@@ -272,7 +273,9 @@ fn an_error_in_a_challenge_names_its_line_and_its_cause() {
         ("=committed", "=pre-accepted", "line 12: the goal holds at the start"),
         ("  find phase(R0.0)=committed", "", "line 12: no expect or find follows this goal"),
         ("  find phase(R0.0)=committed", "expect said: ok", "line 13: moves print nothing"),
-        ("## Start", "## Begin", "line 17: a challenge has the steps ## Start"),
+        ("  find kind=PreAccept", "violation: all", "line 16: unknown property \"all\""),
+        ("win:", "miss:", "line 19: no expect or find follows this miss"),
+        ("## Start", "## Begin", "line 21: a challenge has the steps ## Start"),
         ("## Solution", "## Hint", "a challenge has the steps ## Start"),
         ("two replies.", "two replies.\n> step", "a hint has no commands"),
         ("> put x 1 @R0", "> put x 1 @R0\nexpect status: executed=1", "no line of \"status\""),
@@ -292,4 +295,161 @@ fn the_documented_example_is_correct() {
     let [example] = &documents::blocks(&document, "challenge")[..] else { panic!("one example") };
     let moves = Challenge::parse(example).unwrap().check().unwrap();
     assert!(document.contains(&format!("mine.challenge: the solution wins in {moves} moves")));
+}
+
+/// Whether a win shows the idea of its challenge. This reads the run, and not the goal.
+fn shows_its_idea(name: &str, won: &Attempt) -> bool {
+    let trace: Vec<String> = won.view().trace.iter().map(ToString::to_string).collect();
+    let first = |text: &str| trace.iter().position(|line| line.contains(text));
+    let has = |text: &str| first(text).is_some();
+    let in_order = |one, other| has(one) && first(one) < first(other);
+    let mut checker = Checker::for_options(&won.view().config.options);
+    won.view().log.iter().for_each(|entry| checker.step(&entry.step));
+    checker.finish();
+    let violates = |property| checker.violations().iter().any(|found| found.property == property);
+    match name {
+        "four-deliveries" => won.moves() == 4 && has("fast path"),
+        "slow-path" => {
+            has("R1 → R0 PreAcceptReply R0.0 seq=2") || has("R1 → R0 PreAcceptReply R0.0 seq=3")
+        }
+        "both-fast" => in_order("R2 R2.0 pre-accepted seq=2 deps={R0.0}", "R0 R0.0 committed"),
+        "cycle-of-three" => {
+            let [a, b, c] = ["R0.0", "R3.0", "R4.0"].map(|id| id.parse().unwrap());
+            let edge = |from, to| won.view().best_known(from).unwrap().attributes.deps.contains(to);
+            edge(a, b) && edge(b, c) && edge(c, a) || edge(a, c) && edge(c, b) && edge(b, a)
+        }
+        "two-orders" => violates(Property::Order),
+        "not-executed" => !has("R0 reply") && !has("R1.0 committed"),
+        "stale-read" => violates(Property::Linearizability) && in_order("R0 reply", "R2 propose"),
+        "keep-the-write" => has("rule Q4") && !has("no-op"),
+        "lose-the-write" => has("rule Q5") && !has("R0 reply"),
+        "decide-twice" => violates(Property::Choice),
+        _ => panic!("{name} has no idea here"),
+    }
+}
+
+#[test]
+fn every_random_win_shows_the_idea_and_every_dead_end_has_a_reason() {
+    for source in CHALLENGES {
+        let own = start(source.text);
+        let solution = own.solution().unwrap();
+        assert!(shows_its_idea(source.name, &solution), "{}", source.name);
+        let run = shared(&own.view().config, solution.steps(0));
+        let mut rng = Rng::with_seed(1);
+        let mut wins = 0;
+        for round in 0..scaled(100) {
+            // Chance alone hardly wins some challenges, so every other attempt begins like the solution.
+            let guided = if round % 2 == 0 { 0 } else { rng.u64(..solution.moves()) };
+            let begun = own.follow(&run, BranchId::MAIN, own.view().log.len() + guided).unwrap();
+            let attempt = random_attempt(begun, &mut rng);
+            let is_right = match attempt.ending() {
+                Some(Ending::Solved) => shows_its_idea(source.name, &attempt),
+                Some(_) => attempt.miss().is_some(),
+                None => true,
+            };
+            assert!(is_right, "{}: {:?}", source.name, attempt.steps(0));
+            wins += u32::from(attempt.is_solved());
+        }
+        println!("{}: {wins} random wins", source.name);
+    }
+}
+
+#[test]
+fn a_near_miss_loses_and_says_why() {
+    let recovery = "deliver kind=Recover to=R2; deliver kind=RecoverReply to=R0";
+    let misses = [
+        ("four-deliveries", "step all", "needs only two"),
+        ("slow-path", "deliver from=R0 to=R2; deliver to=R0; step all", "confirmed R0's proposal"),
+        ("both-fast", "put x 2 @R2; step all", "before it knew put x 1"),
+        ("both-fast", "step all; put x 2 @R2; step all", "do not overlap"),
+        ("cycle-of-three", "step all", "without a dependency"),
+        ("cycle-of-three", "deliver from=R4; step all", "R3.0"),
+        ("two-orders", "step all", "it has R0's order"),
+        ("not-executed", "step all", "nothing left to wait for"),
+        ("stale-read", "get x @R2; step all", "began before the write was answered"),
+        ("stale-read", "step all; get x @R2; step all", "has received the Commit"),
+        ("keep-the-write", "step all", "replies of R3 and R4"),
+        ("lose-the-write", "step all", "heard from R1"),
+        ("decide-twice", &format!("deliver R1-5; wake R0; {recovery}"), "In its own recovery"),
+        (
+            "decide-twice",
+            "deliver R1-5; wake R0; deliver from=R0; deliver from=R2; step all",
+            "In its own recovery",
+        ),
+        ("decide-twice", "wake R2; deliver from=R2 to=R0; deliver from=R0", "reported ballot 0"),
+        ("decide-twice", "deliver kind=Accept", "old vote for put x 1 is gone"),
+        ("decide-twice", "deliver kind=Commit to=R2", "answers with the decision"),
+    ];
+    for (name, lines, reason) in misses {
+        let lost = played(start(text_of(name)), lines).expect(lines);
+        assert!(lost.miss().is_some_and(|miss| miss.contains(reason)), "{name}: {:?}", lost.miss());
+    }
+    for source in CHALLENGES {
+        assert!(misses.iter().any(|(name, ..)| *name == source.name));
+        assert_eq!(start(source.text).miss(), None);
+    }
+}
+
+#[test]
+fn a_watched_solution_is_no_win_even_with_an_own_last_move() {
+    for source in CHALLENGES {
+        let own = start(source.text);
+        let run = |attempt: &Attempt| shared(&own.view().config, attempt.steps(0));
+        let watched = own.demonstration().unwrap();
+        assert!(watched.is_solved(), "{}", source.name);
+        assert_eq!(own.verify(&run(&own.solution().unwrap())), Ok(watched.moves()));
+        let last = watched.view().log.len() - 1;
+        let nearly = own.follow(&run(&watched), BranchId::MAIN, last).unwrap();
+        let message = watched.steps(last)[0].input.message().unwrap();
+        for attempt in [played(nearly, &format!("deliver {message}")).unwrap(), watched] {
+            assert!(own.verify(&run(&attempt)).unwrap_err().contains("follows the solution"));
+        }
+    }
+}
+
+#[test]
+fn a_line_that_resembles_one_of_a_challenge_stays_text_and_gets_a_warning() {
+    let text = text_of("slow-path");
+    for (line, form) in [
+        ("Find path=slow", Some("find TERMS")),
+        ("Find: violation", Some("find TERMS")),
+        ("limit = 2", Some("limit: VALUE")),
+        ("- **Limit:** 2", Some("limit: VALUE")),
+        ("rule off: no-union", Some("rule-off: VALUE")),
+        ("2. limit: 2", Some("limit: VALUE")),
+        ("### Hint", Some("## Hint")),
+        ("expect no trace: R1 <- R0", Some("→ and ←")),
+        ("% limit = 2", None),
+        ("Find a way to the slow path.", None),
+    ] {
+        for heading in ["## Start", "## Hint"] {
+            let changed = text.replacen(heading, &format!("{line}\n\n{heading}"), 1);
+            let challenge = Challenge::parse(&changed).expect(line);
+            let warnings = &challenge.opening().warnings;
+            assert_eq!(warnings.len(), form.iter().len(), "{line}: {warnings:?}");
+            assert!(form.is_none_or(|form| warnings[0].reason.contains(form)), "{warnings:?}");
+            assert_eq!((challenge.limit(), challenge.removed_rule()), (None, None));
+        }
+    }
+    let wrapped = text.replacen("the messages.", "the messages, or\nmiss: the goal.", 1);
+    assert!(Challenge::parse(&wrapped).unwrap().opening().about.ends_with("or miss: the goal."));
+}
+
+#[test]
+fn a_start_is_refused_at_its_limit() {
+    for commands in ["> run\n> load 1000/s\n> sleep 1h", "> burst 100000"] {
+        let text = text_of("slow-path").replacen("> put x 1 @R0", commands, 1);
+        let error = Challenge::parse(&text).unwrap().check().unwrap_err();
+        assert_eq!(error.reason, "the run exceeds its limit of 100 steps");
+    }
+}
+
+#[test]
+#[ignore = "long"]
+fn long_a_lesson_is_refused_at_its_limit() {
+    let lesson = Lesson::parse("# T\n## S\nText.\n> load 1000/s\n> sleep 1h").unwrap();
+    assert_eq!(
+        lesson.check().unwrap_err().to_string(),
+        "line 5: the run exceeds its limit of 50000 steps"
+    );
 }

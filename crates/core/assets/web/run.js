@@ -238,6 +238,10 @@ function togglePlaying() {
   setPlaying(starts);
 }
 
+const EMPHASIS = { Bold: "strong", Italic: "em", Code: "code" };
+const spansOf = ({ marker, spans }) => [marker, ...spans.map(([kind, text]) => (EMPHASIS[kind] ? html(EMPHASIS[kind], {}, text) : text))];
+const marked = (lines) => lines.flatMap((line) => [html("br", {}), ...spansOf(line)]).slice(1);
+
 const choices = new Map();
 function showPage(number, focused) {
   const { heading, narration, output, steps, question } = lesson[number];
@@ -251,14 +255,14 @@ function showPage(number, focused) {
     showPage(number, "#verdict");
   };
   const quiz = !question ? [] : [
-    html("p", {}, html("strong", {}, question.text)),
+    html("p", {}, html("strong", {}, ...marked(question.text))),
     ...question.choices.map((choice, index) => html("button", { class: "choice", "aria-pressed": choice === chosen, onclick: answer(index) },
-      choice.text + (chosen && choice.right ? " (right)" : ""))),
-    html("p", { id: "verdict", tabindex: -1 }, chosen ? `${chosen.right ? "Right." : "Wrong."} ${question.explanation}` : ""),
+      ...marked(choice.text), chosen && choice.right ? " (right)" : "")),
+    html("p", { id: "verdict", tabindex: -1 }, ...(chosen ? [chosen.right ? "Right. " : "Wrong. ", ...marked(question.explanation)] : [])),
   ];
   byId("lesson").hidden = false;
   byId("lesson").replaceChildren(
-    html("h2", { tabindex: -1 }, heading), ...narration.map((text) => html("p", {}, text)), html("pre", {}, output.join("\n")),
+    html("h2", { tabindex: -1 }, heading), ...narration.map((line) => html("p", {}, ...spansOf(line))), html("pre", {}, output.join("\n")),
     ...quiz, turn("Previous page", number - 1), turn("Next page", number + 1),
     html("p", { id: "score" }, `Page ${number + 1} of ${lesson.length}, ${score}. `, html("a", { href: "index.html" }, "All lessons")));
   if (focused) byId("lesson").querySelector(focused).focus();

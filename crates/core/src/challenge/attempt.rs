@@ -1,6 +1,7 @@
 //! An attempt at a challenge: the run so far, and what it has achieved.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use crate::challenge::Challenge;
 use crate::challenge::moves::{AllowedMove, makes_moves};
@@ -18,6 +19,8 @@ use crate::sim::cluster::SimulatedCluster;
 use crate::timeline::tree::{BranchId, RunTree};
 use epaxos_protocol::id::ReplicaId;
 
+pub use crate::challenge::moves::PossibleMove;
+
 /// The start of a challenge, and the moves after it.
 #[derive(Clone, Debug)]
 pub struct Attempt {
@@ -29,6 +32,10 @@ pub struct Attempt {
     allowed: Vec<AllowedMove>,
     /// For each part of the goal, whether it holds.
     reached: Vec<bool>,
+    /// The same for each near miss.
+    missed: Vec<bool>,
+    /// The first move of the [demonstration](Self::demonstration).
+    demonstrated: Option<ReplayStep>,
     trace: Vec<String>,
 }
 
@@ -55,7 +62,7 @@ impl Attempt {
     pub fn new(challenge: Challenge) -> Result<Self, LessonError> {
         let line = challenge.opening.steps[0].line;
         let at_start = |reason| LessonError::new(line, reason);
-        let opening = challenge.opening.play()?;
+        let opening = challenge.opening.play_within(START_MAX)?;
         let start = opening[0].at();
         if start > START_MAX {
             let reason = format!("the start has {start} steps, and may have {START_MAX}");
@@ -70,12 +77,17 @@ impl Attempt {
             start,
             allowed: challenge.moves.clone(),
             reached: vec![false; challenge.goal.len()],
+            missed: vec![false; challenge.misses.len()],
+            demonstrated: None,
             trace: Vec::new(),
             challenge: Arc::new(challenge),
         };
         for step in steps_of(opening[0].cluster.view(), 0) {
             attempt.replay(&step).map_err(at_start)?;
         }
+        // A mistake is a move of the learner.
+        attempt.missed.fill(false);
+        attempt.demonstrated = attempt.demonstrated_steps().unwrap_or_default().into_iter().next();
         Ok(attempt)
     }
 
@@ -109,6 +121,12 @@ impl Attempt {
         !self.reached.contains(&false)
     }
 
+    /// Returns the author's words about the first foreseen mistake that the moves have made. None after a win.
+    pub fn miss(&self) -> Option<&str> {
+        let index = self.missed.iter().position(|holds| *holds)?;
+        (!self.is_solved()).then(|| self.challenge.misses[index].text.as_str())
+    }
+
     /// Returns how the attempt has ended. None while a move is possible.
     pub fn ending(&self) -> Option<Ending> {
         self.stop().or_else(|| self.possible_moves().is_empty().then_some(Ending::NoMove))
@@ -126,10 +144,15 @@ impl Attempt {
 
     /// Returns a command for each move that is possible now.
     pub fn possible_moves(&self) -> Vec<String> {
+        self.choices().into_iter().map(|possible| possible.command).collect()
+    }
+
+    /// Returns the moves that are possible now.
+    pub fn choices(&self) -> Vec<PossibleMove> {
         if self.stop().is_some() {
             return Vec::new();
         }
-        self.allowed.iter().flat_map(|kind| kind.commands(self.view())).collect()
+        self.allowed.iter().flat_map(|kind| kind.possible(self.view())).collect()
     }
 
     /// Executes a command, up to the step at which the attempt ends. `target` receives a proposal that
@@ -173,6 +196,25 @@ impl Attempt {
         Ok(attempt)
     }
 
+    /// Like [`Self::solution`], for a learner to watch. Each move comes a microsecond later than a learner
+    /// could make it, so every link, token, recording and branch of this run shows its origin.
+    pub fn demonstration(&self) -> Result<Self, LessonError> {
+        let line = self.challenge.solution.line;
+        self.after(&self.demonstrated_steps()?).map_err(|reason| LessonError::new(line, reason))
+    }
+
+    fn demonstrated_steps(&self) -> Result<Vec<ReplayStep>, LessonError> {
+        let later =
+            |step: ReplayStep| ReplayStep { now: step.now + Duration::from_micros(1), ..step };
+        Ok(self.solution()?.steps(self.start).into_iter().map(later).collect())
+    }
+
+    /// Whether the first move is that of the [demonstration](Self::demonstration).
+    pub fn is_watched(&self) -> bool {
+        let first = self.view().log.get(self.start);
+        first.is_some_and(|entry| Some(ReplayStep::of_entry(entry)) == self.demonstrated)
+    }
+
     /// Whether a branch has the cluster of this attempt, and begins with its steps.
     pub fn is_start_of(&self, run_tree: &RunTree, branch: BranchId) -> bool {
         let own = self.steps(0);
@@ -212,7 +254,8 @@ impl Attempt {
         self.cluster.replay(step)?;
         let new = self.cluster.view().trace.iter().filter(|line| line.n >= first);
         self.trace.extend(new.map(ToString::to_string));
-        for (part, reached) in self.challenge.goal.iter().zip(&mut self.reached) {
+        let goal = self.challenge.goal.iter().zip(&mut self.reached);
+        for (part, reached) in goal.chain(self.challenge.misses.iter().zip(&mut self.missed)) {
             *reached = *reached && part.lasts() || part.holds(&mut self.cluster, &self.trace);
         }
         Ok(())
@@ -222,7 +265,10 @@ impl Attempt {
     /// else the last step.
     pub fn explanation(&self) -> String {
         let view = self.view();
-        let mut violations = self.cluster.violations().to_vec();
+        let is_promised =
+            |property| self.challenge.goal.iter().any(|part| part.violation == Some(property));
+        let mut violations = self.cluster.final_violations();
+        violations.sort_by_key(|violation| !is_promised(violation.property));
         violations.dedup_by_key(|violation| violation.property);
         if !violations.is_empty() {
             let sentences = violations.iter().take(VIOLATIONS_SHOWN).map(|violation| {

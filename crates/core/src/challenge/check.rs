@@ -14,8 +14,8 @@ impl Challenge {
     /// Checks that the solution wins with allowed moves, and that a cluster left to itself does not.
     /// Returns the number of moves of the solution.
     pub fn check(&self) -> Result<u64, LessonError> {
-        self.opening.check()?;
         let start = Attempt::new(self.clone())?;
+        self.opening.check()?;
         let at_goal = |reason| LessonError::new(self.goal[0].line, reason);
         if start.is_solved() {
             return Err(at_goal("the goal holds at the start"));
@@ -40,6 +40,9 @@ impl Attempt {
     /// Checks that a run solves the challenge from this start. Returns the number of its moves.
     pub fn verify(&self, run_tree: &RunTree) -> Result<u64, String> {
         let attempt = self.follow(run_tree, BranchId::MAIN, u64::MAX)?;
+        if attempt.is_watched() {
+            return Err("the run follows the solution that the program shows".to_owned());
+        }
         attempt.shortfall().map_or(Ok(attempt.moves()), Err)
     }
 

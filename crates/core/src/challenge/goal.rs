@@ -1,5 +1,6 @@
-//! The parts of a goal, in the terms of `expect` and `find`.
+//! The parts of a goal and its near misses, in the terms of `expect`, `find` and the checker.
 
+use crate::check::Property;
 use crate::control::cluster::Cluster;
 use crate::lesson::expectation::Expectation;
 use crate::sim::cluster::SimulatedCluster;
@@ -14,11 +15,19 @@ pub(super) struct GoalPart {
     expectations: Vec<Expectation>,
     /// The step at which the expectations must hold. Without one, they must hold now.
     moment: Option<Goal>,
+    /// The property that the checker must find violated.
+    pub violation: Option<Property>,
 }
 
 impl GoalPart {
     pub fn new(line: usize, text: &str) -> Self {
-        Self { line, text: text.to_owned(), expectations: Vec::new(), moment: None }
+        Self {
+            line,
+            text: text.to_owned(),
+            expectations: Vec::new(),
+            moment: None,
+            violation: None,
+        }
     }
 
     /// Adds the condition of an `expect` line.
@@ -39,8 +48,19 @@ impl GoalPart {
         }
     }
 
+    /// Adds the condition of a `violation` line.
+    pub fn violates(&mut self, name: &str) -> Result<(), String> {
+        let property = Property::ALL.into_iter().find(|own| own.name().eq_ignore_ascii_case(name));
+        let names = Property::ALL.map(Property::name).join(", ");
+        let unknown = || format!("unknown property \"{name}\"; the properties are {names}");
+        match self.violation.replace(property.ok_or_else(unknown)?) {
+            None => Ok(()),
+            Some(_) => Err("a goal has one violation; begin another goal for this one".to_owned()),
+        }
+    }
+
     pub fn has_conditions(&self) -> bool {
-        self.moment.is_some() || !self.expectations.is_empty()
+        self.moment.is_some() || self.violation.is_some() || !self.expectations.is_empty()
     }
 
     /// Whether the part stays true once it has been.
@@ -58,5 +78,8 @@ impl GoalPart {
         // A question can fail, such as one about an instance that does not exist yet.
         self.moment.as_ref().is_none_or(is_now)
             && self.expectations.iter().all(|claim| claim.check(cluster, &[], trace) == Ok(Ok(())))
+            && self.violation.is_none_or(|promised| {
+                cluster.final_violations().iter().any(|found| found.property == promised)
+            })
     }
 }

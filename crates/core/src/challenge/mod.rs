@@ -4,7 +4,7 @@
 //! whether it is solved, so every way to the goal counts, and a recording proves it.
 //! `docs/challenges.md` explains how to write one.
 //!
-//! - `goal`: the parts of a goal.
+//! - `goal`: the parts of a goal, and its near misses.
 //! - `moves`: the moves that a challenge allows.
 //! - `parse`: parses the text.
 //! - [`attempt`]: makes moves, and judges them.
@@ -21,7 +21,7 @@ pub mod real_rule;
 use crate::challenge::goal::GoalPart;
 use crate::challenge::moves::AllowedMove;
 use crate::explain::question::Question;
-use crate::lesson::{Lesson, LessonStep};
+use crate::lesson::{Lesson, LessonStep, TextLine};
 use epaxos_protocol::rules::removed::RemovedRule;
 
 /// A parsed challenge.
@@ -29,6 +29,8 @@ use epaxos_protocol::rules::removed::RemovedRule;
 pub struct Challenge {
     opening: Lesson,
     goal: Vec<GoalPart>,
+    /// The mistakes that the author has foreseen, each with its reason.
+    misses: Vec<GoalPart>,
     moves: Vec<AllowedMove>,
     limit: Option<u64>,
     /// The question whose answer explains a win.
@@ -80,8 +82,11 @@ impl Challenge {
     }
 }
 
+/// Joins the paragraphs of a step, unless it has a list or a subheading.
 fn text_of(step: &LessonStep) -> String {
-    [step.narration.as_slice(), &step.monitor_notes].concat().join(" ")
+    let text = [step.narration.as_slice(), &step.monitor_notes].concat().join("\n");
+    let is_prose = |line: &str| TextLine::of(line).marker.is_empty() && !line.starts_with("### ");
+    if text.lines().all(is_prose) { text.replace('\n', " ") } else { text }
 }
 
 /// A built-in challenge.

@@ -7,7 +7,20 @@ use crate::observe::view::View;
 use crate::script::grammar::ScriptCommand;
 use crate::script::words::DupTarget;
 use epaxos_protocol::command::Operation;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::id::{MessageId, ReplicaId};
+use epaxos_protocol::message::Envelope;
+
+/// A move that a learner can make now.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct PossibleMove {
+    /// The command that makes it, such as `deliver R0-1`.
+    pub command: String,
+    /// What happens, such as "R2 receives R0's PreAccept".
+    pub sentence: String,
+    /// The message that it concerns.
+    pub message: Option<MessageId>,
+}
 
 /// An item of the setting `moves`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -75,8 +88,8 @@ impl AllowedMove {
         is_of_kind && step.unseen.is_none() && self.at.is_none_or(|at| at == step.replica)
     }
 
-    /// Returns the commands that make this move now.
-    pub fn commands(&self, view: &View) -> Vec<String> {
+    /// Returns the ways to make this move now.
+    pub fn possible(&self, view: &View) -> Vec<PossibleMove> {
         let text = &self.text;
         let is_ready = |id: &ReplicaId| {
             let replica = view.replica(*id);
@@ -86,16 +99,37 @@ impl AllowedMove {
                 _ => replica.up,
             }
         };
-        let replicas = view.ids().filter(is_ready);
-        match (&self.kind, self.at) {
-            (MoveKind::Deliver | MoveKind::Drop | MoveKind::Dup, _) => {
-                let ids = view.in_flight.held().map(|flight| flight.envelope.id);
-                ids.map(|id| format!("{text} {id}")).collect()
-            }
-            (_, Some(at)) => replicas.filter(|id| *id == at).map(|_| text.clone()).collect(),
-            (MoveKind::Propose(_), None) => replicas.map(|id| format!("{text} @{id}")).collect(),
-            (_, None) => replicas.map(|id| format!("{text} {id}")).collect(),
+        if matches!(self.kind, MoveKind::Deliver | MoveKind::Drop | MoveKind::Dup) {
+            let held = view.in_flight.held();
+            return held.map(|flight| self.with_message(&flight.envelope, view)).collect();
         }
+        let at_replica = |id| {
+            let command = match (&self.kind, self.at) {
+                (_, Some(_)) => text.clone(),
+                (MoveKind::Propose(_), None) => format!("{text} @{id}"),
+                (_, None) => format!("{text} {id}"),
+            };
+            let sentence = match &self.kind {
+                MoveKind::Propose(operation) => format!("A client sends {operation} to {id}"),
+                MoveKind::Crash => format!("{id} crashes"),
+                MoveKind::Restart => format!("{id} restarts"),
+                _ => format!("The timer of {id} fires"),
+            };
+            PossibleMove { command, sentence, message: None }
+        };
+        let allowed = view.ids().filter(|id| self.at.is_none_or(|at| at == *id));
+        allowed.filter(is_ready).map(at_replica).collect()
+    }
+
+    fn with_message(&self, envelope: &Envelope, view: &View) -> PossibleMove {
+        let Envelope { id, to, message, .. } = envelope;
+        let name = format!("{}'s {}", id.sender, message.kind());
+        let sentence = match self.kind {
+            MoveKind::Deliver if view.replica(*to).up => format!("{to} receives {name}"),
+            MoveKind::Dup => format!("{name} to {to} is duplicated"),
+            _ => format!("{name} to {to} is lost"),
+        };
+        PossibleMove { command: format!("{} {id}", self.text), sentence, message: Some(*id) }
     }
 }
 

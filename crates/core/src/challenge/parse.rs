@@ -5,18 +5,24 @@ use crate::challenge::goal::GoalPart;
 use crate::challenge::moves::AllowedMove;
 use crate::challenge::{Challenge, text_of};
 use crate::explain::question::Question;
+use crate::lesson::near_miss::{resembled_setting, typed_arrows};
 use crate::lesson::{Lesson, LessonError, LessonStep};
 use crate::script::grammar::ScriptCommand;
+use crate::timeline::goal::Goal;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::rules::removed::RemovedRule;
 
 /// The most moves of any attempt.
 pub(super) const MOVES_MAX: u64 = 200;
 
+const SETTINGS: [&str; 8] =
+    ["goal", "miss", "violation", "moves", "limit", "why", "win", "rule-off"];
+
 /// The lines before the first step that a lesson does not have.
 #[derive(Default)]
 struct Settings {
     goal: Vec<GoalPart>,
+    misses: Vec<GoalPart>,
     /// Each move with its line.
     moves: Vec<(usize, AllowedMove)>,
     limit: Option<u64>,
@@ -38,12 +44,19 @@ impl Challenge {
     pub fn parse(text: &str) -> Result<Self, LessonError> {
         let mut settings = Settings::default();
         let mut lines: Vec<&str> = text.lines().collect();
+        let mut follows_text = false;
         for (number, line) in (1..).zip(&mut lines).take_while(|(_, line)| !is_heading(line)) {
-            if settings.take(number, line).map_err(|reason| LessonError::new(number, reason))? {
+            if !is_former_prose(line, follows_text)
+                && settings.take(number, line).map_err(|reason| LessonError::new(number, reason))?
+            {
                 *line = "";
             }
+            follows_text = !line.trim().is_empty() && (follows_text || !line.starts_with('%'));
         }
         let mut opening = Lesson::parse(&lines.join("\n"))?;
+        opening.warnings.extend(warnings(&lines).into_iter().chain(typed_arrows(text)));
+        opening.warnings.sort_by_key(|warning| warning.line);
+        opening.warnings.dedup();
         settings.check(&opening)?;
         check_steps(&opening.steps)?;
         let mut later = opening.steps.split_off(1);
@@ -56,6 +69,7 @@ impl Challenge {
         Ok(Self {
             opening,
             goal: settings.goal,
+            misses: settings.misses,
             moves: settings.moves.into_iter().map(|(_, allowed)| allowed).collect(),
             limit: settings.limit,
             why: settings.why.map(|(_, question)| question),
@@ -83,6 +97,9 @@ impl Settings {
         match name.as_str() {
             "goal" if value.is_empty() => return Err("the goal is empty".to_owned()),
             "goal" => self.goal.push(GoalPart::new(number, value)),
+            "miss" if value.is_empty() => return Err("the reason of the miss is empty".to_owned()),
+            "miss" => self.misses.push(GoalPart::new(number, value)),
+            "violation" => self.last_part()?.violates(value)?,
             "moves" => {
                 for item in value.split(',') {
                     self.moves.push((number, AllowedMove::parse(item.trim())?));
@@ -102,7 +119,8 @@ impl Settings {
     }
 
     fn last_part(&mut self) -> Result<&mut GoalPart, &'static str> {
-        self.goal.last_mut().ok_or("this line must follow one that begins with goal:")
+        let last = self.goal.last_mut().into_iter().chain(self.misses.last_mut());
+        last.max_by_key(|part| part.line).ok_or("this line must follow one that begins with goal:")
     }
 
     /// Checks that the settings are complete, and fit the cluster.
@@ -119,6 +137,9 @@ impl Settings {
         }
         if let Some(part) = self.goal.iter().find(|part| !part.has_conditions()) {
             return Err(LessonError::new(part.line, "no expect or find follows this goal"));
+        }
+        if let Some(miss) = self.misses.iter().find(|miss| !miss.has_conditions()) {
+            return Err(LessonError::new(miss.line, "no expect or find follows this miss"));
         }
         let mut named: Vec<(usize, ReplicaId)> =
             self.moves.iter().filter_map(|(line, allowed)| Some((*line, allowed.at?))).collect();
@@ -165,6 +186,48 @@ fn question(words: &str) -> Result<Question, String> {
         Some(ScriptCommand::Why(asked)) => asked.question(),
         _ => Err("why needs a question, such as R0.0 path".to_owned()),
     }
+}
+
+/// Whether a line begins like `miss:` or `violation:`, but has always been a part of the introduction.
+fn is_former_prose(line: &str, follows_text: bool) -> bool {
+    setting(line).is_some_and(|(name, _)| {
+        matches!(name.as_str(), "miss" | "violation")
+            && (follows_text || !line.trim_start().starts_with(&format!("{name}:")))
+    })
+}
+
+/// Warns of the remaining lines that resemble those of a challenge.
+fn warnings(lines: &[&str]) -> Vec<LessonError> {
+    let start = lines.iter().position(|line| is_heading(line)).unwrap_or(lines.len());
+    let warning = |(index, line): (usize, &&str)| {
+        let is_like_hint = line.trim_matches(|sign: char| !sign.is_alphabetic()) == "Hint";
+        let advice = if is_like_hint && !is_heading(line) {
+            "a hint begins with ## Hint".to_owned()
+        } else {
+            format!("write \"{}\", before ## Start", intended_form(line.trim(), index < start)?)
+        };
+        let reason = format!("this line counts as text; {advice}");
+        Some(LessonError::new(index + 1, reason))
+    };
+    let is_text =
+        |(_, line): &(usize, &&str)| !line.starts_with(['%', '>']) && !line.starts_with("# ");
+    lines.iter().enumerate().filter(is_text).filter_map(warning).collect()
+}
+
+/// Returns the form of the line that a text resembles. In a step, a sentence may well begin with `Goal:`.
+fn intended_form(text: &str, is_before_start: bool) -> Option<String> {
+    let (first, terms) =
+        text.trim_start_matches("- ").split_once([' ', '\t', ':']).unwrap_or_default();
+    if strsim::damerau_levenshtein(&first.to_lowercase(), "find") <= 1
+        && (Goal::parse(terms).is_ok_and(|goal| goal.words.is_empty())
+            || is_before_start && terms.contains('='))
+    {
+        return Some("find TERMS".to_owned());
+    }
+    let (name, value) = resembled_setting(text, &SETTINGS)?;
+    let is_valid = || Settings::default().set(0, &format!("{name}: {value}")).is_ok();
+    let takes_sentence = matches!(name, "goal" | "miss" | "win");
+    (is_before_start || !takes_sentence && is_valid()).then(|| format!("{name}: VALUE"))
 }
 
 fn is_heading(line: &str) -> bool {

@@ -5,13 +5,15 @@
 //! choices of its questions. `docs/lessons.md` explains how to write a lesson.
 //!
 //! - [`parse`]: parses the text, before anything runs.
+//! - `markup`: lists and emphasis in the text.
 //! - `near_miss`: finds prose that was meant as something else.
 //! - [`expectation`]: claims about the run.
 //! - [`side_pane`]: the panes beside a lesson.
 //! - [`play`]: plays a lesson step by step and checks it.
 
 pub mod expectation;
-mod near_miss;
+mod markup;
+pub(crate) mod near_miss;
 pub mod parse;
 pub mod play;
 mod saved_answers;
@@ -21,6 +23,8 @@ use crate::lesson::expectation::Expectation;
 use crate::lesson::side_pane::SidePane;
 use crate::observe::cluster_event::ClusterConfig;
 use crate::script::grammar::ScriptCommand;
+
+pub use crate::lesson::markup::{Emphasis, TextLine};
 
 /// A parsed lesson.
 #[derive(Clone, Debug, PartialEq, Eq)]

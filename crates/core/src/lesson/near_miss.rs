@@ -1,11 +1,12 @@
 //! Finds lines of prose that their author probably meant as an expectation, a setting or a command.
 
+use crate::lesson::LessonError;
 use crate::lesson::expectation::Expectation;
 use crate::script::grammar::ScriptCommand;
 
 /// Returns a warning about a line that the parser takes for prose.
 pub(super) fn near_miss(text: &str) -> Option<String> {
-    let advice = if is_like_expectation(text) {
+    let advice = if is_like_expectation(text.trim_start_matches("- ")) {
         "an expectation is written as: expect [no|NUMBER] SOURCE: TEXT".to_owned()
     } else if let Some(name) = like_setting(text) {
         format!(
@@ -15,10 +16,22 @@ pub(super) fn near_miss(text: &str) -> Option<String> {
         "a command needs a space after >".to_owned()
     } else if text.strip_prefix("##").is_some_and(|rest| rest.starts_with(char::is_alphanumeric)) {
         "a step needs a space after ##".to_owned()
+    } else if text.starts_with("```") {
+        "a lesson has no code blocks, so a command between these signs still runs".to_owned()
     } else {
         return None;
     };
     Some(format!("this line counts as text; {advice}"))
+}
+
+/// Warns of each expectation about the trace whose arrow is typed with two signs.
+pub(crate) fn typed_arrows(text: &str) -> impl Iterator<Item = LessonError> {
+    let has_arrow = |line: &str| {
+        let claim = line.trim().strip_prefix("expect").and_then(|rest| rest.split_once("trace:"));
+        claim.is_some_and(|(_, claim)| claim.split(' ').any(|word| word == "->" || word == "<-"))
+    };
+    let lines = (1..).zip(text.lines()).filter(move |(_, line)| has_arrow(line));
+    lines.map(|(number, _)| LessonError::new(number, "the trace writes its arrows as → and ←"))
 }
 
 fn is_like_expectation(text: &str) -> bool {
@@ -35,11 +48,21 @@ fn is_like_expectation(text: &str) -> bool {
 
 /// Returns the name of the setting that a line resembles: a name and one word.
 fn like_setting(text: &str) -> Option<&'static str> {
+    let (name, value) = resembled_setting(text, &SETTINGS)?;
+    (!value.is_empty() && value.chars().all(char::is_alphanumeric)).then_some(name)
+}
+
+/// Returns the name that a line nearly has before `:` or `=`, and the rest of the line.
+pub(crate) fn resembled_setting<'a>(
+    text: &'a str,
+    names: &[&'static str],
+) -> Option<(&'static str, &'a str)> {
     let (name, value) = text.split_once([':', '='])?;
-    let name = name.trim().to_lowercase().replace([' ', '_'], "-");
-    let is_word = |value: &str| !value.is_empty() && value.chars().all(char::is_alphanumeric);
-    let known = SETTINGS.into_iter().find(|known| strsim::damerau_levenshtein(known, &name) <= 1);
-    if is_word(value.trim()) { known } else { None }
+    // The name may be an item of a list, or bold.
+    let name = name.trim_matches(|sign: char| !sign.is_alphabetic()).to_lowercase();
+    let name = name.replace([' ', '_'], "-");
+    let known = names.iter().find(|known| strsim::damerau_levenshtein(known, &name) <= 1)?;
+    Some((known, value.trim_start_matches('*').trim()))
 }
 
 fn is_like_command(text: &str) -> bool {
@@ -72,6 +95,7 @@ mod tests {
             ("replica = 3", "\"replicas: VALUE\""),
             ("Reply on : commit", "\"reply-on: VALUE\""),
             (">put x 1", "a space after >"),
+            ("```sh", "no code blocks"),
             ("##Next", "a space after ##"),
         ] {
             let lesson = with_line(line);

@@ -3,7 +3,8 @@
 use std::num::NonZeroU64;
 
 use crate::lesson::expectation::Expectation;
-use crate::lesson::near_miss::near_miss;
+use crate::lesson::markup::join;
+use crate::lesson::near_miss::{near_miss, typed_arrows};
 use crate::lesson::side_pane::{self, SidePane};
 use crate::lesson::{CHOICES_MAX, Lesson, LessonChoice, LessonError, LessonQuestion, LessonStep};
 use crate::observe::cluster_event::ClusterConfig;
@@ -45,7 +46,7 @@ impl Lesson {
             points: POINTS_DEFAULT,
             panes: Vec::new(),
             steps: Vec::new(),
-            warnings: Vec::new(),
+            warnings: typed_arrows(text).collect(),
             continues: Continuation::Nothing,
         };
         let mut last = 1;
@@ -71,6 +72,8 @@ impl LessonParser {
             "##" => self.step(number, rest)?,
             ">" => self.command(number, rest)?,
             "?" => self.question(number, rest)?,
+            "###" if !self.steps.is_empty() => self.subheading(number, line)?,
+            "-" if self.current_question().is_err() => self.text(number, &format!("- {rest}"))?,
             "+" | "-" => self.choice(number, rest, sign == "+")?,
             "=" => self.explanation(rest)?,
             _ => self.text(number, line)?,
@@ -138,6 +141,13 @@ impl LessonParser {
         }
         join(paragraphs.last_mut().expect("a paragraph was begun"), text);
         self.continues = kind;
+        Ok(())
+    }
+
+    fn subheading(&mut self, number: usize, line: &str) -> Result<(), String> {
+        self.continues = Continuation::Nothing;
+        self.text(number, line)?;
+        self.continues = Continuation::Nothing;
         Ok(())
     }
 
@@ -339,14 +349,6 @@ fn setting(text: &str) -> Option<(&str, &str)> {
 
 fn non_empty(what: &str, text: &str) -> Result<String, String> {
     if text.is_empty() { Err(format!("{what} is empty")) } else { Ok(text.to_owned()) }
-}
-
-/// Appends a line to a text.
-fn join(text: &mut String, line: &str) {
-    if !text.is_empty() {
-        text.push(' ');
-    }
-    text.push_str(line);
 }
 
 const NO_TITLE: &str = "the title is missing; a lesson begins with # and its title";

@@ -71,7 +71,13 @@ impl fmt::Display for LessonReport {
 impl Lesson {
     /// Plays the lesson. Stops at the first command that fails.
     pub fn play(&self) -> Result<Vec<Scene>, LessonError> {
+        self.play_within(STEPS_MAX)
+    }
+
+    /// Like [`Self::play`], with another limit for the steps of the run.
+    pub(crate) fn play_within(&self, step_limit: u64) -> Result<Vec<Scene>, LessonError> {
         let mut cluster = SimulatedCluster::new(self.config.clone());
+        cluster.step_limit = step_limit;
         cluster.record_events();
         let mut session = Session::default();
         self.steps.iter().map(|step| play_step(&mut cluster, &mut session, step)).collect()
@@ -151,6 +157,7 @@ fn play_step(
     // A user who continues from here must not receive the answers to earlier proposals.
     let mut snapshot = cluster.clone();
     snapshot.take_answers();
+    snapshot.step_limit = u64::MAX;
     Ok(Scene { cluster: snapshot, said, events, trace })
 }
 
@@ -184,3 +191,6 @@ fn check_choices(question: &LessonQuestion, next: Option<&Scene>) -> Result<bool
     }
     Ok(is_checked)
 }
+
+/// The most steps in the run of a lesson, all of which stay in memory.
+const STEPS_MAX: u64 = 50_000;

@@ -57,6 +57,8 @@ pub struct SimulatedCluster {
     /// The checks of replicas that lack a rule. Their assertions would fail after a violation, so the
     /// cluster stops there.
     checker: Option<Box<Checker>>,
+    /// With more steps than this, the cluster refuses all inputs, and its time stops.
+    pub(crate) step_limit: u64,
 }
 
 impl SimulatedCluster {
@@ -65,6 +67,7 @@ impl SimulatedCluster {
         let removed = RemovedRule::of(config.options.rules);
         Self {
             checker: removed.map(|_| Box::new(Checker::for_options(&config.options))),
+            step_limit: u64::MAX,
             set_aside: BTreeMap::new(),
             replicas: Replicas::new(&config),
             now: Time::default(),
@@ -144,6 +147,21 @@ impl SimulatedCluster {
         self.checker.as_deref().map_or(&[], Checker::violations)
     }
 
+    /// Like [`Self::violations`], and also checks the properties of a finished run, such as linearizability.
+    pub(crate) fn final_violations(&self) -> Vec<Violation> {
+        let Some(mut checker) = self.checker.clone() else { return Vec::new() };
+        checker.finish();
+        checker.violations().to_vec()
+    }
+
+    fn check_step_limit(&self, replica: ReplicaId) -> Result<(), ControlError> {
+        if self.view.log.len() <= self.step_limit {
+            return Ok(());
+        }
+        let reason = format!("the run exceeds its limit of {} steps", self.step_limit);
+        Err(ControlError::Process { replica, reason })
+    }
+
     /// Fails if a cluster without one of its rules has had a violation, or could have one unnoticed.
     fn check_continues(&self, replica: ReplicaId) -> Result<(), ControlError> {
         let reason = match self.checker.as_deref() {
@@ -156,6 +174,7 @@ impl SimulatedCluster {
 
     /// Applies an input at the current time.
     fn apply(&mut self, id: ReplicaId, input: StepInput) -> Result<(), ControlError> {
+        self.check_step_limit(id)?;
         self.check_continues(id)?;
         self.apply_at(id, input, self.now);
         Ok(())
@@ -217,6 +236,7 @@ impl Stepwise for SimulatedCluster {
     }
 
     fn set_now(&mut self, time: Time) -> Result<(), ControlError> {
+        self.check_step_limit(ReplicaId(0))?;
         self.now = self.now.max(time);
         Ok(())
     }
