@@ -12,13 +12,17 @@ use crate::cli::challenges::rule_off;
 use crate::cli::output::{OutputError, print};
 use crate::tui::MonitorOptions;
 use crate::tui::clusters::ClusterLink;
+use crate::tui::state_folder::StateFolder;
 use epaxos_core::control::request::Report;
 use epaxos_screens::{App, MonitorSettings, PlainMonitor};
 
 /// Returns the app of a plain monitor, before it opens anything.
 pub(super) fn app(options: &MonitorOptions, link: &ClusterLink) -> App {
     let settings = MonitorSettings::new(options.theme.unwrap_or_default(), options.keys.clone());
-    App::new(link.config.clone(), MonitorSettings { cluster: options.cluster, ..settings })
+    let mut app =
+        App::new(link.config.clone(), MonitorSettings { cluster: options.cluster, ..settings });
+    app.add_wins(options.state.as_ref().map(StateFolder::wins).unwrap_or_default());
+    app
 }
 
 /// Executes the lines of standard input, and prints what happens, until `quit` or the end of the input.
@@ -43,7 +47,10 @@ pub(super) async fn monitor(
     }
     link.backlog.set_limit(BACKLOG_MAX);
     loop {
-        let (said, requests) = monitor.take();
+        let (mut said, requests) = monitor.take();
+        if let Some((folder, new)) = options.state.as_ref().zip(monitor.take_new_wins()) {
+            said.extend(folder.save_wins(new).err().map(|error| format!("Error: {error:#}")));
+        }
         say(said)?;
         for request in requests {
             // If the cluster has ended, so do its reports.

@@ -133,6 +133,9 @@ pub(crate) fn show(
         app.context.start_demo();
     }
     state.history.iter().for_each(|line| app.prompt.remember(line));
+    app.add_wins(options.state.as_ref().map(StateFolder::wins).unwrap_or_default());
+    // The first step of a lesson plays too.
+    app.context.clock = Some(Duration::ZERO);
     let app = setup(app);
     let (signals, mut screen) = {
         let _entered = runtime.enter();
@@ -316,6 +319,7 @@ impl Monitor<'_> {
         };
         let effects = self.app.update(event);
         self.link.backlog.acknowledge(processed);
+        self.save_wins();
         for effect in effects {
             match effect {
                 UiEffect::Quit => return Ok(ControlFlow::Break(())),
@@ -454,6 +458,14 @@ impl Monitor<'_> {
             | UiEffect::CopyLink(_) => {}
         }
         Ok(())
+    }
+
+    fn save_wins(&mut self) {
+        let Some((folder, new)) = self.state.as_ref().zip(self.app.take_new_wins()) else { return };
+        match folder.save_wins(new) {
+            Ok(all) => self.app.add_wins(all),
+            Err(error) => self.app.context.notify(format!("{error:#}"), Severity::Bad),
+        }
     }
 
     /// Returns the current branch as a separate run.

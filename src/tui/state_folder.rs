@@ -1,7 +1,8 @@
 //! The folder in which the monitor remembers the user's place between two starts.
 //!
-//! `state.json` has the command history, the theme and the progress in lessons. `runs/` has the last
-//! runs. Only their owner can read the files, because commands contain keys and values.
+//! `state.json` has the command history, the theme and the progress in lessons. `wins.json` has the
+//! winning runs of challenges, and `runs/` the last runs. Only their owner can read the files, because
+//! commands contain keys and values.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -10,9 +11,11 @@ use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
 use anyhow::Context;
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use epaxos_core::timeline::saved_run::SavedRun;
+use epaxos_screens::Wins;
 use epaxos_screens::app::App;
 use epaxos_screens::context::LessonProgress;
 use epaxos_screens::theme::Theme;
@@ -41,9 +44,27 @@ pub struct UserState {
 impl StateFolder {
     /// Reads the state. It is empty before the first start.
     pub fn load(&self) -> anyhow::Result<UserState> {
-        let file = self.path.join("state.json");
+        self.read("state.json")
+    }
+
+    /// Reads the wins. If their file is damaged, the next win reports it.
+    pub(crate) fn wins(&self) -> Wins {
+        self.read(WINS).unwrap_or_default()
+    }
+
+    /// Adds wins to those of all monitors, and returns all. Keeps a file that it cannot read.
+    pub(crate) fn save_wins(&self, new: Wins) -> anyhow::Result<Wins> {
+        let saved = self.read(WINS).and_then(|mut wins: Wins| {
+            wins.add(new);
+            write(&self.path, WINS, &wins).map(|()| wins)
+        });
+        saved.context("your win is not stored, so type hand in before you quit")
+    }
+
+    fn read<T: Default + DeserializeOwned>(&self, name: &str) -> anyhow::Result<T> {
+        let file = self.path.join(name);
         let state = match fs::read(&file) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(UserState::default()),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(T::default()),
             bytes => bytes.and_then(|bytes| Ok(serde_json::from_slice(&bytes)?)),
         };
         state.with_context(|| format!("cannot read {}; remove it to start again", file.display()))
@@ -107,6 +128,8 @@ fn write(folder: &Path, name: &str, value: &impl Serialize) -> anyhow::Result<()
     };
     written().with_context(|| format!("cannot save to {}", folder.display()))
 }
+
+const WINS: &str = "wins.json";
 
 /// The total size from which older runs are removed.
 const RUN_BYTES_MAX: u64 = 100_000_000;

@@ -64,7 +64,9 @@ fn a_run_with_a_rule_off_replays_but_not_on_grpc() {
 
 #[test]
 fn a_challenge_is_played_in_plain_lines() {
+    let home = tempfile::tempdir().unwrap();
     let mut monitor = Command::new(program_path());
+    monitor.env("XDG_STATE_HOME", home.path());
     monitor.args(["learn", "four-deliveries", "--plain"]);
     monitor.write_stdin("hint\nstep all\nundo\ndeliver to=R1\ndeliver to=R2\ndeliver to=R0\n");
     let said = contains("Goal, open: R0 commits put x 1.").and(contains("Hint: The fast quorum"));
@@ -73,7 +75,9 @@ fn a_challenge_is_played_in_plain_lines() {
 
 /// Returns what `learn NAME --plain` prints for an input.
 fn plain(name: &str, input: &[u8]) -> String {
+    let home = tempfile::tempdir().unwrap();
     let mut monitor = Command::new(program_path());
+    monitor.env("XDG_STATE_HOME", home.path());
     monitor.args(["learn", name, "--plain"]).write_stdin(input);
     String::from_utf8(monitor.unwrap().stdout).unwrap()
 }

@@ -15,6 +15,7 @@ mod exits;
 mod failover;
 mod files;
 mod histories;
+mod homework;
 mod hosts;
 mod interface;
 mod limits;

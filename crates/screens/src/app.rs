@@ -11,6 +11,7 @@ mod lines;
 mod links;
 mod side;
 mod switching;
+mod wins;
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
@@ -31,6 +32,7 @@ use crate::saving::Save;
 use crate::screens::Screens;
 use crate::screens::layout::PaneId;
 use crate::shell::line::Line;
+use crate::wins::Wins;
 use epaxos_core::challenge::Challenge;
 use epaxos_core::lesson::Lesson;
 use epaxos_core::observe::cluster_event::ClusterConfig;
@@ -78,6 +80,9 @@ pub struct App {
     expects_program: bool,
     /// The challenges that follow the built-in ones in the list, each with its name.
     own_challenges: Vec<(String, Challenge)>,
+    wins: Wins,
+    /// The wins that the front end has not stored yet.
+    new_wins: Wins,
 }
 
 impl App {
@@ -97,6 +102,8 @@ impl App {
             waiting_lines: Vec::new(),
             expects_program: false,
             own_challenges: Vec::new(),
+            wins: Wins::default(),
+            new_wins: Wins::default(),
         }
     }
 
@@ -161,6 +168,7 @@ impl App {
         self.follow_navigation();
         self.context.key_route = self.key_route();
         self.screens.sync(&mut self.context);
+        self.keep_win();
         if let Some(overlay) = &mut self.overlay {
             overlay.sync(&self.context);
         }
@@ -223,6 +231,7 @@ impl App {
             || self.guard.typing.is_waiting()
             || self.screens.is_moving()
             || self.context.is_branch_moving()
+            || self.context.is_film_playing()
     }
 
     /// Returns the active key contexts, the most specific first.

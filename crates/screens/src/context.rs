@@ -31,6 +31,7 @@ mod demo;
 mod doubts;
 mod feedback;
 pub(crate) mod key_route;
+pub(crate) mod lesson_step;
 mod offers;
 mod outage;
 mod picture_clock;
@@ -65,6 +66,7 @@ use crate::context::timeline::Timeline;
 use crate::context::timers::Timers;
 use crate::context::watching::Watching;
 use crate::keys::KeyContext;
+use crate::shapes::DrawnShapes;
 use crate::shell::arguments::KnownNames;
 use crate::text;
 use crate::theme::Theme;
@@ -77,6 +79,7 @@ use epaxos_protocol::id::ReplicaId;
 
 pub use crate::context::actions::comparing;
 pub use crate::context::feedback::{Feedback, Navigation, Severity};
+pub(crate) use crate::context::settings::position_of;
 pub use crate::context::settings::{LessonProgress, MonitorSettings, ShownCluster};
 
 /// The shared state.
@@ -138,6 +141,8 @@ pub struct Context {
     pub(crate) key_route: KeyRoute,
     /// The hints of the frame that is being drawn.
     pub(crate) offers: DrawnOffers,
+    /// Its lines, if the front end paints them as vectors.
+    pub(crate) shapes: DrawnShapes,
     /// The script commands that the present event has caused.
     pub(crate) submitted: Vec<ScriptCommand>,
 }
@@ -175,6 +180,7 @@ impl Context {
             subject: Subject::default(),
             key_route: KeyRoute::default(),
             offers: DrawnOffers::default(),
+            shapes: DrawnShapes::default(),
             submitted: Vec::new(),
         }
     }
@@ -301,6 +307,7 @@ impl Context {
     /// Updates what several panes derive from the view.
     pub fn sync(&mut self) {
         self.sync_challenge();
+        self.sync_film();
         self.held.sync(&self.view);
         self.watching.sync(&self.view, self.timeline.switches);
         self.selection.sync(&self.view);

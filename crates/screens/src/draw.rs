@@ -6,6 +6,7 @@ pub(crate) mod command_name;
 pub mod dependencies;
 pub mod instance;
 pub(crate) mod legend;
+pub(crate) mod markup;
 pub(crate) mod members;
 pub(crate) mod offers;
 pub mod phases;

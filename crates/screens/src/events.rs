@@ -10,6 +10,7 @@ use crate::app::{App, Mode};
 use crate::command::UiCommand;
 use crate::context::Severity;
 use crate::effect::UiEffect;
+use crate::input::KeyCode;
 use crate::overlay::Overlay;
 use crate::prompt::pasted_lines;
 use crate::prompt_command;
@@ -57,14 +58,37 @@ impl App {
         if !self.context.is_in_demo() || !event.is_input() {
             return None;
         }
-        let command = match event {
+        self.command_of(event).filter(|command| command.is_of_player())
+    }
+
+    /// Returns the command of a key, or of a click on the player.
+    fn command_of(&self, event: &ScreenEvent) -> Option<UiCommand> {
+        match event {
             ScreenEvent::Key(key) => self.key_route().command(key, &self.context.settings),
             ScreenEvent::Mouse(mouse) => {
                 player::command_at(Position::new(mouse.column, mouse.row), self)
             }
             _ => None,
-        };
-        command.filter(|command| command.is_of_player())
+        }
+    }
+
+    /// Shows the result of a lesson's step before an input acts on it. Returns whether that is all the input
+    /// does: a person's Enter must not skip a text unread.
+    fn finish_film_for(&mut self, event: &ScreenEvent) -> bool {
+        if !self.context.is_within_film() || !event.is_input() {
+            return false;
+        }
+        let command = self.command_of(event);
+        let only_finishes = matches!(event, ScreenEvent::Key(key) if key.code == KeyCode::Enter)
+            && command == Some(UiCommand::NextPart)
+            && !self.is_driven();
+        let watches_on =
+            command.is_some_and(|own| own.is_of_player() || matches!(own, UiCommand::Go(_)));
+        if only_finishes || self.context.playback.on && !watches_on {
+            self.context.finish_film();
+            self.settle();
+        }
+        only_finishes
     }
 
     fn process(&mut self, event: ScreenEvent) {
@@ -73,6 +97,9 @@ impl App {
         }
         // The user has aimed at the screen as it was before the input.
         let offer = mouse::clicked_offer(self, &event);
+        if self.finish_film_for(&event) {
+            return;
+        }
         let has_ended_demo = event.is_input() && self.context.end_demo();
         if event.is_input() {
             self.context.feedback.warning = None;
@@ -94,6 +121,7 @@ impl App {
             }
             ScreenEvent::Frame => {
                 self.context.run_branch();
+                self.context.run_film();
                 keys::release_due(self);
             }
             ScreenEvent::Resize(width, height) => {

@@ -11,12 +11,14 @@
 //! | or list the neighbours, with the edges of the selected instance | `fan` |
 //! | connect these steps | `picture` |
 //! | fill the cells | `paint` |
+//! | on a web page, draw the edges as lines | `vectors` |
 
 pub mod geometry;
 pub mod order;
 pub mod paint;
 pub mod picture;
 pub mod surroundings;
+pub mod vectors;
 pub mod window;
 
 mod edges;

@@ -44,14 +44,14 @@
 // * What enters and leaves: `input`, `screen_event`, `effect`.
 // * The parts of a picture: `theme`, `glyphs`, `text`, `area`, `list`, `graph`, `draw`.
 // * What all panes share: `context` has the displayed cluster, the run with its branches, and the
-//   selection. Its playback has one of the `rates`.
+//   selection. Its playback has one of the `rates`. The `wins` outlast their challenges.
 // * The panes: each module of `panes` is a `pane` with its state, its keys and its picture.
 //   No pane knows another. The cost of a list depends on its visible rows, not on its length.
 // * Around the panes: `prompt` with its `completion`, the windows of `overlay`, the `glossary`, and
 //   `typing`, which tells keys from text.
 // * The whole: `screens` arranges the panes by their `ids`, `app` has all state, `events` passes input
 //   on, and `render` draws, also into a `picture`. `export_job` prepares the files of `export`.
-// * For a web page: the `outline` has all that surrounds the panes, as `prose`.
+// * For a web page: the `outline` has all that surrounds the panes, as `prose`. Its lines are `shapes`.
 // * For a screen reader: `plain` has the monitor as lines of text.
 
 #[cfg_attr(doc, doc(hidden))]
@@ -118,9 +118,11 @@ mod ids;
 mod plain;
 mod rates;
 mod retired;
+mod shapes;
 mod shell;
 mod typing;
 mod usage;
+mod wins;
 
 #[doc(inline)]
 pub use self::app::App;
@@ -138,3 +140,5 @@ pub use self::screen_event::ScreenEvent;
 pub use self::screens::key_bindings;
 #[doc(inline)]
 pub use self::theme::Theme;
+#[cfg_attr(doc, doc(hidden))]
+pub use self::wins::Wins;

@@ -125,6 +125,10 @@ fn playback(app: &App) -> Block {
 
 fn narration_of(app: &App) -> Vec<Block> {
     let cx = &app.context;
+    // The demo has a sentence of its own, and nobody can read two texts at once.
+    if cx.is_in_demo() && !cx.is_stepping() {
+        return Vec::new();
+    }
     let is_told = cx.settings.presenting || app.screens.shows_challenge(cx);
     match () {
         () if !is_told && app.screens.shown != Screen::Overview => Vec::new(),
@@ -147,7 +151,9 @@ fn message(app: &App) -> Option<Block> {
 fn selection(app: &App) -> Option<Block> {
     let (name, offers) = prompt_row::of_selection(app)?;
     let name = Piece::Text(format!("{name}: "), app.context.theme().strong());
-    let is_shown = !offers.is_empty() && !app.context.is_in_demo();
+    let is_shown = !offers.is_empty()
+        && !app.context.is_in_demo()
+        && !app.screens.shows_challenge(&app.context);
     let pieces = [name].into_iter().chain(offers.into_iter().map(Piece::ready));
     is_shown.then(|| Block::new(BlockKind::Offers, pieces))
 }

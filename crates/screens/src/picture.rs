@@ -19,6 +19,14 @@ pub fn of(app: &App) -> Buffer {
     to_buffer(app)
 }
 
+/// Like [`of`], but leaves the links, the messages and the edges out of the cells. Returns them as a list of
+/// shapes for SVG, each with its CSS.
+pub fn with_shapes(app: &App) -> (Buffer, impl serde::Serialize + use<>) {
+    let (cells, shapes) = app.context.shapes.collect(|| to_buffer(app));
+    let styled = shapes.into_iter().map(|shape| (css(shape.style, app.context.theme()), shape));
+    (cells, styled.collect::<Vec<_>>())
+}
+
 /// Returns the screen as plain text: one line per row, without trailing spaces.
 pub fn text(buffer: &Buffer) -> String {
     let lines = (0..buffer.area.height).map(|row| {

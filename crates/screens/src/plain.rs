@@ -16,6 +16,7 @@ use crate::shell::help;
 use crate::shell::line::Line;
 use crate::shell::row::FrontEnd;
 use crate::shell::table::Action;
+use crate::wins::Wins;
 use epaxos_core::control::request::Report;
 use epaxos_core::observe::cluster_event::ClusterEvent;
 use epaxos_core::observe::view::View;
@@ -33,6 +34,8 @@ pub struct PlainMonitor {
     has_quit: bool,
     /// Whether the monitor has opened with a lesson, and ends with its score.
     is_for_lesson: bool,
+    /// The wins at the start, or when they were last printed.
+    told_wins: Wins,
 }
 
 impl PlainMonitor {
@@ -49,6 +52,7 @@ impl PlainMonitor {
             requests: Vec::new(),
             has_quit: is_recording,
             is_for_lesson: app.screens.lesson().is_some(),
+            told_wins: app.wins().clone(),
             app,
         };
         monitor.said.extend(monitor.course.news(&mut monitor.app));
@@ -59,8 +63,7 @@ impl PlainMonitor {
     pub fn enter(&mut self, text: Option<&str>) {
         let Some(text) = text else {
             self.said.extend(self.course.rest_of_lesson(&mut self.app));
-            self.has_quit = true;
-            return;
+            return self.quit();
         };
         self.app.settle();
         let result = self.app.parse(text).and_then(|line| {
@@ -102,6 +105,11 @@ impl PlainMonitor {
         (mem::take(&mut self.said), mem::take(&mut self.requests))
     }
 
+    /// Like [`App::take_new_wins`].
+    pub fn take_new_wins(&mut self) -> Option<Wins> {
+        self.app.take_new_wins()
+    }
+
     /// Whether the next line must wait for the result of the last one.
     pub fn is_busy(&self) -> bool {
         !self.app.context.requests.is_idle()
@@ -113,7 +121,18 @@ impl PlainMonitor {
         self.has_quit || self.is_for_lesson && lesson.is_some_and(|active| active.step().is_none())
     }
 
+    fn quit(&mut self) {
+        self.has_quit = true;
+        if *self.app.wins() != self.told_wins {
+            self.said.push("To hand in your wins, send this text to your teacher:".to_owned());
+            self.said.push(self.app.wins().to_string());
+        }
+    }
+
     fn execute(&mut self, line: Line) -> Result<(), String> {
+        if matches!(line.action, Action::HandIn) {
+            self.told_wins = self.app.wins().clone();
+        }
         let cx = &mut self.app.context;
         if !FrontEnd::Plain.offers(line.row) {
             return Err("this command needs the screen; start the program without --plain".into());
@@ -128,7 +147,7 @@ impl PlainMonitor {
                 cx.request(watch);
             }
             (Some(command), ..) => cx.submit(command),
-            (_, Some(UiCommand::Quit), _) => self.has_quit = true,
+            (_, Some(UiCommand::Quit), _) => self.quit(),
             // Without arguments, these act on the selection of a screen.
             (_, Some(command), _) if line.row.is_script() || command == UiCommand::WhatIf => {
                 return Err(format!("usage: {}", help::of_row(line.row, &cx.settings.keys)[0]));

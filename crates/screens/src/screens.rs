@@ -166,6 +166,7 @@ impl Screens {
             height,
             spare_rows: lesson.spare_rows(),
             is_challenge: self.shows_challenge(cx),
+            is_moving: cx.is_within_film(),
             has_recovery: self.shown == Screen::Lesson
                 && cx.selection.instance.is_some_and(is_recovered),
         };

@@ -67,6 +67,19 @@ fn a_lesson_keeps_its_score() {
 }
 
 #[test]
+fn a_win_is_handed_in_after_the_next_start() {
+    let mut terminal = Terminal::open(120, 40);
+    terminal.start_at_home("learn four-deliveries");
+    terminal.keys(":step 2\rdeliver to=R0\r");
+    terminal.wait("Solved in 4 moves.");
+    terminal.keys("quit\r");
+    terminal.wait_for_shell();
+    terminal.start_at_home("");
+    terminal.keys(":hand in\r");
+    terminal.wait("four-deliveries, 4 moves:");
+}
+
+#[test]
 fn an_asciicast_replays_the_screen() {
     let mut terminal = Terminal::open(80, 24);
     terminal.start_at_home("--record-screen a.cast");

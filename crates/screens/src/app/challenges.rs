@@ -1,6 +1,7 @@
 //! The challenges of the monitor.
 
 use crate::app::App;
+use crate::context::position_of;
 use epaxos_core::challenge::attempt::Attempt;
 use epaxos_core::challenge::{CHALLENGES, Challenge};
 
@@ -28,9 +29,10 @@ impl App {
 
     /// Returns the name of the challenge that a word means, in capital or small letters.
     pub fn find_challenge(&self, word: &str) -> Option<&str> {
-        let own = self.own_challenges.iter().map(|(own, _)| own.as_str());
-        let mut names = own.chain(CHALLENGES.iter().map(|source| source.name));
-        names.find(|name| name.to_lowercase() == word.to_lowercase())
+        let own = position_of(&self.own_challenges, word)
+            .map(|index| self.own_challenges[index].0.as_str());
+        let mut built_in = CHALLENGES.iter().map(|source| source.name);
+        own.or_else(|| built_in.find(|name| name.eq_ignore_ascii_case(word)))
     }
 
     /// Takes the challenge that a word means, if there is one. The cluster waits behind it.

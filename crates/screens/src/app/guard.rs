@@ -38,6 +38,8 @@ pub(crate) struct BeforeLetter {
     pub window: Option<Overlay>,
     pub progress: BTreeMap<String, LessonProgress>,
     pub draft: String,
+    /// Whether the step of a lesson was playing. A command acts on its result.
+    pub was_film_playing: bool,
 }
 
 impl Guard {

@@ -116,6 +116,9 @@ impl App {
         if !line.key().is_some_and(UiCommand::acts_on_window) {
             self.overlay = None;
         }
+        if self.context.is_film_playing() && !line.key().is_some_and(UiCommand::is_of_player) {
+            self.context.finish_film();
+        }
         self.check_available(line.row)?;
         match line.action {
             Action::Released(PromptLine::Cluster(command)) => {
@@ -152,6 +155,7 @@ impl App {
             },
             Action::Again if self.onward().is_some() => self.execute_at_prompt(UiCommand::Start),
             Action::Again => self.screens.panes.lesson.start_again(&mut self.context),
+            Action::HandIn => self.hand_in()?,
             Action::Onward => match self.onward().map(Onward::label) {
                 Some("hint") if line.row.name() == "solution" => {
                     return Err("the solution follows the last hint; type hint".to_owned());

@@ -30,7 +30,10 @@ impl App {
             return Ok(self.place());
         }
         let cx = &self.context;
-        let (branch, at) = cx.timeline.position();
+        let (branch, at) = match cx.timeline.lesson {
+            Some(result) if cx.is_film_playing() => result,
+            _ => cx.timeline.position(),
+        };
         let fragment = link::fragment_of(&cx.timeline.run_tree, branch, at)?;
         // A run under the real rule is no attempt at its challenge.
         let belongs = cx.challenge.is_none() || cx.challenge_in_force().is_some();

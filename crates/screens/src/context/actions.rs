@@ -8,6 +8,7 @@ pub mod comparing;
 mod demo;
 mod jobs;
 mod leaving;
+mod lesson_step;
 mod offers;
 mod playback;
 mod player;

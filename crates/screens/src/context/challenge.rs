@@ -6,6 +6,7 @@ use epaxos_core::challenge::Challenge;
 use epaxos_core::challenge::attempt::Attempt;
 use epaxos_core::challenge::real_rule::Rescue;
 use epaxos_core::lesson::LessonError;
+use epaxos_core::observe::count::counted;
 use epaxos_core::timeline::tree::{BranchId, RunTree};
 
 /// A challenge in progress.
@@ -24,8 +25,8 @@ pub(crate) struct ActiveChallenge {
     judged: Option<(BranchId, u64)>,
     /// The position before each command of the user.
     pub commands: Vec<u64>,
-    /// Whether the moves came in a link. A win with them is not the user's.
-    pub is_received: bool,
+    /// The win of the last move, until the app has stored it.
+    pub new_win: Option<Attempt>,
     /// How many hints the user has asked for.
     pub hints: usize,
     /// The winning moves under the real rule, while the screen shows them.
@@ -57,14 +58,14 @@ impl ActiveChallenge {
         let start = Attempt::new(challenge)?;
         Ok(Self {
             name,
-            solution: start.solution()?,
+            solution: start.demonstration()?,
             solution_branch: None,
             shown: Ok(start.clone()),
             start,
             possible: Vec::new(),
             judged: None,
             commands: Vec::new(),
-            is_received: false,
+            new_win: None,
             hints: 0,
             rescue: None,
         })
@@ -92,7 +93,6 @@ impl ActiveChallenge {
     /// Returns to the rules of the challenge, on a new cluster.
     pub fn reopen(&mut self) {
         self.rescue = None;
-        self.is_received = false;
         self.judged = None;
         self.solution_branch = None;
     }
@@ -130,10 +130,21 @@ impl ActiveChallenge {
 
 /// Returns the fewest moves with which the user has solved a challenge.
 pub(crate) fn fewest_moves(challenge: &Challenge, settings: &MonitorSettings) -> Option<usize> {
-    settings.lessons.get(&progress_key(challenge))?.score
+    settings.lessons.get(&progress_key(&challenge.opening().title))?.score
 }
 
 /// Returns the name under which the progress in lessons has the fewest moves for a challenge.
-pub(crate) fn progress_key(challenge: &Challenge) -> String {
-    format!("Challenge: {}", challenge.opening().title)
+pub(crate) fn progress_key(title: &str) -> String {
+    format!("Challenge: {title}")
+}
+
+/// Returns the first words after a win.
+pub(crate) fn verdict(won: &Attempt) -> String {
+    let moves = counted(won.moves(), "move");
+    if won.is_watched() {
+        return format!(
+            "Solved in {moves}, but by the solution. Start again for a win of your own."
+        );
+    }
+    format!("Solved in {moves}. {}", won.challenge().conclusion())
 }

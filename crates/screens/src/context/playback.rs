@@ -43,6 +43,12 @@ impl Playback {
         RATES[self.rate].2
     }
 
+    /// Returns how many times faster than the default the rate is.
+    pub(super) fn factor(self) -> f64 {
+        let steps = |own: Self| own.steps_per_second().parse::<f64>().expect("a rate is a number");
+        steps(self) / steps(Self::default())
+    }
+
     /// Processes a tick. If no step key arrived since the last one, the user has released it.
     pub(super) fn tick(&mut self) {
         self.reached_end = self.reached_end.filter(|pressed| *pressed).map(|_| false);

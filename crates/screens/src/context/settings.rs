@@ -116,7 +116,7 @@ impl MonitorSettings {
     pub fn find_lesson(&self, word: &str) -> Option<usize> {
         let count = BUILT_IN.len() + self.own_lessons.len();
         let numbered = word.parse().ok().filter(|number| (1..=count).contains(number));
-        let own = self.own_lessons.iter().position(|(name, _)| name == word);
+        let own = position_of(&self.own_lessons, word);
         let index = numbered.map(|number| number - 1).or(own.map(|index| BUILT_IN.len() + index));
         index.or_else(|| find_lesson(&word.to_ascii_lowercase()))
     }
@@ -151,4 +151,19 @@ impl MonitorSettings {
         let bound = self.keys.command(key, contexts);
         bound.or_else(|| self.keys.command(english()?, contexts))
     }
+}
+
+/// Finds a lesson or a challenge from a file by its name, or by that of the file. Case and signs matter only
+/// if several names differ in nothing else.
+pub(crate) fn position_of<T>(named: &[(String, T)], word: &str) -> Option<usize> {
+    let stem = word.rsplit_once('.').map_or(word, |(stem, _)| stem);
+    let find = |word: &str, sign: &str| {
+        let form =
+            |text: &str| text.replace(|own: char| !own.is_alphanumeric(), sign).to_lowercase();
+        named.iter().position(|(name, _)| form(name) == form(word))
+    };
+    let has_extension = [".lesson", ".challenge", ".txt", ".md"].contains(&&word[stem.len()..]);
+    let word = if has_extension { stem } else { word };
+    let same = named.iter().position(|(name, _)| name == word);
+    same.or_else(|| find(word, "-")).or_else(|| find(word, ""))
 }

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use crate::context::checks::Checks;
+use crate::context::lesson_step::{Quiz, StepFilm};
 use crate::context::selection::Selection;
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::control::stepwise::Stepwise;
@@ -35,6 +36,9 @@ pub struct Timeline {
     pub stopped: Option<BreakpointHit>,
     /// The branch of the active lesson, and the position of its current step.
     pub lesson: Option<(BranchId, u64)>,
+    /// The steps of the run that lead from the lesson's previous step to that position.
+    pub(super) film: Option<Box<StepFilm>>,
+    pub(crate) quiz: Quiz,
 }
 
 /// A position of a branch, replayed in a simulated cluster.
@@ -86,6 +90,8 @@ impl Timeline {
             last_step_start: None,
             stopped: None,
             lesson: None,
+            film: None,
+            quiz: Quiz::Over,
         }
     }
 
@@ -105,8 +111,17 @@ impl Timeline {
         self.replay.as_ref().is_none_or(|replay| replay.live.is_some())
     }
 
-    /// Whether the displayed position is that of the active lesson.
+    /// Whether the displayed position belongs to the current step of the active lesson.
     pub fn is_in_lesson(&self) -> bool {
+        let (shown, at) = self.position();
+        self.lesson.is_some_and(|(branch, end)| {
+            let start = self.film.as_ref().map_or(end, |film| film.start);
+            branch == shown && (start..=end).contains(&at)
+        })
+    }
+
+    /// Whether the displayed position is the result of that step.
+    pub(crate) fn is_after_lesson_step(&self) -> bool {
         self.lesson == Some(self.position())
     }
 

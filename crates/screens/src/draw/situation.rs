@@ -1,5 +1,6 @@
 //! A sentence about a fault that stops the cluster or a replica, or about a load without effect, with the way on.
 
+use crate::context::lesson_step::Quiz;
 use crate::context::{Context, ShownCluster, reach};
 use crate::offer::Offer;
 use crate::text::{self, listed};
@@ -10,6 +11,9 @@ use epaxos_protocol::quorum::ReplicaSet;
 
 /// Returns the sentence, if the cluster needs one.
 pub fn sentence(cx: &Context) -> Option<String> {
+    if cx.quiz() == Quiz::Open {
+        return None;
+    }
     let Some((cause, _)) = fault(&cx.view) else {
         return lacks_overlap(cx).then(|| NO_OVERLAP.to_owned());
     };

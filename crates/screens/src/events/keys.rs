@@ -110,6 +110,7 @@ fn before_letter(app: &App) -> Box<BeforeLetter> {
         window: app.overlay.clone(),
         progress: app.context.settings.lessons.clone(),
         draft: app.prompt.text().to_owned(),
+        was_film_playing: app.context.is_film_playing(),
     })
 }
 
@@ -118,6 +119,9 @@ fn continue_at_prompt(app: &mut App, text: &str) {
     if let Some(before) = app.guard.before.take() {
         app.screens.restore(before.screens, &mut app.context);
         app.context.return_to(before.viewpoint);
+        if before.was_film_playing {
+            app.context.finish_film();
+        }
         app.context.settings.lessons = before.progress;
         app.overlay = before.window;
         app.prompt.set(&before.draft);

@@ -4,6 +4,7 @@
 mod attempts;
 mod border;
 mod card;
+mod discs;
 mod labels;
 mod links;
 mod map;
@@ -13,11 +14,12 @@ mod traffic;
 use std::sync::Arc;
 
 use ratatui::Frame;
-use ratatui::layout::Position;
+use ratatui::layout::{Position, Size};
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Clear;
 
 use crate::command::UiCommand;
+use crate::context::lesson_step::Quiz;
 use crate::context::selection::FocusedItem;
 use crate::context::{Context, Ticked, reach};
 use crate::draw::members;
@@ -35,6 +37,7 @@ use crate::panes::cluster::labels::Label;
 use crate::panes::cluster::map::Map;
 use crate::panes::cluster::places::Point;
 use crate::panes::cluster::traffic::{Marker, MovingMessages};
+use crate::shapes::Shape;
 use crate::text;
 use epaxos_core::control::pending_input::PendingInput;
 use epaxos_core::observe::links::LinkId;
@@ -88,7 +91,7 @@ impl Pane for ClusterPane {
         self.selected = self.selected.min(cx.replicas() - 1);
         self.link.take_if(|link| link.from.max(link.to) > cx.last_replica());
         self.picked.take_if(|id| cx.view.in_flight.get(*id).is_none());
-        let moves = !place.area.is_empty() && !cx.settings.reduces_motion;
+        let moves = !place.area.is_empty() && !cx.settings.reduces_motion && cx.film().is_none();
         self.traffic.sync(cx.picture_clock().filter(|_| moves), cx);
         let map = Map::of(&self.places, place.rows(0), cx);
         self.border.sync(reach::sides(&cx.view), &map);
@@ -130,9 +133,14 @@ impl Pane for ClusterPane {
     fn click(&mut self, at: Position, place: Placement, cx: &mut Context) -> Option<usize> {
         let map = Map::of(&self.places, place.rows(0), cx);
         let markers = self.markers(&map, cx);
-        let labels = labels::of(&map, &markers, &self.border, cx);
-        if let Some(label) = labels.iter().rev().find(|label| label.cells.contains(at)) {
-            let id = label.marker.id;
+        let clicked = if cx.is_embedded {
+            let discs = discs::of(&map, &markers, cx);
+            discs.iter().rfind(|disc| disc.contains(at)).map(|disc| disc.marker.id)
+        } else {
+            let labels = labels::of(&map, &markers, &self.border, cx);
+            labels.iter().rfind(|label| label.cells.contains(at)).map(|label| label.marker.id)
+        };
+        if let Some(id) = clicked {
             if self.picked.replace(id) == Some(id) && cx.challenge.is_some() {
                 cx.trigger(PendingInput::Deliver(id));
             } else {
@@ -170,17 +178,12 @@ impl Pane for ClusterPane {
         let markers = self.markers(&map, cx);
         links::render(frame, &map, &markers, self.link.filter(|_| place.framed), cx);
         self.border.render(frame, theme.bad());
-        for Label { marker, text, cells } in labels::of(&map, &markers, &self.border, cx) {
-            let is_next =
-                cx.is_stepping() && cx.selection.input == Some(PendingInput::Deliver(marker.id));
-            let style = kind_style(theme, marker.kind).patch(theme.strong());
-            let style = match () {
-                () if marker.is_background(cx) => theme.dim(),
-                () if is_next && self.has_cards => style.patch(theme.selection()),
-                () => style,
-            };
-            frame.render_widget(Clear, cells);
-            frame.render_widget(Line::styled(text, style), cells);
+        if cx.shapes.are_wanted() {
+            for disc in discs::of(&map, &markers, cx) {
+                disc.draw(&map, cx);
+            }
+        } else {
+            self.render_labels(frame, &map, &markers, cx);
         }
         self.render_replicas(frame, &map, place, cx);
     }
@@ -202,6 +205,8 @@ impl ClusterPane {
         // The messages of the subject get their room first, and then those of its rival.
         if let Some(story) = cx.running_story() {
             markers.sort_by_key(|marker| (marker.instance != story.id, marker.is_background(cx)));
+        } else if let Some(film) = cx.film() {
+            markers.sort_by_key(|marker| !film.moves(marker.id));
         }
         markers
     }
@@ -221,10 +226,28 @@ impl ClusterPane {
     fn legend(&self, cx: &Context) -> Line<'static> {
         let signs = match (self.has_cards, cx.running_story()) {
             (false, _) => " ● request  ○ reply ",
+            _ if cx.quiz() == Quiz::Open => " ■ vote  ≠ differing reply ",
             (true, None) => " ■ vote  ≠ differing reply  □ missing ",
             (true, Some(_)) => " • other commands  ■ vote  ≠ differing reply  □ missing ",
         };
         Line::styled(signs, cx.theme().dim())
+    }
+
+    fn render_labels(&self, frame: &mut Frame, map: &Map, markers: &[Marker], cx: &Context) {
+        let theme = cx.theme();
+        for Label { marker, text, cells } in labels::of(map, markers, &self.border, cx) {
+            let is_next = cx.is_stepping()
+                && !cx.timeline.is_in_lesson()
+                && cx.selection.input == Some(PendingInput::Deliver(marker.id));
+            let style = kind_style(theme, marker.kind).patch(theme.strong());
+            let style = match () {
+                () if marker.is_background(cx) => theme.dim(),
+                () if is_next && self.has_cards => style.patch(theme.selection()),
+                () => style,
+            };
+            frame.render_widget(Clear, cells);
+            frame.render_widget(Line::styled(text, style), cells);
+        }
     }
 
     fn render_replicas(&self, frame: &mut Frame, map: &Map, place: Placement, cx: &Context) {
@@ -239,9 +262,13 @@ impl ClusterPane {
         for (id, cells) in cx.view.ids().zip(map.replicas()) {
             let is_selected = place.framed && self.link.is_none() && id.index() == self.selected;
             let name = label(cx, id, is_selected, map.site);
-            match map.card {
-                Some(_) => Card { id, attempts: &self.attempts, cx }.render(frame, cells, name),
-                None => map.put(frame, map.point(id), name),
+            if map.card.is_some() {
+                Card { id, attempts: &self.attempts, cx }.render(frame, cells, name);
+            } else {
+                let width = u16::try_from(name.width()).unwrap_or_default() + 2;
+                let around = map.cells(map.point(id), Size::new(width, 1));
+                cx.shapes.add(Shape::frame(around, cx.theme().dim()));
+                map.put(frame, map.point(id), name);
             }
         }
     }

@@ -178,6 +178,7 @@ impl LessonPane {
         (lessons.active, lessons.listing) = (Some(active), false);
         lessons.select(Row::Lesson(index));
         self.show_page(page, cx);
+        cx.introduce_step();
         Ok(())
     }
 
@@ -188,12 +189,10 @@ impl LessonPane {
         let entry = lessons.entries.get_mut(active.index);
         let name = entry.as_ref().map_or("", |entry| entry.name.as_str());
         active.go_to(page, name, &mut cx.timeline.run_tree);
-        let (branch, at) = active.position();
-        cx.timeline.lesson = Some((branch, at));
-        cx.show_replay(branch, at, active.scene().cluster.clone());
+        let (branch, film) = active.film();
+        cx.open_lesson_step(branch, film);
         // The page explains the step. A sentence about its last event would cover the lowest rows.
         cx.feedback.message = None;
-        cx.navigate(Navigation::LastStep);
         lessons.scroll = ListState::default();
         if active.is_complete()
             && let Some(entry) = entry
@@ -206,7 +205,7 @@ impl LessonPane {
     fn return_to_lesson(&mut self, cx: &mut Context) {
         cx.navigate(Navigation::Lesson);
         if let Some(page) = self.shown_lesson().map(|active| active.page)
-            && !cx.timeline.is_in_lesson()
+            && !cx.timeline.is_after_lesson_step()
         {
             self.show_page(page, cx);
         }
@@ -257,6 +256,14 @@ impl LessonPane {
             None if forward => self.open_selected(cx),
             None => {}
             Some(_) if !cx.timeline.is_in_lesson() => self.return_to_lesson(cx),
+            // A paused film goes on step by step.
+            Some(_) if cx.is_within_film() && !cx.playback.on && (forward || !is_at_start(cx)) => {
+                match (forward, cx.timeline.is_after_lesson_step()) {
+                    (true, true) => cx.finish_film(),
+                    (true, false) => _ = cx.handle(UiCommand::Step),
+                    (false, _) => _ = cx.handle(UiCommand::StepBack),
+                }
+            }
             Some(_) if forward => return self.next_page(cx),
             Some(active) => match active.page.checked_sub(1) {
                 Some(before) => {
@@ -269,8 +276,8 @@ impl LessonPane {
         Handled::Done
     }
 
-    /// Goes to the next page, or from the summary to the next lesson. The first attempt to skip a
-    /// question only reminds the user.
+    /// Goes to the next page, or from the summary to an unsolved challenge of the lesson, or else to the next
+    /// lesson. The first attempt to skip a question only reminds the user.
     fn next_page(&mut self, cx: &mut Context) -> Handled {
         let Some(lessons) = &mut self.lessons else { return Handled::Done };
         let Some(active) = &mut lessons.active else { return Handled::Done };
@@ -287,10 +294,13 @@ impl LessonPane {
         if !active.is_complete() {
             let next = active.page + 1;
             self.show_page(next, cx);
+            cx.introduce_step();
             return Handled::Shown;
         }
         let next = active.index + 1;
-        if next < lessons.entries.len() {
+        if let Some(challenge) = lessons.unsolved_of(next - 1, &cx.settings) {
+            self.open_challenge(challenge, cx);
+        } else if next < lessons.entries.len() {
             self.start_lesson(next, cx);
         } else {
             self.list_lessons(cx);
@@ -362,6 +372,7 @@ impl Pane for LessonPane {
         self.is_visible = !place.area.is_empty();
         if let Some(active) = self.shown_lesson() {
             active.record(cx.settings.lessons.entry(active.lesson.title.clone()).or_default());
+            cx.timeline.quiz = active.quiz();
         }
         let area = place.rows(0);
         if !area.is_empty() && self.shown_challenge(cx).is_some() {
@@ -415,7 +426,9 @@ impl Pane for LessonPane {
                 })
             }
             UiCommand::NextPart => self.lessons.is_some(),
-            UiCommand::PreviousPart => active.is_some_and(|active| active.page > 0),
+            UiCommand::PreviousPart => {
+                active.is_some_and(|active| active.page > 0 || cx.is_within_film())
+            }
             UiCommand::Lesson if self.shown_challenge(cx).is_some() => !self.is_visible,
             UiCommand::Lesson => self.lessons.is_some() && !(self.focused && self.is_in_lesson(cx)),
             UiCommand::Lessons => self.lessons.as_ref().is_some_and(|lessons| !lessons.listing),
@@ -447,6 +460,10 @@ impl Pane for LessonPane {
             None => page::render(frame, place, lessons, cx),
         }
     }
+}
+
+fn is_at_start(cx: &Context) -> bool {
+    cx.film().is_none_or(|film| film.start == cx.timeline.position().1)
 }
 
 /// Returns the letters of the choices: `a, b or c`.

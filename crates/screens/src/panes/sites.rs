@@ -6,6 +6,7 @@ use ratatui::Frame;
 use ratatui::text::{Line, Span};
 
 use crate::area::take_bottom;
+use crate::context::lesson_step::Quiz;
 use crate::context::{Context, faults};
 use crate::draw::{draw_lines, framed, plain};
 use crate::pane::{Pane, Placement};
@@ -40,7 +41,10 @@ impl Pane for SitesPane {
         } else {
             "of commands, and round trips"
         };
-        let remark = format!("median commit {measured}; {order} quorums");
+        let remark = match cx.quiz() {
+            Quiz::Over => format!("median commit {measured}; {order} quorums"),
+            Quiz::Ahead | Quiz::Open => "round trips".to_owned(),
+        };
         let rows = framed(frame, place, theme, "Sites", &remark);
         draw_lines(frame, rows, lines(cx, usize::from(rows.width)));
         if let Some(reason) = reason(cx) {
@@ -56,6 +60,12 @@ impl Pane for SitesPane {
 fn lines(cx: &Context, columns: usize) -> Vec<Line<'static>> {
     let (theme, view) = (cx.theme(), &cx.view);
     let styles = std::iter::once(theme.heading()).chain(std::iter::repeat(theme.text()));
+    if let Some(topology) = &view.conditions.topology
+        && cx.quiz() != Quiz::Over
+    {
+        let lines = distances(topology, view).into_iter().zip(styles);
+        return lines.map(|(line, style)| Line::styled(line, style)).collect();
+    }
     let lines = table(view).into_iter().zip(styles).map(|(line, style)| Line::styled(line, style));
     let mut lines: Vec<_> = lines.collect();
     let Some(topology) = &view.conditions.topology else { return lines };
@@ -68,6 +78,22 @@ fn lines(cx: &Context, columns: usize) -> Vec<Line<'static>> {
         lines.iter_mut().zip(cells).for_each(|(line, cell)| line.push_span(cell));
     }
     lines
+}
+
+/// Returns only the round trips, from which a learner can predict the latencies.
+fn distances(topology: &Topology, view: &View) -> Vec<String> {
+    let ids = || view.ids().take(view.quorums().replicas());
+    let width = ids().map(|id| text::width(topology.site(id))).fold(4, usize::max);
+    let row = |cells: Vec<String>| cells.iter().map(|cell| text::right(cell, width + 4)).collect();
+    let name = |id| format!("{id} {}", topology.site(id));
+    let times = ids().map(|from| {
+        let times = ids().map(|to| topology.round_trip(from, to).as_millis().to_string());
+        row([name(from)].into_iter().chain(times).collect())
+    });
+    [row(["ms".to_owned()].into_iter().chain(ids().map(name)).collect())]
+        .into_iter()
+        .chain(times)
+        .collect()
 }
 
 /// Returns for how many instances a leader did not ask its nearest fast quorum, and how many it has led.

@@ -3,13 +3,13 @@
 use crate::app::App;
 use crate::command::UiCommand;
 use crate::context::Context;
-use crate::context::challenge::ActiveChallenge;
+use crate::context::challenge::{ActiveChallenge, verdict};
+use crate::draw::markup::plain;
 use crate::offer::OfferAction;
 use crate::panes::lesson::active::ActiveLesson;
 use crate::prose::Block;
 use epaxos_core::challenge::attempt::Attempt;
 use epaxos_core::explain::sentence;
-use epaxos_core::observe::count::counted;
 use epaxos_core::observe::view::View;
 
 /// What the user has been told last.
@@ -47,7 +47,7 @@ impl Course {
             match active.question() {
                 Some((question, Some(chosen))) => {
                     let verdict = if question.choices[chosen].right { "Right." } else { "Wrong." };
-                    lines.push(format!("{verdict} {}", question.explanation));
+                    lines.push(format!("{verdict} {}", plain(&question.explanation)));
                 }
                 None if !active.is_complete() => {}
                 _ => return lines,
@@ -74,7 +74,7 @@ impl Course {
         let mut lines = match told {
             _ if told == *self => return Vec::new(),
             Self::Lesson { index, .. } if index == active.index => Vec::new(),
-            _ => vec![lesson.title.clone(), lesson.about.clone()],
+            _ => vec![lesson.title.clone(), plain(&lesson.about)],
         };
         let Some(step) = active.step() else {
             lines.push(format!("Score: {} of {}.", active.score(), lesson.questions()));
@@ -82,11 +82,13 @@ impl Course {
         };
         lines.extend([String::new(), step.heading.clone()]);
         lines.extend(active.scene().transcript());
-        lines.extend(step.narration.clone());
+        lines.extend(step.narration.iter().map(|text| plain(text)));
         if let Some((question, chosen)) = active.question() {
-            lines.push(question.text.clone());
+            lines.push(plain(&question.text));
             let choices = ('a'..).zip(&question.choices);
-            lines.extend(choices.map(|(letter, choice)| format!("{letter}: {}", choice.text)));
+            lines.extend(
+                choices.map(|(letter, choice)| format!("{letter}: {}", plain(&choice.text))),
+            );
             lines.extend(chosen.is_none().then(|| "Type the letter of your answer.".to_owned()));
         }
         lines
@@ -104,19 +106,22 @@ impl Course {
             }
             _ => {
                 let advice = "Type a move, a question such as why R0.0, undo, hint, help or quit.";
-                lines =
-                    vec![challenge.opening().title.clone(), challenge.situation(), advice.into()];
+                lines = vec![
+                    challenge.opening().title.clone(),
+                    plain(&challenge.situation()),
+                    advice.into(),
+                ];
                 (0, true)
             }
         };
         let hints = challenge.hints().iter().take(active.hints).skip(hints_told);
-        lines.extend(hints.map(|hint| format!("Hint: {hint}")));
+        lines.extend(hints.map(|hint| format!("Hint: {}", plain(hint))));
         if !has_moved {
             return lines;
         }
         let first = active.first_move();
         if active.shows_solution() && cx.view.log.len() == first {
-            lines.push(format!("Solution: {}", challenge.explanation()));
+            lines.push(format!("Solution: {}", plain(&challenge.explanation())));
             lines.extend(steps(active.solution.view(), first));
         }
         match (&active.rescue, &active.shown) {
@@ -124,8 +129,11 @@ impl Course {
             (None, Ok(attempt)) => lines.extend(standing(attempt)),
             (None, Err(reason)) => lines.push(format!("Not solved: {reason}. Type again.")),
         }
-        if active.shows_own_moves() && active.win().is_some() {
-            lines.push(format!("Type token to hand it in, {} or quit.", active.onward().label()));
+        if active.shows_own_moves() && active.win().is_some_and(|won| !won.is_watched()) {
+            lines.push(format!(
+                "Your win is kept. Type hand in, {} or quit.",
+                active.onward().label()
+            ));
         }
         lines
     }
@@ -159,11 +167,13 @@ pub(super) fn steps(view: &View, first: u64) -> Vec<String> {
 
 /// Describes the goal, and the moves that are possible or the end of the attempt.
 fn standing(attempt: &Attempt) -> Vec<String> {
-    let part = |(text, holds)| format!("Goal, {}: {text}.", if holds { "reached" } else { "open" });
+    let part = |(text, holds)| {
+        format!("Goal, {}: {}.", if holds { "reached" } else { "open" }, plain(text))
+    };
     let mut lines: Vec<String> = attempt.goal().map(part).collect();
+    lines.extend(attempt.miss().map(|reason| format!("Not this way: {}", plain(reason))));
     if attempt.is_solved() {
-        let moves = counted(attempt.moves(), "move");
-        lines.push(format!("Solved in {moves}. {}", attempt.challenge().conclusion()));
+        lines.push(plain(&verdict(attempt)));
         lines.push(attempt.explanation());
         lines.extend(attempt.rescue().map(|rescue| {
             format!("With the real rule: {}, in place of {}.", rescue.real, rescue.broken)

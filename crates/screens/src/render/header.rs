@@ -7,6 +7,7 @@ use ratatui::text::{Line, Span};
 
 use crate::area::split;
 use crate::command::UiCommand;
+use crate::context::lesson_step::Quiz;
 use crate::context::{Context, ShownCluster, reach};
 use crate::draw::situation::spaced;
 use crate::draw::{clock, members, offers};
@@ -55,7 +56,7 @@ pub fn render(frame: &mut Frame, area: Rect, cx: &Context) {
 fn motion(cx: &Context) -> Option<String> {
     let slow = cx.view.conditions.slow;
     if cx.playback.on {
-        Some(format!("{} PLAY {}", glyphs::RUNNING, cx.playback.rate()))
+        Some(format!("{} PLAY {}", glyphs::RUNNING, cx.rate_names()[0]))
     } else if cx.stands_still() {
         let is_at_end = cx.timeline.replay.is_none() || cx.is_speed_of_cluster();
         (is_at_end && cx.view.conditions.paused).then(|| format!("{} PAUSED", glyphs::PAUSED))
@@ -323,7 +324,9 @@ fn counts(cx: &Context) -> Vec<HeaderFact> {
     let (failures, fast, slow) = (quorums.failures(), quorums.fast(), quorums.slow());
     let short = format!("F={failures} fastQ={fast} slowQ={slow}");
     let long = format!("{failures} may fail, fast quorum {fast}, slow quorum {slow}");
-    facts.push(detail(format!("F={failures}")).or(short).or(long));
+    if cx.quiz() == Quiz::Over {
+        facts.push(detail(format!("F={failures}")).or(short).or(long));
+    }
     facts
 }
 
@@ -347,7 +350,7 @@ fn replica_faults(cx: &Context) -> Vec<HeaderFact> {
         let fault = |text| HeaderFact::new(Rank::Fault, text, cx.theme().bad());
         match replicas.len() {
             0 => None,
-            1 if state == "LAGGING" => {
+            1 if state == "LAGGING" && cx.quiz() != Quiz::Open => {
                 Some(fault(named.clone()).or(named + ": fetches a snapshot"))
             }
             1 => Some(fault(named)),

@@ -146,7 +146,7 @@ pub(crate) fn command_at(at: Position, app: &App) -> Option<UiCommand> {
 fn speed(cx: &Context, columns: usize) -> String {
     let slow = cx.view.conditions.slow;
     let [long, short] = if !cx.is_speed_of_cluster() {
-        [cx.playback.rate().to_owned(), format!("{}/s", cx.playback.steps_per_second())]
+        cx.rate_names()
     } else if slow.is_off() {
         ["full speed", "full"].map(str::to_owned)
     } else {

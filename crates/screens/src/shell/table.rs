@@ -31,6 +31,8 @@ pub enum Action {
     Again,
     /// Take the way on that the challenge offers, if it has the name of the row.
     Onward,
+    /// Copy all wins as one text.
+    HandIn,
 }
 
 /// A command.
@@ -269,6 +271,10 @@ const LEARNING: &[Row] = &[
     onward("solution", "Watch the solution of the challenge, after its last hint"),
     onward("real rule", "Repeat your winning moves with the rule that was off"),
     onward("next challenge", "After a win, take the next unsolved challenge"),
+    anywhere("hand in")
+        .also(&["hand-in", "copy to hand in"])
+        .about("", "Copy all your wins as one text for your teacher")
+        .means(|| Action::HandIn),
     anywhere("lesson")
         .also(&["back to the lesson"])
         .reads(|name| Ok(learn_or(UiCommand::Lesson, name)))
@@ -344,7 +350,7 @@ const FILES: &[Row] = &[
     only(Needs::Terminal, "export!")
         .about("FORMAT FILE", "Export, and replace an existing file")
         .tab(tab::format),
-    anywhere("token").also(&["copy to hand in"]),
+    anywhere("token"),
     only(Needs::Page, "share"),
 ];
 

@@ -88,7 +88,11 @@ fn the_stage_names_the_value_in_a_message_and_a_second_click_delivers_it() {
 fn undo_takes_back_a_command_and_starts_no_branch() {
     let mut user = open("four-deliveries", SMALL);
     user.press("Enter T");
-    assert_shows(&user, "Not solved: the limit of 4 moves is reached. Undo, or start again.");
+    assert_shows(
+        &user,
+        "Not solved: the limit of 4 moves is reached. Too many peers have received",
+    );
+    assert_shows(&user, "Undo, or start again.");
     let branches = user.app.context.timeline.run_tree.iter().count();
     click(&mut user, "undo");
     assert_shows(&user, "1 of 4 moves used");
@@ -160,9 +164,15 @@ fn a_win_with_a_rule_off_is_repeated_with_the_real_rule() {
         enter(&mut user, line);
     }
     assert_eq!((user.shown(), best(&user, "A stale read")), (Screen::Lesson, Some(5)));
+    assert_shows(&user, "The linearizability check fails");
     assert_shows(&user, "The visibility check fails: R2.0 and R0.0 both access x");
     click(&mut user, "copy to hand in");
-    assert_eq!(user.effects.last(), Some(&UiEffect::CopyToken));
+    assert_shows(&user, "Copied for your teacher: 1 win");
+    let copied = user.effects.pop();
+    assert!(
+        matches!(&copied, Some(UiEffect::Copy(text)) if text.starts_with("stale-read, 5 moves:\nepaxos:"))
+    );
+    user.press("Esc");
     for width in [60, 80, 120] {
         user.resize(width, 40);
         for screen in ["1", "3", "8", "9"] {
@@ -182,6 +192,9 @@ fn a_win_with_a_rule_off_is_repeated_with_the_real_rule() {
     assert_shows(&user, "checks ok");
     click(&mut user, "next challenge");
     assert_shows(&user, "Challenge: Keep the write");
+    click(&mut user, "lessons");
+    click(&mut user, "copy to hand in");
+    assert_eq!(user.effects.pop(), copied);
 }
 
 #[test]
@@ -246,5 +259,56 @@ fn pictures_of_a_challenge() {
         let mut user = open("stale-read", size);
         user.press("n n H");
         assert_screen!(format!("challenge_{name}"), user);
+    }
+}
+
+#[test]
+fn the_end_of_a_lesson_leads_to_its_challenge_and_the_win_to_the_next_lesson() {
+    let mut user = open("1", LARGE);
+    user.press(&["Enter"; 11].join(" "));
+    assert_shows(&user, "Enter starts the challenge: Four deliveries.");
+    user.press("Enter n n");
+    enter(&mut user, "deliver to=R0");
+    click(&mut user, "lesson 2");
+    assert_shows(&user, "Two writes at once");
+    enter(&mut user, "learn 1");
+    user.press(&["Enter"; 11].join(" "));
+    assert_shows(&user, "Enter starts the next lesson");
+}
+
+#[test]
+fn an_own_last_move_in_the_solution_is_no_win() {
+    let mut user = open("four-deliveries", LARGE);
+    user.press("H H H n n n");
+    enter(&mut user, "deliver to=R0");
+    assert_shows(&user, "Solved in 4 moves, but by the solution.");
+    assert_eq!((best(&user, "Four deliveries"), user.app.take_new_wins()), (None, None));
+    enter(&mut user, "hand in");
+    assert_shows(&user, "you have not won a challenge yet");
+}
+
+#[test]
+fn a_released_win_without_its_moves_is_named_when_handing_in() {
+    let mut user = User::new(LARGE);
+    let progress = &mut user.app.context.settings.lessons;
+    progress.entry("Challenge: Two orders".to_owned()).or_default().score = Some(6);
+    enter(&mut user, "hand in");
+    assert_shows(&user, "Win these again, since their moves were not stored: Two orders");
+}
+
+#[test]
+fn a_challenge_is_found_by_the_name_of_its_file() {
+    let mut app = User::new(LARGE).app;
+    for name in ["week11", "Week-1-1", "week-2"] {
+        app.add_challenge(name.to_owned(), CHALLENGES[0].parse());
+    }
+    for (word, name) in [
+        ("week_1.1", Some("Week-1-1")),
+        ("WEEK11", Some("week11")),
+        ("week_2.challenge", Some("week-2")),
+        ("week2", Some("week-2")),
+        ("week-2.5", None),
+    ] {
+        assert_eq!(app.find_challenge(word), name, "{word}");
     }
 }

@@ -12,6 +12,7 @@ use epaxos_screens::screen_event::ScreenEvent;
 use epaxos_screens::screens::key_bindings;
 use epaxos_screens::screens::layout::{PaneId, Screen};
 use epaxos_screens::theme::Theme;
+use ratatui::style::Modifier;
 use serde_json::json;
 
 use crate::size::sample;
@@ -80,14 +81,14 @@ fn every_lesson_can_be_completed_and_reversed() {
 fn a_lesson_hides_later_steps_and_keeps_earlier_ones() {
     let mut user = open(Some(0), LARGE);
     assert_eq!(user.app.context.timeline.branch().len(), 0);
-    user.press("n b n");
+    user.press("n b n a");
     let (seen, at) = (user.text(), user.app.context.timeline.position());
     assert_eq!(user.app.context.timeline.branch().len(), at.1);
-    user.press("a n");
+    user.press("n");
     assert!(user.app.context.timeline.branch().len() > at.1);
     user.press("p");
     assert_eq!(user.app.context.timeline.position(), at);
-    // Only the answer is new. The rest of the screen is unchanged.
+    // The panes are unchanged.
     let lanes = |text: &str| -> Vec<String> {
         let beside = |line: &str| line.chars().skip(64).collect::<String>().replace('►', " ");
         text.lines().skip(2).map(beside).collect()
@@ -314,7 +315,8 @@ fn the_panes_show_what_a_step_is_about() {
         ("match", 2, &["R2 → R0 PreAcceptReply R0.0 seq=2 deps={R1.0}"][..]),
         ("two-ballots", 4, &["ballot  voted", "b2.R3  b0.R0", "b2.R3  b1.R2"]),
         ("two-ballots", 4, &["   b2.R3       │"]),
-        ("wide-area", 1, &["R4 EU     129   129"]),
+        ("wide-area", 1, &["R4 EU      77     137     129     221"]),
+        ("wide-area", 5, &["R4 EU     129   129"]),
         ("wide-area", 2, &["To scale", "R4 EU    P"]),
     ] {
         for size in [SMALL, LARGE] {
@@ -332,8 +334,11 @@ fn the_panes_show_what_a_step_is_about() {
 #[test]
 fn a_lesson_or_a_step_names_its_panes() {
     let usual = [PaneId::Instances, PaneId::Messages, PaneId::Trace];
-    assert_eq!(side_panes(&open_text("# T\n## One\nText.", None, LARGE)), usual);
-    assert_eq!(side_panes(&open_text("# T\n## One\nText.", None, SMALL)), [PaneId::Trace]);
+    assert_eq!(
+        side_panes(&open_text("# T\n## One\nText.", None, LARGE)),
+        [PaneId::Cluster, PaneId::Trace]
+    );
+    assert_eq!(side_panes(&open_text("# T\n## One\nText.", None, SMALL)), [PaneId::Cluster]);
     for (name, pane) in [
         ("space-time", PaneId::SpaceTime),
         ("logs", PaneId::Logs),
@@ -392,4 +397,54 @@ fn a_saved_answer_follows_its_choice_if_the_author_reorders_them() {
     let saved = user.app.context.settings.lessons.get("T").cloned();
     assert_shows(&open_text(&lesson("- that\n+ this"), saved.clone(), LARGE), "score 1 of 1");
     assert_shows(&open_text(&lesson("- that\n+ another"), saved, LARGE), "or press its letter");
+}
+
+#[test]
+fn every_step_has_the_cluster_and_at_most_one_more_pane() {
+    for index in 0..BUILT_IN.len() {
+        let mut user = open(Some(index), LARGE);
+        while user.panes().lesson.shown_lesson().is_some_and(|active| !active.is_complete()) {
+            let panes = side_panes(&user);
+            assert!(panes.contains(&PaneId::Cluster) && panes.len() <= 2, "{}", user.text());
+            user.press("n");
+        }
+    }
+}
+
+#[test]
+fn no_pane_gives_an_answer_away() {
+    for (lesson, page, answers) in [
+        ("fast-path", 0, &["fast quorum 3", "fastQ"][..]),
+        ("fast-path", 1, &["fast quorum 3", "fastQ", "/3", "□"]),
+        ("thrifty", 2, &["resend"]),
+        ("crash", 1, &["recover"]),
+        ("wide-area", 0, &["nearest quorums", "258"]),
+        ("wide-area", 1, &["nearest quorums", "258"]),
+        ("durability", 4, &["fetches"]),
+        ("lost-disk", 1, &["takes no part"]),
+        ("hot-key", 3, &["batch"]),
+    ] {
+        for size in [SMALL, LARGE, (200, 60)] {
+            let mut user = open(find_lesson(lesson), size);
+            while step(&user) < page {
+                user.press("n");
+            }
+            let screen = user.text();
+            assert!(!answers.iter().any(|answer| screen.contains(answer)), "{screen}");
+        }
+    }
+    let mut user = open(Some(0), LARGE);
+    user.press("n b");
+    assert_shows(&user, "■□□");
+}
+
+#[test]
+fn lists_and_emphasis_are_laid_out() {
+    let text = "# T\n## One\nSo **very** <b>\n- an item that needs more than one row of the pane\n1. `x`\n2. y";
+    let user = open_text(text, None, SMALL);
+    for row in ["│So very <b> ", "│• an item", "│  of the pane", "│1. x ", "│2. y "] {
+        assert_shows(&user, row);
+    }
+    let is_bold = |word| user.buffer()[user.find(word).unwrap()].modifier.contains(Modifier::BOLD);
+    assert!(is_bold("very") && !is_bold("<b>"));
 }

@@ -26,6 +26,7 @@ mod inferred;
 mod interaction;
 mod keyboard;
 mod leaving;
+mod lesson_films;
 mod lessons;
 mod load;
 mod members;

@@ -13,6 +13,7 @@ use fastrand::Rng;
 
 use crate::size::{sample, seeds_from};
 use crate::user::User;
+use crate::viewer::Viewer;
 
 fn visitor() -> User {
     let mut user = User::new((80, 20));
@@ -100,9 +101,9 @@ fn the_link_of_a_solved_challenge_is_short_and_is_no_win_of_its_receiver() {
             user.app
                 .challenge_start()
                 .unwrap()
-                .possible_moves()
+                .choices()
                 .iter()
-                .all(|line| offered.contains(line))
+                .all(|possible| offered.contains(&possible.sentence))
         );
         while !user.app.context.has_next_step() {
             user.send(ScreenEvent::Execute(UiCommand::NextPart));
@@ -156,5 +157,32 @@ fn random_controls_work_at_every_size() {
                 "{seed}"
             );
         }
+    }
+}
+
+#[test]
+fn the_demo_shows_at_most_four_words_for_each_second() {
+    let mut viewer = Viewer::new(5, (48, 20), &[]);
+    viewer.user.app.embed();
+    viewer.user.app.context.start_demo();
+    let mut shown = Vec::new();
+    for _ in 0..330 {
+        viewer.glance();
+        shown.push(
+            [Region::Narration, Region::Message]
+                .map(|own| texts(&viewer.user, own))
+                .concat()
+                .join(" "),
+        );
+    }
+    let sentences: Vec<_> = shown.chunk_by(PartialEq::eq).collect();
+    assert!(sentences.len() > 7);
+    for tenths in &sentences[..sentences.len() - 1] {
+        assert!(
+            10 * tenths[0].split_whitespace().count() <= 4 * tenths.len(),
+            "{}: {}",
+            tenths[0],
+            tenths.len()
+        );
     }
 }

@@ -82,7 +82,7 @@ fn a_command_typed_into_a_lesson_answers_nothing() {
             assert_eq!((answers(&user), refusal(&user)), (vec![], None), "{line}, {gap}");
         }
         let mut user = after("learn 1");
-        while !user.text().contains("learn four-deliveries") {
+        while !user.text().contains("The end.") {
             user.press("Enter");
         }
         type_line(&mut user, gap, "learn four-deliveries");

@@ -75,6 +75,7 @@ const EXAMPLES: &[(&str, &str)] = &[
     ("solution", "learn four-deliveries; hint; hint; hint"),
     ("real rule", "learn stale-read; hint; hint; hint; solution; deliver all"),
     ("next challenge", "learn four-deliveries; deliver to=R1; deliver to=R2; deliver to=R0"),
+    ("hand in", "learn four-deliveries; step 2; deliver to=R0"),
     ("next-part", "learn 1"),
     ("previous-part", "learn 1; next"),
     ("answer-a", "learn five"),

@@ -1,7 +1,7 @@
 //! Plays a challenge in branches: moves, undo, the solution, and the same moves under the real rule.
 
 use crate::command::UiCommand;
-use crate::context::challenge::{ActiveChallenge, progress_key};
+use crate::context::challenge::ActiveChallenge;
 use crate::context::{Context, Navigation, Severity};
 use crate::rates::PRESENTATION_RATE;
 use epaxos_core::challenge::attempt::Attempt;
@@ -31,7 +31,7 @@ impl Context {
         self.challenge.as_deref().is_some_and(ActiveChallenge::shows_own_moves)
     }
 
-    /// Judges the displayed position, and records a win of the user.
+    /// Judges the displayed position.
     pub(crate) fn sync_challenge(&mut self) {
         let Some(active) = &mut self.challenge else { return };
         // The panes show the instance of the last step.
@@ -39,14 +39,6 @@ impl Context {
             && let Some(id) = self.view.log.iter().rev().find_map(|entry| instance_of(entry))
         {
             self.selection.select_for_program(id);
-        }
-        if active.shows_own_moves()
-            && !active.is_received
-            && let Some(moves) = active.win().and_then(|won| usize::try_from(won.moves()).ok())
-        {
-            let progress =
-                self.settings.lessons.entry(progress_key(active.challenge())).or_default();
-            progress.score = Some(progress.score.map_or(moves, |best| best.min(moves)));
         }
     }
 
@@ -59,7 +51,9 @@ impl Context {
         attempt.play(command, self.selection.target)?;
         active.commands.retain(|earlier| *earlier < at);
         active.commands.push(at);
-        active.is_received = false;
+        if attempt.is_solved() && !attempt.is_watched() {
+            active.new_win = Some(attempt.clone());
+        }
         if self.change_starts_branch() {
             self.begin_branch(None)?;
         }
@@ -125,6 +119,7 @@ impl Context {
     /// Returns false if it cannot be one.
     pub(crate) fn show_received(&mut self, run: &RunTree, at: u64) -> bool {
         self.start_again();
+        self.finish_film();
         let own = &self.timeline.run_tree;
         let has_start = |active: &ActiveChallenge| active.start.is_start_of(run, BranchId::MAIN);
         if own.config() != run.config() || !self.challenge.as_deref().is_none_or(has_start) {
@@ -135,9 +130,6 @@ impl Context {
         let shared = pairs.take_while(|(own, received)| own == received).count() as u64;
         if at == here && shared >= here {
             return true;
-        }
-        if let Some(active) = &mut self.challenge {
-            active.is_received = true;
         }
         let steps = run.steps(BranchId::MAIN, shared).cloned().collect();
         self.show_steps(branch, shared, steps, at).is_some()

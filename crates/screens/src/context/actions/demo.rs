@@ -97,9 +97,9 @@ impl Context {
         if let Some((_, at)) = recovering.min() {
             self.play_lines(&[format!("wake {at}")]);
             self.selection.select_for_program(id);
-            demo.sentence = format!(
-                "{at} waits for the decision of {id}. The demo skips to the end of its recovery timer."
-            );
+            // The reader needs time for this sentence too.
+            demo.scene = Some((DemoScene::Crash(Some(id)), demo.ticked));
+            demo.sentence = format!("The demo skips to {at}'s recovery timer.");
             self.feedback.revision += 1;
         }
     }
@@ -144,19 +144,19 @@ impl Context {
                 // The screen follows the last write, whose leader asks R0.
                 self.play_lines(&["put z 1 @R0".to_owned(), format!("put z 2 @{last}")]);
                 format!(
-                    "R0 and {last} write z at once. A reply that names the other write costs a second \
-                     round trip: the slow path."
+                    "R0 and {last} write z at once, which costs the slow path."
                 )
             }
             DemoScene::Order if self.settings.presenting => {
                 "Their dependencies give the two writes the same order in every log.".to_owned()
             }
             DemoScene::Order => {
-                "Dependencies, the arrows of the graph, give the two writes the same order in every log.".to_owned()
+                "Dependencies, the arrows of the graph, give both writes the same order in every log.".to_owned()
             }
             DemoScene::Proposal => {
                 self.play_lines(&[format!("put w 1 @{victim}")]);
-                format!("{victim} proposes a write.")
+                // This scene is too short for a sentence.
+ demo.sentence.clone()
             }
             DemoScene::Crash(open) => {
                 self.play_lines(&[format!("crash {victim}")]);
@@ -165,8 +165,7 @@ impl Context {
                 format!("{victim} crashes{when}. The others continue: there is no leader to elect.")
             }
             DemoScene::Recovery => format!(
-                "Another replica has asked a majority what it knows, and decided the instance of \
-                 {victim}: a recovery."
+                "Another replica has asked a majority, and decided the instance of {victim}: a recovery."
             ),
             DemoScene::Restart => {
                 self.play_lines(&[format!("restart {victim}")]);

@@ -24,7 +24,7 @@ enum Ahead {
 impl Context {
     fn ahead(&self) -> Ahead {
         // After a page back, the lesson's run has the steps of the later pages.
-        if self.has_next_step() && !self.timeline.is_in_lesson() {
+        if self.has_next_step() && !self.timeline.is_after_lesson_step() {
             Ahead::RecordedSteps
         } else if self.change_starts_branch() {
             Ahead::Nothing
@@ -51,12 +51,13 @@ impl Context {
     }
 
     pub(super) fn can_play(&self) -> bool {
-        self.ahead() != Ahead::Nothing
+        self.ahead() != Ahead::Nothing || self.film().is_some()
     }
 
     pub(super) fn play_or_pause(&mut self) {
         match self.ahead() {
             _ if self.playback.on => self.playback.on = false,
+            _ if self.film().is_some() => self.play_film(),
             Ahead::RecordedSteps | Ahead::Deliveries => self.start_playback(),
             Ahead::Time if self.is_paused() => self.submit(ScriptCommand::Run),
             Ahead::Time => self.submit(ScriptCommand::Pause),

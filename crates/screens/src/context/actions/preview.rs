@@ -18,6 +18,11 @@ impl Context {
         self.selection.input.filter(|_| is_chosen && !self.is_read_only())
     }
 
+    /// Whether buttons take the place of the list of held messages, whose cursor is then out of sight.
+    pub(crate) fn has_move_buttons(&self) -> bool {
+        self.is_embedded && self.challenge.is_some()
+    }
+
     /// Delivers a message, or fires a timer.
     pub(crate) fn trigger(&mut self, input: PendingInput) {
         self.submit(match input {
@@ -34,6 +39,9 @@ impl Context {
         // The selected message is not the next move of a solution, and after the end none is.
         let challenge = self.challenge_in_force();
         if challenge.is_some_and(|active| active.shows_solution() || active.possible.is_empty()) {
+            return None;
+        }
+        if self.has_move_buttons() && self.chosen_input().is_none() {
             return None;
         }
         let next = self.selection.input.filter(|_| self.selection.focused.previews)?;

@@ -90,7 +90,7 @@ impl Context {
         self.timeline.run_tree.main().ended.is_none()
     }
 
-    fn jump(&mut self, branch: BranchId, at: u64) -> Result<(), String> {
+    pub(super) fn jump(&mut self, branch: BranchId, at: u64) -> Result<(), String> {
         let at = at.min(self.timeline.run_tree.get(branch).map_or(0, Branch::len));
         let cluster = self.timeline.run_tree.at(branch, at);
         let mut cluster = cluster.map_err(|error| error.to_string())?;

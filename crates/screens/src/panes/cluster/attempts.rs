@@ -76,6 +76,8 @@ impl Attempts {
                 send(attempts, message, entry);
             } else if let Some(Event::Status(change)) = effect.event() {
                 self.latest.insert(id, change.instance);
+            } else if let Some(Event::Executed { instance, .. }) = effect.event() {
+                self.latest.insert(id, *instance);
             } else if let Some(Event::Proposed { instance, .. }) = effect.event() {
                 // The name may have belonged to an instance of an earlier epoch.
                 attempts.remove(instance);

@@ -5,13 +5,16 @@ use std::time::Duration;
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
+use ratatui::symbols;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::{Block, BorderType, Clear, Paragraph};
 
 use crate::context::Context;
+use crate::context::lesson_step::Quiz;
 use crate::draw::phases::kind_style;
 use crate::draw::{command_name, dependencies, members};
 use crate::panes::cluster::attempts::{Attempt, Attempts, Round};
+use crate::shapes::Shape;
 use crate::text;
 use epaxos_core::observe::view::InstanceView;
 use epaxos_protocol::event::TimerKind;
@@ -40,6 +43,16 @@ impl Card<'_> {
             name.push_span(Span::styled(format!("{command} "), theme.strong()));
             let attempt = self.attempts.of(&cx.view, self.id, id);
             lines = match attempt {
+                // A learner does not know the initials of the rounds yet.
+                Some(attempt) if cx.settings.has_lessons && rows < 2 => {
+                    match attempt.rounds.last() {
+                        Some(round) if !instance.phase.is_committed() => {
+                            let margin = if columns < 15 { "" } else { " " };
+                            vec![self.votes(round, format!("{margin}{} ", round.request), false)]
+                        }
+                        _ => vec![phase(id, instance, columns, cx)],
+                    }
+                }
                 Some(attempt) => self.quorums(attempt, columns, rows.max(1)),
                 None => vec![phase(id, instance, columns, cx)],
             };
@@ -57,7 +70,13 @@ impl Card<'_> {
         if rows == 0 {
             below = lines.first().cloned();
         }
-        let block = Block::bordered().border_type(BorderType::Rounded).border_style(border);
+        let mut block = Block::bordered().border_type(BorderType::Rounded).border_style(border);
+        if cx.shapes.are_wanted() {
+            let phase = featured.map(|(_, instance)| theme.phase(instance.phase));
+            let style = self.state().map(|(_, style)| style).or(phase).unwrap_or(border);
+            cx.shapes.add(Shape::frame(area, style));
+            block = block.border_set(symbols::border::EMPTY);
+        }
         let block = block.title(name).title_bottom(below.unwrap_or_default());
         frame.render_widget(Clear, area);
         frame.render_widget(Paragraph::new(lines).block(block), area);
@@ -67,7 +86,9 @@ impl Card<'_> {
     /// the rival. The commands of a load are only background.
     fn featured(&self) -> Option<InstanceId> {
         let view = &self.cx.view;
-        let selected = self.cx.selection.instance;
+        // In a lesson, a box shows what has just changed.
+        let selected =
+            if self.cx.timeline.is_in_lesson() { None } else { self.cx.selection.instance };
         let usual = || self.attempts.featured(view, self.id, selected);
         let Some(story) = self.cx.running_story() else { return usual() };
         let leads = |id: &InstanceId| self.attempts.of(view, self.id, *id).is_some();
@@ -123,6 +144,9 @@ impl Card<'_> {
         };
         let mut line = Line::from(vec![Span::styled(name, style), vote(false)]);
         line.extend(round.replies.iter().map(|(_, differs)| vote(*differs)));
+        if self.cx.quiz() == Quiz::Open {
+            return line;
+        }
         line.push_span(Span::styled("□".repeat(needed.saturating_sub(count)), theme.text()));
         line.extend(with_count.then(|| Span::styled(format!(" {count}/{needed}"), theme.text())));
         line
@@ -136,6 +160,14 @@ impl Card<'_> {
     )]
     fn timer(&self, columns: usize) -> Option<Line<'static>> {
         let (timer, left, share) = self.cx.timers.of(self.id)?;
+        // The clocks of a lesson stand still, and a timer would tell what comes next.
+        // A challenge shows only those that the user may fire.
+        let challenge = self.cx.challenge_in_force();
+        let is_barred =
+            challenge.is_some_and(|active| !active.is_possible(&format!("wake {}", self.id)));
+        if self.cx.timeline.is_in_lesson() || is_barred {
+            return None;
+        }
         // Under a load, a timer runs at every moment. It matters only to a subject that has lost its leader.
         let view = &self.cx.view;
         let story = self.cx.story();

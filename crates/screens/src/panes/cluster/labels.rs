@@ -45,12 +45,12 @@ pub(super) fn of<'a>(
             Some((text, rows.find(|own| taken.iter().all(|other| !other.intersects(*own)))?))
         };
         let way = |width: usize| map.on_way(marker.link, marker.along, u16::try_from(width).ok()?);
-        let names = if has_names { wordings(map, marker, cx) } else { Vec::new() };
+        let names = if has_names { wordings(marker, cx) } else { Vec::new() };
         let is_cut = cx.view.conditions.cuts.contains(&marker.link);
         let is_reached = |at: &Point| {
             !is_cut || border.crossing(map, map.point(marker.link.from), *at).is_none()
         };
-        let name = names.into_iter().find_map(|name| {
+        let name = names.iter().map(|name| with_arrow(map, marker.link, name)).find_map(|name| {
             way(text::width(&name)).filter(is_reached).and_then(|at| free(name, at))
         });
         let point = way(SIGN.width.into()).unwrap_or_else(|| map.on(marker.link, 0.5));
@@ -66,9 +66,9 @@ pub(super) fn of<'a>(
 }
 
 /// Returns the wordings of a message, the longest first.
-fn wordings(map: &Map, marker: &Marker, cx: &Context) -> Vec<String> {
+pub(super) fn wordings(marker: &Marker, cx: &Context) -> Vec<String> {
     let name = marker.kind.name();
-    let forms = match (differs(marker, cx), payload(marker, cx)) {
+    match (differs(marker, cx), payload(marker, cx)) {
         (Some(differs), _) => {
             let verdict = if differs { "differs" } else { "same" };
             vec![format!("{name}, {verdict}"), format!("reply, {verdict}"), verdict.to_owned()]
@@ -84,8 +84,14 @@ fn wordings(map: &Map, marker: &Marker, cx: &Context) -> Vec<String> {
             ]
         }
         _ => vec![name.to_owned()],
-    };
-    forms.into_iter().map(|form| with_arrow(map, marker.link, &form)).collect()
+    }
+}
+
+/// Returns the wording of a PreAcceptReply that tells it from those for other commands.
+pub(super) fn answered_command(marker: &Marker, cx: &Context) -> Option<String> {
+    let verdict = if differs(marker, cx)? { "differs" } else { "same" };
+    let command = command_name::of(marker.instance, payload(marker, cx)?, cx);
+    Some(format!("{}: {verdict}", text::cut(&command, COMMAND_MAX)))
 }
 
 /// Returns the commands in a message, or else those of its instance. In a recovery, the two can differ.

@@ -12,6 +12,7 @@ use crate::draw::phases::kind_style;
 use crate::panes::cluster::map::Map;
 use crate::panes::cluster::places::between;
 use crate::panes::cluster::traffic::{Marker, cut_at};
+use crate::shapes::Shape;
 use epaxos_core::observe::links::LinkId;
 
 /// Draws the links. Those between the sides of a partition are absent, and any other cut breaks its link once.
@@ -29,49 +30,84 @@ pub(super) fn render(
         is_used && side(link.from) == side(link.to)
     };
     let links: Vec<LinkId> = LinkId::all(map.points.len()).filter(exists).collect();
-    render_lines(frame, map, &links, markers, selected, cx);
+    let strokes = strokes(&links, markers, selected, cx);
+    if cx.shapes.are_wanted() {
+        for stroke in strokes {
+            cx.shapes.add(stroke.shape(map));
+        }
+    } else {
+        render_dots(frame, map, &strokes);
+    }
     for link in links.into_iter().filter(|link| cuts.contains(link)) {
         map.put(frame, map.on(link, cut_at(link, cuts)), Line::styled("✗", cx.theme().bad()));
     }
 }
 
-/// Draws the links, and the trail of each message of the story. Of many replicas, an idle link has no line.
-fn render_lines(
-    frame: &mut Frame,
-    map: &Map,
+/// A line along a part of a link.
+struct Stroke {
+    role: &'static str,
+    link: LinkId,
+    /// The shares of the link before its two ends.
+    ends: [f64; 2],
+    style: Style,
+}
+
+impl Stroke {
+    /// A vector can begin behind the box of its replica, and so touches it.
+    fn shape(&self, map: &Map) -> Shape {
+        let [from, to] = self.ends.map(|share| map.on(self.link, share));
+        let from = if self.ends[0] > 0.0 { from } else { map.point(self.link.from) };
+        Shape::line(self.role, &[map.place(from), map.place(to)], self.style)
+    }
+}
+
+/// Returns the links, and the trail of each message of the story. Of many replicas, an idle link has no line.
+fn strokes(
     links: &[LinkId],
     markers: &[Marker],
     selected: Option<LinkId>,
     cx: &Context,
-) {
-    let (view, cuts) = (&cx.view, &cx.view.conditions.cuts);
-    let markers: Vec<&Marker> = markers.iter().filter(|it| !it.is_background(cx)).collect();
-    let (width, height) = (f64::from(map.area.width), f64::from(map.area.height));
-    let line = |link, from: f64, to, style: Style| {
-        let ([x1, y1], [x2, y2]) = (map.on(link, from.max(0.0)), map.on(link, to));
-        canvas::Line::new(x1, height - y1, x2, height - y2, style.fg.unwrap_or(Color::Reset))
-    };
+) -> Vec<Stroke> {
+    let view = &cx.view;
+    let theme = cx.theme();
+    let markers = || markers.iter().filter(|marker| !marker.is_background(cx));
     let is_mesh = view.quorums().replicas() <= MESH_MAX;
+    let mut strokes = Vec::new();
+    // Each replica draws its half of a link.
+    for link in links.iter().copied().filter(|link| view.replica(link.from).up) {
+        let both = [link, link.reversed()];
+        let is_cut = both.iter().any(|own| view.conditions.cuts.contains(own));
+        if is_mesh || is_cut || markers().any(|marker| both.contains(&marker.link)) {
+            let end = if is_cut || !view.replica(link.to).up { STUB } else { 0.5 };
+            strokes.push(Stroke { role: "link", link, ends: [0.0, end], style: theme.faint() });
+        }
+    }
+    strokes.extend(selected.map(|link| Stroke {
+        role: "trail",
+        link,
+        ends: [0.0, 1.0],
+        style: theme.accent(),
+    }));
+    strokes.extend(markers().map(|marker| Stroke {
+        role: "trail",
+        link: marker.link,
+        ends: [(marker.along - TRAIL).max(0.0), marker.along],
+        style: kind_style(theme, marker.kind),
+    }));
+    strokes
+}
+
+fn render_dots(frame: &mut Frame, map: &Map, strokes: &[Stroke]) {
+    let height = f64::from(map.area.height);
     let canvas = Canvas::default()
         .marker(symbols::Marker::Braille)
-        .x_bounds([0.0, width])
+        .x_bounds([0.0, f64::from(map.area.width)])
         .y_bounds([0.0, height])
         .paint(|context| {
-            // Each replica draws its half of a link.
-            for link in links.iter().filter(|link| view.replica(link.from).up) {
-                let is_cut = cuts.contains(link) || cuts.contains(&link.reversed());
-                let is_busy =
-                    || markers.iter().any(|it| [*link, link.reversed()].contains(&it.link));
-                if is_mesh || is_cut || is_busy() {
-                    let end = if is_cut || !view.replica(link.to).up { STUB } else { 0.5 };
-                    context.draw(&line(*link, 0.0, end, cx.theme().faint()));
-                }
-            }
-            if let Some(link) = selected {
-                context.draw(&line(link, 0.0, 1.0, cx.theme().accent()));
-            }
-            for Marker { link, kind, along, .. } in &markers {
-                context.draw(&line(*link, along - TRAIL, *along, kind_style(cx.theme(), *kind)));
+            for Stroke { link, ends, style, .. } in strokes {
+                let [[x1, y1], [x2, y2]] = ends.map(|share| map.on(*link, share));
+                let color = style.fg.unwrap_or(Color::Reset);
+                context.draw(&canvas::Line::new(x1, height - y1, x2, height - y2, color));
             }
         });
     frame.render_widget(canvas, map.area);

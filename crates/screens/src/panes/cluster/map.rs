@@ -26,14 +26,24 @@ impl Map {
     pub fn of(places: &[Point], area: Rect, cx: &Context) -> Self {
         let cells = |size: &Size| usize::from(size.width * size.height) * places.len();
         let is_wide = area.width >= TIGHT_WIDTH_MIN;
-        let is_airy =
-            |size: &&Size| 3 * cells(size) <= area.area() as usize && (size.height > 2 || is_wide);
+        // A lesson is about the messages and what they change, so it takes small boxes and long links.
+        let is_taught = cx.settings.has_lessons;
+        let is_airy = |size: &&Size| {
+            let is_tall = usize::from(size.height) * places.len().min(5) > usize::from(area.height);
+            if is_taught && size.height > 2 {
+                return !is_tall && 4 * cells(size) <= area.area() as usize;
+            }
+            3 * cells(size) <= area.area() as usize && (size.height > 2 || is_wide || is_taught)
+        };
+        let spread = |[x, y]: &Point| [(0.5 + (x - 0.5) * SPREAD).clamp(0.0, 1.0), *y];
+        let spread: Vec<Point> = places.iter().map(spread).collect();
+        let centres = if is_taught && area.width < SPREAD_BELOW { &spread } else { places };
         let smallest = CARDS.last().filter(|_| is_wide);
         let mut maps = CARDS
             .iter()
             .filter(is_airy)
             .chain(smallest)
-            .map(|it| Self::with_cards(places, area, *it));
+            .map(|it| Self::with_cards(centres, area, *it));
         maps.find(Self::is_clear).unwrap_or_else(|| Self::with_names(places, area, cx))
     }
 
@@ -106,6 +116,11 @@ impl Map {
         self.on_way(link, along, 0).unwrap_or_else(middle)
     }
 
+    /// Returns the place of a point on the screen.
+    pub fn place(&self, [x, y]: Point) -> Point {
+        [f64::from(self.area.x) + x, f64::from(self.area.y) + y]
+    }
+
     /// Returns the cells of this size around a point.
     #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "casts saturate")]
     pub fn cells(&self, [x, y]: Point, size: Size) -> Rect {
@@ -144,3 +159,7 @@ const NAME: Size = Size::new(6, 1);
 
 /// The width from which the smallest boxes appear even if they take most of the room.
 const TIGHT_WIDTH_MIN: u16 = 76;
+
+/// How much further from the middle the boxes stand in a lesson's picture below a width.
+const SPREAD: f64 = 1.4;
+const SPREAD_BELOW: u16 = 60;

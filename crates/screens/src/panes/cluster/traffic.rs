@@ -52,6 +52,9 @@ impl Marker {
     /// Whether the message has no part in the story. A change of the members concerns every command.
     /// The broadcast of the rival's decision would only cover the subject.
     pub fn is_background(&self, cx: &Context) -> bool {
+        if cx.is_within_film() {
+            return cx.film().is_some_and(|film| !film.moves(self.id));
+        }
         let Some(story) = cx.running_story() else { return false };
         let is_of_rival = story.rival == Some(self.instance) && self.kind != MessageKind::Commit;
         !(self.kind.is_change() || self.instance == story.id || is_of_rival)
@@ -120,9 +123,14 @@ impl MovingMessages {
         for flight in cx.view.in_flight.held().take(WAYS_MAX).filter(|it| is_queued(it)) {
             let marker = Marker::new(&flight.envelope, flight.entry);
             let before = queues.entry(marker.link).or_default();
-            let place = (GATE - QUEUE_STEP * f64::from(*before)).max(QUEUE_END);
+            let gate = if cx.timeline.is_in_lesson() { LESSON_GATE } else { GATE };
+            let place = (gate - QUEUE_STEP * f64::from(*before)).max(gate - GATE + QUEUE_END)
+                * length(marker.link);
             *before += 1;
-            let along = place * length(marker.link) * self.ways.get(&marker.id).map_or(1.0, share);
+            let along = match cx.film() {
+                Some(film) if !cx.settings.reduces_motion => film.along(flight, place),
+                _ => place * self.ways.get(&marker.id).map_or(1.0, share),
+            };
             markers.push(Marker { along, ..marker });
         }
         for (id, way) in self.ways.iter().filter(|(_, way)| way.start <= now) {
@@ -159,6 +167,9 @@ pub(super) fn cut_at(link: LinkId, cuts: &BTreeSet<LinkId>) -> f64 {
 const GATE: f64 = 0.75;
 const QUEUE_STEP: f64 = 0.15;
 const QUEUE_END: f64 = 0.45;
+
+/// In a lesson, most of the way remains for the step that delivers a message.
+const LESSON_GATE: f64 = 0.4;
 
 /// The shortest time in which an eye can follow a message.
 const HOP: Duration = Duration::from_millis(220);

@@ -14,6 +14,7 @@ use crate::graph::geometry::point;
 use crate::graph::order::InstanceOrder;
 use crate::graph::paint::{as_text, paint};
 use crate::graph::picture::{GraphPicture, PictureAnchor, PictureRequest, PlacedNode};
+use crate::graph::vectors::replace_edges;
 use crate::offer::Offer;
 use crate::pane::Placement;
 use crate::panes::graph::border;
@@ -147,6 +148,9 @@ impl GraphDiagram {
         let at = observer.map(|observer| format!(" at {observer}")).unwrap_or_default();
         let area = place.rows(0);
         let is_told = paint(&picture, frame.buffer_mut(), area, theme, cx.settings.ascii);
+        if cx.shapes.are_wanted() {
+            replace_edges(&picture, frame.buffer_mut(), area, theme, &cx.shapes);
+        }
         let title = format!("Dependencies{at}{}", border::component(&picture, is_told));
         let room = usize::from(place.area.width).saturating_sub(text::width(&title) + 7);
         let label = if picture.is_ring() { "lanes" } else { "ring" };

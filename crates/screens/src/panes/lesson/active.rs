@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::context::LessonProgress;
+use crate::context::lesson_step::{Quiz, StepFilm};
 use epaxos_core::lesson::play::Scene;
 use epaxos_core::lesson::{Lesson, LessonChoice, LessonError, LessonQuestion, LessonStep};
 use epaxos_core::observe::network::NetworkConditions;
@@ -113,9 +114,21 @@ impl ActiveLesson {
         self.chosen().filter(|(_, choice)| choice.right).count()
     }
 
-    /// Returns the branch of the lesson, and the position of the current step in it.
-    pub(super) fn position(&self) -> (BranchId, u64) {
-        (self.branch, self.scene().at())
+    pub(super) fn quiz(&self) -> Quiz {
+        let steps = &self.lesson.steps;
+        let is_open =
+            |page: &usize| steps[*page].question.is_some() && !self.answers.contains_key(page);
+        match (self.page..steps.len()).find(is_open) {
+            None => Quiz::Over,
+            Some(page) if page == self.page => Quiz::Open,
+            Some(_) => Quiz::Ahead,
+        }
+    }
+
+    /// Returns the branch of the lesson, and the film of the current step in it.
+    pub(super) fn film(&self) -> (BranchId, StepFilm) {
+        let start = self.scenes[..self.page].last().map_or(0, Scene::at);
+        (self.branch, StepFilm::new(start, self.scene().cluster.clone()))
     }
 
     /// Goes to a page, and copies the steps up to it into the branch. Creates the branch at the

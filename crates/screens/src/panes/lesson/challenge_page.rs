@@ -7,16 +7,19 @@ use ratatui::text::{Line, Span};
 use crate::area::{take_bottom, take_top};
 use crate::command::{Movement, UiCommand};
 use crate::context::Context;
-use crate::context::challenge::ActiveChallenge;
+use crate::context::challenge::{ActiveChallenge, fewest_moves, verdict};
 use crate::context::key_route::KeyHolder;
-use crate::draw::{draw_lines, framed, offers};
+use crate::draw::{draw_lines, framed, markup, offers};
 use crate::offer::{Offer, OfferAction};
 use crate::pane::Placement;
-use crate::panes::lesson::page::wrapped;
+use crate::panes::lesson::page::HAND_IN;
 use crate::prose::{Block, BlockKind, Piece, UNWRAPPED};
 use crate::text;
-use epaxos_core::challenge::attempt::{Attempt, Ending};
+use epaxos_core::challenge::CHALLENGES;
+use epaxos_core::challenge::attempt::{Attempt, Ending, PossibleMove};
 use epaxos_core::challenge::real_rule::Rescue;
+use epaxos_core::control::pending_input::PendingInput;
+use epaxos_core::lesson::find_lesson;
 use epaxos_core::observe::count::counted;
 
 /// The content of the pane.
@@ -42,8 +45,10 @@ impl ChallengePage {
                 _ => rows.push(vec![offer]),
             }
         }
-        let text =
-            paragraphs.iter().flat_map(|(words, style)| wrapped(words, columns, *style)).collect();
+        let text = paragraphs
+            .iter()
+            .flat_map(|(words, style)| markup::rows("", words, columns, *style))
+            .collect();
         Self { text, goal: goal(active, cx, columns), moves: moves(active, cx, columns), rows }
     }
 
@@ -110,22 +115,33 @@ pub(super) fn blocks(active: &ActiveChallenge, cx: &Context) -> Vec<Block> {
         blocks
             .extend(goal_parts(active, cx).map(|part| Block::paragraph(part.content, part.style)));
     }
+    if let Ok(attempt) = &active.shown
+        && !page.moves.is_empty()
+        && !active.possible.is_empty()
+    {
+        blocks.push(Block::text(BlockKind::Heading, "Moves"));
+        blocks.extend(attempt.choices().into_iter().map(|possible| move_block(possible, cx)));
+    }
     blocks.push(Block::offers(page.rows.concat()));
-    if page.moves.is_empty() || active.possible.is_empty() {
-        return blocks;
-    }
-    blocks.push(Block::text(BlockKind::Heading, "Moves"));
-    let mut left = active.possible.clone();
-    for envelope in cx.view.in_flight.held().map(|flight| &flight.envelope) {
-        let name = format!(" {}", envelope.id);
-        let own = left.extract_if(.., |line| line.ends_with(&name));
-        let own = own.map(|line| Piece::ready(Offer::line(&line)));
-        let words = format!("to {}: {}", envelope.to, envelope.message);
-        blocks
-            .push(Block::new(BlockKind::Item, own.chain([Piece::Text(words, cx.theme().text())])));
-    }
-    blocks.push(Block::offers(left.iter().map(|line| Offer::line(line))));
     blocks
+}
+
+/// Returns the button for a move, and what its message says.
+fn move_block(possible: PossibleMove, cx: &Context) -> Block {
+    let flight = possible.message.and_then(|id| cx.view.in_flight.get(id));
+    let content = flight.map(|flight| {
+        let message = &flight.envelope.message;
+        let id = message.instance();
+        let payload = message.payload().or_else(|| cx.view.payload(id));
+        let ballot = message.ballot().filter(|ballot| !ballot.is_initial());
+        let parts =
+            [payload.map(|own| format!("{own} ({id})")), ballot.map(|own| format!("in {own}"))];
+        Piece::Text(parts.into_iter().flatten().collect::<Vec<_>>().join(" "), cx.theme().dim())
+    });
+    let is_chosen =
+        possible.message.is_some_and(|id| cx.chosen_input() == Some(PendingInput::Deliver(id)));
+    let button = Piece::selectable(Offer::typed(possible.sentence, [possible.command]), is_chosen);
+    Block::new(BlockKind::Item, [button].into_iter().chain(content))
 }
 
 fn title(active: &ActiveChallenge) -> String {
@@ -151,10 +167,8 @@ fn paragraphs(active: &ActiveChallenge, cx: &Context) -> Vec<(String, Style)> {
         return vec![(format!("Solution: {}", challenge.explanation()), theme.text())];
     }
     if let Some(won) = active.win() {
-        let verdict =
-            format!("Solved in {}. {}", counted(won.moves(), "move"), challenge.conclusion());
         return vec![
-            (verdict, theme.good().patch(theme.strong())),
+            (verdict(won), theme.good().patch(theme.strong())),
             (won.explanation(), theme.text()),
         ];
     }
@@ -166,13 +180,17 @@ fn paragraphs(active: &ActiveChallenge, cx: &Context) -> Vec<(String, Style)> {
     paragraphs
 }
 
-/// Returns why no move is possible, although the challenge is not solved.
+/// Returns why the moves miss the goal, or why no move is possible although the challenge is not solved.
 pub(super) fn dead_end(active: &ActiveChallenge) -> Option<String> {
     let reason = match &active.shown {
-        Ok(attempt) => match attempt.ending()? {
-            Ending::Solved => return None,
-            ending @ Ending::Violated => format!("{ending}. {}", attempt.explanation()),
-            ending => ending.to_string(),
+        Ok(attempt) => match (attempt.ending(), attempt.miss()) {
+            (None, miss) => return miss.map(|miss| format!("Not this way: {miss}")),
+            (Some(Ending::Solved), _) => return None,
+            (Some(ending), Some(miss)) => format!("{ending}. {miss}"),
+            (Some(ending @ Ending::Violated), None) => {
+                format!("{ending}. {}", attempt.explanation())
+            }
+            (Some(ending), None) => ending.to_string(),
         },
         Err(reason) => reason.clone(),
     };
@@ -209,7 +227,7 @@ fn goal_parts(active: &ActiveChallenge, cx: &Context) -> impl Iterator<Item = Sp
     let theme = cx.theme();
     active.shown.as_ref().unwrap_or(&active.start).goal().map(move |(words, holds)| {
         let (mark, style) = if holds { ("✓", theme.good()) } else { ("□", theme.strong()) };
-        Span::styled(format!("{mark} {words}"), style)
+        Span::styled(format!("{mark} {}", markup::plain(words)), style)
     })
 }
 
@@ -279,9 +297,13 @@ fn own_offers(active: &ActiveChallenge, cx: &Context) -> Vec<Offer> {
     };
     let possible = commands.into_iter().filter(|(command, _)| !cx.challenge_excludes(*command));
     let mut own: Vec<Offer> = possible.map(offer).collect();
-    if active.shows_own_moves() && active.win().is_some() {
-        let line = if cx.settings.is_in_browser { "share" } else { "token" };
-        own.push(Offer::typed("copy to hand in", [line.to_owned()]));
+    if active.win().is_some_and(|won| !won.is_watched()) {
+        if fewest_moves(active.challenge(), &cx.settings).is_some() {
+            own.push(Offer::line(HAND_IN));
+        }
+        let source = CHALLENGES.iter().find(|source| source.name == active.name);
+        let lesson = source.and_then(|source| find_lesson(source.lesson));
+        own.extend(lesson.map(|index| Offer::line(&format!("lesson {}", index + 2))));
     }
     own.push(Offer { action: OfferAction::Execute(Lessons), ..offer((Back, "lessons")) });
     own

@@ -33,6 +33,7 @@ impl LessonPane {
     pub(crate) fn go_to_step(&mut self, step: usize, cx: &mut Context) {
         if let Some(active) = self.shown_lesson() {
             self.show_page(step.min(active.lesson.steps.len()).saturating_sub(1), cx);
+            cx.introduce_step();
         }
     }
 
@@ -41,6 +42,7 @@ impl LessonPane {
         if let Some(active) = self.lessons.as_mut().and_then(|lessons| lessons.active.as_mut()) {
             active.answers.clear();
             self.show_page(0, cx);
+            cx.introduce_step();
         }
     }
 

@@ -114,6 +114,12 @@ impl Lessons {
         others.find(|index| fewest_moves(&self.challenges[*index].challenge, settings).is_none())
     }
 
+    /// Returns the index of the first challenge of a lesson without a win.
+    pub(super) fn unsolved_of(&self, lesson: usize, settings: &MonitorSettings) -> Option<usize> {
+        let mut own = self.challenges_after(Some(lesson));
+        Some(own.find(|(_, entry)| fewest_moves(&entry.challenge, settings).is_none())?.0)
+    }
+
     pub(super) fn rows(&self) -> Vec<Row> {
         let after = |lesson| self.challenges_after(lesson).map(|(index, _)| Row::Challenge(index));
         let lessons = (0..self.entries.len())

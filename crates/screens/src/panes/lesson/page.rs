@@ -7,12 +7,12 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
-use crate::area::split;
+use crate::area::{split, take_bottom};
 use crate::command::{Movement, UiCommand};
 use crate::context::Context;
 use crate::context::challenge::fewest_moves;
 use crate::context::key_route::KeyHolder;
-use crate::draw::{draw_lines, framed, offers, row_of};
+use crate::draw::{draw_lines, framed, legend, markup, offers, row_of};
 use crate::glyphs;
 use crate::offer::{Offer, OfferAction};
 use crate::pane::Placement;
@@ -111,10 +111,15 @@ pub(super) fn render(frame: &mut Frame, place: Placement, lessons: &Lessons, cx:
         None => ("Lessons".to_owned(), contents(lessons)),
         Some(active) => (format!("Lesson {}", active.index + 1), standing(active)),
     };
+    let fits = title.len() + remark.len() + 5 <= usize::from(inside.width);
+    let remark = if fits { remark } else { remark.replace(" of ", "/") };
     let more = below.then(|| scroll("more"));
-    let remark = more.iter().map(Offer::text).chain([remark]).collect::<Vec<_>>().join(", ");
     let rows = framed(frame, place, cx.theme(), &title, &remark);
-    offers::mark_in_title(frame, place.area, more, cx);
+    let in_border: Vec<_> = hand_in(lessons, cx).into_iter().chain(more).collect();
+    if !in_border.is_empty() {
+        legend::render(frame, place.area, Line::raw(format!(" {} ", offers::joined(&in_border))));
+        offers::mark(frame, take_bottom(&mut { place.area }, 1), in_border, cx);
+    }
     if lessons.listing {
         let all = lessons.rows().len();
         page.remove(all.min(lessons.scroll.offset + list_rows(place))..all);
@@ -171,12 +176,20 @@ pub(super) fn list_blocks(lessons: &Lessons, cx: &Context) -> Vec<Block> {
         let pieces = [
             Piece::selectable(open, place == lessons.place.selected),
             Piece::Text(score.unwrap_or_default(), cx.theme().good()),
-            Piece::Text(about(lessons, row).to_owned(), cx.theme().dim()),
+            Piece::Text(markup::plain(about(lessons, row)), cx.theme().dim()),
         ];
         Block::new(BlockKind::Item, pieces)
     };
     let items = lessons.rows().into_iter().enumerate().map(item);
-    [Block::text(BlockKind::Title, title)].into_iter().chain(items).collect()
+    let hand_in = hand_in(lessons, cx).map(|offer| Block::offers([offer]));
+    [Block::text(BlockKind::Title, title)].into_iter().chain(hand_in).chain(items).collect()
+}
+
+/// Offers to hand in, once the user has a win.
+fn hand_in(lessons: &Lessons, cx: &Context) -> Option<Offer> {
+    let mut scores =
+        lessons.challenges.iter().map(|own| fewest_moves(&own.challenge, &cx.settings));
+    (lessons.listing && scores.any(|score| score.is_some())).then(|| Offer::line(HAND_IN))
 }
 
 /// Returns how many lessons the list shows at once. It leaves room for the summary.
@@ -215,11 +228,7 @@ pub(super) fn of(lessons: &Lessons, cx: &Context, columns: usize) -> Page {
 }
 
 /// Breaks a text into lines of one style.
-pub(super) fn wrapped(
-    words: &str,
-    columns: usize,
-    style: Style,
-) -> impl Iterator<Item = Line<'static>> {
+fn wrapped(words: &str, columns: usize, style: Style) -> impl Iterator<Item = Line<'static>> {
     text::wrap(words, columns).into_iter().map(move |line| Line::styled(line, style))
 }
 
@@ -253,10 +262,15 @@ fn headed(cx: &Context, heading: &str, title: &str, columns: usize) -> Vec<Line<
 /// Returns a step: its text, the commands with their output, the question, and the keys.
 fn step_page(cx: &Context, active: &ActiveLesson, step: &LessonStep, columns: usize) -> Page {
     let theme = cx.theme();
-    let mut lines = headed(cx, &step.heading, &active.lesson.title, columns);
+    // A narrow pane has no rows to repeat the title.
+    let mut lines = if active.page > 0 && columns < TITLE_COLUMNS_MIN {
+        wrapped(&step.heading, columns, theme.strong()).collect()
+    } else {
+        headed(cx, &step.heading, &active.lesson.title, columns)
+    };
     for paragraph in step.narration.iter().chain(&step.monitor_notes) {
         lines.push(Line::default());
-        lines.extend(wrapped(paragraph, columns, theme.text()));
+        lines.extend(markup::rows("", paragraph, columns, theme.text()));
     }
     if !active.scene().said.is_empty() {
         lines.push(Line::default());
@@ -267,7 +281,7 @@ fn step_page(cx: &Context, active: &ActiveLesson, step: &LessonStep, columns: us
     let mut page = Page { commands: text_end..lines.len(), lines, ..Page::default() };
     if let Some((question, answered)) = active.question() {
         page.lines.push(Line::default());
-        page.lines.extend(wrapped(&question.text, columns, theme.strong()));
+        page.lines.extend(markup::rows("", &question.text, columns, theme.strong()));
         add_choices(&mut page, cx, question, answered, columns);
     }
     page.question = start..page.lines.len().max(start);
@@ -275,6 +289,9 @@ fn step_page(cx: &Context, active: &ActiveLesson, step: &LessonStep, columns: us
         _ if !cx.timeline.is_in_lesson() => {
             let advice = format!("You are on your own branch, {}.", cx.timeline.branch().name);
             (advice, Some(offer(cx, UiCommand::NextPart, "back to the lesson")))
+        }
+        _ if cx.is_within_film() && !cx.playback.on => {
+            ("The step is paused.".to_owned(), Some(cx.offer(UiCommand::PauseOrRun, "play")))
         }
         Some((_, None)) => (how_to_answer(cx).to_owned(), None),
         _ => (String::new(), Some(offer(cx, UiCommand::NextPart, "continue"))),
@@ -353,10 +370,11 @@ fn add_choices(
         let start = lines.len();
         // In a page, the letter is the key of a button, and ends with it.
         let sign = if cx.is_embedded { format!("{mark} ") } else { format!("{mark} {letter}  ") };
-        lines.extend(hanging(&sign, &choice.text, columns, style));
+        lines.extend(markup::rows(&sign, &choice.text, columns, style));
         let answer = UiCommand::Answer(index);
         if answered.is_none() && UiCommand::all().any(|it| it == answer) {
-            page.choices.push((start..lines.len(), offer(cx, answer, &choice.text)));
+            page.choices
+                .push((start..lines.len(), offer(cx, answer, &markup::plain(&choice.text))));
         }
     }
     if let Some(chosen) = answered {
@@ -364,7 +382,7 @@ fn add_choices(
         let (word, style) =
             if right { ("Right. ", theme.good()) } else { ("Not quite. ", theme.notable()) };
         lines.push(Line::default());
-        lines.extend(wrapped(&format!("{word}{}", question.explanation), columns, style));
+        lines.extend(markup::rows("", &format!("{word}{}", question.explanation), columns, style));
     }
 }
 
@@ -375,38 +393,43 @@ fn end(cx: &Context, lessons: &Lessons, active: &ActiveLesson, columns: usize) -
     let score = format!("The end. Your score: {} of {questions}", active.score());
     let mut lines = headed(cx, &score, &active.lesson.title, columns);
     lines.push(Line::default());
-    for (index, step) in active.lesson.steps.iter().enumerate() {
-        let Some(question) = &step.question else { continue };
-        let chosen = active.answers.get(&index).and_then(|chosen| question.choices.get(*chosen));
-        let (mark, style) = match chosen {
-            Some(choice) if choice.right => ("✓ ", theme.good()),
-            Some(_) => ("✗ ", theme.notable()),
-            None => ("- ", theme.dim()),
-        };
-        lines.extend(hanging(mark, &question.text, columns, style));
-    }
-    lines.push(Line::default());
     let mut page = Page { lines, ..Page::default() };
-    for (_, entry) in lessons.challenges_after(Some(active.index)) {
-        let play = Offer::line(&format!("learn {}", entry.name));
-        let sentence =
-            format!("{} is a challenge: {}.", play.text(), entry.challenge.opening().title);
-        page.offer(&sentence, vec![play], columns, theme.text());
-    }
     // A key is the subject of its sentence. A button has none.
     let [start, list, go] =
         if cx.is_embedded { ["start", "list", "go"] } else { ["starts", "lists", "goes"] };
-    let (label, title) = match lessons.entries.get(active.index + 1) {
-        Some(next) => (format!("{start} the next lesson"), format!(": {}", next.lesson.title)),
-        None => (format!("{list} all lessons"), String::new()),
+    let unsolved = lessons.unsolved_of(active.index, &cx.settings);
+    let challenge = unsolved.map(|index| lessons.challenges[index].challenge.opening());
+    let next = lessons.entries.get(active.index + 1).map(|entry| &entry.lesson);
+    let (label, title) = match (challenge, next) {
+        (Some(own), _) => (format!("{start} the challenge"), format!(": {}", own.title)),
+        (None, Some(next)) => (format!("{start} the next lesson"), format!(": {}", next.title)),
+        (None, None) => (format!("{list} all lessons"), String::new()),
     };
     let on = offer(cx, UiCommand::NextPart, &label);
     page.offer(&format!("{}{title}.", on.text()), vec![on], columns, theme.text());
+    let mut name = |line: String, kind: &str, title: &str| {
+        let open = Offer::line(&line);
+        page.offer(
+            &format!("{} is {kind}: {title}.", open.text()),
+            vec![open],
+            columns,
+            theme.text(),
+        );
+    };
+    for (index, entry) in lessons.challenges_after(Some(active.index)) {
+        if Some(index) != unsolved {
+            name(format!("learn {}", entry.name), "a challenge", &entry.challenge.opening().title);
+        }
+    }
+    if let Some(next) = challenge.and(next) {
+        name(format!("lesson {}", active.index + 2), "the next lesson", &next.title);
+    }
     if let Some(way_back) = cx.way_back {
         let home = cx.offer(UiCommand::Now, format!("{go} to {}", way_back.name()));
         page.offer(&format!("{}.", home.text()), vec![home], columns, theme.text());
     }
     page.lines.push(Line::default());
+    page.lines.extend(results(cx, active, columns));
     let mut own = vec![
         offer(cx, UiCommand::PreviousPart, "back"),
         offer(cx, UiCommand::Lessons, "all lessons"),
@@ -416,6 +439,24 @@ fn end(cx: &Context, lessons: &Lessons, active: &ActiveLesson, columns: usize) -
     );
     page.offer(&offers::joined(&own), own, columns, theme.dim());
     page
+}
+
+/// Returns the questions, each with whether the answer was right.
+fn results(cx: &Context, active: &ActiveLesson, columns: usize) -> Vec<Line<'static>> {
+    let theme = cx.theme();
+    let mut lines = Vec::new();
+    for (index, step) in active.lesson.steps.iter().enumerate() {
+        let Some(question) = &step.question else { continue };
+        let chosen = active.answers.get(&index).and_then(|chosen| question.choices.get(*chosen));
+        let (mark, style) = match chosen {
+            Some(choice) if choice.right => ("✓ ", theme.good()),
+            Some(_) => ("✗ ", theme.notable()),
+            None => ("- ", theme.dim()),
+        };
+        lines.extend(markup::rows(mark, &question.text, columns, style));
+    }
+    lines.push(Line::default());
+    lines
 }
 
 /// Returns the list of lessons, with a summary of the selected one.
@@ -436,7 +477,7 @@ fn list(cx: &Context, lessons: &Lessons, columns: usize) -> Page {
     let mut lines: Vec<Line> = lessons.rows().into_iter().enumerate().map(row).collect();
     if let Some(row) = lessons.selected() {
         lines.push(Line::default());
-        lines.extend(wrapped(about(lessons, row), columns, theme.text()));
+        lines.extend(markup::rows("", about(lessons, row), columns, theme.text()));
     }
     lines.push(Line::default());
     let mut page = Page { lines, ..Page::default() };
@@ -468,5 +509,9 @@ fn cells(cx: &Context, lessons: &Lessons, row: Row) -> (String, String, Option<S
         }
     }
 }
+
+pub(super) const HAND_IN: &str = "copy to hand in";
+
+const TITLE_COLUMNS_MIN: usize = 50;
 
 const SCORE_WIDTH: usize = 9;

@@ -21,6 +21,8 @@ pub struct LessonNeeds<'a> {
     pub spare_rows: u16,
     /// Whether it is a challenge, whose whole text needs that height.
     pub is_challenge: bool,
+    /// Whether its messages travel. If only one pane fits, that is then the cluster.
+    pub is_moving: bool,
     /// Whether a replica has joined a recovery of the selected instance.
     pub has_recovery: bool,
 }
@@ -32,6 +34,7 @@ impl LessonNeeds<'_> {
         height: &|_| 0,
         spare_rows: 0,
         is_challenge: false,
+        is_moving: false,
         has_recovery: false,
     };
 }
@@ -51,11 +54,17 @@ const SIDE: [PaneId; 11] = [
     PaneId::Logs,
 ];
 
-/// The panes of a lesson that names none. The focus reaches them in every lesson.
-pub(super) const USUAL: &[PaneId] = &[PaneId::Trace, PaneId::Instances, PaneId::Messages];
+/// The panes of a lesson that names none.
+pub(super) const DEFAULT: &[PaneId] = &[PaneId::Cluster, PaneId::Trace];
+
+/// The panes that the focus reaches in every lesson.
+const USUAL: &[PaneId] = &[PaneId::Trace, PaneId::Instances, PaneId::Messages];
 
 /// The least width of the text beside another pane.
 const TEXT_WIDTH_MIN: u16 = 36;
+
+/// The least width of the cluster or the graph beside the text.
+const RING_WIDTH_MIN: u16 = 24;
 
 /// The least height at which a pane shows anything useful.
 const PANE_HEIGHT_MIN: u16 = 4;
@@ -76,7 +85,7 @@ pub(super) fn lesson_panes(
         return challenge_panes(area, size, request, lesson);
     }
     let named = panes_of(lesson.panes, request, lesson);
-    let named = if named.is_empty() { USUAL } else { &named };
+    let named = if named.is_empty() { DEFAULT } else { &named };
     let order = focus_order(named);
     let focus = if order.contains(&request.focus) { request.focus } else { PaneId::Lesson };
     if request.zoomed || size == SizeClass::None || size == SizeClass::Small && area.height < TALL {
@@ -88,6 +97,9 @@ pub(super) fn lesson_panes(
         _ => 1,
     };
     let mut shown: Vec<PaneId> = named.iter().copied().take(count).collect();
+    if count == 1 && lesson.is_moving && named.contains(&PaneId::Cluster) {
+        shown = vec![PaneId::Cluster];
+    }
     // A focused pane without a place takes that of the least important one.
     if focus != PaneId::Lesson && !shown.contains(&focus) {
         shown.pop();
@@ -103,15 +115,18 @@ pub(super) fn lesson_panes(
 }
 
 /// Returns the panes for names, in their order. With distant sites or a recovery, a name also stands for
-/// the pane that shows the times or the ballots.
+/// the pane that shows the times or the ballots. Beside the cluster, a name stands for one pane.
 pub(super) fn panes_of(
     named: &[SidePane],
     request: LayoutRequest,
     lesson: LessonNeeds,
 ) -> Vec<PaneId> {
-    let panes = named.iter().flat_map(|side| -> &[PaneId] {
+    let shares_room = named.len() > 1 && named.contains(&SidePane::Cluster);
+    let panes = named.iter().map(|side| -> &[PaneId] {
         match side {
-            SidePane::Cluster if request.has_sites => &[PaneId::Sites, PaneId::Cluster],
+            SidePane::Cluster if request.has_sites && !shares_room => {
+                &[PaneId::Sites, PaneId::Cluster]
+            }
             SidePane::Cluster => &[PaneId::Cluster],
             SidePane::SpaceTime if request.has_sites => &[PaneId::TimeScale, PaneId::SpaceTime],
             SidePane::SpaceTime => &[PaneId::SpaceTime],
@@ -124,7 +139,7 @@ pub(super) fn panes_of(
             SidePane::Logs => &[PaneId::Logs],
         }
     });
-    panes.copied().collect()
+    panes.flat_map(|own| if shares_room { &own[..1] } else { own }).copied().collect()
 }
 
 /// Puts a challenge above the cluster, the pane that it names, and the messages that the user moves. Where
@@ -183,7 +198,7 @@ pub(super) fn focus_order(named: &[PaneId]) -> &'static [PaneId] {
 }
 
 /// Returns the width at which the space-time diagram shows all lanes.
-fn diagram_width(replicas: u16) -> u16 {
+pub(super) fn diagram_width(replicas: u16) -> u16 {
     replicas.saturating_mul(10).saturating_add(13)
 }
 
@@ -197,12 +212,19 @@ fn large(mut area: Rect, mut side: Vec<PaneId>, replicas: u16) -> Vec<(PaneId, R
     let sites = side.pop_if(|pane| *pane == PaneId::Sites);
     let sites = sites.map(|sites| (sites, take_bottom(&mut area, list)));
     let diagram = if side.contains(&PaneId::SpaceTime) { diagram_width(replicas) } else { 0 };
-    let text = (area.width / 2 + 4).min(area.width.saturating_sub(diagram)).max(TEXT_WIDTH_MIN);
-    let (text, mut right) = split(area, if side.is_empty() { area.width } else { text });
+    let has_stage = side.contains(&PaneId::Cluster) && side.len() <= 2;
+    let text = if has_stage { area.width * 11 / 25 } else { area.width / 2 + 4 };
+    let text = text.min(area.width.saturating_sub(diagram)).max(TEXT_WIDTH_MIN);
+    let (mut text, mut right) = split(area, if side.is_empty() { area.width } else { text });
+    // The diagram needs the whole height, so the cluster goes below the text.
+    let stage = (has_stage && diagram > 0)
+        .then(|| (side.remove(0), take_bottom(&mut text, area.height * 9 / 20)));
     let fixed = |pane: PaneId| match pane {
         PaneId::Instances => Some(list.min(area.height * 2 / 5)),
         PaneId::TimeScale => Some(list),
         PaneId::Messages | PaneId::Counters => Some(area.height * 3 / 10),
+        PaneId::Graph | PaneId::Trace | PaneId::Detail if has_stage => Some(area.height / 3),
+        PaneId::Cluster if has_stage => None,
         PaneId::Cluster => Some(11.min(area.height / 2)),
         _ => None,
     };
@@ -215,7 +237,7 @@ fn large(mut area: Rect, mut side: Vec<PaneId>, replicas: u16) -> Vec<(PaneId, R
         let height = if side.last() == Some(pane) { area.height } else { height };
         panes.push((*pane, take_top(&mut right, height)));
     }
-    panes.extend(sites.into_iter().chain(logs));
+    panes.extend([stage, sites, logs].into_iter().flatten());
     panes
 }
 
@@ -228,7 +250,7 @@ fn tall(mut area: Rect, below: &[PaneId], lesson: LessonNeeds) -> Vec<(PaneId, R
     panes
 }
 
-/// Puts one pane below the text, in the rows that the question leaves. The space-time diagram needs
+/// Puts one pane below the text, in the rows that the question leaves. A drawing needs
 /// height, so it stands beside the text if both fit.
 fn compact(
     mut area: Rect,
@@ -236,6 +258,17 @@ fn compact(
     request: LayoutRequest,
     lesson: LessonNeeds,
 ) -> Vec<(PaneId, Rect)> {
+    let narrowest = |rows| {
+        let mut widths = (area.width / 2..=area.width - RING_WIDTH_MIN).step_by(2);
+        widths.find(|own| (lesson.height)(*own) <= rows)
+    };
+    if matches!(other, PaneId::Cluster | PaneId::Graph)
+        && let Some(width) =
+            narrowest(area.height).or_else(|| narrowest(area.height + lesson.spare_rows))
+    {
+        let (text, drawing) = split(area, width);
+        return vec![(PaneId::Lesson, text), (other, drawing)];
+    }
     let beside = area.width.saturating_sub(diagram_width(request.replicas)).min(area.width / 2);
     if other == PaneId::SpaceTime
         && beside >= TEXT_WIDTH_MIN

@@ -1,0 +1,90 @@
+//! Keeps the user's wins, and hands them in.
+
+use std::mem;
+
+use crate::app::App;
+use crate::context::Severity;
+use crate::context::challenge::progress_key;
+use crate::effect::UiEffect;
+use crate::wins::{Win, Wins};
+use epaxos_core::challenge::attempt::Attempt;
+use epaxos_core::observe::count::counted;
+use epaxos_core::timeline::branch_format::token;
+use epaxos_core::timeline::link::{self, LinkedLesson};
+use epaxos_core::timeline::tree::{BranchId, RunTree};
+
+impl App {
+    /// Takes over the wins that the front end has stored.
+    pub fn add_wins(&mut self, wins: Wins) {
+        for win in wins.0.values() {
+            let progress =
+                self.context.settings.lessons.entry(progress_key(&win.title)).or_default();
+            progress.score = Some(progress.score.map_or(win.moves, |best| best.min(win.moves)));
+        }
+        self.wins.add(wins);
+    }
+
+    /// Returns the wins since the last call, which the front end should store at once.
+    pub fn take_new_wins(&mut self) -> Option<Wins> {
+        (!self.new_wins.0.is_empty()).then(|| mem::take(&mut self.new_wins))
+    }
+
+    pub(crate) fn wins(&self) -> &Wins {
+        &self.wins
+    }
+
+    pub(super) fn keep_win(&mut self) {
+        let Some(active) = &mut self.context.challenge else { return };
+        let Some(attempt) = active.new_win.take() else { return };
+        match packed(&active.name, &attempt, self.context.settings.is_in_browser) {
+            Ok(run) => {
+                let title = attempt.challenge().opening().title.clone();
+                let moves = usize::try_from(attempt.moves()).unwrap_or(usize::MAX);
+                let won = Wins([(active.name.clone(), Win { title, moves, run })].into());
+                self.new_wins.add(won.clone());
+                self.add_wins(won);
+            }
+            Err(reason) => {
+                self.context.notify(format!("cannot keep this win: {reason}"), Severity::Bad);
+            }
+        }
+    }
+
+    /// Copies all wins as one text. A window shows it too, since a terminal may ignore the request to copy.
+    pub(super) fn hand_in(&mut self) -> Result<(), String> {
+        let missing = self.unstored_wins();
+        if self.wins.0.is_empty() {
+            let none = "you have not won a challenge yet; learn lists them";
+            return Err(missing.unwrap_or_else(|| none.to_owned()));
+        }
+        let text = self.wins.to_string();
+        let lines = missing.into_iter().chain(text.lines().map(str::to_owned)).collect();
+        let title = format!("Copied for your teacher: {}", counted(self.wins.0.len(), "win"));
+        let feedback = &mut self.context.feedback;
+        feedback.message = None;
+        feedback.output = Some((title, lines));
+        feedback.effects.push(UiEffect::Copy(text));
+        Ok(())
+    }
+
+    /// Names the challenges of which an earlier release has stored only the number of moves.
+    fn unstored_wins(&self) -> Option<String> {
+        let prefix = progress_key("");
+        let won = self.context.settings.lessons.keys().filter_map(|key| key.strip_prefix(&prefix));
+        let lacks_run = |title: &&str| self.wins.0.values().all(|win| win.title != *title);
+        let titles = won.filter(lacks_run).collect::<Vec<_>>().join("; ");
+        (!titles.is_empty())
+            .then(|| format!("Win these again, since their moves were not stored: {titles}"))
+    }
+}
+
+/// Returns the run of an attempt as the end of a link, or as a token.
+fn packed(name: &str, attempt: &Attempt, as_link: bool) -> Result<String, String> {
+    let mut run = RunTree::new(attempt.view().config.clone());
+    run.record_steps(BranchId::MAIN, &attempt.view().log);
+    if !as_link {
+        return token(&run, BranchId::MAIN);
+    }
+    let fragment = link::fragment_of(&run, BranchId::MAIN, run.main().len())?;
+    Ok(LinkedLesson::new(name.to_owned(), None).added_to(&fragment))
+}
