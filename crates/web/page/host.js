@@ -50,8 +50,10 @@ export function copy(text, message) {
   write(text).then(() => notify(message, false), () => show("The browser refuses to copy; select this text", text));
 }
 
+export const address = () => location.origin + location.pathname;
+
 export function copyLink(fragment) {
-  const link = new URL(fragment, location.origin + location.pathname).href;
+  const link = new URL(fragment, address()).href;
   write(link).then(
     () => show("You have copied a link to this place", link),
     () => show("The browser refuses to copy; select this link", link),
@@ -76,19 +78,19 @@ export function scrollText(lines) {
 }
 
 // Two courses on one host have separate progress. A browser may refuse all storage.
-const PROGRESS = `epaxos-tui progress ${new URL(".", location.href).pathname}`;
+const keyOf = (name) => `epaxos-tui ${name} ${new URL(".", location.href).pathname}`;
 
-export function loadProgress() {
+export function load(name) {
   try {
-    return localStorage.getItem(PROGRESS);
+    return localStorage.getItem(keyOf(name));
   } catch {
     return null;
   }
 }
 
-export function storeProgress(json) {
+export function store(name, json) {
   try {
-    localStorage.setItem(PROGRESS, json);
+    localStorage.setItem(keyOf(name), json);
   } catch {
     document.getElementById("forgetful").hidden = false;
   }

@@ -1,4 +1,4 @@
-// Shows the cells: a section for each pane, and in it an element for each run of text.
+// Shows the cells: a section for each pane, and in it an element for each run of text. Lines are vectors.
 
 import { reconcile, set } from "./words.js";
 
@@ -17,7 +17,9 @@ export function measure() {
   cell.width = Math.round((rem / 2) * devicePixelRatio) / devicePixelRatio;
   cell.height = 2 * cell.width;
   panes.style.cssText = `font-size: ${cell.width / ADVANCE}px; --column: ${cell.width}px; --row: ${cell.height}px`;
-  return [Math.floor(panes.clientWidth / cell.width), Math.floor(panes.clientHeight / cell.height)];
+  const size = [panes.clientWidth / cell.width, panes.clientHeight / cell.height];
+  for (const layer of panes.querySelectorAll("svg")) set(layer, { viewBox: `0 0 ${8 * size[0]} ${16 * size[1]}` });
+  return size.map(Math.floor);
 }
 
 export function cellAt({ clientX, clientY }) {
@@ -47,6 +49,25 @@ export function showParts(parts) {
     },
     update: (section, { rows }) => rows.forEach((runs, index) => runs && showRow(section.children[index], runs)),
   });
+}
+
+// These lie behind the text of the cells.
+const BELOW = ["link", "trail", "dot", "box"];
+
+function showLayer(id, shapes) {
+  reconcile(document.getElementById(id), shapes, {
+    key: ([, { role, key }]) => `${role} ${key}`,
+    create: ([, { path }]) => document.createElementNS("http://www.w3.org/2000/svg", path ? "path" : "text"),
+    update: (element, [css, { role, path, text = "", at }]) => {
+      set(element, { class: role, d: path ?? null, style: at ? `${css}translate:${at[0]}px ${at[1]}px` : css });
+      if (element.textContent !== text) element.textContent = text;
+    },
+  });
+}
+
+export function showShapes(shapes) {
+  showLayer("below", shapes.filter(([, { role }]) => BELOW.includes(role)));
+  showLayer("above", shapes.filter(([, { role }]) => !BELOW.includes(role)));
 }
 
 // An offer within a pane is a clear button above its words.

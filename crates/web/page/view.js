@@ -1,7 +1,7 @@
 // Keeps the document equal to the monitor: its content, its focus, and what is scrolled into view.
 
 import { call } from "./host.js";
-import { measure, showOffers, showParts } from "./panes.js";
+import { measure, showOffers, showParts, showShapes } from "./panes.js";
 import { set, showBlocks } from "./words.js";
 
 const root = document.documentElement;
@@ -96,7 +96,14 @@ function showRegion(region, blocks) {
     region.scrollTop = 0;
     return region === dialog ? dialog : (now ?? top[0]);
   }
-  return now !== selected ? now : added.findLast((block) => block.matches(".paragraph"));
+  // A challenge has its verdict first, and a lesson its explanation last.
+  const paragraphs = added.filter((block) => block.matches(".paragraph"));
+  return (now !== selected && now) || paragraphs.at(region.querySelector(".offers") ? 0 : -1);
+}
+
+// A phone shows no scroll bar, and a text may seem to end at the edge.
+function markMore() {
+  lesson.classList.toggle("more", lesson.scrollHeight - lesson.scrollTop - lesson.clientHeight > 16);
 }
 
 function showWords(words) {
@@ -110,6 +117,8 @@ function showWords(words) {
   set(root, { "data-theme": words.theme });
   panes.hidden = !words.hasPanes;
   monitor.classList.toggle("list", !words.hasPanes);
+  monitor.classList.toggle("typing", words.focus === "field");
+  root.classList.toggle("course", words.hasPanes && words.regions.lesson.length > 0);
   const news = Object.entries(words.regions).map(([name, blocks]) => showRegion(element(name), blocks));
   element("said").classList.toggle("narrated", !element("narration").hidden);
   showOffers(words.inPanes);
@@ -129,13 +138,15 @@ function showWords(words) {
   if (JSON.stringify(before?.field) !== JSON.stringify(words.field)) showField();
   if (wasOpen && dialog.hidden && dialogHadFocus) scrollTo(0, scrolledBefore);
   if (document.hasFocus()) reveal(news.findLast(Boolean));
+  if (!lesson.hidden) markMore();
 }
 
 export function draw(page) {
   const json = page.draw();
   if (json) {
-    const { parts, words, isStage } = JSON.parse(json);
+    const { parts, shapes, words, isStage } = JSON.parse(json);
     showParts(parts);
+    showShapes(shapes);
     root.classList.toggle("stage", isStage);
     waiting = words ?? waiting;
   }
@@ -180,4 +191,5 @@ export function followSize() {
   call(draw);
   call(resize);
   new ResizeObserver(() => call(resize)).observe(panes);
+  lesson.addEventListener("scroll", markMore);
 }

@@ -21,13 +21,14 @@ extern "C" {
     #[wasm_bindgen(js_name = scrollText)]
     pub fn scroll_text(lines: isize);
 
-    /// Returns the stored progress in lessons.
-    #[wasm_bindgen(js_name = loadProgress)]
-    pub fn load_progress() -> Option<String>;
+    /// Returns the address of the page, without a fragment.
+    pub fn address() -> String;
 
-    /// Replaces the stored progress, if the browser allows it.
-    #[wasm_bindgen(js_name = storeProgress)]
-    pub fn store_progress(json: &str);
+    /// Returns what the browser has stored under a name.
+    pub fn load(name: &str) -> Option<String>;
+
+    /// Replaces it, if the browser allows that.
+    pub fn store(name: &str, json: &str);
 }
 
 #[wasm_bindgen]

@@ -10,7 +10,8 @@
 //! The scripts in `page/` pass on the events of the browser, and `host.js` has its clipboard, downloads and storage.
 
 // The modules in reading order: `host`, `keys`, `screen` and `words` speak to the browser. A `run` is an app with
-// its cluster, and `effects` are its downloads and copies. The `monitor` has the runs. `opening` and `progress` act on it.
+// its cluster, and `effects` are its downloads and copies. The `monitor` has the runs. `opening`, `progress`
+// and `wins` act on it.
 
 mod effects;
 mod host;
@@ -20,6 +21,7 @@ mod opening;
 mod progress;
 mod run;
 mod screen;
+mod wins;
 mod words;
 
 use std::time::Duration;
@@ -31,13 +33,14 @@ use wasm_bindgen::prelude::wasm_bindgen;
 use crate::monitor::Monitor;
 use crate::progress::Progress;
 use crate::screen::Screen;
+use crate::wins::StoredWins;
 use crate::words::Words;
 use epaxos_core::challenge::Challenge;
 use epaxos_screens::context::Severity;
 use epaxos_screens::input::{KeyModifiers, MouseButton, MouseEvent, MouseEventKind};
 use epaxos_screens::keys::Keyboard;
 use epaxos_screens::outline::Region;
-use epaxos_screens::{MonitorSettings, ScreenEvent, Theme, key_bindings};
+use epaxos_screens::{MonitorSettings, ScreenEvent, Theme, key_bindings, picture};
 
 /// The monitor, as the scripts call it.
 #[wasm_bindgen]
@@ -48,6 +51,7 @@ pub struct Page {
     /// The number of the app in the document, and the version of its picture.
     drawn: Option<(u64, (u64, u64))>,
     progress: Progress,
+    wins: StoredWins,
 }
 
 #[wasm_bindgen]
@@ -63,7 +67,14 @@ impl Page {
         let mut monitor = Monitor::new(settings);
         let mut progress = Progress::default();
         progress.exchange(&mut monitor);
-        Self { monitor, screen: Screen::default(), words: None, drawn: None, progress }
+        Self {
+            monitor,
+            screen: Screen::default(),
+            words: None,
+            drawn: None,
+            progress,
+            wins: StoredWins::default(),
+        }
     }
 
     /// Sets the number of cells for the panes.
@@ -94,18 +105,22 @@ impl Page {
 
     /// Exchanges the progress in lessons with the storage. Returns what has changed on the screen, as JSON.
     pub fn draw(&mut self) -> Option<String> {
+        self.wins.exchange(&mut self.monitor);
         self.progress.exchange(&mut self.monitor);
         let app = self.monitor.shown();
         let version = (self.monitor.switches(), app.context.version());
         if self.drawn.replace(version) == Some(version) {
             return None;
         }
-        let parts = self.screen.draw(app);
+        let (cells, shapes) = picture::with_shapes(app);
+        let parts = self.screen.draw(cells, app);
         let words = Words::of(app);
         let changed = (self.words.as_ref() != Some(&words)).then(|| words.describe());
         self.words = Some(words);
         let is_stage = app.context.settings.presenting;
-        Some(json!({ "parts": parts, "words": changed, "isStage": is_stage }).to_string())
+        let frame =
+            json!({ "parts": parts, "shapes": shapes, "words": changed, "isStage": is_stage });
+        Some(frame.to_string())
     }
 
     /// Returns the end of a link to the demo, the list, the lesson or the cluster on the screen.

@@ -92,13 +92,24 @@ pub fn open_file(monitor: &mut Monitor, file: &str, text: &str) -> Result<(), St
     } else if Challenge::is_one(text) {
         let name = add_challenge(monitor, file, text)?;
         monitor.call(|app| app.take_challenge(&name));
+        warn(monitor, file, Challenge::parse(text).ok().as_ref().map(Challenge::opening));
     } else if text.trim_start().starts_with('#') || file.to_lowercase().ends_with(".lesson") {
         let index = add_lesson(monitor, file, text)?;
         monitor.call(|app| app.learn(Some(index)));
+        warn(monitor, file, Lesson::parse(text).ok().as_ref());
     } else {
         return Err(format!("{} is neither a recording nor a lesson", shown::name(file)));
     }
     Ok(())
+}
+
+/// Shows the warnings about a file that its author tries out.
+fn warn(monitor: &mut Monitor, file: &str, lesson: Option<&Lesson>) {
+    if let Some(lesson) = lesson.filter(|lesson| !lesson.warnings.is_empty()) {
+        let title = format!("Warnings about {}", shown::name(file));
+        let lines = lesson.warnings.iter().map(ToString::to_string).collect();
+        monitor.call(|app| app.context.feedback.output = Some((title, lines)));
+    }
 }
 
 /// Lists a lesson, in place of an earlier one with the same name. Returns its index.

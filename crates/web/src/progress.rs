@@ -24,7 +24,7 @@ pub struct Progress {
 impl Progress {
     /// Stores the changes of this tab, and shows those of the others. Damaged storage is ignored.
     pub fn exchange(&mut self, monitor: &mut Monitor) {
-        let json = host::load_progress();
+        let json = host::load("progress");
         let now = &monitor.app().context.settings.lessons;
         if json == self.json && *now == self.own {
             return;
@@ -40,7 +40,7 @@ impl Progress {
                 let before = self.own.remove(title).unwrap_or_default();
                 merge(self.shared.entry(title.clone()).or_default(), &before, now);
             }
-            host::store_progress(&serde_json::to_string(&self.shared).expect("plain data"));
+            host::store("progress", &serde_json::to_string(&self.shared).expect("plain data"));
         }
         monitor.app_mut().adopt_progress(self.shared.clone());
         monitor.send(ScreenEvent::Frame);

@@ -16,10 +16,9 @@ pub struct Screen {
 }
 
 impl Screen {
-    /// Draws an app, and returns its parts in reading order. A row that has not changed is `null`.
-    pub fn draw(&mut self, app: &App) -> Value {
-        let now =
-            Self { cells: picture::of(app), parts: parts_of(app), theme: app.context.theme() };
+    /// Takes the cells of an app, and returns its parts in reading order. A row that has not changed is `null`.
+    pub fn draw(&mut self, cells: Buffer, app: &App) -> Value {
+        let now = Self { cells, parts: parts_of(app), theme: app.context.theme() };
         let before = std::mem::replace(self, now);
         let is_alike = before.parts == self.parts && before.theme == self.theme;
         let row = |row: Rect| {

@@ -3,8 +3,8 @@
 import importlib.metadata
 import re
 
-from page_test_case import LESSON, Page, page
-from page_visitor import DESKTOP, LAPTOP, PHONE, SIDEWAYS, ZOOMED, Device
+from page_test_case import LESSON, STALE_READ, Page, page
+from page_visitor import DESKTOP, LAPTOP, PHONE, SIDEWAYS, ZOOMED, Device, middle
 from selenium.webdriver import ActionChains, Keys
 
 AXE = importlib.metadata.distribution("axe-playwright-python").locate_file("axe_playwright_python/axe.min.js")
@@ -31,8 +31,6 @@ SHIFTS = """
 [...document.querySelectorAll("#cells div")]
   .map((row) => Math.abs(row.lastChild.getBoundingClientRect().right - row.getBoundingClientRect().right))
 """.strip()
-
-STALE_READ = ["deliver R0-0", "deliver R1-0", "get x @R2", "deliver R2-0", "deliver R0-3"]
 
 
 def nodes(role):
@@ -178,23 +176,62 @@ class FirstScreen(Page):
             self.assertNotEqual(focused(), "field")
 
 
+class Picture(Page):
+    def test_a_phone_sees_the_cluster_at_every_move(self):
+        for device in [PHONE, SIDEWAYS]:
+            page.use(device)
+            page.open("#challenges")
+            self.assertFalse(find("#field").is_displayed())
+            page.tap("◆ Challenge: A stale read")
+            for move in STALE_READ:
+                page.tap(move)
+                self.assertTrue(is_in_view(find("[aria-label=Cluster]")), move)
+                self.assertNotIn("Deliverable", page.screen())
+            self.assertIn("Solved in 5 moves.", find("#lesson .paragraph").text)
+            self.assertTrue(is_in_view(find("#lesson .paragraph")))
+            self.assertFalse(find("#tabs").is_displayed())
+
+    def test_a_step_plays_with_lines_and_plays_again(self):
+        count = "document.querySelectorAll(arguments[0]).length"
+        page.open("#lesson=3&step=3")
+        for _ in range(2):
+            page.control("Pause")
+            page.control("Play")
+            self.assertEqual([page.value(count, own) for own in [".box", ".disc", ".edge"]], [5, 4, 2])
+            self.assertNotRegex(find("#cells").text, "[\u2801-\u28ff]")
+            page.click("Play")
+
+    def test_two_taps_on_a_message_deliver_it(self):
+        page.use(PHONE)
+        page.open("#lesson=stale-read")
+        page.wait("the message", lambda: page.value("document.querySelector('.letter')"))
+        for text in ["if R0-0 is delivered", "1 move, par 5"]:
+            page.settle()
+            page.touch(
+                middle(page.value("document.querySelector('.letter').getBoundingClientRect().toJSON()"))
+            )
+            page.see(text)
+
+
 class Words(Page):
     def test_a_lesson_has_headings_and_sentences_that_the_search_finds(self):
+        page.prefer(motion="reduce")
         page.open("#lesson=1&step=2")
         page.settle()
         self.assertEqual(
             names("heading"), ["Egalitarian Paxos", "Lesson 1: The fast path", "A client asks R0"]
         )
-        self.assertLessEqual({"Logs", "Trace"}, set(names("region")))
+        self.assertLessEqual({"Cluster", "Logs"}, set(names("region")))
         self.assertLess(len(names("StaticText")), 150)
         self.assertNotRegex("".join(names("StaticText")), "[│─\u2800-\u28ff]")
         for text in [
             "A client asks R0 to write x. R0 puts the command into a new instance, R0.0: slot 0",
-            "PreAccept R0.0 seq=1",
+            "R0.0 P put x 1",
         ]:
             self.assertTrue(page.value("find(arguments[0], true, false, true)", text), text)
 
     def test_wide_characters_shift_nothing(self):
+        page.prefer(motion="reduce")
         page.open("#lesson=1&step=2")
         page.settle()
         before = find("#cells").text
@@ -345,6 +382,7 @@ class Access(Page):
                 ["Challenges", "◆ Challenge: A stale read", "hint"],
                 ["Why"],
                 [*STALE_READ, "Share"],
+                ["close", "copy to hand in"],
                 ["Free play"],
                 ["help"],
             ]:

@@ -3,8 +3,10 @@
 import os
 import re
 import shutil
+import subprocess
+from email.message import EmailMessage
 
-from page_test_case import LESSON, Page, page, share, steps
+from page_test_case import LESSON, PROGRAM, STALE_READ, Page, page, share, steps
 from page_visitor import ROOT, SITE
 from selenium.webdriver import ActionChains, Keys
 
@@ -59,6 +61,51 @@ class Links(Page):
         page.open(share())
         page.see("RECORDED")
         page.see("is missing on this page")
+
+
+class Homework(Page):
+    def test_two_wins_outlast_the_tab_and_get_their_marks(self):
+        first = page.browser.current_window_handle
+        page.browser.switch_to.new_window("tab")
+        page.open("#lesson=1&step=7")
+        click("continue", "start the challenge")
+        for peer in ["R3", "R4"]:
+            click(f"{peer} receives R0's PreAccept", f"R0 receives {peer}'s PreAcceptReply")
+        click("Challenges", "◆ Challenge: A stale read", *STALE_READ, "real rule")
+        page.browser.close()
+        page.browser.switch_to.window(first)
+        page.open("#challenges")
+        page.click("copy to hand in")
+        page.see("copied 5 lines")
+        text = page.value("navigator.clipboard.readText()")
+        mail = EmailMessage()
+        mail["Subject"] = "Homework"
+        mail.set_content(f"Grüße,\n\n{text}\n\nAda")
+        inbox = page.folder / "inbox"
+        inbox.mkdir()
+        (inbox / "ada.eml").write_bytes(bytes(mail))
+        page.open("#lesson=four-deliveries")
+        click("hint", "hint", "solution", *["next move"] * 4)
+        (inbox / "watcher.txt").write_text(page.address + share())
+        marks = subprocess.run(
+            [PROGRAM, "learn", "--check", inbox], capture_output=True, text=True, check=False
+        )
+        self.assertEqual(
+            [" ".join(line.split()) for line in marks.stdout.splitlines()[:3]],
+            ["submission four-deliveries stale-read points", "ada 1 1 2", "watcher 0 – 0"],
+        )
+        page.open(text.split()[-1].removeprefix(page.address))
+        page.see("Solved in 5 moves.")
+
+    def test_a_teachers_file_has_its_name_its_lists_and_its_warnings(self):
+        page.open("#play")
+        file = page.folder / "week_1.lesson"
+        file.write_text(LESSON.replace("A text", "Replicas = 3\n- **<i>A</i>** text"))
+        page.drop(file)
+        page.see("line 7: this line counts as text")
+        click("close", "Lessons")
+        page.value("location.hash = '#lesson=week_1'")
+        page.see("• <i>A</i> text of the teacher.")
 
 
 class Frames(Page):
@@ -180,7 +227,7 @@ class NothingIsLost(Page):
 
     def test_own_steps_survive_back_and_a_reload(self):
         page.open("#lesson=stale-read")
-        click("deliver R0-0", "deliver R1-0", "Lessons", "1 The fast path")
+        click(*STALE_READ[:2], "Lessons", "1 The fast path")
         page.enter(":crash R1")
         page.see("R1 DOWN")
         page.click("Challenges")
@@ -192,7 +239,7 @@ class NothingIsLost(Page):
         ]:
             move()
             page.see(text)
-        click("get x @R2", "deliver R2-0", "deliver R0-3", "lessons")
+        click(*STALE_READ[2:], "lessons")
         page.see("A stale read 5 moves")
         page.open("#lesson=1&step=6")
         page.click("continue")

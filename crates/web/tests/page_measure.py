@@ -25,6 +25,11 @@ new Promise((done) => {
 })
 """.strip()
 
+# Plays a step again as soon as it has ended.
+REPLAY = """
+setInterval(() => [...playback.querySelectorAll("button")].find((own) => own.textContent === "Play")?.click(), 100)
+""".strip()
+
 
 def measure(page: Visitor) -> None:
     page.send("Network.enable")
@@ -39,6 +44,9 @@ def measure(page: Visitor) -> None:
     print(f"download: {size / 1e6:.2f} MB")
     print(f"first picture: {statistics.median(firsts):.0f} ms")
     print(f"the demo: {frames(page)}")
+    page.open("#lesson=3&step=4")
+    page.value(REPLAY)
+    print(f"the step of a lesson: {frames(page)}")
     page.open("#replicas=5")
     page.enter("load 3/s conflict=80")
     print(f"the overview under a load: {frames(page)}")
@@ -60,7 +68,7 @@ def main() -> None:
             page.use(Device(1100, 680))
             page.open()
             page.see("write z at once")
-            page.see("differ:")
+            page.wait("a differing reply", lambda: "differs" in page.value("above.textContent"))
             time.sleep(0.2)
             page.browser.save_screenshot(file)
     finally:

@@ -10,6 +10,14 @@ PROGRAM = TARGET / "debug/epaxos-tui"
 
 LESSON = "# Größe <b>x</b>\n\nAbout.\n\n## First\n\nA text of the teacher.\n\n> put x 1\n> settle\n"
 
+STALE_READ = [
+    "R1 receives R0's PreAccept",
+    "R0 receives R1's PreAcceptReply",
+    "A client sends get x to R2",
+    "R0 receives R2's PreAccept",
+    "R2 receives R0's PreAcceptReply",
+]
+
 page = Visitor()
 atexit.register(page.leave)
 
