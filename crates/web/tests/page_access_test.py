@@ -345,7 +345,7 @@ class Access(Page):
             page.press(key)
             self.assertTrue(is_in_view(find(selector)), selector)
         page.value("scrollTo(0, 0)")
-        page.press(" ")
+        page.press(Keys.PAGE_DOWN)
         page.wait("the page to scroll", lambda: page.value("scrollY"))
         self.assertIn("Choose an answer.", page.screen())
 

@@ -11,7 +11,7 @@ import zlib
 from pathlib import Path
 
 import pexpect
-from page_test_case import LESSON, PROGRAM, Page, page, steps
+from page_test_case import LESSON, PROGRAM, STALE_READ, Page, page, steps
 from page_visitor import DESKTOP, PHONE, ROOT, Device
 from PIL import Image
 from selenium.webdriver import Keys
@@ -199,21 +199,15 @@ class Lessons(Page):
 
 
 class Challenges(Page):
-    def click(self, text):
-        place = page.place(text)
-        page.drag(place, place)
-
     def test_a_challenge_is_solved_by_clicks_and_its_link_proves_it(self):
         page.open("#lesson=stale-read")
         page.see("RULE OFF: free-reads")
-        for route in ["R0-0→R1", "R1-0→R0", "get x @R2", "R2-0→R0", "R0-3→R2"]:
-            if "→" in route:
-                self.click(route)
-            page.click("deliver" if "→" in route else route)
+        for move in STALE_READ:
+            page.click(move)
         page.see("Solved in 5 moves.")
         page.click("copy to hand in")
-        page.see("copied a link")
-        link = page.value("navigator.clipboard.readText()")
+        page.see("copied 2 lines")
+        link = page.value("navigator.clipboard.readText()").split()[-1]
         verdict = subprocess.check_output([PROGRAM, "learn", "--check", link], text=True)
         self.assertEqual(verdict, "run 1: solves stale-read in 5 moves\n")
         page.click("real rule")

@@ -127,7 +127,9 @@ impl LessonPane {
         }
         let active = self.shown_lesson();
         let step = active.and_then(|active| active.step().or(active.lesson.steps.last()));
-        step.map_or(&[], |step| &step.panes)
+        // The titles in the list need the width that the cluster would take.
+        let beside_list = &[SidePane::Trace, SidePane::Instances, SidePane::Deliverable];
+        step.map_or(beside_list, |step| &step.panes)
     }
 
     /// Returns the height that the pane needs at a width, both with the frame.

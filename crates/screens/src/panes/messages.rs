@@ -79,7 +79,9 @@ impl Pane for MessagesPane {
         };
         self.list.hide_timers(cx.view.ids().filter(is_barred).collect());
         self.list.sync(&cx.view, self.filter.query(), place.height(HEADINGS));
-        let next = cx.next_message().map(|flight| Deliverable::Message(flight.envelope.id));
+        // Without a visible cursor, a click chooses even the next message.
+        let next = if cx.has_move_buttons() { None } else { cx.next_message() };
+        let next = next.map(|flight| Deliverable::Message(flight.envelope.id));
         cx.selection.is_input_chosen = self.list.follow(next, place.height(HEADINGS));
         cx.selection.input = self.list.selected().map(Deliverable::input);
     }

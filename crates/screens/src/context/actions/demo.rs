@@ -99,7 +99,7 @@ impl Context {
             self.selection.select_for_program(id);
             // The reader needs time for this sentence too.
             demo.scene = Some((DemoScene::Crash(Some(id)), demo.ticked));
-            demo.sentence = format!("The demo skips to {at}'s recovery timer.");
+            demo.sentence = format!("{at} waits. The demo skips to the end of its recovery timer.");
             self.feedback.revision += 1;
         }
     }
