@@ -106,6 +106,13 @@ function markMore() {
   lesson.classList.toggle("more", lesson.scrollHeight - lesson.scrollTop - lesson.clientHeight > 16);
 }
 
+// The mark lies in the lower corner, and has no element of its own.
+function onMore({ target, clientX, clientY }) {
+  const { right, bottom } = lesson.getBoundingClientRect();
+  const rem = parseFloat(getComputedStyle(root).fontSize);
+  if (target === lesson && right - clientX < 7 * rem && bottom - clientY < 2.5 * rem) lesson.scrollBy(0, 0.8 * lesson.clientHeight);
+}
+
 function showWords(words) {
   const before = shown;
   const focused = document.activeElement;
@@ -192,4 +199,5 @@ export function followSize() {
   call(resize);
   new ResizeObserver(() => call(resize)).observe(panes);
   lesson.addEventListener("scroll", markMore);
+  lesson.addEventListener("click", onMore);
 }

@@ -201,6 +201,15 @@ class Picture(Page):
             self.assertNotRegex(find("#cells").text, "[\u2801-\u28ff]")
             page.click("Play")
 
+    def test_a_tap_on_more_scrolls_and_does_not_choose_the_answer_behind_it(self):
+        page.use(PHONE)
+        page.open("#lesson=1&step=3")
+        page.settle()
+        box = page.value("lesson.getBoundingClientRect().toJSON()")
+        page.touch({"x": box["right"] - 45, "y": box["bottom"] - 15})
+        page.wait("the text to scroll", lambda: page.value("lesson.scrollTop"))
+        self.assertIn("Choose an answer.", page.screen())
+
     def test_two_taps_on_a_message_deliver_it(self):
         page.use(PHONE)
         page.open("#lesson=stale-read")

@@ -83,7 +83,7 @@ fn lines(cx: &Context, columns: usize) -> Vec<Line<'static>> {
 /// Returns only the round trips, from which a learner can predict the latencies.
 fn distances(topology: &Topology, view: &View) -> Vec<String> {
     let ids = || view.ids().take(view.quorums().replicas());
-    let width = ids().map(|id| text::width(topology.site(id))).fold(4, usize::max);
+    let width = ids().map(|id| text::width(topology.site(id))).fold(3, usize::max);
     let row = |cells: Vec<String>| cells.iter().map(|cell| text::right(cell, width + 4)).collect();
     let name = |id| format!("{id} {}", topology.site(id));
     let times = ids().map(|from| {

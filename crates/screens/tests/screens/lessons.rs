@@ -315,7 +315,7 @@ fn the_panes_show_what_a_step_is_about() {
         ("match", 2, &["R2 → R0 PreAcceptReply R0.0 seq=2 deps={R1.0}"][..]),
         ("two-ballots", 4, &["ballot  voted", "b2.R3  b0.R0", "b2.R3  b1.R2"]),
         ("two-ballots", 4, &["   b2.R3       │"]),
-        ("wide-area", 1, &["R4 EU      77     137     129     221"]),
+        ("wide-area", 1, &["R4 EU     77    137    129    221"]),
         ("wide-area", 5, &["R4 EU     129   129"]),
         ("wide-area", 2, &["To scale", "R4 EU    P"]),
     ] {

@@ -49,7 +49,7 @@ pub(super) fn lesson_panes(area: Rect, request: LayoutRequest, lesson: LessonNee
 /// Puts a pane below the cluster, or else beside it. `None` if the cluster would be too small.
 fn with_cluster(mut area: Rect, other: PaneId, replicas: u16) -> Option<Vec<(PaneId, Rect)>> {
     let (rows, columns) = match other {
-        PaneId::Graph => ((area.height / 3).max(10), Some(area.width * 2 / 5)),
+        PaneId::Graph => ((area.height / 3).max(10), Some((area.width * 2 / 5).max(38))),
         PaneId::SpaceTime => ((area.height / 2).max(12), Some(diagram_width(replicas))),
         PaneId::Logs | PaneId::Trace => ((area.height / 4).max(6), None),
         _ => (replicas + 3, None),
