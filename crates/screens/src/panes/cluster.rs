@@ -134,8 +134,7 @@ impl Pane for ClusterPane {
         let map = Map::of(&self.places, place.rows(0), cx);
         let markers = self.markers(&map, cx);
         let clicked = if cx.is_embedded {
-            let discs = discs::of(&map, &markers, cx);
-            discs.iter().rfind(|disc| disc.contains(at)).map(|disc| disc.marker.id)
+            discs::at(at, &map, &discs::of(&map, &markers, cx))
         } else {
             let labels = labels::of(&map, &markers, &self.border, cx);
             labels.iter().rfind(|label| label.cells.contains(at)).map(|label| label.marker.id)

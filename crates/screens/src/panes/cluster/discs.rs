@@ -11,12 +11,12 @@ use crate::panes::cluster::traffic::Marker;
 use crate::shapes::Shape;
 use crate::text;
 use epaxos_core::control::pending_input::PendingInput;
+use epaxos_protocol::id::MessageId;
 
 /// A message, and its name if that has room.
 pub(super) struct Disc<'a> {
-    pub marker: &'a Marker,
+    marker: &'a Marker,
     centre: Point,
-    cells: Rect,
     name: Option<(String, Rect)>,
 }
 
@@ -24,7 +24,7 @@ pub(super) struct Disc<'a> {
 pub(super) fn of<'a>(map: &Map, markers: &'a [Marker], cx: &Context) -> Vec<Disc<'a>> {
     let disc = |marker: &'a Marker| {
         let centre = centre(map, marker, markers);
-        Disc { marker, centre, cells: map.cells(centre, Size::new(3, 1)), name: None }
+        Disc { marker, centre, name: None }
     };
     let mut discs: Vec<Disc> = markers.iter().map(disc).collect();
     let mut named: Vec<_> =
@@ -80,11 +80,19 @@ fn centre(map: &Map, marker: &Marker, all: &[Marker]) -> Point {
     [own[0] - share * y, own[1] + share * x / 2.0]
 }
 
-impl Disc<'_> {
-    pub fn contains(&self, at: Position) -> bool {
-        self.cells.contains(at) || self.name.as_ref().is_some_and(|(_, cells)| cells.contains(at))
-    }
+/// Returns the message whose name is in a cell, or else the nearest one whose disc reaches into it.
+pub(super) fn at(cell: Position, map: &Map, discs: &[Disc]) -> Option<MessageId> {
+    let distance = |disc: &Disc| {
+        let [x, y] = map.place(disc.centre);
+        (f64::from(cell.x) + 0.5 - x).hypot(2.0 * (f64::from(cell.y) + 0.5 - y))
+    };
+    let is_named = |disc: &&Disc| disc.name.as_ref().is_some_and(|(_, cells)| cells.contains(cell));
+    let touching = discs.iter().filter(|disc| distance(disc) <= REACH);
+    let nearest = touching.min_by(|one, other| distance(one).total_cmp(&distance(other)));
+    discs.iter().find(is_named).or(nearest).map(|disc| disc.marker.id)
+}
 
+impl Disc<'_> {
     /// A request is filled, and a reply is hollow.
     pub fn draw(self, map: &Map, cx: &Context) {
         let Marker { id, kind, link, .. } = *self.marker;
@@ -118,6 +126,9 @@ impl Disc<'_> {
 
 /// The room for a disc, in columns.
 const DIAMETER: f64 = 2.4;
+
+/// How far the middle of a clicked cell may be from that of a disc, in columns.
+const REACH: f64 = 2.0;
 
 /// More names would only hide each other.
 const NAMES_MAX: usize = 16;
