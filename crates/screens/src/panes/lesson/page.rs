@@ -263,7 +263,7 @@ fn headed(cx: &Context, heading: &str, title: &str, columns: usize) -> Vec<Line<
 fn step_page(cx: &Context, active: &ActiveLesson, step: &LessonStep, columns: usize) -> Page {
     let theme = cx.theme();
     // A narrow pane has no rows to repeat the title.
-    let mut lines = if active.page > 0 && columns < TITLE_COLUMNS_MIN {
+    let mut lines = if active.page > 0 && columns < WIDE {
         wrapped(&step.heading, columns, theme.strong()).collect()
     } else {
         headed(cx, &step.heading, &active.lesson.title, columns)
@@ -301,7 +301,9 @@ fn step_page(cx: &Context, active: &ActiveLesson, step: &LessonStep, columns: us
     let own: Vec<Offer> = on.into_iter().chain(back).collect();
     let sentence = format!("{advice}  {}", offers::joined(&own));
     page.lines.push(Line::default());
-    if text::width(&sentence) <= columns {
+    // The advice changes with the focus. Its rows must not, or typing would scroll the text.
+    let is_split = columns < WIDE && !advice.is_empty() && !own.is_empty();
+    if text::width(&sentence) <= columns && !is_split {
         page.offer(sentence.trim(), own, columns, theme.dim());
     } else {
         // A line break must not split an offer.
@@ -512,6 +514,7 @@ fn cells(cx: &Context, lessons: &Lessons, row: Row) -> (String, String, Option<S
 
 pub(super) const HAND_IN: &str = "copy to hand in";
 
-const TITLE_COLUMNS_MIN: usize = 50;
+/// The columns from which the pane has room for the title, and for the advice beside its offers.
+const WIDE: usize = 50;
 
 const SCORE_WIDTH: usize = 9;
