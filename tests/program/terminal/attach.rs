@@ -70,8 +70,9 @@ fn a_monitor_controls_the_replicas_of_other_processes() {
     monitor.wait("put y 4 = ok");
     replicas[3] = start(3);
     monitor.wait_gone("R3 UNREACHABLE");
-    // The timeline marks where R3 reports its state. That line soon leaves the trace.
-    monitor.wait("gap R3");
+    // Later steps may have pushed its report out of the trace and the timeline. The first three puts take 30.
+    monitor.keys("/reports since:#30\r");
+    monitor.wait("R3 reports its state");
     monitor.command("put y 5 @R3");
     monitor.wait("put y 5 = ok");
     monitor.wait("same decision on 5/5 replicas");
