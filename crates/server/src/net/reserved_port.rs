@@ -12,8 +12,9 @@ use std::time::Duration;
 /// By default, ephemeral ports begin at 32768 on Linux, and at 49152 on macOS.
 const PORTS: Range<u16> = 12_000..22_000;
 
-/// The time after which a port that neither accepts nor refuses a connection counts as used.
-const PROBE_TIMEOUT: Duration = Duration::from_secs(3);
+/// The system itself accepts a local connection to a server, at once. A closed port may refuse it or stay silent, as
+/// under WSL with mirrored networking.
+const PROBE_TIMEOUT: Duration = Duration::from_millis(25);
 
 /// The number of random ports that one reservation tries.
 const ATTEMPTS: usize = 50;
@@ -57,8 +58,9 @@ impl ReservedPort {
             return Ok(None);
         };
         match error.kind() {
-            ErrorKind::ConnectionRefused => Ok(Some(Self { address, _lock: lock })),
-            ErrorKind::TimedOut => Ok(None),
+            ErrorKind::ConnectionRefused | ErrorKind::TimedOut => {
+                Ok(Some(Self { address, _lock: lock }))
+            }
             _ => Err(error),
         }
     }
