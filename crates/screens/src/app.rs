@@ -19,6 +19,7 @@ use std::sync::atomic::AtomicBool;
 use crate::app::guard::Guard;
 use crate::app::side::Side;
 use crate::command::UiCommand;
+use crate::context::failed_test::FailedTest;
 use crate::context::key_route::{KeyHolder, KeyRoute, WindowAtPrompt};
 use crate::context::{Context, MonitorSettings, Navigation, Severity, WayBack};
 use crate::effect::UiEffect;
@@ -132,6 +133,13 @@ impl App {
         }
         app.context.notify(said.join("; "), severity);
         app
+    }
+
+    /// Announces that the live cluster will report a run which has failed a test.
+    #[must_use]
+    pub fn with_failed_test(mut self, test: FailedTest) -> Self {
+        self.context.failed_test = Some(test);
+        self
     }
 
     /// Replaces the live cluster by lessons, which have a name each. Starts the chosen one, or shows

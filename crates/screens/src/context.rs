@@ -29,6 +29,7 @@ mod answers;
 pub(crate) mod challenge;
 mod demo;
 mod doubts;
+pub(crate) mod failed_test;
 mod feedback;
 pub(crate) mod key_route;
 pub(crate) mod lesson_step;
@@ -51,6 +52,7 @@ use crate::context::challenge::ActiveChallenge;
 use crate::context::checks::Checks;
 use crate::context::demo::Demo;
 use crate::context::digests::StoreDigests;
+use crate::context::failed_test::FailedTest;
 use crate::context::held::HeldMessages;
 use crate::context::jobs::Jobs;
 use crate::context::key_route::KeyRoute;
@@ -129,6 +131,8 @@ pub struct Context {
     pub(crate) demo: Option<Demo>,
     /// The challenge that the displayed run belongs to.
     pub(crate) challenge: Option<Box<ActiveChallenge>>,
+    /// The test that the displayed run has failed.
+    pub(crate) failed_test: Option<FailedTest>,
     /// Where the user returns to from a lesson, or from a demo on a cluster of its own.
     pub(crate) way_back: Option<WayBack>,
     /// The results of the latest commands.
@@ -174,6 +178,7 @@ impl Context {
             timers: Timers::default(),
             demo: None,
             challenge: None,
+            failed_test: None,
             way_back: None,
             answers: Answers::default(),
             watching: Watching::default(),

@@ -126,6 +126,8 @@ mod wins;
 
 #[doc(inline)]
 pub use self::app::App;
+#[cfg_attr(doc, doc(hidden))]
+pub use self::context::failed_test::FailedTest;
 #[doc(inline)]
 pub use self::context::{Context, MonitorSettings};
 #[doc(inline)]

@@ -318,7 +318,7 @@ impl ReplicaView {
     }
 
     /// Records that an entry has an event about an instance.
-    fn record_history(&mut self, entry: EntryId, event: &Event) {
+    pub(super) fn record_history(&mut self, entry: EntryId, event: &Event) {
         let Some(instance) = event.instance().filter(|id| !self.truncated.contains(*id)) else {
             return;
         };
@@ -328,10 +328,14 @@ impl ReplicaView {
         }
     }
 
-    fn change(&mut self, entry: &Entry, change: &StatusChange) {
+    pub(super) fn change(&mut self, entry: &Entry, change: &StatusChange) {
         self.open.insert(change.instance);
         let before = self.instances.get(change.instance);
         if let Some(before) = before {
+            // The monitor may see an earlier reply only after it has delivered the Commit.
+            if entry.inferred && before.phase.is_committed() && !change.to.is_committed() {
+                return;
+            }
             self.phases[before.phase as usize] -= 1;
         }
         self.phases[change.to as usize] += 1;

@@ -20,7 +20,8 @@ use crate::observe::trace::TraceLine;
 use epaxos_protocol::command::Payload;
 use epaxos_protocol::event::{Cause, Event, StatusChange};
 use epaxos_protocol::id::{InstanceId, ReplicaId};
-use epaxos_protocol::message::Envelope;
+use epaxos_protocol::instance::Phase;
+use epaxos_protocol::message::{Envelope, Message};
 use epaxos_protocol::quorum::Quorums;
 
 pub use crate::observe::breakpoint::BreakpointHit;
@@ -210,6 +211,13 @@ impl View {
         let epoch = replica.membership.number();
         replica.apply(&entry);
         self.epoch_history.record(&entry, epoch, &replica.membership);
+        if entry.inferred
+            && let Some(change) = self.delivered_decision(&entry.step)
+        {
+            let receiver = &mut self.replicas[entry.step.replica.index()];
+            receiver.change(&entry, &change);
+            receiver.record_history(entry.id, &Event::Status(change));
+        }
         let mut lines = TraceLine::of(&entry, self.trace_len);
         if self.replicas.iter().any(|replica| !replica.reserved.is_empty()) {
             for line in &mut lines {
@@ -229,6 +237,28 @@ impl View {
             self.trace.pop_front();
         }
         lines
+    }
+
+    /// Returns what a replica of another implementation learns from a Commit. It sends nothing that would
+    /// prove this, so the change is no event, and no check relies on it.
+    fn delivered_decision(&self, step: &Step) -> Option<StatusChange> {
+        let StepInput::Deliver(Envelope { id, message: Message::Commit(commit), .. }) = &step.input
+        else {
+            return None;
+        };
+        let decided = self.replica(id.sender).instance(commit.instance)?;
+        let own = self.replica(step.replica).instance(commit.instance);
+        let from = own.map_or(Phase::Initial, |own| own.phase);
+        (!from.is_committed()).then(|| StatusChange {
+            instance: commit.instance,
+            from,
+            to: Phase::Committed,
+            ballot: decided.ballot,
+            payload: commit.payload.clone(),
+            before: own.map(|own| own.attributes).unwrap_or_default(),
+            after: commit.attributes,
+            cause: Cause::Committed { from: id.sender, path: commit.path },
+        })
     }
 
     /// Returns whether an event is the first decision of an instance, and a recovery has taken it.

@@ -6,6 +6,7 @@ mod clocks;
 mod commands;
 pub mod comparing;
 mod demo;
+mod failed_test;
 mod jobs;
 mod leaving;
 mod lesson_step;

@@ -203,10 +203,11 @@ impl<'a> InstanceOrder<'a> {
 
     /// Returns the waiting instances near the selected one, and counts all.
     fn find_waiting(&mut self, selected: Option<InstanceId>) -> Vec<KnownInstance<'a>> {
-        let slot = selected.map_or(0, |id| id.slot);
+        let centre = |row| selected.map_or(0, |id| slot_beside(self.view, id, row));
+        let centres: Vec<u64> = self.view.ids().map(centre).collect();
         let mut found: BTreeSet<InstanceId> = selected.into_iter().collect();
         for replica in self.sources() {
-            found.extend(near(&replica.open, slot, self.view.replicas.len()));
+            found.extend(near(&replica.open, &centres));
             found.extend(replica.executed.iter().rev().take(EXECUTED_ELSEWHERE_MAX));
         }
         found.retain(|id| self.is_waiting(*id));
@@ -216,7 +217,9 @@ impl<'a> InstanceOrder<'a> {
         let unknown = |id: &InstanceId| self.is_waiting(*id) && state(*id).known.is_none();
         found.extend(awaited.filter(unknown).collect::<Vec<_>>());
         let mut found: Vec<InstanceId> = found.into_iter().collect();
-        found.sort_by_key(|id| (Some(*id) != selected, id.slot.abs_diff(slot)));
+        found.sort_by_key(|id| {
+            (Some(*id) != selected, id.slot.abs_diff(centres[id.replica.index()]))
+        });
         let mut weight = 0;
         let fits = |instance: &KnownInstance| {
             weight += instance.weight();
@@ -241,12 +244,29 @@ impl<'a> InstanceOrder<'a> {
     }
 }
 
+/// Returns the step that has proposed an instance of another implementation. No execution shows how old it is.
+fn proposed_at(view: &View, id: InstanceId) -> Option<u64> {
+    if !view.config.external {
+        return None;
+    }
+    view.replica(id.replica).history.get(id)?.first().copied()
+}
+
+/// Returns the slot of a row that is about as old as an instance.
+fn slot_beside(view: &View, id: InstanceId, row: ReplicaId) -> u64 {
+    let Some(step) = proposed_at(view, id) else { return id.slot };
+    let mut slots = view.replica(row).instances.row(row).map(|(slot, _)| slot);
+    slots.rfind(|slot| proposed_at(view, InstanceId::new(row, *slot)) <= Some(step)).unwrap_or(0)
+}
+
 /// Returns all of a few open instances, or of many those next to a slot in each row.
-fn near(open: &BTreeSet<InstanceId>, slot: u64, rows: usize) -> Vec<InstanceId> {
+fn near(open: &BTreeSet<InstanceId>, centres: &[u64]) -> Vec<InstanceId> {
     if open.len() <= WAITING_MAX {
         return open.iter().copied().collect();
     }
-    let of_row = |row| {
+    let rows = centres.len();
+    let of_row = |row: ReplicaId| {
+        let slot = centres[row.index()];
         let at = |slot| InstanceId::new(row, slot);
         let before = open.range(at(0)..at(slot)).rev().take(WAITING_MAX / rows);
         before.chain(open.range(at(slot)..=at(u64::MAX)).take(WAITING_MAX / rows))
@@ -264,11 +284,18 @@ fn sorted(view: &View, waiting: &[KnownInstance]) -> Vec<(InstanceId, Option<Ins
         let instance = waiting[index];
         (instance.known.map_or(0, |(_, known)| known.attributes.seq), instance.id)
     };
+    let steps: Vec<(usize, u64)> = waiting
+        .iter()
+        .enumerate()
+        .filter_map(|(index, own)| Some((index, proposed_at(view, own.id)?)))
+        .collect();
     let key = |index: usize| {
+        let reached = steps.iter().filter(|(other, _)| reach[index] >> other & 1 == 1);
+        let latest = reached.map(|(_, step)| *step).max();
         let members = || (0..waiting.len()).filter(|other| reach[*other] == reach[index]);
         let first = members().map(rank).min().unwrap_or(rank(index)).1;
         let component = members().nth(1).map(|_| first);
-        (reach[index].count_ones(), first.slot, first.replica, rank(index), component)
+        (latest, reach[index].count_ones(), first.slot, first.replica, rank(index), component)
     };
     let mut keys: Vec<_> = (0..waiting.len()).map(key).collect();
     keys.sort_unstable();

@@ -43,7 +43,7 @@ impl ChecksPane {
     /// Returns the properties that match the filter.
     fn listed(&self, cx: &Context) -> Vec<Property> {
         let meets = |property: &Property| {
-            let status = match cx.checks.status(*property) {
+            let status = match status(cx, *property) {
                 PropertyStatus::Unknown | PropertyStatus::HeldAt(0) => "unknown",
                 PropertyStatus::Holds
                 | PropertyStatus::HeldAt(_)
@@ -74,7 +74,8 @@ impl ChecksPane {
     /// Goes to the instance of the first violation of the selected property.
     fn open(&self, cx: &mut Context) {
         let first = cx.checks.violations_of(self.selected(cx)).next();
-        match first.and_then(|violation| Some((violation.instance?, violation.replica))) {
+        let violated = first.and_then(|violation| Some((violation.instance?, violation.replica)));
+        match violated.or_else(|| Some((cx.failed_test.as_ref()?.instance?, None))) {
             Some((instance, replica)) => {
                 cx.selection.select_for_program(instance);
                 cx.selection.observer = replica;
@@ -166,6 +167,7 @@ impl Pane for ChecksPane {
         let detail = take_bottom(&mut rows, height);
         let below = listed.len().saturating_sub(self.list.offset + usize::from(rows.height));
         let remark = match cx.checks.violations().len() {
+            0 if cx.failed_test.is_some() => "the run has failed its test".to_owned(),
             0 if cx.checks.is_partial() => "decisions checked, no violations".to_owned(),
             0 => {
                 let steps = cx.checks.checked().unwrap_or(cx.view.log.len());
@@ -186,8 +188,14 @@ impl Pane for ChecksPane {
     }
 }
 
+/// Returns the status of a property, by the monitor's checks or by the grader.
+fn status(cx: &Context, property: Property) -> PropertyStatus {
+    let rule = cx.failed_test.as_ref().and_then(|test| test.rule.as_deref());
+    if rule == Some(property.name()) { PropertyStatus::Broken } else { cx.checks.status(property) }
+}
+
 fn is_checked(cx: &Context, property: Property) -> bool {
-    !matches!(cx.checks.status(property), PropertyStatus::Unknown | PropertyStatus::HeldAt(0))
+    !matches!(status(cx, property), PropertyStatus::Unknown | PropertyStatus::HeldAt(0))
 }
 
 /// Returns how many of `height` rows describe the selected property.
@@ -199,7 +207,7 @@ fn detail_height(height: u16) -> u16 {
 fn row(cx: &Context, property: Property, selected: bool, columns: usize) -> Line<'static> {
     let theme = cx.theme();
     let count = cx.checks.violations_of(property).count();
-    let (sign, style, note) = match cx.checks.status(property) {
+    let (sign, style, note) = match status(cx, property) {
         PropertyStatus::Holds => ("ok", theme.good(), String::new()),
         PropertyStatus::Unknown | PropertyStatus::HeldAt(0) => {
             ("-", theme.dim(), "not checked".to_owned())
@@ -207,6 +215,7 @@ fn row(cx: &Context, property: Property, selected: bool, columns: usize) -> Line
         PropertyStatus::HeldAt(steps) => ("ok", theme.good(), format!("up to #{}", steps - 1)),
         PropertyStatus::HoldsSince(step) => ("ok", theme.good(), format!("since #{step}")),
         PropertyStatus::Undecided => ("?", theme.dim(), "undecided: search limit".to_owned()),
+        PropertyStatus::Broken if count == 0 => ("BROKEN", theme.bad(), "in the test".to_owned()),
         PropertyStatus::Broken => ("BROKEN", theme.bad(), counted(count, "violation")),
     };
     let mark = if selected { glyphs::SELECTED } else { " " };
@@ -235,6 +244,12 @@ fn about(property: Property, cx: &Context, columns: usize, rows: usize) -> Vec<L
     let styled = |line: String| Line::styled(format!(" {line}"), theme.text());
     let mut violations = cx.checks.violations_of(property).peekable();
     if violations.peek().is_none() {
+        if let Some(test) = &cx.failed_test {
+            let verdict =
+                format!("The test fails at #{}: {}", test.at.saturating_sub(1), test.reason);
+            let verdict = text::wrap(&verdict, columns.saturating_sub(2)).into_iter();
+            lines.extend(verdict.map(|line| Line::styled(format!(" {line}"), theme.bad())));
+        }
         let mut about = property.description();
         if cx.view.config.external && !is_checked(cx, property) {
             about.insert_str(0, "Not checked: the executions of these replicas are not visible. ");

@@ -354,7 +354,7 @@ fn summary(cx: &Context, columns: usize, rows: usize) -> Vec<Line<'static>> {
     if cx.view.config.external {
         let notes = [
             " the executions of these replicas are not visible",
-            " each letter is as of the replica's last message",
+            " each letter follows from the replica's messages",
         ];
         let notes = notes.into_iter().take(rows);
         return notes.map(|note| Line::styled(text::cut(note, columns), theme.dim())).collect();

@@ -243,7 +243,7 @@ fn remark(cx: &Context, conflicts: &Conflicts, columns: usize) -> String {
         (!up.is_empty()).then(|| format!("{id} has no answer from {}", text::listed(up)))
     });
     let order = if cx.view.config.external {
-        "as of each replica's last message; executions are unknown"
+        "inferred from the messages; executions are unknown"
     } else {
         "executed in order, then waiting"
     };

@@ -143,6 +143,10 @@ const PRIORITIES: [(Rank, usize); 12] = [
 /// Returns the result of the checks.
 fn checks(cx: &Context, wide: bool) -> (String, Style) {
     let theme = cx.theme();
+    if let Some(test) = &cx.failed_test {
+        let rule = test.rule.as_ref().map(|rule| format!("FAILED: {rule}"));
+        return (rule.unwrap_or_else(|| "TEST FAILED".to_owned()), theme.bad());
+    }
     if let Some(violation) = cx.checks.violations().first() {
         return (format!("{} BROKEN", violation.property), theme.bad());
     }

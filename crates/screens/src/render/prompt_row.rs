@@ -117,7 +117,9 @@ pub(crate) fn suggestion(app: &App) -> String {
     let sentence = match app.mode {
         Mode::Filter(_) => "key: leader: kind: path: replica: instance: event: since:#40 !not word",
         _ if cx.demo.is_some() => "",
-        _ if cx.is_read_only() => "ask a question, such as why R0.0 or status",
+        _ if cx.is_read_only() || cx.view.config.external && cx.timeline.replay.is_some() => {
+            "ask a question, such as why R0.0 or status"
+        }
         _ if cx.challenge_in_force().is_some() => "type a move, or a question such as why R0.0",
         _ if cx.change_starts_branch() => "a command here starts a simulated branch",
         _ if cx.timeline.replay.is_some() => "commands go to this simulated branch",

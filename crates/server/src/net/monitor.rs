@@ -10,7 +10,7 @@ use futures::stream::{self, BoxStream};
 use futures::{Stream, StreamExt};
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
-use tonic::{Request, Response, Status, Streaming};
+use tonic::{Code, Request, Response, Status, Streaming};
 
 use crate::net::bounds::calls::AdmittedCall;
 use crate::net::client::CallError;
@@ -201,7 +201,12 @@ pub async fn attach(
     let messages = received(messages).map(Content::Message);
     let requests = stream::iter([Content::Hello(hello)]).chain(messages);
     let requests = requests.map(|request| AttachRequest { request: Some(request) });
-    let responses = MonitorClient::new(dialer.connect_lazy()).attach(requests).await?;
+    let responses = match MonitorClient::new(dialer.connect_lazy()).attach(requests).await {
+        Err(status) if status.code() == Code::Unimplemented => {
+            return Err(CallError::Rejected(NO_SERVICE.to_owned()));
+        }
+        responses => responses?,
+    };
     Ok(MonitorStream { incoming: join(responses.into_inner()).boxed(), outgoing })
 }
 
@@ -220,6 +225,9 @@ fn join(
         })
     })
 }
+
+const NO_SERVICE: &str = "the process has no service for monitors. To watch replicas of another \
+    implementation, end them, and let the monitor start them: epaxos-tui attach --start './run {id} {config}'";
 
 /// The maximum size of a part, in bytes.
 const PART_MAX: usize = 1 << 20;

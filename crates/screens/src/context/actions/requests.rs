@@ -94,8 +94,12 @@ impl Context {
             Report::Event(event) => {
                 self.record_proposals(&event);
                 let last_hit = self.view.breakpoint_hit.clone();
+                let is_step = matches!(event, ClusterEvent::Step(_));
                 self.record_event(event);
                 self.report_violation();
+                if is_step {
+                    self.show_failed_test();
+                }
                 if self.view.breakpoint_hit != last_hit {
                     self.report_breakpoint();
                 }

@@ -1,0 +1,22 @@
+//! Opens a failed test at its cause.
+
+use crate::context::{Context, Navigation, Severity};
+use epaxos_core::timeline::tree::BranchId;
+
+impl Context {
+    /// Goes to the failure, if the step that has just arrived completes its run.
+    pub(super) fn show_failed_test(&mut self) {
+        let is_complete =
+            self.failed_test.as_ref().filter(|test| test.steps == self.view.log.len());
+        let Some(test) = is_complete.cloned() else { return };
+        if let Some(instance) = test.instance {
+            self.selection.select_for_program(instance);
+            self.navigate(Navigation::Violation);
+        }
+        if test.at < test.steps {
+            self.go_to_and_report(BranchId::MAIN, test.at);
+        }
+        self.feedback.last = None;
+        self.notify(test.reason, Severity::Bad);
+    }
+}
