@@ -26,6 +26,10 @@ jobs:
       - run: >-
           sudo apt-get install -y golang-go golang-google-grpc-dev golang-google-protobuf-dev
           protobuf-compiler protoc-gen-go protoc-gen-go-grpc
+      - uses: actions/setup-go@v5
+        with:
+          go-version: stable
+          cache: false
       - run: .ci/run ${{ matrix.stages }}
       # The cache keeps only compiled dependencies, and would leave broken remains of these folders.
       - run: rm -rf target/python target/released

@@ -22,6 +22,10 @@ jobs:
           # .ci/released needs the history.
           fetch-depth: 0
       - run: rustup default 1.95.0 && rustup component add clippy rustfmt && rustup target add wasm32-unknown-unknown
+      - uses: actions/setup-go@v5
+        with:
+          go-version: stable
+          cache: false
       # Only root can disturb the networks and the disks of containers.
       - run: sudo --preserve-env env "PATH=$PATH" .ci/run all
   oldest-rust:

@@ -43,8 +43,8 @@ impl Language {
         let own = match self {
             Self::Go => &files!("assets/starters/go/" as "":
                 "run", "go.mod", "go.sum", "config/config.go", "client/client.go", "replica/replica.go",
-                "pb/codec.go", "pb/command.pb.go", "pb/dispatch.pb.go", "pb/replica.pb.go", "pb/replica_grpc.pb.go")
-                [..],
+                "pb/codec.go", "pb/command.pb.go", "pb/dispatch.pb.go", "pb/instance.pb.go", "pb/recovery.pb.go",
+                "pb/replica.pb.go", "pb/replica_grpc.pb.go")[..],
             Self::Python => &files!("assets/starters/python/" as "":
                 "run", "requirements.txt", "config.py", "client/client.py", "replica/replica.py")[..],
         };
@@ -53,7 +53,8 @@ impl Language {
             // A package cannot contain a hidden file.
             &files!("assets/starters/" as ".": "gitignore"),
             &files!("" as "": "config.json"),
-            &files!("proto/epaxos/v1/" as "pb/epaxos/v1/": "command.proto", "dispatch.proto", "replica.proto"),
+            &files!("assets/starters/pb/epaxos/v1/" as "pb/epaxos/v1/":
+                "command.proto", "dispatch.proto", "instance.proto", "recovery.proto", "replica.proto"),
             own,
         ]
         .concat()

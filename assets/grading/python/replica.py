@@ -30,7 +30,7 @@ class Host(wire.services.ReplicaServicer):
         self.replica = protocol(me, len(endpoints), self.send, after, self.answer)
 
     async def run(self):
-        server = grpc.aio.server()
+        server = grpc.aio.server(options=[("grpc.so_reuseport", 0)])
         wire.services.add_ReplicaServicer_to_server(self, server)
         server.add_insecure_port(self.endpoints[self.me])
         await server.start()

@@ -1,6 +1,6 @@
 module epaxos
 
-go 1.19
+go 1.24.0
 
 require (
 	google.golang.org/grpc v1.64.1

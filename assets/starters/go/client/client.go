@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials/insecure"
 
 	"epaxos/config"
 	"epaxos/pb"
@@ -50,7 +51,7 @@ func main() {
 	if *at < 0 || *at >= len(endpoints) {
 		log.Fatalf("-at must be a number from 0 to %d", len(endpoints)-1)
 	}
-	connection, err := grpc.Dial(endpoints[*at], grpc.WithInsecure())
+	connection, err := grpc.NewClient(endpoints[*at], grpc.WithTransportCredentials(insecure.NewCredentials()))
 	if err != nil {
 		log.Fatal(err)
 	}

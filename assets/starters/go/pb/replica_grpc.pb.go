@@ -17,27 +17,11 @@ const _ = grpc.SupportPackageIsVersion7
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 type ReplicaClient interface {
-	// Proposes one operation, and answers after its execution. The replica may put waiting requests
-	// into the same instance, unless the request metadata has the key "epaxos-own-instance", with any
-	// value. The same holds for ProposeBatch.
+	// Proposes one operation.
 	Propose(ctx context.Context, in *ProposeRequest, opts ...grpc.CallOption) (*ProposeResponse, error)
-	// Proposes several operations as one instance of the log, and answers after their execution. The
-	// answers are one message. If they may be larger than the client can receive, the replica rejects
-	// the batch with INVALID_ARGUMENT and does not propose it. It counts 1 MiB for every get, a
-	// little over 2 MiB for a list and at most for the gets of a transaction, 32
-	// bytes for every answer, and the identities. It assumes that the client receives 4 MiB, the
-	// default of gRPC, unless the request metadata contains another number of bytes as
-	// "epaxos-answer-max".
+	// Proposes several operations as one instance of the log.
 	ProposeBatch(ctx context.Context, in *ProposeBatchRequest, opts ...grpc.CallOption) (*ProposeBatchResponse, error)
-	// Proposes many operations without waiting. Each answer carries the identity and the number of
-	// its request; the order may differ. An error ends the stream. It applies to every request
-	// without an answer, like an error of Propose. If the store is full, the replica first answers all
-	// requests that it has proposed, and then ends the stream with RESOURCE_EXHAUSTED.
-	ProposeStream(ctx context.Context, opts ...grpc.CallOption) (Replica_ProposeStreamClient, error)
-	// Carries the messages of another replica. Each replica calls this method on every other replica,
-	// and sends only on the streams that it opened. The called replica sends nothing back, except optional
-	// heartbeats, and an error if it rejects an envelope. The call begins with a handshake in its metadata:
-	// see dispatch.proto.
+	// Carries the messages of another replica. The called replica sends nothing back.
 	Dispatch(ctx context.Context, opts ...grpc.CallOption) (Replica_DispatchClient, error)
 }
 
@@ -67,39 +51,8 @@ func (c *replicaClient) ProposeBatch(ctx context.Context, in *ProposeBatchReques
 	return out, nil
 }
 
-func (c *replicaClient) ProposeStream(ctx context.Context, opts ...grpc.CallOption) (Replica_ProposeStreamClient, error) {
-	stream, err := c.cc.NewStream(ctx, &_Replica_serviceDesc.Streams[0], "/epaxos.v1.Replica/ProposeStream", opts...)
-	if err != nil {
-		return nil, err
-	}
-	x := &replicaProposeStreamClient{stream}
-	return x, nil
-}
-
-type Replica_ProposeStreamClient interface {
-	Send(*ProposeRequest) error
-	Recv() (*ProposeResponse, error)
-	grpc.ClientStream
-}
-
-type replicaProposeStreamClient struct {
-	grpc.ClientStream
-}
-
-func (x *replicaProposeStreamClient) Send(m *ProposeRequest) error {
-	return x.ClientStream.SendMsg(m)
-}
-
-func (x *replicaProposeStreamClient) Recv() (*ProposeResponse, error) {
-	m := new(ProposeResponse)
-	if err := x.ClientStream.RecvMsg(m); err != nil {
-		return nil, err
-	}
-	return m, nil
-}
-
 func (c *replicaClient) Dispatch(ctx context.Context, opts ...grpc.CallOption) (Replica_DispatchClient, error) {
-	stream, err := c.cc.NewStream(ctx, &_Replica_serviceDesc.Streams[1], "/epaxos.v1.Replica/Dispatch", opts...)
+	stream, err := c.cc.NewStream(ctx, &_Replica_serviceDesc.Streams[0], "/epaxos.v1.Replica/Dispatch", opts...)
 	if err != nil {
 		return nil, err
 	}
@@ -133,27 +86,11 @@ func (x *replicaDispatchClient) Recv() (*DispatchResponse, error) {
 // All implementations must embed UnimplementedReplicaServer
 // for forward compatibility
 type ReplicaServer interface {
-	// Proposes one operation, and answers after its execution. The replica may put waiting requests
-	// into the same instance, unless the request metadata has the key "epaxos-own-instance", with any
-	// value. The same holds for ProposeBatch.
+	// Proposes one operation.
 	Propose(context.Context, *ProposeRequest) (*ProposeResponse, error)
-	// Proposes several operations as one instance of the log, and answers after their execution. The
-	// answers are one message. If they may be larger than the client can receive, the replica rejects
-	// the batch with INVALID_ARGUMENT and does not propose it. It counts 1 MiB for every get, a
-	// little over 2 MiB for a list and at most for the gets of a transaction, 32
-	// bytes for every answer, and the identities. It assumes that the client receives 4 MiB, the
-	// default of gRPC, unless the request metadata contains another number of bytes as
-	// "epaxos-answer-max".
+	// Proposes several operations as one instance of the log.
 	ProposeBatch(context.Context, *ProposeBatchRequest) (*ProposeBatchResponse, error)
-	// Proposes many operations without waiting. Each answer carries the identity and the number of
-	// its request; the order may differ. An error ends the stream. It applies to every request
-	// without an answer, like an error of Propose. If the store is full, the replica first answers all
-	// requests that it has proposed, and then ends the stream with RESOURCE_EXHAUSTED.
-	ProposeStream(Replica_ProposeStreamServer) error
-	// Carries the messages of another replica. Each replica calls this method on every other replica,
-	// and sends only on the streams that it opened. The called replica sends nothing back, except optional
-	// heartbeats, and an error if it rejects an envelope. The call begins with a handshake in its metadata:
-	// see dispatch.proto.
+	// Carries the messages of another replica. The called replica sends nothing back.
 	Dispatch(Replica_DispatchServer) error
 	mustEmbedUnimplementedReplicaServer()
 }
@@ -167,9 +104,6 @@ func (UnimplementedReplicaServer) Propose(context.Context, *ProposeRequest) (*Pr
 }
 func (UnimplementedReplicaServer) ProposeBatch(context.Context, *ProposeBatchRequest) (*ProposeBatchResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method ProposeBatch not implemented")
-}
-func (UnimplementedReplicaServer) ProposeStream(Replica_ProposeStreamServer) error {
-	return status.Errorf(codes.Unimplemented, "method ProposeStream not implemented")
 }
 func (UnimplementedReplicaServer) Dispatch(Replica_DispatchServer) error {
 	return status.Errorf(codes.Unimplemented, "method Dispatch not implemented")
@@ -223,32 +157,6 @@ func _Replica_ProposeBatch_Handler(srv interface{}, ctx context.Context, dec fun
 	return interceptor(ctx, in, info, handler)
 }
 
-func _Replica_ProposeStream_Handler(srv interface{}, stream grpc.ServerStream) error {
-	return srv.(ReplicaServer).ProposeStream(&replicaProposeStreamServer{stream})
-}
-
-type Replica_ProposeStreamServer interface {
-	Send(*ProposeResponse) error
-	Recv() (*ProposeRequest, error)
-	grpc.ServerStream
-}
-
-type replicaProposeStreamServer struct {
-	grpc.ServerStream
-}
-
-func (x *replicaProposeStreamServer) Send(m *ProposeResponse) error {
-	return x.ServerStream.SendMsg(m)
-}
-
-func (x *replicaProposeStreamServer) Recv() (*ProposeRequest, error) {
-	m := new(ProposeRequest)
-	if err := x.ServerStream.RecvMsg(m); err != nil {
-		return nil, err
-	}
-	return m, nil
-}
-
 func _Replica_Dispatch_Handler(srv interface{}, stream grpc.ServerStream) error {
 	return srv.(ReplicaServer).Dispatch(&replicaDispatchServer{stream})
 }
@@ -289,12 +197,6 @@ var _Replica_serviceDesc = grpc.ServiceDesc{
 		},
 	},
 	Streams: []grpc.StreamDesc{
-		{
-			StreamName:    "ProposeStream",
-			Handler:       _Replica_ProposeStream_Handler,
-			ServerStreams: true,
-			ClientStreams: true,
-		},
 		{
 			StreamName:    "Dispatch",
 			Handler:       _Replica_Dispatch_Handler,

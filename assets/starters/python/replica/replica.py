@@ -54,10 +54,6 @@ class Replica:
         # TODO (part C)
         await context.abort(grpc.StatusCode.UNIMPLEMENTED, "write ProposeBatch in replica/replica.py")
 
-    async def ProposeStream(self, requests: AsyncIterator[ProposeRequest], context: Context) -> None:
-        """Belongs to the service, but not to the assignment."""
-        await context.abort(grpc.StatusCode.UNIMPLEMENTED, "use Propose")
-
     async def Dispatch(self, envelopes: AsyncIterator[Envelope], context: Context) -> None:
         """Receives the messages of one peer. gRPC calls it in a task of its own."""
         # The peer's stream may wait for this before it sends.
@@ -90,10 +86,14 @@ class Replica:
 async def main(replica_id: int, endpoints: list[str]) -> None:
     logging.basicConfig(level=logging.INFO, format=f"R{replica_id} %(message)s")
     replica = Replica(replica_id, endpoints)
-    server = grpc.aio.server()
+    # By default, gRPC would share the port with a replica that still runs there.
+    server = grpc.aio.server(options=[("grpc.so_reuseport", 0)])
     handlers: Any = replica
     replica_pb2_grpc.add_ReplicaServicer_to_server(handlers, server)
-    server.add_insecure_port(endpoints[replica_id])
+    try:
+        server.add_insecure_port(endpoints[replica_id])
+    except RuntimeError:
+        sys.exit(f"R{replica_id} cannot listen at {endpoints[replica_id]}; does it run already?")
     await server.start()
     writers = [replica.write(peer) for peer in replica.out_channels]
     await asyncio.gather(replica.big_dispatcher(), *writers)
