@@ -21,7 +21,7 @@ apt_install() {
 }
 
 stage_tools() {
-    for tool in zsh:zsh fish:fish dot:graphviz chromedriver:chromium-driver groff:groff-base ip:iproute2 \
+    for tool in zsh:zsh fish:fish dot:graphviz chromedriver:chromium-driver groff:groff-base ip:iproute2 nft:nftables \
         go:golang-go protoc:protobuf-compiler protoc-gen-go:protoc-gen-go protoc-gen-go-grpc:protoc-gen-go-grpc; do
         command -v "${tool%:*}" > /dev/null || apt_install "${tool#*:}"
     done

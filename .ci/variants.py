@@ -2,7 +2,7 @@
 
     python3 .ci/variants.py target/debug/epaxos-tui [--jobs N] [--seed S] [--every K | VARIANT...]
 
-It needs Go with gRPC, as the Go starter does.
+It needs Go with gRPC, as the Go starter does. .ci/go provides them.
 """
 
 import argparse

@@ -21,12 +21,13 @@ pub mod status;
 pub mod tls;
 
 use std::ffi::OsString;
+use std::num::NonZero;
 use std::ops::Range;
 use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::builder::{OsStringValueParser, PathBufValueParser, TypedValueParser};
-use clap::{ArgAction, ArgGroup, Args, Parser, Subcommand, ValueHint};
+use clap::{ArgAction, Args, Parser, Subcommand, ValueHint};
 use clap_complete::Shell;
 
 use crate::cli::arguments::attach::AttachArguments;
@@ -180,8 +181,8 @@ pub enum CliCommand {
     ///
     /// The built-in suites grade a course, and --starter writes its assignment.
     ///
-    /// The replicas must implement the gRPC API epaxos.v1. With --start, grade starts new replicas
-    /// for each scenario and relays their messages. Without --start, it uses replicas that already
+    /// The replicas must implement the gRPC API epaxos.v1. grade starts new replicas for each test, and
+    /// relays their messages. A lesson with --config and without --start uses replicas that already
     /// run, and judges only the answers to clients.
     ///
     /// With --submission or --submissions, grade compares the replicas of several authors, and prints
@@ -289,7 +290,7 @@ pub struct LearnArguments {
 
 /// The arguments of `grade`.
 #[derive(Clone, Debug, Args)]
-#[command(group(ArgGroup::new("started").args(["start", "submission", "submissions"]).multiple(true)))]
+#[command(mut_args(screen::hidden))]
 pub struct GradeArguments {
     /// Suites (part-a, part-b, part-c, efficiency, faults), files in the format of lessons, or numbers or
     /// names of lessons
@@ -299,12 +300,12 @@ pub struct GradeArguments {
     #[arg(long, num_args = 2, value_names = ["LANGUAGE", "FOLDER"], action = ArgAction::Set, exclusive = true, value_hint = ValueHint::DirPath)]
     pub starter: Vec<OsString>,
     /// Read the addresses of the replicas from FILE [default: free ports, if grade starts them]
-    #[arg(long, value_name = "FILE", required_unless_present_any = ["start", "submission", "submissions", "starter"])]
+    #[arg(long, value_name = "FILE")]
     pub config: Option<PathBuf>,
     /// The part of the configuration that the cluster uses.
     #[command(flatten)]
     pub first: FirstReplicas,
-    /// Start each replica with this shell command
+    /// Start each replica with this shell command [default: ./run {id} {config} {folder}]
     ///
     /// {id} stands for the number of the replica, {config} for the configuration file that it must
     /// read, and {folder} for an empty folder for its data.
@@ -316,11 +317,17 @@ pub struct GradeArguments {
     /// Choose the requests and the delays of the suites with seed S
     #[arg(long, value_name = "S", default_value_t = 0)]
     pub seed: u64,
-    /// Write the output of the replicas, and each failed run, to files in FOLDER
-    #[arg(long, value_name = "FOLDER", requires = "started")]
+    /// Run only test N of the suite
+    #[arg(long, value_name = "N", conflicts_with = "class")]
+    pub test: Option<NonZero<usize>>,
+    /// Run each test and each lesson N times; the worst run counts
+    #[arg(long, value_name = "N", default_value = "1")]
+    pub repeat: NonZero<usize>,
+    /// Write the output of the replicas, each failed run, and a report for each submission to FOLDER
+    #[arg(long, value_name = "FOLDER")]
     pub logs: Option<PathBuf>,
     /// Consider the cluster idle after TIME without a message
-    #[arg(long, value_name = "TIME", default_value = "250ms", value_parser = humantime::parse_duration)]
+    #[arg(long, value_name = "TIME", default_value = IDLE_TIMEOUT, value_parser = humantime::parse_duration)]
     pub idle_timeout: Duration,
     /// The credentials of the client, for replicas that already run.
     #[command(flatten)]
@@ -332,12 +339,30 @@ pub struct GradeArguments {
     #[arg(long)]
     pub json: bool,
     /// Stop at the first step or test that fails, and open the monitor on the replicas
-    #[arg(long, requires = "start", conflicts_with_all = ["class", "json"])]
+    #[arg(long, conflicts_with_all = ["class", "json"])]
     pub watch: bool,
     /// The screen for `watch`.
     #[command(flatten)]
     pub screen: ScreenArguments,
 }
+
+impl GradeArguments {
+    /// Returns the options that a test needs to run again in the same way.
+    pub fn rerun_options(&self) -> Vec<String> {
+        let start = self.start.as_deref().unwrap_or_default().to_string_lossy().into_owned();
+        let idle_timeout = humantime::format_duration(self.idle_timeout).to_string();
+        let options = [
+            ("--start", start, ""),
+            ("--seed", self.seed.to_string(), "0"),
+            ("--repeat", self.repeat.to_string(), "1"),
+            ("--idle-timeout", idle_timeout, IDLE_TIMEOUT),
+        ];
+        let given = options.into_iter().filter(|(_, value, default)| value != default);
+        given.flat_map(|(name, value, _)| [name.to_owned(), value]).collect()
+    }
+}
+
+const IDLE_TIMEOUT: &str = "250ms";
 
 /// The arguments of `sim`.
 #[derive(Clone, Debug, Args)]
@@ -489,8 +514,9 @@ Exit status: 0 for success, 1 if a lesson cannot be played or a claim is false."
 const GRADE_EXAMPLES: &str = "\
 Examples:
   epaxos-tui grade --starter go lab
-  epaxos-tui grade part-a --start './run {id} {config}'
-  epaxos-tui grade part-a part-b part-c --submissions class/ --csv points.csv
+  epaxos-tui grade part-a
+  epaxos-tui grade part-c --test 3 --watch
+  epaxos-tui grade part-a part-b part-c --submissions class/ --csv points.csv --logs reports
   epaxos-tui grade fast-path conflict --config config.json \\
       --start './replica -id {id} -config {config}'
   epaxos-tui grade mine.lesson --config config.json

@@ -4,6 +4,7 @@ use crate::cli::arguments::attach::AttachArguments;
 use crate::cli::arguments::tls::TlsArguments;
 use crate::cli::cluster_options::read_config;
 use crate::cli::monitor::MonitorSetup;
+use crate::cli::output::notify;
 use crate::cli::resources;
 use crate::config::Config;
 use crate::grade::StartCommand;
@@ -32,7 +33,8 @@ pub fn run(arguments: &AttachArguments) -> anyhow::Result<()> {
             logs: arguments.logs.clone(),
             quiet: arguments.idle_timeout,
         };
-        let cluster = ExternalCluster::start(&options, config).map_err(anyhow::Error::msg)?;
+        let cluster = ExternalCluster::start_for_monitor(&options, config, &notify)
+            .map_err(anyhow::Error::msg)?;
         return monitor.show_external(cluster);
     }
     resources::require(resources::client_files(2 * replicas), resources::processors())?;

@@ -1,6 +1,7 @@
 //! `epaxos-tui grade`: tests another implementation of a replica with scenarios.
 
 mod class;
+pub(super) mod failure;
 mod scenarios;
 mod starter;
 
@@ -9,21 +10,16 @@ use std::path::Path;
 use anyhow::{Context, anyhow};
 
 use crate::cli::arguments::GradeArguments;
-use crate::cli::arguments::outputs::OutputArguments;
-use crate::cli::arguments::screen::ScreenArguments;
 use crate::cli::cluster_options::read_config;
 use crate::cli::error::UsageError;
 use crate::cli::interrupt::Interrupt;
-use crate::cli::monitor::MonitorSetup;
+use crate::cli::output::{notify, print};
 use crate::cli::preferences::Preferences;
 use crate::cli::{resources, terminal};
-use crate::grade::external_cluster::ExternalCluster;
 use crate::grade::marks::Marks;
 use crate::grade::scenario::Scenario;
-use crate::grade::submission::folder_names;
+use crate::grade::submission::{PROGRAM, folder_names, start_command};
 use crate::grade::{Setup, StartCommand, kill_all};
-use epaxos_core::control::cluster::Cluster;
-use epaxos_core::observe::network::NetworkConditions;
 
 /// Runs the scenarios, and prints a report for each or the gradebook of a class.
 pub fn run(arguments: &GradeArguments) -> anyhow::Result<()> {
@@ -36,10 +32,13 @@ pub fn run(arguments: &GradeArguments) -> anyhow::Result<()> {
 
 /// Runs the scenarios on the replicas of one author, and prints a report for each.
 fn run_one(arguments: &GradeArguments) -> anyhow::Result<()> {
-    let setup = setup(arguments)?;
     // Parses all scenarios before it starts any replica.
-    let scenarios = arguments.scenario.iter().map(|word| read(word, &setup));
+    let scenarios = arguments.scenario.iter().map(|word| scenarios::read(word));
     let scenarios: Vec<_> = scenarios.collect::<anyhow::Result<_>>()?;
+    let setup = setup(arguments, &scenarios)?;
+    for (word, scenario) in arguments.scenario.iter().zip(&scenarios) {
+        check_fit(word, scenario, &setup)?;
+    }
     let folders = folder_names(arguments.scenario.iter().map(|word| scenarios::stem(word)));
     let replicas = scenarios.iter().map(Scenario::replicas).max().unwrap_or_default();
     resources::require(resources::external_files(replicas), replicas)?;
@@ -53,12 +52,17 @@ fn run_one(arguments: &GradeArguments) -> anyhow::Result<()> {
     for ((word, scenario), folder) in arguments.scenario.iter().zip(&scenarios).zip(&folders) {
         let logs = setup.logs.as_ref().map(|logs| logs.join(folder));
         let name = &word.display().to_string();
-        let result = scenario.run(&Setup { logs, ..setup.clone() });
+        let mut report = GrowingReport { arguments, name, entries: None };
+        let result = scenario.run(&Setup { logs, ..setup.clone() }, &notify, &mut |marks| {
+            if printed.is_ok() {
+                printed = print(&report.news(marks));
+            }
+        });
         let (marks, cluster) = result.map_err(|error| anyhow!("{name}: {error}"))?;
         failed += usize::from(!marks.report.is_passed());
-        printed = printed.and_then(|()| crate::cli::output::print(&text(arguments, name, &marks)));
+        printed = printed.and_then(|()| print(&report.rest(&marks)));
         if arguments.watch && !marks.report.is_passed() {
-            cluster.map_or(Ok(()), |cluster| watch(&arguments.screen, &marks, cluster))?;
+            cluster.map_or(Ok(()), |cluster| failure::watch(&arguments.screen, &marks, cluster))?;
             return Err(anyhow!("{name} failed"));
         }
     }
@@ -69,8 +73,31 @@ fn run_one(arguments: &GradeArguments) -> anyhow::Result<()> {
     }
 }
 
-fn setup(arguments: &GradeArguments) -> anyhow::Result<Setup> {
-    if arguments.tls.ca.is_some() && arguments.start.is_some() {
+/// Returns the command that starts a replica. `None` if the replicas of `--config` already run.
+fn start(
+    arguments: &GradeArguments,
+    scenarios: &[Scenario],
+) -> Result<Option<StartCommand>, UsageError> {
+    if let Some(line) = arguments.start.clone() {
+        return Ok(Some(StartCommand { line, folder: None }));
+    }
+    let has_suite = scenarios.iter().any(|scenario| matches!(scenario, Scenario::Suite(_)));
+    let needs_processes = has_suite || arguments.watch || arguments.logs.is_some();
+    if arguments.config.is_some() && !needs_processes {
+        return Ok(None);
+    }
+    if !Path::new(PROGRAM).is_file() {
+        return Err(UsageError(format!(
+            "this folder has no program \"{PROGRAM}\" that starts the replicas; change to the folder of \
+             your lab, or start them with --start. 'grade --starter go lab' writes a new lab"
+        )));
+    }
+    start_command(Path::new(".")).map(Some).map_err(UsageError)
+}
+
+fn setup(arguments: &GradeArguments, scenarios: &[Scenario]) -> anyhow::Result<Setup> {
+    let start = start(arguments, scenarios)?;
+    if arguments.tls.ca.is_some() && start.is_some() {
         // The replicas exchange their messages through proxies, which have no certificates.
         return Err(UsageError("--tls-ca does not work with --start".to_owned()).into());
     }
@@ -81,56 +108,55 @@ fn setup(arguments: &GradeArguments) -> anyhow::Result<Setup> {
     let config = arguments.config.as_ref().map(|path| read_config(path, arguments.first.replicas));
     Ok(Setup {
         endpoints: config.transpose()?.map(|config| config.endpoints).unwrap_or_default(),
-        start: arguments.start.clone().map(|line| StartCommand { line, folder: None }),
+        start,
         credentials: arguments.tls.credentials()?,
         logs: arguments.logs.clone(),
         quiet: arguments.idle_timeout,
         seed: arguments.seed,
+        test: arguments.test,
+        repeat: arguments.repeat,
+        rerun_options: arguments.rerun_options(),
         stops_at_failure: arguments.watch,
     })
 }
 
-/// Returns what `grade` prints about a scenario.
-fn text(arguments: &GradeArguments, name: &str, marks: &Marks) -> String {
-    if arguments.json {
-        return format!("{}\n", marks.to_json(name));
-    }
-    let steps = if arguments.trace { &marks.report.trace[..] } else { &[] };
-    let trace = steps.iter().flat_map(|(heading, lines)| {
-        let lines = lines.iter().map(|line| format!("    {line}\n"));
-        std::iter::once(format!("  {heading}\n")).chain(lines)
-    });
-    trace.chain([format!("{name}: {}\n{marks}\n", marks.report.title)]).collect()
+/// What `grade` prints about a scenario, in parts.
+struct GrowingReport<'a> {
+    arguments: &'a GradeArguments,
+    name: &'a str,
+    /// The number of entries that are printed. `None` before the title.
+    entries: Option<usize>,
 }
 
-/// Pauses the replicas that have failed a scenario, and shows them with the reason.
-fn watch(
-    screen: &ScreenArguments,
-    marks: &Marks,
-    mut cluster: ExternalCluster,
-) -> anyhow::Result<()> {
-    let mut conditions = NetworkConditions { paused: true, ..cluster.view().conditions.clone() };
-    if marks.is_suite {
-        // A suite holds every message by a rule. From now on the pause does.
-        conditions.holds.clear();
+impl GrowingReport<'_> {
+    /// Returns the new results, unless the format needs the whole scenario first.
+    fn news(&mut self, marks: &Marks) -> String {
+        if self.arguments.json || self.arguments.trace {
+            String::new()
+        } else {
+            self.new_entries(marks)
+        }
     }
-    cluster.set_conditions(conditions)?;
-    let step = marks.report.trace.last().map_or("", |(heading, _)| heading);
-    show_failure(screen, step, marks.reason(), cluster)
-}
 
-/// Opens the monitor on a cluster, with the reason why it has failed a step or a test.
-pub(super) fn show_failure(
-    screen: &ScreenArguments,
-    title: &str,
-    reason: Option<String>,
-    cluster: ExternalCluster,
-) -> anyhow::Result<()> {
-    let replicas = cluster.view().config.replicas();
-    let monitor = MonitorSetup::prepare(screen, &OutputArguments::default(), replicas)?;
-    let Some(mut monitor) = monitor else { return Ok(()) };
-    monitor.screen.window = Some((format!("failed: {title}"), Vec::from_iter(reason)));
-    monitor.show_external(cluster)
+    /// Returns what remains at the end of the scenario.
+    fn rest(&mut self, marks: &Marks) -> String {
+        if self.arguments.json {
+            return format!("{}\n", marks.to_json(self.name));
+        }
+        let steps = if self.arguments.trace { &marks.report.trace[..] } else { &[] };
+        let trace = steps.iter().flat_map(|(heading, lines)| {
+            let lines = lines.iter().map(|line| format!("    {line}\n"));
+            std::iter::once(format!("  {heading}\n")).chain(lines)
+        });
+        trace.chain([self.new_entries(marks), marks.ending() + "\n"]).collect()
+    }
+
+    fn new_entries(&mut self, marks: &Marks) -> String {
+        let printed = self.entries.replace(marks.report.judged.len());
+        let title = printed.is_none().then(|| format!("{}: {}\n", self.name, marks.report.title));
+        let new = &marks.report.judged[printed.unwrap_or_default()..];
+        title.into_iter().chain(new.iter().map(|judged| marks.entry(judged))).collect()
+    }
 }
 
 /// Kills all started replicas when a signal ends the process.
@@ -146,20 +172,22 @@ fn kill_replicas_on_signal() -> anyhow::Result<()> {
     thread.map(drop).context("cannot start a thread")
 }
 
-/// Reads a scenario, and checks that it fits the replicas.
-fn read(word: &Path, setup: &Setup) -> anyhow::Result<Scenario> {
-    let scenario = scenarios::read(word)?;
+/// Checks that a scenario fits the options.
+fn check_fit(word: &Path, scenario: &Scenario, setup: &Setup) -> Result<(), UsageError> {
     let needed = scenario.replicas();
     let listed = setup.endpoints.len();
     let word = word.display();
-    let message = match scenario {
-        Scenario::Suite(_) if setup.start.is_none() => {
-            format!("{word} must see the messages between the replicas; start them with --start")
+    let message = match (scenario, setup.test) {
+        (Scenario::Suite(suite), Some(test)) if test.get() > suite.points() as usize => {
+            format!("{word} has no test {test}; its tests are 1 to {}", suite.points())
         }
-        Scenario::Lesson(..) if ![0, needed].contains(&listed) => {
+        (Scenario::Lesson(..), Some(_)) => {
+            format!("--test selects a test of a suite, but {word} is a lesson")
+        }
+        (Scenario::Lesson(..), None) if ![0, needed].contains(&listed) => {
             format!("{word} needs {needed} replicas, but the configuration lists {listed}")
         }
-        _ => return Ok(scenario),
+        _ => return Ok(()),
     };
-    Err(UsageError(message).into())
+    Err(UsageError(message))
 }

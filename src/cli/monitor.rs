@@ -28,6 +28,7 @@ use crate::grade::external_cluster::ExternalCluster;
 use crate::tui;
 use crate::tui::clusters::ClusterLink;
 use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_screens::FailedTest;
 use epaxos_screens::app::App;
 use epaxos_screens::keys::{FileError, KeyBindings};
 use epaxos_screens::screens;
@@ -65,6 +66,8 @@ fn open(cluster: &ClusterArguments, screen: &ScreenArguments, is_demo: bool) -> 
 /// The monitor before it has a cluster.
 pub(super) struct MonitorSetup {
     pub screen: tui::MonitorOptions,
+    /// The test that the cluster has failed.
+    pub failed_test: Option<FailedTest>,
     is_plain: bool,
     interrupt: Interrupt,
     host: Host,
@@ -82,7 +85,7 @@ impl MonitorSetup {
         let screen = tui::MonitorOptions { ended: interrupt.token(), ..screen };
         let mut host = Host::default();
         host.files = Some(OutputFiles::create(outputs, replicas)?);
-        Ok(Some(Self { screen, is_plain, interrupt, host }))
+        Ok(Some(Self { screen, failed_test: None, is_plain, interrupt, host }))
     }
 
     /// Shows a cluster until the user quits.
@@ -114,6 +117,9 @@ impl MonitorSetup {
             let opening = self.screen.opening;
             let setup = |mut app: App| {
                 app.context.settings.has_outputs = has_outputs;
+                if let Some(test) = self.failed_test {
+                    app = app.with_failed_test(test);
+                }
                 prepared_for(opening, app)
             };
             let _runtime = runtime.enter();

@@ -55,6 +55,11 @@ pub fn table<const N: usize>(
     lines.iter().map(line).collect()
 }
 
+/// Prints a line about the progress to standard error. It may be lost.
+pub fn notify(line: &str) {
+    writeln!(io::stderr(), "{line}").ok();
+}
+
 /// Writes the warnings about a file to standard error.
 pub fn warn_about(file: &Path, warnings: &[impl Display]) {
     for warning in warnings {

@@ -98,10 +98,10 @@ pub fn open(file: &Path, screen: &ScreenArguments) -> anyhow::Result<()> {
     }
     let bytes = bytes_of(file)?;
     if SavedFailure::is_one(&bytes) {
-        let SavedFailure { title, reason, config, events } =
+        let SavedFailure { verdict, config, events } =
             SavedFailure::read(&bytes).with_context(|| name(file))?;
         let cluster = ExternalCluster::ended(config, events).map_err(anyhow::Error::msg)?;
-        return grade::show_failure(screen, &title, Some(reason), cluster);
+        return grade::failure::show(screen, verdict, cluster);
     }
     let run = replay(file, &bytes)?;
     let config = run.recorded.run_tree.config().clone();

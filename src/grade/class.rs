@@ -2,6 +2,7 @@
 //! no effect on the results of the others.
 
 use std::io;
+use std::num::NonZero;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -67,6 +68,10 @@ pub(crate) struct Course {
     pub logs: Option<PathBuf>,
     pub quiet: Duration,
     pub seed: u64,
+    pub repeat: NonZero<usize>,
+    pub rerun_options: Vec<String>,
+    /// Tells the user why a submission takes long to start.
+    pub notify: fn(&str),
 }
 
 /// A [`FinishedScenario`] with its points and its evidence.
@@ -81,7 +86,16 @@ impl Course {
     pub(super) fn of(class: &Class) -> Self {
         let Class { submissions, scenarios, logs, quiet } = class.clone();
         let scenarios = scenarios.into_iter().map(|(name, own)| (name, Scenario::of_lesson(own)));
-        Self { submissions, scenarios: scenarios.collect(), logs, quiet, seed: 0 }
+        Self {
+            submissions,
+            scenarios: scenarios.collect(),
+            logs,
+            quiet,
+            seed: 0,
+            repeat: NonZero::<usize>::MIN,
+            rerun_options: Vec::new(),
+            notify: |_| (),
+        }
     }
 
     /// Like [`Class::grade`].
@@ -119,9 +133,15 @@ impl Course {
             logs: self.log_folder(submission, scenario),
             quiet: self.quiet,
             seed: self.seed,
+            test: None,
+            repeat: self.repeat,
+            rerun_options: self.rerun_options.clone(),
             stops_at_failure: false,
         };
-        let run = || self.scenarios[scenario].1.run(&setup).map(|(marks, _)| marks);
+        let name = &self.submissions[submission].name;
+        let notify = |notice: &str| (self.notify)(&format!("{name}: {notice}"));
+        let run =
+            || self.scenarios[scenario].1.run(&setup, &notify, &mut |_| ()).map(|(marks, _)| marks);
         // Nothing of this run is used after a panic.
         catch_unwind(AssertUnwindSafe(run)).unwrap_or_else(|panic| {
             Err(format!("grade itself failed, which is a defect: {}", panic_message(&*panic)))
@@ -130,9 +150,13 @@ impl Course {
 
     /// Returns the folder for the output of a submission's replicas in a scenario.
     fn log_folder(&self, submission: usize, scenario: usize) -> Option<PathBuf> {
-        let submissions = self.submissions.iter().map(|submission| submission.name.clone());
         let scenarios = self.scenarios.iter().map(|(name, _)| name.clone());
-        let own = &folder_names(submissions)[submission];
-        Some(self.logs.as_ref()?.join(own).join(&folder_names(scenarios)[scenario]))
+        Some(self.folder(submission)?.join(&folder_names(scenarios)[scenario]))
+    }
+
+    /// Returns the folder for the report and the logs of a submission.
+    pub fn folder(&self, submission: usize) -> Option<PathBuf> {
+        let submissions = self.submissions.iter().map(|submission| submission.name.clone());
+        Some(self.logs.as_ref()?.join(&folder_names(submissions)[submission]))
     }
 }

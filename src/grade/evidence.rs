@@ -7,8 +7,10 @@ use std::path::PathBuf;
 use serde_json::{Value, json};
 
 use crate::grade::external_cluster::ExternalCluster;
-use crate::grade::finding::Finding;
+use crate::grade::finding::{Cause, Finding};
 use crate::grade::rules::Scope;
+use crate::grade::saved_failure::Verdict;
+use epaxos_core::control::cluster::Cluster;
 use epaxos_core::observe::cluster_event::{ClusterEvent, Effect, Step, StepInput};
 use epaxos_protocol::command::{Command, Key, Operation, Payload};
 use epaxos_protocol::id::{InstanceId, MessageId, ReplicaId};
@@ -19,6 +21,10 @@ use epaxos_protocol::message::{Commit, Envelope, Message};
 pub struct Evidence {
     /// The line of the lesson, or the number of the test. 0 for a violation in a lesson.
     pub line: usize,
+    /// Where the failure shows in its run.
+    pub cause: Cause,
+    /// What the test had arranged.
+    pub situation: Option<String>,
     /// What happened in place of an expectation.
     pub instead: Vec<String>,
     /// The last requests, messages and answers that concern the failure.
@@ -27,6 +33,8 @@ pub struct Evidence {
     errors: Option<(ReplicaId, Vec<String>)>,
     /// The saved run, or why it could not be saved.
     pub file: Option<Result<PathBuf, String>>,
+    /// The command that runs the test alone.
+    pub rerun: Option<String>,
 }
 
 impl Evidence {
@@ -37,14 +45,28 @@ impl Evidence {
             _ => None,
         });
         let mut story = Story::new(finding, cluster.rules().scope() != Scope::Messages);
-        steps.for_each(|step| story.add(step));
-        let leaders = finding.named::<InstanceId>().map(|id| id.replica);
-        let suspect = finding.named::<ReplicaId>().chain(leaders).next().unwrap_or_default();
+        let mut cause = finding.cause.clone();
+        let end = *cause.step.get_or_insert(cluster.view().log.len());
+        for (_, step) in (0..end).zip(steps) {
+            story.add(step);
+        }
+        let leader = cause.instances.first().map(|id| id.replica);
+        let suspect = cause.replicas.first().copied().or(leader).unwrap_or_default();
         let lines = cluster.error_output(suspect);
         // The sentence about a replica that has exited quotes its output.
         let is_new = lines.last().is_some_and(|last| !finding.sentence.ends_with(last));
         let errors = is_new.then_some((suspect, lines));
-        Self { line, messages: story.lines(), errors, ..Self::default() }
+        Self { line, cause, messages: story.lines(), errors, ..Self::default() }
+    }
+
+    /// Returns the verdict for the monitor.
+    pub fn verdict(&self, title: &str, reason: &str) -> Verdict {
+        Verdict {
+            title: title.to_owned(),
+            reason: reason.to_owned(),
+            situation: self.situation.clone(),
+            cause: self.cause.clone(),
+        }
     }
 
     /// Returns the command that opens the saved run in the monitor.
@@ -58,6 +80,7 @@ impl Evidence {
         let errors = self.errors.as_ref();
         json!({
             "line": (self.line > 0).then_some(self.line),
+            "situation": self.situation,
             "instead": self.instead,
             "messages": self.messages,
             "error_output": errors.map(|(id, lines)| json!({"replica": id.to_string(), "lines": lines})),
@@ -74,6 +97,7 @@ impl fmt::Display for Evidence {
             }
             lines.iter().try_for_each(|line| writeln!(f, "{INDENT}  {line}"))
         };
+        section("The situation:", self.situation.as_slice())?;
         section("What happened instead:", &self.instead)?;
         section("What led there:", &self.messages)?;
         if let Some((replica, lines)) = &self.errors {
@@ -82,6 +106,7 @@ impl fmt::Display for Evidence {
         if let Some(Err(reason)) = &self.file {
             section("The run could not be saved:", std::slice::from_ref(reason))?;
         }
+        section("Run this test alone:", self.rerun.as_slice())?;
         section("Open the run in the monitor:", self.command().as_slice())
     }
 }
@@ -90,7 +115,9 @@ impl fmt::Display for Evidence {
 struct Story<'a> {
     instances: BTreeSet<InstanceId>,
     key: Option<&'a Key>,
-    replicas: BTreeSet<ReplicaId>,
+    cause: &'a Cause,
+    /// The messages on their way to the suspect, each with whether the suspect has sent something since.
+    to_suspect: BTreeMap<MessageId, bool>,
     has_content: bool,
     /// Whether a message has had another slot than the default.
     has_slots: bool,
@@ -102,22 +129,29 @@ struct Story<'a> {
 }
 
 enum Entry {
-    Client { at: ReplicaId, command: Command, line: String },
+    Client {
+        at: ReplicaId,
+        command: Command,
+        line: String,
+    },
     Sent(Box<Envelope>),
+    /// The line about a message that the suspect gets later than its place suggests.
+    Late(String),
 }
 
 impl<'a> Story<'a> {
     fn new(finding: &'a Finding, has_content: bool) -> Self {
         // Without content, no message says which instance or key it concerns.
-        let instances = if has_content {
-            finding.named().take(INSTANCES_MAX).collect()
+        let instances = if has_content && finding.key.is_none() {
+            finding.cause.instances.iter().copied().take(INSTANCES_MAX).collect()
         } else {
             BTreeSet::new()
         };
         Self {
             instances,
             key: if has_content { finding.key.as_ref() } else { None },
-            replicas: finding.named().collect(),
+            cause: &finding.cause,
+            to_suspect: BTreeMap::new(),
             has_content,
             has_slots: false,
             entries: Vec::new(),
@@ -132,13 +166,27 @@ impl<'a> Story<'a> {
                 let line = format!("client → {replica}  {}", command.operation);
                 Entry::Client { at: *replica, command: command.clone(), line }
             })),
-            StepInput::Deliver(envelope) => drop(self.fates.insert(envelope.id, "")),
+            StepInput::Deliver(Envelope { id, message, .. }) => {
+                self.fates.insert(*id, "");
+                if self.to_suspect.remove(id) == Some(true) && self.has_content {
+                    let name = format!("{} {}", message.kind(), message.instance());
+                    self.entries.push(Entry::Late(format!(
+                        "{replica} ← {}  {name} arrives only now",
+                        id.sender
+                    )));
+                }
+            }
             StepInput::Drop(envelope) => drop(self.fates.insert(envelope.id, "  (lost)")),
             _ => {}
         }
         for effect in effects {
             match effect {
-                Effect::Send(envelope) if self.concerns(&envelope.message) => {
+                Effect::Send(envelope) if self.concerns(envelope) => {
+                    if self.is_suspect(envelope.to) {
+                        self.to_suspect.insert(envelope.id, false);
+                    } else if self.is_suspect(*replica) {
+                        self.to_suspect.values_mut().for_each(|is_late| *is_late = true);
+                    }
                     self.has_slots |= envelope.message.instance().slot > 0;
                     let payload = envelope.message.payload();
                     self.commands.extend(payload.into_iter().flat_map(Payload::commands).cloned());
@@ -155,11 +203,19 @@ impl<'a> Story<'a> {
         }
     }
 
-    fn concerns(&self, message: &Message) -> bool {
+    fn is_suspect(&self, replica: ReplicaId) -> bool {
+        self.cause.replicas.first() == Some(&replica)
+    }
+
+    fn concerns(&self, Envelope { id, message, .. }: &Envelope) -> bool {
+        let is_at_fault = self.cause.instances.contains(&message.instance());
         match message {
             _ if !self.instances.is_empty() => self.instances.contains(&message.instance()),
+            // It shows what the suspect had recorded before the decision.
+            Message::PreAcceptReply(_) if is_at_fault && self.is_suspect(id.sender) => true,
             Message::Commit(Commit { instance, payload, .. }) if self.key.is_some() => {
-                payload.operations().any(|own| self.concerns_key(instance.replica, own))
+                is_at_fault
+                    || payload.operations().any(|own| self.concerns_key(instance.replica, own))
             }
             _ => self.key.is_none(),
         }
@@ -175,7 +231,7 @@ impl<'a> Story<'a> {
 
     /// Leaves out the reads at other replicas than those that the finding names.
     fn concerns_key(&self, at: ReplicaId, operation: &Operation) -> bool {
-        let is_named = self.replicas.is_empty() || self.replicas.contains(&at);
+        let is_named = self.cause.replicas.is_empty() || self.cause.replicas.contains(&at);
         operation.accesses().any(|(key, is_write)| Some(key) == self.key && (is_write || is_named))
     }
 
@@ -188,6 +244,7 @@ impl<'a> Story<'a> {
                     lines.push((line.clone(), String::new()));
                 }
                 Entry::Client { .. } => {}
+                Entry::Late(line) => lines.push((line.clone(), String::new())),
                 Entry::Sent(envelope) => {
                     let sender = format!("{} →", envelope.id.sender);
                     let receiver = format!(" {}", envelope.to);
@@ -224,13 +281,13 @@ impl<'a> Story<'a> {
 
 const INDENT: &str = "            ";
 
-/// The instances of a sentence that count. Later ones are mostly a list of dependencies.
+/// The instances of a finding whose messages are shown.
 const INSTANCES_MAX: usize = 3;
 
 /// The number of events among which the lines are chosen.
 const ENTRIES_MAX: usize = 5_000;
 
-const LINES_MAX: usize = 20;
+const LINES_MAX: usize = 24;
 
 /// How many lines back the copies of a message are looked for.
 const MERGED_WITHIN: usize = 6;

@@ -23,6 +23,7 @@ use std::time::{Duration, Instant};
 use prost::bytes::Bytes;
 use tokio::runtime::Runtime;
 use tokio::sync::mpsc;
+use tokio::task::AbortHandle;
 
 use crate::config::Endpoint;
 use crate::grade::calls::Calls;
@@ -78,6 +79,8 @@ pub struct ExternalCluster {
     connections: Vec<Connection>,
     started: Option<StartedReplicas>,
     inferred: InferredEvents,
+    /// Whether the messages have the content from which events are inferred.
+    has_content: bool,
     checker: DecisionChecker,
     calls: Calls,
     rules: Rules,
@@ -100,6 +103,8 @@ pub struct ExternalCluster {
     answers: Vec<ProposalResult>,
     /// Proposals without an answer, with the replica that received them.
     open: BTreeMap<RequestId, (ReplicaId, Command)>,
+    /// The task of the call for each of these proposals.
+    clients: BTreeMap<RequestId, AbortHandle>,
     /// The first request that a running replica answered with an error.
     first_refusal: Option<Finding>,
     trace: Vec<String>,
@@ -385,7 +390,7 @@ impl Cluster for ExternalCluster {
         processes.start(replica).map_err(failed)?;
         proxies.open_links(replica).map_err(failed)?;
         if *dialling == Dialling::AtStart {
-            proxies.wait_for_dials();
+            proxies.wait_for_all_dials();
         }
         // The restarted replica may not know that it has sent these messages.
         self.sent_in_pause.retain(|(sender, _), _| *sender != replica);

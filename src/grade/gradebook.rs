@@ -14,6 +14,7 @@ use crate::grade::class::{Class, Course, FinishedScenario, Marked};
 use crate::grade::evidence::Evidence;
 use crate::grade::gradebook::sheet::{MarkSheet, SheetRow};
 use crate::grade::marks::Marks;
+use epaxos_core::observe::count::counted;
 
 /// The results of a class so far.
 #[derive(Clone, Debug)]
@@ -118,6 +119,30 @@ impl Gradebook {
             remarks.extend(command.map(|command| format!("to see {name} fail: {command}")));
         }
         remarks
+    }
+
+    /// Returns the report for the author of a submission. Its paths begin in the folder of the submission's logs.
+    pub(crate) fn report(&self, submission: usize) -> String {
+        let folder = self.class.folder(submission).unwrap_or_default();
+        let author = &self.class.submissions[submission].name;
+        let total = format!(
+            "{author}: {} of {}\n",
+            self.total(submission),
+            counted(self.maximum(), "point")
+        );
+        let parts = self.class.scenarios.iter().enumerate().map(|(index, (name, scenario))| {
+            let result = match self.marks(submission, index) {
+                Some(marks) => marks.clone().relative_to(&folder).to_string(),
+                None => format!("  {}", self.reason(submission, index).unwrap_or_default()),
+            };
+            let points = self.points(submission, index);
+            format!(
+                "\n{name}: {} ({points} of {})\n{result}\n",
+                scenario.title(),
+                scenario.maximum()
+            )
+        });
+        std::iter::once(total).chain(parts).collect()
     }
 
     /// Returns the gradebook as CSV, with one line for each submission.

@@ -1,11 +1,15 @@
 //! Runs external replicas through a lesson, and checks its expectations.
 
+use std::str::FromStr;
+
 use crate::grade::evidence::Evidence;
 use crate::grade::external_cluster::ExternalCluster;
 use crate::grade::finding::Finding;
 use crate::grade::marks::Marks;
 use crate::grade::outside_view::{OutsideView, expectations};
+use crate::grade::processes::Notify;
 use crate::grade::report::{ExpectationVerdict, GradeReport, JudgedExpectation};
+use crate::grade::rules::Scope;
 use crate::grade::saved_failure::SavedFailure;
 use crate::grade::setup::Setup;
 use epaxos_core::control::cluster::Cluster;
@@ -29,18 +33,20 @@ pub(super) fn run(
     lesson: &Lesson,
     view: &OutsideView,
     setup: &Setup,
+    notify: Notify,
 ) -> Result<(Marks, Option<ExternalCluster>), String> {
     let (options, _ports) = setup.cluster(lesson.config.replicas())?;
     let endpoints = options.endpoints.iter().map(ToString::to_string).collect();
     let config = ClusterConfig { endpoints, ..lesson.config.clone() };
-    let mut cluster = ExternalCluster::start(&options, config)?;
+    let mut cluster = ExternalCluster::start_for(&options, config, Scope::Lesson, notify)?;
     let mut marks = play(lesson, view, &mut cluster, setup.stops_at_failure);
     let Some(reason) = marks.reason() else { return Ok((marks, None)) };
     if setup.start.is_some()
         && let Some(evidence) = marks.evidence.first_mut()
     {
         let folder = setup.logs.as_deref();
-        evidence.file = Some(SavedFailure::save(&cluster, &lesson.title, &reason, folder));
+        evidence.file =
+            Some(SavedFailure::save(&cluster, evidence.verdict(&lesson.title, &reason), folder));
     }
     Ok((marks, setup.stops_at_failure.then_some(cluster)))
 }
@@ -68,7 +74,10 @@ fn play(
                 verdict = ExpectationVerdict::NotSeen;
             }
             if evidence.is_none() && matches!(verdict, ExpectationVerdict::NotHeld(_)) {
-                let mut own = Evidence::of(&expected.clone().into(), cluster, line);
+                let finding = Finding::from(expected.clone())
+                    .by(named(&expected))
+                    .involving(named(&expected));
+                let mut own = Evidence::of(&finding, cluster, line);
                 own.instead = expectation.nearest_lines(&output, &trace);
                 evidence = Some(own);
             }
@@ -91,6 +100,13 @@ fn play(
     let evidence = evidence.or_else(|| first.map(|finding| Evidence::of(finding, cluster, 0)));
     report.violations = findings.into_iter().map(|finding| finding.sentence).collect();
     Marks { evidence: Vec::from_iter(evidence), ..Marks::of_lesson(report, lesson.points) }
+}
+
+/// Returns the replicas or the instances that the author of a lesson names in an expectation.
+fn named<T: FromStr>(expected: &str) -> impl Iterator<Item = T> {
+    let words = expected.split(|sign: char| !sign.is_alphanumeric() && sign != '.');
+    let names = words.filter(|word| word.starts_with('R'));
+    names.filter_map(|name| name.trim_end_matches('.').parse().ok())
 }
 
 /// Runs the commands of a step, and returns their output.

@@ -1,6 +1,7 @@
 //! The result of one scenario, with its points and the evidence of its failures.
 
 use std::fmt;
+use std::path::Path;
 
 use serde_json::Value;
 
@@ -27,6 +28,14 @@ impl Marks {
         Self { report, points, ..Self::default() }
     }
 
+    /// Names the saved runs as seen from a folder that contains them.
+    pub fn relative_to(mut self, folder: &Path) -> Self {
+        for file in self.evidence.iter_mut().flat_map(|evidence| &mut evidence.file).flatten() {
+            *file = file.strip_prefix(folder).unwrap_or(file).to_owned();
+        }
+        self
+    }
+
     /// Returns why the replicas failed, in one line.
     pub fn reason(&self) -> Option<String> {
         self.report.reason_by(self.unit())
@@ -46,6 +55,39 @@ impl Marks {
         unreached.map(|test| test.expected.as_str())
     }
 
+    /// Returns the lines of the report for an expectation or a test.
+    pub fn entry(&self, judged: &JudgedExpectation) -> String {
+        let mut text = String::new();
+        self.write_entry(&mut text, judged).expect("a string takes any text");
+        text
+    }
+
+    /// Returns the lines of the report after the last entry.
+    pub fn ending(&self) -> String {
+        let mut text = String::new();
+        self.write_ending(&mut text).expect("a string takes any text");
+        text
+    }
+
+    fn write_entry(&self, f: &mut dyn fmt::Write, judged: &JudgedExpectation) -> fmt::Result {
+        judged.write(f, self.unit())?;
+        if matches!(judged.verdict, ExpectationVerdict::NotHeld(_)) {
+            self.write_evidence(f, judged.line)?;
+        }
+        Ok(())
+    }
+
+    fn write_ending(&self, f: &mut dyn fmt::Write) -> fmt::Result {
+        self.report.write_violations(f)?;
+        self.write_evidence(f, 0)?;
+        self.report.write_summary(f)
+    }
+
+    fn write_evidence(&self, f: &mut dyn fmt::Write, line: usize) -> fmt::Result {
+        let mut own = self.evidence.iter().filter(|evidence| evidence.line == line);
+        own.try_for_each(|evidence| write!(f, "{evidence}"))
+    }
+
     fn unit(&self) -> &'static str {
         if self.is_suite { "test" } else { "line" }
     }
@@ -53,18 +95,7 @@ impl Marks {
 
 impl fmt::Display for Marks {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let evidence = |f: &mut fmt::Formatter<'_>, line: usize| {
-            let mut own = self.evidence.iter().filter(|evidence| evidence.line == line);
-            own.try_for_each(|evidence| evidence.fmt(f))
-        };
-        for judged @ JudgedExpectation { line, verdict, .. } in &self.report.judged {
-            judged.write(f, self.unit())?;
-            if matches!(verdict, ExpectationVerdict::NotHeld(_)) {
-                evidence(f, *line)?;
-            }
-        }
-        self.report.write_violations(f)?;
-        evidence(f, 0)?;
-        self.report.write_summary(f)
+        self.report.judged.iter().try_for_each(|judged| self.write_entry(f, judged))?;
+        self.write_ending(f)
     }
 }

@@ -2,6 +2,7 @@
 
 #![expect(clippy::disallowed_methods, reason = "waits for processes")]
 
+mod crash;
 mod error_output;
 mod filling;
 mod log;
@@ -24,6 +25,7 @@ use crate::grade::processes::filling::fill_in;
 use crate::grade::processes::log::Log;
 use crate::grade::supervisor::supervised;
 use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::quorum::ReplicaSet;
 
 /// The command that starts one replica.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -33,6 +35,9 @@ pub struct StartCommand {
     /// The working folder. `None` means the one of this process.
     pub folder: Option<PathBuf>,
 }
+
+/// Tells the user why a start takes long.
+pub type Notify<'a> = &'a dyn Fn(&str);
 
 /// The processes of one cluster. Dropping it kills them.
 #[derive(Debug)]
@@ -101,19 +106,38 @@ impl Processes {
         Ok(processes)
     }
 
-    /// Starts all replicas, and waits until they listen. The first one starts alone, because its
-    /// command may build the program for all.
-    pub fn start_all(&mut self) -> Result<(), String> {
-        self.start(ReplicaId(0))?;
-        let mut others = ReplicaId::all(self.endpoints.len()).skip(1);
-        others.clone().try_for_each(|id| self.spawn(id))?;
-        others.try_for_each(|id| self.wait_until_listening(id))
+    /// Starts the replicas that do not run yet, and waits until all listen. The first one starts alone,
+    /// because its command may build the program for all.
+    pub fn start_all(&mut self, notify: Notify) -> Result<(), String> {
+        let mut all = ReplicaId::all(self.endpoints.len());
+        for id in all.clone() {
+            if !self.is_up(id) {
+                self.spawn(id)?;
+                if id == ReplicaId(0) {
+                    self.wait_until_listening(id, notify)?;
+                }
+            }
+        }
+        all.try_for_each(|id| self.wait_until_listening(id, notify))
+    }
+
+    /// Starts some replicas of a program that is built. Returns whether they listen soon.
+    pub fn start_some(&mut self, replicas: ReplicaSet) -> Result<bool, String> {
+        replicas.iter().try_for_each(|id| self.spawn(id))?;
+        let deadline = Instant::now() + USUAL_START;
+        while !replicas.iter().all(|id| is_listening(&self.endpoints[id.index()].to_string())) {
+            if Instant::now() > deadline {
+                return Ok(false);
+            }
+            std::thread::sleep(START_POLL);
+        }
+        Ok(true)
     }
 
     /// Starts a replica, and waits until it listens at its endpoint.
     pub fn start(&mut self, id: ReplicaId) -> Result<(), String> {
         self.spawn(id)?;
-        self.wait_until_listening(id)
+        self.wait_until_listening(id, &|_| ())
     }
 
     fn spawn(&mut self, id: ReplicaId) -> Result<(), String> {
@@ -156,13 +180,23 @@ impl Processes {
         fill_in(&self.command.line, &values)
     }
 
-    fn wait_until_listening(&mut self, id: ReplicaId) -> Result<(), String> {
+    fn wait_until_listening(&mut self, id: ReplicaId, notify: Notify) -> Result<(), String> {
         let endpoint = self.endpoints[id.index()].to_string();
         let line = self.line(id);
         let Some(process) = &mut self.running[id.index()] else { return Ok(()) };
         let began = Instant::now();
+        let mut next_notice = USUAL_START;
         while !is_listening(&endpoint) {
             let waited = began.elapsed();
+            if waited > next_notice {
+                next_notice += NOTICE_EVERY;
+                let last = process.errors.lines().pop().map(|line| format!(": {line}"));
+                let seconds = waited.as_secs();
+                notify(&format!(
+                    "{id} is building or starting ({seconds} s){}",
+                    last.unwrap_or_default()
+                ));
+            }
             let is_late =
                 process.errors.silence().min(waited) > START_LIMIT || waited > BUILD_LIMIT;
             let failure = match process.child.try_wait() {
@@ -295,6 +329,11 @@ fn is_listening(endpoint: &str) -> bool {
     let addresses = endpoint.to_socket_addrs().into_iter().flatten();
     addresses.into_iter().any(|address| TcpStream::connect_timeout(&address, START_POLL).is_ok())
 }
+
+/// The time within which a replica listens, unless it builds or waits for something.
+const USUAL_START: Duration = Duration::from_secs(3);
+
+const NOTICE_EVERY: Duration = Duration::from_secs(10);
 
 /// The time limit for a silent replica to listen at its endpoint.
 const START_LIMIT: Duration = Duration::from_secs(30);

@@ -9,12 +9,13 @@ mod raw;
 mod reading;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
 use std::{fmt, io};
 
 use prost::bytes::Bytes;
-use tokio::net::TcpListener;
+use tokio::net::TcpSocket;
 use tokio::runtime::Handle;
 use tokio::sync::{mpsc, watch};
 use tokio::time::timeout;
@@ -28,12 +29,15 @@ use crate::grade::proxies::introductions::{Introductions, ProxyHandshake};
 use crate::grade::proxies::outbound::{Outbound, wait_until_serving};
 use epaxos_core::observe::links::LinkId;
 use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::quorum::ReplicaSet;
 
 /// The proxies of a cluster. They end with their runtime.
 pub struct Proxies {
     runtime: Handle,
     /// For each replica, the endpoints in its configuration: its own, and proxies for all others.
     pub configurations: Vec<Vec<Endpoint>>,
+    /// The ports that do not accept connections yet.
+    closed: Vec<(LinkId, TcpSocket)>,
     /// The queue of each link whose receiver is up. Dropping it closes the link.
     queues: BTreeMap<LinkId, mpsc::UnboundedSender<Bytes>>,
     introductions: Arc<Introductions>,
@@ -43,58 +47,95 @@ pub struct Proxies {
 }
 
 impl Proxies {
-    /// Starts the proxies for replicas with these endpoints.
-    pub fn start(
+    /// Reserves the ports of the proxies for replicas with these endpoints.
+    pub fn new(
         runtime: &Handle,
         replicas: &[Endpoint],
         observer: Observer,
     ) -> Result<Self, String> {
         let mut configurations = vec![replicas.to_vec(); replicas.len()];
-        let mut listeners = Vec::new();
+        let mut closed = Vec::new();
         for link in links(replicas.len()) {
             let failed = |error| format!("cannot listen in place of {}: {error}", link.to);
-            let listener = runtime.block_on(listen(replicas)).map_err(failed)?;
-            let address = listener.local_addr().map_err(failed)?;
+            let socket = bind(replicas).map_err(failed)?;
+            let address = socket.local_addr().map_err(failed)?;
             configurations[link.from.index()][link.to.index()] = Endpoint::of_socket(address);
-            listeners.push((link, listener));
+            closed.push((link, socket));
         }
         let introductions = Arc::new(Introductions::new(&configurations));
         let dialled = watch::Sender::default();
-        for (link, listener) in listeners {
-            let inbound = Inbound {
-                link,
-                replicas: replicas.len(),
-                handshake: ProxyHandshake::new(link.to, introductions.clone()),
-                observer: observer.clone(),
-                dialled: dialled.clone(),
-            };
-            runtime.spawn(inbound.serve(listener));
-        }
         let runtime = runtime.clone();
         let queues = BTreeMap::new();
-        Ok(Self { runtime, configurations, queues, introductions, observer, dialled })
+        Ok(Self { runtime, configurations, closed, queues, introductions, observer, dialled })
     }
 
-    /// Waits until a replica that listens answers calls, and opens the links to it.
+    /// Accepts connections in place of these replicas.
+    pub fn listen_for(&mut self, receivers: ReplicaSet) -> Result<(), String> {
+        let _runtime = self.runtime.enter();
+        for (link, socket) in self.closed.extract_if(.., |(link, _)| receivers.contains(link.to)) {
+            let failed = |error| format!("cannot listen in place of {}: {error}", link.to);
+            let inbound = Inbound {
+                link,
+                replicas: self.configurations.len(),
+                handshake: ProxyHandshake::new(link.to, self.introductions.clone()),
+                observer: self.observer.clone(),
+                dialled: self.dialled.clone(),
+            };
+            self.runtime.spawn(inbound.serve(socket.listen(BACKLOG).map_err(failed)?));
+        }
+        Ok(())
+    }
+
+    /// Waits until a replica that listens answers calls, and opens the remaining links to it.
     pub fn open_links(&mut self, to: ReplicaId) -> Result<(), String> {
-        let endpoint = self.endpoint(to)?;
-        let serving = async { timeout(SERVE_LIMIT, wait_until_serving(&endpoint)).await };
-        self.runtime.block_on(serving).map_err(|_| {
+        if !self.serves(to, SERVE_LIMIT)? {
             let seconds = SERVE_LIMIT.as_secs();
-            format!("{to} listens, but has answered no gRPC call within {seconds} seconds")
-        })?;
-        let mut incoming = links(self.configurations.len()).filter(|link| link.to == to);
-        incoming.try_for_each(|link| self.open_link(link))
+            return Err(format!(
+                "{to} listens, but has answered no gRPC call within {seconds} seconds"
+            ));
+        }
+        for link in links(self.configurations.len()) {
+            if link.to == to && !self.queues.contains_key(&link) {
+                self.open_link(link)?;
+            }
+        }
+        Ok(())
     }
 
-    /// Waits until each replica has dialled all others, or until none has dialled for a while.
+    /// Opens the links among some replicas, if each answers a call within `limit`. Returns whether they do.
+    pub fn open_links_among(
+        &mut self,
+        replicas: ReplicaSet,
+        limit: Duration,
+    ) -> Result<bool, String> {
+        for id in replicas.iter() {
+            if !self.serves(id, limit)? {
+                return Ok(false);
+            }
+        }
+        links_among(replicas).try_for_each(|link| self.open_link(link))?;
+        Ok(true)
+    }
+
+    fn serves(&self, replica: ReplicaId, limit: Duration) -> Result<bool, String> {
+        let endpoint = self.endpoint(replica)?;
+        let serving = async { timeout(limit, wait_until_serving(&endpoint)).await };
+        Ok(self.runtime.block_on(serving).is_ok())
+    }
+
+    /// Like [`wait_for_dials`](Self::wait_for_dials), for the whole cluster.
+    pub fn wait_for_all_dials(&self) -> bool {
+        self.wait_for_dials(ReplicaSet::all(self.configurations.len()), DIAL_LIMIT)
+    }
+
+    /// Waits until some replicas have dialled each other, or until none has dialled for `limit`.
     /// Returns whether all have.
-    pub fn wait_for_dials(&self) -> bool {
+    pub fn wait_for_dials(&self, replicas: ReplicaSet, limit: Duration) -> bool {
         let mut dialled = self.dialled.subscribe();
-        let all = links(self.configurations.len()).count();
+        let all = links_among(replicas).collect();
         self.runtime.block_on(async {
-            while dialled.borrow_and_update().len() < all {
-                if timeout(DIAL_LIMIT, dialled.changed()).await.is_err() {
+            while !dialled.borrow_and_update().is_superset(&all) {
+                if timeout(limit, dialled.changed()).await.is_err() {
                     return false;
                 }
             }
@@ -152,27 +193,33 @@ impl fmt::Debug for Proxies {
 
 /// Returns all links of a cluster.
 fn links(replicas: usize) -> impl Iterator<Item = LinkId> {
-    let from_one =
-        move |from: ReplicaId| from.successors(replicas).map(move |to| LinkId { from, to });
-    ReplicaId::all(replicas).flat_map(from_one)
+    links_among(ReplicaSet::all(replicas))
 }
 
-/// Listens at a free port that no replica uses, even if that replica is not running yet.
-async fn listen(replicas: &[Endpoint]) -> io::Result<TcpListener> {
+fn links_among(replicas: ReplicaSet) -> impl Iterator<Item = LinkId> {
+    let from_one = move |from: ReplicaId| {
+        replicas.without(from.into()).iter().map(move |to| LinkId { from, to })
+    };
+    replicas.iter().flat_map(from_one)
+}
+
+/// Binds a free port that no replica uses, even if that replica is not running yet.
+fn bind(replicas: &[Endpoint]) -> io::Result<TcpSocket> {
     // Keep the rejected ports open, or the system would offer them again.
     let mut taken = Vec::new();
     loop {
-        let listener = TcpListener::bind(LOOPBACK).await?;
-        let port = listener.local_addr()?.port();
+        let socket = TcpSocket::new_v4()?;
+        socket.bind(SocketAddr::from((Ipv4Addr::LOCALHOST, 0)))?;
+        let port = socket.local_addr()?.port();
         if replicas.iter().all(|replica| replica.port != port) {
-            return Ok(listener);
+            return Ok(socket);
         }
-        taken.push(listener);
+        taken.push(socket);
     }
 }
 
-/// Any free local port.
-const LOOPBACK: &str = "127.0.0.1:0";
+/// The connections that may wait at a proxy.
+const BACKLOG: u32 = 128;
 
 /// The time limit for a replica that listens to answer a call.
 const SERVE_LIMIT: Duration = Duration::from_secs(30);

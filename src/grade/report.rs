@@ -101,7 +101,7 @@ impl GradeReport {
     }
 
     /// Writes the violations, and the error that stopped the scenario.
-    pub(super) fn write_violations(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+    pub(super) fn write_violations(&self, f: &mut dyn fmt::Write) -> fmt::Result {
         for violation in &self.violations {
             writeln!(f, "  VIOLATED  {violation}")?;
         }
@@ -112,7 +112,7 @@ impl GradeReport {
     }
 
     /// Writes the last line.
-    pub(super) fn write_summary(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+    pub(super) fn write_summary(&self, f: &mut dyn fmt::Write) -> fmt::Result {
         let (held, not_held, not_seen) = self.counts();
         write!(f, "  {held} held, {not_held} not held")?;
         if not_seen > 0 {
@@ -127,7 +127,7 @@ impl GradeReport {
 
 impl JudgedExpectation {
     /// Writes the verdict. `unit` is the word for the number of the expectation.
-    pub(super) fn write(&self, f: &mut fmt::Formatter<'_>, unit: &str) -> fmt::Result {
+    pub(super) fn write(&self, f: &mut dyn fmt::Write, unit: &str) -> fmt::Result {
         let Self { line, expected, verdict } = self;
         match verdict {
             ExpectationVerdict::Held => writeln!(f, "  held      {unit} {line}: {expected}"),

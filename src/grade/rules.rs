@@ -27,6 +27,8 @@ use epaxos_protocol::quorum::Quorums;
 pub enum Scope {
     /// The invariants of a lesson, which may restart replicas and repeat requests.
     Lesson,
+    /// Nothing. A user controls replicas that may be unfinished.
+    Monitor,
     /// The kinds and the receivers of messages. Their content may be empty.
     Messages,
     /// The content of messages, too.
@@ -36,6 +38,11 @@ pub enum Scope {
 }
 
 impl Scope {
+    /// Returns whether a suite controls the run.
+    pub fn is_suite(self) -> bool {
+        !matches!(self, Self::Lesson | Self::Monitor)
+    }
+
     /// Returns whether answers must have the right outcome.
     pub fn has_outcomes(self) -> bool {
         matches!(self, Self::Lesson | Self::Store)
@@ -79,9 +86,9 @@ impl Rules {
     /// Checks a message that a replica has sent.
     pub fn sent(&mut self, envelope: &Envelope) -> Option<Finding> {
         if self.scope == Scope::Messages {
-            return self.exchange.sent(envelope).map(Finding::from);
+            return Some(self.exchange.sent(envelope)?.by([envelope.id.sender]));
         }
-        let is_suite = self.scope != Scope::Lesson;
+        let is_suite = self.scope.is_suite();
         let mut broken = quorum::check(&self.ledger, envelope);
         if is_suite {
             broken = broken.or_else(|| self.reports.check(&self.ledger, envelope));
@@ -90,7 +97,7 @@ impl Rules {
         if is_suite {
             self.reports.record(&self.ledger, envelope);
         }
-        broken.map(Finding::from)
+        broken
     }
 
     /// Records a message that is about to leave for its receiver.
@@ -104,29 +111,30 @@ impl Rules {
     /// Checks that a request had its quorum before its answer.
     pub fn answered(&mut self, at: ReplicaId, command: &Command) -> Option<Finding> {
         let broken = match self.scope {
-            Scope::Lesson => None,
+            Scope::Lesson | Scope::Monitor => None,
             Scope::Messages => self.exchange.answered(at, command),
             Scope::Log | Scope::Store => quorum::check_answer(&self.ledger, at, command),
         };
         self.ledger.answered(command);
-        broken.map(Finding::from)
+        Some(broken?.by([at]))
     }
 
     /// Returns a Commit that some replica is still owed.
     pub fn missing_commit(&self) -> Option<Finding> {
-        let missing = match self.scope {
+        match self.scope {
             Scope::Messages => self.exchange.missing_commit(),
             _ => self.ledger.missing_commit(),
-        };
-        missing.map(Finding::from)
+        }
     }
 
-    /// Says how far a request without an answer has come.
-    pub fn progress(&self, at: ReplicaId, command: &Command) -> String {
-        match self.scope {
-            Scope::Messages => self.exchange.progress(at, command),
+    /// Describes a request without an answer, and how far it has come.
+    pub fn unanswered(&self, at: ReplicaId, command: &Command) -> Finding {
+        let mut finding = match self.scope {
+            Scope::Messages => self.exchange.progress(at, command).into(),
             _ => self.ledger.progress(at, command),
-        }
+        };
+        finding.sentence.insert_str(0, &format!("{at} did not answer {}: ", command.operation));
+        finding.by([at])
     }
 }
 

@@ -4,17 +4,18 @@
 //! The file is the line [`FIRST_LINE`] and a zlib stream in Base64. The stream has a line of JSON,
 //! [`Header`], and the events as a session of a monitor encodes them.
 
+use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
+use flate2::bufread::ZlibDecoder;
 use miniz_oxide::deflate::compress_to_vec_zlib;
-use miniz_oxide::inflate::decompress_to_vec_zlib_with_limit;
 use serde::{Deserialize, Serialize};
 
-use crate::files::FileKind;
 use crate::files::output::{Claim, IfExists, WriteError};
 use crate::grade::external_cluster::ExternalCluster;
+use crate::grade::finding::Cause;
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent};
 use epaxos_protocol::quorum::Quorums;
@@ -23,21 +24,33 @@ use epaxos_server::replica::{pack_events, unpack_events};
 /// A failed run.
 #[derive(Debug)]
 pub struct SavedFailure {
-    /// The test or the step that failed.
-    pub title: String,
-    /// Why it failed.
-    pub reason: String,
+    /// What has failed.
+    pub verdict: Verdict,
     /// The configuration of the cluster.
     pub config: ClusterConfig,
     /// The events up to the failure.
     pub events: Vec<ClusterEvent>,
 }
 
+/// What has failed in a run.
+#[derive(Clone, Debug, Deserialize, Serialize)]
+pub struct Verdict {
+    /// The test or the step that failed.
+    pub title: String,
+    /// Why it failed.
+    pub reason: String,
+    /// What the test had arranged.
+    pub situation: Option<String>,
+    /// Where it shows. Release 51a4c922 saves none.
+    #[serde(default)]
+    pub cause: Cause,
+}
+
 #[derive(Deserialize, Serialize)]
 struct Header {
     replicas: Quorums,
-    title: String,
-    reason: String,
+    #[serde(flatten)]
+    verdict: Verdict,
 }
 
 /// Why a file does not open.
@@ -49,19 +62,21 @@ pub enum SavedFailureError {
     /// Its content is incomplete or invalid.
     #[error("the saved run is damaged")]
     Damaged,
+    /// It exceeds the limit.
+    #[error("the saved run unpacks to more than {} MiB, which is the limit", UNPACKED_MAX >> 20)]
+    TooLarge,
 }
 
 impl SavedFailure {
     /// Saves the run of a cluster in `folder`, or else in a new temporary folder. Returns the file.
     pub fn save(
         cluster: &ExternalCluster,
-        title: &str,
-        reason: &str,
+        verdict: Verdict,
         folder: Option<&Path>,
     ) -> Result<PathBuf, String> {
         let replicas = cluster.view().quorums();
-        let header = Header { replicas, title: title.to_owned(), reason: reason.to_owned() };
-        let mut content = serde_json::to_vec(&header).expect("text and a number are valid JSON");
+        let header = Header { replicas, verdict };
+        let mut content = serde_json::to_vec(&header).expect("text and numbers are valid JSON");
         content.push(b'\n');
         content.extend(pack_events(cluster.events().cloned()));
         let encoded = BASE64_STANDARD.encode(compress_to_vec_zlib(&content, COMPRESSION));
@@ -86,26 +101,54 @@ impl SavedFailure {
     /// Reads the bytes of a file.
     pub fn read(bytes: &[u8]) -> Result<Self, SavedFailureError> {
         let encoded = bytes.strip_prefix(FIRST_LINE).ok_or(SavedFailureError::Version)?;
-        Self::decode(encoded).ok_or(SavedFailureError::Damaged)
+        // A mail program may have wrapped the line.
+        let digits: Vec<_> =
+            encoded.iter().copied().filter(|byte| !byte.is_ascii_whitespace()).collect();
+        let compressed = BASE64_STANDARD.decode(digits).map_err(|_| SavedFailureError::Damaged)?;
+        // A first pass measures the content without keeping it.
+        let mut limited = ZlibDecoder::new(&compressed[..]).take(UNPACKED_MAX + 1);
+        if io::copy(&mut limited, &mut io::sink()).is_ok_and(|size| size > UNPACKED_MAX) {
+            return Err(SavedFailureError::TooLarge);
+        }
+        Self::decode(&compressed).ok_or(SavedFailureError::Damaged)
     }
 
-    fn decode(encoded: &[u8]) -> Option<Self> {
-        // A mail program may have wrapped the line.
-        let digits = encoded.iter().copied().filter(|byte| !byte.is_ascii_whitespace());
-        let compressed = BASE64_STANDARD.decode(digits.collect::<Vec<_>>()).ok()?;
-        let limit = usize::try_from(FileKind::Recording.limit()).ok()?;
-        let content = decompress_to_vec_zlib_with_limit(&compressed, limit).ok()?;
+    fn decode(compressed: &[u8]) -> Option<Self> {
+        let mut content = Vec::new();
+        ZlibDecoder::new(compressed).read_to_end(&mut content).ok()?;
         let (header, events) =
             content.split_at(content.iter().position(|byte| *byte == b'\n')? + 1);
-        let Header { replicas, title, reason } = serde_json::from_slice(header).ok()?;
+        let Header { replicas, verdict } = serde_json::from_slice(header).ok()?;
         let config = ClusterConfig::new(replicas.replicas());
-        Some(Self { title, reason, config, events: unpack_events(events)? })
+        Some(Self { verdict, config, events: unpack_events(events)? })
     }
 }
 
 const FIRST_LINE: &[u8] = b"epaxos-failure 1\n";
 
+const UNPACKED_MAX: u64 = 256 << 20;
+
 const FILE: &str = "failure.run";
 
 /// The fastest level. The names of fields repeat, so it saves most of the bytes.
 const COMPRESSION: u8 = 1;
+
+#[cfg(test)]
+mod tests {
+    use flate2::{Compress, Compression, FlushCompress};
+
+    use super::*;
+
+    #[test]
+    fn a_run_beyond_the_limit_is_refused() {
+        let mut compressor = Compress::new(Compression::default(), true);
+        let [first, next] = [(); 2].map(|()| {
+            let mut block = Vec::with_capacity(1 << 20);
+            compressor.compress_vec(&vec![0; 1 << 20], &mut block, FlushCompress::Full).unwrap();
+            block
+        });
+        let encoded = BASE64_STANDARD.encode([first, next.repeat(256)].concat());
+        let error = SavedFailure::read(&[FIRST_LINE, encoded.as_bytes()].concat()).unwrap_err();
+        assert_eq!(error, SavedFailureError::TooLarge);
+    }
+}

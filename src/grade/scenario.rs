@@ -4,6 +4,7 @@ use crate::grade::external_cluster::ExternalCluster;
 use crate::grade::lesson;
 use crate::grade::marks::Marks;
 use crate::grade::outside_view::OutsideView;
+use crate::grade::processes::Notify;
 use crate::grade::setup::Setup;
 use crate::grade::suites::Suite;
 use epaxos_core::lesson::{Lesson, LessonError};
@@ -60,10 +61,25 @@ impl Scenario {
 
     /// Runs replicas through the scenario. Returns the cluster too if the setup stops at a failure and
     /// one occurred. An error is the reason why the scenario did not start.
-    pub fn run(&self, setup: &Setup) -> Result<(Marks, Option<ExternalCluster>), String> {
+    ///
+    /// A suite passes its marks so far to `tested` after each test.
+    pub fn run(
+        &self,
+        setup: &Setup,
+        notify: Notify,
+        tested: &mut dyn FnMut(&Marks),
+    ) -> Result<(Marks, Option<ExternalCluster>), String> {
         match self {
-            Self::Lesson(lesson, view) => lesson::run(lesson, view, setup),
-            Self::Suite(suite) => suite.run(setup),
+            Self::Suite(suite) => suite.run(setup, notify, tested),
+            Self::Lesson(lesson, view) => {
+                for _ in 1..setup.repeat.get() {
+                    let (marks, cluster) = lesson::run(lesson, view, setup, notify)?;
+                    if !marks.report.is_passed() {
+                        return Ok((marks, cluster));
+                    }
+                }
+                lesson::run(lesson, view, setup, notify)
+            }
         }
     }
 }

@@ -1,5 +1,6 @@
 //! How `grade` gets the replicas for a scenario.
 
+use std::num::NonZero;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -24,6 +25,12 @@ pub struct Setup {
     pub quiet: Duration,
     /// The seed of the suites.
     pub seed: u64,
+    /// The number of the only test of a suite that runs.
+    pub test: Option<NonZero<usize>>,
+    /// How often each test and each lesson must pass.
+    pub repeat: NonZero<usize>,
+    /// The options of `grade` with which the author can run a test again.
+    pub rerun_options: Vec<String>,
     /// Whether a scenario ends at its first failure, and leaves its replicas running.
     pub stops_at_failure: bool,
 }

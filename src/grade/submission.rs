@@ -6,12 +6,15 @@ use std::collections::BTreeSet;
 use std::ffi::OsStr;
 use std::fs;
 use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 pub use crate::grade::submission::program::PROGRAM;
+pub(crate) use crate::grade::submission::program::start_command;
 
+use crate::files::archive::{self, ArchiveError};
+use crate::files::list_folder;
 use crate::grade::processes::StartCommand;
-use crate::grade::submission::program::{is_clutter, start_command};
+use crate::grade::submission::program::is_clutter;
 use epaxos_protocol::command::shown;
 
 /// The replica of one author.
@@ -27,27 +30,74 @@ pub struct Submission {
 /// archive without such a folder is a submission that cannot start. `line` starts a replica in the folder
 /// of a submission. Without it, the program [`PROGRAM`] in or below that folder does.
 pub fn submissions_in(folder: &Path, line: Option<&OsStr>) -> io::Result<Vec<Submission>> {
+    find(folder, line, |_| Err("is an archive; unpack it into a folder of its own".to_owned()))
+}
+
+/// Like [`submissions_in`], and unpacks each archive into a new folder below `room`.
+pub(crate) fn unpack_submissions(
+    folder: &Path,
+    line: Option<&OsStr>,
+    room: &Path,
+) -> io::Result<Vec<Submission>> {
+    let unpack = |file: &Path| -> Result<PathBuf, ArchiveError> {
+        let own = tempfile::Builder::new().prefix("").tempdir_in(room)?;
+        archive::unpack(file, own.path(), is_of_other_machine)?;
+        let own = own.keep();
+        Ok(only_entry(&own).filter(|entry| entry.is_dir()).unwrap_or(own))
+    };
+    find(folder, line, |file| unpack(file).map_err(|error| error.to_string()))
+}
+
+/// `unpack` returns the folder with the content of an archive.
+fn find(
+    folder: &Path,
+    line: Option<&OsStr>,
+    unpack: impl Fn(&Path) -> Result<PathBuf, String>,
+) -> io::Result<Vec<Submission>> {
+    let unpack = |file: &Path| {
+        unpack(file).map_err(|reason| format!("{} {reason}", shown::quoted(&name_of(file))))
+    };
+    let mut paths = fs::read_dir(folder)?
+        .map(|entry| std::path::absolute(entry?.path()))
+        .collect::<io::Result<Vec<_>>>()?;
+    paths.sort();
     let mut found = Vec::new();
-    for entry in fs::read_dir(folder)? {
-        let path = std::path::absolute(entry?.path())?;
-        let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
-        if is_clutter(&path) {
-            continue;
-        }
-        if path.is_dir() {
-            let given =
-                line.map(|line| StartCommand { line: line.to_owned(), folder: Some(path.clone()) });
-            found.push(Submission { name, start: given.map_or_else(|| start_command(&path), Ok) });
+    for path in paths.into_iter().filter(|path| !is_clutter(path)) {
+        let mut name = name_of(&path);
+        let own = if path.is_dir() {
+            // A learning platform gives each upload a folder.
+            let upload = only_entry(&path)
+                .filter(|entry| entry.is_file() && archive_stem(&name_of(entry)).is_some());
+            upload.map_or(Ok(path), |file| unpack(&file))
         } else if let Some(stem) = archive_stem(&name).filter(|stem| !folder.join(stem).is_dir()) {
-            let reason = format!(
-                "{} is an archive; unpack it into a folder of its own",
-                shown::quoted(&name)
-            );
-            found.push(Submission { name: stem.to_owned(), start: Err(reason) });
-        }
+            name = stem.to_owned();
+            unpack(&path)
+        } else {
+            continue;
+        };
+        let start = own.and_then(|own| match line {
+            Some(line) => Ok(StartCommand { line: line.to_owned(), folder: Some(own) }),
+            None => start_command(&own),
+        });
+        found.push(Submission { name, start });
     }
     found.sort_by(|one, other| one.name.cmp(&other.name));
     Ok(found)
+}
+
+fn name_of(path: &Path) -> String {
+    path.file_name().unwrap_or_default().to_string_lossy().into_owned()
+}
+
+fn only_entry(folder: &Path) -> Option<PathBuf> {
+    let mut entries = list_folder(folder).ok()?;
+    entries.retain(|path| !is_clutter(path));
+    <[_; 1]>::try_from(entries).ok().map(|[only]| only)
+}
+
+/// Returns whether a file or a folder of this name works only where it was made.
+fn is_of_other_machine(name: &str) -> bool {
+    [".build", ".venv", "venv", "__pycache__", "__MACOSX"].contains(&name) || name.starts_with("._")
 }
 
 /// Returns the name of an archive without its extension.

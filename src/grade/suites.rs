@@ -18,12 +18,12 @@ mod trial;
 use crate::grade::evidence::Evidence;
 use crate::grade::external_cluster::{Dialling, ExternalCluster};
 use crate::grade::marks::Marks;
+use crate::grade::processes::Notify;
 use crate::grade::report::{ExpectationVerdict, JudgedExpectation};
 use crate::grade::rules::Scope;
 use crate::grade::saved_failure::SavedFailure;
 use crate::grade::setup::Setup;
-use crate::grade::suites::trial::{Stop, Test, Trial};
-use epaxos_core::observe::cluster_event::ClusterConfig;
+use crate::grade::suites::trial::{Checked, Stop, Test, Trial};
 
 /// A list of tests, each of which is worth one point.
 #[derive(Debug)]
@@ -62,68 +62,97 @@ impl Suite {
     }
 
     /// Runs each test on new replicas. Fails if those of the first one do not start.
-    pub(super) fn run(&self, setup: &Setup) -> Result<(Marks, Option<ExternalCluster>), String> {
+    pub(super) fn run(
+        &self,
+        setup: &Setup,
+        notify: Notify,
+        tested: &mut dyn FnMut(&Marks),
+    ) -> Result<(Marks, Option<ExternalCluster>), String> {
         let mut marks = Marks { is_suite: true, ..Marks::default() };
         self.title.clone_into(&mut marks.report.title);
         let mut dialling = Dialling::AtStart;
-        for (number, test) in (1..).zip(self.tests) {
+        let is_chosen = |number| setup.test.is_none_or(|only| only.get() == number);
+        for (number, test) in (1..).zip(self.tests).filter(|(number, _)| is_chosen(*number)) {
             let logs = setup.logs.as_ref().map(|logs| logs.join(format!("test-{number}")));
             let seed = setup.seed.wrapping_mul(TESTS_MAX).wrapping_add(number as u64);
             let setup = Setup { logs, seed, ..setup.clone() };
-            let (options, _ports) = setup.cluster(test.replicas)?;
-            let endpoints = options.endpoints.iter().map(ToString::to_string).collect();
-            let config = ClusterConfig { endpoints, ..ClusterConfig::new(test.replicas) };
             let expected = format!("{} ({} replicas)", test.claim, test.replicas);
             let mut judged =
                 JudgedExpectation { line: number, expected, verdict: ExpectationVerdict::Held };
-            let cluster =
-                match ExternalCluster::start_for(&options, config, self.scope, &mut dialling) {
-                    Ok(cluster) => Some(run_test(test, cluster, &setup, &mut judged, &mut marks)),
-                    Err(reason) if number == 1 => return Err(reason),
-                    Err(reason) => {
-                        judged.verdict = ExpectationVerdict::NotHeld(reason);
-                        None
-                    }
-                };
+            let cluster = match self.worst_run(test, &setup, dialling, notify) {
+                Ok((mut trial, result)) => {
+                    dialling = trial.dialling;
+                    marks.report.trace.push((judged.expected.clone(), trial.cluster.take_trace()));
+                    marks.evidence.extend(self.judge(test, &trial, result, &mut judged));
+                    Some(trial.cluster)
+                }
+                Err(reason) if marks.report.judged.is_empty() => return Err(reason),
+                Err(reason) => {
+                    judged.verdict = ExpectationVerdict::NotHeld(reason);
+                    None
+                }
+            };
             let has_failed = matches!(judged.verdict, ExpectationVerdict::NotHeld(_));
             marks.points += u32::from(!has_failed);
             marks.report.judged.push(judged);
+            tested(&marks);
             if has_failed && setup.stops_at_failure {
                 return Ok((marks, cluster));
             }
         }
         Ok((marks, None))
     }
-}
 
-/// Runs a test, and enters its verdict and its evidence. Returns the cluster as the test has left it.
-fn run_test(
-    test: &Test,
-    cluster: ExternalCluster,
-    setup: &Setup,
-    judged: &mut JudgedExpectation,
-    marks: &mut Marks,
-) -> ExternalCluster {
-    let mut trial = Trial::new(cluster, setup);
-    let result = trial.run(test);
-    let mut cluster = trial.into_cluster();
-    marks.report.trace.push((judged.expected.clone(), cluster.take_trace()));
-    match result {
-        Ok(()) => {}
-        Err(Stop::NotReached(reason)) => {
-            judged.expected = format!("{}: {reason}", judged.expected);
-            judged.verdict = ExpectationVerdict::NotSeen;
-        }
-        Err(Stop::Failed(finding)) => {
-            let mut evidence = Evidence::of(&finding, &cluster, judged.line);
-            let folder = setup.logs.as_deref();
-            evidence.file =
-                Some(SavedFailure::save(&cluster, test.claim, &finding.sentence, folder));
-            marks.evidence.push(evidence);
-            judged.verdict = ExpectationVerdict::NotHeld(finding.sentence);
+    /// Repeats a test until it fails. Its situation counts as reached if any run has reached it.
+    fn worst_run(
+        &self,
+        test: &Test,
+        setup: &Setup,
+        mut dialling: Dialling,
+        notify: Notify,
+    ) -> Result<(Trial, Checked), String> {
+        let mut left = setup.repeat.get();
+        let mut has_held = false;
+        loop {
+            let mut trial = Trial::prepare(setup, test.replicas, self.scope, dialling)?;
+            dialling = trial.start(notify)?;
+            left -= 1;
+            match trial.run(test) {
+                failed @ Err(Stop::Failed(_)) => return Ok((trial, failed)),
+                result if left == 0 => return Ok((trial, if has_held { Ok(()) } else { result })),
+                result => has_held |= result.is_ok(),
+            }
         }
     }
-    cluster
+
+    /// Enters the verdict of a test. Saves a failed run, and returns its evidence.
+    fn judge(
+        &self,
+        test: &Test,
+        trial: &Trial,
+        result: Checked,
+        judged: &mut JudgedExpectation,
+    ) -> Option<Evidence> {
+        let finding = match result.err()? {
+            Stop::Failed(finding) => finding,
+            Stop::NotReached(reason) => {
+                judged.expected = format!("{}: {reason}", judged.expected);
+                judged.verdict = ExpectationVerdict::NotSeen;
+                return None;
+            }
+        };
+        let Trial { cluster, setup, situation, .. } = trial;
+        let mut evidence = Evidence::of(&finding, cluster, judged.line);
+        evidence.situation.clone_from(situation);
+        let number = judged.line.to_string();
+        let words = ["epaxos-tui", "grade", self.name, "--test", &number].into_iter();
+        evidence.rerun =
+            shlex::try_join(words.chain(setup.rerun_options.iter().map(String::as_str))).ok();
+        let verdict = evidence.verdict(test.claim, &finding.sentence);
+        evidence.file = Some(SavedFailure::save(cluster, verdict, setup.logs.as_deref()));
+        judged.verdict = ExpectationVerdict::NotHeld(finding.sentence);
+        Some(evidence)
+    }
 }
 
 /// More than any suite has, so that no two tests of a suite share their random numbers.

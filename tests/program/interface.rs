@@ -53,9 +53,9 @@ fn flags(command: &[&str]) -> Vec<String> {
     lines
 }
 
-/// Returns the methods of all services, and the fields of all messages.
-fn rpcs() -> Vec<String> {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("proto/epaxos/v1");
+/// Returns the methods of all services in a folder, and the fields of all messages.
+fn rpcs(folder: &str) -> Vec<String> {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join(folder).join("epaxos/v1");
     let files = fs::read_dir(folder).unwrap().map(|it| fs::read_to_string(it.unwrap().path()));
     let text: String = files.map(Result::unwrap).collect();
     let mut outer = "";
@@ -124,8 +124,10 @@ fn client_outputs() -> [(&'static str, String); 3] {
 fn is_hidden_alias(line: &str) -> bool {
     match line.split(' ').collect::<Vec<_>>()[..] {
         ["flag", ref words @ ..] => {
-            let error = Command::new(program_path()).args(words).output().unwrap().stderr;
-            String::from_utf8(error).unwrap().contains("a value is required for")
+            // An unknown option is an error even before --help.
+            let output = Command::new(program_path()).args(words).arg("--help").output().unwrap();
+            output.status.success()
+                || String::from_utf8(output.stderr).unwrap().contains("a value is required for")
         }
         ["script", name] => ScriptCommand::explain(name).is_some(),
         ["key", name] => UiCommand::parse(name).is_some(),
@@ -134,8 +136,18 @@ fn is_hidden_alias(line: &str) -> bool {
 }
 
 #[test]
+fn the_messages_of_the_starters_are_a_part_of_the_api() {
+    let all = rpcs("proto");
+    let of_starters = rpcs("assets/starters/pb");
+    assert!(of_starters.contains(&"rpc Envelope Commit commit = 7".to_owned()));
+    for line in of_starters {
+        assert!(all.contains(&line), "{line}");
+    }
+}
+
+#[test]
 fn no_released_name_has_vanished() {
-    let mut offered = BTreeSet::from_iter([flags(&[]), rpcs(), outputs()].concat());
+    let mut offered = BTreeSet::from_iter([flags(&[]), rpcs("proto"), outputs()].concat());
     offered.extend(ScriptCommand::list().into_iter().map(|(name, _)| format!("script {name}")));
     let keys = output(&released(), &["--print-keys"]);
     let keys = keys.lines().filter(|line| !line.starts_with('#'));

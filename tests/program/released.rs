@@ -89,7 +89,7 @@ fn every_released_file_opens_whole() {
                 let verdict = run(&["learn", "--check", path]);
                 assert!(verdict.ends_with("solves four-deliveries in 4 moves\n"), "{verdict}");
             }
-            ("failure.run", _) => check_failure(&file),
+            ("failure.run" | "cause.run", _) => check_failure(&file),
             (_, "gz" | "xz") => check_data(&file),
             // The cases above, `tests/library/released.rs` and `.ci/starters` read these.
             ("state" | "local-storage.json" | "lab-go.tgz" | "lab-python.tgz", _)
@@ -102,6 +102,8 @@ fn every_released_file_opens_whole() {
 fn check_failure(file: &Path) {
     let expected = if file.ends_with("next/failure.run") {
         ["R4 sent the Accept of R4.0", "R4 R4.0 accepted seq=2 deps={}"]
+    } else if file.ends_with("next/cause.run") {
+        ["R5 reads k1 = 3, but R4 reads k1 = 2", "R2.0  put k1 3  committed with seq=2"]
     } else {
         ["R3 sent a Commit with only the votes of {R3 R4}", "Step 5: R3 sends Commit to R4."]
     };

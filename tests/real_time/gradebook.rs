@@ -284,10 +284,46 @@ submission,points,maximum,read,reasons
 '007,2,2,2,
 Zoë,2,2,2,
 ann,2,2,2,
-ben,0,2,0,\"\"\"ben.TAR.GZ\"\" is an archive; unpack it into a folder of its own\"
+ben,0,2,0,\"\"\"ben.TAR.GZ\"\" is not in the format tar, tar with gzip, or zip; unpack it into a folder of its own\"
 cleo,0,2,0,\"several folders have a program \"\"run\"\"; keep one of \"\"new\"\", \"\"old\"\"\"
 ";
     assert_eq!(room.read("points.csv"), expected);
+}
+
+#[test]
+fn archives_are_graded_and_each_author_gets_a_report() {
+    let _alone = alone();
+    let room = Classroom::new();
+    let class = room.0.path().join("class");
+    fs::create_dir(class.join("ben")).unwrap();
+    for (archive, flags) in [("p4Aann.tgz", ""), ("ben/upload.tar.gz", "--no-thrifty")] {
+        room.submit("partA", &format!("test ! -e .build && {}", replica("$1", "$2", flags)));
+        fs::create_dir(class.join("partA/.build")).unwrap();
+        let packed =
+            Command::new("tar").current_dir(&class).args(["czf", archive, "partA"]).status();
+        assert!(packed.unwrap().success());
+        fs::remove_dir_all(class.join("partA")).unwrap();
+    }
+    fs::write(class.join("cleo.zip"), b"PK\x03\x04").unwrap();
+    for start in [&[][..], &["--start", "./run {id} {config}"]] {
+        room.grade(
+            &[&["thrifty.lesson", "--submissions", "class", "--logs", "logs"], start].concat(),
+        );
+        let [ann, ben, cleo] =
+            ["p4Aann", "ben", "cleo"].map(|name| room.read(&format!("logs/{name}/report.txt")));
+        assert!(
+            ann.starts_with("p4Aann: ") && ann.ends_with("1 held, 0 not held: passed\n"),
+            "{ann}"
+        );
+        assert!(
+            ben.starts_with("ben: 0 of") && ben.contains(" replay thrifty/failure.run\n"),
+            "{ben}"
+        );
+        assert!(room.0.path().join("logs/ben/thrifty/failure.run").is_file());
+        assert!(cleo.contains("\"cleo.zip\" cannot be unpacked: "), "{cleo}");
+    }
+    let mut left = fs::read_dir(room.0.path()).unwrap().map(|entry| entry.unwrap().file_name());
+    assert!(!left.any(|name| name.to_string_lossy().starts_with("epaxos-")));
 }
 
 #[test]

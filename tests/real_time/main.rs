@@ -3,6 +3,7 @@
 mod bench;
 mod grade;
 mod gradebook;
+mod lab;
 mod python_replica;
 mod retry;
 mod suites;

@@ -78,6 +78,12 @@ func (r *replica) onCommit(decision *pb.Commit) {
 		if commitKeepsLocalAttributes.on && inst.replied != nil {
 			attributes = inst.replied
 		}
+		if (commitMergesAttributes.on || commitMergesDeps.on) && inst.attributes != nil {
+			attributes = (&proposal{proposed: attributes, replies: []*pb.Attributes{inst.attributes}}).merged()
+			if commitMergesDeps.on {
+				attributes.Seq = decision.Attributes.Seq
+			}
+		}
 		r.record(inst, committed, attributes)
 		r.executor.onCommitted(inst)
 	case inst.phase == executed && duplicateCommitExecutes.on:

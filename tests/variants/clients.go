@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"time"
 
 	"epaxos/pb"
@@ -8,6 +9,7 @@ import (
 
 // call is one Propose or ProposeBatch.
 type call struct {
+	context  context.Context
 	requests []*pb.ProposeRequest
 	answers  chan []*pb.ProposeResponse
 	answered bool
@@ -119,6 +121,9 @@ func (r *replica) answerCommitted(inst *instance) {
 func (r *replica) answerExecuted(inst *instance, results []*pb.ProposeResponse) {
 	for _, c := range inst.calls {
 		r.answer(c, results[:len(c.requests)])
+		if sharesFirstResults.on && len(results) > len(c.requests) {
+			results[len(c.requests)].Outcome = results[0].Outcome
+		}
 		results = results[len(c.requests):]
 	}
 }

@@ -2,11 +2,15 @@ package main
 
 import (
 	"sort"
+	"time"
 
 	"epaxos/pb"
 )
 
-const maxDepth = 50
+const (
+	maxDepth   = 50
+	stackDepth = 1000 // as in Python
+)
 
 // executor applies committed instances to the store, in the order of their dependencies.
 type executor struct {
@@ -29,6 +33,16 @@ func (e *executor) onCommitted(inst *instance) {
 		e.execute(inst)
 		return
 	}
+	if slowExecution.on {
+		// An interpreter would take this much longer.
+		defer func(began time.Time) { time.Sleep(5 * time.Since(began)) }(time.Now())
+		for _, other := range e.log.instances {
+			if other.phase == committed {
+				e.executeFrom(other)
+			}
+		}
+		return
+	}
 	roots := append(e.waiting[inst.id], inst)
 	delete(e.waiting, inst.id)
 	// The search from the latest instance settles most of the others.
@@ -39,6 +53,8 @@ func (e *executor) onCommitted(inst *instance) {
 		}
 		if missing := e.executeFrom(root); missing != nil && !neverRetry.on {
 			e.waiting[*missing] = append(e.waiting[*missing], root)
+		} else if deepSearchGivesUp.on && root.phase == committed {
+			return
 		}
 	}
 }
@@ -63,13 +79,16 @@ func (e *executor) executeFrom(root *instance) *instanceID {
 
 // dependencies returns the direct ones that are not executed, or else one that is not committed.
 func (e *executor) dependencies(inst *instance) (direct []*instance, missing *instanceID) {
-	if inst.blockedBy != nil && !e.log.isCommitted(*inst.blockedBy) {
+	if !slowExecution.on && inst.blockedBy != nil && !e.log.isCommitted(*inst.blockedBy) {
 		return nil, inst.blockedBy
 	}
 	for row, last := range inst.attributes.Deps {
 		first := e.log.firstUnexecuted[row]
 		if lastSlotOnly.on {
 			raise(&first, last)
+		}
+		if executedSlotEndsRow.on && e.log.phaseOf(instanceID{uint32(row), last}) == executed {
+			continue
 		}
 		for slot := last; slot >= first; slot-- {
 			id := instanceID{uint32(row), slot}
@@ -113,7 +132,10 @@ func (s *search) visit(inst *instance, depth int) (lowest int, ok bool) {
 	s.position[inst] = own
 	s.stack = append(s.stack, inst)
 	direct, missing := s.dependencies(inst)
-	if missing != nil || depth > maxDepth && depthLimit.on {
+	if depth > stackDepth && recursionOverflows.on {
+		panic("the recursion is too deep")
+	}
+	if missing != nil || depth > maxDepth && depthLimit.on || depth > stackDepth && deepSearchGivesUp.on {
 		s.missing = missing
 		return 0, false
 	}
@@ -130,11 +152,11 @@ func (s *search) visit(inst *instance, depth int) (lowest int, ok bool) {
 				return 0, false
 			}
 		}
-		if reached < lowest {
+		if reached < lowest && (onStack || !lowLinkNotPassedUp.on) {
 			lowest = reached
 		}
 	}
-	if lowest == own {
+	if lowest == own && (own == 0 || !closureBySeq.on) {
 		s.executeComponent(s.stack[own:])
 		s.stack = s.stack[:own]
 	}
@@ -166,6 +188,10 @@ func (e *executor) precedes(a, b *instance) bool {
 }
 
 func (e *executor) execute(inst *instance) {
+	if skipsLeftClient.on && len(inst.calls) == 1 && inst.calls[0].context.Err() != nil && !inst.calls[0].answered {
+		e.log.markExecuted(inst)
+		return
+	}
 	commands := inst.payload.GetBatch().GetCommands()
 	results := make([]*pb.ProposeResponse, len(commands))
 	for i := range commands {

@@ -71,16 +71,22 @@ func (n *network) start() {
 		ctx, cancel := context.WithTimeout(context.Background(), startDelay)
 		defer cancel()
 		n.dialAll()
-		n.awaitPeersBelow(ctx, len(n.endpoints))
+		await(ctx, n.connections)
 		n.listen()
 	case awaitLowerIds.on:
 		n.dialAll()
-		n.awaitPeersBelow(context.Background(), int(n.id))
+		await(context.Background(), n.connections[:n.id])
+		n.listen()
+	case awaitHigherIds.on:
+		n.dialAll()
+		await(context.Background(), n.connections[n.id:])
 		n.listen()
 	case awaitAllPeers.on:
 		n.listen()
 		n.dialAll()
-		n.awaitPeersBelow(context.Background(), len(n.endpoints))
+		await(context.Background(), n.connections)
+	case dialThenServe.on:
+		n.listen()
 	default:
 		n.listen()
 		n.dialAll()
@@ -91,6 +97,10 @@ func (n *network) listen() {
 	listener, err := net.Listen("tcp", n.endpoints[n.id])
 	if err != nil {
 		log.Fatal(err)
+	}
+	if dialThenServe.on {
+		n.dialAll()
+		await(context.Background(), n.connections)
 	}
 	server := grpc.NewServer()
 	pb.RegisterReplicaServer(server, n)
@@ -117,9 +127,9 @@ func (n *network) dial(peer uint32) {
 	go write(peer, pb.NewReplicaClient(connection), n.outChannels[peer])
 }
 
-// awaitPeersBelow blocks as grpc.WithBlock does, for the peers whose id is below the limit.
-func (n *network) awaitPeersBelow(ctx context.Context, limit int) {
-	for _, connection := range n.connections[:limit] {
+// await blocks as grpc.WithBlock does.
+func await(ctx context.Context, connections []*grpc.ClientConn) {
+	for _, connection := range connections {
 		for connection != nil {
 			state := connection.GetState()
 			if state == connectivity.Ready || !connection.WaitForStateChange(ctx, state) {
@@ -152,6 +162,9 @@ func (n *network) send(envelope *pb.Envelope, peers ...uint32) {
 	for _, peer := range peers {
 		if n.connections[peer] == nil {
 			n.dial(peer)
+		}
+		if dropWhileDialling.on && n.connections[peer].GetState() != connectivity.Ready {
+			continue
 		}
 		addressed := &pb.Envelope{Id: &pb.MessageId{Sender: n.id}, To: peer, Message: envelope.Message}
 		if partANoAddresses.on {
@@ -207,7 +220,10 @@ func (n *network) submit(ctx context.Context, requests []*pb.ProposeRequest) ([]
 		log.Fatal("a request has arrived before the streams exist")
 	}
 	answers := make(chan []*pb.ProposeResponse, 1)
-	n.bigChannel <- event{call: &call{requests: requests, answers: answers}}
+	if waitsForLeftClient.on {
+		answers = make(chan []*pb.ProposeResponse)
+	}
+	n.bigChannel <- event{call: &call{context: ctx, requests: requests, answers: answers}}
 	select {
 	case result := <-answers:
 		return result, nil

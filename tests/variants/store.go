@@ -9,7 +9,9 @@ func (s store) apply(operation *pb.Operation) *pb.ProposeResponse {
 	case *pb.Operation_Put:
 		s[kind.Put.Key] = kind.Put.Value
 	case *pb.Operation_Delete:
-		switch {
+		switch _, exists := s[kind.Delete.Key]; {
+		case deleteOfMissingPanics.on && !exists:
+			store(nil)[kind.Delete.Key] = nil
 		case deleteIgnored.on:
 		case deleteLeavesEmptyValue.on:
 			s[kind.Delete.Key] = nil

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use clap::{Args, ValueEnum};
+use clap::{Arg, Args, ValueEnum};
 
 /// The options of the monitor's screen.
 #[derive(Clone, Debug, Args)]
@@ -41,6 +41,11 @@ pub struct ScreenArguments {
     /// Print all settings in the format of --config-file, and exit
     #[arg(long, help_heading = "Screen")]
     pub print_config: bool,
+}
+
+/// Hides an option in the help if it is one of the screen, for a command that rarely opens one.
+pub fn hidden(option: Arg) -> Arg {
+    if option.get_help_heading() == Some("Screen") { option.hide(true) } else { option }
 }
 
 /// A colour theme.

@@ -1,31 +1,34 @@
 //! Grades the submissions of a class, and writes the gradebook.
 
 use std::io::{self, Write};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::mpsc::channel;
 use std::thread;
 
-use anyhow::anyhow;
+use anyhow::{Context, anyhow};
 
 use crate::cli::arguments::GradeArguments;
 use crate::cli::error::UsageError;
-use crate::cli::files::write_error;
+use crate::cli::files::{write_error, write_folder};
 use crate::cli::grade::scenarios;
 use crate::cli::interrupt::Interrupt;
-use crate::cli::output::print;
+use crate::cli::output::{notify, print};
 use crate::cli::resources;
 use crate::files::output::{Claim, IfExists, OutputFile};
 use crate::grade::class::Course;
 use crate::grade::gradebook::Gradebook;
-use crate::grade::submission::{Submission, distinct, submissions_in};
+use crate::grade::submission::{Submission, distinct, unpack_submissions};
 use crate::grade::{StartCommand, kill_all};
 use epaxos_core::observe::count::counted;
 use epaxos_protocol::command::shown;
 
 /// Runs all submissions through all scenarios, and prints and writes the gradebook.
 pub fn run(arguments: &GradeArguments) -> anyhow::Result<()> {
-    let class = Arc::new(read_class(arguments)?);
+    let interrupt = Interrupt::listen_and(kill_all)?;
+    let room = tempfile::Builder::new().prefix("epaxos-submissions-").tempdir();
+    let room = room.context("cannot create a temporary folder")?;
+    let class = Arc::new(read_class(arguments, room.path())?);
     // Reports an unwritable file before there are results to lose.
     let (csv, junit) = (&arguments.class.csv, &arguments.class.junit);
     let claim = |role, file: &Option<PathBuf>| {
@@ -43,9 +46,8 @@ pub fn run(arguments: &GradeArguments) -> anyhow::Result<()> {
     let files = resources::external_files(replicas) * jobs as u64;
     resources::require(files, jobs * (replicas + resources::processors()))?;
 
-    let interrupt = Interrupt::listen_and(kill_all)?;
     let book = grade(&class, jobs, &interrupt);
-    let written = write(&book, csv, junit);
+    let written = write(&book, csv, junit).and(write_reports(&class, &book));
     // A failure to write one output must not prevent the others.
     let printed = if arguments.json {
         let lines = book.to_json().into_iter().map(|line| format!("{line}\n"));
@@ -104,8 +106,24 @@ fn write(
     csv.and(junit)
 }
 
-/// Reads the scenarios, and finds the submissions.
-fn read_class(arguments: &GradeArguments) -> anyhow::Result<Course> {
+/// Writes a report for each author, if there is a folder for logs.
+fn write_reports(class: &Course, book: &Gradebook) -> anyhow::Result<()> {
+    let Some(logs) = &class.logs else { return Ok(()) };
+    let mut written = Ok(());
+    for index in 0..class.submissions.len() {
+        let Some(folder) = class.folder(index) else { continue };
+        let report = (REPORT.to_owned(), book.report(index));
+        written = written.and(write_folder("--logs", &folder, vec![report]));
+    }
+    written?;
+    notify(&format!("each submission has a report: {}", logs.join("NAME").join(REPORT).display()));
+    Ok(())
+}
+
+const REPORT: &str = "report.txt";
+
+/// Reads the scenarios, and finds the submissions. Unpacks archives below `room`.
+fn read_class(arguments: &GradeArguments, room: &Path) -> anyhow::Result<Course> {
     let own = &arguments.class;
     if arguments.tls.ca.is_some() {
         return Err(UsageError("--tls-ca does not work with submissions".to_owned()).into());
@@ -127,10 +145,11 @@ fn read_class(arguments: &GradeArguments) -> anyhow::Result<Course> {
         .collect();
     if let Some(folder) = &own.submissions {
         let name = folder.display();
-        let found = submissions_in(folder, arguments.start.as_deref());
+        let found = unpack_submissions(folder, arguments.start.as_deref(), room);
         let found = found.map_err(|error| UsageError(format!("cannot read {name}: {error}")))?;
         if found.is_empty() {
-            let message = format!("{name} contains no submissions; each one needs its own folder");
+            let message =
+                format!("{name} contains no submissions; each one needs its own folder or archive");
             return Err(UsageError(message).into());
         }
         submissions.extend(found);
@@ -154,5 +173,8 @@ fn read_class(arguments: &GradeArguments) -> anyhow::Result<Course> {
         logs: arguments.logs.clone(),
         quiet: arguments.idle_timeout,
         seed: arguments.seed,
+        repeat: arguments.repeat,
+        rerun_options: arguments.rerun_options(),
+        notify,
     })
 }

@@ -37,6 +37,6 @@ pub fn write(language: &OsString, folder: &Path) -> anyhow::Result<()> {
     let quoted = shlex::try_quote(&folder).unwrap_or(folder.clone());
     Ok(print(&format!(
         "wrote the starter; ASSIGNMENT.md says what to do. To grade the first part:\n  cd {quoted}\n  \
-         epaxos-tui grade part-a --start './run {{id}} {{config}}'\n"
+         epaxos-tui grade part-a\n"
     ))?)
 }

@@ -1,9 +1,10 @@
 //! The clients of external replicas: sends their requests, and checks their answers.
 
+use crate::grade::calls::Origin;
 use crate::grade::external_cluster::{ExternalCluster, InboxItem};
 use crate::grade::finding::Finding;
 use crate::grade::rules::Scope;
-use epaxos_core::control::cluster::ProposalResult;
+use epaxos_core::control::cluster::{ProposalResult, requests};
 use epaxos_core::control::request::Report;
 use epaxos_core::observe::cluster_event::{Effect, StepInput};
 use epaxos_protocol::command::{Client, Command, Operation, Outcome, RequestId, shown};
@@ -29,7 +30,8 @@ impl ExternalCluster {
         let connection = self.connections[at.index()].clone();
         let outbox = self.outbox.clone();
         let commands = commands.to_vec();
-        self.runtime.spawn(async move {
+        let requests = requests(&commands);
+        let call = self.runtime.spawn(async move {
             let answers = match connection.propose_verbatim(&commands).await {
                 Ok(answers) if answers.len() == commands.len() => Ok(answers),
                 Ok(answers) => {
@@ -43,6 +45,20 @@ impl ExternalCluster {
                 outbox.send(InboxItem::Answer(command.request, answer)).ok();
             }
         });
+        self.clients.extend(requests.into_iter().map(|request| (request, call.abort_handle())));
+    }
+
+    /// Cancels the calls that have no answer yet.
+    pub(in crate::grade) fn cancel_requests(&mut self) {
+        self.open.clear();
+        for call in std::mem::take(&mut self.clients).into_values() {
+            call.abort();
+        }
+    }
+
+    /// Returns the origin of the answer to a request.
+    pub(in crate::grade) fn origin(&self, request: &RequestId) -> Option<Origin> {
+        self.calls.origin(request)
     }
 
     pub(super) fn take_answer(
@@ -51,10 +67,13 @@ impl ExternalCluster {
         answer: Result<VerbatimAnswer, String>,
     ) {
         let Some((at, command)) = self.open.remove(request) else { return };
+        self.clients.remove(request);
+        let instance = self.rules.ledger().carriers(at, &command).last().map(|(id, _)| *id);
         let result = answer.and_then(|answer| self.check_answer(at, &command, answer));
         match &result {
             Ok(outcome) => {
-                self.calls.record_answer(&command, outcome);
+                let origin = Origin { replica: at, instance, step: self.view.log.len() + 1 };
+                self.calls.record_answer(&command, outcome, origin);
                 let reply = Reply {
                     command,
                     outcome: outcome.clone(),
@@ -68,7 +87,9 @@ impl ExternalCluster {
                 let operation = &command.operation;
                 let error = shown::lines(error).replace('\n', " ");
                 let sentence = format!("{operation} failed at {at}: {error}");
-                self.first_refusal.get_or_insert(Finding::about(operation.key(), sentence));
+                let finding =
+                    Finding::from(sentence).by([at]).involving(instance).on(operation.key());
+                self.first_refusal.get_or_insert(finding.after(Some(self.view.log.len())));
             }
             Err(_) => {}
         }
@@ -90,7 +111,7 @@ impl ExternalCluster {
         let early = self.rules.answered(at, command);
         let misdirected = other_client(command, &answer).map(|named| {
             let sentence = format!("{at} answered {operation} of {} with {named}", command.request);
-            Finding::about(operation.key(), sentence)
+            Finding::from(sentence).by([at]).on(operation.key())
         });
         if let Some(finding) = misdirected.or(early) {
             self.find(finding);

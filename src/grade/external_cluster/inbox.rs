@@ -4,8 +4,10 @@ use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use prost::bytes::Bytes;
+use tracing::warn;
 
 use crate::grade::external_cluster::{ExternalCluster, InboxItem, PATIENCE};
+use crate::grade::finding::Finding;
 use crate::grade::proxies::{Content, Observation, Sent};
 use crate::grade::rules::Scope;
 use epaxos_core::control::gate::Gate;
@@ -79,15 +81,22 @@ impl ExternalCluster {
     pub(super) fn admit(&mut self, observation: Observation) -> Option<(Envelope, Bytes)> {
         let Sent { link, bytes, content } = match observation {
             Observation::Sent(sent) => *sent,
-            Observation::Refused(sentence) => {
-                self.find(sentence.into());
+            Observation::Refused(receiver, sentence) => {
+                self.find(Finding::from(sentence).by([receiver]));
                 return None;
             }
         };
-        let has_content = self.rules.scope() != Scope::Messages;
+        let needs_content = !matches!(self.rules.scope(), Scope::Messages | Scope::Monitor);
         match content {
-            Content::Invalid { problem, .. } if has_content => self.find(problem.into()),
-            Content::Valid(envelope) | Content::Invalid { stand_in: Some(envelope), .. } => {
+            Content::Valid(envelope) => return Some((envelope, bytes)),
+            Content::Invalid { problem, stand_in } if needs_content => {
+                let instance = stand_in.map(|envelope| envelope.message.instance());
+                self.find(Finding::from(problem).by([link.from]).involving(instance));
+            }
+            Content::Invalid { problem, stand_in: Some(envelope) } => {
+                if std::mem::take(&mut self.has_content) {
+                    warn!("{problem}; the monitor now shows only messages, and no instances");
+                }
                 return Some((envelope, bytes));
             }
             Content::Invalid { .. } | Content::Foreign => {
@@ -119,9 +128,10 @@ impl ExternalCluster {
         if let Some(finding) = self.rules.sent(&envelope) {
             self.find(finding);
         }
-        let effects = match self.rules.scope() {
-            Scope::Messages => vec![Effect::Send(envelope.clone())],
-            _ => self.inferred.effects(&envelope),
+        let effects = if self.has_content {
+            self.inferred.effects(&envelope)
+        } else {
+            vec![Effect::Send(envelope.clone())]
         };
         (envelope, effects)
     }
@@ -130,7 +140,7 @@ impl ExternalCluster {
     /// repetitions and their replies could come faster than this program can carry them.
     fn is_needless(&mut self, envelope: &Envelope) -> bool {
         let has_commands = envelope.message.payload().is_some_and(|own| !own.commands().is_empty());
-        if self.rules.scope() == Scope::Lesson || !is_request(envelope) || !has_commands {
+        if !self.rules.scope().is_suite() || !is_request(envelope) || !has_commands {
             return false;
         }
         let request = (LinkId::of(envelope), envelope.message.clone());

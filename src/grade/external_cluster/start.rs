@@ -12,7 +12,7 @@ use crate::grade::external_cluster::{
     Dialling, ExternalCluster, ExternalClusterOptions, InboxItem, StartedReplicas,
 };
 use crate::grade::inferred_events::InferredEvents;
-use crate::grade::processes::{Processes, StartCommand};
+use crate::grade::processes::{Notify, Processes, StartCommand};
 use crate::grade::proxies::Proxies;
 use crate::grade::rules::{Rules, Scope};
 use epaxos_core::check::DecisionChecker;
@@ -22,43 +22,65 @@ use epaxos_core::control::load::LoadGenerator;
 use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent};
 use epaxos_core::observe::network::NetworkConditions;
 use epaxos_core::observe::view::View;
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::quorum::ReplicaSet;
 use epaxos_server::net::client::Connection;
+use epaxos_server::net::liveness::Distance;
 
 impl ExternalCluster {
     /// Starts the replicas of a cluster, or connects to running ones.
     pub fn start(options: &ExternalClusterOptions, config: ClusterConfig) -> Result<Self, String> {
-        let mut cluster = Self::start_for(options, config, Scope::Lesson, &mut Dialling::AtStart)?;
+        Self::start_for(options, config, Scope::Lesson, &|_| ())
+    }
+
+    /// Starts replicas that a user controls. They need not be finished.
+    pub(crate) fn start_for_monitor(
+        options: &ExternalClusterOptions,
+        config: ClusterConfig,
+        notify: Notify,
+    ) -> Result<Self, String> {
+        Self::start_for(options, config, Scope::Monitor, notify)
+    }
+
+    /// Like [`start`](Self::start), in a scope.
+    pub(in crate::grade) fn start_for(
+        options: &ExternalClusterOptions,
+        config: ClusterConfig,
+        scope: Scope,
+        notify: Notify,
+    ) -> Result<Self, String> {
+        let mut cluster = Self::prepare(options, config, scope)?;
+        cluster.start_replicas(Dialling::AtStart, notify)?;
         // The replicas may send messages at the start.
         cluster.listen(None, options.quiet);
         Ok(cluster)
     }
 
-    /// Starts replicas that are judged in a scope. Corrects the assumption about their dialling, so that
-    /// the next start need not wait for it in vain.
-    pub(in crate::grade) fn start_for(
+    /// Returns a cluster whose replicas have yet to start.
+    pub(in crate::grade) fn prepare(
         options: &ExternalClusterOptions,
         config: ClusterConfig,
         scope: Scope,
-        dialling: &mut Dialling,
     ) -> Result<Self, String> {
         let mut cluster = Self::without_replicas(config, scope, options.quiet)?;
         let connect = |endpoint: &Endpoint| {
             let _runtime = cluster.runtime.enter();
             let address = endpoint.to_string();
-            let connection = Connection::with_tls(&address, options.credentials.as_ref());
+            let connection = match (&options.start, &options.credentials) {
+                // The time limits of a network would end the calls to a replica that is only busy.
+                (Some(_), None) => Connection::at_distance(&address, Distance::SameProcess),
+                (_, credentials) => Connection::with_tls(&address, credentials.as_ref()),
+            };
             connection.ok_or_else(|| format!("\"{address}\" is not an address"))
         };
         cluster.connections = options.endpoints.iter().map(connect).collect::<Result<_, _>>()?;
         if let Some(command) = &options.start {
-            cluster.started = Some(cluster.start_replicas(command, options, dialling)?);
+            cluster.started = Some(cluster.prepare_replicas(command, options)?);
         } else {
             // Running replicas may already know requests under the default client name.
             let since = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_nanos();
             cluster.proposer = Proposer::with_name(&format!("grade-{since}"));
             cluster.load = LoadGenerator::numbered(since);
         }
-        cluster.began = Instant::now();
         Ok(cluster)
     }
 
@@ -73,28 +95,56 @@ impl ExternalCluster {
         Ok(cluster)
     }
 
-    fn start_replicas(
+    /// Starts the replicas that do not run yet. Corrects the assumption about their dialling, so that the
+    /// next start need not wait for it in vain.
+    pub(in crate::grade) fn start_replicas(
+        &mut self,
+        assumed: Dialling,
+        notify: Notify,
+    ) -> Result<Dialling, String> {
+        let Some(StartedReplicas { processes, proxies, dialling, .. }) = &mut self.started else {
+            return Ok(assumed);
+        };
+        proxies.listen_for(self.view.ids().collect())?;
+        processes.start_all(notify)?;
+        for id in self.view.ids() {
+            proxies.open_links(id).map_err(|reason| reason + &processes.last_errors(id))?;
+        }
+        if assumed == Dialling::OnDemand || !proxies.wait_for_all_dials() {
+            *dialling = Dialling::OnDemand;
+        }
+        if self.view.log.is_empty() {
+            self.began = Instant::now();
+        }
+        Ok(*dialling)
+    }
+
+    /// Starts some replicas, whose connections to the others are refused. Returns whether they are ready for
+    /// requests: a replica may also wait for all its peers first.
+    pub(in crate::grade) fn start_some(
+        &mut self,
+        early: ReplicaSet,
+        dialling: Dialling,
+    ) -> Result<bool, String> {
+        let StartedReplicas { processes, proxies, .. } = self.started()?;
+        proxies.listen_for(early)?;
+        Ok(processes.start_some(early)?
+            && proxies.open_links_among(early, READY_LIMIT)?
+            && (dialling == Dialling::OnDemand || proxies.wait_for_dials(early, READY_LIMIT)))
+    }
+
+    fn prepare_replicas(
         &self,
         command: &StartCommand,
         options: &ExternalClusterOptions,
-        dialling: &mut Dialling,
     ) -> Result<StartedReplicas, String> {
         let outbox = self.outbox.clone();
         // The cluster may have been dropped.
         let observer = Arc::new(move |seen| drop(outbox.send(InboxItem::Observation(seen))));
-        let mut proxies = Proxies::start(self.runtime.handle(), &options.endpoints, observer)?;
-        let logs = options.logs.as_deref();
-        let mut processes = Processes::new(command, &proxies.configurations, logs)?;
-        processes.start_all()?;
-        let replicas = options.endpoints.len();
-        for id in ReplicaId::all(replicas) {
-            proxies.open_links(id).map_err(|reason| reason + &processes.last_errors(id))?;
-        }
-        if *dialling == Dialling::AtStart && !proxies.wait_for_dials() {
-            *dialling = Dialling::OnDemand;
-        }
-        let gates = vec![Gate::new(NetworkConditions::default()); replicas];
-        Ok(StartedReplicas { processes, proxies, gates, dialling: *dialling })
+        let proxies = Proxies::new(self.runtime.handle(), &options.endpoints, observer)?;
+        let processes = Processes::new(command, &proxies.configurations, options.logs.as_deref())?;
+        let gates = vec![Gate::new(NetworkConditions::default()); options.endpoints.len()];
+        Ok(StartedReplicas { processes, proxies, gates, dialling: Dialling::AtStart })
     }
 
     fn without_replicas(
@@ -113,6 +163,7 @@ impl ExternalCluster {
             connections: Vec::new(),
             started: None,
             inferred: InferredEvents::default(),
+            has_content: scope != Scope::Messages,
             checker: DecisionChecker::new(quorums),
             calls: Calls::default(),
             rules: Rules::new(scope, quorums),
@@ -126,6 +177,7 @@ impl ExternalCluster {
             load: LoadGenerator::default(),
             answers: Vec::new(),
             open: BTreeMap::new(),
+            clients: BTreeMap::new(),
             first_refusal: None,
             trace: Vec::new(),
             reports: Vec::new(),
@@ -135,3 +187,6 @@ impl ExternalCluster {
         })
     }
 }
+
+/// How long replicas that listen may take to serve, or to dial, before they count as waiting for a peer.
+const READY_LIMIT: Duration = Duration::from_millis(500);

@@ -2,6 +2,7 @@
 
 use crate::grade::external_cluster::ExternalCluster;
 use crate::grade::finding::Finding;
+use epaxos_core::check::Violation;
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::control::request::Report;
 use epaxos_core::observe::cluster_event::ClusterEvent;
@@ -19,23 +20,34 @@ impl ExternalCluster {
     pub(in crate::grade) fn all_findings(&mut self) -> Vec<Finding> {
         let mut found = Vec::from_iter(self.unexpected_exit());
         found.extend(self.findings.iter().cloned());
-        found.extend(self.checker.violations().iter().map(|broken| broken.to_string().into()));
+        found.extend(self.checker.violations().iter().map(|broken| self.finding_of(broken)));
         found.extend(self.unexplained_answers());
         found
     }
 
     /// Returns the first mistake that a single message or answer has shown.
     pub(in crate::grade) fn first_finding(&self) -> Option<Finding> {
-        let violation =
-            || self.checker.violations().first().map(|broken| broken.to_string().into());
+        let violation = || self.checker.violations().first().map(|broken| self.finding_of(broken));
         self.findings.first().or(self.first_refusal.as_ref()).cloned().or_else(violation)
+    }
+
+    fn finding_of(&self, violation: &Violation) -> Finding {
+        let Violation { property, at, replica, instance, sentence } = violation;
+        let rival = instance.and_then(|id| self.rules.ledger().unordered_with(id));
+        let finding = Finding::breaking(property.name(), sentence).after(Some(*at));
+        finding.by(*replica).involving(*instance).involving(rival)
     }
 
     /// Returns the violations of linearizability.
     pub(in crate::grade) fn unexplained_answers(&self) -> Vec<Finding> {
         let is_promised = self.view.config.reply_on() == ReplyOn::Execute;
         if is_promised && self.rules.scope().has_outcomes() {
-            self.calls.violations()
+            let with_dependencies = |finding: Finding| {
+                let read = finding.cause.instances.first().copied();
+                finding
+                    .involving(read.into_iter().flat_map(|id| self.rules.ledger().dependencies(id)))
+            };
+            self.calls.violations().into_iter().map(with_dependencies).collect()
         } else {
             vec![]
         }
@@ -45,13 +57,15 @@ impl ExternalCluster {
     pub(in crate::grade) fn unexpected_exit(&mut self) -> Option<Finding> {
         let processes = &mut self.started.as_mut()?.processes;
         let replica = processes.exited()?;
-        Some(format!("{replica} exited unexpectedly{}", processes.last_errors(replica)).into())
+        let sentence = format!("{replica} exited unexpectedly{}", processes.last_errors(replica));
+        Some(Finding::from(sentence).by([replica]))
     }
 
-    /// Records a mistake. One bug may cause thousands.
+    /// Records a mistake that the next step shows. One bug may cause thousands.
     pub(super) fn find(&mut self, finding: Finding) {
-        if self.findings.len() < FINDINGS_MAX && !self.findings.contains(&finding) {
-            self.findings.push(finding);
+        let is_new = self.findings.iter().all(|known| known.sentence != finding.sentence);
+        if self.findings.len() < FINDINGS_MAX && is_new {
+            self.findings.push(finding.after(Some(self.view.log.len() + 1)));
         }
     }
 
@@ -67,12 +81,13 @@ impl ExternalCluster {
             let is_decided = carriers.iter().any(|(_, instance)| instance.decision.is_some());
             (is_decided, command.request.number)
         })?;
-        let operation = &command.operation;
-        let mut sentence = format!("{at} did not answer {operation}");
         if self.started.is_some() {
-            sentence = format!("{sentence}: {}", self.rules.progress(*at, command));
+            return Some(self.rules.unanswered(*at, command));
         }
-        Some(Finding::about(operation.key(), sentence))
+        let operation = &command.operation;
+        Some(
+            Finding::from(format!("{at} did not answer {operation}")).by([*at]).on(operation.key()),
+        )
     }
 
     /// Waits for the last answers of a scenario, unless its network blocks them. Returns a request that

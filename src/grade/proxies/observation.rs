@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use crate::grade::proxies::reading::Sent;
+use epaxos_protocol::id::ReplicaId;
 
 /// An event on a link.
 #[derive(Debug)]
@@ -10,7 +11,7 @@ pub enum Observation {
     /// A replica has sent a message.
     Sent(Box<Sent>),
     /// A running replica has not taken its messages. The sentence says why.
-    Refused(String),
+    Refused(ReplicaId, String),
 }
 
 /// Receives the observations of all links.

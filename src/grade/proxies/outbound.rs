@@ -55,7 +55,7 @@ impl Outbound {
             if has_written {
                 let reason = end.map_or_else(|status| describe(&status), |()| RETURNED.to_owned());
                 let sentence = format!("{to} does not accept the messages of {from}: {reason}");
-                (self.observer)(Observation::Refused(sentence));
+                (self.observer)(Observation::Refused(to, sentence));
             }
             match tokio::time::timeout(REDIAL_AFTER, queue.recv()).await {
                 Ok(None) => return,

@@ -6,6 +6,7 @@
 
 use std::collections::BTreeMap;
 
+use crate::grade::finding::Finding;
 use crate::grade::rules::ledger::{Instance, Ledger, Value};
 use epaxos_protocol::attributes::Attributes;
 use epaxos_protocol::command::{Key, Payload};
@@ -38,7 +39,7 @@ struct Claim<'a> {
 
 impl Reports {
     /// Checks a message that the ledger does not have yet.
-    pub fn check(&self, ledger: &Ledger, envelope: &Envelope) -> Option<String> {
+    pub fn check(&self, ledger: &Ledger, envelope: &Envelope) -> Option<Finding> {
         let replica = envelope.id.sender;
         let id = envelope.message.instance();
         let instance = ledger.get(id);
@@ -85,7 +86,7 @@ impl Reports {
 
 impl Claim<'_> {
     /// Compares the attributes with an instance that the replica knows.
-    fn check(&self, ledger: &Ledger, key: &Key, known: Known) -> Option<String> {
+    fn check(&self, ledger: &Ledger, key: &Key, known: Known) -> Option<Finding> {
         let Self { replica, id, payload, attributes, not_before } = *self;
         let Known { id: other, since, seq } = known;
         // The leader knows its row best, so the others may leave that to it.
@@ -101,11 +102,17 @@ impl Claim<'_> {
             return None;
         }
         let gives = format!("{replica} gives {id} {attributes}, although it knows {other}");
-        if !attributes.deps.contains(other) {
-            return Some(format!("deps: {gives}, which interferes with it; both access {key}"));
-        }
-        (is_last_of_row(attributes, other) && attributes.seq <= seq)
-            .then(|| format!("seq: {gives}, which has at least seq={seq}"))
+        let finding = if !attributes.deps.contains(other) {
+            Finding::breaking(
+                "deps",
+                &format!("{gives}, which interferes with it; both access {key}"),
+            )
+        } else if is_last_of_row(attributes, other) && attributes.seq <= seq {
+            Finding::breaking("seq", &format!("{gives}, which has at least seq={seq}"))
+        } else {
+            return None;
+        };
+        Some(finding.by([replica]).involving([id, other]))
     }
 }
 

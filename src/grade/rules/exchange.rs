@@ -5,6 +5,8 @@
 
 use std::collections::BTreeMap;
 
+use crate::grade::finding::Finding;
+use crate::grade::rules::quorum::RULE;
 use epaxos_core::observe::links::LinkId;
 use epaxos_protocol::command::{Command, RequestId};
 use epaxos_protocol::id::{MessageId, ReplicaId};
@@ -54,12 +56,12 @@ impl Exchange {
         self.leaders.entry(at).or_insert((now, now)).1 = now;
     }
 
-    pub fn sent(&mut self, envelope: &Envelope) -> Option<String> {
+    pub fn sent(&mut self, envelope: &Envelope) -> Option<Finding> {
         let LinkId { from, to } = LinkId::of(envelope);
         let now = self.requests.len();
         match envelope.message.kind() {
             MessageKind::PreAccept if !self.leaders.contains_key(&from) => {
-                return Some(format!("{from} sent a PreAccept, but no client has asked it"));
+                return Some(format!("{from} sent a PreAccept, but no client has asked it").into());
             }
             MessageKind::PreAccept => {
                 self.link(from, to).pre_accept_sent = now;
@@ -69,9 +71,12 @@ impl Exchange {
                 let asked = self.link(to, from).pre_accept_delivered;
                 self.in_flight.insert(original(envelope.id), asked);
                 if asked == 0 {
-                    return Some(format!(
-                        "{from} sent a PreAcceptReply to {to}, from which it has no PreAccept"
-                    ));
+                    return Some(
+                        format!(
+                            "{from} sent a PreAcceptReply to {to}, from which it has no PreAccept"
+                        )
+                        .into(),
+                    );
                 }
             }
             MessageKind::Commit => return self.committed(envelope),
@@ -81,7 +86,7 @@ impl Exchange {
         None
     }
 
-    fn committed(&mut self, envelope: &Envelope) -> Option<String> {
+    fn committed(&mut self, envelope: &Envelope) -> Option<Finding> {
         let LinkId { from, to } = LinkId::of(envelope);
         let now = self.requests.len();
         // A finished replica may pass on the decision of another leader.
@@ -93,10 +98,10 @@ impl Exchange {
             return None;
         }
         let Some((first, _)) = self.leaders.get(&from) else {
-            return Some(format!("{from} sent a Commit, but no client has asked it"));
+            return Some(format!("{from} sent a Commit, but no client has asked it").into());
         };
         let votes = self.too_few_votes(from, *first)?;
-        Some(format!("quorum: {from} sent a Commit {votes}"))
+        Some(Finding::breaking(RULE, &format!("{from} sent a Commit {votes}")))
     }
 
     pub fn delivered(&mut self, envelope: &Envelope) {
@@ -109,16 +114,17 @@ impl Exchange {
         *stage = time.max(*stage);
     }
 
-    pub fn answered(&self, at: ReplicaId, command: &Command) -> Option<String> {
+    pub fn answered(&self, at: ReplicaId, command: &Command) -> Option<Finding> {
         if self.has_recovery {
             return None;
         }
         let requested = self.requests.get(&command.request)?;
         let votes = self.too_few_votes(at, *requested)?;
-        Some(format!(
-            "quorum: {at} answered {} {votes}; the answer is too early, or belongs to another client",
+        let sentence = format!(
+            "{at} answered {} {votes}; the answer is too early, or belongs to another client",
             command.operation
-        ))
+        );
+        Some(Finding::breaking(RULE, &sentence))
     }
 
     /// Describes the votes for the request of this time, unless they are a majority.
@@ -132,11 +138,13 @@ impl Exchange {
         })
     }
 
-    pub fn missing_commit(&self) -> Option<String> {
+    pub fn missing_commit(&self) -> Option<Finding> {
         self.leaders.iter().find_map(|(leader, (_, last))| {
             let missing = self.peers(*leader, |progress| progress.commit_sent < *last);
-            (!missing.is_empty())
-                .then(|| format!("{leader} sent no Commit for its last request to {missing}"))
+            (!missing.is_empty()).then(|| {
+                let sentence = format!("{leader} sent no Commit for its last request to {missing}");
+                Finding::from(sentence).by([*leader])
+            })
         })
     }
 

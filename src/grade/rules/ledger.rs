@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use crate::grade::finding::Finding;
 use epaxos_protocol::attributes::Attributes;
-use epaxos_protocol::command::{Command, Operation, Payload, RequestId};
+use epaxos_protocol::command::{Command, Key, Operation, Outcome, Payload, RequestId};
 use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};
 use epaxos_protocol::message::{Envelope, Message};
 use epaxos_protocol::quorum::{Quorums, ReplicaSet};
@@ -78,6 +79,37 @@ impl Ledger {
     /// Returns all instances that a message has named.
     pub fn instances(&self) -> impl Iterator<Item = (InstanceId, &Instance)> {
         self.instances.iter().map(|(id, instance)| (*id, instance))
+    }
+
+    /// Returns the decided instances.
+    pub fn decisions(&self) -> impl Iterator<Item = (InstanceId, &Value)> {
+        self.instances().filter_map(|(id, instance)| Some((id, instance.decision.as_ref()?)))
+    }
+
+    /// Returns the last instance with a write after which a key reads as `outcome`.
+    pub fn writer(&self, key: &Key, outcome: &Outcome) -> Option<InstanceId> {
+        let write = match outcome.value() {
+            Some(value) => Operation::Put(key.clone(), value.clone()),
+            None => Operation::Delete(key.clone()),
+        };
+        self.proposed.get(&write)?.last().copied()
+    }
+
+    /// Returns the instances that the decided deps of an instance name.
+    pub fn dependencies(&self, id: InstanceId) -> impl Iterator<Item = InstanceId> {
+        let decision = self.get(id).and_then(|instance| instance.decision.as_ref());
+        decision.into_iter().flat_map(|decision| decision.attributes.deps.iter())
+    }
+
+    /// Returns a decision that interferes with that of `id`, although neither depends on the other.
+    pub fn unordered_with(&self, id: InstanceId) -> Option<InstanceId> {
+        let own = self.get(id)?.decision.as_ref()?;
+        let mut others = self.decisions().filter(|(other, _)| *other != id);
+        others.find_map(|(other, decision)| {
+            let is_ordered =
+                own.attributes.deps.contains(other) || decision.attributes.deps.contains(id);
+            (!is_ordered && own.payload.interferes_with(&decision.payload)).then_some(other)
+        })
     }
 
     pub(super) fn get(&self, id: InstanceId) -> Option<&Instance> {
@@ -172,34 +204,40 @@ impl Ledger {
         carriers
     }
 
-    pub(super) fn missing_commit(&self) -> Option<String> {
+    pub(super) fn missing_commit(&self) -> Option<Finding> {
         let all = ReplicaSet::all(self.quorums.replicas());
         self.instances().find_map(|(id, instance)| {
             let missing = all.without(instance.informed).without(id.replica.into());
-            (!missing.is_empty()).then(|| format!("no Commit of {id} was sent to {missing}"))
+            (!missing.is_empty()).then(|| {
+                let sentence = format!("no Commit of {id} was sent to {missing}");
+                Finding::from(sentence).by([id.replica]).involving([id])
+            })
         })
     }
 
-    pub(super) fn progress(&self, at: ReplicaId, command: &Command) -> String {
+    pub(super) fn progress(&self, at: ReplicaId, command: &Command) -> Finding {
         let Some(&(id, instance)) = self.carriers(at, command).last() else {
-            return "it has sent no PreAccept for it; is its event loop blocked?".to_owned();
+            let sentence = "it has sent no PreAccept for it; is its event loop blocked?";
+            return Finding::from(sentence.to_owned()).on(command.operation.key());
         };
-        if let Some(decision) = &instance.decision {
-            return match self.undecided_dependency(id, at) {
-                Some(other) => format!("{id} waits for {other}, whose Commit nobody sent to {at}"),
-                None => format!(
-                    "{id} is committed with {}, and {at} was sent the Commit of every dependency",
-                    decision.attributes
-                ),
-            };
-        }
-        if let Some(ballot) = instance.accepts.keys().next_back() {
+        let awaited = self.undecided_dependency(id, at);
+        let sentence = if let Some(other) = awaited {
+            format!("{id} waits for {other}, whose Commit nobody sent to {at}")
+        } else if let Some(Value { attributes, .. }) = &instance.decision {
+            format!(
+                "{id} is committed with {attributes}, and {at} was sent the Commit of every dependency"
+            )
+        } else if let Some(ballot) = instance.accepts.keys().next_back() {
             let votes = instance.votes.get(&(*ballot, ballot.replica)).copied().unwrap_or_default();
-            return format!("{id} has AcceptReplies from {votes}, but no Commit");
-        }
-        let replied: ReplicaSet = instance.replies.iter().map(|reply| reply.from).collect();
-        let asked = instance.asked;
-        format!("{id} went to {asked} and has replies from {replied}, but no Accept and no Commit")
+            format!("{id} has AcceptReplies from {votes}, but no Commit")
+        } else {
+            let replied: ReplicaSet = instance.replies.iter().map(|reply| reply.from).collect();
+            let asked = instance.asked;
+            format!(
+                "{id} went to {asked} and has replies from {replied}, but no Accept and no Commit"
+            )
+        };
+        Finding::from(sentence).involving([id]).involving(awaited).involving(self.dependencies(id))
     }
 
     /// Returns a direct or indirect dependency of an instance whose decision a replica lacks.

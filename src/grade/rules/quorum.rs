@@ -3,6 +3,7 @@
 //! Only delivered replies count, and each replica once. The fast path accepts any rule of the
 //! papers: the replies must equal the committed attributes, but these may exceed the proposal.
 
+use crate::grade::finding::Finding;
 use crate::grade::rules::ledger::{Instance, Ledger};
 use epaxos_protocol::attributes::Attributes;
 use epaxos_protocol::command::Command;
@@ -10,11 +11,14 @@ use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};
 use epaxos_protocol::message::{Accept, Commit, Envelope, Message};
 use epaxos_protocol::quorum::ReplicaSet;
 
+/// The name of the rule.
+pub const RULE: &str = "quorum";
+
 /// Checks a message that the ledger does not have yet.
-pub fn check(ledger: &Ledger, envelope: &Envelope) -> Option<String> {
+pub fn check(ledger: &Ledger, envelope: &Envelope) -> Option<Finding> {
     let unknown = Instance::default();
     let instance = ledger.get(envelope.message.instance()).unwrap_or(&unknown);
-    match &envelope.message {
+    let sentence = match &envelope.message {
         // Every later Commit must agree with the first one.
         Message::Commit(commit) if instance.decision.is_none() => {
             check_commit(ledger, instance, envelope.id.sender, commit)
@@ -25,7 +29,12 @@ pub fn check(ledger: &Ledger, envelope: &Envelope) -> Option<String> {
             check_accept(ledger, instance, accept)
         }
         _ => None,
-    }
+    }?;
+    Some(
+        Finding::breaking(RULE, &sentence)
+            .by([envelope.id.sender])
+            .involving([envelope.message.instance()]),
+    )
 }
 
 fn check_commit(
@@ -45,7 +54,7 @@ fn check_commit(
     if fast.len() >= quorums.fast() || slow.is_some_and(|votes| votes.len() >= quorums.slow()) {
         return None;
     }
-    let committed = format!("quorum: {sender} committed {id} with {attributes}");
+    let committed = format!("{sender} committed {id} with {attributes}");
     let replicas = quorums.replicas();
     Some(match slow {
         Some(votes) => format!(
@@ -71,7 +80,7 @@ fn check_accept(
     if all.len() < needed {
         let replicas = ledger.quorums.replicas();
         return Some(format!(
-            "quorum: {leader} sent the Accept of {id} when only {all} had pre-accepted it; a \
+            "{leader} sent the Accept of {id} when only {all} had pre-accepted it; a \
              majority of {replicas} is {needed}"
         ));
     }
@@ -79,7 +88,7 @@ fn check_accept(
     let left_out = instance.replies.iter().find(|reply| !included.contains(reply.from))?;
     (included.len() < needed).then(|| {
         format!(
-            "quorum: {leader} sent the Accept of {id} with {attributes}, which is less than {} \
+            "{leader} sent the Accept of {id} with {attributes}, which is less than {} \
              replied: {}; it needs the highest seq and all deps of a majority",
             left_out.from, left_out.attributes
         )
@@ -88,19 +97,21 @@ fn check_accept(
 
 /// Checks that the instance of a request could be committed when its client got an answer. The
 /// Commit itself travels on other connections, and may arrive later.
-pub fn check_answer(ledger: &Ledger, at: ReplicaId, command: &Command) -> Option<String> {
+pub fn check_answer(ledger: &Ledger, at: ReplicaId, command: &Command) -> Option<Finding> {
     let carriers = ledger.carriers(at, command);
     if carriers.iter().any(|(id, instance)| has_quorum(ledger, *id, instance)) {
         return None;
     }
     let operation = &command.operation;
-    Some(match carriers.last() {
-        None => format!("quorum: {at} answered {operation}, but has sent no PreAccept with it"),
-        Some((id, _)) => format!(
-            "quorum: {at} answered {operation} before {id} had a quorum; the answer is too early, \
+    let carrier = carriers.last().map(|(id, _)| *id);
+    let sentence = match carrier {
+        None => format!("{at} answered {operation}, but has sent no PreAccept with it"),
+        Some(id) => format!(
+            "{at} answered {operation} before {id} had a quorum; the answer is too early, \
              or belongs to another client"
         ),
-    })
+    };
+    Some(Finding::breaking(RULE, &sentence).involving(carrier))
 }
 
 fn has_quorum(ledger: &Ledger, id: InstanceId, instance: &Instance) -> bool {

@@ -41,8 +41,7 @@ fn batches(trial: &mut Trial) -> Checked {
             trial.request(*at, vec![put]);
         }
         trial.finish()?;
-        let mut decisions = trial.ledger().instances().filter_map(|(_, own)| own.decision.as_ref());
-        if decisions.any(|decision| decision.payload.commands().len() > 1) {
+        if trial.ledger().decisions().any(|(_, decision)| decision.payload.commands().len() > 1) {
             return Ok(());
         }
     }
@@ -51,7 +50,7 @@ fn batches(trial: &mut Trial) -> Checked {
          one command",
         leaders[0]
     );
-    Err(Finding::from(sentence).into())
+    Err(Finding::from(sentence).by([leaders[0]]).into())
 }
 
 /// All replicas propose before any message moves.
@@ -76,6 +75,7 @@ fn check_most(trial: &Trial, waste: &str, wastes: impl Fn(&Instance) -> bool) ->
         ref many @ [first, ..] if 2 * many.len() > all => {
             let count = many.len();
             Err(Finding::from(format!("{count} of {all} instances had {waste}, such as {first}"))
+                .involving([first])
                 .into())
         }
         _ => Ok(()),

@@ -37,7 +37,7 @@ impl Network {
     /// Removes a message that is delivered, and begins to measure the time until its reply.
     pub fn deliver(&mut self, envelope: &Envelope) {
         self.remove(envelope.id);
-        if envelope.message.kind() == MessageKind::PreAccept {
+        if matches!(envelope.message.kind(), MessageKind::PreAccept | MessageKind::Accept) {
             self.asked.insert(envelope.to, Instant::now());
         }
     }
@@ -51,6 +51,11 @@ impl Network {
     pub fn heads(&self) -> impl Iterator<Item = &Envelope> {
         let mut links = BTreeSet::new();
         self.held.iter().filter(move |envelope| self.reorders || links.insert(LinkId::of(envelope)))
+    }
+
+    /// Returns whether a replica will probably still reply to a request.
+    pub fn awaits_reply(&self) -> bool {
+        self.asked.values().any(|asked| asked.elapsed() < REACTION_MAX)
     }
 
     /// Returns the time without news after which the replicas have probably reacted to everything.

@@ -1,13 +1,16 @@
 //! Part A: the kinds and the receivers of messages, a majority before the Commit, and each answer to its
 //! own client. No command interferes with another one.
 
+use std::time::Duration;
+
 use crate::grade::suites::random::{Workload, rounds};
 use crate::grade::suites::trial::{Checked, Test, Trial};
+use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::message::MessageKind;
 
 pub const TESTS: &[Test] = &[
     Test { claim: MAJORITY, replicas: 5, run: each_replica_leads },
-    Test { claim: MAJORITY, replicas: 3, run: each_replica_leads },
+    Test { claim: MAJORITY, replicas: 3, run: peer_starts_late },
     Test { claim: "each answer reaches its own client", replicas: 5, run: clients_wait_together },
     Test {
         claim: "concurrent requests are committed and answered while messages are late",
@@ -22,10 +25,24 @@ fn each_replica_leads(trial: &mut Trial) -> Checked {
     for at in [trial.replicas(), trial.replicas()].concat() {
         let put = trial.unrelated_put();
         trial.propose(at, vec![put])?;
-        trial.trickle()?;
+        trial.settle(|_| true)?;
         trial.finish()?;
     }
     Ok(())
+}
+
+/// The first cluster shows when the replicas dial. In the second one, messages must wait for their receiver.
+fn peer_starts_late(trial: &mut Trial) -> Checked {
+    each_replica_leads(trial)?;
+    trial.start_late(ReplicaId(2), |trial| {
+        for at in trial.replicas() {
+            let put = trial.unrelated_put();
+            trial.propose(at, vec![put])?;
+        }
+        trial.deliver_until(|_| true, |_| false, DELAY).map(drop)
+    })?;
+    trial.finish()?;
+    each_replica_leads(trial)
 }
 
 /// One request has its replies while later ones wait. Then many clients call at once.
@@ -39,7 +56,7 @@ fn clients_wait_together(trial: &mut Trial) -> Checked {
             trial.propose(at, vec![put])?;
         }
         trial.settle(|envelope| envelope.to == at)?;
-        trial.trickle()?;
+        trial.settle(|_| true)?;
         trial.finish()?;
     }
     for at in trial.replicas() {
@@ -53,3 +70,6 @@ fn clients_wait_together(trial: &mut Trial) -> Checked {
 
 /// The number of clients that call one replica at once.
 const CLIENTS: usize = 12;
+
+/// How long the others work without the late replica.
+const DELAY: Duration = Duration::from_millis(700);

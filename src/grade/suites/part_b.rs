@@ -1,9 +1,9 @@
 //! Part B: slots, `seq` and `deps`, and both paths. The outcomes of operations do not count yet.
 
-use crate::grade::rules::Instance;
 use crate::grade::suites::random::{Workload, rounds};
 use crate::grade::suites::trial::{Checked, Stop, Test, Trial};
 use epaxos_protocol::command::Operation;
+use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::message::MessageKind;
 
 pub const TESTS: &[Test] = &[
@@ -18,8 +18,8 @@ pub const TESTS: &[Test] = &[
         run: |trial| leaders_conflict(trial, 10),
     },
     Test { claim: "the quorums grow with the cluster", replicas: 7, run: larger_quorums },
-    Test { claim: RANDOM, replicas: 3, run: until_only_seq_differs },
-    Test { claim: RANDOM, replicas: 5, run: |trial| rounds(trial, 30, Workload::Conflicting) },
+    Test { claim: RANDOM, replicas: 3, run: |trial| agreement(trial, 25) },
+    Test { claim: RANDOM, replicas: 5, run: |trial| agreement(trial, 25) },
 ];
 
 const RANDOM: &str = "replicas agree on the log while messages are late";
@@ -48,11 +48,16 @@ fn leaders_conflict(trial: &mut Trial, times: usize) -> Checked {
     for time in 0..times {
         let key = trial.new_key();
         let replicas = trial.replicas();
-        for at in replicas.into_iter().take(2 + time % 3) {
+        let leaders = if time == 0 { replicas.len() } else { 2 + time % 3 };
+        for at in &replicas[..leaders] {
             let put = trial.put(&key);
-            trial.propose(at, vec![put])?;
+            trial.propose(*at, vec![put])?;
         }
-        trial.trickle()?;
+        if time == 0 {
+            // Each reply to this leader has a dependency that no other one has.
+            trial.settle(|envelope| envelope.id.sender == replicas[0])?;
+        }
+        trial.settle(|_| true)?;
         trial.finish()?;
     }
     let has_conflict = trial.ledger().instances().any(|(_, instance)| {
@@ -67,26 +72,42 @@ fn larger_quorums(trial: &mut Trial) -> Checked {
     for at in trial.replicas() {
         let put = trial.unrelated_put();
         trial.propose(at, vec![put])?;
-        trial.trickle()?;
+        trial.settle(|_| true)?;
         trial.finish()?;
     }
     leaders_conflict(trial, 4)
 }
 
-/// Replies rarely differ from their proposal in seq alone, so the rounds go on for a while until some do.
-fn until_only_seq_differs(trial: &mut Trial) -> Checked {
-    let differs = |instance: &Instance| {
-        let Some(proposal) = &instance.proposal else { return false };
-        let mut replies = instance.replies.iter().map(|reply| reply.attributes);
-        replies.clone().all(|reply| reply.deps == proposal.attributes.deps)
-            && replies.any(|reply| reply.seq != proposal.attributes.seq)
-    };
-    rounds(trial, 20, Workload::Conflicting)?;
-    for _ in 0..60 {
-        if trial.ledger().instances().any(|(_, instance)| differs(instance)) {
-            break;
+/// Random rounds rarely have replies that differ from their proposal in one attribute alone.
+fn agreement(trial: &mut Trial, count: usize) -> Checked {
+    let replicas = trial.replicas();
+    let leader = replicas[0];
+    for peer in &replicas[1..] {
+        // The leader's write gets the same seq at the peer, and other deps.
+        let key = trial.new_key();
+        let requests = [(leader, Operation::get(&key)), (leader, trial.put(&key))];
+        behind_unknown_read(trial, *peer, requests)?;
+        // Its read gets the same deps, and a higher seq.
+        for writer in replicas.iter().filter(|writer| *writer != peer) {
+            let key = trial.new_key();
+            let requests = [(*writer, trial.put(&key)), (leader, Operation::get(&key))];
+            behind_unknown_read(trial, *peer, requests)?;
         }
-        rounds(trial, 1, Workload::Conflicting)?;
     }
-    Ok(())
+    rounds(trial, count, Workload::Conflicting)
+}
+
+/// Proposes two operations on a key, while only `peer` knows of a read. The replies of `peer` arrive first.
+fn behind_unknown_read(
+    trial: &mut Trial,
+    peer: ReplicaId,
+    requests: [(ReplicaId, Operation); 2],
+) -> Checked {
+    trial.propose(peer, vec![Operation::get(requests[0].1.key())])?;
+    for (at, operation) in requests {
+        trial.propose(at, vec![operation])?;
+        trial.wave(|envelope| envelope.id.sender == at, 1)?;
+    }
+    trial.settle(|envelope| envelope.id.sender == peer)?;
+    trial.finish().map(drop)
 }

@@ -52,17 +52,14 @@ pub fn round(trial: &mut Trial, workload: Workload, faults: Faults) -> Checked {
         schedule.decide_fates(trial)?;
         let is_eager = trial.random.u32(..100) < schedule.eagerness;
         if let Some((at, operations)) = requests.pop_if(|_| is_eager) {
-            trial.request(at, operations);
-        } else if let Some(envelope) = trial.choose(|own| !schedule.late.contains(&own.id)) {
-            trial.deliver(&envelope)?;
-            trial.listen(Duration::ZERO)?;
-        } else if !trial.listen(trial.network.pause())? {
+            trial.propose(at, operations)?;
+        } else if !trial.wave(|own| !schedule.late.contains(&own.id), 1)? {
             let late = trial.choose(|_| true);
             match (requests.pop_if(|_| late.is_none() || trial.random.bool()), late) {
                 (Some((at, operations)), _) => trial.propose(at, operations)?,
-                (None, Some(late)) => trial.deliver(&late)?,
+                (None, Some(late)) => _ = trial.wave(|own| own.id == late.id, 1)?,
                 (None, None) if faults.loss == 0 || trial.open_requests() == 0 => break,
-                (None, None) => {}
+                (None, None) => trial.rest(1)?,
             }
         }
     }
@@ -122,7 +119,7 @@ impl Schedule {
         let kinds = [PreAccept, PreAcceptReply, Accept, AcceptReply, Commit];
         Self {
             faults,
-            eagerness: one_of(&[0, 10, 40]),
+            eagerness: one_of(&[0, 30, 70]),
             lateness: kinds.map(|kind| (kind, one_of(&[0, 15, 50]))).into(),
             slow_link: LinkId { from: replicas[0], to: replicas[1] },
             seen: BTreeSet::new(),
@@ -134,7 +131,8 @@ impl Schedule {
     /// Decides which of the new messages are late, lost or duplicated.
     fn decide_fates(&mut self, trial: &mut Trial) -> Checked {
         let held = trial.network.held().iter();
-        let new: Vec<Envelope> = held.filter(|own| self.seen.insert(own.id)).cloned().collect();
+        let mut new: Vec<Envelope> = held.filter(|own| self.seen.insert(own.id)).cloned().collect();
+        new.sort_by_key(LinkId::of);
         for envelope in new {
             let link = LinkId::of(&envelope);
             let kind = envelope.message.kind();

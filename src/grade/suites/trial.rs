@@ -2,20 +2,28 @@
 //!
 //! Only [`Trial::finish`] fails because time has passed. Every other wait merely helps to reach a
 //! situation, and the test continues without it.
+//!
+//! The same replicas should get the same verdict. So a test makes its random choices only while they are at
+//! rest, and a *wave* delivers at most one message to each, which leaves no order to a race.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use crate::grade::external_cluster::{ExternalCluster, News};
+use crate::grade::external_cluster::{Dialling, ExternalCluster, News};
 use crate::grade::finding::Finding;
-use crate::grade::rules::Ledger;
+use crate::grade::processes::Notify;
+use crate::grade::rules::{Ledger, Scope};
 use crate::grade::setup::Setup;
 use crate::grade::suites::network::Network;
+use epaxos_core::check::Property;
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::control::error::ControlError;
+use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_protocol::command::{Command, Operation, Outcome, RequestId};
 use epaxos_protocol::id::{MessageId, ReplicaId};
 use epaxos_protocol::message::{Envelope, MessageKind};
+use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_server::net::reserved_port::ReservedPort;
 
 /// A test of a suite.
 #[derive(Debug)]
@@ -32,7 +40,7 @@ pub struct Test {
 #[derive(Debug)]
 pub enum Stop {
     /// The replicas have made a mistake.
-    Failed(Finding),
+    Failed(Box<Finding>),
     /// The situation of the test did not come about, for this reason.
     NotReached(&'static str),
 }
@@ -45,24 +53,34 @@ pub type Answers = BTreeMap<RequestId, Outcome>;
 
 impl From<Finding> for Stop {
     fn from(finding: Finding) -> Self {
-        Self::Failed(finding)
+        Self::Failed(Box::new(finding))
     }
 }
 
 impl From<ControlError> for Stop {
     fn from(error: ControlError) -> Self {
-        Self::Failed(error.to_string().into())
+        Finding::from(error.to_string()).into()
     }
 }
 
 /// A test while it runs.
 #[derive(Debug)]
 pub struct Trial {
-    cluster: ExternalCluster,
+    /// The replicas.
+    pub cluster: ExternalCluster,
+    _ports: Vec<ReservedPort>,
+    /// How they are started.
+    pub setup: Setup,
+    /// When they dial.
+    pub dialling: Dialling,
+    /// What the test is arranging, for the report of a failure.
+    pub situation: Option<String>,
     /// The messages in flight.
     pub network: Network,
     /// The source of all choices of the test.
     pub random: fastrand::Rng,
+    /// Renews that source after each finish, so that one late message does not change all later choices.
+    seeds: fastrand::Rng,
     /// How long [`Trial::finish`] waits for the next answer.
     pub patience: Duration,
     /// How long a test waits for something that a correct replica need not do.
@@ -78,20 +96,63 @@ pub struct Trial {
 }
 
 impl Trial {
-    /// Takes control of new replicas.
-    pub fn new(mut cluster: ExternalCluster, setup: &Setup) -> Self {
+    /// Returns a test whose replicas have yet to start.
+    pub fn prepare(
+        setup: &Setup,
+        replicas: usize,
+        scope: Scope,
+        dialling: Dialling,
+    ) -> Result<Self, String> {
+        let (options, ports) = setup.cluster(replicas)?;
+        let endpoints = options.endpoints.iter().map(ToString::to_string).collect();
+        let config = ClusterConfig { endpoints, ..ClusterConfig::new(replicas) };
+        let mut cluster = ExternalCluster::prepare(&options, config, scope)?;
         cluster.hold_all();
-        Self {
+        let mut seeds = fastrand::Rng::with_seed(setup.seed);
+        Ok(Self {
             cluster,
+            _ports: ports,
+            setup: setup.clone(),
+            dialling,
+            situation: None,
             network: Network::default(),
-            random: fastrand::Rng::with_seed(setup.seed),
+            random: seeds.fork(),
+            seeds,
             patience: PATIENCE.max(PATIENCE_IN_QUIETS * setup.quiet),
             soft_limit: SOFT_LIMIT_IN_QUIETS * setup.quiet,
             requests: 0,
             names: 0,
             messages: 0,
             waited: Duration::ZERO,
+        })
+    }
+
+    /// Starts the replicas. Returns when they dial.
+    pub fn start(&mut self, notify: Notify) -> Result<Dialling, String> {
+        self.dialling = self.cluster.start_replicas(self.dialling, notify)?;
+        Ok(self.dialling)
+    }
+
+    /// Begins again with new replicas, of which one starts late. Runs `meanwhile` before that, if the others
+    /// are ready without it.
+    pub fn start_late(
+        &mut self,
+        late: ReplicaId,
+        meanwhile: impl FnOnce(&mut Self) -> Checked,
+    ) -> Checked {
+        let replicas = self.cluster.view().config.replicas();
+        let scope = self.cluster.rules().scope();
+        *self =
+            Self::prepare(&self.setup, replicas, scope, self.dialling).map_err(Finding::from)?;
+        self.situation = Some(format!(
+            "{late} starts later than the others, and refuses their first connections."
+        ));
+        let early = ReplicaSet::all(replicas).without(late.into());
+        if self.cluster.start_some(early, self.dialling).map_err(Finding::from)? {
+            meanwhile(self)?;
         }
+        self.cluster.start_replicas(self.dialling, &|_| ()).map_err(Finding::from)?;
+        Ok(())
     }
 
     /// Runs a test. If a replica has ended, that is the failure, whatever followed from it.
@@ -101,11 +162,6 @@ impl Trial {
             std::thread::sleep(EXIT_TIME);
         }
         self.cluster.unexpected_exit().map_or(result, |exit| Err(exit.into()))
-    }
-
-    /// Ends the test.
-    pub fn into_cluster(self) -> ExternalCluster {
-        self.cluster
     }
 
     /// Returns the running replicas, in random order.
@@ -162,7 +218,22 @@ impl Trial {
             new.any(|own| own.id.sender == at && own.message.kind() == MessageKind::PreAccept)
         };
         // A replica may wait with a batch until its previous one is committed.
-        self.deliver_until(|_| false, has_proposed, self.soft_limit / 8).map(drop)
+        self.deliver_until(|_| false, has_proposed, self.soft_limit / 8)?;
+        self.rest(1)
+    }
+
+    /// Like [`Trial::request`], and delivers the messages that may pass. Returns whether it is answered.
+    pub fn perform(
+        &mut self,
+        at: ReplicaId,
+        operations: Vec<Operation>,
+        passes: impl Fn(&Envelope) -> bool,
+    ) -> Checked<bool> {
+        self.request(at, operations);
+        let is_answered = self.await_answers(&passes)?;
+        self.rest(1)?;
+        self.flush(passes)?;
+        Ok(is_answered)
     }
 
     /// Returns the number of requests that running replicas have not answered.
@@ -233,13 +304,60 @@ impl Trial {
 
     /// Returns one of the messages that may be delivered next and meet a condition.
     pub fn choose(&mut self, passes: impl Fn(&Envelope) -> bool) -> Option<Envelope> {
-        let heads: Vec<_> = self.network.heads().filter(|envelope| passes(envelope)).collect();
+        let mut heads: Vec<_> = self.network.heads().filter(|envelope| passes(envelope)).collect();
+        heads.sort_by_key(|envelope| (envelope.id.sender, envelope.to));
         self.random.choice(heads).cloned()
+    }
+
+    fn oldest(&self, passes: impl Fn(&Envelope) -> bool) -> Option<Envelope> {
+        self.network.heads().find(|envelope| passes(envelope)).cloned()
+    }
+
+    /// Waits for the replies that are due, and then until the replicas have been quiet for a number of pauses.
+    pub fn rest(&mut self, pauses: u32) -> Checked {
+        // A replica that repeats its messages is never quiet.
+        let deadline = Instant::now() + self.setup.quiet;
+        while Instant::now() < deadline {
+            if self.network.awaits_reply() {
+                self.listen(self.network.pause())?;
+            } else if !self.listen(pauses * self.network.pause())? {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    /// Delivers to each replica one of the messages that may pass, and waits for the reactions. A reply may have
+    /// none, so the wait lasts a number of pauses then. Returns whether there was a message.
+    pub fn wave(&mut self, passes: impl Fn(&Envelope) -> bool, pauses: u32) -> Checked<bool> {
+        let mut longest = None;
+        for to in self.cluster.view().ids() {
+            while let Some(envelope) = self.choose(|own| own.to == to && passes(own)) {
+                self.deliver(&envelope)?;
+                longest = longest.max(Some(match envelope.message.kind() {
+                    MessageKind::PreAccept | MessageKind::Accept => 0,
+                    MessageKind::PreAcceptReply | MessageKind::AcceptReply => pauses,
+                    // A report of progress changes no instance.
+                    MessageKind::Executed => continue,
+                    _ => 1,
+                }));
+                break;
+            }
+        }
+        longest.map_or(Ok(false), |pauses| self.rest(pauses).map(|()| true))
+    }
+
+    /// Delivers the held messages that may pass, all at once.
+    fn flush(&mut self, passes: impl Fn(&Envelope) -> bool) -> Checked {
+        while let Some(envelope) = self.oldest(&passes) {
+            self.deliver(&envelope)?;
+        }
+        self.rest(1)
     }
 
     /// Delivers the messages that may pass until a condition holds, and waits at most `limit` for it.
     /// Returns whether it holds.
-    fn deliver_until(
+    pub fn deliver_until(
         &mut self,
         passes: impl Fn(&Envelope) -> bool,
         is_reached: impl Fn(&Self) -> bool,
@@ -251,7 +369,7 @@ impl Trial {
             if left.is_zero() {
                 return Ok(false);
             }
-            match self.choose(&passes) {
+            match self.oldest(&passes) {
                 Some(envelope) => self.deliver(&envelope)?,
                 None => _ = self.listen(left)?,
             }
@@ -265,35 +383,12 @@ impl Trial {
         self.deliver_until(passes, |trial| trial.open_requests() == 0, self.soft_limit)
     }
 
-    /// Delivers the messages that may pass until the replicas are quiet.
+    /// Delivers the messages that may pass in waves, until none is left. A replica has time to act on each alone.
     pub fn settle(&mut self, passes: impl Fn(&Envelope) -> bool) -> Checked {
-        self.deliver_with_pauses(passes, |_| false)
-    }
-
-    /// Delivers all messages one by one, and gives a replica time to act on each reply alone.
-    pub fn trickle(&mut self) -> Checked {
-        use MessageKind::{AcceptReply, PreAcceptReply};
-        self.deliver_with_pauses(|_| true, |kind| matches!(kind, PreAcceptReply | AcceptReply))
-    }
-
-    fn deliver_with_pauses(
-        &mut self,
-        passes: impl Fn(&Envelope) -> bool,
-        pauses_after: impl Fn(MessageKind) -> bool,
-    ) -> Checked {
-        // A replica that repeats its messages is never quiet.
         let deadline = Instant::now() + self.soft_limit;
         while Instant::now() < deadline {
-            let pause = PAUSES_FOR_CERTAINTY * self.network.pause();
-            match self.choose(&passes) {
-                Some(envelope) => {
-                    self.deliver(&envelope)?;
-                    if pauses_after(envelope.message.kind()) {
-                        self.listen(pause)?;
-                    }
-                }
-                None if self.listen(pause)? => {}
-                None => break,
+            if !self.wave(&passes, PAUSES_FOR_CERTAINTY)? && !self.listen(self.network.pause())? {
+                break;
             }
         }
         Ok(())
@@ -319,14 +414,14 @@ impl Trial {
             self.deliver_until(|_| true, is_complete, self.patience)?;
             self.cluster.rules().missing_commit().map_or(Ok(()), Err)?;
         }
-        while let Some(envelope) = self.choose(|_| true) {
-            self.deliver(&envelope)?;
-        }
+        self.flush(|_| true)?;
+        self.random = self.seeds.fork();
         let answers = self.cluster.take_answers().into_iter();
         Ok(answers.filter_map(|answer| Some((answer.request, answer.result.ok()?))).collect())
     }
 
-    fn check_answers(&self) -> Checked {
+    /// Checks that the answers so far are linearizable.
+    pub fn check_answers(&self) -> Checked {
         Ok(self.cluster.unexplained_answers().into_iter().next().map_or(Ok(()), Err)?)
     }
 
@@ -342,26 +437,37 @@ impl Trial {
         let answers = self.complete()?;
         let mut outcomes = Vec::new();
         for own in &reads {
-            let outcome = |index: usize| &answers[&own[index].request];
+            let outcome = |read: &Command| &answers[&read.request];
+            let votes = |read: &&Command| {
+                own.iter().filter(|other| outcome(other) == outcome(read)).count()
+            };
+            let rarest = own.iter().min_by_key(votes).expect("a replica runs");
             // After a crash, a write without an answer may take effect between two reads.
-            let other = (1..own.len()).find(|index| outcome(*index) != outcome(0));
-            if let Some(other) = other
+            if let Some(other) = own.iter().find(|read| outcome(read) != outcome(rarest))
                 && self.check_answers().is_err()
             {
-                let key = own[0].operation.key();
-                let sentence = format!(
-                    "linearizability: after all writes, {} reads {key} = {}, but {} reads {key} = {}",
-                    replicas[0],
-                    outcome(0),
-                    replicas[other],
-                    outcome(other)
-                );
-                return Err(Finding::about(key, sentence).into());
+                return Err(self.disagreement([rarest, other], &answers).into());
             }
-            outcomes.push(outcome(0).clone());
+            outcomes.push(outcome(rarest).clone());
         }
         self.check_answers()?;
         Ok(outcomes)
+    }
+
+    /// Describes two reads that have seen different last writes.
+    fn disagreement(&self, reads: [&Command; 2], answers: &Answers) -> Finding {
+        let key = reads[0].operation.key();
+        let outcomes = reads.map(|read| &answers[&read.request]);
+        let origins = reads.map(|read| self.cluster.origin(&read.request).expect("it is answered"));
+        let sentence = format!(
+            "after all writes, {} reads {key} = {}, but {} reads {key} = {}",
+            origins[0].replica, outcomes[0], origins[1].replica, outcomes[1]
+        );
+        Finding::breaking(Property::Linearizability.name(), &sentence)
+            .by(origins.map(|origin| origin.replica))
+            .involving(outcomes.iter().filter_map(|outcome| self.ledger().writer(key, outcome)))
+            .on(key)
+            .after(origins.iter().map(|origin| origin.step).max())
     }
 }
 
@@ -372,7 +478,7 @@ const PATIENCE_IN_QUIETS: u32 = 40;
 const SOFT_LIMIT_IN_QUIETS: u32 = 4;
 
 /// A directed test has few situations, so it waits longer in each than a random one.
-const PAUSES_FOR_CERTAINTY: u32 = 3;
+const PAUSES_FOR_CERTAINTY: u32 = 2;
 
 /// The time that a failing replica gets to end, and to write why.
 const EXIT_TIME: Duration = Duration::from_millis(200);

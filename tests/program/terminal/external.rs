@@ -98,7 +98,42 @@ fn grade_opens_the_monitor_at_the_step_that_fails() {
         monitor.wait("1 step  1 in flight");
         monitor.command("step all");
         monitor.wait("R3 ← R0 Commit R0.0");
+        monitor.wait("R3  C committed");
         monitor.quit_elsewhere();
         monitor.wait("1-fast-path.lesson failed");
     });
+}
+
+/// Opens a saved failure of `tests/released`.
+fn replay(file: &str) -> Terminal {
+    let file = crate::released::released().join(file);
+    let mut monitor = Terminal::open(159, 40);
+    let file = shlex::try_quote(file.to_str().expect("a path")).expect("a path");
+    monitor.keys(&format!("epaxos-tui replay {file} --theme dark\r"));
+    monitor
+}
+
+#[test]
+fn a_failure_opens_on_its_cause() {
+    let mut monitor = replay("next/cause.run");
+    for text in
+        ["LOOKING BACK after #266", "FAILED: linearizability", "Instance R2.0", "cycle of 2"]
+    {
+        monitor.wait(text);
+    }
+    monitor.wait("R5.0  put k1 2  committed with seq=2 deps={R2.0}");
+    // This follower has received only the Commit.
+    monitor.wait("R0  C committed");
+    monitor.keys("\x1b");
+    monitor.wait_gone("instances at fault");
+    monitor.keys("8");
+    monitor.wait("BROKEN linearizability");
+    assert!(!monitor.contents().contains("no violations"));
+}
+
+#[test]
+fn a_failure_without_a_saved_cause_opens_on_its_last_instance() {
+    let monitor = replay("next/failure.run");
+    monitor.wait("TEST FAILED");
+    monitor.wait("Instance R4.0");
 }

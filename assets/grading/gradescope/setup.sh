@@ -1,0 +1,14 @@
+#!/usr/bin/env bash
+# Gradescope runs this once, to build its image.
+set -euo pipefail
+apt-get update
+apt-get install -y curl python3 python3-pip
+curl -fsSL https://go.dev/dl/go1.26.3.linux-amd64.tar.gz | tar -xz -C /usr/local
+ln -s /usr/local/go/bin/go /usr/local/bin/go
+install /autograder/source/epaxos-tui /usr/local/bin
+
+# Downloads and compiles gRPC now, and not for each submission.
+for language in go python; do
+    epaxos-tui grade --starter "$language" "/tmp/$language"
+    "/tmp/$language/run" client --help
+done

@@ -1,0 +1,85 @@
+//! Picks the reason of a crash from a replica's error output. A stack trace may be long, and have the reason
+//! and the student's line at either end.
+
+/// The telling lines of a stack trace.
+#[derive(Clone, Debug)]
+pub struct Crash {
+    order: Order,
+    /// The reason, and the frames next to it.
+    pub lines: Vec<String>,
+    /// Whether the frames of the crashed thread have begun.
+    has_thread: bool,
+    is_complete: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Order {
+    /// As in Go, Rust and Java.
+    ReasonFirst,
+    /// As in Python.
+    ReasonLast,
+}
+
+impl Crash {
+    /// Returns the crash that begins with a line.
+    pub fn beginning_with(line: &str) -> Option<Self> {
+        let is_of_rust = line.starts_with("thread '") && line.contains(" panicked at ");
+        let order = if line == "Traceback (most recent call last):" {
+            Order::ReasonLast
+        } else if is_of_rust || REASONS.iter().any(|start| line.starts_with(start)) {
+            Order::ReasonFirst
+        } else {
+            return None;
+        };
+        Some(Self { order, lines: vec![line.to_owned()], has_thread: false, is_complete: false })
+    }
+
+    /// Takes the next line of the output, with its indentation.
+    pub fn add(&mut self, line: &str) {
+        match self.order {
+            _ if self.is_complete => {}
+            Order::ReasonFirst => self.add_caller(line.trim()),
+            Order::ReasonLast => self.add_callee(line),
+        }
+    }
+
+    fn add_caller(&mut self, line: &str) {
+        if line.starts_with("goroutine ") {
+            self.is_complete = std::mem::replace(&mut self.has_thread, true);
+        } else if !LIBRARIES.iter().any(|name| line.contains(name)) {
+            // Go adds addresses to each function and each place.
+            let end = [" +0x", " fp=0x", "(0x", "({0x"]
+                .iter()
+                .filter_map(|address| line.find(address))
+                .min();
+            self.lines.push(line[..end.unwrap_or(line.len())].to_owned());
+            self.is_complete = self.lines.len() == LINES_MAX;
+        }
+    }
+
+    fn add_callee(&mut self, line: &str) {
+        self.is_complete = !line.starts_with(' ');
+        let is_underlining = line.chars().all(|sign| " ~^".contains(sign));
+        if !is_underlining {
+            self.lines.push(line.trim().to_owned());
+            self.lines.drain(..self.lines.len().saturating_sub(LINES_MAX));
+        }
+    }
+}
+
+const REASONS: [&str; 3] = ["panic: ", "fatal error: ", "Exception in thread "];
+
+/// Parts of the frames that are not the student's.
+const LIBRARIES: [&str; 8] = [
+    "golang.org/",
+    "runtime.",
+    "runtime/",
+    "runtime stack:",
+    "/rustc/",
+    "[signal ",
+    "log.Panic",
+    "log/log.go",
+];
+
+/// A reason and three frames.
+const LINES_MAX: usize = 7;

@@ -1,0 +1,189 @@
+//! An instance waits for a dependency whose Commit is late, and is executed when it arrives.
+
+use std::time::{Duration, Instant};
+
+use crate::grade::suites::trial::{Checked, Stop, Trial};
+use epaxos_protocol::command::Operation;
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::message::{Envelope, MessageKind};
+
+/// How a read depends on a write.
+#[derive(Clone, Copy)]
+enum Path {
+    Put,
+    Delete,
+    SecondOfBatch,
+    BetweenReads,
+    /// Through an instance whose Commit arrives.
+    Indirect,
+    /// Directly, and through a lower slot than its deps name.
+    Both,
+    /// Only through such a lower slot. The named slot is executed already.
+    LowerSlot,
+}
+
+/// A write is answered, but its Commit is late at the reader. That also blocks the writer's replies, which a
+/// thrifty reader may need, so each peer is the writer in turn.
+pub fn reads(trial: &mut Trial) -> Checked {
+    use Path::{BetweenReads, Both, Delete, Indirect, LowerSlot, Put, SecondOfBatch};
+    let mut is_reached = false;
+    for path in [Put, Delete, SecondOfBatch, BetweenReads, Indirect, Both, LowerSlot] {
+        let mut peers = trial.replicas();
+        let reader = peers.remove(0);
+        for _ in 0..peers.len() {
+            peers.rotate_left(1);
+            is_reached |= read_after_write(trial, path, [peers[0], peers[1], reader])?;
+        }
+    }
+    if is_reached { Ok(()) } else { Err(Stop::NotReached("no write was answered in time")) }
+}
+
+/// Returns whether the write was answered before the read.
+fn read_after_write(
+    trial: &mut Trial,
+    path: Path,
+    [writer, follower, reader]: [ReplicaId; 3],
+) -> Checked<bool> {
+    let keys = [trial.new_key(), trial.new_key(), trial.new_key()];
+    let [key, second, third] = &keys;
+    let get = Operation::get;
+    let passes = |envelope: &Envelope| !is_commit(envelope, writer, reader);
+    trial.situation = Some(format!(
+        "{writer} writes {key}, and its Commit to {reader} is late. {reader} reads meanwhile."
+    ));
+    let first = trial.put(key);
+    trial.request(writer, vec![first]);
+    trial.finish()?;
+    let write = match path {
+        Path::Delete => vec![Operation::delete(key)],
+        Path::SecondOfBatch => vec![trial.put(second), trial.put(key)],
+        Path::BetweenReads => vec![get(key), trial.put(key), get(key)],
+        _ => vec![trial.put(key)],
+    };
+    let is_answered = trial.perform(writer, write, passes)?;
+    let (between, read) = match path {
+        Path::Indirect => (vec![vec![trial.put(key), trial.put(second)]], vec![get(second)]),
+        Path::Both => {
+            (vec![vec![trial.put(key)], vec![trial.put(second)]], vec![get(second), get(key)])
+        }
+        Path::LowerSlot => (
+            vec![vec![trial.put(key), trial.put(second)], vec![trial.put(third)]],
+            vec![get(second), get(third)],
+        ),
+        _ => (vec![], vec![get(key)]),
+    };
+    if !between.is_empty() {
+        trial.situation = Some(format!(
+            "{follower} writes after {writer}, whose Commit to {reader} is late. {reader} reads \
+             meanwhile, and must wait for the writes of both."
+        ));
+    }
+    for operations in between {
+        trial.perform(follower, operations, passes)?;
+    }
+    trial.propose(reader, read)?;
+    trial.settle(passes)?;
+    trial.read_everywhere(&keys[..1])?;
+    Ok(is_answered)
+}
+
+/// One replica lacks the first Commit of a chain, in which each instance depends on the previous one.
+pub fn chains(trial: &mut Trial) -> Checked {
+    // A simple replica searches the whole chain again after each Commit.
+    trial.patience *= 4;
+    let key = trial.new_key();
+    let links = (0..SHORT_CHAIN).map(|_| vec![trial.put(&key)]).collect();
+    // The builder needs the late replica, so a slow one gets a shorter chain.
+    let [builder, late, first] = leader_and_peers(trial)?;
+    let length = build_chain(trial, [first, builder, late], links, SHORT_CHAIN_TIME)?;
+    trial.read_everywhere(&[key])?;
+    match length {
+        ..CHAIN_MIN => Err(Stop::NotReached("the chain stayed short")),
+        SHORT_CHAIN => deep_chain(trial),
+        _ => Ok(()),
+    }
+}
+
+/// Only neighbours share a key, so no search has a shortcut. A replica fails if it crashes, gives a wrong answer or
+/// gives up, but not if it is slow.
+fn deep_chain(trial: &mut Trial) -> Checked {
+    let keys: Vec<_> = (0..=DEEP_CHAIN).map(|_| trial.new_key()).collect();
+    let links =
+        keys.windows(2).map(|pair| vec![trial.put(&pair[1]), trial.put(&pair[0])]).collect();
+    // The read commits while the chain waits.
+    let [late, builder, first] = leader_and_peers(trial)?;
+    build_chain(trial, [first, builder, late], links, DEEP_CHAIN_TIME)?;
+    if !trial.deliver_until(|_| true, |trial| trial.open_requests() == 0, EXECUTION_TIME)? {
+        let unrelated = Operation::get(&trial.new_key());
+        let probe = trial.request(late, vec![unrelated]).remove(0).request;
+        let is_idle = |trial: &Trial| trial.cluster.origin(&probe).is_some();
+        if trial.deliver_until(|_| true, is_idle, PROBE_TIME)? {
+            trial.finish()?;
+        }
+    }
+    trial.check_answers()
+}
+
+/// Returns a replica, a peer that it asks, and the third one.
+fn leader_and_peers(trial: &mut Trial) -> Checked<[ReplicaId; 3]> {
+    let [leader, one, other] = trial.replicas()[..] else { unreachable!("three run") };
+    let put = trial.unrelated_put();
+    trial.propose(leader, vec![put])?;
+    let is_asked = trial
+        .network
+        .held()
+        .iter()
+        .any(|own| own.to == one && own.message.kind() == MessageKind::PreAccept);
+    trial.finish()?;
+    Ok(if is_asked { [leader, one, other] } else { [leader, other, one] })
+}
+
+/// Commits as many links as time allows, and reads the last one at the replica that lacks the first. Returns the length.
+fn build_chain(
+    trial: &mut Trial,
+    [first, builder, late]: [ReplicaId; 3],
+    links: Vec<Vec<Operation>>,
+    limit: Duration,
+) -> Checked<usize> {
+    let passes = |envelope: &Envelope| !is_commit(envelope, first, late);
+    trial.situation = Some(format!(
+        "A Commit from {first} to {late} is late, and a chain of up to {} instances depends on it.",
+        links.len()
+    ));
+    let deadline = Instant::now() + limit;
+    let mut length = 0;
+    let mut read = Vec::new();
+    for link in links {
+        read = vec![Operation::get(link[0].key())];
+        trial.request(if length == 0 { first } else { builder }, link);
+        if !trial.await_answers(passes)? || Instant::now() > deadline {
+            break;
+        }
+        length += 1;
+    }
+    trial.propose(late, read)?;
+    trial.settle(passes)?;
+    Ok(length)
+}
+
+fn is_commit(envelope: &Envelope, from: ReplicaId, to: ReplicaId) -> bool {
+    envelope.message.kind() == MessageKind::Commit
+        && envelope.id.sender == from
+        && envelope.to == to
+}
+
+const CHAIN_MIN: usize = 10;
+
+/// Even a simple replica executes this many in time.
+const SHORT_CHAIN: usize = 150;
+
+/// Too deep for a recursive search in Python, which allows 1,000 calls.
+const DEEP_CHAIN: usize = 1_050;
+
+/// A replica with a timer for batches gets a shorter chain.
+const SHORT_CHAIN_TIME: Duration = Duration::from_secs(8);
+const DEEP_CHAIN_TIME: Duration = Duration::from_secs(20);
+
+/// The time after which an unrelated read finds out whether a replica still works on the deep chain.
+const EXECUTION_TIME: Duration = Duration::from_secs(4);
+const PROBE_TIME: Duration = Duration::from_secs(1);
