@@ -100,7 +100,10 @@ impl SavedFailure {
 
     /// Reads the bytes of a file.
     pub fn read(bytes: &[u8]) -> Result<Self, SavedFailureError> {
-        let encoded = bytes.strip_prefix(FIRST_LINE).ok_or(SavedFailureError::Version)?;
+        let rest = bytes.strip_prefix(FIRST_LINE.trim_ascii_end());
+        let encoded = rest
+            .filter(|rest| rest.first().is_none_or(u8::is_ascii_whitespace))
+            .ok_or(SavedFailureError::Version)?;
         // A mail program may have wrapped the line.
         let digits: Vec<_> =
             encoded.iter().copied().filter(|byte| !byte.is_ascii_whitespace()).collect();
@@ -138,6 +141,14 @@ mod tests {
     use flate2::{Compress, Compression, FlushCompress};
 
     use super::*;
+
+    #[test]
+    fn spaces_after_the_version_are_no_other_version() {
+        let saved = include_str!("../../tests/released/next/cause.run");
+        assert!(SavedFailure::read(saved.replace('\n', " \n").as_bytes()).is_ok());
+        let later = SavedFailure::read(saved.replacen('\n', "0\n", 1).as_bytes());
+        assert_eq!(later.unwrap_err(), SavedFailureError::Version);
+    }
 
     #[test]
     fn a_run_beyond_the_limit_is_refused() {

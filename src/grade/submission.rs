@@ -55,7 +55,7 @@ fn find(
     unpack: impl Fn(&Path) -> Result<PathBuf, String>,
 ) -> io::Result<Vec<Submission>> {
     let unpack = |file: &Path| {
-        unpack(file).map_err(|reason| format!("{} {reason}", shown::quoted(&name_of(file))))
+        unpack(file).map_err(|reason| format!("{} {reason}", shown::quoted(name_of(file))))
     };
     let mut paths = fs::read_dir(folder)?
         .map(|entry| std::path::absolute(entry?.path()))
@@ -63,14 +63,15 @@ fn find(
     paths.sort();
     let mut found = Vec::new();
     for path in paths.into_iter().filter(|path| !is_clutter(path)) {
-        let mut name = name_of(&path);
+        let full_name = name_of(&path);
+        let mut name = full_name.as_str();
         let own = if path.is_dir() {
             // A learning platform gives each upload a folder.
             let upload = only_entry(&path)
                 .filter(|entry| entry.is_file() && archive_stem(&name_of(entry)).is_some());
             upload.map_or(Ok(path), |file| unpack(&file))
-        } else if let Some(stem) = archive_stem(&name).filter(|stem| !folder.join(stem).is_dir()) {
-            name = stem.to_owned();
+        } else if let Some(stem) = archive_stem(name).filter(|stem| !folder.join(stem).is_dir()) {
+            name = stem;
             unpack(&path)
         } else {
             continue;
@@ -79,7 +80,7 @@ fn find(
             Some(line) => Ok(StartCommand { line: line.to_owned(), folder: Some(own) }),
             None => start_command(&own),
         });
-        found.push(Submission { name, start });
+        found.push(Submission { name: name.to_owned(), start });
     }
     found.sort_by(|one, other| one.name.cmp(&other.name));
     Ok(found)

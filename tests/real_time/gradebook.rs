@@ -263,7 +263,7 @@ fn a_class_works_as_it_was_downloaded() {
     );
     let windows = format!("\u{feff}{}", script.replace('\n', "\r\n"));
     for (path, content, mode) in [
-        ("007/lab3/part a/run", &script, 0o755),
+        ("007/go/src/course/007/lab3/part a/run", &script, 0o755),
         ("007/__MACOSX/lab3/part a/run", &script, 0o755),
         ("Zoë/run", &windows, 0o755),
         ("__MACOSX/ann/run", &script, 0o755),

@@ -10,6 +10,8 @@ pub struct Crash {
     /// Whether the frames of the crashed thread have begun.
     has_thread: bool,
     is_complete: bool,
+    /// The number of lines after a complete traceback. Python may log one and go on.
+    pub later_lines: usize,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -31,13 +33,20 @@ impl Crash {
         } else {
             return None;
         };
-        Some(Self { order, lines: vec![line.to_owned()], has_thread: false, is_complete: false })
+        Some(Self {
+            order,
+            lines: vec![line.to_owned()],
+            has_thread: false,
+            is_complete: false,
+            later_lines: 0,
+        })
     }
 
     /// Takes the next line of the output, with its indentation.
     pub fn add(&mut self, line: &str) {
         match self.order {
-            _ if self.is_complete => {}
+            Order::ReasonFirst if self.is_complete => {}
+            Order::ReasonLast if self.is_complete => self.later_lines += 1,
             Order::ReasonFirst => self.add_caller(line.trim()),
             Order::ReasonLast => self.add_callee(line),
         }

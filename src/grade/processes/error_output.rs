@@ -85,11 +85,16 @@ impl ErrorOutput {
         }
     }
 
-    /// Returns the reason of the last crash, or else the last lines so far.
+    /// Returns the reason of the last crash, if any, and the last lines so far.
     pub fn lines(&self) -> Vec<String> {
         let mut tail = self.tail.lock().unwrap_or_else(PoisonError::into_inner).clone();
         tail.end_line();
-        tail.crash.map_or(tail.lines.into(), |crash| crash.lines)
+        let Some(Crash { mut lines, later_lines, .. }) = tail.crash else {
+            return tail.lines.into();
+        };
+        lines.extend((later_lines > LINES_AFTER_CRASH).then(|| "…".to_owned()));
+        lines.extend(tail.lines.split_off(tail.lines.len() - later_lines.min(LINES_AFTER_CRASH)));
+        lines
     }
 
     /// Returns the time since the last output.
@@ -135,6 +140,8 @@ const LINE_BYTES_MAX: usize = 1 << 10;
 
 /// The number of lines that a message shows.
 const LINES_MAX: usize = 8;
+
+const LINES_AFTER_CRASH: usize = 3;
 
 /// The number of characters that a message shows of a line.
 const LINE_MAX: usize = 200;
@@ -182,8 +189,9 @@ mod tests {
             format!("Exception ignored in: 'Server'\n{start}{frames}RuntimeError: closed\n");
         let lines = shown(&format!("{start}{frames}KeyError: 3\n{noise}"));
         assert_eq!(
-            lines[4..],
+            lines[4..7],
             ["File \"replica.py\", line 9, in run", "self.log[id]", "KeyError: 3"]
         );
+        assert_eq!(lines.last().unwrap(), "RuntimeError: closed");
     }
 }

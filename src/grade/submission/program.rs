@@ -95,7 +95,7 @@ fn launcher(program: &Path) -> Result<String, String> {
 const SHELLS: [&str; 5] = ["sh", "bash", "dash", "ksh", "zsh"];
 
 /// How many folders may stand between a submission and its program.
-const DEPTH_MAX: usize = 3;
+const DEPTH_MAX: usize = 8;
 
 /// The number of folders of one level that are searched.
 const FOLDERS_MAX: usize = 1_000;

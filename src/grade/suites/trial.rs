@@ -329,14 +329,14 @@ impl Trial {
 
     /// Delivers to each replica one of the messages that may pass, and waits for the reactions. A reply may have
     /// none, so the wait lasts a number of pauses then. Returns whether there was a message.
-    pub fn wave(&mut self, passes: impl Fn(&Envelope) -> bool, pauses: u32) -> Checked<bool> {
+    pub fn wave(&mut self, passes: impl Fn(&Envelope) -> bool, reply_pauses: u32) -> Checked<bool> {
         let mut longest = None;
         for to in self.cluster.view().ids() {
             while let Some(envelope) = self.choose(|own| own.to == to && passes(own)) {
                 self.deliver(&envelope)?;
                 longest = longest.max(Some(match envelope.message.kind() {
                     MessageKind::PreAccept | MessageKind::Accept => 0,
-                    MessageKind::PreAcceptReply | MessageKind::AcceptReply => pauses,
+                    MessageKind::PreAcceptReply | MessageKind::AcceptReply => reply_pauses,
                     // A report of progress changes no instance.
                     MessageKind::Executed => continue,
                     _ => 1,
@@ -344,7 +344,7 @@ impl Trial {
                 break;
             }
         }
-        longest.map_or(Ok(false), |pauses| self.rest(pauses).map(|()| true))
+        longest.map_or(Ok(false), |count| self.rest(count).map(|()| true))
     }
 
     /// Delivers the held messages that may pass, all at once.

@@ -23,7 +23,11 @@ pub fn components(trial: &mut Trial) -> Checked {
             follower_knows_more(trial, leader, peer, higher, &old_key)?;
         }
     }
-    for leaders in [3, 4, 5, 3, 4, 5] {
+    // Distant replicas are likely to ask each other.
+    for leaders in [[0, 3], [3, 0], [2, 6], [6, 2]] {
+        has_cycle |= write_with_different_seq(trial, leaders.map(ReplicaId), &old_key)?;
+    }
+    for leaders in [3, 4, 5] {
         has_cycle |= write_one_key(trial, leaders)?;
     }
     for leaders in [3, 4, 3, 4] {
@@ -41,6 +45,22 @@ fn write_one_key(trial: &mut Trial, leaders: usize) -> Checked<bool> {
         let put = trial.put(&key);
         trial.propose(at, vec![put])?;
     }
+    commit_and_read(trial, &[key])
+}
+
+/// In a cycle of two, the second write gets a higher seq than the first, whichever row it has.
+fn write_with_different_seq(
+    trial: &mut Trial,
+    [first, second]: [ReplicaId; 2],
+    old_key: &str,
+) -> Checked<bool> {
+    let key = trial.new_key();
+    trial.situation =
+        Some(format!("{first} and {second} write {key} at once, with different seq."));
+    let puts = vec![trial.put(&key), trial.put(old_key)];
+    trial.propose(first, puts)?;
+    let put = trial.put(&key);
+    trial.propose(second, vec![put])?;
     commit_and_read(trial, &[key])
 }
 

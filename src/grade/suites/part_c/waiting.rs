@@ -181,8 +181,8 @@ const SHORT_CHAIN: usize = 150;
 const DEEP_CHAIN: usize = 1_050;
 
 /// A replica with a timer for batches gets a shorter chain.
-const SHORT_CHAIN_TIME: Duration = Duration::from_secs(8);
-const DEEP_CHAIN_TIME: Duration = Duration::from_secs(20);
+const SHORT_CHAIN_TIME: Duration = Duration::from_secs(6);
+const DEEP_CHAIN_TIME: Duration = Duration::from_secs(40);
 
 /// The time after which an unrelated read finds out whether a replica still works on the deep chain.
 const EXECUTION_TIME: Duration = Duration::from_secs(4);
