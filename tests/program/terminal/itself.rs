@@ -42,7 +42,9 @@ fn messages_of_the_terminal_are_not_keys() {
     // Whether the blank end of a line was ever written depends on the earlier frames.
     let trimmed = |text: String| text.lines().map(str::trim_end).collect::<Vec<_>>().join("\n");
     terminal.wait_until("the preview", |screen| {
-        trimmed(screen.contents()).contains("replies to R0 with unchanged attributes.\n")
+        let text = trimmed(screen.contents());
+        text.contains("replies to R0 with unchanged attributes.\n")
+            && text.ends_with("\n Tab pane  w why  q quit  ? help")
     });
     let before = trimmed(terminal.contents());
     for report in REPORTS {

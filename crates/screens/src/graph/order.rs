@@ -310,3 +310,35 @@ const EXECUTED_ELSEWHERE_MAX: usize = 8;
 
 /// The maximum number of commands whose keys are compared with each other.
 pub const COMMANDS_MAX: usize = 6 * 1_024;
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use super::*;
+    use epaxos_core::lesson::Lesson;
+    use epaxos_core::observe::cluster_event::{ClusterConfig, ClusterEvent, Effect};
+    use epaxos_protocol::event::Event;
+
+    #[test]
+    fn without_executions_the_neighbours_are_those_of_the_same_age() {
+        let earlier = "> get y @R0\n".repeat(2 * WAITING_MAX);
+        let text = format!(
+            "# A run\n\n## A step\n\nText.\n\n{earlier}> put x 1 @R0\n> put x 2 @R1\n> get z @R2\n"
+        );
+        let lesson = Lesson::parse(&text).unwrap();
+        let mut view = View::new(ClusterConfig { external: true, ..lesson.config.clone() });
+        for mut event in lesson.play().unwrap().remove(0).events {
+            if let ClusterEvent::Step(step) = &mut event {
+                Arc::make_mut(step).effects.retain(|effect| match effect {
+                    Effect::Event(event) => matches!(**event, Event::Status(_)),
+                    _ => true,
+                });
+            }
+            view.apply(event);
+        }
+        let order = InstanceOrder::new(&view, None, ReplicaId(0), "R1.0".parse().ok());
+        let last = [3, 2, 1].map(|back| order.id(order.count() - back).to_string());
+        assert_eq!(last, ["R0.96", "R1.0", "R2.0"]);
+    }
+}
