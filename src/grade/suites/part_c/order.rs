@@ -27,6 +27,10 @@ pub fn components(trial: &mut Trial) -> Checked {
     for leaders in [[0, 3], [3, 0], [2, 6], [6, 2]] {
         has_cycle |= write_with_different_seq(trial, leaders.map(ReplicaId), &old_key)?;
     }
+    // A search may take the rows in either direction.
+    for second in [0, 6] {
+        has_cycle |= write_around_slow_leader(trial, [3, second].map(ReplicaId))?;
+    }
     for leaders in [3, 4, 5] {
         has_cycle |= write_one_key(trial, leaders)?;
     }
@@ -64,6 +68,31 @@ fn write_with_different_seq(
     commit_and_read(trial, &[key])
 }
 
+/// The second write follows the first, which reaches it only through a third one that overlaps both.
+fn write_around_slow_leader(trial: &mut Trial, [first, second]: [ReplicaId; 2]) -> Checked<bool> {
+    let key = trial.new_key();
+    let put = trial.put(&key);
+    trial.propose(first, vec![put])?;
+    let Some(slow) = asked_by(trial, first).into_iter().filter(|peer| *peer != second).max() else {
+        return commit_and_read(trial, &[key]);
+    };
+    trial.situation = Some(format!(
+        "{first} and then {second} write {key}. A slow write of {slow} overlaps both, and may close a cycle."
+    ));
+    let put = trial.put(&key);
+    trial.propose(slow, vec![put])?;
+    trial.settle(|envelope| {
+        envelope.id.sender == first || envelope.id.sender == slow && envelope.to == first
+    })?;
+    let put = trial.put(&key);
+    trial.propose(second, vec![put])?;
+    trial.settle(|envelope| envelope.id.sender != slow || envelope.to == first)?;
+    trial.settle(|envelope| is_pre_accept(envelope) || envelope.to != slow)?;
+    trial.propose(second, vec![Operation::get(&key)])?;
+    trial.settle(|envelope| !is_commit(envelope) || envelope.id.sender != slow)?;
+    commit_and_read(trial, &[key])
+}
+
 /// Each leader shares one key with the next one. A component then has members that do not depend on each other
 /// directly, and each key shows the order of two.
 fn write_ring(trial: &mut Trial, leaders: usize) -> Checked<bool> {
@@ -97,16 +126,12 @@ fn follower_knows_more(
     higher: Higher,
     old_key: &str,
 ) -> Checked {
-    let is_pre_accept = |envelope: &Envelope| envelope.message.kind() == MessageKind::PreAccept;
     let is_proposal = |envelope: &Envelope| is_pre_accept(envelope) && envelope.id.sender == leader;
     let key = trial.new_key();
     let rival_key = trial.new_key();
     let puts = vec![trial.put(&key), trial.put(&rival_key)];
     trial.propose(leader, puts)?;
-    let proposals = trial.network.held().iter().filter(|envelope| is_proposal(envelope));
-    let mut asked: Vec<_> = proposals.map(|envelope| envelope.to).collect();
-    asked.sort();
-    let mut asked = asked.into_iter().cycle().skip(peer);
+    let mut asked = asked_by(trial, leader).into_iter().cycle().skip(peer);
     let Some((follower, rival)) = asked.next().zip(asked.next()) else {
         return trial.finish().map(drop);
     };
@@ -145,6 +170,19 @@ fn commit_and_read(trial: &mut Trial, keys: &[String]) -> Checked<bool> {
         has_cycle |= check_last_write(trial.ledger(), key, &outcome)?;
     }
     Ok(has_cycle)
+}
+
+/// Returns the receivers of a leader's held PreAccepts, in order.
+fn asked_by(trial: &Trial, leader: ReplicaId) -> Vec<ReplicaId> {
+    let proposals =
+        trial.network.held().iter().filter(|own| is_pre_accept(own) && own.id.sender == leader);
+    let mut asked: Vec<_> = proposals.map(|envelope| envelope.to).collect();
+    asked.sort();
+    asked
+}
+
+fn is_pre_accept(envelope: &Envelope) -> bool {
+    envelope.message.kind() == MessageKind::PreAccept
 }
 
 fn is_commit(envelope: &Envelope) -> bool {
