@@ -165,16 +165,14 @@ fn anchor(heading: &str) -> String {
 
 /// Returns `docs/glossary.md`. The signs of a pane make sense only beside it, so the monitor explains them.
 fn glossary() -> String {
-    let entries = |pane: Option<&str>| -> String {
-        let terms = glossary::terms().filter(|term| term.panes().next() == pane);
-        terms.map(|term| wrapped(&format!("* `{}`: {}", term.term, term.meaning))).collect()
-    };
+    let terms = glossary::terms().filter(|term| term.panes().next().is_none());
+    let entries: String =
+        terms.map(|term| wrapped(&format!("* `{}`: {}", term.term, term.meaning))).collect();
     format!(
-        "# Glossary\n\nIn the monitor, `:glossary WORD` explains a word.\n\n## The protocol\n\n{}\n\
+        "# Glossary\n\nIn the monitor, `:glossary WORD` explains a word.\n\n## The protocol\n\n{entries}\n\
          ## The screen\n\n`K` shows the legend of the focused pane: every column, letter and symbol.\n\
-         [`glossary.txt`](../crates/screens/assets/glossary.txt) has all of them.\n\n### Header\n\n{}",
-        entries(None),
-        entries(Some("Header")),
+         `glossary header` explains the first rows.\n\
+         [`glossary.txt`](../crates/screens/assets/glossary.txt) has all of them.\n",
     )
 }
 
@@ -218,7 +216,7 @@ fn the_index_names_every_page() {
 }
 
 #[test]
-fn the_glossary_has_the_terms_of_the_protocol_and_the_header() {
+fn the_glossary_has_the_terms_of_the_protocol() {
     if std::env::var_os("UPDATE_GOLDENFILES").is_some() {
         documents::write("glossary.md", &glossary());
     }
