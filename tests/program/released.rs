@@ -41,7 +41,7 @@ fn every_released_file_opens_whole() {
         match (name, name.rsplit('.').next().unwrap()) {
             (_, "rec") => {
                 let verdict = if path.contains("a9f99f9") {
-                    "replayed; the digests of the first release cannot be compared"
+                    "replayed; the digests of release a9f99f9 cannot be compared"
                 } else {
                     "match the recording"
                 };
@@ -89,7 +89,7 @@ fn every_released_file_opens_whole() {
                 let verdict = run(&["learn", "--check", path]);
                 assert!(verdict.ends_with("solves four-deliveries in 4 moves\n"), "{verdict}");
             }
-            ("failure.run" | "cause.run", _) => check_failure(&file),
+            ("failure.run" | "cause.run" | "part-a.run", _) => check_failure(&file),
             (_, "gz" | "xz") => check_data(&file),
             // The cases above, `tests/library/released.rs` and `.ci/starters` read these.
             ("state" | "local-storage.json" | "lab-go.tgz" | "lab-python.tgz", _)
@@ -104,6 +104,8 @@ fn check_failure(file: &Path) {
         ["R4 sent the Accept of R4.0", "R4 R4.0 accepted seq=2 deps={}"]
     } else if file.ends_with("next/cause.run") {
         ["R5 reads k1 = 3, but R4 reads k1 = 2", "R2.0  put k1 3  committed with seq=2"]
+    } else if file.ends_with("next/part-a.run") {
+        ["R3 sent a Commit with only the votes of {R2 R3}", "R3 sends Commit to R0."]
     } else {
         ["R3 sent a Commit with only the votes of {R3 R4}", "Step 5: R3 sends Commit to R4."]
     };

@@ -137,3 +137,18 @@ fn a_failure_without_a_saved_cause_opens_on_its_last_instance() {
     monitor.wait("TEST FAILED");
     monitor.wait("Instance R4.0");
 }
+
+#[test]
+fn a_failure_of_part_a_claims_only_what_its_messages_show() {
+    let mut monitor = replay("next/part-a.run");
+    monitor.wait("FAILED: quorum");
+    monitor.wait("These messages lack the fields");
+    monitor.keys("\x1b");
+    monitor.wait_gone("failed: a leader");
+    monitor.keys(":");
+    monitor.wait("ask a question");
+    monitor.keys("checks\r");
+    monitor.wait("-      agreement");
+    monitor.keys("why R3.0\r");
+    monitor.wait("Messages name R3.0");
+}

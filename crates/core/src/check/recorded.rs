@@ -164,7 +164,7 @@ impl Recording {
             ));
         } else if let Some(replica) = self.last.filter(|_| !self.ended) {
             let reason = if self.is_first_form {
-                "a trace of the first release does not mark its end"
+                "a trace of release a9f99f9 does not mark its end"
             } else {
                 "the trace has no end, because its process was killed or still runs"
             };

@@ -102,8 +102,12 @@ pub fn explain(view: &View, question: &Question) -> Answer {
         return builder.build(format!("What about {id}?"));
     }
     if let Some(id) = question.instances().into_iter().find(|id| !evidence.is_known(*id)) {
-        let text = if view.config.external { "No message shows" } else { "No replica knows" };
-        builder.add(format!("{text} {id}."), None);
+        let text = if view.config.external {
+            inferred::why_unknown(evidence, id)
+        } else {
+            format!("No replica knows {id}.")
+        };
+        builder.add(text, None);
         return builder.build(format!("What about {id}?"));
     }
     let about = question.about;

@@ -18,7 +18,7 @@ pub struct OpenedRun {
 
 impl OpenedRun {
     /// What a user must know about a recording without comparable digests.
-    pub const NOT_COMPARED: &str = "the digests of the first release cannot be compared";
+    pub const NOT_COMPARED: &str = "the digests of release a9f99f9 cannot be compared";
 
     /// Whether a text starts like a recording, a token or a link.
     pub fn is_one(text: &str) -> bool {

@@ -20,9 +20,20 @@ struct Invitation {
     effect: &'static str,
 }
 
+const ONLY_MESSAGES: [&str; 2] =
+    [" These messages lack the fields that fill a log.", " Trace and Space-time show them."];
+
 /// Draws what a person can do with a new cluster: as a list, or in two columns if that is too high.
 pub(crate) fn render(frame: &mut Frame, mut area: Rect, cx: &Context) {
-    if cx.timeline.replay.is_some() || cx.is_read_only() || cx.is_embedded {
+    if cx.shows_only_messages() {
+        let lines = ONLY_MESSAGES.map(|line| Line::styled(line, cx.theme().dim()));
+        return draw_lines(frame, area, lines.into());
+    }
+    if cx.failed_test.is_some()
+        || cx.timeline.replay.is_some()
+        || cx.is_read_only()
+        || cx.is_embedded
+    {
         return draw_lines(frame, area, vec![Line::styled(" No instances yet.", cx.theme().dim())]);
     }
     let line = |(line, effect): (&str, _)| Invitation {

@@ -191,7 +191,13 @@ impl Pane for ChecksPane {
 /// Returns the status of a property, by the monitor's checks or by the grader.
 fn status(cx: &Context, property: Property) -> PropertyStatus {
     let rule = cx.failed_test.as_ref().and_then(|test| test.rule.as_deref());
-    if rule == Some(property.name()) { PropertyStatus::Broken } else { cx.checks.status(property) }
+    if rule == Some(property.name()) {
+        PropertyStatus::Broken
+    } else if cx.shows_only_messages() {
+        PropertyStatus::Unknown
+    } else {
+        cx.checks.status(property)
+    }
 }
 
 fn is_checked(cx: &Context, property: Property) -> bool {
@@ -251,7 +257,9 @@ fn about(property: Property, cx: &Context, columns: usize, rows: usize) -> Vec<L
             lines.extend(verdict.map(|line| Line::styled(format!(" {line}"), theme.bad())));
         }
         let mut about = property.description();
-        if cx.view.config.external && !is_checked(cx, property) {
+        if cx.shows_only_messages() {
+            about.insert_str(0, "Not checked: the messages lack fields. ");
+        } else if cx.view.config.external && !is_checked(cx, property) {
             about.insert_str(0, "Not checked: the executions of these replicas are not visible. ");
         }
         lines.extend(text::wrap(&about, columns.saturating_sub(2)).into_iter().map(styled));

@@ -117,7 +117,10 @@ pub(crate) fn suggestion(app: &App) -> String {
     let sentence = match app.mode {
         Mode::Filter(_) => "key: leader: kind: path: replica: instance: event: since:#40 !not word",
         _ if cx.demo.is_some() => "",
-        _ if cx.is_read_only() || cx.view.config.external && cx.timeline.replay.is_some() => {
+        _ if cx.is_read_only()
+            || cx.failed_test.is_some()
+            || cx.view.config.external && cx.timeline.replay.is_some() =>
+        {
             "ask a question, such as why R0.0 or status"
         }
         _ if cx.challenge_in_force().is_some() => "type a move, or a question such as why R0.0",
