@@ -35,6 +35,8 @@ pub(super) fn rule_off(config: &ClusterConfig) -> Option<String> {
 pub(super) struct Judge {
     /// The name, and the start unless the challenge has an error.
     named: Option<(String, Option<Attempt>)>,
+    /// The challenges that were named since the last run.
+    unused: Vec<String>,
     /// The number of runs among the arguments so far.
     runs: usize,
 }
@@ -43,6 +45,7 @@ impl Judge {
     /// Checks a challenge. Returns a line about it.
     pub fn check_challenge(&mut self, word: &Path, text: &str) -> anyhow::Result<String> {
         let (name, start) = self.named.insert((word.display().to_string(), None));
+        self.unused.push(name.clone());
         let challenge = parse(word, text)?;
         let moves = counted(challenge.check().with_context(|| name.clone())?, "move");
         *start = Some(Attempt::new(challenge)?);
@@ -58,6 +61,11 @@ impl Judge {
         self.runs += 1;
         let name =
             file.map_or_else(|| format!("run {}", self.runs), |file| file.display().to_string());
+        self.unused.pop();
+        let skipped = self.unused.drain(..).map(|challenge| {
+            format!("not checked for {challenge}; to mark several challenges, name a folder")
+        });
+        warn_about(Path::new(&name), &skipped.collect::<Vec<_>>());
         let mut lines = Vec::new();
         let mut failures = Vec::new();
         for run in runs {

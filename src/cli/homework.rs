@@ -61,14 +61,17 @@ pub(super) fn mark(folder: &Path, mut tasks: Vec<Task>, csv: Option<&Path>) -> a
         let student = name.split("_assignsubmission_").next().unwrap_or_default();
         submissions.entry(student.to_owned()).or_default().read(path);
     }
-    if tasks.is_empty() {
+    let are_guessed = tasks.is_empty();
+    if are_guessed {
         tasks = attempted_built_in(&submissions)?;
     }
     let sources: Vec<_> = tasks.iter().map(|task| task.source.clone()).collect();
     let tasks: Vec<_> = names(&sources).into_iter().zip(tasks).collect();
     let students = submissions.into_iter();
     let mut sheet = MarkSheet {
-        rows: students.map(|(name, submission)| submission.marks(name, &tasks)).collect(),
+        rows: students
+            .map(|(name, submission)| submission.marks(name, &tasks, are_guessed))
+            .collect(),
         columns: tasks.iter().map(|(name, task)| (name.clone(), task.points())).collect(),
     };
     if let [only] = &paths[..]
@@ -138,8 +141,8 @@ impl Submission {
         }
     }
 
-    /// The best run for each challenge counts.
-    fn marks(self, name: String, tasks: &[(String, Task)]) -> SheetRow {
+    /// The best run for each challenge counts. If the tasks `are_guessed`, any other run may deserve points too.
+    fn marks(self, name: String, tasks: &[(String, Task)], are_guessed: bool) -> SheetRow {
         let mut points = Vec::new();
         let mut reasons = Vec::new();
         for (name, task) in tasks {
@@ -155,12 +158,16 @@ impl Submission {
         if self.runs.is_empty() {
             reasons = vec!["no valid link or token".to_owned()];
         }
+        let is_foreign = |run| !tasks.iter().any(|(_, task)| task.is_attempted_in(run));
+        let foreign = self.runs.iter().any(is_foreign).then(|| FOREIGN.to_owned());
+        let mut remarks = Vec::new();
         if !reasons.is_empty() || tasks.is_empty() {
-            let is_foreign = |run| !tasks.iter().any(|(_, task)| task.is_attempted_in(run));
-            reasons.extend(self.runs.iter().any(is_foreign).then(|| FOREIGN.to_owned()));
+            reasons.extend(foreign);
             reasons.extend(self.problems);
+        } else if are_guessed {
+            remarks.extend(foreign);
         }
-        SheetRow { name, points, reasons, remarks: Vec::new() }
+        SheetRow { name, points, reasons, remarks }
     }
 }
 

@@ -210,6 +210,9 @@ fn check_one(word: &Path, judge: &mut Judge) -> anyhow::Result<String> {
         if !found.is_empty() {
             return judge.check_runs(Some(word), found);
         }
+        if !text.lines().any(|line| line.trim_start().starts_with(['#', '>'])) {
+            bail!("{name} has no link or token; if it is a lesson, begin it with # and its title");
+        }
         // Any note with two headings has the form of a lesson.
         if word.extension().is_some() && Lesson::parse(&text).is_ok() {
             bail!(

@@ -482,7 +482,7 @@ fn unknown_names_cause_an_error_message() {
         .args(["replay", "--check", &token])
         .assert()
         .code(1)
-        .stderr("epaxos-tui: the token is damaged: it must be copied whole, as one line\n");
+        .stderr("epaxos-tui: the token is damaged: it must be copied whole\n");
     for format in ["recording", "script", "rust"] {
         program()
             .args(["run", "-", "--export", &format!("{format}=file")])

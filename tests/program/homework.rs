@@ -56,6 +56,8 @@ fn two_wins_outlast_the_program_and_get_their_marks() {
     );
     run(folder, "learn --check stale-read inbox/ada.txt").success();
     run(folder, "learn --check slow-path inbox/ada.txt").code(1);
+    run(folder, "learn --check slow-path stale-read inbox/ada.txt")
+        .stderr(contains("not checked for slow-path"));
 }
 
 #[test]
@@ -139,7 +141,7 @@ fn only_a_win_of_the_teachers_challenge_gets_its_points() {
     let expected = [
         "submission,points,maximum,week,reasons",
         "'=1+1,3,3,3,",
-        "cut,0,3,0,\"no valid link or token; cut.txt: the link is damaged",
+        "cut,0,3,0,no valid link or token; cut.txt: the link is damaged",
         "easy,0,3,0,\"week: after 4 moves",
         "excuse,0,3,0,no valid link or token",
         "other,0,3,0,week: not handed in; a run belongs to none of these",
@@ -152,4 +154,24 @@ fn only_a_win_of_the_teachers_challenge_gets_its_points() {
     fs::write(folder.join("text.lesson"), EXCUSE).unwrap();
     run(folder, "learn --check text.lesson").success();
     run(folder, "learn --check text.lesson inbox").code(2).stderr(contains("is no challenge"));
+}
+
+#[test]
+fn a_failed_paste_is_no_broken_lesson() {
+    let folder = tempfile::tempdir().unwrap();
+    for text in ["", "Dear teacher,\n\nAda\n"] {
+        hand_in(folder.path(), "ada.txt", text);
+        let checked = run(folder.path(), "learn --check inbox/ada.txt");
+        checked.code(1).stderr(contains("has no link or token"));
+    }
+}
+
+#[test]
+fn a_run_of_an_unnamed_challenge_is_noted_beside_full_marks() {
+    let folder = tempfile::tempdir().unwrap();
+    let other = include_str!("../released/51a4c922/link.txt");
+    hand_in(folder.path(), "ada.txt", format!("{LINK}\n\n{other}"));
+    run(folder.path(), "learn --check inbox").success().stdout(contains("belongs to none"));
+    run(folder.path(), "learn --check four-deliveries inbox")
+        .stdout(contains("belongs to none").not());
 }

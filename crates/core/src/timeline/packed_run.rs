@@ -28,7 +28,7 @@ impl Refusal {
     /// Returns the message about a token or a link.
     pub fn sentence(self, kind: &str) -> String {
         match self {
-            Self::Damaged => format!("the {kind} is damaged: it must be copied whole, as one line"),
+            Self::Damaged => format!("the {kind} is damaged: it must be copied whole"),
             Self::TooLarge => format!("the {kind} unpacks to more than a {kind} may hold"),
         }
     }
