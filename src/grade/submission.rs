@@ -57,9 +57,13 @@ fn find(
     let unpack = |file: &Path| {
         unpack(file).map_err(|reason| format!("{} {reason}", shown::quoted(name_of(file))))
     };
-    let mut paths = fs::read_dir(folder)?
-        .map(|entry| std::path::absolute(entry?.path()))
-        .collect::<io::Result<Vec<_>>>()?;
+    let mut paths = if folder.is_file() {
+        // A student checks an archive before handing it in.
+        vec![std::path::absolute(folder)?]
+    } else {
+        let entries = fs::read_dir(folder)?;
+        entries.map(|entry| std::path::absolute(entry?.path())).collect::<io::Result<_>>()?
+    };
     paths.sort();
     let mut found = Vec::new();
     for path in paths.into_iter().filter(|path| !is_clutter(path)) {

@@ -322,6 +322,8 @@ fn archives_are_graded_and_each_author_gets_a_report() {
         assert!(room.0.path().join("logs/ben/thrifty/failure.run").is_file());
         assert!(cleo.contains("\"cleo.zip\" cannot be unpacked: "), "{cleo}");
     }
+    let single = room.grade(&["thrifty.lesson", "--submissions", "class/p4Aann.tgz"]);
+    assert!(single.status.success() && text(&single.stdout).contains("\np4Aann "), "{single:?}");
     let mut left = fs::read_dir(room.0.path()).unwrap().map(|entry| entry.unwrap().file_name());
     assert!(!left.any(|name| name.to_string_lossy().starts_with("epaxos-")));
 }

@@ -9,8 +9,11 @@ import tempfile
 
 from grpc_tools import protoc
 
-# The folder that contains epaxos/v1.
-PROTO = os.environ.get("EPAXOS_PROTO") or pathlib.Path(__file__).resolve().parents[3] / "proto"
+# The folder that contains epaxos/v1: that of a lab whose replica these files replace, or that of the repository.
+HERE = pathlib.Path(__file__).resolve().parent
+PROTO = os.environ.get("EPAXOS_PROTO") or (
+    HERE.parent / "pb" if (HERE.parent / "pb").is_dir() else HERE.parents[2] / "proto"
+)
 
 with tempfile.TemporaryDirectory() as folder:
     outputs = [f"--python_out={folder}", f"--grpc_python_out={folder}"]
