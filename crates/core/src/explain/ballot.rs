@@ -107,6 +107,7 @@ pub(super) fn explain_recovery_start(
         own.flat_map(|it| it.changes())
             .any(|it| matches!(it, ChangeEvent::Closed(it) if it == next))
     });
+    let clock = if evidence.0.conditions.slow.is_off() { "" } else { " on its own clock" };
     let why = match fired {
         Some(TimerKind::Resend) => ", because its previous attempt had not succeeded".to_owned(),
         _ => match evidence.entries(recoverer, id).next().filter(|first| first.id < entry.id) {
@@ -117,7 +118,7 @@ pub(super) fn explain_recovery_start(
                 ", because its recover timer had fired".to_owned()
             }
             Some(first) => format!(
-                ", because it had waited {} for a decision, since #{}",
+                ", because it had waited {}{clock} for a decision, since #{}",
                 span(now.since(first.step.now)),
                 first.id
             ),

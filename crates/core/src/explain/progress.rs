@@ -208,6 +208,8 @@ fn explain_count(
                 "Only replies that have reached {proposer} count. The log no longer shows which were lost."
             );
             builder.add(text, None);
+        } else if !evidence.replica(proposer).up && !others.is_empty() {
+            builder.add(format!("Only replies that reach {proposer} count."), None);
         }
         return;
     };

@@ -7,6 +7,7 @@ use crate::observe::in_flight::Flight;
 use crate::observe::network::HeldBy;
 use crate::observe::view::View;
 use crate::script::words::StepCount;
+use epaxos_protocol::id::ReplicaId;
 
 /// Returns the messages that `step` delivers, in its order. Rules and delays hold the others. Slow
 /// motion holds none: a user who steps sets the pace.
@@ -16,6 +17,13 @@ pub fn steppable(view: &View) -> impl Iterator<Item = &Flight> {
         Some(HeldBy::Delay(_)) => view.conditions.is_only_slowed(&flight.envelope),
         Some(HeldBy::Rule) | None => false,
     })
+}
+
+/// Returns the replica whose timer is due first.
+pub fn next_to_wake(view: &View) -> Option<ReplicaId> {
+    let running = view.ids().filter(|id| view.replica(*id).up);
+    let timers = running.filter_map(|id| view.replica(id).timer.map(|(due, _)| (due, id)));
+    timers.min().map(|(_, id)| id)
 }
 
 /// Delivers the oldest messages that no rule holds. Each message takes full effect before the
@@ -63,7 +71,13 @@ fn nothing_to_deliver(cluster: &impl Cluster) -> String {
         "the remaining messages are delayed; deliver one by name, or run the cluster".to_owned()
     } else if cluster.in_flight().held().next().is_some() {
         "rules hold all remaining messages; deliver one by name, or release the rule".to_owned()
-    } else {
+    } else if !cluster.view().conditions.paused {
         "no message is held; pause first, then propose".to_owned()
+    } else if let Some(replica) = next_to_wake(cluster.view()) {
+        format!(
+            "no message is held; wake {replica} fires the next timer, and run resumes the clocks"
+        )
+    } else {
+        "no message is held; propose a command, such as put x 1".to_owned()
     }
 }

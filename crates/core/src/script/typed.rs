@@ -62,7 +62,7 @@ pub(super) fn unknown_command(word: &str) -> String {
     let (typed, commands) = (word.to_lowercase(), ScriptCommand::list());
     let similarity = |name: &str| strsim::normalized_damerau_levenshtein(&typed, name);
     let meant = match typed.as_str() {
-        "write" | "insert" | "update" => Some("put"),
+        "propose" | "write" | "insert" | "update" => Some("put"),
         "read" => Some("get"),
         "remove" | "rm" | "unset" => Some("del"),
         "ls" | "keys" | "scan" => Some("list"),

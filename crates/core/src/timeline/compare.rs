@@ -128,7 +128,7 @@ fn run_rows(runs: [&View; 2]) -> Vec<ComparisonRow> {
         count("messages sent", |view| view.total().sends.iter().sum()),
         count("messages lost", |view| view.total().dropped + view.total().lost),
         count("timers", |view| view.total().timers),
-        row(None, "different stores", runs, |view| {
+        row(None, "distinct stores", runs, |view| {
             let digests = view
                 .replicas
                 .iter()

@@ -59,7 +59,7 @@ impl App {
         }
         let text = self.wins.to_string();
         let lines = missing.into_iter().chain(text.lines().map(str::to_owned)).collect();
-        let title = format!("Copied for your teacher: {}", counted(self.wins.0.len(), "win"));
+        let title = format!("For your teacher: {}", counted(self.wins.0.len(), "win"));
         let feedback = &mut self.context.feedback;
         feedback.message = None;
         feedback.output = Some((title, lines));

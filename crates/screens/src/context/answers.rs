@@ -24,12 +24,15 @@ pub(crate) enum ResultKind {
     Remark,
 }
 
+/// The cluster that has answered: `None` for the live one, or else the number of the switch to a replay.
+pub(crate) type Source = Option<u64>;
+
 /// The results since the last input, and the latest answers.
 #[derive(Debug, Default)]
 pub(crate) struct Answers {
     results: Results,
     /// The answers to proposals, the newest first.
-    recent: VecDeque<String>,
+    recent: VecDeque<(Source, String)>,
 }
 
 #[derive(Debug, Default)]
@@ -54,11 +57,13 @@ impl Answers {
         self.recent.is_empty()
     }
 
+    /// Keeps an answer beyond the next input.
+    pub fn remember(&mut self, source: Source, text: String) {
+        self.recent.push_front((source, text));
+        self.recent.truncate(RECENT_MAX);
+    }
+
     pub fn add(&mut self, text: String, kind: ResultKind) {
-        if kind != ResultKind::Remark {
-            self.recent.push_front(text.clone());
-            self.recent.truncate(RECENT_MAX);
-        }
         let Results { said, omitted, .. } = &mut self.results;
         // `settle` repeats the answers.
         if kind == ResultKind::Remark && said.iter().any(|earlier| earlier.text == text) {
@@ -125,9 +130,14 @@ impl Answers {
         })
     }
 
-    /// Returns the recent answers that a message does not contain, the newest first.
-    pub fn beside<'a>(&'a self, message: &'a str) -> impl Iterator<Item = &'a String> {
-        self.recent.iter().skip_while(move |answer| message.contains(*answer))
+    /// Returns the recent answers of a cluster that a message does not contain, the newest first.
+    pub fn beside<'a>(
+        &'a self,
+        source: Source,
+        message: &'a str,
+    ) -> impl Iterator<Item = &'a String> {
+        let own = self.recent.iter().filter(move |(from, _)| *from == source);
+        own.map(|(_, answer)| answer).skip_while(move |answer| message.contains(*answer))
     }
 }
 

@@ -6,6 +6,7 @@ use crate::offer::Offer;
 use crate::text::{self, listed};
 use epaxos_core::observe::epochs::MemberState;
 use epaxos_core::observe::view::View;
+use epaxos_core::script::stepping::next_to_wake;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::quorum::ReplicaSet;
 
@@ -14,7 +15,7 @@ pub fn sentence(cx: &Context) -> Option<String> {
     if cx.quiz() == Quiz::Open {
         return None;
     }
-    let Some((cause, _)) = fault(&cx.view) else {
+    let Some((cause, _)) = fault(cx) else {
         return lacks_overlap(cx).then(|| NO_OVERLAP.to_owned());
     };
     Some(
@@ -29,7 +30,7 @@ pub fn remedy(cx: &Context) -> Option<String> {
         Some(active) => active.is_possible(line),
         None => !cx.is_read_only() && !cx.timeline.is_in_lesson(),
     };
-    match fault(&cx.view) {
+    match fault(cx) {
         Some((_, remedy)) => remedy.filter(is_allowed),
         None => lacks_overlap(cx).then(|| "slow".to_owned()),
     }
@@ -40,8 +41,22 @@ pub fn offer(cx: &Context) -> Option<Offer> {
     remedy(cx).map(|line| Offer::typed(format!("Type {line}"), [line]))
 }
 
-fn fault(view: &View) -> Option<Fault> {
-    no_majority(view).or_else(|| cut_off(view)).or_else(|| empty_disks(view))
+fn fault(cx: &Context) -> Option<Fault> {
+    let view = &cx.view;
+    no_majority(view)
+        .or_else(|| cut_off(view))
+        .or_else(|| empty_disks(view))
+        .or_else(|| stopped_timer(cx))
+}
+
+/// Describes a pause in which only a timer can take a step. In a challenge, the learner finds that out.
+fn stopped_timer(cx: &Context) -> Option<Fault> {
+    let is_stuck = cx.view.conditions.paused && cx.view.in_flight.is_empty() && cx.can_pass_time();
+    let replica = next_to_wake(&cx.view).filter(|_| is_stuck)?;
+    Some((
+        "Only timers are left, and a pause stops them".to_owned(),
+        Some(format!("wake {replica}")),
+    ))
 }
 
 /// Whether a load asks for conflicts, but its messages are so fast that it has had no slow path.

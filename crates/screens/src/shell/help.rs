@@ -36,7 +36,7 @@ pub const IN_CHALLENGE: &[Example] = &[
     ("again", "take back all moves"),
     ("hint", "get a hint; after the last one, type solution"),
     ("why R0.0", "explain what has happened to an instance"),
-    ("token", "show your moves as one line, to hand them in"),
+    ("token", "show your moves as one line; after a win, use hand in"),
     ("lessons", "list the lessons and challenges"),
     ("quit", "leave the monitor"),
 ];

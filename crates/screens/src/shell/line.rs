@@ -77,7 +77,7 @@ pub fn without_sign(text: &str) -> &str {
     text.strip_prefix([':', '>', '→']).unwrap_or(text).trim_start()
 }
 
-/// Returns the row of a line, and its arguments. A name of several words takes none.
+/// Returns the row of a line, and its arguments. Before arguments, the shorter name counts.
 fn split(text: &str) -> Option<(&'static Row, &str)> {
     if let Some(replica) = text.strip_prefix('@') {
         return Some((Row::named(TARGET)?, replica));
@@ -87,7 +87,11 @@ fn split(text: &str) -> Option<(&'static Row, &str)> {
         return Some((row, ""));
     }
     let (name, rest) = text.split_once(char::is_whitespace)?;
-    Some((Row::named(name)?, rest.trim()))
+    let of_two_words = || {
+        let (second, rest) = rest.trim().split_once(char::is_whitespace)?;
+        Some((Row::named(&format!("{name} {second}"))?, rest.trim()))
+    };
+    Row::named(name).map(|row| (row, rest.trim())).or_else(of_two_words)
 }
 
 /// Parses a line that begins with no name. The script language has comments, and repairs some spellings.

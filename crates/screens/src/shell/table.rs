@@ -225,7 +225,10 @@ const PAST: &[Row] = &[
     anywhere("back")
         .also(&["rewind"])
         .about("", "Show the step before, in the lesson or in the run")
-        .means(|| Action::Back),
+        .reads(|rest| match rest {
+            "" => Ok(Action::Back),
+            _ => Err("back takes no arguments; goto #12 shows any step".to_owned()),
+        }),
     anywhere("step-back").also(&["step back"]),
     anywhere("now").also(&["live", "back to live", "$"]),
     anywhere("start"),
@@ -298,8 +301,8 @@ const VIEWS: &[Row] = &[
     on_screen("present").also(&["stage"]),
     on_screen("show-overview"),
     on_screen("show-space-time"),
-    on_screen("show-graph"),
-    on_screen("show-metrics"),
+    on_screen("show-graph").also(&["dependency graph"]),
+    on_screen("show-metrics").also(&["counters"]),
     on_screen("show-store"),
     only(Needs::Terminal, "show-log"),
     on_screen("show-faults"),

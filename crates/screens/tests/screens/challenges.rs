@@ -167,7 +167,7 @@ fn a_win_with_a_rule_off_is_repeated_with_the_real_rule() {
     assert_shows(&user, "The linearizability check fails");
     assert_shows(&user, "The visibility check fails: R2.0 and R0.0 both access x");
     click(&mut user, "copy to hand in");
-    assert_shows(&user, "Copied for your teacher: 1 win");
+    assert_shows(&user, "For your teacher: 1 win");
     let copied = user.effects.pop();
     assert!(
         matches!(&copied, Some(UiEffect::Copy(text)) if text.starts_with("stale-read, 5 moves:\nepaxos:"))

@@ -24,6 +24,7 @@ mod header;
 mod help;
 mod inferred;
 mod interaction;
+mod journey;
 mod keyboard;
 mod leaving;
 mod lesson_films;

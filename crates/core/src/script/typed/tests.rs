@@ -80,6 +80,7 @@ fn an_error_names_the_cause() {
         ("Settel", "unknown command 'Settel'; did you mean settle?"),
         ("read\u{a0}x", "unknown command 'read'; did you mean get?"),
         ("// two writes", "unknown command '//'; a comment begins with #"),
+        ("propose x 1", "unknown command 'propose'; did you mean put?"),
         ("fly", "unknown command 'fly'"),
     ] {
         assert_eq!(TypedLine::parse(line).expect_err(line).to_string(), error);

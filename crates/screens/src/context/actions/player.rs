@@ -41,7 +41,7 @@ impl Context {
     }
 
     /// Whether time can pass in the displayed cluster.
-    pub(super) fn can_pass_time(&self) -> bool {
+    pub(crate) fn can_pass_time(&self) -> bool {
         self.ahead() == Ahead::Time
     }
 

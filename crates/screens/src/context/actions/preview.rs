@@ -44,7 +44,8 @@ impl Context {
         if self.has_move_buttons() && self.chosen_input().is_none() {
             return None;
         }
-        let next = self.selection.input.filter(|_| self.selection.focused.previews)?;
+        let next =
+            self.selection.input.filter(|_| is_at_prompt || self.selection.focused.previews)?;
         if is_at_prompt && self.chosen_input().is_none() {
             let steps = self.stands_still() && self.can_step() && !self.has_next_step();
             let envelope = &self.next_message().filter(|_| steps)?.envelope;

@@ -1,7 +1,7 @@
 //! Sends commands to the cluster, and processes its reports.
 
 use crate::context::addressees::Addressees;
-use crate::context::answers::ResultKind;
+use crate::context::answers::{ResultKind, Source};
 use crate::context::doubts::Doubt;
 use crate::context::outage::Outage;
 use crate::context::{Context, Navigation, Severity, ShownCluster};
@@ -247,7 +247,8 @@ impl Context {
                     .map(|(key, value)| format!("{} = {}", text(key.as_bytes()), text(value)));
                 let next = page.continues_after().map(|key| text(key.as_bytes()));
                 let next = next.map(|key| format!("the list continues after {key}"));
-                self.show_line(format!("{name} = {}{source}", brief(outcome)), ResultKind::Answer);
+                let line = format!("{name} = {}{source}", brief(outcome));
+                self.show_answer(line, ResultKind::Answer, is_simulated);
                 self.show_result(name, Ok(entries.chain(next).collect()));
             }
             Ok(outcome) => {
@@ -256,7 +257,7 @@ impl Context {
                 } else {
                     ResultKind::Answer
                 };
-                self.show_line(format!("{name} = {outcome}{source}"), kind);
+                self.show_answer(format!("{name} = {outcome}{source}"), kind, is_simulated);
             }
             Err(error) => {
                 // A process may end before the monitor hears of its last proposal.
@@ -274,6 +275,16 @@ impl Context {
         }
     }
 
+    fn show_answer(&mut self, line: String, kind: ResultKind, is_simulated: bool) {
+        self.answers.remember(is_simulated.then_some(self.timeline.switches), line.clone());
+        self.show_line(line, kind);
+    }
+
+    /// Returns the displayed cluster. The answers of another one may lie in its future, or never happen.
+    pub(crate) fn shown_source(&self) -> Source {
+        self.timeline.replay.as_ref().map(|_| self.timeline.switches)
+    }
+
     /// Remembers a command whose outcome is unknown.
     fn doubt(&mut self, answer: &ProposalResult, name: String, id: InstanceId, is_simulated: bool) {
         let doubts = &mut self.requests.doubts;
@@ -287,7 +298,7 @@ impl Context {
 
     /// Says what has become of the commands of the displayed cluster whose outcome was unknown.
     pub(crate) fn report_fates(&mut self) {
-        let shown = self.timeline.replay.as_ref().map(|_| self.timeline.switches);
+        let shown = self.shown_source();
         for doubt in std::mem::take(&mut self.requests.doubts) {
             match (doubt.simulated_at == shown).then(|| doubt.fate(&self.view)).flatten() {
                 Some(fate) => self.notify(fate, Severity::Plain),

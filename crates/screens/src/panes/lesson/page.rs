@@ -411,8 +411,9 @@ fn end(cx: &Context, lessons: &Lessons, active: &ActiveLesson, columns: usize) -
     page.offer(&format!("{}{title}.", on.text()), vec![on], columns, theme.text());
     let mut name = |line: String, kind: &str, title: &str| {
         let open = Offer::line(&line);
+        let verb = if cx.is_embedded { "Choose" } else { "Type" };
         page.offer(
-            &format!("{} is {kind}: {title}.", open.text()),
+            &format!("{verb} {} for {kind}: {title}.", open.text()),
             vec![open],
             columns,
             theme.text(),

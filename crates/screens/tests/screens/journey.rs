@@ -1,0 +1,76 @@
+//! A newcomer's way from the README to a recovery.
+
+use crate::viewer::Viewer;
+use crate::{LARGE, SMALL};
+
+#[test]
+fn each_line_of_the_readme_shows_its_bold_words() {
+    let rows = include_str!("../../../../README.md").lines();
+    let rows: Vec<_> = rows.filter_map(|row| row.strip_prefix("| `")?.split_once("` | ")).collect();
+    assert_eq!(rows.len(), 5);
+    let mut viewer = Viewer::new(5, LARGE, &[]);
+    for (line, promise) in rows {
+        viewer.enter(line);
+        viewer.watch(3);
+        viewer.watch_for(promise.split("**").nth(1).unwrap(), 0);
+    }
+}
+
+#[test]
+fn a_pause_without_messages_leads_to_the_next_timer() {
+    for size in [LARGE, SMALL] {
+        let mut viewer = Viewer::new(5, size, &["pause", "step"]);
+        viewer.watch_for("no message is held; propose a command", 0);
+        for line in ["put z 1", "crash R0", "step all"] {
+            viewer.enter(line);
+        }
+        viewer.watch_for("Type wake R1 to go on", 0);
+        viewer.enter("step");
+        viewer.watch_for("wake R1 fires the next timer", 0);
+        for line in ["wake R1", "step all", "why R0.0"] {
+            viewer.enter(line);
+        }
+        viewer.watch_for("decided by recovery?", 0);
+        assert!(!viewer.user.text().contains("wake R"));
+    }
+}
+
+#[test]
+fn the_prompt_previews_its_step_whichever_pane_was_chosen() {
+    let mut viewer = Viewer::new(5, SMALL, &["trace", "pause", "put z 1", "step"]);
+    viewer.watch_for("if R0-1 is delivered", 1);
+}
+
+#[test]
+fn answers_stay_with_their_own_run() {
+    let mut viewer = Viewer::new(5, LARGE, &["put x 1"]);
+    for line in ["goto #0", "crash R0", "put y 2 @R3", "status"] {
+        viewer.enter(line);
+        viewer.watch(1);
+        assert!(!viewer.user.text().contains("put x 1 = ok"), "{}", viewer.user.text());
+    }
+    viewer.watch_for("earlier: put y 2 = ok", 0);
+    viewer.enter("now");
+    viewer.watch_for("earlier: put x 1 = ok", 0);
+}
+
+#[test]
+fn in_slow_motion_why_names_its_clock() {
+    let mut viewer = Viewer::new(5, LARGE, &["slow", "put x 1", "crash R0"]);
+    viewer.watch(30);
+    viewer.enter("why R0.0");
+    viewer.watch_for("s on its own clock", 0);
+}
+
+#[test]
+fn a_near_guess_leads_on() {
+    for (line, expected) in [
+        ("back 5", "goto #12 shows any step"),
+        ("hand in wins.txt", "hand in takes no arguments"),
+        ("dependency graph", "[3 Graph]"),
+        ("counters", "[4 Metrics]"),
+    ] {
+        Viewer::new(5, LARGE, &[line]).watch_for(expected, 0);
+    }
+    Viewer::new(5, LARGE, &["learn slow-path", "help"]).watch_for("hand in", 0);
+}
