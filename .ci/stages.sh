@@ -58,7 +58,7 @@ stage_quick() {
 }
 
 stage_lint() {
-    export CARGO_INCREMENTAL=0 PATH=$python/bin:$PATH
+    PATH=$python/bin:$PATH
     # Git on Windows turns a symbolic link into a text file.
     if git ls-files --stage | grep '^120000'; then echo "these are symbolic links"; exit 1; fi
     check_rust
@@ -127,7 +127,7 @@ stage_instructions() {
 }
 
 stage_released() {
-    CARGO_INCREMENTAL=0 .ci/released
+    .ci/released
 }
 
 stage_install() {
