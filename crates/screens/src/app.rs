@@ -174,6 +174,7 @@ impl App {
         // A request for another position concerns the panes that show it.
         self.screens.follow_display(&self.context);
         self.follow_navigation();
+        self.context.questions.is_open = matches!(self.overlay, Some(Overlay::Why));
         self.context.key_route = self.key_route();
         self.screens.sync(&mut self.context);
         self.keep_win();

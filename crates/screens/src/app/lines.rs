@@ -19,7 +19,12 @@ use epaxos_core::script::grammar::ScriptCommand;
 impl App {
     /// Parses a line. The name of a screen or a pane shows it, and a term of the glossary explains it.
     pub(crate) fn parse(&self, text: &str) -> Result<Option<Line>, String> {
-        let text = without_sign(text);
+        let text = match without_sign(text) {
+            // The manual's words for these panes.
+            "dependency graph" => "graph",
+            "counters" | "message counters" => "messages",
+            text => text,
+        };
         let is_place = |name| Screen::parse(name).is_some() || self.screens.has_pane(name);
         let line = match Line::parse(text) {
             // The error of a command without its arguments says more.

@@ -13,6 +13,8 @@ pub struct QuestionSelection {
     pub(crate) question: usize,
     /// The index of the clause.
     pub clause: usize,
+    /// Whether a window shows the answer. The monitor then does not change the question.
+    pub(crate) is_open: bool,
     /// The selected items for which the questions were suggested.
     pub(super) subject: Option<SelectedSubject>,
 }

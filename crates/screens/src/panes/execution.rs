@@ -3,10 +3,10 @@
 //!
 //! ```text
 //!  pos    instance command  seq deps       R0 R1 R2  path
-//!    0 ●╮   R1.0   put y 9    1 {}          X  X  X  fast
+//!    0 ◄╮   R1.0   put y 9    1 {}          X  X  X  fast
 //!    1 ││ ┌ R0.0   put x 1    2 {R4.0}      X  X  C  slow    ┌ one component of several
 //!    2 ●│ └ R4.0   put x 2    2 {R0.0}      X  X  A  slow    └
-//!    3 ◄┴   R2.0   get x      3 {R0.0 R4.0} X  C  .  fast    depends on the lanes that end here
+//!    3 ●┴   R2.0   get x      3 {R0.0 R4.0} X  C  .  fast    depends on the lanes that end here
 //! ```
 
 mod lanes;

@@ -109,14 +109,17 @@ impl Pane for LogsPane {
         };
         let mut rows = place.rows(0);
         let headings = take_top(&mut rows, HEADINGS);
-        for id in ReplicaId::all(cx.replicas()) {
-            let area = share(headings, id.index(), cx);
-            let is_current = place.framed && id == self.replica(cx);
-            frame.render_widget(heading(cx, id, is_current, usize::from(area.width)), area);
-        }
         let above = bounds::rows_above(&cx.view, rows.height);
         let earlier = take_top(&mut rows, above.saturating_sub(1));
         let starts = take_top(&mut rows, above.min(1));
+        let columns = visible(cx, rows.height);
+        for (id, column) in cx.view.ids().zip(&columns) {
+            let area = share(headings, id.index(), cx);
+            let is_current = place.framed && id == self.replica(cx);
+            let mut line = heading(cx, id, is_current, usize::from(area.width));
+            line.extend(column.is_shifted.then(|| Span::styled(" ↑", cx.theme().dim())));
+            frame.render_widget(line, area);
+        }
         let is_new = |it: &ReplicaView| {
             it.progress() == (0, 0) && it.instances.is_empty() && it.limit().is_none()
         };
@@ -124,7 +127,6 @@ impl Pane for LogsPane {
             draw_frame(frame, &Conflicts::default());
             return welcome::render(frame, rows, cx);
         }
-        let columns = visible(cx, rows.height);
         let ended: Vec<_> =
             cx.view.replicas.iter().map(|it| bounds::ended(cx, it, earlier.height)).collect();
         let mut known = Vec::new();
@@ -186,6 +188,8 @@ struct Visible<'a> {
     instances: Vec<InstanceId>,
     /// The number of instances below the visible ones.
     below: u64,
+    /// Whether it has scrolled past a position that another column shows.
+    is_shifted: bool,
 }
 
 impl Visible<'_> {
@@ -215,11 +219,18 @@ fn visible(cx: &Context, rows: u16) -> Vec<Visible<'_>> {
     let kept =
         cx.selection.instance.filter(|_| !cx.selection.follow || cx.running_story().is_some());
     let tops = tops(&columns, rows, kept, !cx.view.config.external);
+    let earliest = tops.iter().copied().min().unwrap_or_default();
     let parts = columns.iter().zip(tops).map(|(column, top)| {
         let count = column.count_from(top);
         let shown = if count > rows { rows.saturating_sub(1) } else { count };
         let instances: Vec<_> = (top..top + shown).filter_map(|at| column.get(at)).collect();
-        Visible { replica: column.replica, below: count - instances.len() as u64, instances }
+        let is_shifted = top > earliest.max(column.positions().start);
+        Visible {
+            replica: column.replica,
+            below: count - instances.len() as u64,
+            instances,
+            is_shifted,
+        }
     });
     parts.collect()
 }

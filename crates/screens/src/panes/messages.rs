@@ -221,12 +221,12 @@ impl MessagesPane {
 fn render_nothing(frame: &mut Frame, area: Rect, cx: &Context) {
     let (state, advice, offer) = match (cx.view.conditions.paused, cx.is_read_only()) {
         (_, true) => ("Nothing is held.", "", None),
-        _ if cx.challenge_in_force().is_some() => ("No message is in flight.", "", None),
-        (true, _) => (
-            "Nothing is held yet.",
-            "Propose a command, such as ",
-            Some(Offer::line(welcome::WRITE)),
-        ),
+        _ if cx.challenge_in_force().is_some() || cx.failed_test.is_some() => {
+            ("No message is in flight.", "", None)
+        }
+        (true, _) => {
+            ("Nothing is held.", "Propose a command, such as ", Some(Offer::line(welcome::WRITE)))
+        }
         (false, _) => {
             let pause = cx.offer(UiCommand::PauseOrRun, "holds every message");
             ("Nothing is held.", "", (!cx.stands_still()).then_some(pause))

@@ -117,6 +117,9 @@ pub(crate) fn suggestion(app: &App) -> String {
     let sentence = match app.mode {
         Mode::Filter(_) => "key: leader: kind: path: replica: instance: event: since:#40 !not word",
         _ if cx.demo.is_some() => "",
+        _ if cx.failed_test.is_some() && cx.shows_only_messages() => {
+            "type space-time to see the messages"
+        }
         _ if cx.is_read_only()
             || cx.failed_test.is_some()
             || cx.view.config.external && cx.timeline.replay.is_some() =>

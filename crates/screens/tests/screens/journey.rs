@@ -68,9 +68,34 @@ fn a_near_guess_leads_on() {
         ("back 5", "goto #12 shows any step"),
         ("hand in wins.txt", "hand in takes no arguments"),
         ("dependency graph", "[3 Graph]"),
-        ("counters", "[4 Metrics]"),
     ] {
         Viewer::new(5, LARGE, &[line]).watch_for(expected, 0);
     }
+    Viewer::new(5, LARGE, &["graph", "message counters"]).watch_for(" Messages ", 0);
     Viewer::new(5, LARGE, &["learn slow-path", "help"]).watch_for("hand in", 0);
+}
+
+#[test]
+fn an_open_answer_keeps_its_question_under_a_load() {
+    for (screen, question) in
+        [("overview", "why R0.0"), ("overview", "why"), ("space-time", "why R0.0")]
+    {
+        let mut viewer =
+            Viewer::new(5, LARGE, &["slow", "put y 1", "load 3/s conflict=80", screen]);
+        viewer.watch(2);
+        viewer.enter(question);
+        viewer.watch(10);
+        viewer.watch_for("Why did R0.0 (put y 1) take", 0);
+    }
+}
+
+#[test]
+fn a_log_that_has_scrolled_past_another_says_so() {
+    let mut viewer = Viewer::new(5, SMALL, &["put x 1", "crash R4", "put x 2"]);
+    assert!(!viewer.user.text().contains("at R0 ↑"));
+    for line in ["put x 3", "put x 4", "put x 5", "put x 6"] {
+        viewer.enter(line);
+    }
+    viewer.watch_for("at R0 ↑", 0);
+    assert!(!viewer.user.text().contains("DOWN ↑"));
 }

@@ -23,8 +23,10 @@ impl Context {
     /// Resets the questions if another item is selected.
     pub fn sync_questions(&mut self) {
         let subject = Some(self.question_subject());
-        if self.questions.subject != subject {
-            self.questions = QuestionSelection { subject, ..QuestionSelection::default() };
+        let is_open = self.questions.is_open;
+        let keeps_typed = is_open && self.questions.typed.is_some();
+        if self.questions.subject != subject && !keeps_typed {
+            self.questions = QuestionSelection { is_open, subject, ..QuestionSelection::default() };
         }
         let count = self.suggested_questions().len();
         self.questions.question = self.questions.question.min(count.saturating_sub(1));

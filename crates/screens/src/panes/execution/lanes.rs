@@ -124,8 +124,8 @@ impl DependencyLanes {
             }
         }
         let arrives = placed.iter().any(|(_, lane)| lane.to.contains(&row));
-        let joined = arrives || placed.iter().any(|(_, lane)| lane.from == row);
-        if joined {
+        let is_dependency = placed.iter().any(|(_, lane)| lane.from == row);
+        if arrives || is_dependency {
             for cell in cells.iter_mut().take(reach) {
                 *cell = match *cell {
                     ' ' => '─',
@@ -136,7 +136,8 @@ impl DependencyLanes {
                 };
             }
         }
-        let node = if arrives { '◄' } else { '●' };
+        // As in the graph, an arrow points to the dependency.
+        let node = if is_dependency { '◄' } else { '●' };
         std::iter::once(node).chain(cells).collect()
     }
 
@@ -169,15 +170,15 @@ mod tests {
     #[test]
     fn a_lane_leads_from_a_dependency_to_its_dependents() {
         assert_eq!(drawn(&[&[], &[]]), ["●", "●"]);
-        assert_eq!(drawn(&[&[], &[0]]), ["●╮", "◄╯"]);
-        assert_eq!(drawn(&[&[], &[], &[0]]), ["●╮", "●│", "◄╯"]);
-        assert_eq!(drawn(&[&[], &[0], &[0]]), ["●╮", "◄┤", "◄╯"]);
+        assert_eq!(drawn(&[&[], &[0]]), ["◄╮", "●╯"]);
+        assert_eq!(drawn(&[&[], &[], &[0]]), ["◄╮", "●│", "●╯"]);
+        assert_eq!(drawn(&[&[], &[0], &[0]]), ["◄╮", "●┤", "●╯"]);
     }
 
     #[test]
     fn implied_edges_are_omitted_and_ended_lanes_free_their_column() {
-        assert_eq!(drawn(&[&[], &[0], &[0, 1]]), ["●╮", "◄┤", "◄╯"]);
-        assert_eq!(drawn(&[&[], &[], &[0, 1]]), ["●╮ ", "●┼╮", "◄┴╯"]);
+        assert_eq!(drawn(&[&[], &[0], &[0, 1]]), ["◄╮", "◄┤", "●╯"]);
+        assert_eq!(drawn(&[&[], &[], &[0, 1]]), ["◄╮ ", "◄┼╮", "●┴╯"]);
     }
 
     proptest! {

@@ -152,7 +152,11 @@ impl EventDrawing<'_> {
             StepInput::Duplicate(envelope, _) => self.message(buffer, envelope, Fate::Duplicated),
             StepInput::Lose(envelope) => self.message(buffer, envelope, Fate::Lost),
             StepInput::Wake if self.entry.inferred => {
-                self.local(buffer, "·", self.entry.unprompted().unwrap_or_default(), true);
+                let action = match self.entry.step.effects.iter().find_map(sent_kind) {
+                    Some(kind) => format!("sends {kind}"),
+                    None => self.entry.unprompted().unwrap_or_default().to_owned(),
+                };
+                self.local(buffer, "·", &action, true);
             }
             StepInput::Wake => {
                 let timers = self.entry.events().filter_map(|event| match event {
@@ -353,3 +357,7 @@ impl EventDrawing<'_> {
 
 /// The maximum number of hidden lanes that an arrow passes through.
 const THROUGH_MOST: usize = 64;
+
+fn sent_kind(effect: &Effect) -> Option<&'static str> {
+    if let Effect::Send(envelope) = effect { Some(envelope.message.kind().name()) } else { None }
+}
