@@ -145,9 +145,14 @@ impl Submission {
     fn marks(self, name: String, tasks: &[(String, Task)], are_guessed: bool) -> SheetRow {
         let mut points = Vec::new();
         let mut reasons = Vec::new();
+        // Two challenges may share a start. The win of one is no failed attempt at the other.
+        let is_win = |run| tasks.iter().any(|(_, task)| task.start.verify(run).is_ok());
         for (name, task) in tasks {
             let attempts = self.runs.iter().filter(|run| task.is_attempted_in(run));
-            let best = attempts.map(|run| task.start.verify(run)).max_by_key(Result::is_ok);
+            let verdicts = attempts.filter_map(|run| {
+                Some(task.start.verify(run)).filter(|verdict| verdict.is_ok() || !is_win(run))
+            });
+            let best = verdicts.max_by_key(Result::is_ok);
             points.push(best.as_ref().map(|best| if best.is_ok() { task.points() } else { 0 }));
             match best {
                 Some(Ok(_)) => {}
@@ -200,4 +205,4 @@ fn is_hidden(name: &OsStr) -> bool {
 }
 
 const FOREIGN: &str =
-    "a run belongs to none of these challenges; name its challenge before the folder";
+    "a run belongs to none of these challenges; name its challenge if it should count";

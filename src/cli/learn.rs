@@ -123,6 +123,10 @@ fn text_of(word: &Path) -> anyhow::Result<String> {
     match named_by(word).map(|index| BUILT_IN[index].text).or_else(|| challenges::built_in(word)) {
         Some(text) => Ok(text.to_owned()),
         None if is_number(word) => Err(unknown_lesson(word)),
+        None if word.extension().is_none() && !word.exists() => read_text(word, FileKind::Lesson)
+            .context(
+                "no built-in lesson or challenge has this name, and a file needs its extension",
+            ),
         None => Ok(read_text(word, FileKind::Lesson)?),
     }
 }

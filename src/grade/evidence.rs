@@ -253,7 +253,8 @@ impl<'a> Story<'a> {
                     let same = recent.find(|(route, own)| {
                         *own == content && route.starts_with(&sender) && !route.contains(&receiver)
                     });
-                    match same {
+                    // Replies without content look alike, but each answers another request.
+                    match same.filter(|_| !envelope.message.kind().name().ends_with("Reply")) {
                         Some((route, _)) => route.push_str(&receiver),
                         None => lines.push((sender + &receiver, content)),
                     }
@@ -294,3 +295,25 @@ const MERGED_WITHIN: usize = 6;
 
 /// The number of commands that a line shows of a batch.
 const COMMANDS_MAX: usize = 3;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use epaxos_protocol::id::Ballot;
+    use epaxos_protocol::message::AcceptReply;
+
+    #[test]
+    fn replies_to_two_leaders_are_no_broadcast() {
+        let finding = Finding::from(String::new());
+        let mut story = Story::new(&finding, false);
+        for to in [ReplicaId(1), ReplicaId(2)] {
+            let id = MessageId { sender: ReplicaId(0), number: to.0.into(), copy: 0 };
+            let reply =
+                AcceptReply { instance: InstanceId::new(to, 0), ballot: Ballot::initial(to) };
+            let envelope = Envelope { id, to, message: Message::AcceptReply(reply), epoch: 0 };
+            story.entries.push(Entry::Sent(Box::new(envelope)));
+            story.fates.insert(id, "");
+        }
+        assert_eq!(story.lines(), ["R0 → R1  AcceptReply", "R0 → R2  AcceptReply"]);
+    }
+}

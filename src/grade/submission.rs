@@ -106,7 +106,7 @@ fn is_of_other_machine(name: &str) -> bool {
 }
 
 /// Returns the name of an archive without its extension.
-fn archive_stem(name: &str) -> Option<&str> {
+pub(crate) fn archive_stem(name: &str) -> Option<&str> {
     ARCHIVES.iter().find_map(|extension| {
         let (stem, end) = name.split_at_checked(name.len().checked_sub(extension.len())?)?;
         end.eq_ignore_ascii_case(extension).then_some(stem)

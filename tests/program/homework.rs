@@ -175,3 +175,18 @@ fn a_run_of_an_unnamed_challenge_is_noted_beside_full_marks() {
     run(folder.path(), "learn --check four-deliveries inbox")
         .stdout(contains("belongs to none").not());
 }
+
+#[test]
+fn the_win_of_one_challenge_is_no_attempt_at_another_with_its_start() {
+    let folder = tempfile::tempdir().unwrap();
+    let folder = folder.path();
+    let longer = CHALLENGE
+        .replace("moves: deliver\nlimit: 4", "moves: deliver, drop")
+        .replace("find phase(R0.0)=committed", "find event=drop")
+        + "> drop kind=Commit to=R4\n";
+    fs::write(folder.join("week.challenge"), longer).unwrap();
+    hand_in(folder, "ada.txt", LINK);
+    run(folder, "learn --check four-deliveries week.challenge inbox")
+        .stdout(contains("week: not handed in"));
+    run(folder, "learn --check week inbox").code(1).stderr(contains("needs its extension"));
+}

@@ -186,6 +186,7 @@ fn invalid_options_are_reported_before_anything_runs() {
             &["--submissions", "class"],
             "class contains no submissions; each one needs its own folder",
         ),
+        (&["ann.tgz", "--start", "true"], "put --submissions before it"),
         (&["--submission", "ann"], "expected a name and a command"),
         (&["--submission", "=true"], "expected a name and a command"),
         (

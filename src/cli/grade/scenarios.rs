@@ -6,6 +6,7 @@ use crate::cli::error::UsageError;
 use crate::cli::learn;
 use crate::cli::output::warn_about;
 use crate::grade::scenario::Scenario;
+use crate::grade::submission::archive_stem;
 use crate::grade::suites::Suite;
 
 /// Reads a suite or a lesson. Refuses a lesson that external replicas cannot follow.
@@ -15,6 +16,12 @@ pub fn read(word: &Path) -> anyhow::Result<Scenario> {
         && !word.is_file()
     {
         return Ok(Scenario::Suite(suite));
+    }
+    if let Some(name) = word.to_str().filter(|name| archive_stem(name).is_some()) {
+        return Err(UsageError(format!(
+            "{name} is no suite; to grade an archive, put --submissions before it"
+        ))
+        .into());
     }
     let scenario = Scenario::of_lesson(learn::read(word)?);
     if let Some(obstacle) = scenario.obstacle() {
