@@ -53,8 +53,9 @@ check_rust() {
 
 stage_quick() {
     check_rust
-    cargo test --locked --quiet --lib
-    cargo test --locked --quiet --test scenarios --test library -- simulated:: tidy:: cycles:: documents::
+    cargo test --locked --lib -- --quiet
+    cargo test --locked --test scenarios --test library --test screens -- --quiet \
+        simulated:: tidy:: cycles:: documents:: shell::
 }
 
 stage_lint() {
