@@ -25,7 +25,9 @@ impl Line {
                 let line = prompt_command::parse(if is_literal { text } else { &named })?;
                 return Ok(line.map(|line| Self { row, action: Action::Released(line) }));
             }
-            Syntax::Arguments(parser) => parser(rest)?,
+            Syntax::Arguments(parser) => parser(
+                rest.split_once(" # ").map_or(rest, |(arguments, _comment)| arguments.trim_end()),
+            )?,
             _ if !rest.is_empty() => return Err(prompt_command::no_arguments(row.name(), rest)),
             Syntax::Key(command) => Action::key(command),
             Syntax::Bare(action) => action(),

@@ -67,6 +67,7 @@ fn a_near_guess_leads_on() {
     for (line, expected) in [
         ("back 5", "goto #12 shows any step"),
         ("hand in wins.txt", "hand in takes no arguments"),
+        ("@R2 # a note", "proposals go to R2"),
         ("dependency graph", "[3 Graph]"),
     ] {
         Viewer::new(5, LARGE, &[line]).watch_for(expected, 0);
