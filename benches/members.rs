@@ -39,6 +39,8 @@ fn main() -> anyhow::Result<()> {
     cluster.fill(std::env::args().any(|word| word == "--named"))?;
     println!("| change | keys | duration | puts meanwhile | longest wait |");
     println!("|---|---:|---:|---:|---:|");
+    // The first row also measures the start of the cluster.
+    cluster.measure("warm-up", "members", 3)?;
     cluster.measure("none", "members", 3)?;
     cluster.replicas.pop();
     fs::remove_dir_all(cluster.folder.path().join("data/replica-2"))?;
