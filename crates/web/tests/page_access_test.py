@@ -264,7 +264,7 @@ class Access(Page):
         activate("Lessons", "link")
         activate("1 The fast path")
         for answer, explanation in [
-            ("three", "Right. A fast quorum"),
+            ("three", "Right. With five replicas, a fast quorum"),
             ("it asks R3 instead of R2", "Not quite. Two of five"),
             ("only R0", "Right. R0 is the first"),
             ("they execute it at once", "Right. A Commit carries"),
