@@ -44,8 +44,9 @@ impl Context {
         if self.has_move_buttons() && self.chosen_input().is_none() {
             return None;
         }
-        let next =
-            self.selection.input.filter(|_| is_at_prompt || self.selection.focused.previews)?;
+        // Until the first step, a pause keeps the story in its place.
+        let previews = self.selection.focused.previews || is_at_prompt && self.is_stepping();
+        let next = self.selection.input.filter(|_| previews)?;
         if is_at_prompt && self.chosen_input().is_none() {
             let steps = self.stands_still() && self.can_step() && !self.has_next_step();
             let envelope = &self.next_message().filter(|_| steps)?.envelope;
