@@ -5,6 +5,7 @@ use std::path::Path;
 use std::{fmt, fs};
 
 use epaxos_core::timeline::opened_run::OpenedRun;
+use epaxos_screens::Wins;
 use epaxos_screens::command::UiCommand;
 use epaxos_screens::context::LessonProgress;
 use epaxos_screens::screens::layout::Screen;
@@ -94,7 +95,7 @@ fn a_released_state_folder_opens() {
 
 #[test]
 fn a_released_link_opens_at_its_step() {
-    for name in ["2ea6b9e4/link.txt", "51a4c922/link.txt"] {
+    for name in ["2ea6b9e4/link.txt", "51a4c922/link.txt", "150a180c/link.txt"] {
         let run = OpenedRun::read("the link", read(name).as_bytes()).unwrap();
         assert_eq!(run.problems, [""; 0]);
         assert_eq!(run.recorded.run_tree.main().len(), 23);
@@ -118,13 +119,30 @@ fn the_progress_that_a_browser_has_stored_is_read_whole() {
             serde_json::from_str(&read(&format!("{release}/local-storage.json"))).unwrap();
         serde_json::from_str(&storage["epaxos-tui progress /site/"]).unwrap()
     };
-    for release in ["2ea6b9e4", "51a4c922"] {
+    for release in ["2ea6b9e4", "51a4c922", "150a180c"] {
         let progress = &stored_by(release)["The fast path"];
         assert_eq!(progress.page, 1);
         assert_eq!(progress.answers, [(1, 1)].into());
         assert_eq!(progress.answer_texts, [(1, "three".to_owned())].into());
     }
     assert_eq!(stored_by("51a4c922")["Challenge: Four deliveries"].score, Some(4));
+}
+
+#[test]
+fn the_wins_that_a_browser_has_stored_are_read_whole() {
+    let storage: BTreeMap<String, String> =
+        serde_json::from_str(&read("150a180c/local-storage.json")).unwrap();
+    let wins: Wins = serde_json::from_str(&storage["epaxos-tui wins /site/"]).unwrap();
+    let handed_in = read("150a180c/homework/page.txt").replace("https://example.org/", "");
+    assert_eq!(wins.to_string().trim(), handed_in.trim());
+}
+
+#[test]
+fn the_progress_that_a_terminal_has_stored_is_read_whole() {
+    let state = StateFolder { path: folder().join("150a180c"), saved_runs: 0 };
+    let lessons = state.load().unwrap().lessons;
+    assert_eq!(lessons["A cycle, and the order of execution"].answers, [(0, 0)].into());
+    assert_eq!(lessons["Challenge: Two writes, both fast"].score, Some(13));
 }
 
 #[test]

@@ -90,13 +90,30 @@ fn every_released_file_opens_whole() {
                 assert!(verdict.ends_with("solves four-deliveries in 4 moves\n"), "{verdict}");
             }
             ("failure.run" | "cause.run" | "part-a.run", _) => check_failure(&file),
+            ("homework", _) => {
+                let marks = fs::read_to_string(file.with_file_name("marks.csv")).unwrap();
+                run(&["learn", "--check", path, "--csv", "marks.csv"]);
+                assert_eq!(fs::read_to_string(scratch.path().join("marks.csv")).unwrap(), marks);
+            }
+            ("wins.json", _) => check_wins(&file),
             (_, "gz" | "xz") => check_data(&file),
             // The cases above, `tests/library/released.rs` and `.ci/starters` read these.
-            ("state" | "local-storage.json" | "lab-go.tgz" | "lab-python.tgz", _)
-            | (_, "metrics" | "txt" | "lines" | "rs" | "msgpack") => {}
+            ("state" | "state.json" | "local-storage.json" | "lab-go.tgz" | "lab-python.tgz", _)
+            | (_, "metrics" | "csv" | "txt" | "lines" | "rs" | "msgpack") => {}
             _ => panic!("no test opens {path}"),
         }
     }
+}
+
+/// The stored wins give the text that the release has handed in.
+fn check_wins(file: &Path) {
+    let home = TempDir::new().unwrap();
+    fs::create_dir(home.path().join("epaxos-tui")).unwrap();
+    fs::copy(file, home.path().join("epaxos-tui/wins.json")).unwrap();
+    let mut monitor = assert_cmd::Command::new(program_path());
+    monitor.env("XDG_STATE_HOME", home.path()).arg("--plain").write_stdin("hand in\n");
+    let handed_in = fs::read_to_string(file.with_file_name("homework/terminal.txt")).unwrap();
+    monitor.assert().success().stdout(handed_in);
 }
 
 fn check_failure(file: &Path) {

@@ -28,10 +28,11 @@ fn a_rolling_upgrade_keeps_the_history_linearizable() {
     }
 }
 
-/// Returns whether the earlier program is the only release with all present features.
+/// Returns whether the earlier program has all present features.
 fn has_all_features() -> bool {
     let version = Command::new(std::env::var_os("EARLIER").unwrap()).arg("--version").output();
-    String::from_utf8(version.unwrap().stdout).unwrap().contains("51a4c922")
+    let version = String::from_utf8(version.unwrap().stdout).unwrap();
+    ["51a4c922", "150a180c"].iter().any(|release| version.contains(release))
 }
 
 fn upgrade(replicas: usize) {
