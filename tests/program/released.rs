@@ -98,7 +98,10 @@ fn every_released_file_opens_whole() {
             ("wins.json", _) => check_wins(&file),
             (_, "gz" | "xz") => check_data(&file),
             // The cases above, `tests/library/released.rs` and `.ci/starters` read these.
-            ("state" | "state.json" | "local-storage.json" | "lab-go.tgz" | "lab-python.tgz", _)
+            (
+                "state" | "state.json" | "local-storage.json" | "lab-go.tgz" | "lab-python.tgz",
+                _,
+            )
             | (_, "metrics" | "csv" | "txt" | "lines" | "rs" | "msgpack") => {}
             _ => panic!("no test opens {path}"),
         }

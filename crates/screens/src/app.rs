@@ -23,6 +23,7 @@ use crate::context::failed_test::FailedTest;
 use crate::context::key_route::{KeyHolder, KeyRoute, WindowAtPrompt};
 use crate::context::{Context, MonitorSettings, Navigation, Severity, WayBack};
 use crate::effect::UiEffect;
+use crate::front_end::FrontEnd;
 use crate::glossary;
 use crate::keys::KeyContext;
 use crate::overlay::Overlay;
@@ -77,8 +78,6 @@ pub struct App {
     after_reset: Vec<Line>,
     /// The pasted lines that wait for the effect of those before them.
     pub(crate) waiting_lines: Vec<Line>,
-    /// Whether the user has announced a program that presses keys.
-    expects_program: bool,
     /// The challenges that follow the built-in ones in the list, each with its name.
     own_challenges: Vec<(String, Challenge)>,
     wins: Wins,
@@ -89,8 +88,12 @@ pub struct App {
 impl App {
     /// Creates the monitor of a cluster without events.
     pub fn new(config: ClusterConfig, settings: MonitorSettings) -> Self {
+        Self::of(Context::new(config, settings))
+    }
+
+    fn of(context: Context) -> Self {
         Self {
-            context: Context::new(config, settings),
+            context,
             screens: Screens::default(),
             overlay: None,
             mode: Mode::default(),
@@ -101,7 +104,6 @@ impl App {
             hidden: None,
             after_reset: Vec::new(),
             waiting_lines: Vec::new(),
-            expects_program: false,
             own_challenges: Vec::new(),
             wins: Wins::default(),
             new_wins: Wins::default(),
@@ -155,18 +157,23 @@ impl App {
     /// Prepares for a program that presses keys. Where a key could also be part of a line, it stays a key:
     /// a window above the empty prompt gets its letters, and Alt with a letter is Esc and that letter.
     pub fn expect_program(&mut self) {
-        self.expects_program = true;
+        if self.context.front_end() == FrontEnd::Terminal {
+            self.announce(FrontEnd::DrivenTerminal);
+        }
     }
 
     /// Prepares for a script whose results must not depend on the clock. Time then passes in a branch only
     /// with `sleep`, and `play` delivers one message after another.
     pub fn use_script_time(&mut self) {
-        self.context.has_script_time = true;
+        self.announce(FrontEnd::Film);
     }
 
-    /// Whether a program may press the keys, and not a person.
-    pub(crate) fn is_driven(&self) -> bool {
-        self.expects_program || !self.context.settings.guards_keys
+    /// Sets the front end. Every later cluster and lesson inherits it.
+    pub(crate) fn announce(&mut self, front_end: FrontEnd) {
+        self.context.announced = Some(front_end);
+        if let Some(side) = &mut self.hidden {
+            side.context.announced = Some(front_end);
+        }
     }
 
     /// Shows what the last actions requested, and updates everything that is derived from the state.
@@ -265,7 +272,7 @@ impl App {
         let window = window.map(|window| WindowAtPrompt {
             context: window.key_context(),
             takes_up: window.has_moved(&self.context),
-            takes_all: self.is_driven(),
+            takes_all: self.context.front_end().is_driven(),
         });
         KeyRoute { holder, panes: self.screens.key_contexts(&self.context), window }
     }
@@ -281,7 +288,7 @@ impl App {
 
     /// Executes a command of a key, a click or the palette.
     pub(crate) fn execute(&mut self, command: UiCommand) {
-        if !self.context.settings.offers(command.name()) {
+        if !self.context.front_end().offers_name(command.name()) {
             return;
         }
         let is_typed = command == UiCommand::Enter && self.mode == Mode::Prompt;
@@ -345,7 +352,7 @@ impl App {
     /// Whether a command has an effect now. The palette and the hints omit the others.
     pub fn can_execute(&self, command: UiCommand) -> bool {
         let cx = &self.context;
-        if !cx.settings.offers(command.name()) || cx.challenge_excludes(command) {
+        if !cx.front_end().offers_name(command.name()) || cx.challenge_excludes(command) {
             return false;
         }
         if command == UiCommand::Copy {

@@ -1,8 +1,8 @@
 //! Completes words at the prompt.
 
+use crate::front_end::FrontEnd;
 use crate::shell::arguments::{BegunLine, NAMES_MAX};
 use crate::shell::help;
-use crate::shell::row::FrontEnd;
 use crate::shell::table::Row;
 
 pub use crate::shell::arguments::KnownNames;

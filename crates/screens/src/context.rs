@@ -67,6 +67,7 @@ use crate::context::subject::Subject;
 use crate::context::timeline::Timeline;
 use crate::context::timers::Timers;
 use crate::context::watching::Watching;
+use crate::front_end::FrontEnd;
 use crate::keys::KeyContext;
 use crate::shapes::DrawnShapes;
 use crate::shell::arguments::KnownNames;
@@ -116,10 +117,8 @@ pub struct Context {
     pub area: Rect,
     /// The time since the start, as of the present event. Without it, nothing moves.
     pub clock: Option<Duration>,
-    /// Whether the area has only the panes, within a web page.
-    pub(crate) is_embedded: bool,
-    /// Whether a script decides when time passes in a branch, although the screen has a clock.
-    pub(crate) has_script_time: bool,
+    /// The front end, if it has announced itself. Read it with [`Context::front_end`].
+    pub(crate) announced: Option<FrontEnd>,
     picture_clock: PictureClock,
     /// The time of the last tick.
     ticked: Option<Duration>,
@@ -170,8 +169,7 @@ impl Context {
             neighbourhood: Neighbourhood::default(),
             area: Rect::ZERO,
             clock: None,
-            is_embedded: false,
-            has_script_time: false,
+            announced: None,
             picture_clock: PictureClock::default(),
             ticked: None,
             has_axis_moved: false,
@@ -187,6 +185,21 @@ impl Context {
             offers: DrawnOffers::default(),
             shapes: DrawnShapes::default(),
             submitted: Vec::new(),
+        }
+    }
+
+    /// Creates the state for another cluster in the same front end.
+    pub(crate) fn sibling(&self, config: ClusterConfig, settings: MonitorSettings) -> Self {
+        Self { announced: self.announced, ..Self::new(config, settings) }
+    }
+
+    /// Returns what runs the screens. Only this method reads the two public settings that describe it.
+    pub(crate) fn front_end(&self) -> FrontEnd {
+        match self.announced {
+            Some(front_end) => front_end,
+            None if self.settings.is_in_browser => FrontEnd::PageOfCells,
+            None if self.settings.guards_keys => FrontEnd::Terminal,
+            None => FrontEnd::Headless,
         }
     }
 
@@ -306,7 +319,7 @@ impl Context {
 
     /// Collects the names that complete a word at the prompt.
     pub(crate) fn known_names(&self) -> KnownNames {
-        KnownNames { withheld: self.settings.front_end().withheld(), ..KnownNames::of(&self.view) }
+        KnownNames { withheld: self.front_end().withheld(), ..KnownNames::of(&self.view) }
     }
 
     /// Updates what several panes derive from the view.

@@ -81,7 +81,7 @@ impl App {
         let command = self.command_of(event);
         let only_finishes = matches!(event, ScreenEvent::Key(key) if key.code == KeyCode::Enter)
             && command == Some(UiCommand::NextPart)
-            && !self.is_driven();
+            && !self.context.front_end().is_driven();
         let watches_on =
             command.is_some_and(|own| own.is_of_player() || matches!(own, UiCommand::Go(_)));
         if only_finishes || self.context.playback.on && !watches_on {

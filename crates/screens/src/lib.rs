@@ -41,7 +41,7 @@
 // * What the user can say: a `command` has `keys`, and the table of `shell` has every line of the prompt.
 //   It wraps the parsers `prompt_command`, `timeline_command`, `exporting` and `saving`, and their
 //   `usage`. An `offer` is a hint that a key or a click can follow.
-// * What enters and leaves: `input`, `screen_event`, `effect`.
+// * What enters and leaves: `input`, `screen_event`, `effect`, and the `front_end` that passes them.
 // * The parts of a picture: `theme`, `glyphs`, `text`, `area`, `list`, `graph`, `draw`.
 // * What all panes share: `context` has the displayed cluster, the run with its branches, and the
 //   selection. Its playback has one of the `rates`. The `wins` outlast their challenges.
@@ -52,7 +52,7 @@
 // * The whole: `screens` arranges the panes by their `ids`, `app` has all state, `events` passes input
 //   on, and `render` draws, also into a `picture`. `export_job` prepares the files of `export`.
 // * For a web page: the `outline` has all that surrounds the panes, as `prose`. Its lines are `shapes`.
-// * For a screen reader: `plain` has the monitor as lines of text.
+// * For a screen reader or a pipe: `plain` has the monitor as lines of text.
 
 #[cfg_attr(doc, doc(hidden))]
 pub mod app;
@@ -113,6 +113,7 @@ pub mod timeline_command;
 
 mod events;
 mod export_job;
+mod front_end;
 mod graph;
 mod ids;
 mod plain;

@@ -9,12 +9,12 @@ use crate::app::App;
 use crate::command::UiCommand;
 use crate::context::Severity;
 use crate::effect::UiEffect;
+use crate::front_end::FrontEnd;
 use crate::overlay::Overlay;
 use crate::plain::course::{Course, steps};
 use crate::prompt_command;
 use crate::shell::help;
 use crate::shell::line::Line;
-use crate::shell::row::FrontEnd;
 use crate::shell::table::Action;
 use crate::wins::Wins;
 use epaxos_core::control::request::Report;
@@ -41,6 +41,7 @@ pub struct PlainMonitor {
 impl PlainMonitor {
     /// Begins with the cluster, the lesson or the challenge of an app. A recording is told at once, and ends.
     pub fn new(mut app: App) -> Self {
+        app.announce(FrontEnd::Plain);
         let cx = &mut app.context;
         cx.settings.reduces_motion = true;
         cx.settings.keys.unbind_all();
@@ -152,7 +153,6 @@ impl PlainMonitor {
             (_, Some(command), _) if line.row.is_script() || command == UiCommand::WhatIf => {
                 return Err(format!("usage: {}", help::of_row(line.row, &cx.settings.keys)[0]));
             }
-            (.., Action::Help(name)) => cx.help(name, FrontEnd::Plain)?,
             (_, Some(UiCommand::Answer(_)), _) => {
                 self.app.execute_line(line)?;
                 // The lesson has the verdict.

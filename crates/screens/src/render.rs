@@ -35,7 +35,7 @@ pub fn render(frame: &mut Frame, app: &App) {
         let has_keys = app.overlay.is_none() && app.mode != Mode::Prompt;
         app.screens.render(frame, &layout, !has_keys, cx);
         player::render_track(frame, layout.timeline, cx);
-        if !cx.is_embedded {
+        if !cx.front_end().is_embedded() {
             render_words(frame, &layout, app);
         }
     }

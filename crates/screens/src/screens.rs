@@ -170,7 +170,7 @@ impl Screens {
             has_recovery: self.shown == Screen::Lesson
                 && cx.selection.instance.is_some_and(is_recovered),
         };
-        if cx.is_embedded {
+        if cx.front_end().is_embedded() {
             return Layout::of_panes(area, request, needs);
         }
         let of = |request| Layout::with_needs(area, request, needs, cx.running_story().is_some());

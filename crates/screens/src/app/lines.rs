@@ -136,7 +136,7 @@ impl App {
                 self.execute_named(command, line.row)?;
             }
             Action::Released(PromptLine::Screen(command)) => self.execute_on_screen(command)?,
-            Action::Help(name) => self.context.help(&name, self.context.settings.front_end())?,
+            Action::Help(name) => self.context.help(&name)?,
             Action::Learn(name) => match self.context.settings.find_lesson(&name) {
                 None if !name.is_empty() => self.take_challenge(&name),
                 chosen => self.learn(chosen),
@@ -248,7 +248,9 @@ impl App {
     fn execute_on_screen(&mut self, command: ScreenCommand) -> Result<(), String> {
         match command {
             ScreenCommand::Demo => self.demo()?,
-            ScreenCommand::Time(TimelineCommand::Share) if self.context.settings.is_in_browser => {
+            ScreenCommand::Time(TimelineCommand::Share)
+                if self.context.front_end().is_in_browser() =>
+            {
                 let link = self.link()?;
                 self.context.feedback.effects.push(UiEffect::CopyLink(link));
             }

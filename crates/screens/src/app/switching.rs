@@ -27,7 +27,7 @@ impl App {
 
     /// Whether the cluster or the recording has branches or bookmarks, which would end with this app.
     pub fn has_work(&self) -> bool {
-        self.home().is_some_and(Context::has_work)
+        self.home().is_some_and(|cx| cx.timeline.has_work())
     }
 
     /// Exchanges the displayed side with another one.
@@ -35,10 +35,8 @@ impl App {
         let (from, to) = (&mut self.context, &mut side.context);
         let was_presenting = to.settings.presenting;
         to.settings.adopt(&from.settings);
-        to.is_embedded = from.is_embedded;
-        to.has_script_time = from.has_script_time;
         // A page opens on the stage, which is no wish of the user about the lessons.
-        if to.is_embedded {
+        if to.front_end().is_embedded() {
             to.settings.presenting = was_presenting;
         }
         (to.area, to.clock) = (from.area, from.clock);
@@ -56,7 +54,7 @@ impl App {
 
     /// Returns a side for another cluster, which has no events yet.
     fn new_side(&self, config: ClusterConfig) -> Box<Side> {
-        let context = Context::new(config, self.context.settings.for_other_cluster());
+        let context = self.context.sibling(config, self.context.settings.for_other_cluster());
         Box::new(Side { context, screens: Screens::default(), is_at_prompt: true })
     }
 
@@ -77,7 +75,7 @@ impl App {
             let way_back = self.way_here();
             self.show_side(self.new_side(ClusterConfig::new(self.context.view.config.replicas())));
             self.context.way_back = Some(way_back);
-            self.context.settings.presenting &= !self.context.is_embedded;
+            self.context.settings.presenting &= !self.context.front_end().is_embedded();
         }
         self.screens.panes.lesson.choose_built_in(chosen, &mut self.context);
         self.screens.panes.lesson.list_challenges(&self.own_challenges);
@@ -210,10 +208,10 @@ impl App {
     /// Returns the monitor that plays the demo on the cluster that [`UiEffect::Demo`] has requested.
     #[must_use]
     pub fn demo_beside(&self, config: ClusterConfig) -> Self {
-        let mut demo = Self::new(config, self.context.settings.for_other_cluster());
+        let mut demo =
+            Self::of(self.context.sibling(config, self.context.settings.for_other_cluster()));
         demo.mode = Mode::Prompt;
-        demo.context.is_embedded = self.context.is_embedded;
-        demo.context.settings.presenting |= self.context.is_embedded;
+        demo.context.settings.presenting |= self.context.front_end().is_embedded();
         demo.context.way_back = Some(self.way_here());
         demo.context.start_demo();
         demo

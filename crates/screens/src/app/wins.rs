@@ -34,9 +34,10 @@ impl App {
     }
 
     pub(super) fn keep_win(&mut self) {
+        let is_in_browser = self.context.front_end().is_in_browser();
         let Some(active) = &mut self.context.challenge else { return };
         let Some(attempt) = active.new_win.take() else { return };
-        match packed(&active.name, &attempt, self.context.settings.is_in_browser) {
+        match packed(&active.name, &attempt, is_in_browser) {
             Ok(run) => {
                 let title = attempt.challenge().opening().title.clone();
                 let moves = usize::try_from(attempt.moves()).unwrap_or(usize::MAX);

@@ -35,10 +35,8 @@ impl Context {
         // Without a running search, there is nothing to cancel.
         self.cancel().ok();
         let config = ClusterConfig { endpoints: Vec::new(), ..config };
-        let mut fresh = Self::new(config.clone(), self.settings.clone());
+        let mut fresh = self.sibling(config.clone(), self.settings.clone());
         (fresh.area, fresh.clock, fresh.way_back) = (self.area, self.clock, self.way_back);
-        fresh.is_embedded = self.is_embedded;
-        fresh.has_script_time = self.has_script_time;
         fresh.timeline.switches = self.timeline.switches + 1;
         fresh.feedback.effects = std::mem::take(&mut self.feedback.effects);
         fresh.feedback.revision = self.feedback.revision + 1;

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use crate::command::UiCommand;
+use crate::front_end::FrontEnd;
 use crate::keys::{KeyBindings, KeyContext, KeyPress, Keyboard};
-use crate::shell::row::FrontEnd;
 use crate::shell::table::Row;
 use crate::theme::Theme;
 use epaxos_core::lesson::{BUILT_IN, Lesson, find_lesson};
@@ -119,16 +119,6 @@ impl MonitorSettings {
         let own = position_of(&self.own_lessons, word);
         let index = numbered.map(|number| number - 1).or(own.map(|index| BUILT_IN.len() + index));
         index.or_else(|| find_lesson(&word.to_ascii_lowercase()))
-    }
-
-    /// Returns what shows the screens.
-    pub(crate) fn front_end(&self) -> FrontEnd {
-        if self.is_in_browser { FrontEnd::Page } else { FrontEnd::Terminal }
-    }
-
-    /// Whether this front end can execute the command with this name.
-    pub(crate) fn offers(&self, name: &str) -> bool {
-        !self.front_end().withheld().contains(&name)
     }
 
     /// Returns the settings for another cluster in this process, without those that describe this one.

@@ -3,12 +3,15 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use crate::context::answers::Source;
 use crate::context::checks::Checks;
 use crate::context::lesson_step::{Quiz, StepFilm};
 use crate::context::selection::Selection;
+use crate::timeline_command::Destination;
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::control::stepwise::Stepwise;
 use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_core::observe::count::counted;
 use epaxos_core::observe::log::EntryId;
 use epaxos_core::observe::view::{BreakpointHit, View};
 use epaxos_core::script::session::Session;
@@ -104,6 +107,46 @@ impl Timeline {
     /// Returns the displayed branch.
     pub fn branch(&self) -> &Branch {
         self.run_tree.get(self.position().0).expect("the displayed branch is not deleted")
+    }
+
+    /// Whether the user has made branches or bookmarks.
+    pub(crate) fn has_work(&self) -> bool {
+        self.run_tree.iter().count() > 1 || !self.bookmarks.is_empty()
+    }
+
+    /// Returns the displayed cluster. The answers of another one may lie in its future, or never happen.
+    pub(crate) fn shown_source(&self) -> Source {
+        self.replay.as_ref().map(|_| self.switches)
+    }
+
+    /// Whether the recorded steps of the run lead to the state of the live cluster.
+    pub(super) fn can_replay_to_end(&self) -> bool {
+        self.run_tree.main().ended.is_none()
+    }
+
+    pub(super) fn resolve_destination(
+        &self,
+        destination: &Destination,
+    ) -> Result<(BranchId, u64), String> {
+        let (branch, _) = self.position();
+        Ok(match destination {
+            Destination::Start => (branch, 0),
+            Destination::End => (branch, u64::MAX),
+            Destination::Now => (BranchId::MAIN, u64::MAX),
+            Destination::Step(step) if *step < self.branch().len() => (branch, step + 1),
+            Destination::Step(step) => {
+                let len = self.branch().len();
+                return Err(format!(
+                    "unknown step #{step}; the branch has {}",
+                    counted(len, "step")
+                ));
+            }
+            Destination::Bookmark(name) => {
+                let none =
+                    || format!("unknown bookmark \"{name}\"; the command bookmark creates one");
+                *self.bookmarks.get(name).ok_or_else(none)?
+            }
+        })
     }
 
     /// Whether a live cluster exists, displayed or not.

@@ -32,7 +32,7 @@ pub(crate) fn render(frame: &mut Frame, mut area: Rect, cx: &Context) {
     if cx.failed_test.is_some()
         || cx.timeline.replay.is_some()
         || cx.is_read_only()
-        || cx.is_embedded
+        || cx.front_end().is_embedded()
     {
         return draw_lines(frame, area, vec![Line::styled(" No instances yet.", cx.theme().dim())]);
     }

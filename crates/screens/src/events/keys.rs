@@ -41,7 +41,9 @@ pub(super) fn on_key(app: &mut App, event: KeyEvent) {
     }
     let is_plain = !event.modifiers.intersects(KeyModifiers::CONTROL | KeyModifiers::ALT);
     match (event.code, app.context.clock) {
-        (KeyCode::Char(character), Some(now)) if is_plain && app.context.settings.guards_keys => {
+        (KeyCode::Char(character), Some(now))
+            if is_plain && app.context.front_end().guards_keys() =>
+        {
             on_character(app, character, now);
         }
         _ => press(app, event),
@@ -69,7 +71,7 @@ fn execute(app: &mut App, command: UiCommand) {
 /// Processes a character of a person, who may mean it as a key or as text.
 fn on_character(app: &mut App, character: char, at: Duration) {
     let event = KeyEvent::new(KeyCode::Char(character), KeyModifiers::NONE);
-    let names = if app.is_driven() { Names::Usual } else { Names::All };
+    let names = if app.context.front_end().is_driven() { Names::Usual } else { Names::All };
     while let Some(word) = app.guard.word {
         let text = word.followed_by(character);
         if word.has_ended(at) || !names.begin_with(&text) {
@@ -169,7 +171,7 @@ fn is_escape_and_key(app: &App, event: KeyEvent) -> bool {
     }
     let Some(line) = app.edited_line() else { return true };
     let edits = Edit::of(event).is_some();
-    if app.is_driven() {
+    if app.context.front_end().is_driven() {
         return !edits || app.is_at_empty_prompt();
     }
     // A shell has more such keys than the prompt, and none of them may reach the panes.

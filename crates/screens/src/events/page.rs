@@ -5,6 +5,7 @@
 use crate::app::{App, Mode};
 use crate::command::{Movement, UiCommand};
 use crate::context::Navigation;
+use crate::front_end::FrontEnd;
 use crate::ids::{PaneId, Screen};
 use crate::input::{KeyCode, KeyEvent, KeyModifiers};
 use crate::offer::Offer;
@@ -16,7 +17,7 @@ use crate::screen_event::ScreenEvent;
 impl App {
     /// Gives all cells to the panes. The front end shows the rest of the screen from its outline.
     pub fn embed(&mut self) {
-        self.context.is_embedded = true;
+        self.announce(FrontEnd::Page);
     }
 
     /// Performs an offer of a region. The demo goes on if the offer belongs to the player, or to a window.

@@ -175,7 +175,8 @@ impl LessonPane {
         let Some(entry) = lessons.entries.get(index) else { return Ok(()) };
         let mut active = ActiveLesson::new(index, entry.lesson.clone())?;
         let progress = cx.settings.lessons.get(&entry.lesson.title);
-        let page = progress.map_or(0, |progress| active.resume(progress, cx.is_embedded));
+        let page =
+            progress.map_or(0, |progress| active.resume(progress, cx.front_end().is_embedded()));
         cx.open_cluster(active.lesson.config.clone());
         (lessons.active, lessons.listing) = (Some(active), false);
         lessons.select(Row::Lesson(index));

@@ -131,7 +131,7 @@ fn reason(cx: &Context) -> Option<&'static str> {
     Some(match view.config.options.quorum_order {
         _ if above.is_empty() => return None,
         _ if has_faults => "above best: faults add to the distances",
-        QuorumOrder::Ring if is_far && cx.settings.is_in_browser => {
+        QuorumOrder::Ring if is_far && cx.front_end().is_in_browser() => {
             "above best: leaders ask in ring order"
         }
         QuorumOrder::Ring if is_far => {

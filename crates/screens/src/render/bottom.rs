@@ -70,7 +70,7 @@ pub fn render_message(frame: &mut Frame, mut area: Rect, app: &App) {
 /// Returns the answers before a message, the newest first, as many as fit.
 fn earlier(app: &App, message: &str, columns: usize) -> Option<String> {
     let mut fitting = None;
-    for answer in app.context.answers.beside(app.context.shown_source(), message) {
+    for answer in app.context.answers.beside(app.context.timeline.shown_source(), message) {
         let answer = text::cut(answer, EARLIER_ANSWER_MAX);
         let longer = match &fitting {
             None => format!("earlier: {answer}"),

@@ -34,7 +34,7 @@ use epaxos_protocol::rules::removed::RemovedRule;
 pub fn render(frame: &mut Frame, area: Rect, cx: &Context) {
     let theme = cx.theme();
     let wide = area.width >= 100;
-    let name = if wide && !cx.is_embedded { " epaxos-tui " } else { "" };
+    let name = if wide && !cx.front_end().is_embedded() { " epaxos-tui " } else { "" };
     let size = format!(" {}", counted(cx.view.quorums().replicas(), "replica"));
     let mut spans = vec![Span::styled(name, theme.strong()), Span::styled(size, theme.text())];
     // This stands first, where no other fact can push it out.
@@ -503,7 +503,7 @@ fn tabs(shown: Screen, area: Rect, cx: &Context) -> Vec<(Screen, String)> {
         let tab = if selected { format!("[{name}]") } else { format!("{space}{name}{space}") };
         (screen, tab)
     };
-    let is_offered = |screen| cx.settings.offers(UiCommand::Show(screen).name());
+    let is_offered = |screen| cx.front_end().offers_name(UiCommand::Show(screen).name());
     let numbered: Vec<_> = (1..).zip(Screen::ALL).filter(|(_, it)| is_offered(*it)).collect();
     let mut tabs: Vec<_> = numbered.iter().copied().map(tab).collect();
     if !cx.settings.has_lessons {

@@ -33,7 +33,7 @@ impl Screens {
         let here = self.shown;
         for screen in [here].into_iter().chain(Screen::ALL) {
             self.shown = screen;
-            let is_offered = screen != Screen::Log || !cx.settings.is_in_browser;
+            let is_offered = screen != Screen::Log || !cx.front_end().is_in_browser();
             if is_offered && self.layout(cx).order.contains(&pane) {
                 self.focus_on(pane);
                 self.added = added.map(|added| (pane, added));

@@ -1,9 +1,9 @@
 //! The output of `help`: an overview of one screen, a topic, a command, or a term.
 
 use crate::command::UiCommand;
+use crate::front_end::FrontEnd;
 use crate::keys::{KeyBindings, KeyContext};
 use crate::shell::line::Line;
-use crate::shell::row::FrontEnd;
 use crate::shell::table::{Row, TOPICS};
 use crate::{glossary, text};
 use epaxos_core::script::grammar::ScriptCommand;
@@ -122,8 +122,7 @@ pub fn of_row(row: &Row, keys: &KeyBindings) -> Vec<String> {
 
 /// Lists the commands of one topic, or of all.
 pub fn list(word: Option<&str>, front: FrontEnd, keys: &KeyBindings) -> Vec<String> {
-    let brackets =
-        if front == FrontEnd::Plain { "" } else { " Its key in the panes is in brackets." };
+    let brackets = if front.has_screen() { " Its key in the panes is in brackets." } else { "" };
     let mut lines = vec![format!("help NAME explains a command.{brackets}")];
     for topic in TOPICS.iter().filter(|topic| word.is_none_or(|word| word == topic.word)) {
         let mut rows: Vec<&Row> = topic.rows.iter().filter(|row| front.offers(row)).collect();

@@ -5,41 +5,11 @@ use std::sync::LazyLock;
 use crate::command::UiCommand;
 use crate::keys::KeyBindings;
 use crate::shell::arguments::Completer;
-use crate::shell::table::{Action, Needs, Row, Syntax, TOPICS, When};
+use crate::shell::table::{Action, Row, Syntax, TOPICS, When};
 use crate::timeline_command;
 use crate::usage::CommandUsage;
 use epaxos_core::observe::former_names::Named;
 use epaxos_core::script::grammar::ScriptCommand;
-
-/// What shows the monitor.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum FrontEnd {
-    Terminal,
-    Page,
-    Plain,
-}
-
-impl FrontEnd {
-    /// Whether it can execute a command.
-    pub fn offers(self, row: &Row) -> bool {
-        match row.needs {
-            Needs::Nothing => true,
-            Needs::Screen => self != Self::Plain,
-            Needs::Process => self != Self::Page,
-            Needs::Terminal => self == Self::Terminal,
-            Needs::Page => self == Self::Page,
-        }
-    }
-
-    /// Returns the names of the commands that it cannot execute.
-    pub fn withheld(self) -> &'static [&'static str] {
-        static NAMES: LazyLock<[Vec<&str>; 3]> = LazyLock::new(|| {
-            [FrontEnd::Terminal, FrontEnd::Page, FrontEnd::Plain]
-                .map(|front| Row::all().filter(|row| !front.offers(row)).map(Row::name).collect())
-        });
-        &NAMES[self as usize]
-    }
-}
 
 impl Row {
     pub(super) const fn also(self, aliases: &'static [&'static str]) -> Self {

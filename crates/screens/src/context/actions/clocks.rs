@@ -10,7 +10,7 @@ impl Context {
     /// Whether a branch follows the clock of the screen. In a film and without a screen, only the commands
     /// of the script let time pass there.
     pub(crate) fn has_real_time(&self) -> bool {
-        self.clock.is_some() && !self.has_script_time
+        self.clock.is_some() && !self.front_end().has_script_time()
     }
 
     /// Whether no time passes in the displayed cluster.

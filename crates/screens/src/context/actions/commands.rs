@@ -151,7 +151,7 @@ impl Context {
         match row.when {
             When::EvenReadOnly => true,
             _ if self.is_read_only() && row.is_script() => false,
-            When::Always => self.settings.front_end().offers(row),
+            When::Always => self.front_end().offers(row),
             When::Running => self.playback.on || !conditions.paused,
             When::Paused => self.stands_still(),
             When::Playing => self.playback.on || self.has_real_time() && self.is_playing(),
@@ -219,7 +219,7 @@ impl Context {
 
     fn toggle_mouse(&mut self) {
         self.settings.mouse = !self.settings.mouse;
-        let owner = match (self.settings.mouse, self.settings.is_in_browser) {
+        let owner = match (self.settings.mouse, self.front_end().is_in_browser()) {
             (true, _) => "monitor",
             (false, true) => "browser",
             (false, false) => "terminal",

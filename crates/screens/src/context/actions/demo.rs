@@ -41,7 +41,7 @@ impl Context {
             return true;
         }
         // A simulated message would take no time at all.
-        if !self.settings.is_in_browser {
+        if !self.front_end().is_in_browser() {
             self.play_lines(&["slow off"]);
         }
         if let Some((DemoScene::Crash(_) | DemoScene::Recovery, _)) = demo.scene {

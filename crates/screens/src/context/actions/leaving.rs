@@ -28,19 +28,15 @@ impl Context {
         let tree = &self.timeline.run_tree;
         let is_kept = self.is_run_saved() && SavedRun::is_complete(tree);
         let is_expected = self.settings.saves_runs && !self.settings.has_lessons;
-        (self.has_work() && is_expected && !is_kept)
+        (self.timeline.has_work() && is_expected && !is_kept)
             .then(|| "branches and bookmarks of this run are not saved; export them".to_owned())
-    }
-
-    pub(crate) fn has_work(&self) -> bool {
-        self.timeline.run_tree.iter().count() > 1 || !self.timeline.bookmarks.is_empty()
     }
 
     /// Whether this is a cluster of the monitor that the user has done nothing with.
     pub(crate) fn is_untouched(&self) -> bool {
         self.check_reset().is_ok()
             && self.timeline.replay.is_none()
-            && !self.has_work()
+            && !self.timeline.has_work()
             && self.requests.is_idle()
             && self.view.log.is_empty()
             && self.view.load.is_none()
@@ -53,7 +49,7 @@ impl Context {
             "reset does not touch replicas in other processes; epaxos-tui alone starts a new cluster"
         } else if self.settings.has_data {
             "reset never deletes stored data; for an empty cluster, start without --data"
-        } else if !self.timeline.is_live() && !self.settings.is_in_browser {
+        } else if !self.timeline.is_live() && !self.front_end().is_in_browser() {
             "a recording has no live cluster to reset; epaxos-tui alone starts one"
         } else {
             return Ok(());
@@ -65,7 +61,7 @@ impl Context {
     pub(crate) fn cost_of_reset(&self) -> Option<String> {
         let work = "discards the branches and bookmarks of this run";
         let files = "completes the output files, which will not include the new cluster";
-        let costs = [(self.has_work(), work), (self.settings.has_outputs, files)];
+        let costs = [(self.timeline.has_work(), work), (self.settings.has_outputs, files)];
         let costs: Vec<_> = costs.into_iter().filter_map(|(is, cost)| is.then_some(cost)).collect();
         (!costs.is_empty()).then(|| format!("reset {}", costs.join(", and ")))
     }

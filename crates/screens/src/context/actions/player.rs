@@ -167,7 +167,7 @@ impl Context {
     fn next_slow_motion(&self, faster: bool) -> Option<SlowMotion> {
         let now = self.view.conditions.slow.hop().unwrap_or_default();
         // In a browser, a message at full speed would take no time at all.
-        let hops = &HOPS[usize::from(self.settings.is_in_browser)..];
+        let hops = &HOPS[usize::from(self.front_end().is_in_browser())..];
         let mut hops = hops.iter().map(|millis| Duration::from_millis(*millis));
         let next = if faster { hops.rfind(|hop| *hop < now) } else { hops.find(|hop| *hop > now) };
         next.filter(|_| !self.is_read_only() && !self.view.config.external).map(SlowMotion::new)

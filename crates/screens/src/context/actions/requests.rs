@@ -1,12 +1,11 @@
 //! Sends commands to the cluster, and processes its reports.
 
 use crate::context::addressees::Addressees;
-use crate::context::answers::{ResultKind, Source};
+use crate::context::answers::ResultKind;
 use crate::context::doubts::Doubt;
 use crate::context::outage::Outage;
 use crate::context::{Context, Navigation, Severity, ShownCluster};
 use crate::shell::help;
-use crate::shell::row::FrontEnd;
 use crate::shell::table::{Row, When};
 use epaxos_core::control::cluster::ProposalResult;
 use epaxos_core::control::load::is_of_load;
@@ -30,8 +29,7 @@ impl Context {
         self.submitted.push(command.clone());
         // The help includes the commands of the screen, which the cluster does not know.
         if let ScriptCommand::Help { command } = &command {
-            let result =
-                self.help(command.as_deref().unwrap_or_default(), self.settings.front_end());
+            let result = self.help(command.as_deref().unwrap_or_default());
             return self.notify_error(result);
         }
         self.watching.mark_seen();
@@ -176,7 +174,8 @@ impl Context {
     }
 
     /// Shows the main commands, or explains a command, a topic or a term.
-    pub(crate) fn help(&mut self, name: &str, front: FrontEnd) -> Result<(), String> {
+    pub(crate) fn help(&mut self, name: &str) -> Result<(), String> {
+        let front = self.front_end();
         // A later state may allow the other examples.
         let applies = |row: &Row| {
             self.is_available(row) || !self.is_read_only() && row.when != When::Resettable
@@ -280,11 +279,6 @@ impl Context {
         self.show_line(line, kind);
     }
 
-    /// Returns the displayed cluster. The answers of another one may lie in its future, or never happen.
-    pub(crate) fn shown_source(&self) -> Source {
-        self.timeline.replay.as_ref().map(|_| self.timeline.switches)
-    }
-
     /// Remembers a command whose outcome is unknown.
     fn doubt(&mut self, answer: &ProposalResult, name: String, id: InstanceId, is_simulated: bool) {
         let doubts = &mut self.requests.doubts;
@@ -298,7 +292,7 @@ impl Context {
 
     /// Says what has become of the commands of the displayed cluster whose outcome was unknown.
     pub(crate) fn report_fates(&mut self) {
-        let shown = self.shown_source();
+        let shown = self.timeline.shown_source();
         for doubt in std::mem::take(&mut self.requests.doubts) {
             match (doubt.simulated_at == shown).then(|| doubt.fate(&self.view)).flatten() {
                 Some(fate) => self.notify(fate, Severity::Plain),

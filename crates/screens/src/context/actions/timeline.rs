@@ -59,7 +59,7 @@ impl Context {
         if branch == BranchId::MAIN
             && at == len
             && self.timeline.is_live()
-            && self.can_replay_to_end()
+            && self.timeline.can_replay_to_end()
         {
             self.show_live();
             return Ok(());
@@ -83,11 +83,6 @@ impl Context {
         } else {
             self.jump(branch, at)
         }
-    }
-
-    /// Whether the recorded steps of the run lead to the state of the live cluster.
-    fn can_replay_to_end(&self) -> bool {
-        self.timeline.run_tree.main().ended.is_none()
     }
 
     pub(super) fn jump(&mut self, branch: BranchId, at: u64) -> Result<(), String> {
@@ -326,7 +321,7 @@ impl Context {
                 self.feedback.effects.push(UiEffect::CopyToken);
                 Ok(())
             }
-            TimelineCommand::Share if !self.settings.offers("share") => {
+            TimelineCommand::Share if !self.front_end().offers_name("share") => {
                 Err("only the web page has links; here, token copies this branch".to_owned())
             }
             TimelineCommand::Share => {
@@ -335,7 +330,7 @@ impl Context {
                 self.feedback.effects.push(UiEffect::CopyLink(fragment));
                 Ok(())
             }
-            TimelineCommand::RunLive if !self.settings.offers("run-live") => {
+            TimelineCommand::RunLive if !self.front_end().offers_name("run-live") => {
                 Err("a web page has no gRPC; give the link of share to epaxos-tui replay --live"
                     .into())
             }
@@ -353,7 +348,7 @@ impl Context {
         let (branch, at) = self.timeline.position();
         match command {
             TimelineCommand::GoTo(destination) => {
-                let (branch, at) = self.resolve_destination(&destination)?;
+                let (branch, at) = self.timeline.resolve_destination(&destination)?;
                 if destination == Destination::Now && self.timeline.is_live() {
                     self.return_to_present();
                     return Ok(());
@@ -415,28 +410,6 @@ impl Context {
             | TimelineCommand::Find(_)
             | TimelineCommand::Until(_) => Ok(()),
         }
-    }
-
-    fn resolve_destination(&self, destination: &Destination) -> Result<(BranchId, u64), String> {
-        let (branch, _) = self.timeline.position();
-        Ok(match destination {
-            Destination::Start => (branch, 0),
-            Destination::End => (branch, u64::MAX),
-            Destination::Now => (BranchId::MAIN, u64::MAX),
-            Destination::Step(step) if *step < self.timeline.branch().len() => (branch, step + 1),
-            Destination::Step(step) => {
-                let len = self.timeline.branch().len();
-                return Err(format!(
-                    "unknown step #{step}; the branch has {}",
-                    counted(len, "step")
-                ));
-            }
-            Destination::Bookmark(name) => {
-                let none =
-                    || format!("unknown bookmark \"{name}\"; the command bookmark creates one");
-                *self.timeline.bookmarks.get(name).ok_or_else(none)?
-            }
-        })
     }
 
     /// Starts a branch at the displayed position, and shows it.

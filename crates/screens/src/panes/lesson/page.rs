@@ -316,7 +316,7 @@ fn step_page(cx: &Context, active: &ActiveLesson, step: &LessonStep, columns: us
 /// The letters answer only while this pane has the keys.
 fn how_to_answer(cx: &Context) -> &'static str {
     match offer(cx, UiCommand::Answer(0), "").keys.len() {
-        _ if cx.is_embedded => "Choose an answer.",
+        _ if cx.front_end().is_embedded() => "Choose an answer.",
         1 => "Click a choice, or press its letter.",
         _ if cx.key_route.holder == KeyHolder::EmptyPrompt => "Click a choice, or type its letter.",
         _ => "Click a choice.",
@@ -330,7 +330,7 @@ fn done(cx: &Context, active: &ActiveLesson, columns: usize) -> Vec<Line<'static
     let mut silent = String::new();
     for (command, said) in &active.scene().said {
         let fits = text::width(&silent) + text::width(command) + 7 <= columns;
-        if said.is_empty() && fits && !cx.is_embedded {
+        if said.is_empty() && fits && !cx.front_end().is_embedded() {
             let sign = if silent.is_empty() { "" } else { "   > " };
             silent = format!("{silent}{sign}{command}");
             continue;
@@ -371,7 +371,11 @@ fn add_choices(
         };
         let start = lines.len();
         // In a page, the letter is the key of a button, and ends with it.
-        let sign = if cx.is_embedded { format!("{mark} ") } else { format!("{mark} {letter}  ") };
+        let sign = if cx.front_end().is_embedded() {
+            format!("{mark} ")
+        } else {
+            format!("{mark} {letter}  ")
+        };
         lines.extend(markup::rows(&sign, &choice.text, columns, style));
         let answer = UiCommand::Answer(index);
         if answered.is_none() && UiCommand::all().any(|it| it == answer) {
@@ -397,8 +401,11 @@ fn end(cx: &Context, lessons: &Lessons, active: &ActiveLesson, columns: usize) -
     lines.push(Line::default());
     let mut page = Page { lines, ..Page::default() };
     // A key is the subject of its sentence. A button has none.
-    let [start, list, go] =
-        if cx.is_embedded { ["start", "list", "go"] } else { ["starts", "lists", "goes"] };
+    let [start, list, go] = if cx.front_end().is_embedded() {
+        ["start", "list", "go"]
+    } else {
+        ["starts", "lists", "goes"]
+    };
     let unsolved = lessons.unsolved_of(active.index, &cx.settings);
     let challenge = unsolved.map(|index| lessons.challenges[index].challenge.opening());
     let next = lessons.entries.get(active.index + 1).map(|entry| &entry.lesson);
@@ -411,7 +418,7 @@ fn end(cx: &Context, lessons: &Lessons, active: &ActiveLesson, columns: usize) -
     page.offer(&format!("{}{title}.", on.text()), vec![on], columns, theme.text());
     let mut name = |line: String, kind: &str, title: &str| {
         let open = Offer::line(&line);
-        let verb = if cx.is_embedded { "Choose" } else { "Type" };
+        let verb = if cx.front_end().is_embedded() { "Choose" } else { "Type" };
         page.offer(
             &format!("{verb} {} for {kind}: {title}.", open.text()),
             vec![open],
@@ -438,7 +445,9 @@ fn end(cx: &Context, lessons: &Lessons, active: &ActiveLesson, columns: usize) -
         offer(cx, UiCommand::Lessons, "all lessons"),
     ];
     own.extend(
-        cx.is_embedded.then(|| Offer::new("start again", Vec::new(), OfferAction::RestartLesson)),
+        cx.front_end()
+            .is_embedded()
+            .then(|| Offer::new("start again", Vec::new(), OfferAction::RestartLesson)),
     );
     page.offer(&offers::joined(&own), own, columns, theme.dim());
     page

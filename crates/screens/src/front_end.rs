@@ -1,0 +1,85 @@
+//! What runs the screens. All that differs between front ends follows from this one value.
+
+use std::sync::LazyLock;
+
+use strum::VariantArray;
+
+use crate::shell::table::{Needs, Row};
+
+/// What shows the monitor, and who gives it input.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, VariantArray)]
+pub enum FrontEnd {
+    /// A person at a terminal.
+    Terminal,
+    /// A terminal in which a program may press the keys.
+    DrivenTerminal,
+    /// A program that sends events to the app. Each key acts at once.
+    Headless,
+    /// A script whose pictures must not depend on the clock.
+    Film,
+    /// A web page. Only the panes are cells, and the page shows the rest from the outline.
+    Page,
+    /// A web page that draws the whole screen in cells.
+    PageOfCells,
+    /// Lines of text for a person.
+    Plain,
+    /// Lines of text from a pipe or a file.
+    Pipe,
+}
+
+impl FrontEnd {
+    pub fn has_screen(self) -> bool {
+        !matches!(self, Self::Plain | Self::Pipe)
+    }
+
+    pub fn is_in_browser(self) -> bool {
+        matches!(self, Self::Page | Self::PageOfCells)
+    }
+
+    /// Whether the area has only the panes.
+    pub fn is_embedded(self) -> bool {
+        self == Self::Page
+    }
+
+    /// Whether the monitor must tell keys from text that was meant for the prompt.
+    pub fn guards_keys(self) -> bool {
+        matches!(self, Self::Terminal | Self::DrivenTerminal) || self.is_in_browser()
+    }
+
+    /// Whether a program may press the keys, and not a person.
+    pub fn is_driven(self) -> bool {
+        matches!(self, Self::DrivenTerminal | Self::Headless | Self::Film)
+    }
+
+    /// Whether time passes in a branch only with `sleep`.
+    pub fn has_script_time(self) -> bool {
+        self == Self::Film || !self.has_screen()
+    }
+
+    /// Whether it can execute a command.
+    pub fn offers(self, row: &Row) -> bool {
+        match row.needs {
+            Needs::Nothing => true,
+            Needs::Screen => self.has_screen(),
+            Needs::Process => !self.is_in_browser(),
+            Needs::Terminal => self.has_screen() && !self.is_in_browser(),
+            Needs::Page => self.is_in_browser(),
+        }
+    }
+
+    /// Whether it can execute the command with this name.
+    pub fn offers_name(self, name: &str) -> bool {
+        !self.withheld().contains(&name)
+    }
+
+    /// Returns the names of the commands that it cannot execute.
+    pub fn withheld(self) -> &'static [&'static str] {
+        static NAMES: LazyLock<Vec<Vec<&str>>> = LazyLock::new(|| {
+            let withheld_by = |front: &FrontEnd| {
+                Row::all().filter(|row| !front.offers(row)).map(Row::name).collect()
+            };
+            FrontEnd::VARIANTS.iter().map(withheld_by).collect()
+        });
+        &NAMES[self as usize]
+    }
+}
