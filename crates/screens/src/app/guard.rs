@@ -21,6 +21,8 @@ pub(crate) struct Guard {
     pub word: Option<Word>,
     /// What the screen showed before them, unless the first has had a lasting effect.
     pub before: Option<Box<BeforeLetter>>,
+    /// The last letter that a window has taken from the empty prompt, because a program may press keys.
+    pub taken_letter: Option<char>,
     /// The command about which the monitor has just asked.
     pub asked: Option<UiCommand>,
     /// The offer about which the monitor has just asked.

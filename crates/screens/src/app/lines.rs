@@ -52,6 +52,7 @@ impl App {
     pub(crate) fn submit(&mut self) {
         // The command may begin the next line.
         let text = self.prompt.accept();
+        self.guard.taken_letter = None;
         // It must not overtake a paste.
         while !self.waiting_lines.is_empty() {
             let lines = mem::take(&mut self.waiting_lines);

@@ -86,8 +86,10 @@ fn on_character(app: &mut App, character: char, at: Duration) {
         }
     }
     if !app.key_route().is_key(&event, &app.context.settings) {
-        return press(app, event);
+        press(app, event);
+        return return_taken_letter(app);
     }
+    app.guard.taken_letter = app.is_at_empty_prompt().then_some(character);
     let begins_name = names.begin_with(character.encode_utf8(&mut [0; 4]));
     let command = bound_command(app, &event);
     let risk = command.map_or(Risk::None, |command| risk(app, command));
@@ -97,6 +99,18 @@ fn on_character(app: &mut App, character: char, at: Duration) {
     app.guard.word = begins_name.then(|| Word::new(character, at));
     app.guard.before = begins_name.then(|| before_letter(app));
     follow(app, own);
+}
+
+/// Gives the line its first letter back, once it can only be a command with that letter.
+fn return_taken_letter(app: &mut App) {
+    let rest = app.prompt.text();
+    let Some(first) = app.guard.taken_letter.take_if(|_| !Names::All.begin_with(rest)) else {
+        return;
+    };
+    let whole = format!("{first}{rest}");
+    if Names::All.begin_with(&whole) {
+        app.prompt.set(&whole);
+    }
 }
 
 /// The keys of a lesson or a challenge follow each other in any order, so two of them prove nothing.

@@ -66,6 +66,23 @@ fn a_program_keeps_the_letters_of_a_window() {
 }
 
 #[test]
+fn a_person_types_whole_lines_where_a_program_may_press_keys() {
+    for window in ["status", "put x 1; why R0.0"] {
+        for line in ["get x", "graph", "glossary deps", "quit", "logs", "help", "lessons"] {
+            for gap in [50, 3_000] {
+                let mut user = after(window);
+                user.app.expect_program();
+                for letter in line.chars() {
+                    user.type_in(&letter.to_string());
+                    user.wait(gap);
+                }
+                assert_eq!(user.app.prompt.text(), line, "{window}, every {gap} ms");
+            }
+        }
+    }
+}
+
+#[test]
 fn output_has_the_height_of_its_lines_directly_above_the_message() {
     let user = after("status");
     let rows = ["┌ status", "Esc close ┘", " R0> "].map(|text| user.find(text).unwrap().1);
