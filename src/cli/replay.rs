@@ -9,7 +9,7 @@ use crate::cli::challenges::rule_off;
 use crate::cli::error::UsageError;
 use crate::cli::output::print;
 use crate::cli::preferences::Preferences;
-use crate::cli::{grade, monitor, rerun};
+use crate::cli::{grade, monitor, rerun, terminal};
 use crate::files::{FileKind, read_bytes};
 use crate::grade::external_cluster::ExternalCluster;
 use crate::grade::saved_failure::SavedFailure;
@@ -18,6 +18,7 @@ use epaxos_core::timeline::branch_format::is_token;
 use epaxos_core::timeline::link::Link;
 use epaxos_core::timeline::opened_run::OpenedRun;
 use epaxos_core::timeline::saved_run::SavedRun;
+use epaxos_core::timeline::tree::{BranchId, RunTree};
 use epaxos_screens::context::Severity;
 
 /// Reads a recording and replays it. The argument, a file or standard input may be a token or a link.
@@ -103,7 +104,8 @@ pub fn open(file: &Path, screen: &ScreenArguments) -> anyhow::Result<()> {
         let cluster = ExternalCluster::ended(config, events).map_err(anyhow::Error::msg)?;
         return grade::failure::show(screen, verdict, cluster);
     }
-    let run = replay(file, &bytes)?;
+    let mut run = replay(file, &bytes)?;
+    replay_to_end(&mut run.recorded.run_tree).with_context(|| name(file))?;
     let config = run.recorded.run_tree.config().clone();
     monitor::look_at(screen, config, |app| app.with_opened_run(&name(file), run))
 }
@@ -116,8 +118,9 @@ pub fn resume(screen: &ScreenArguments) -> anyhow::Result<()> {
         runs.first().context("no run is saved yet; the monitor saves its run when it ends")?;
     let saved = serde_json::from_slice(&read_bytes(file, FileKind::Recording)?);
     let restored = saved.map_err(|error| error.to_string()).and_then(SavedRun::restore);
-    let (run_tree, bookmarks) =
+    let (mut run_tree, bookmarks) =
         restored.map_err(|reason| anyhow!("cannot resume {}: {reason}", file.display()))?;
+    replay_to_end(&mut run_tree).with_context(|| format!("cannot resume {}", file.display()))?;
     monitor::look_at(screen, run_tree.config().clone(), |app| {
         let mut app = app.with_recording(run_tree);
         app.context.timeline.bookmarks = bookmarks;
@@ -126,3 +129,18 @@ pub fn resume(screen: &ScreenArguments) -> anyhow::Result<()> {
         app
     })
 }
+
+/// Replays a run with a progress bar. The tree keeps the result, so that the monitor opens at once.
+fn replay_to_end(run_tree: &mut RunTree) -> anyhow::Result<()> {
+    let mut seek = run_tree.start_seek(BranchId::MAIN, u64::MAX);
+    let bar = terminal::progress_bar()?;
+    while !run_tree.continue_seek(&mut seek, STEPS_AT_ONCE)? {
+        bar.set_length(seek.at());
+        bar.set_message(format!("replaying {}", counted(seek.at(), "step")));
+        bar.inc(STEPS_AT_ONCE);
+    }
+    Ok(())
+}
+
+/// The number of steps between two updates of the progress bar.
+const STEPS_AT_ONCE: u64 = 2_000;

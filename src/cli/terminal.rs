@@ -6,6 +6,7 @@ use std::thread;
 use std::time::Duration;
 
 use anyhow::{Context, anyhow};
+use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
 
 use crate::cli::error::UsageError;
 use crate::tui::terminal;
@@ -37,6 +38,13 @@ pub(super) fn require_screen() -> anyhow::Result<()> {
 /// Returns whether standard error can show a progress bar.
 pub(super) fn shows_progress() -> bool {
     io::stderr().is_terminal() && without_cursor().is_none()
+}
+
+/// Returns a bar that is visible only in a terminal. Dropping it removes it.
+pub(super) fn progress_bar() -> anyhow::Result<ProgressBar> {
+    let bar = if shows_progress() { ProgressBar::new(1) } else { ProgressBar::hidden() };
+    let style = ProgressStyle::with_template("{bar:30} {percent:>3}% {msg}")?;
+    Ok(bar.with_style(style).with_finish(ProgressFinish::AndClear))
 }
 
 /// Returns the terminal type if that type cannot move its cursor.

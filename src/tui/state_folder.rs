@@ -14,6 +14,7 @@ use anyhow::Context;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
+use crate::files::FileKind;
 use epaxos_core::timeline::saved_run::SavedRun;
 use epaxos_screens::Wins;
 use epaxos_screens::app::App;
@@ -73,14 +74,14 @@ impl StateFolder {
     /// Saves the run of a monitor, and what the user has changed since `start`. Keeps the changes of
     /// other monitors in the meantime, and a file that it cannot read.
     pub fn save(&self, app: &App, start: &UserState, theme: Option<Theme>) -> anyhow::Result<()> {
-        self.save_run_of(app)?;
+        let run = self.save_run_of(app);
         let mut state = self.load()?;
         state.history.retain(|line| !start.history.contains(line));
         state.history.splice(0..0, app.prompt.history().cloned());
         state.theme = theme.or(state.theme);
         let lessons = app.context.settings.lessons.clone().into_iter();
         state.lessons.extend(lessons.filter(|(title, now)| start.lessons.get(title) != Some(now)));
-        write(&self.path, "state.json", &state)
+        write(&self.path, "state.json", &state).and(run).map(drop)
     }
 
     /// Saves the run of a monitor. Returns false if it is not a run to save.
@@ -122,7 +123,12 @@ fn write(folder: &Path, name: &str, value: &impl Serialize) -> anyhow::Result<()
     let written = || {
         fs::create_dir_all(folder)?;
         let mut file = tempfile::NamedTempFile::new_in(folder)?;
-        file.write_all(&serde_json::to_vec(value)?)?;
+        let bytes = serde_json::to_vec(value)?;
+        let limit = FileKind::Recording.limit();
+        if bytes.len() as u64 > limit {
+            return Err(io::Error::other(format!("{name} would exceed {} MiB", limit >> 20)));
+        }
+        file.write_all(&bytes)?;
         file.persist(folder.join(name))?;
         io::Result::Ok(())
     };

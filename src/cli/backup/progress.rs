@@ -2,7 +2,7 @@
 
 use std::io::{self, Write};
 
-use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
+use indicatif::ProgressBar;
 
 use crate::cli::interrupt::{Interrupt, Interrupted};
 use crate::cli::terminal;
@@ -15,10 +15,7 @@ pub struct Progress {
 
 impl Progress {
     pub fn new() -> anyhow::Result<Self> {
-        let bar =
-            if terminal::shows_progress() { ProgressBar::new(1) } else { ProgressBar::hidden() };
-        let bar = bar.with_style(ProgressStyle::with_template("{bar:30} {percent:>3}% {msg}")?);
-        Ok(Self { bar: bar.with_finish(ProgressFinish::AndClear), interrupt: Interrupt::listen()? })
+        Ok(Self { bar: terminal::progress_bar()?, interrupt: Interrupt::listen()? })
     }
 
     /// Begins a stage with this number of steps.

@@ -235,7 +235,7 @@ fn header(line: &str) -> Result<(Header, bool), NotARecording> {
     }
 }
 
-fn replay_step(
+pub(super) fn replay_step(
     record: &StepRecord,
     founders: usize,
     replicas: usize,

@@ -2,16 +2,17 @@
 
 use serde::Serialize;
 
-use crate::observe::cluster_event::{ClusterConfig, ClusterEvent, StepInput};
+use crate::observe::cluster_event::{ClusterConfig, ClusterEvent};
 use crate::observe::log::{Entry, Log};
 use crate::observe::network::NetworkConditions;
+use crate::observe::replay_step::{ReplayInput, ReplayStep};
 use crate::script::conditions;
 use crate::timeline::digest::Digests;
 use crate::timeline::packed::pack;
 use crate::timeline::recording::{CommandRecord, EndRecord, Header, StepRecord};
 use crate::timeline::tree::Ended;
 use epaxos_protocol::command::shown;
-use epaxos_protocol::id::MessageId;
+use epaxos_protocol::quorum::ReplicaSet;
 
 /// Turns the steps of one run, from its first step on, into the lines of a recording.
 #[derive(Clone, Debug)]
@@ -71,42 +72,81 @@ impl Recorder {
 
     fn record(&mut self, entry: &Entry) -> StepRecord {
         let step = &entry.step;
-        let mut record = StepRecord {
-            n: self.written,
-            t_us: step.now.0,
-            replica: step.replica.to_string(),
-            event: step.input.name().to_owned(),
+        let record = StepRecord {
             silent: step.effects.is_empty() && step.input.input().is_some(),
-            unseen: entry.unseen_message().map(pack),
             gates: self.conditions.take().map(|it| conditions::to_commands(&it)),
-            ..StepRecord::default()
+            digest: format!("{:016x}", self.digests.add(step)),
+            ..input_record(self.written, &ReplayStep::of_entry(entry))
         };
-        let name = |id: MessageId| Some(id.to_string());
-        match &step.input {
-            StepInput::Propose(commands) => {
-                record.commands = Some(commands.iter().map(CommandRecord::of).collect());
-            }
-            StepInput::Deliver(envelope)
-            | StepInput::Drop(envelope)
-            | StepInput::Lose(envelope) => {
-                record.message = name(envelope.id);
-            }
-            StepInput::Duplicate(envelope, copy) => {
-                (record.message, record.copy) = (name(envelope.id), name(*copy));
-            }
-            StepInput::Wipe(incarnation) => record.incarnation = Some(*incarnation),
-            StepInput::Change(request) => record.request = Some((**request).clone()),
-            StepInput::Panic(sentence) => record.sentence = Some(sentence.clone()),
-            StepInput::Reconnect(peers) | StepInput::Unreachable(peers) => {
-                record.peers = Some(peers.iter().map(|peer| peer.to_string()).collect());
-            }
-            StepInput::Wake | StepInput::Crash | StepInput::Restart => {}
-            StepInput::Show(snapshot) => record.state = Some(pack(&**snapshot)),
-            StepInput::Load(stored) => record.state = Some(pack(&**stored)),
-        }
-        record.digest = format!("{:016x}", self.digests.add(step));
         self.written += 1;
         record
+    }
+}
+
+/// Returns the fields of a step that its input determines.
+pub(super) fn input_record(number: u64, step: &ReplayStep) -> StepRecord {
+    let mut record = StepRecord {
+        n: number,
+        t_us: step.now.0,
+        replica: step.replica.to_string(),
+        message: step.input.message().map(|id| id.to_string()),
+        unseen: step.unseen.as_deref().map(pack),
+        ..StepRecord::default()
+    };
+    record.event = add_arguments(&mut record, &step.input).into();
+    record
+}
+
+/// Sets the fields that only this kind of input has. Returns the name of its event.
+fn add_arguments(record: &mut StepRecord, input: &ReplayInput) -> &'static str {
+    let names = |peers: &ReplicaSet| Some(peers.iter().map(|peer| peer.to_string()).collect());
+    match input {
+        ReplayInput::Deliver(_) => "deliver",
+        ReplayInput::Drop(_) => "drop",
+        ReplayInput::Lose(_) => "lose",
+        ReplayInput::Wake => "timer",
+        ReplayInput::Crash => "crash",
+        ReplayInput::Restart => "restart",
+        ReplayInput::Propose(commands) => {
+            record.commands = Some(commands.iter().map(CommandRecord::of).collect());
+            "propose"
+        }
+        ReplayInput::Duplicate(_, copy) => {
+            record.copy = Some(copy.to_string());
+            "duplicate"
+        }
+        ReplayInput::Wipe(incarnation) => {
+            record.incarnation = Some(*incarnation);
+            "wipe"
+        }
+        ReplayInput::Change(request) => {
+            record.request = Some((**request).clone());
+            "change"
+        }
+        ReplayInput::Panic(sentence) => {
+            record.sentence = Some(sentence.clone());
+            "panic"
+        }
+        ReplayInput::Reconnect(peers) => {
+            record.peers = names(peers);
+            "reconnect"
+        }
+        ReplayInput::Unreachable(peers) => {
+            record.peers = names(peers);
+            "unreachable"
+        }
+        ReplayInput::Show(snapshot) => {
+            record.state = Some(pack(&**snapshot));
+            "show"
+        }
+        ReplayInput::Load(stored) => {
+            record.state = Some(pack(&**stored));
+            "load"
+        }
+        ReplayInput::Failed(failed) => {
+            record.silent = true;
+            add_arguments(record, failed)
+        }
     }
 }
 

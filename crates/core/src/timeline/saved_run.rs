@@ -1,11 +1,14 @@
 //! A run with all its branches and bookmarks, for a later process.
 
+mod inputs;
+
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::timeline::branch_format::recording;
+use crate::observe::network::NetworkConditions;
 use crate::timeline::reader::Recorded;
+use crate::timeline::saved_run::inputs::Inputs;
 use crate::timeline::tree::{BranchId, RunTree};
 
 /// Named positions: a branch, and the number of steps before the position.
@@ -21,58 +24,77 @@ struct SavedBranch {
     /// The name of the parent, and the number of shared steps.
     fork: Option<(String, u64)>,
     bookmarks: BTreeMap<String, u64>,
-    /// All steps from the start of the run.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    inputs: Option<Inputs>,
+    /// In place of the inputs, releases up to 150a180c have saved all steps from the start of the run.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
     recording: String,
 }
 
 impl SavedRun {
-    /// The number of steps, over all branches, that a saved run keeps. Saving replays each of them.
+    /// The most steps in a run that a release up to 150a180c has saved. Later ones save every step.
     pub const STEPS_MAX: u64 = 20_000;
 
-    /// Returns whether a saved run would contain every step of a tree.
+    /// Returns whether a saved run would reach the last step of the cluster.
     pub fn is_complete(tree: &RunTree) -> bool {
-        tree.iter().map(|(_, branch)| branch.len()).sum::<u64>() <= Self::STEPS_MAX
+        tree.main().ended.is_none()
     }
 
-    /// Saves a tree. Of one that is too large, saves only the first steps of the run itself.
+    /// Saves every step of a tree.
     pub fn new(tree: &RunTree, bookmarks: &Bookmarks) -> Result<Self, String> {
-        if !Self::is_complete(tree) {
-            let mut start = tree.extract(BranchId::MAIN);
-            start.truncate(Self::STEPS_MAX);
-            return Self::new(&start, bookmarks);
-        }
+        tree.check_reproducible()?;
         let branches = tree.iter().map(|(id, branch)| {
             let own = bookmarks.iter().filter(|(_, (of, at))| *of == id && *at <= branch.len());
-            Ok(SavedBranch {
+            SavedBranch {
                 name: branch.name.clone(),
                 fork: branch
                     .fork
                     .and_then(|(parent, at)| Some((tree.get(parent)?.name.clone(), at))),
                 bookmarks: own.map(|(name, (_, at))| (name.clone(), *at)).collect(),
-                recording: recording(tree, id)?,
-            })
+                inputs: Some(Inputs::of(tree, branch)),
+                recording: String::new(),
+            }
         });
-        branches.collect::<Result<_, _>>().map(Self)
+        Ok(Self(branches.collect()))
     }
 
-    /// Rebuilds the tree. Fails if a step has another effect than it had.
+    /// Rebuilds the tree. Fails if a step is malformed. Its replay reports a step that is impossible.
     pub fn restore(self) -> Result<(RunTree, Bookmarks), String> {
-        let (mut tree, mut all) = (None::<RunTree>, Bookmarks::new());
-        for SavedBranch { name, fork, bookmarks, recording } in self.0 {
-            let mut recorded = Recorded::read(recording).map_err(|error| error.to_string())?;
-            recorded.verify().map_err(|error| error.to_string())?;
-            let id = match (&mut tree, fork, recorded.damage) {
-                (Some(tree), Some((parent, at)), None) => {
-                    tree.graft(&name, (tree.named(&parent)?, at), recorded.run_tree.main())?
-                }
-                (None, None, None) => {
-                    tree = Some(recorded.run_tree);
+        let mut tree = None::<RunTree>;
+        let mut all = Bookmarks::new();
+        for SavedBranch { name, fork, bookmarks, inputs, recording } in self.0 {
+            let damaged = || format!("the branch {name} is damaged");
+            let id = match (&mut tree, fork, inputs) {
+                (None, None, Some(inputs)) => {
+                    let tree = tree.insert(RunTree::new(inputs.cluster.config()?));
+                    inputs.append_to(tree, BranchId::MAIN)?;
                     BranchId::MAIN
                 }
-                _ => return Err(format!("the branch {name} is damaged")),
+                (Some(tree), Some((parent, at)), Some(inputs)) => {
+                    let parent = tree.named(&parent)?;
+                    let id = tree.branch(parent, at, &NetworkConditions::default(), Some(&name))?;
+                    inputs.append_to(tree, id)?;
+                    id
+                }
+                (None, None, None) => {
+                    tree = Some(verified(&recording)?.ok_or_else(damaged)?);
+                    BranchId::MAIN
+                }
+                (Some(tree), Some((parent, at)), None) => {
+                    let whole = verified(&recording)?.ok_or_else(damaged)?;
+                    tree.graft(&name, (tree.named(&parent)?, at), whole.main())?
+                }
+                _ => return Err(damaged()),
             };
             all.extend(bookmarks.into_iter().map(|(name, at)| (name, (id, at))));
         }
         Ok((tree.ok_or("the file has no run")?, all))
     }
+}
+
+/// Returns the run of a recording, or `None` if it is damaged. Fails if a step has another effect than it had.
+fn verified(recording: &str) -> Result<Option<RunTree>, String> {
+    let mut recorded = Recorded::read(recording).map_err(|error| error.to_string())?;
+    recorded.verify().map_err(|error| error.to_string())?;
+    Ok(recorded.damage.is_none().then_some(recorded.run_tree))
 }

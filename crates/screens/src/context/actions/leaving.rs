@@ -7,7 +7,6 @@ use epaxos_core::observe::count::counted;
 use epaxos_core::observe::network::NetworkConditions;
 use epaxos_core::observe::view::{ReplicaView, View};
 use epaxos_core::script::grammar::ScriptCommand;
-use epaxos_core::timeline::saved_run::SavedRun;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::quorum::ReplicaSet;
 
@@ -25,10 +24,8 @@ impl Context {
 
     /// Describes the branches or bookmarks that the user expects to be saved, but that would be lost.
     fn unsaved_work(&self) -> Option<String> {
-        let tree = &self.timeline.run_tree;
-        let is_kept = self.is_run_saved() && SavedRun::is_complete(tree);
         let is_expected = self.settings.saves_runs && !self.settings.has_lessons;
-        (self.timeline.has_work() && is_expected && !is_kept)
+        (self.timeline.has_work() && is_expected && !self.is_run_saved())
             .then(|| "branches and bookmarks of this run are not saved; export them".to_owned())
     }
 
