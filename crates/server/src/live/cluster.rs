@@ -4,6 +4,7 @@
 //! events, and the answers to proposals from this module, arrive in one inbox. An event always
 //! arrives before its effects. Only these reports change the view.
 
+mod burst;
 mod load;
 mod lockstep;
 mod members;
@@ -308,18 +309,6 @@ impl LiveCluster {
         self.wait_for_gates()
     }
 
-    /// Waits until few of `expected` answers are missing, and the monitor has processed most events.
-    /// Open calls and unread events take most of the memory of a burst. Returns `false` after a
-    /// timeout.
-    fn wait_for_room(&mut self, expected: usize) -> bool {
-        let has_room = |cluster: &Self| {
-            expected <= cluster.answers.len() + BURST_WINDOW
-                && cluster.backlog.limit().is_none_or(|_| cluster.backlog.len() <= BURST_BACKLOG)
-        };
-        // The progress of the monitor sends no report, so the wait has short parts.
-        (0..200).any(|_| self.wait_until(Duration::from_millis(5), has_room))
-    }
-
     /// Waits until no activity remains.
     fn wait_until_quiet(&mut self) -> Result<(), ControlError> {
         let paused = self.effective_conditions().paused;
@@ -379,23 +368,7 @@ impl Cluster for LiveCluster {
         &mut self,
         proposals: Vec<(ReplicaId, Operation)>,
     ) -> Result<Vec<RequestId>, ControlError> {
-        let mut requests = Vec::with_capacity(proposals.len());
-        let (answered, mut is_paced) = (self.answers.len(), true);
-        let is_large = proposals.len() > SEPARATE_BURST_MAX;
-        let batching = if is_large { Batching::Allowed } else { self.batching };
-        for (at, operation) in proposals {
-            self.replicas.check_access(at)?;
-            if self.effective_conditions().paused {
-                requests.extend(self.propose(at, vec![operation])?);
-            } else {
-                let commands = self.make_commands(vec![operation]);
-                requests.extend(self.submit(at, commands, batching));
-                self.drain_inbox();
-                // Held messages or faults may block all answers. The rest then follows at once.
-                is_paced = is_paced && self.wait_for_room(answered + requests.len());
-            }
-        }
-        Ok(requests)
+        self.burst(proposals)
     }
 
     fn set_load(&mut self, load: Option<LoadSettings>) -> Result<(), ControlError> {
@@ -544,15 +517,6 @@ impl Cluster for LiveCluster {
 
 /// The time limit for anything that only crosses the loopback interface.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(10);
-
-/// A longer burst may form batches in any case, because no user can follow its instances.
-const SEPARATE_BURST_MAX: usize = 1_000;
-
-/// The number of commands of a burst that may be in flight.
-const BURST_WINDOW: usize = 500;
-
-/// The weight of unprocessed events at which a burst waits for the monitor.
-const BURST_BACKLOG: u64 = 20_000;
 
 /// The time limit for a cluster to settle.
 const SETTLE_TIMEOUT: Duration = Duration::from_secs(30);

@@ -132,6 +132,11 @@ impl Quiescence {
         self.answered.remove(&answer.request).unwrap_or(self.answers)
     }
 
+    /// Returns the number of our proposals that no replica has processed yet.
+    pub fn unprocessed(&self) -> usize {
+        self.unprocessed.len()
+    }
+
     /// Returns whether each of these proposals was processed by a replica or has failed.
     pub fn are_processed(&self, requests: &[RequestId]) -> bool {
         !requests.iter().any(|it| self.unprocessed.contains(it) || self.unreported.contains_key(it))
