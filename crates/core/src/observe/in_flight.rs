@@ -25,7 +25,8 @@ pub struct Flight {
 /// All messages in flight, the oldest first.
 #[derive(Clone, Debug, Default)]
 pub struct InFlight {
-    flights: BTreeMap<u64, Flight>,
+    /// Flights are large, and each removal moves the neighbours in the tree.
+    flights: BTreeMap<u64, Box<Flight>>,
     by_id: BTreeMap<MessageId, u64>,
     /// The held messages. Of many messages in flight, few may be held.
     held: BTreeSet<u64>,
@@ -91,7 +92,7 @@ impl InFlight {
             self.held.insert(sent);
         }
         self.delayed += usize::from(is_delayed(held));
-        self.flights.insert(sent, Flight { envelope, sent, entry: self.steps, held });
+        self.flights.insert(sent, Box::new(Flight { envelope, sent, entry: self.steps, held }));
     }
 
     /// Records that a gate holds a message. If the monitor has not seen its sending, the message is
@@ -121,7 +122,7 @@ impl InFlight {
             let Envelope { id, to, .. } = &flight.envelope;
             *to == replica || (id.sender == replica && flight.held.is_none())
         };
-        let ids = self.flights.values().filter(is_unknown).map(|flight| flight.envelope.id);
+        let ids = self.iter().filter(is_unknown).map(|flight| flight.envelope.id);
         for id in ids.collect::<Vec<_>>() {
             self.remove(id);
         }
@@ -150,17 +151,17 @@ impl InFlight {
 
     /// Returns a message in flight.
     pub fn get(&self, id: MessageId) -> Option<&Flight> {
-        self.flights.get(self.by_id.get(&id)?)
+        self.flights.get(self.by_id.get(&id)?).map(Box::as_ref)
     }
 
     /// Returns all messages in flight, the oldest first.
     pub fn iter(&self) -> impl DoubleEndedIterator<Item = &Flight> {
-        self.flights.values()
+        self.flights.values().map(Box::as_ref)
     }
 
     /// Returns the messages held at a gate, the oldest first.
     pub fn held(&self) -> impl DoubleEndedIterator<Item = &Flight> {
-        self.held.iter().filter_map(|sent| self.flights.get(sent))
+        self.held.iter().filter_map(|sent| self.flights.get(sent)).map(Box::as_ref)
     }
 
     /// Returns the held messages that match a filter, the oldest first.

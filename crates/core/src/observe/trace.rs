@@ -91,12 +91,14 @@ impl<'a> TracePart<'a> {
 impl TraceLine {
     /// Returns the lines of an entry, numbered from `first`.
     pub fn of(entry: &Arc<Entry>, first: u64) -> Vec<TraceLine> {
-        let parts = TracePart::of(&entry.step).enumerate().filter(|(_, part)| !part.is_omitted());
-        let parts = parts.map(|(index, _)| index);
-        (first..)
-            .zip(parts)
-            .map(|(n, part)| TraceLine { n, entry: entry.clone(), part, is_reserved: false })
-            .collect()
+        let mut lines = Vec::with_capacity(1 + entry.step.effects.len());
+        for (part, content) in TracePart::of(&entry.step).enumerate() {
+            if !content.is_omitted() {
+                let n = first + lines.len() as u64;
+                lines.push(TraceLine { n, entry: entry.clone(), part, is_reserved: false });
+            }
+        }
+        lines
     }
 
     /// Returns all lines of an entry as text.

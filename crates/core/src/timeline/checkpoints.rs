@@ -47,13 +47,27 @@ impl Checkpoints {
         if !at.is_multiple_of(*stride) || self.kept.contains_key(&(branch, at)) {
             return;
         }
-        let own = self.kept.range((branch, 0)..=(branch, u64::MAX)).count();
-        if own == KEPT_MAX {
+        while self.kept.range((branch, 0)..=(branch, u64::MAX)).count() >= KEPT_MAX {
             *stride *= 2;
             let stride = *stride;
             self.kept.retain(|(other, at), _| *other != branch || at.is_multiple_of(stride));
         }
         self.kept.insert((branch, at), cluster.clone());
+    }
+
+    /// Offers the cluster on the way to `goal`. Copies cost time and memory, and people mostly go on near the
+    /// goal. So only the last and the fourth last multiple of the stride get one.
+    pub(super) fn offer_before(
+        &mut self,
+        goal: u64,
+        branch: BranchId,
+        at: u64,
+        cluster: &SimulatedCluster,
+    ) {
+        let stride = (goal / KEPT_MAX as u64).next_power_of_two().max(STRIDE);
+        if at.is_multiple_of(stride) && [1, 4].contains(&(1 + (goal - at) / stride)) {
+            self.offer(branch, at, cluster);
+        }
     }
 
     /// Removes the checkpoints of all branches for which `branches` returns false.
@@ -72,3 +86,25 @@ const RECENT_MAX: usize = 4;
 
 /// How many regular checkpoints a branch may have.
 const KEPT_MAX: usize = 12;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::observe::cluster_event::ClusterConfig;
+
+    #[test]
+    fn a_long_replay_leaves_two_copies_and_many_replays_a_dozen() {
+        let cluster = SimulatedCluster::new(ClusterConfig::new(3));
+        let mut checkpoints = Checkpoints::default();
+        let mut replay = |goal: u64| {
+            for multiple in 1..=goal / STRIDE {
+                checkpoints.offer_before(goal, BranchId::MAIN, multiple * STRIDE, &cluster);
+            }
+            checkpoints.kept.keys().map(|(_, at)| *at).collect::<Vec<_>>()
+        };
+        assert_eq!(replay(94_000), [65_536, 90_112]);
+        for thousands in (1..94).rev() {
+            assert!(replay(thousands * 1_000).len() <= KEPT_MAX);
+        }
+    }
+}

@@ -355,7 +355,7 @@ impl RunTree {
                 left -= 1;
                 self.replay_step(branch, seek.done, &mut seek.cluster)?;
                 seek.done += 1;
-                self.checkpoints.offer(branch, seek.done, &seek.cluster);
+                self.checkpoints.offer_before(goal, branch, seek.done, &seek.cluster);
                 // After a long replay, people look at the steps nearby: these checkpoints make that
                 // quick.
                 let far = seek.done - seek.started > LONG_SEEK;
