@@ -100,6 +100,10 @@ fn fit(cells: &mut [Cell]) {
 /// Whether a symbol has the same width in every terminal. This holds for common letters and for the
 /// characters that the screens use.
 pub fn has_certain_width(symbol: &str) -> bool {
+    // Most cells of a frame end here.
+    if symbol.len() == 1 {
+        return true;
+    }
     let mut chars = symbol.chars();
     symbol.is_ascii()
         || match (chars.next(), chars.next()) {

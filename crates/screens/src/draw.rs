@@ -74,7 +74,15 @@ pub(crate) fn framed_list(
 
 /// Draws lines from the top of an area.
 pub fn draw_lines(frame: &mut Frame, area: Rect, lines: Vec<Line>) {
-    frame.render_widget(Paragraph::new(lines), area);
+    // A paragraph would look at each character twice.
+    let area = area.intersection(frame.area());
+    for (y, line) in (area.top()..area.bottom()).zip(lines) {
+        if line.alignment.is_some() {
+            frame.render_widget(Paragraph::new(line), Rect { y, height: 1, ..area });
+        } else {
+            frame.buffer_mut().set_line(area.x, y, &line, area.width);
+        }
+    }
 }
 
 /// Returns a row of a list. A selected row has a single style, so that it reads as one unit.

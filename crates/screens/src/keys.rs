@@ -43,6 +43,8 @@ impl Binding {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KeyBindings {
     bindings: Vec<Binding>,
+    /// The positions of the bindings of each context. Every hint of every frame looks up its key.
+    by_context: Vec<(KeyContext, Vec<usize>)>,
 }
 
 impl KeyBindings {
@@ -55,7 +57,24 @@ impl KeyBindings {
             hint: row.hint,
             about: row.about,
         });
-        Self { bindings: bindings.collect() }
+        Self::indexed(bindings)
+    }
+
+    fn indexed(bindings: impl IntoIterator<Item = Binding>) -> Self {
+        let mut all = Self { bindings: Vec::new(), by_context: Vec::new() };
+        for binding in bindings {
+            all.push(binding);
+        }
+        all
+    }
+
+    fn push(&mut self, binding: Binding) {
+        let position = self.bindings.len();
+        match self.by_context.iter_mut().find(|(context, _)| *context == binding.context) {
+            Some((_, positions)) => positions.push(position),
+            None => self.by_context.push((binding.context, vec![position])),
+        }
+        self.bindings.push(binding);
     }
 
     /// Keeps the commands that a web page offers, and the keys that are no shortcuts of a browser.
@@ -64,7 +83,7 @@ impl KeyBindings {
         for binding in &mut self.bindings {
             binding.keys.retain(|key| !key.is_shortcut());
         }
-        self
+        Self::indexed(self.bindings)
     }
 
     /// Removes all keys, so that sentences name the commands in their place.
@@ -76,18 +95,14 @@ impl KeyBindings {
 
     /// Returns all contexts with bindings, each once.
     pub fn contexts(&self) -> Vec<KeyContext> {
-        let mut contexts: Vec<KeyContext> = Vec::new();
-        for binding in &self.bindings {
-            if !contexts.contains(&binding.context) {
-                contexts.push(binding.context);
-            }
-        }
-        contexts
+        self.by_context.iter().map(|(context, _)| *context).collect()
     }
 
     /// Returns the bindings of a context.
     pub fn of(&self, context: KeyContext) -> impl Iterator<Item = &Binding> {
-        self.bindings.iter().filter(move |binding| binding.context == context)
+        let own = self.by_context.iter().find(|(own, _)| *own == context);
+        let positions = own.map_or(&[][..], |(_, positions)| positions);
+        positions.iter().map(|position| &self.bindings[*position])
     }
 
     /// Returns the command of a key in the first of `contexts` that binds it.

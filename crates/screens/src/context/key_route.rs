@@ -151,9 +151,10 @@ impl KeyRoute {
         };
         let window = self.window.map(|window| window.context);
         let contexts = window.iter().chain(&own).chain(&self.panes).chain([&KeyContext::Always]);
-        let bindings = contexts.flat_map(|context| settings.keys.of(*context));
-        let keys =
-            bindings.filter(|it| it.command == command).flat_map(|it| it.keys.iter().copied());
+        let binding_in = |context: &KeyContext| {
+            settings.keys.of(*context).find(|binding| binding.command == command)
+        };
+        let keys = contexts.filter_map(binding_in).flat_map(|binding| binding.keys.iter().copied());
         keys.filter(|key| self.command(&key.event(), settings) == Some(command)).collect()
     }
 }

@@ -119,7 +119,7 @@ impl KeyBindings {
             let (context, command) = (line.context, line.command);
             let about = self.about(command);
             let keys = line.keys.clone();
-            self.bindings.push(Binding { context, keys, command, hint: "", about });
+            self.push(Binding { context, keys, command, hint: "", about });
         }
     }
 
