@@ -21,7 +21,10 @@ use crate::tools::run::{RunError, TracePrinter};
 use epaxos_core::check::RunChecker;
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::observe::count::counted;
-use epaxos_core::script::file::Script;
+use epaxos_core::script::file::{Script, ScriptError};
+use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_protocol::command::Operation;
+use epaxos_screens::prompt_command;
 use epaxos_server::live::cluster::LiveCluster;
 use epaxos_server::live::embedded::ClusterOptions;
 use epaxos_server::live::remote::AttachOptions;
@@ -37,8 +40,8 @@ pub fn run(
     arguments: &ClusterArguments,
 ) -> anyhow::Result<()> {
     // Parses the whole script before it starts the cluster.
-    let script = Script::parse(&read_text(file, FileKind::Script)?)
-        .with_context(|| file.display().to_string())?;
+    let script =
+        parse(&read_text(file, FileKind::Script)?).with_context(|| file.display().to_string())?;
     warn_about(file, &script.warnings);
     let target = match running {
         Some(config) => {
@@ -70,7 +73,8 @@ pub fn run(
     });
     // The states of the replicas, if they ran before, are the first reports.
     cluster.drain_inbox();
-    let result = run::run(&mut cluster, &script, &printer, || interrupt.check().is_err());
+    let result = run::run_session(&mut cluster, &script, &printer, || interrupt.check().is_err());
+    let result = result.map(|session| session.into_unanswered(&mut cluster));
     let result = match result {
         Err(RunError::Output(error)) => Err(RunError::Output(error)),
         result => end(&printer).map_err(RunError::Output).and(result),
@@ -88,10 +92,48 @@ pub fn run(
         Err(RunError::Output(error)) => Err(OutputError(error).into()),
         result => result.with_context(|| file.display().to_string()),
     };
+    let result = result.map(|open| warn_about(file, open_warning(&script, &open).as_slice()));
     let errors = [result, finished, verdict].into_iter().filter_map(Result::err);
     let all =
         errors.reduce(|one, other| anyhow!("{}; {}", error_message(&one), error_message(&other)));
     all.map_or(Ok(()), Err)
+}
+
+/// Parses a script. For a command of the monitor, the error says what to use instead.
+fn parse(text: &str) -> Result<Script, ScriptError> {
+    Script::parse(text).map_err(|mut error| {
+        let line = text.lines().nth(error.line - 1).unwrap_or_default().to_lowercase();
+        let word = line.split_whitespace().next().unwrap_or_default();
+        let instead = match word {
+            "metrics" | "counters" => "use --metrics FILE, or ",
+            "logs" | "graph" => "use status and order, or ",
+            "trace" => "run prints the trace anyway; remove the line, or ",
+            _ if prompt_command::names().contains(&word)
+                && ScriptCommand::explain(word).is_none() =>
+            {
+                error.reason = format!("{}; only the monitor has {word}", error.reason);
+                return error;
+            }
+            _ => return error,
+        };
+        error.reason =
+            format!("unknown command '{word}'; {instead}pipe the lines to epaxos-tui without run");
+        error
+    })
+}
+
+/// Returns the warning about the proposals that are open at the end of a script.
+fn open_warning(script: &Script, open: &[Operation]) -> Option<String> {
+    let first = open.first()?;
+    let others = if open.len() > 1 { ", ..." } else { "" };
+    let advice = match script.commands.last() {
+        Some((_, ScriptCommand::Settle)) => "settle waits for no timer and no held message",
+        _ => "add settle to wait for the answers",
+    };
+    Some(format!(
+        "the script ends with {} ({first}{others}); {advice}",
+        counted(open.len(), "open proposal")
+    ))
 }
 
 /// Passes the events of the cluster to the recording and to the checker, if the run has them.

@@ -108,6 +108,16 @@ pub fn run<W: Write>(
     printer: &Mutex<TracePrinter<W>>,
     is_interrupted: impl Fn() -> bool,
 ) -> Result<(), RunError> {
+    run_session(cluster, script, printer, is_interrupted).map(drop)
+}
+
+/// Like [`run`], and returns the session, which knows the open proposals.
+pub(crate) fn run_session<W: Write>(
+    cluster: &mut impl Cluster,
+    script: &Script,
+    printer: &Mutex<TracePrinter<W>>,
+    is_interrupted: impl Fn() -> bool,
+) -> Result<Session, RunError> {
     let mut session = Session::default();
     for (line, command) in &script.commands {
         if is_interrupted() {
@@ -120,7 +130,7 @@ pub fn run<W: Write>(
         // Makes the output visible before the next command starts.
         printer.finish()?;
     }
-    Ok(())
+    Ok(session)
 }
 
 /// Locks the printer, even after a panic with the lock: an incomplete line is better than no

@@ -8,7 +8,7 @@ use crate::control::pending_input::PendingInput;
 use crate::control::request::{Request, ScriptResult};
 use crate::explain::question::Question;
 use crate::explain::{explain, is_known, sentence, waits_for};
-use crate::observe::cluster_event::StepInput;
+use crate::observe::cluster_event::{Effect, StepInput};
 use crate::observe::filter::Filter;
 use crate::observe::log::Log;
 use crate::observe::network::NetworkConditions;
@@ -322,6 +322,19 @@ impl Session {
         Self::change_conditions(cluster, |conditions| {
             conditions.breakpoints.retain(|at| !query.is_empty() && *at != query);
         })
+    }
+
+    /// Ends the session, and returns the proposals to which no replica has sent an answer.
+    pub fn into_unanswered(mut self, cluster: &mut impl Cluster) -> Vec<Operation> {
+        for answer in cluster.take_answers() {
+            self.open.remove(&answer.request);
+        }
+        for effect in cluster.view().log.iter().flat_map(|entry| &entry.step.effects) {
+            if let Effect::Reply(reply) = effect {
+                self.open.remove(&reply.command.request);
+            }
+        }
+        self.open.into_values().collect()
     }
 
     /// Formats the new answers, followed by the open proposals.
