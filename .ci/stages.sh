@@ -55,7 +55,7 @@ stage_quick() {
     check_rust
     cargo test --locked --lib -- --quiet
     cargo test --locked --test scenarios --test library --test screens -- --quiet \
-        simulated:: tidy:: cycles:: documents:: shell::
+        simulated:: tidy:: cycles:: documents:: shell:: plain_rows::
 }
 
 stage_lint() {

@@ -17,6 +17,6 @@ pub(crate) mod large;
 pub mod output;
 
 pub use crate::files::error::ReadError;
-pub(crate) use crate::files::input::read_any_text;
+pub(crate) use crate::files::input::{has_standard_input, open_dialogue, read_any_text};
 pub use crate::files::input::{list_folder, open_lines, read_bytes, read_text};
 pub use crate::files::kind::FileKind;

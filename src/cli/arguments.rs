@@ -447,6 +447,7 @@ pub struct ClusterArguments {
 const EXAMPLES: &str = "\
 Examples:
   epaxos-tui                                 watch a cluster of five replicas
+  echo 'put x 1' | epaxos-tui                print the steps and the answer, without a terminal
   epaxos-tui --demo                          watch a conflict, a crash and a recovery
   epaxos-tui --replicas 3 --paused           step three replicas from the first message
   epaxos-tui --commit-delay 10s              produce conflicts easily

@@ -4,7 +4,7 @@ use std::io;
 use std::mem;
 use std::path::Path;
 
-use anyhow::anyhow;
+use anyhow::{anyhow, ensure};
 use rustix::io::Errno;
 use tokio::signal::unix::SignalKind;
 use tracing_subscriber::layer::SubscriberExt;
@@ -18,7 +18,8 @@ use crate::cli::error::UsageError;
 use crate::cli::files::{OutputFiles, write_error};
 use crate::cli::host::Host;
 use crate::cli::interrupt::{Interrupt, Interrupted};
-use crate::cli::output::print;
+use crate::cli::output::{OutputError, print};
+use crate::cli::plain::Reader;
 use crate::cli::preferences::Preferences;
 use crate::cli::rerun::rerun;
 use crate::cli::{plain, resources, terminal};
@@ -28,6 +29,7 @@ use crate::grade::external_cluster::ExternalCluster;
 use crate::tui;
 use crate::tui::clusters::ClusterLink;
 use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_core::observe::count::counted;
 use epaxos_screens::FailedTest;
 use epaxos_screens::app::App;
 use epaxos_screens::keys::{FileError, KeyBindings};
@@ -53,104 +55,15 @@ fn open(cluster: &ClusterArguments, screen: &ScreenArguments, is_demo: bool) -> 
     };
     resources::require(resources::embedded_files(&options), MONITOR_THREADS)?;
     if is_demo {
+        terminal::require_screen_for("--demo")?;
         monitor.screen.opening = tui::Opening::Demo;
-        monitor.is_plain = false;
+        monitor.front_end = FrontEnd::Terminal;
     }
     monitor.screen.insecure = options.access == AccessPolicy::Everyone;
     monitor.screen.has_data = options.data.is_some();
     let cluster = LiveCluster::start(&options, false)?;
     monitor.host.options = Some(options);
     monitor.show(cluster)
-}
-
-/// The monitor before it has a cluster.
-pub(super) struct MonitorSetup {
-    pub screen: tui::MonitorOptions,
-    /// The test that the cluster has failed.
-    pub failed_test: Option<FailedTest>,
-    is_plain: bool,
-    interrupt: Interrupt,
-    host: Host,
-}
-
-impl MonitorSetup {
-    /// Checks the terminal, and opens the output files. Returns `None` with `--print-keys`.
-    pub fn prepare(
-        screen: &ScreenArguments,
-        outputs: &OutputArguments,
-        replicas: usize,
-    ) -> anyhow::Result<Option<Self>> {
-        let Some((screen, is_plain)) = prepare(screen)? else { return Ok(None) };
-        let interrupt = Interrupt::listen_and(tui::terminal::restore)?;
-        let screen = tui::MonitorOptions { ended: interrupt.token(), ..screen };
-        let mut host = Host::default();
-        host.files = Some(OutputFiles::create(outputs, replicas)?);
-        Ok(Some(Self { screen, failed_test: None, is_plain, interrupt, host }))
-    }
-
-    /// Shows a cluster until the user quits.
-    pub fn show(mut self, cluster: LiveCluster) -> anyhow::Result<()> {
-        let link = self.host.serve(cluster)?;
-        self.show_served(link)
-    }
-
-    /// Shows replicas of another implementation until the user quits.
-    pub fn show_external(mut self, cluster: ExternalCluster) -> anyhow::Result<()> {
-        let link = self.host.serve_external(cluster)?;
-        self.show_served(link)
-    }
-
-    fn show_served(mut self, link: ClusterLink) -> anyhow::Result<()> {
-        let runtime = resources::screen_runtime()?;
-        if self.is_plain {
-            let told = runtime.block_on(plain::monitor(
-                &self.screen,
-                plain::app(&self.screen, &link),
-                link,
-            ));
-            self.host.end(told.is_ok() && self.interrupt.check().is_ok())?;
-            self.interrupt.check()?;
-            return told;
-        }
-        let seen = {
-            let has_outputs = self.host.files.as_ref().is_some_and(OutputFiles::has_any);
-            let opening = self.screen.opening;
-            let setup = |mut app: App| {
-                app.context.settings.has_outputs = has_outputs;
-                if let Some(test) = self.failed_test {
-                    app = app.with_failed_test(test);
-                }
-                prepared_for(opening, app)
-            };
-            let _runtime = runtime.enter();
-            // The process exits soon. Freeing the whole view first would delay the shell prompt.
-            tui::show(self.screen, link, setup, Some(&mut self.host)).map(mem::forget)
-        };
-        self.host.end(seen.is_ok() && self.interrupt.check().is_ok())?;
-        end(seen.as_ref().err(), &self.interrupt)
-    }
-}
-
-/// A program that presses keys announces itself with `--start-in-panes`.
-fn prepared_for(opening: tui::Opening, mut app: App) -> App {
-    if opening == tui::Opening::Panes {
-        app.expect_program();
-    }
-    app
-}
-
-/// Returns the result of the command after the screen has closed.
-fn end(failed: Option<&io::Error>, interrupt: &Interrupt) -> anyhow::Result<()> {
-    interrupt.check()?;
-    match failed {
-        None => Ok(()),
-        Some(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
-        // When a terminal closes, its I/O can fail before the hangup signal arrives.
-        Some(error) if error.raw_os_error() == Some(Errno::IO.raw_os_error()) => {
-            Err(Interrupted(SignalKind::hangup().as_raw_value()).into())
-        }
-        Some(error) => Err(anyhow!("the screen failed: {error}")),
-    }
 }
 
 /// Opens the monitor without a live cluster, until the user quits. `setup` prepares the screen, for
@@ -160,65 +73,139 @@ pub(super) fn look_at(
     config: ClusterConfig,
     setup: impl FnOnce(App) -> App,
 ) -> anyhow::Result<()> {
-    let Some((options, is_plain)) = prepare(screen)? else { return Ok(()) };
-    if is_plain {
-        let link = ClusterLink::closed(config);
-        let app = setup(plain::app(&options, &link));
-        return resources::screen_runtime()?.block_on(plain::monitor(&options, app, link));
-    }
-    let wanted = options.opening;
-    let setup = |app| setup(prepared_for(wanted, app));
-    let interrupt = Interrupt::listen_and(tui::terminal::restore)?;
+    let Some(mut monitor) = MonitorSetup::new(screen)? else { return Ok(()) };
     // A person begins a recording or a lesson with keys.
-    let opening = tui::Opening::Panes;
-    let options = tui::MonitorOptions { ended: interrupt.token(), opening, ..options };
-    let runtime = resources::screen_runtime()?;
-    // No cluster starts until the user asks for one.
-    let mut host = Host::default();
-    let seen = {
-        let _runtime = runtime.enter();
-        tui::show(options, ClusterLink::closed(config), setup, Some(&mut host))
-    };
-    // The process exits soon. Freeing the whole view first would delay the shell prompt.
-    let seen = seen.map(mem::forget);
-    host.end(false)?;
-    end(seen.as_ref().err(), &interrupt)
+    monitor.screen.opening = tui::Opening::Panes;
+    monitor.run(ClusterLink::closed(config), setup)
 }
 
-/// Checks the terminal. Returns the options of the screen, and whether lines replace the screen. With
-/// `--print-keys` or `--print-config`, prints these and returns `None`.
-fn prepare(arguments: &ScreenArguments) -> anyhow::Result<Option<(tui::MonitorOptions, bool)>> {
-    let preferences = Preferences::of(arguments)?;
-    let keys = keys(preferences.keys.as_deref())?;
-    if arguments.print_keys || arguments.print_config {
-        print(&if arguments.print_keys { keys.to_string() } else { preferences.to_string() })?;
-        return Ok(None);
-    }
-    let Preferences { ascii, theme, mouse, plain, .. } = preferences;
-    if !plain {
+/// What the program shows the monitor with.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum FrontEnd {
+    Terminal,
+    /// A program that presses keys announces itself with `--start-in-panes`.
+    DrivenTerminal,
+    Lines(Reader),
+}
+
+impl FrontEnd {
+    fn choose(arguments: &ScreenArguments, preferences: &Preferences) -> anyhow::Result<Self> {
+        if preferences.plain {
+            return Ok(Self::Lines(Reader::Person));
+        }
+        if arguments.record_screen.is_some() {
+            terminal::require_screen_for("--record-screen")?;
+        } else if terminal::has_piped_input() {
+            return Ok(Self::Lines(Reader::Pipe));
+        }
         terminal::require_screen()?;
         tracing_subscriber::registry().with(tui::log_layer()).try_init().ok();
+        Ok(if preferences.start_in_panes { Self::DrivenTerminal } else { Self::Terminal })
     }
-    let open = |file| Claim::new("--record-screen", file)?.stream(IfExists::Keep);
-    let screen_recording =
-        arguments.record_screen.as_deref().map(open).transpose().map_err(write_error)?;
-    let state = preferences.state_folder();
-    let options = tui::MonitorOptions {
-        ascii,
-        theme,
-        mouse,
-        opening: if preferences.start_in_panes {
-            tui::Opening::Panes
+}
+
+/// The monitor before it has a cluster.
+pub(super) struct MonitorSetup {
+    pub screen: tui::MonitorOptions,
+    /// The test that the cluster has failed.
+    pub failed_test: Option<FailedTest>,
+    front_end: FrontEnd,
+    interrupt: Interrupt,
+    host: Host,
+}
+
+impl MonitorSetup {
+    /// Chooses the front end. With `--print-keys` or `--print-config`, prints these and returns `None`.
+    fn new(arguments: &ScreenArguments) -> anyhow::Result<Option<Self>> {
+        let preferences = Preferences::of(arguments)?;
+        let keys = keys(preferences.keys.as_deref())?;
+        if arguments.print_keys || arguments.print_config {
+            print(&if arguments.print_keys { keys.to_string() } else { preferences.to_string() })?;
+            return Ok(None);
+        }
+        let front_end = FrontEnd::choose(arguments, &preferences)?;
+        let open = |file| Claim::new("--record-screen", file)?.stream(IfExists::Keep);
+        let screen_recording =
+            arguments.record_screen.as_deref().map(open).transpose().map_err(write_error)?;
+        let interrupt = Interrupt::listen_and(tui::terminal::restore)?;
+        let Preferences { ascii, theme, mouse, start_in_panes, .. } = preferences;
+        let screen = tui::MonitorOptions {
+            ascii,
+            theme,
+            mouse,
+            opening: if start_in_panes { tui::Opening::Panes } else { tui::Opening::Prompt },
+            state: preferences.state_folder(),
+            screen_recording,
+            keys,
+            rerun,
+            ended: interrupt.token(),
+            ..tui::MonitorOptions::default()
+        };
+        Ok(Some(Self { screen, failed_test: None, front_end, interrupt, host: Host::default() }))
+    }
+
+    /// Like [`Self::new`], and opens the output files of a cluster.
+    pub fn prepare(
+        screen: &ScreenArguments,
+        outputs: &OutputArguments,
+        replicas: usize,
+    ) -> anyhow::Result<Option<Self>> {
+        let Some(mut monitor) = Self::new(screen)? else { return Ok(None) };
+        monitor.host.files = Some(OutputFiles::create(outputs, replicas)?);
+        Ok(Some(monitor))
+    }
+
+    /// Shows a cluster until the user quits.
+    pub fn show(mut self, cluster: LiveCluster) -> anyhow::Result<()> {
+        let link = self.host.serve(cluster)?;
+        self.run(link, |app| app)
+    }
+
+    /// Shows replicas of another implementation until the user quits.
+    pub fn show_external(mut self, cluster: ExternalCluster) -> anyhow::Result<()> {
+        let link = self.host.serve_external(cluster)?;
+        self.run(link, |app| app)
+    }
+
+    fn run(mut self, link: ClusterLink, open: impl FnOnce(App) -> App) -> anyhow::Result<()> {
+        let runtime = resources::screen_runtime()?;
+        let has_outputs = self.host.files.as_ref().is_some_and(OutputFiles::has_any);
+        let setup = |mut app: App| {
+            app.context.settings.has_outputs = has_outputs;
+            if self.front_end == FrontEnd::DrivenTerminal {
+                app.expect_program();
+            }
+            if let Some(test) = self.failed_test {
+                app = app.with_failed_test(test);
+            }
+            open(app)
+        };
+        let ended = if let FrontEnd::Lines(reader) = self.front_end {
+            runtime.block_on(plain::show(reader, &self.screen, link, setup))
         } else {
-            tui::Opening::Prompt
-        },
-        state,
-        screen_recording,
-        keys,
-        rerun,
-        ..tui::MonitorOptions::default()
-    };
-    Ok(Some((options, plain)))
+            let _runtime = runtime.enter();
+            let shown = tui::show(self.screen, link, setup, Some(&mut self.host));
+            shown.map(|app| (app, 0)).map_err(screen_error)
+        };
+        self.host.end(ended.is_ok() && self.interrupt.check().is_ok())?;
+        self.interrupt.check()?;
+        let (app, errors) = ended?;
+        // The process exits soon. Freeing the whole run first would delay the shell prompt.
+        mem::forget(app);
+        ensure!(errors == 0, "the input caused {}", counted(errors, "error"));
+        Ok(())
+    }
+}
+
+fn screen_error(error: io::Error) -> anyhow::Error {
+    if error.kind() == io::ErrorKind::BrokenPipe {
+        OutputError(error).into()
+    } else if error.raw_os_error() == Some(Errno::IO.raw_os_error()) {
+        // When a terminal closes, its I/O can fail before the hangup signal arrives.
+        Interrupted(SignalKind::hangup().as_raw_value()).into()
+    } else {
+        anyhow!("the screen failed: {error}")
+    }
 }
 
 /// Returns the key bindings, with the changes from the file of `--keys`.

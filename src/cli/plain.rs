@@ -1,96 +1,172 @@
-//! `--plain`: the monitor as lines of text, for screen readers. It moves no cursor, and uses no
-//! colour and no diagram.
+//! The monitor as lines of text: for a pipe, and with `--plain` for screen readers. It moves no cursor, and
+//! uses no colour and no diagram.
 
-use std::io::{self, ErrorKind};
-use std::mem::ManuallyDrop;
+use std::io::{self, BufRead, IsTerminal};
 use std::time::Duration;
 
+use anyhow::{Context, bail};
 use tokio::sync::mpsc;
-use tokio::time::timeout;
+use tokio::time::{MissedTickBehavior, interval};
 
 use crate::cli::challenges::rule_off;
-use crate::cli::output::{OutputError, print};
+use crate::cli::output::{OutputError, notify, print};
+use crate::files::open_dialogue;
 use crate::tui::MonitorOptions;
 use crate::tui::clusters::ClusterLink;
-use crate::tui::state_folder::StateFolder;
+use crate::tui::visit::Visit;
 use epaxos_core::control::request::Report;
-use epaxos_screens::{App, MonitorSettings, PlainMonitor};
+use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::session::ScriptRequest;
+use epaxos_protocol::command::shown;
+use epaxos_protocol::id::ReplicaId;
+use epaxos_screens::{App, PlainMonitor};
 
-/// Returns the app of a plain monitor, before it opens anything.
-pub(super) fn app(options: &MonitorOptions, link: &ClusterLink) -> App {
-    let settings = MonitorSettings::new(options.theme.unwrap_or_default(), options.keys.clone());
-    let mut app =
-        App::new(link.config.clone(), MonitorSettings { cluster: options.cluster, ..settings });
-    app.add_wins(options.state.as_ref().map(StateFolder::wins).unwrap_or_default());
-    app
+/// Who reads the lines.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Reader {
+    /// `--plain`. Errors are part of the dialogue.
+    Person,
+    /// Errors go to standard error, and set the exit status.
+    Pipe,
 }
 
 /// Executes the lines of standard input, and prints what happens, until `quit` or the end of the input.
-pub(super) async fn monitor(
+/// Returns the app, and the number of errors that must set the exit status.
+pub(super) async fn show(
+    reader: Reader,
     options: &MonitorOptions,
-    app: App,
-    mut link: ClusterLink,
-) -> anyhow::Result<()> {
+    link: ClusterLink,
+    setup: impl FnOnce(App) -> App,
+) -> anyhow::Result<(App, usize)> {
+    let (visit, app) = Visit::begin(options, link.config.clone());
+    let app = setup(app);
     let is_live = app.context.timeline.is_live();
-    if is_live {
+    let is_recording = !is_live && !app.context.settings.has_lessons;
+    if is_live && reader == Reader::Person {
         let replicas = link.config.replicas();
-        say([format!("{replicas} replicas. Type a command such as put x 1, help or quit.")])?;
+        reader
+            .say([format!("{replicas} replicas. Type a command such as put x 1, help or quit.")])?;
     }
-    say(rule_off(&app.context.view.config))?;
-    say(options.window.iter().flat_map(|(_, lines)| lines.clone()))?;
-    // The process exits soon after. Freeing the whole view first would delay the shell prompt.
-    let mut monitor = ManuallyDrop::new(PlainMonitor::new(app));
-    let (sender, mut lines) = mpsc::channel(1);
-    if !monitor.has_ended() {
-        let read = move || io::stdin().lines().try_for_each(|line| sender.blocking_send(line));
-        std::thread::Builder::new().spawn(read)?;
+    reader.say(rule_off(&app.context.view.config))?;
+    let monitor = match reader {
+        Reader::Person => PlainMonitor::new(app),
+        Reader::Pipe => PlainMonitor::for_pipe(app),
+    };
+    let mut dialogue = Dialogue { reader, monitor, link, visit };
+    dialogue.flush()?;
+    if is_recording && io::stdin().is_terminal() {
+        print("Type a command such as back, logs, help or quit.\n")?;
     }
-    link.backlog.set_limit(BACKLOG_MAX);
-    loop {
-        let (mut said, requests) = monitor.take();
-        if let Some((folder, new)) = options.state.as_ref().zip(monitor.take_new_wins()) {
-            said.extend(folder.save_wins(new).err().map(|error| format!("Error: {error:#}")));
+    let ended = options.ended.run_until_cancelled(dialogue.run(is_live)).await;
+    dialogue.link.close();
+    let (mut app, errors) = dialogue.monitor.finish();
+    // Standard output ends with the answer to the last line.
+    match dialogue.visit.end(&mut app, None) {
+        Ok(Some(saved)) if reader == Reader::Person || io::stderr().is_terminal() => notify(&saved),
+        Ok(_) => {}
+        Err(error) => notify(&format!("epaxos-tui: warning: {error:#}")),
+    }
+    ended.transpose()?;
+    Ok((app, if reader == Reader::Pipe { errors } else { 0 }))
+}
+
+struct Dialogue {
+    reader: Reader,
+    monitor: PlainMonitor,
+    link: ClusterLink,
+    visit: Visit,
+}
+
+impl Dialogue {
+    async fn run(&mut self, is_live: bool) -> anyhow::Result<()> {
+        let mut lines = read_lines()?;
+        let mut ticks = interval(TICK);
+        // The time in which a slow reader blocks the output does not count as waiting.
+        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        self.link.backlog.set_limit(BACKLOG_MAX);
+        if is_live {
+            self.read_first_states().await;
         }
-        say(said)?;
-        for request in requests {
-            // If the cluster has ended, so do its reports.
-            link.requests.send(request).ok();
-        }
-        if monitor.has_ended() {
-            return Ok(timeout(ENDING_MAX, tell_rest(&mut monitor, &mut link))
-                .await
-                .unwrap_or(Ok(()))?);
-        }
-        tokio::select! {
-            () = options.ended.cancelled() => return Ok(()),
-            input = lines.recv(), if !monitor.is_busy() => match input.transpose() {
-                Err(error) if error.kind() == ErrorKind::InvalidData => {
-                    print("Error: the line is not UTF-8\n")?;
+        while !(self.monitor.has_ended() && self.monitor.is_ready()) {
+            self.flush()?;
+            tokio::select! {
+                line = lines.recv(), if self.monitor.is_ready() => {
+                    match line.transpose()?.map(String::from_utf8).transpose() {
+                        Ok(text) => self.monitor.enter(text.as_deref()),
+                        Err(_) => self.monitor.refuse("the line is not UTF-8"),
+                    }
                 }
-                input => monitor.enter(input?.as_deref()),
-            },
-            report = link.reports.recv(), if is_live => {
-                let Some(report) = report else { return Ok(()) };
-                if let Report::Event(event) = &report {
-                    link.backlog.acknowledge(event.weight());
+                report = self.link.reports.recv(), if is_live => {
+                    let Some(report) = report else { bail!("the cluster has ended") };
+                    self.report(report);
                 }
-                monitor.report(report);
+                _ = ticks.tick(), if !self.monitor.is_ready() => self.monitor.pass_time(TICK),
             }
         }
+        Ok(self.flush()?)
+    }
+
+    /// Processes what the cluster reports before its first command, such as a stored log. The first line may
+    /// ask for it.
+    async fn read_first_states(&mut self) {
+        let command = ScriptCommand::Help { command: None };
+        let probe = ScriptRequest { id: u64::MAX, default_replica: ReplicaId(0), command };
+        self.link.requests.send(probe).ok();
+        while let Some(report @ (Report::Event(_) | Report::Answer(_))) =
+            self.link.reports.recv().await
+        {
+            self.report(report);
+        }
+    }
+
+    fn report(&mut self, report: Report) {
+        if let Report::Event(event) = &report {
+            self.link.backlog.acknowledge(event.weight());
+        }
+        self.monitor.report(report);
+    }
+
+    /// Prints, stores and sends what the monitor has produced.
+    fn flush(&mut self) -> Result<(), OutputError> {
+        if let Some(Err(error)) = self.monitor.take_new_wins().map(|new| self.visit.save_wins(new))
+        {
+            match self.reader {
+                Reader::Person => print(&format!("Error: {error:#}\n"))?,
+                Reader::Pipe => notify(&format!("epaxos-tui: warning: {error:#}")),
+            }
+        }
+        let (said, requests) = self.monitor.take();
+        self.reader.say(said)?;
+        for complaint in self.monitor.take_complaints() {
+            notify(&shown::lines(&complaint));
+        }
+        for request in requests {
+            // If the cluster has ended, so do its reports.
+            self.link.requests.send(request).ok();
+        }
+        Ok(())
     }
 }
 
-/// Prints reports until the cluster is quiet. A pipe ends before the answer to its last line arrives.
-async fn tell_rest(monitor: &mut PlainMonitor, link: &mut ClusterLink) -> Result<(), OutputError> {
-    while let Ok(Some(report)) = timeout(QUIET, link.reports.recv()).await {
-        monitor.report(report);
-        say(monitor.take().0)?;
-    }
-    Ok(())
+/// Reads standard input on a thread, since no read of it can be cancelled.
+fn read_lines() -> io::Result<mpsc::Receiver<anyhow::Result<Vec<u8>>>> {
+    let (sender, lines) = mpsc::channel(1);
+    std::thread::Builder::new().spawn(move || match open_dialogue() {
+        Ok(input) => input
+            .split(b'\n')
+            .try_for_each(|line| sender.blocking_send(line.context("cannot read standard input"))),
+        Err(error) => sender.blocking_send(Err(error.into())),
+    })?;
+    Ok(lines)
 }
 
-fn say(lines: impl IntoIterator<Item = String>) -> Result<(), OutputError> {
-    lines.into_iter().try_for_each(|line| print(&(spoken(&line) + "\n")))
+impl Reader {
+    fn say(self, lines: impl IntoIterator<Item = String>) -> Result<(), OutputError> {
+        lines.into_iter().try_for_each(|line| match self {
+            Self::Person => print(&(spoken(&line) + "\n")),
+            Self::Pipe => print(&(line + "\n")),
+        })
+    }
 }
 
 /// Replaces the signs that a screen reader would name or skip.
@@ -101,29 +177,5 @@ fn spoken(line: &str) -> String {
 /// The weight of the events that may wait for a slow reader.
 const BACKLOG_MAX: u64 = 100_000;
 
-/// The time without a report after which the cluster counts as quiet.
-const QUIET: Duration = Duration::from_millis(300);
-
-/// The longest wait for that, since a load never ends.
-const ENDING_MAX: Duration = Duration::from_secs(1);
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use epaxos_core::ClusterConfig;
-
-    #[tokio::test(start_paused = true)]
-    async fn the_end_waits_for_a_late_report() {
-        let (sender, reports) = mpsc::unbounded_channel();
-        let mut link = ClusterLink { reports, ..ClusterLink::closed(ClusterConfig::new(3)) };
-        let mut monitor = PlainMonitor::new(app(&MonitorOptions::default(), &link));
-        monitor.enter(Some("pause"));
-        assert!(monitor.is_busy());
-        let late = async {
-            tokio::time::sleep(QUIET / 2).await;
-            sender.send(Report::CommandOutput { request: 0, result: Ok(Vec::new()) }).unwrap();
-        };
-        let (told, ()) = tokio::join!(tell_rest(&mut monitor, &mut link), late);
-        assert!(told.is_ok() && !monitor.is_busy());
-    }
-}
+/// How often a waiting monitor learns the time.
+const TICK: Duration = Duration::from_millis(100);

@@ -7,7 +7,7 @@ use anyhow::{Context, anyhow};
 use crate::cli::arguments::screen::ScreenArguments;
 use crate::cli::challenges::rule_off;
 use crate::cli::error::UsageError;
-use crate::cli::output::print;
+use crate::cli::output::{notify, print};
 use crate::cli::preferences::Preferences;
 use crate::cli::{grade, monitor, rerun, terminal};
 use crate::files::{FileKind, read_bytes};
@@ -104,6 +104,9 @@ pub fn open(file: &Path, screen: &ScreenArguments) -> anyhow::Result<()> {
         let cluster = ExternalCluster::ended(config, events).map_err(anyhow::Error::msg)?;
         return grade::failure::show(screen, verdict, cluster);
     }
+    if bytes.len() > LARGE_RECORDING && terminal::shows_progress() {
+        notify(&format!("checking the steps of {}", name(file)));
+    }
     let mut run = replay(file, &bytes)?;
     replay_to_end(&mut run.recorded.run_tree).with_context(|| name(file))?;
     let config = run.recorded.run_tree.config().clone();
@@ -141,6 +144,9 @@ fn replay_to_end(run_tree: &mut RunTree) -> anyhow::Result<()> {
     }
     Ok(())
 }
+
+/// The size in bytes from which the check of a recording may take seconds.
+const LARGE_RECORDING: usize = 1 << 20;
 
 /// The number of steps between two updates of the progress bar.
 const STEPS_AT_ONCE: u64 = 2_000;

@@ -7,16 +7,41 @@ use std::time::Duration;
 
 use anyhow::{Context, anyhow};
 use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
+use rustix::event::{PollFd, PollFlags, Timespec, poll};
 
 use crate::cli::error::UsageError;
+use crate::cli::output::notify;
+use crate::files::has_standard_input;
 use crate::tui::terminal;
 use epaxos_screens::screens::layout::MIN_SIZE;
 
+/// Returns whether standard input is a pipe or a file, and not empty. Waits for its first bytes.
+pub(super) fn has_piped_input() -> bool {
+    let input = io::stdin();
+    if input.is_terminal() {
+        return false;
+    }
+    if poll(&mut [PollFd::new(&input, PollFlags::IN)], Some(&SILENT_WAIT)) == Ok(0) {
+        notify("epaxos-tui: no terminal; waiting for commands such as put x 1 on standard input");
+    }
+    has_standard_input()
+}
+
+/// Fails without a terminal, for an option that has no form in lines.
+pub(super) fn require_screen_for(option: &str) -> Result<(), UsageError> {
+    if io::stdin().is_terminal() && io::stdout().is_terminal() {
+        return Ok(());
+    }
+    Err(UsageError(format!("with {option}, the monitor needs a terminal")))
+}
+
 /// Fails if the terminal cannot show the monitor.
 pub(super) fn require_screen() -> anyhow::Result<()> {
-    let advice = "without one, use 'epaxos-tui run'";
     if !io::stdin().is_terminal() || !io::stdout().is_terminal() {
-        return Err(UsageError(format!("the monitor needs a terminal; {advice}")).into());
+        let example = r"printf 'put x 1\nget x @R3\nmetrics\n' | epaxos-tui --replicas 5";
+        let message =
+            format!("the monitor needs a terminal, or commands from a pipe:\n  {example}");
+        return Err(UsageError(message).into());
     }
     if let Some(name) = without_cursor() {
         return Err(UsageError(format!(
@@ -71,6 +96,9 @@ fn wait_for_size() -> io::Result<(u16, u16)> {
 
 /// The terminfo names of terminal types that cannot move their cursor.
 const PRINTERS: [&str; 4] = ["dumb", "unknown", "lpr", "printer"];
+
+/// How long the program waits for its first input before it says so.
+const SILENT_WAIT: Timespec = Timespec { tv_sec: 2, tv_nsec: 0 };
 
 /// The number of size checks.
 const SIZE_CHECKS: u32 = 50;

@@ -113,6 +113,33 @@ pub fn open_lines(path: &Path, kind: FileKind) -> Result<impl BufRead, ReadError
     Ok(BufReader::new(Lines { from, read: 0, line: 0, limit, line_limit, kind }))
 }
 
+/// Like [`open_lines`] for standard input, whose next line may depend on the answer to this one. Waits for the
+/// first bytes. The input may be endless, and keeps its byte order mark.
+pub(crate) fn open_dialogue() -> Result<impl BufRead, ReadError> {
+    let path = Path::new("-");
+    let kind = FileKind::Script;
+    let from = LineEndings { from: io::stdin(), after_return: false };
+    let mut lines = BufReader::new(Lines {
+        from,
+        read: 0,
+        line: 0,
+        limit: u64::MAX,
+        line_limit: kind.limit(),
+        kind,
+    });
+    let start = lines.fill_buf().map_err(|source| ReadError::unreadable(path, source))?;
+    match other_encoding(&start[..start.len().min(4)]) {
+        Some(encoding) => Err(ReadError::Encoding { name: name(path), encoding }),
+        None => Ok(lines),
+    }
+}
+
+/// Waits until standard input has bytes or ends. Returns whether it has any. No output may replace its file.
+pub(crate) fn has_standard_input() -> bool {
+    note_input(Path::new("-"), FileKind::Script);
+    io::stdin().lock().fill_buf().is_ok_and(|start| !start.is_empty())
+}
+
 /// The byte order mark of UTF-8, which some programs on Windows write.
 const UTF_8_MARK: &[u8] = b"\xef\xbb\xbf";
 

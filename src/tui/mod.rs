@@ -24,6 +24,7 @@ pub mod state_folder;
 pub mod terminal;
 
 pub(crate) mod clusters;
+pub(crate) mod visit;
 
 mod asciicast;
 mod demo;
@@ -48,10 +49,10 @@ use crate::tui::clusters::{ClusterHost, ClusterLink, weight};
 use crate::tui::demo::SeparateDemo;
 use crate::tui::input::Inputs;
 use crate::tui::input::parser::TerminalInput;
-use crate::tui::pacing::{MOVEMENT, Pacing};
-use crate::tui::state_folder::StateFolder;
+use crate::tui::pacing::Pacing;
 use crate::tui::suspend::{JobSignal, Signals};
 use crate::tui::terminal::TerminalScreen;
+use crate::tui::visit::Visit;
 use crate::tui::workers::{WorkerResult, Workers};
 use epaxos_core::control::backlog::Backlog;
 use epaxos_core::control::request::Report;
@@ -60,9 +61,8 @@ use epaxos_core::observe::view::View;
 use epaxos_core::script::session::ScriptRequest;
 use epaxos_core::timeline::tree::RunTree;
 use epaxos_screens::app::{App, Mode};
-use epaxos_screens::context::{MonitorSettings, Severity};
+use epaxos_screens::context::Severity;
 use epaxos_screens::effect::UiEffect;
-use epaxos_screens::keys::Keyboard;
 use epaxos_screens::screen_event::ScreenEvent;
 use epaxos_screens::theme::Theme;
 
@@ -87,6 +87,7 @@ pub fn run(
     backlog: Arc<Backlog>,
 ) -> io::Result<View> {
     show(options, ClusterLink { config, requests, reports, backlog }, |app| app, None)
+        .map(|app| app.context.view)
 }
 
 /// Runs the monitor without a live cluster, for example on a recording. `setup` prepares the first
@@ -98,7 +99,7 @@ pub fn run_offline(
     config: ClusterConfig,
     setup: impl FnOnce(App) -> App,
 ) -> io::Result<View> {
-    show(options, ClusterLink::closed(config), setup, None)
+    show(options, ClusterLink::closed(config), setup, None).map(|app| app.context.view)
 }
 
 /// Runs the monitor on a link. With a `host`, the user can start further clusters.
@@ -107,33 +108,15 @@ pub(crate) fn show(
     link: ClusterLink,
     setup: impl FnOnce(App) -> App,
     host: Option<&mut dyn ClusterHost>,
-) -> io::Result<View> {
+) -> io::Result<App> {
     let runtime = tokio::runtime::Handle::current();
-    // The end of the monitor reports a file that it cannot read.
-    let state = options.state.as_ref().and_then(|folder| folder.load().ok()).unwrap_or_default();
-    let theme = options.theme.or_else(theme_of_environment).or(state.theme);
-    let settings = MonitorSettings {
-        keyboard: Keyboard::of_locale(&locale()),
-        ascii: options.ascii,
-        mouse: options.mouse,
-        insecure: options.insecure,
-        has_data: options.has_data,
-        starts_clusters: host.is_some(),
-        cluster: options.cluster,
-        lessons: state.lessons.clone(),
-        saves_runs: options.state.as_ref().is_some_and(|folder| folder.saved_runs > 0),
-        guards_keys: true,
-        ..MonitorSettings::new(theme.unwrap_or_default(), options.keys)
-    };
-    let mut app = App::new(link.config.clone(), settings);
+    let (visit, mut app) = Visit::begin(&options, link.config.clone());
+    app.context.settings.starts_clusters = host.is_some();
     app.screens.panes.log = log_pane();
-    app.context.feedback.output = options.window;
     app.mode = if options.opening == Opening::Panes { Mode::Normal } else { Mode::Prompt };
     if options.opening == Opening::Demo {
         app.context.start_demo();
     }
-    state.history.iter().for_each(|line| app.prompt.remember(line));
-    app.add_wins(options.state.as_ref().map(StateFolder::wins).unwrap_or_default());
     // The first step of a lesson plays too.
     app.context.clock = Some(Duration::ZERO);
     let app = setup(app);
@@ -141,14 +124,14 @@ pub(crate) fn show(
         let _entered = runtime.enter();
         (Signals::new()?, TerminalScreen::enter(options.mouse)?)
     };
-    if theme.is_none() {
+    if visit.theme.is_none() {
         screen.query_background()?;
     }
     let workers = Workers::new();
     link.backlog.set_limit(BACKLOG_MAX);
     let start = Instant::now();
     let MonitorOptions { rerun, ended, .. } = options;
-    let theme_is_guess = theme.is_none();
+    let theme_is_guess = visit.theme.is_none();
     let cast = options.screen_recording.map(|file| Asciicast::new(file, screen.size()));
     let mut monitor = Monitor {
         first_theme: app.context.theme(),
@@ -159,7 +142,7 @@ pub(crate) fn show(
         link,
         host,
         demo: None,
-        state: options.state,
+        visit,
         signals,
         ended,
         workers,
@@ -167,17 +150,13 @@ pub(crate) fn show(
         rerun,
     };
     let ended = runtime.block_on(monitor.run());
-    monitor.app.leave_lessons();
     let chosen = Some(monitor.app.context.theme()).filter(|theme| *theme != monitor.first_theme);
     // The terminal may have closed.
-    match monitor.state.map(|folder| folder.save(&monitor.app, &state, chosen)) {
-        Some(Err(error)) => writeln!(io::stderr(), "epaxos-tui: {error:#}").ok(),
-        Some(Ok(())) if monitor.app.context.is_run_saved() => {
-            writeln!(io::stdout(), "The run is saved; epaxos-tui resume opens it.").ok()
-        }
-        Some(Ok(())) | None => None,
+    match monitor.visit.end(&mut monitor.app, chosen) {
+        Ok(saved) => saved.and_then(|sentence| writeln!(io::stdout(), "{sentence}").ok()),
+        Err(error) => writeln!(io::stderr(), "epaxos-tui: {error:#}").ok(),
     };
-    ended.map(|()| monitor.app.context.view)
+    ended.map(|()| monitor.app)
 }
 
 struct Monitor<'a> {
@@ -192,7 +171,7 @@ struct Monitor<'a> {
     cast: Option<Asciicast>,
     link: ClusterLink,
     host: Option<&'a mut dyn ClusterHost>,
-    state: Option<StateFolder>,
+    visit: Visit,
     signals: Signals,
     ended: CancellationToken,
     workers: Workers,
@@ -262,14 +241,16 @@ impl Monitor<'_> {
                     None
                 }
                 () = tokio::time::sleep_until(frame_at), if stale => {
+                    let began = now();
                     self.draw()?;
+                    pacing.adapt(is_moving, now() - began);
                     drawn = Some(self.shown().context.version());
                     pacing.on_frame(now());
                     None
                 }
                 _ = ticks.tick() => Some(ScreenEvent::Tick(self.start.elapsed())),
                 () = tokio::time::sleep_until(next_movement), if is_moving => {
-                    next_movement = now() + MOVEMENT;
+                    next_movement = now() + pacing.usual;
                     Some(ScreenEvent::Frame)
                 }
                 reports = SeparateDemo::next(self.demo.as_mut()) => {
@@ -354,13 +335,7 @@ impl Monitor<'_> {
         let started = clusters::ask(self.host.as_deref_mut(), |host| host.start());
         self.link = started.map_err(|error| anyhow::anyhow!("{error}; reset tries again"))?;
         self.link.backlog.set_limit(BACKLOG_MAX);
-        let saved = match self.state.as_ref().map(|folder| folder.save_run_of(&self.app)) {
-            Some(Ok(true)) => {
-                Some("epaxos-tui resume opens the previous run until the next is saved".to_owned())
-            }
-            Some(Err(error)) => Some(format!("{error:#}")),
-            Some(Ok(false)) | None => None,
-        };
+        let saved = self.visit.save_replaced_run(&self.app);
         self.app.open_cluster(self.link.config.clone(), saved.into_iter().chain(files).collect());
         Ok(())
     }
@@ -461,8 +436,8 @@ impl Monitor<'_> {
     }
 
     fn save_wins(&mut self) {
-        let Some((folder, new)) = self.state.as_ref().zip(self.app.take_new_wins()) else { return };
-        match folder.save_wins(new) {
+        let Some(new) = self.app.take_new_wins() else { return };
+        match self.visit.save_wins(new) {
             Ok(all) => self.app.add_wins(all),
             Err(error) => self.app.context.notify(format!("{error:#}"), Severity::Bad),
         }
@@ -512,17 +487,6 @@ impl Monitor<'_> {
         self.app.update(ScreenEvent::Resize(width, height));
         Ok(())
     }
-}
-
-/// Returns the theme that the environment requires: [`Theme::Mono`] if `NO_COLOR` is set.
-fn theme_of_environment() -> Option<Theme> {
-    std::env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty()).then_some(Theme::Mono)
-}
-
-/// Returns the locale of the user's input. The order of the variables is that of the C library.
-fn locale() -> String {
-    let value = |name| std::env::var(name).ok().filter(|value| !value.is_empty());
-    ["LC_ALL", "LC_CTYPE", "LANG"].into_iter().find_map(value).unwrap_or_default()
 }
 
 /// Converts a terminal event. Returns `None` for an event without effect.

@@ -14,16 +14,31 @@ pub(super) struct Pacing {
     /// When the count of the reports began, and their number since then.
     counted: (Instant, usize),
     busy_until: Instant,
+    /// The time between two frames without an input, unless the cluster is busy.
+    pub usual: Duration,
 }
 
 impl Pacing {
     pub fn new(now: Instant) -> Self {
-        Self { frame_at: now, reports_at: now, last_input: now, counted: (now, 0), busy_until: now }
+        Self {
+            frame_at: now,
+            reports_at: now,
+            last_input: now,
+            counted: (now, 0),
+            busy_until: now,
+            usual: MOVEMENT,
+        }
     }
 
     pub fn on_input(&mut self, now: Instant) {
         self.frame_at = self.frame_at.min(now + FRAME);
         (self.reports_at, self.last_input) = (now, now);
+    }
+
+    /// Adapts the rate to the picture. Only movement needs many frames, and a slow machine affords fewer.
+    pub fn adapt(&mut self, is_moving: bool, drawing_time: Duration) {
+        self.usual =
+            if is_moving { (drawing_time * REST).clamp(MOVEMENT, BUSY_FRAME) } else { BUSY_FRAME };
     }
 
     pub fn on_frame(&mut self, now: Instant) {
@@ -45,7 +60,7 @@ impl Pacing {
         } else if now < self.busy_until {
             BUSY_FRAME
         } else {
-            MOVEMENT
+            self.usual
         }
     }
 }
@@ -56,13 +71,16 @@ pub(super) const FRAME: Duration = Duration::from_micros(16_667);
 /// How long after an input frames follow each other this quickly.
 const RESPONSE: Duration = Duration::from_millis(300);
 
-/// The time between two pictures of a movement, and between two frames without an input.
-pub(super) const MOVEMENT: Duration = Duration::from_millis(40);
+/// How many times longer than a frame the rest after it is.
+const REST: u32 = 8;
+
+/// The least time between two pictures of a movement.
+const MOVEMENT: Duration = Duration::from_millis(40);
 
 /// Nobody can follow single messages at this number of reports in a second.
 const BUSY_REPORTS: usize = 200;
 
-/// The time between two frames of such a cluster.
+/// The time between two frames of such a cluster, and of text that changes without movement.
 const BUSY_FRAME: Duration = Duration::from_millis(100);
 
 const SECOND: Duration = Duration::from_secs(1);
@@ -82,6 +100,19 @@ mod tests {
         assert_eq!((pacing.frame_at, pacing.reports_at), (now + FRAME, now));
         pacing.on_frame(now + FRAME);
         assert_eq!(pacing.frame_at, now + 2 * FRAME);
+    }
+
+    #[test]
+    fn only_a_cheap_movement_gets_the_most_frames() {
+        for (is_moving, cost, rest) in
+            [(true, 1, 40), (true, 8, 64), (true, 500, 100), (false, 1, 100)]
+        {
+            let mut pacing = Pacing::new(Instant::now());
+            let now = Instant::now() + RESPONSE;
+            pacing.adapt(is_moving, Duration::from_millis(cost));
+            pacing.on_frame(now);
+            assert_eq!(pacing.frame_at - now, Duration::from_millis(rest));
+        }
     }
 
     #[test]

@@ -1,7 +1,7 @@
 //! Completes words at the prompt.
 
-use crate::front_end::FrontEnd;
 use crate::shell::arguments::{BegunLine, NAMES_MAX};
+use crate::shell::front_end::FrontEnd;
 use crate::shell::help;
 use crate::shell::table::Row;
 

@@ -41,7 +41,7 @@
 // * What the user can say: a `command` has `keys`, and the table of `shell` has every line of the prompt.
 //   It wraps the parsers `prompt_command`, `timeline_command`, `exporting` and `saving`, and their
 //   `usage`. An `offer` is a hint that a key or a click can follow.
-// * What enters and leaves: `input`, `screen_event`, `effect`, and the `front_end` that passes them.
+// * What enters and leaves: `input`, `screen_event`, `effect`.
 // * The parts of a picture: `theme`, `glyphs`, `text`, `area`, `list`, `graph`, `draw`.
 // * What all panes share: `context` has the displayed cluster, the run with its branches, and the
 //   selection. Its playback has one of the `rates`. The `wins` outlast their challenges.
@@ -113,7 +113,6 @@ pub mod timeline_command;
 
 mod events;
 mod export_job;
-mod front_end;
 mod graph;
 mod ids;
 mod plain;

@@ -1,18 +1,23 @@
-//! The monitor as lines of text, for screen readers. It executes each line as the prompt does, and tells
-//! what has changed.
+//! The monitor as lines of text, for screen readers and pipes. It executes each line as the prompt does,
+//! and tells what has changed.
 
 mod course;
+mod turn;
+mod views;
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
+use std::time::Duration;
 
 use crate::app::App;
 use crate::command::UiCommand;
-use crate::context::Severity;
+use crate::context::{Context, LessonProgress, Severity};
 use crate::effect::UiEffect;
-use crate::front_end::FrontEnd;
 use crate::overlay::Overlay;
 use crate::plain::course::{Course, steps};
+use crate::plain::turn::{Turn, Wait};
 use crate::prompt_command;
+use crate::shell::front_end::FrontEnd;
 use crate::shell::help;
 use crate::shell::line::Line;
 use crate::shell::table::Action;
@@ -29,47 +34,86 @@ use epaxos_core::timeline::branch_format::token;
 pub struct PlainMonitor {
     app: App,
     course: Course,
+    turn: Turn,
+    stage: Stage,
     said: Vec<String>,
+    /// The errors and warnings of a pipe.
+    complaints: Vec<String>,
+    errors: usize,
+    /// The number of lines so far.
+    line: usize,
     requests: Vec<ScriptRequest>,
-    has_quit: bool,
+    /// The printed answers, which `settle` would repeat.
+    told_answers: BTreeSet<String>,
     /// Whether the monitor has opened with a lesson, and ends with its score.
     is_for_lesson: bool,
     /// The wins at the start, or when they were last printed.
     told_wins: Wins,
+    /// The progress at the start, until the user answers a question.
+    untouched_progress: Option<BTreeMap<String, LessonProgress>>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Stage {
+    Reading,
+    /// The input has ended, and answers may still come.
+    Ending(Wait),
+    Ended,
 }
 
 impl PlainMonitor {
-    /// Begins with the cluster, the lesson or the challenge of an app. A recording is told at once, and ends.
-    pub fn new(mut app: App) -> Self {
-        app.announce(FrontEnd::Plain);
+    /// Begins with the cluster, the lesson or the challenge of an app. A recording is told at once.
+    pub fn new(app: App) -> Self {
+        Self::of(app, FrontEnd::Plain)
+    }
+
+    /// Like [`Self::new`], for lines that were written in advance. Each waits for the result of the last one,
+    /// and errors are [kept apart](Self::take_complaints).
+    pub fn for_pipe(app: App) -> Self {
+        Self::of(app, FrontEnd::Pipe)
+    }
+
+    fn of(mut app: App, front_end: FrontEnd) -> Self {
+        app.announce(front_end);
         let cx = &mut app.context;
         cx.settings.reduces_motion = true;
         cx.settings.keys.unbind_all();
-        cx.feedback.message = None;
+        // The others name keys.
+        cx.feedback.message.take_if(|(_, severity)| *severity != Severity::Bad);
         let is_recording = !cx.timeline.is_live() && !cx.settings.has_lessons;
         let mut monitor = Self {
             course: Course::default(),
+            turn: Turn::default(),
+            stage: Stage::Reading,
             said: if is_recording { steps(&cx.view, 0) } else { Vec::new() },
+            complaints: Vec::new(),
+            errors: 0,
+            line: 0,
             requests: Vec::new(),
-            has_quit: is_recording,
+            told_answers: BTreeSet::new(),
+            untouched_progress: Some(cx.settings.lessons.clone()),
             is_for_lesson: app.screens.lesson().is_some(),
             told_wins: app.wins().clone(),
             app,
         };
+        monitor.tell_feedback();
         monitor.said.extend(monitor.course.news(&mut monitor.app));
         monitor
     }
 
     /// Executes a line of the user. `None` is the end of the input, after which a lesson is told to its end.
     pub fn enter(&mut self, text: Option<&str>) {
-        let Some(text) = text else {
-            self.said.extend(self.course.rest_of_lesson(&mut self.app));
-            return self.quit();
-        };
+        let Some(text) = text else { return self.end_input() };
+        self.line += 1;
         self.app.settle();
+        self.tell_feedback();
+        if !self.is_pipe() {
+            self.app.prompt.remember(text);
+        }
         let result = self.app.parse(text).and_then(|line| {
-            self.said
-                .extend(prompt_command::warning(text).map(|doubt| format!("Warning: {doubt}")));
+            if let Some(doubt) = prompt_command::warning(text) {
+                self.warn(&doubt);
+            }
             line.map_or(Ok(()), |line| self.execute(line))
         });
         self.app.context.notify_error(result);
@@ -78,12 +122,103 @@ impl PlainMonitor {
         self.said.extend(self.course.news(&mut self.app));
     }
 
+    /// Counts a line that the front end cannot read, and reports the reason.
+    pub fn refuse(&mut self, reason: &str) {
+        self.line += 1;
+        self.fail(reason);
+    }
+
     /// Processes a report of the live cluster.
-    pub fn report(&mut self, report: Report) {
-        // The sentence of a step names a successful answer, and `settle` repeats it.
-        if matches!(&report, Report::Answer(answer) if answer.result.is_ok()) {
-            return;
+    pub fn report(&mut self, mut report: Report) {
+        match &mut report {
+            Report::Answer(answer) => {
+                self.turn.on_answer(answer.clone());
+                return self.check_turn();
+            }
+            Report::Event(ClusterEvent::Step(step)) => self.turn.on_step(step),
+            Report::CommandOutput { result: Err(_), .. } => self.turn.fail(),
+            Report::CommandOutput { result: Ok(lines), .. } if !lines.is_empty() => {
+                self.tell_answers();
+                lines.retain(|line| !self.told_answers.contains(line));
+            }
+            Report::Event(_) | Report::CommandOutput { .. } => {}
         }
+        self.tell_report(report);
+        self.check_turn();
+    }
+
+    /// Lets time pass while the monitor is not [ready](Self::is_ready), so that no line waits for ever.
+    pub fn pass_time(&mut self, time: Duration) {
+        if !self.is_busy()
+            && self.turn.pass(time)
+            && let Some(open) = self.turn.describe_open(live_view(&self.app))
+        {
+            self.said.push(format!("Waiting for {open}."));
+        }
+        self.check_turn();
+    }
+
+    /// Returns the new lines to print, and the new requests to the cluster.
+    pub fn take(&mut self) -> (Vec<String>, Vec<ScriptRequest>) {
+        (mem::take(&mut self.said), mem::take(&mut self.requests))
+    }
+
+    /// Returns the new errors and warnings of a pipe.
+    pub fn take_complaints(&mut self) -> Vec<String> {
+        mem::take(&mut self.complaints)
+    }
+
+    /// Like [`App::take_new_wins`].
+    pub fn take_new_wins(&mut self) -> Option<Wins> {
+        self.app.take_new_wins()
+    }
+
+    /// Whether the cluster is still executing the last line.
+    pub fn is_busy(&self) -> bool {
+        !self.app.context.requests.is_idle()
+    }
+
+    /// Whether the effects of the last line are told, as far as the next line or the end must wait for them.
+    pub fn is_ready(&self) -> bool {
+        !self.is_busy() && self.turn.is_over()
+    }
+
+    /// Whether the monitor takes no more lines.
+    pub fn has_ended(&self) -> bool {
+        let lesson = self.app.screens.panes.lesson.shown_lesson();
+        self.stage != Stage::Reading
+            || self.is_for_lesson && lesson.is_some_and(|active| active.step().is_none())
+    }
+
+    /// Returns the app, and the number of errors.
+    pub fn finish(self) -> (App, usize) {
+        (self.app, self.errors)
+    }
+
+    fn is_pipe(&self) -> bool {
+        self.app.context.front_end() == FrontEnd::Pipe
+    }
+
+    fn fail(&mut self, error: &str) {
+        self.errors += 1;
+        self.complain("Error", error);
+    }
+
+    fn warn(&mut self, doubt: &str) {
+        self.complain("Warning", doubt);
+    }
+
+    fn complain(&mut self, kind: &str, text: &str) {
+        if !self.is_pipe() {
+            self.said.push(format!("{kind}: {text}"));
+        } else if self.stage == Stage::Reading && self.line > 0 {
+            self.complaints.push(format!("{kind}: line {}: {text}", self.line));
+        } else {
+            self.complaints.push(format!("{kind}: {text}"));
+        }
+    }
+
+    fn tell_report(&mut self, report: Report) {
         if let Some(cluster) = self.app.hidden.as_mut().filter(|side| side.is_home()) {
             return cluster.on_reports(vec![report]);
         }
@@ -101,33 +236,93 @@ impl PlainMonitor {
         self.tell_feedback();
     }
 
-    /// Returns the new lines to print, and the new requests to the cluster.
-    pub fn take(&mut self) -> (Vec<String>, Vec<ScriptRequest>) {
-        (mem::take(&mut self.said), mem::take(&mut self.requests))
+    fn wait(&self) -> Wait {
+        match self.stage {
+            Stage::Ending(wait) => wait,
+            _ if self.is_pipe() => Wait::Result,
+            _ => Wait::Moment,
+        }
     }
 
-    /// Like [`App::take_new_wins`].
-    pub fn take_new_wins(&mut self) -> Option<Wins> {
-        self.app.take_new_wins()
+    /// Ends the turn if it is over. Its answers come last, where a reader finds them.
+    fn check_turn(&mut self) {
+        if self.is_busy() {
+            return;
+        }
+        self.turn.check(live_view(&self.app), self.wait());
+        if self.turn.is_over() {
+            self.tell_answers();
+            if let Stage::Ending(_) = self.stage {
+                self.tell_end();
+            }
+        }
     }
 
-    /// Whether the next line must wait for the result of the last one.
-    pub fn is_busy(&self) -> bool {
-        !self.app.context.requests.is_idle()
+    fn tell_answers(&mut self) {
+        for (name, answer) in self.turn.take_answers() {
+            if let Ok(outcome) = &answer.result {
+                let line = format!("{name} = {outcome}");
+                self.told_answers.insert(line.clone());
+                self.said.push(line);
+            } else {
+                self.tell_report(Report::Answer(answer));
+            }
+        }
     }
 
-    /// Whether the monitor takes no more lines.
-    pub fn has_ended(&self) -> bool {
-        let lesson = self.app.screens.panes.lesson.shown_lesson();
-        self.has_quit || self.is_for_lesson && lesson.is_some_and(|active| active.step().is_none())
+    fn end_input(&mut self) {
+        self.said.extend(self.course.rest_of_lesson(&mut self.app));
+        // Printing a lesson must not replace the score of someone who has taken it.
+        if let Some(active) = self.app.screens.panes.lesson.shown_lesson()
+            && let Some(before) = &mut self.untouched_progress
+        {
+            let lessons = &mut self.app.context.settings.lessons;
+            lessons.remove(&active.lesson.title);
+            lessons.extend(before.remove_entry(&active.lesson.title));
+        }
+        self.quit(Wait::Result);
     }
 
-    fn quit(&mut self) {
-        self.has_quit = true;
+    fn quit(&mut self, wait: Wait) {
+        self.stage = Stage::Ending(wait);
+        // In a pipe, the last line has waited already.
+        if !self.is_pipe() && self.turn.describe_open(live_view(&self.app)).is_some() {
+            self.turn.restart();
+        }
+        self.check_turn();
+    }
+
+    /// Says what the monitor leaves behind.
+    fn tell_end(&mut self) {
+        self.stage = Stage::Ended;
+        let view = live_view(&self.app);
+        if let Some(open) = self.turn.describe_open(view) {
+            let sentence = format!("no answer to {open}");
+            if self.is_pipe() && !view.conditions.paused {
+                self.fail(&sentence);
+            } else {
+                self.warn(&sentence);
+            }
+        }
+        if let Some(legacy) = self.app.home().and_then(Context::legacy) {
+            self.warn(&legacy);
+        }
         if *self.app.wins() != self.told_wins {
             self.said.push("To hand in your wins, send this text to your teacher:".to_owned());
             self.said.push(self.app.wins().to_string());
         }
+    }
+
+    fn needs_screen(&self) -> String {
+        let place = if self.is_pipe() { "in a terminal" } else { "without --plain" };
+        format!("this command needs the screen; start the program {place}")
+    }
+
+    fn tell_view(&mut self, name: &str) -> Result<(), String> {
+        let refusal = || format!("{}, or use logs, graph, trace or metrics", self.needs_screen());
+        let lines = views::as_text(name, &self.app.context).ok_or_else(refusal)?;
+        self.said.extend(lines);
+        Ok(())
     }
 
     fn execute(&mut self, line: Line) -> Result<(), String> {
@@ -135,8 +330,8 @@ impl PlainMonitor {
             self.told_wins = self.app.wins().clone();
         }
         let cx = &mut self.app.context;
-        if !FrontEnd::Plain.offers(line.row) {
-            return Err("this command needs the screen; start the program without --plain".into());
+        if !cx.front_end().offers(line.row) {
+            return Err(self.needs_screen());
         }
         let first = cx.view.log.len();
         let takes_steps = line.script().is_some()
@@ -147,14 +342,23 @@ impl PlainMonitor {
             (Some(watch @ ScriptCommand::Watch { .. }), ..) if cx.timeline.replay.is_none() => {
                 cx.request(watch);
             }
+            // The cluster counts a proposal as open until `settle` has printed its answer.
+            (Some(ScriptCommand::Answered), ..) if cx.timeline.replay.is_none() => {
+                if let Some(open) = self.turn.describe_open(&cx.view) {
+                    return Err(format!("no answer to {open}"));
+                }
+            }
             (Some(command), ..) => cx.submit(command),
-            (_, Some(UiCommand::Quit), _) => self.quit(),
+            (_, Some(UiCommand::Quit), _) => self.quit(self.wait()),
+            (_, Some(UiCommand::Show(screen)), _) => self.tell_view(screen.name())?,
+            (.., Action::Show(name)) => self.tell_view(name)?,
             // Without arguments, these act on the selection of a screen.
             (_, Some(command), _) if line.row.is_script() || command == UiCommand::WhatIf => {
                 return Err(format!("usage: {}", help::of_row(line.row, &cx.settings.keys)[0]));
             }
             (_, Some(UiCommand::Answer(_)), _) => {
                 self.app.execute_line(line)?;
+                self.untouched_progress = None;
                 // The lesson has the verdict.
                 self.app.context.feedback.message = None;
             }
@@ -173,8 +377,10 @@ impl PlainMonitor {
     fn tell_feedback(&mut self) {
         let cx = &mut self.app.context;
         cx.answers.begin();
+        let is_breakpoint =
+            |text: &str| cx.timeline.stopped.as_ref().is_some_and(|hit| hit.to_string() == text);
         match cx.feedback.message.take() {
-            Some((error, Severity::Bad)) => self.said.push(format!("Error: {error}")),
+            Some((error, Severity::Bad)) if !is_breakpoint(&error) => self.fail(&error),
             Some((message, _)) if self.said.last().is_none_or(|step| !step.ends_with(&message)) => {
                 self.said.push(message);
             }
@@ -183,19 +389,31 @@ impl PlainMonitor {
         if let Some(Overlay::Output(output)) = self.app.overlay.take() {
             self.said.extend(output.lines);
         }
+        let cx = &mut self.app.context;
         self.said.extend(cx.feedback.output.take().into_iter().flat_map(|(_, lines)| lines));
         for effect in mem::take(&mut cx.feedback.effects) {
             match effect {
-                UiEffect::Request(request) => self.requests.push(request),
+                UiEffect::Request(request) => {
+                    self.turn.begin(&request.command);
+                    self.requests.push(request);
+                }
                 UiEffect::CopyToken => {
-                    let token = token(&cx.timeline.run_tree, cx.timeline.position().0);
-                    self.said.push(token.unwrap_or_else(|error| format!("Error: {error}")));
+                    let timeline = &self.app.context.timeline;
+                    match token(&timeline.run_tree, timeline.position().0) {
+                        Ok(token) => self.said.push(token),
+                        Err(error) => self.fail(&error),
+                    }
                 }
                 // The commands for all others need the screen.
                 _ => {}
             }
         }
     }
+}
+
+/// Returns the view of the live cluster, even while the past or a lesson covers it.
+fn live_view(app: &App) -> &View {
+    app.home().unwrap_or(&app.context).live_view()
 }
 
 /// Describes an event that is no step.

@@ -1,9 +1,9 @@
 //! Released items that the monitor does not use.
 
 use crate::command::UiCommand;
-use crate::front_end::FrontEnd;
 use crate::keys::KeyBindings;
 use crate::shell;
+use crate::shell::front_end::FrontEnd;
 use crate::shell::table::Row;
 use crate::theme::Theme;
 use crate::usage::CommandUsage;

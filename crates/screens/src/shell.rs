@@ -5,6 +5,7 @@
 //! or has an action of its own.
 
 pub mod arguments;
+pub mod front_end;
 pub mod help;
 pub mod line;
 pub mod row;

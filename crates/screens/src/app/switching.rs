@@ -20,7 +20,7 @@ use epaxos_core::observe::cluster_event::ClusterConfig;
 
 impl App {
     /// Returns the cluster or the recording, displayed or not. None if the monitor has only lessons.
-    fn home(&self) -> Option<&Context> {
+    pub(crate) fn home(&self) -> Option<&Context> {
         let hidden = self.hidden.as_ref().map(|side| &side.context);
         [&self.context].into_iter().chain(hidden).find(|cx| !cx.settings.has_lessons)
     }

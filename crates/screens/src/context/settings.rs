@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use crate::command::UiCommand;
-use crate::front_end::FrontEnd;
 use crate::keys::{KeyBindings, KeyContext, KeyPress, Keyboard};
+use crate::shell::front_end::FrontEnd;
 use crate::shell::table::Row;
 use crate::theme::Theme;
 use epaxos_core::lesson::{BUILT_IN, Lesson, find_lesson};

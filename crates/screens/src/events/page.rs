@@ -5,7 +5,6 @@
 use crate::app::{App, Mode};
 use crate::command::{Movement, UiCommand};
 use crate::context::Navigation;
-use crate::front_end::FrontEnd;
 use crate::ids::{PaneId, Screen};
 use crate::input::{KeyCode, KeyEvent, KeyModifiers};
 use crate::offer::Offer;
@@ -13,6 +12,7 @@ use crate::outline::Region;
 use crate::overlay::Overlay;
 use crate::prompt::Prompt;
 use crate::screen_event::ScreenEvent;
+use crate::shell::front_end::FrontEnd;
 
 impl App {
     /// Gives all cells to the panes. The front end shows the rest of the screen from its outline.

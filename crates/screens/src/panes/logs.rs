@@ -2,7 +2,7 @@
 //! execute conflicting commands in one order.
 
 mod bounds;
-mod column;
+pub(crate) mod column;
 mod conflicts;
 mod entry;
 

@@ -3,6 +3,8 @@
 mod histograms;
 mod rate;
 
+use std::iter;
+
 use ratatui::Frame;
 use ratatui::text::{Line, Span};
 
@@ -111,6 +113,51 @@ fn lines(rate: &Rate, cx: &Context, columns: usize) -> Vec<Line<'static>> {
     }
     lines
 }
+
+/// Returns the figures for a monitor without a screen. It leaves out the counters that are zero.
+pub(crate) fn as_text(cx: &Context) -> Vec<String> {
+    let total = cx.view.total();
+    let digits = total.sends_total().max(total.receives_total()).to_string().len();
+    let width = (digits + 2).max(REPLICA - 1);
+    let line = |name: &str, cells: Vec<String>| {
+        let cells: Vec<_> = cells.iter().map(|cell| format!("{cell:>width$}")).collect();
+        format!("{name:NAMES$}{}", cells.concat())
+    };
+    let heading = |name| {
+        let replicas = cx.view.ids().map(|id| id.to_string());
+        line(name, iter::once("sum".to_owned()).chain(replicas).collect())
+    };
+    let row = |name: &str, value: &dyn Fn(&Counters) -> u64| {
+        let all =
+            iter::once(&total).chain(cx.view.replicas.iter().map(|replica| &replica.counters));
+        line(&format!("  {name}"), all.map(|counters| value(counters).to_string()).collect())
+    };
+    let mut lines = Vec::new();
+    let directions: [(&str, CountsByKind); 2] = [
+        ("messages sent", |counters| &counters.sends),
+        ("messages received", |counters| &counters.receives),
+    ];
+    for (title, counts) in directions {
+        lines.push(heading(title));
+        let kinds = MessageKind::ALL.iter().filter(|kind| counts(&total)[kind.index()] > 0);
+        lines
+            .extend(kinds.map(|kind| row(kind.name(), &|counters| counts(counters)[kind.index()])));
+        lines.push(row("total", &|counters| counts(counters).iter().sum()));
+    }
+    lines.push(heading("other counters"));
+    for (index, (name, sum)) in total.plain().into_iter().enumerate() {
+        let is_known = !cx.view.config.external || Counters::is_inferable(name);
+        if is_known && (sum > 0 || name == "proposals") {
+            lines.push(row(name, &|counters| counters.plain()[index].1));
+        }
+    }
+    let mut summary = vec![Line::default(), share(cx, &total)];
+    summary.extend(histograms::lines(cx, &total));
+    lines.extend(plain(&summary).lines().map(str::to_owned));
+    lines
+}
+
+type CountsByKind = fn(&Counters) -> &[u64];
 
 /// Returns how much of the run the monitor retains, and the memory that this takes.
 fn retained(cx: &Context) -> Line<'static> {

@@ -7,6 +7,7 @@ use crate::context::challenge::{ActiveChallenge, verdict};
 use crate::draw::markup::plain;
 use crate::offer::OfferAction;
 use crate::panes::lesson::active::ActiveLesson;
+use crate::plain::views::left_out;
 use crate::prose::Block;
 use epaxos_core::challenge::attempt::Attempt;
 use epaxos_core::explain::sentence;
@@ -74,6 +75,10 @@ impl Course {
         let mut lines = match told {
             _ if told == *self => return Vec::new(),
             Self::Lesson { index, .. } if index == active.index => Vec::new(),
+            _ if active.page > 0 => vec![
+                lesson.title.clone(),
+                format!("You continue at step {}. Type again to start over.", active.page + 1),
+            ],
             _ => vec![lesson.title.clone(), plain(&lesson.about)],
         };
         let Some(step) = active.step() else {
@@ -162,7 +167,11 @@ fn list(blocks: &[Block]) -> Vec<String> {
 /// Returns a sentence for each step from the one with this number on.
 pub(super) fn steps(view: &View, first: u64) -> Vec<String> {
     let entries = (first..view.log.len()).filter_map(|id| view.log.get(id));
-    entries.map(|entry| format!("Step {}: {}", entry.id, sentence(view, entry))).collect()
+    let told = entries.map(|entry| format!("Step {}: {}", entry.id, sentence(view, entry)));
+    left_out(view.log.truncated().saturating_sub(first), "earlier step")
+        .into_iter()
+        .chain(told)
+        .collect()
 }
 
 /// Describes the goal, and the moves that are possible or the end of the attempt.

@@ -1,8 +1,8 @@
 //! The output of `help`: an overview of one screen, a topic, a command, or a term.
 
 use crate::command::UiCommand;
-use crate::front_end::FrontEnd;
 use crate::keys::{KeyBindings, KeyContext};
+use crate::shell::front_end::FrontEnd;
 use crate::shell::line::Line;
 use crate::shell::table::{Row, TOPICS};
 use crate::{glossary, text};
@@ -76,6 +76,9 @@ pub fn overview(
         examples.iter().filter(|example| front.offers(row_of(example)) && applies(row_of(example)));
     let mut lines: Vec<String> =
         offered.map(|(example, effect)| format!("{example:width$} {effect}")).collect();
+    if !front.has_screen() {
+        lines.push(format!("{:width$} print a view; so do logs, graph and trace", "metrics"));
+    }
     lines.push(String::new());
     lines.push("help put explains a command, help ballot a term, and help faults a topic.".into());
     lines.extend(text::wrap(&format!("Topics: {}.", topics(front).join(", ")), COLUMNS));

@@ -293,7 +293,7 @@ const LEARNING: &[Row] = &[
 ];
 
 const VIEWS: &[Row] = &[
-    on_screen("screen")
+    anywhere("screen")
         .also(&["show"])
         .about("NAME", "Go to a screen or a pane, such as graph")
         .reads(|name| Ok(Action::Show(name.to_owned())))
@@ -301,8 +301,8 @@ const VIEWS: &[Row] = &[
     on_screen("present").also(&["stage"]),
     on_screen("show-overview"),
     on_screen("show-space-time"),
-    on_screen("show-graph"),
-    on_screen("show-metrics"),
+    anywhere("show-graph"),
+    anywhere("show-metrics"),
     on_screen("show-store"),
     only(Needs::Terminal, "show-log"),
     on_screen("show-faults"),

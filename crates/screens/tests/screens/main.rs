@@ -40,6 +40,8 @@ mod offers;
 mod outline;
 mod overview;
 mod picture;
+mod plain;
+mod plain_rows;
 mod player;
 mod preview;
 mod prompt;

@@ -8,7 +8,7 @@ use epaxos_screens::completion::{KnownNames, candidates};
 use epaxos_screens::context::Severity;
 use epaxos_screens::overlay::Overlay;
 use epaxos_screens::screens::layout::PaneId;
-use epaxos_screens::{PlainMonitor, ScreenEvent, prompt_command};
+use epaxos_screens::{ScreenEvent, prompt_command};
 use fastrand::Rng;
 
 use crate::SMALL;
@@ -94,11 +94,11 @@ const EXAMPLES: &[(&str, &str)] = &[
 ];
 
 /// A lesson whose question has all five letters.
-const FIVE: &str =
+pub const FIVE: &str =
     "# Five\n## One\nChoose.\n\n? Which?\n+ a\n- b\n- c\n- d\n- e\n= Any.\n## Two\nThe end.";
 
 /// Returns the names of all rows.
-fn names() -> Vec<String> {
+pub fn names() -> Vec<String> {
     let script = ScriptCommand::list().into_iter().map(|(name, _)| name);
     let mut names: Vec<_> =
         script.chain(prompt_command::names().into_iter().map(str::to_owned)).collect();
@@ -107,7 +107,7 @@ fn names() -> Vec<String> {
     names
 }
 
-fn example(name: &str) -> (&str, &'static str) {
+pub fn example(name: &str) -> (&str, &'static str) {
     let is_of_name = |line: &str| {
         line.strip_prefix(name).is_some_and(|rest| rest.is_empty() || rest.starts_with([' ', '2']))
     };
@@ -223,29 +223,6 @@ fn every_row_has_help_and_completion() {
         let (start, words) = candidates(&name[..name.len() - 1], &known);
         assert!(words.iter().any(|word| word.starts_with(&name[start..])), "{name}: {words:?}");
     }
-}
-
-#[test]
-fn every_row_works_in_plain_lines_or_says_that_it_needs_the_screen() {
-    let mut working = 0;
-    for name in names() {
-        let User { app, mut cluster, .. } = before_example(&name);
-        let mut monitor = PlainMonitor::new(app);
-        monitor.take();
-        monitor.enter(Some(example(&name).0));
-        let (mut said, requests) = monitor.take();
-        for report in requests.iter().flat_map(|request| cluster.serve(request)) {
-            monitor.report(report);
-        }
-        said.extend(monitor.take().0);
-        assert!(!monitor.is_busy(), "{name}");
-        match said.iter().find(|line| line.starts_with("Error: ")) {
-            Some(error) if name == "drop" => assert!(error.contains("usage: drop <"), "{error}"),
-            Some(error) => assert!(error.contains("needs the screen"), "{name}: {error}"),
-            None => working += 1,
-        }
-    }
-    assert!(working > 80, "{working}");
 }
 
 /// Returns a person in some state, and the way there. The same seed gives the same state.

@@ -59,8 +59,12 @@ impl Context {
             run_tree.get(id).map_or_else(String::new, |branch| branch.name.clone())
         });
         let title = format!("compare {} {}", names[0], names[1]);
-        let width = usize::from(area::inner(area::window(self.area)).width);
-        self.show_result(title, Ok(lines(&comparison, &names, width)));
+        let output = if self.front_end().has_screen() {
+            lines(&comparison, &names, usize::from(area::inner(area::window(self.area)).width))
+        } else {
+            sentences(&comparison, &names)
+        };
+        self.show_result(title, Ok(output));
         Ok(())
     }
 }
@@ -103,6 +107,27 @@ fn lines(comparison: &Comparison, names: &[String; 2], width: usize) -> Vec<Stri
         lines.extend([String::new(), text::cut(&folded, width)]);
     }
     lines.extend(entries(comparison, names, width));
+    lines
+}
+
+/// Formats the comparison without columns, so that no value is cut.
+fn sentences(comparison: &Comparison, names: &[String; 2]) -> Vec<String> {
+    let mut lines = divergence(comparison, names);
+    for ComparisonRow { instance, label, values, .. } in
+        comparison.rows.iter().filter(|row| row.differs())
+    {
+        let instance = instance.map(|id| format!("{id} ")).unwrap_or_default();
+        lines.push(format!(
+            "{instance}{label}: {} in {}; {} in {}",
+            values[0], names[0], values[1], names[1]
+        ));
+    }
+    let Some(at) = comparison.diverged_at else { return lines };
+    for (side, name) in names.iter().enumerate() {
+        let steps = comparison.entries.iter().map_while(|both| both[side].as_ref());
+        lines.extend((at..).zip(steps).map(|(id, sentence)| format!("{name} #{id}: {sentence}")));
+    }
+    lines.extend((comparison.more > 0).then(|| format!("and {} more", comparison.more)));
     lines
 }
 

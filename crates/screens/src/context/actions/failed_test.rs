@@ -21,10 +21,14 @@ impl Context {
             self.selection.select_for_program(instance);
             self.navigate(Navigation::Violation);
         }
-        if test.at < test.steps {
+        let mut reason = test.reason;
+        if test.at < test.steps && self.front_end().has_screen() {
             self.go_to_and_report(BranchId::MAIN, test.at);
+        } else if test.at < test.steps {
+            // Lines have told the whole run, and no header would say that the monitor has gone back.
+            reason = format!("{reason}; goto #{} shows the cause", test.at.saturating_sub(1));
         }
         self.feedback.last = None;
-        self.notify(test.reason, Severity::Bad);
+        self.notify(reason, Severity::Bad);
     }
 }

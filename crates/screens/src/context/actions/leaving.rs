@@ -105,13 +105,13 @@ impl Context {
         self.feedback.effects.push(UiEffect::Quit);
     }
 
-    fn live_view(&self) -> &View {
+    pub(crate) fn live_view(&self) -> &View {
         let replay = self.timeline.replay.as_ref();
         replay.and_then(|replay| replay.live()).map_or(&self.view, |(view, _)| view)
     }
 
     /// Describes what would hold up the cluster after the end of the monitor.
-    fn legacy(&self) -> Option<String> {
+    pub(crate) fn legacy(&self) -> Option<String> {
         let live = Some(self.live_view());
         let live = live.filter(|_| self.settings.cluster == ShownCluster::Attached)?;
         let down = crashed(live).iter().map(|id| format!("{id} stays down"));

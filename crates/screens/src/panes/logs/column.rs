@@ -11,7 +11,7 @@ use epaxos_protocol::instance::Phase;
 
 /// The list of one replica. An executed instance has its position in the order of execution, so the
 /// positions of different replicas can be compared.
-pub(super) struct Column<'a> {
+pub(crate) struct Column<'a> {
     pub replica: &'a ReplicaView,
     /// The executed instances that it has not truncated. Those before a truncated one move up to the others.
     executed: Cow<'a, VecDeque<InstanceId>>,

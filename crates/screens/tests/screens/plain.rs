@@ -1,0 +1,149 @@
+//! The monitor without a screen, in virtual time: its turns, its views and its end.
+
+use std::time::Duration;
+
+use epaxos_core::control::request::Report;
+use epaxos_core::lesson::Lesson;
+use epaxos_screens::{App, MonitorSettings, PlainMonitor, Theme, key_bindings};
+
+use crate::scripted_cluster::ScriptedCluster;
+use crate::shell::FIVE;
+
+/// A front end of lines. As in the program, its app has no size and no clock, and gets no key.
+pub struct Lines {
+    monitor: PlainMonitor,
+    cluster: ScriptedCluster,
+    waited: Duration,
+}
+
+impl Lines {
+    pub fn new(start: fn(App) -> PlainMonitor) -> Self {
+        let cluster = ScriptedCluster::new(5);
+        let mut settings = MonitorSettings::new(Theme::Dark, key_bindings());
+        settings.own_lessons.push(("five".to_owned(), Lesson::parse(FIVE).unwrap()));
+        let monitor = start(App::new(cluster.view().config.clone(), settings));
+        Self { monitor, cluster, waited: Duration::ZERO }
+    }
+
+    /// Enters lines that semicolons separate, and returns what is printed.
+    pub fn enter(&mut self, lines: &str) -> String {
+        let mut said = Vec::new();
+        for line in lines.split("; ") {
+            self.monitor.enter(Some(line));
+            let (at_once, requests) = self.monitor.take();
+            for report in requests.iter().flat_map(|request| self.cluster.serve(request)) {
+                self.monitor.report(report);
+            }
+            self.wait();
+            said.extend(at_once.into_iter().chain(self.monitor.take().0));
+        }
+        said.join("\n")
+    }
+
+    fn wait(&mut self) {
+        let tick = Duration::from_millis(100);
+        while !self.monitor.is_ready() {
+            self.waited += tick;
+            assert!(self.waited < Duration::from_mins(1), "the monitor hangs");
+            self.cluster.run(&["sleep 100ms"]);
+            for report in self.cluster.take_reports_and_answers() {
+                self.monitor.report(report);
+            }
+            self.monitor.pass_time(tick);
+        }
+    }
+}
+
+/// Returns a pipe to a cluster whose messages need time.
+fn pipe() -> Lines {
+    let mut user = Lines::new(PlainMonitor::for_pipe);
+    user.cluster.settles = false;
+    user
+}
+
+#[test]
+fn a_piped_line_waits_for_the_answer_before_it() {
+    for before in ["", "slow", "delay 200ms", "crash R1", "loss 20", "load 20/s", "hold to=R1"] {
+        let said = pipe().enter(&format!("{before}; put y 1; get y @R3"));
+        let written = said.find("put y 1 = ok").expect(before);
+        assert!(written < said.find("R3 proposes get y").unwrap(), "{before}: {said}");
+        assert!(said.contains("get y = 1"), "{before}: {said}");
+    }
+}
+
+#[test]
+fn a_pipe_ends_with_the_reason_for_a_missing_answer() {
+    for (obstacle, seconds, kind, reason) in [
+        ("pause", 0, "Warning", "the cluster is paused"),
+        ("crash R1; crash R2; crash R3", 0, "Error", "R0 reaches no majority"),
+        ("partition R0", 0, "Error", "R0 reaches no majority"),
+        ("hold", 1, "Error", "R0.0 is pre-accepted"),
+        ("delay 1m", 10, "Error", "R0.0 is pre-accepted"),
+    ] {
+        let mut user = pipe();
+        let said = user.enter(&format!("{obstacle}; put x 1; logs; status; quit"));
+        assert_eq!(user.waited.as_secs(), seconds, "{obstacle}");
+        assert_eq!(said.contains("Waiting for put x 1"), seconds > 2, "{said}");
+        let complaint = user.monitor.take_complaints().concat();
+        assert!(
+            complaint.starts_with(&format!("{kind}: no answer to put x 1: {reason}")),
+            "{complaint}"
+        );
+        assert_eq!(user.monitor.finish().1, usize::from(kind == "Error"));
+    }
+}
+
+#[test]
+fn a_repair_brings_the_answer_within_its_turn() {
+    for (obstacle, repair) in [("pause", "run"), ("hold", "release"), ("partition R0", "heal")] {
+        let mut user = pipe();
+        user.enter(&format!("{obstacle}; put x 1"));
+        assert!(user.enter(repair).contains("put x 1 = ok"), "{repair}");
+        assert_eq!(user.enter("answered; quit"), "");
+        assert_eq!(user.monitor.finish().1, 0);
+    }
+}
+
+#[test]
+fn a_person_types_on_in_slow_motion_and_the_end_waits_for_a_late_report() {
+    let mut user = Lines::new(PlainMonitor::new);
+    user.cluster.settles = false;
+    assert!(!user.enter("slow; put x 1").contains("= ok"));
+    user.monitor.enter(None);
+    user.wait();
+    assert!(user.monitor.take().0.contains(&"put x 1 = ok".to_owned()));
+}
+
+#[test]
+fn an_answer_names_its_command_although_its_step_is_late_or_skipped() {
+    for (line, has_steps) in [("put x 1", true), ("batch 'put x 1'", true), ("put x 1", false)] {
+        let Lines { mut monitor, mut cluster, .. } = Lines::new(PlainMonitor::for_pipe);
+        monitor.enter(Some(line));
+        let mut reports = cluster.serve(&monitor.take().1[0]);
+        reports.retain(|report| has_steps || !matches!(report, Report::Event(_)));
+        reports.sort_by_key(|report| !matches!(report, Report::Answer(_)));
+        for report in reports {
+            monitor.report(report);
+        }
+        assert!(monitor.is_ready());
+        assert_eq!(monitor.take().0.last().unwrap(), "put x 1 = ok");
+    }
+}
+
+#[test]
+fn the_views_show_a_cycle_in_the_present_and_its_beginning_in_the_past() {
+    let mut user = pipe();
+    user.enter("pause; put x 1; put x 2 @R4; deliver R4-1; step all");
+    assert_eq!(
+        user.enter("graph"),
+        "Dependency graph, in the execution order of R0:\n  \
+         R0.0 put x 1: executed, seq=2 deps={R4.0}, in the cycle of 2 that begins with R0.0\n  \
+         R4.0 put x 2: executed, seq=2 deps={R0.0}, in the cycle of 2 that begins with R0.0"
+    );
+    let log = "2 instances\n  R0.0 put x 1: executed\n  R4.0 put x 2: executed";
+    assert_eq!(user.enter("logs").matches(log).count(), 5);
+    assert!(user.enter("metrics").contains("0 fast  2 slow"));
+    user.enter("goto #0");
+    assert!(user.enter("logs").contains("R0.0 put x 1: pre-accepted\nLog of R1: 0 instances"));
+    assert!(user.enter("trace").ends_with("#0 R0 → R2 PreAccept R0.0 seq=1 deps={} [R0-1]"));
+}

@@ -1,0 +1,119 @@
+//! The start and the end of a monitor, with or without a screen: what it recalls, and what it saves.
+
+use crate::tui::MonitorOptions;
+use crate::tui::state_folder::{StateFolder, UserState};
+use epaxos_core::observe::cluster_event::ClusterConfig;
+use epaxos_core::observe::count::counted;
+use epaxos_screens::keys::Keyboard;
+use epaxos_screens::{App, MonitorSettings, Theme, Wins};
+
+/// One use of the monitor.
+pub(crate) struct Visit {
+    folder: Option<StateFolder>,
+    /// The content of the folder at the start.
+    start: UserState,
+    /// The theme that the user has asked for, if any.
+    pub theme: Option<Theme>,
+}
+
+impl Visit {
+    /// Returns the visit, and an app that knows the user's history, progress and wins.
+    pub fn begin(options: &MonitorOptions, config: ClusterConfig) -> (Self, App) {
+        let folder = options.state.clone();
+        // The end reports a file that cannot be read.
+        let start = folder.as_ref().and_then(|folder| folder.load().ok()).unwrap_or_default();
+        let theme = options.theme.or_else(theme_of_environment).or(start.theme);
+        let settings = MonitorSettings {
+            keyboard: Keyboard::of_locale(&locale()),
+            ascii: options.ascii,
+            mouse: options.mouse,
+            insecure: options.insecure,
+            has_data: options.has_data,
+            cluster: options.cluster,
+            lessons: start.lessons.clone(),
+            saves_runs: folder.as_ref().is_some_and(|folder| folder.saved_runs > 0),
+            guards_keys: true,
+            ..MonitorSettings::new(theme.unwrap_or_default(), options.keys.clone())
+        };
+        let mut app = App::new(config, settings);
+        app.context.feedback.output.clone_from(&options.window);
+        start.history.iter().for_each(|line| app.prompt.remember(line));
+        app.add_wins(folder.as_ref().map(StateFolder::wins).unwrap_or_default());
+        (Self { folder, start, theme }, app)
+    }
+
+    /// Stores new wins, and returns them with those of other monitors.
+    pub fn save_wins(&self, new: Wins) -> anyhow::Result<Wins> {
+        match &self.folder {
+            Some(folder) => folder.save_wins(new),
+            None => Ok(new),
+        }
+    }
+
+    /// Saves a run that a new cluster replaces. Returns what the user must know about it.
+    pub fn save_replaced_run(&self, app: &App) -> Option<String> {
+        Some(match (self.folder.as_ref()?.save_run_of(app), saved_part(app)) {
+            (Ok(false), _) => return None,
+            (Ok(true), None) => {
+                "epaxos-tui resume opens the previous run until the next is saved".to_owned()
+            }
+            (Ok(true), Some(part)) => format!("the previous run is saved {part}"),
+            (Err(error), _) => format!("{error:#}"),
+        })
+    }
+
+    /// Saves the run and the user's place. Returns a sentence about the run, if it was one to save.
+    pub fn end(self, app: &mut App, chosen: Option<Theme>) -> anyhow::Result<Option<String>> {
+        app.leave_lessons();
+        let Some(folder) = self.folder else { return Ok(None) };
+        folder.save(app, &self.start, chosen)?;
+        let part = saved_part(app).map(|part| format!(" {part}")).unwrap_or_default();
+        let sentence = format!("The run is saved{part}; epaxos-tui resume opens it.");
+        Ok(app.context.is_run_saved().then_some(sentence))
+    }
+}
+
+/// Says which part of a run the monitor has, unless it has all.
+fn saved_part(app: &App) -> Option<String> {
+    let main = app.context.timeline.run_tree.main();
+    Some(format!("only for its first {}, because {}", counted(main.len(), "step"), main.ended?))
+}
+
+/// Returns the theme that the environment requires: [`Theme::Mono`] if `NO_COLOR` is set.
+fn theme_of_environment() -> Option<Theme> {
+    std::env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty()).then_some(Theme::Mono)
+}
+
+/// Returns the locale of the user's input. The order of the variables is that of the C library.
+fn locale() -> String {
+    let value = |name| std::env::var(name).ok().filter(|value| !value.is_empty());
+    ["LC_ALL", "LC_CTYPE", "LANG"].into_iter().find_map(value).unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use epaxos_core::observe::cluster_event::ClusterEvent;
+    use epaxos_core::observe::replay_step::{ReplayInput, ReplayStep};
+    use epaxos_core::timeline::tree::BranchId;
+    use epaxos_protocol::id::ReplicaId;
+    use epaxos_protocol::time::Time;
+
+    #[test]
+    fn the_end_names_the_saved_part_of_a_run_with_skipped_events() {
+        let folder = tempfile::tempdir().unwrap();
+        let state = Some(StateFolder { path: folder.path().to_owned(), saved_runs: 1 });
+        let options = MonitorOptions { state, ..MonitorOptions::default() };
+        let (visit, mut app) = Visit::begin(&options, ClusterConfig::new(3));
+        let tree = &mut app.context.timeline.run_tree;
+        let replica = ReplicaId(0);
+        tree.add_step(
+            BranchId::MAIN,
+            ReplayStep { replica, now: Time(0), input: ReplayInput::Crash, unseen: None },
+        );
+        tree.record_event(BranchId::MAIN, &ClusterEvent::Throttled { replica, skipped: 9 });
+        let part = "saved only for its first 1 step, because the monitor skipped the events";
+        assert!(visit.save_replaced_run(&app).unwrap().contains(part));
+        assert!(visit.end(&mut app, None).unwrap().unwrap().contains(part));
+    }
+}
