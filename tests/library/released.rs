@@ -94,6 +94,35 @@ fn a_released_state_folder_opens() {
 }
 
 #[test]
+fn a_saved_run_of_inputs_opens_and_names_its_damage() {
+    let state = StateFolder { path: folder().join("next/state"), saved_runs: 10 };
+    let text = fs::read_to_string(&state.runs()[0]).unwrap();
+    let restore = |text: &str| serde_json::from_str::<SavedRun>(text).unwrap().restore();
+    let (mut tree, bookmarks) = restore(&text).unwrap();
+    let (branch, at) = bookmarks["here"];
+    assert_eq!((tree.main().len(), tree.at(branch, at).unwrap().view().log.len()), (10, 15));
+    let with_step = |step: &str| restore(&text.replacen("},[", &format!("}},{step},["), 1));
+    assert!(with_step("[0,200,0,0]").unwrap_err().contains("R200"));
+    let error = with_step("[0,8,0,0]").unwrap().0.at(BranchId::MAIN, u64::MAX).unwrap_err();
+    assert!(error.to_string().starts_with("#1 cannot be replayed"), "{error}");
+}
+
+/// These runs have states, unseen messages and membership changes.
+#[test]
+fn every_kind_of_step_survives_saving() {
+    for name in ["attached", "continued", "members", "sim-17", "sim-changes"] {
+        let tree = Recorded::read(read(&format!("150a180c/{name}.rec"))).unwrap().run_tree;
+        let file = serde_json::to_vec(&SavedRun::new(&tree, &BTreeMap::new()).unwrap()).unwrap();
+        let (restored, _) = serde_json::from_slice::<SavedRun>(&file).unwrap().restore().unwrap();
+        assert_eq!(
+            recording(&restored, BranchId::MAIN),
+            recording(&tree, BranchId::MAIN),
+            "{name}"
+        );
+    }
+}
+
+#[test]
 fn a_released_link_opens_at_its_step() {
     for name in ["2ea6b9e4/link.txt", "51a4c922/link.txt", "150a180c/link.txt"] {
         let run = OpenedRun::read("the link", read(name).as_bytes()).unwrap();

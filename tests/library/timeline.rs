@@ -5,7 +5,9 @@ use epaxos_core::observe::cluster_event::{ClusterConfig, StepInput};
 use epaxos_core::observe::view::View;
 use epaxos_core::script::session::Session;
 use epaxos_core::sim::cluster::SimulatedCluster;
+use epaxos_core::timeline::branch_format::recording;
 use epaxos_core::timeline::digest::Digests;
+use epaxos_core::timeline::saved_run::{Bookmarks, SavedRun};
 use epaxos_core::timeline::tree::{BranchId, RunTree};
 use epaxos_core::timeline::what_if::StepChange;
 use epaxos_protocol::command::Operation;
@@ -87,6 +89,23 @@ proptest! {
             cluster.in_flight().iter().map(|flight| flight.envelope.clone()).collect()
         };
         prop_assert_eq!(ids(&replayed), ids(&run.cluster));
+    }
+
+    #[test]
+    fn a_saved_run_has_every_step_of_every_branch(
+        actions in actions(120),
+        fork in any::<prop::sample::Index>(),
+    ) {
+        let mut tree = Run::of(3, &actions).tree;
+        let at = fork.index(usize::try_from(tree.main().len()).unwrap() + 1) as u64;
+        // Not every step has a message to drop.
+        tree.what_if(BranchId::MAIN, at, &StepChange::Drop, None).ok();
+        let file = serde_json::to_vec(&SavedRun::new(&tree, &Bookmarks::new()).unwrap()).unwrap();
+        let (restored, _) = serde_json::from_slice::<SavedRun>(&file).unwrap().restore().unwrap();
+        for (id, branch) in tree.iter() {
+            let same = restored.named(&branch.name).unwrap();
+            prop_assert_eq!(recording(&restored, same), recording(&tree, id));
+        }
     }
 
     /// Each step has the same state, regardless of the steps that were visited before.

@@ -132,8 +132,13 @@ fn help_groups_the_commands_by_audience() {
 
 #[test]
 fn the_plain_monitor_takes_a_lesson_and_exits() {
-    let ended =
-        program().arg("--plain").write_stdin("learn 2\nexit\nnonsense\n").assert().success();
+    let home = tempfile::tempdir().unwrap();
+    let ended = program()
+        .env("XDG_STATE_HOME", home.path())
+        .arg("--plain")
+        .write_stdin("learn 2\nexit\nnonsense\n")
+        .assert()
+        .success();
     let text = String::from_utf8_lossy(&ended.get_output().stdout);
     assert!(text.contains("Type the letter of your answer") && !text.contains("unknown"), "{text}");
 }

@@ -23,6 +23,7 @@ mod live;
 mod members;
 mod membership;
 mod network;
+mod pipe;
 mod quota;
 mod released;
 mod screens;

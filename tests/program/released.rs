@@ -69,8 +69,10 @@ fn every_released_file_opens_whole() {
                 assert!(run(&["learn", "--check", path]).contains("all expectations hold"));
             }
             ("keys.txt", _) => {
-                // The file names the keys of `step-back`, so it does not gain the later one.
-                let defaults = run(&["--print-keys"]).replace(" p,Comma ", " p       ");
+                // An earlier file names the keys of `step-back`, so it does not gain the later one.
+                let step_back =
+                    if text().contains(" p,Comma ") { " p,Comma " } else { " p       " };
+                let defaults = run(&["--print-keys"]).replace(" p,Comma ", step_back);
                 assert_eq!(run(&["--keys", path, "--print-keys"]), defaults);
             }
             ("config.toml", _) => drop(run(&["--config-file", path, "--print-keys"])),
@@ -90,11 +92,7 @@ fn every_released_file_opens_whole() {
                 assert!(verdict.ends_with("solves four-deliveries in 4 moves\n"), "{verdict}");
             }
             ("failure.run" | "cause.run" | "part-a.run", _) => check_failure(&file),
-            ("homework", _) => {
-                let marks = fs::read_to_string(file.with_file_name("marks.csv")).unwrap();
-                run(&["learn", "--check", path, "--csv", "marks.csv"]);
-                assert_eq!(fs::read_to_string(scratch.path().join("marks.csv")).unwrap(), marks);
-            }
+            ("homework", _) => check_homework(&file),
             ("wins.json", _) => check_wins(&file),
             (_, "gz" | "xz") => check_data(&file),
             // The cases above, `tests/library/released.rs` and `.ci/starters` read these.
@@ -106,6 +104,16 @@ fn every_released_file_opens_whole() {
             _ => panic!("no test opens {path}"),
         }
     }
+}
+
+fn check_homework(folder: &Path) {
+    let scratch = TempDir::new().unwrap();
+    let mut check = assert_cmd::Command::new(program_path());
+    check.current_dir(scratch.path()).args(["learn", "--csv", "marks.csv", "--check"]).arg(folder);
+    // No student has solved every challenge.
+    check.assert().code(1);
+    let marks = fs::read_to_string(folder.with_file_name("marks.csv")).unwrap();
+    assert_eq!(fs::read_to_string(scratch.path().join("marks.csv")).unwrap(), marks);
 }
 
 /// The stored wins give the text that the release has handed in.
@@ -124,12 +132,16 @@ fn check_failure(file: &Path) {
         ["R4 sent the Accept of R4.0", "R4 R4.0 accepted seq=2 deps={}"]
     } else if file.ends_with("next/cause.run") {
         ["R5 reads k1 = 3, but R4 reads k1 = 2", "R2.0  put k1 3  committed with seq=2"]
+    } else if file.ends_with("150a180c/failure.run") {
+        ["R4 reads k1 = 2, but R1 reads k1 = 3", "Step 292: R0 sends Commit to R5."]
     } else if file.ends_with("next/part-a.run") {
         ["R3 sent a Commit with only the votes of {R2 R3}", "R3 sends Commit to R0."]
     } else {
         ["R3 sent a Commit with only the votes of {R3 R4}", "Step 5: R3 sends Commit to R4."]
     };
     let mut monitor = assert_cmd::Command::new(program_path());
+    let home = TempDir::new().unwrap();
+    monitor.env("XDG_STATE_HOME", home.path());
     let output =
         monitor.args(["replay", "--plain"]).arg(file).write_stdin("status R4.0\n").output();
     let shown = String::from_utf8(output.unwrap().stdout).unwrap();

@@ -48,6 +48,7 @@ fn plain_mode_prints_sentences() {
         ("learn 1 --plain", "b\n", ["Type the letter", "Right.", "Score: 1 of 4."]),
     ] {
         let mut program = Command::new(program_path());
+        program.env("XDG_STATE_HOME", folder.path());
         program.env("XDG_CONFIG_HOME", folder.path()).args(arguments.split(' ')).write_stdin(input);
         let text = String::from_utf8(program.unwrap().stdout).unwrap();
         assert!(parts.iter().all(|part| text.contains(part)) && !text.contains('\x1b'), "{text}");

@@ -14,6 +14,7 @@ fn typed(options: &[&str], lines: &str) -> (String, Value) {
     let folder = tempfile::tempdir().unwrap();
     let mut program = Command::new(program_path());
     program.current_dir(folder.path()).env("XDG_CONFIG_HOME", folder.path());
+    program.env("XDG_STATE_HOME", folder.path());
     program.args(["--plain", "--metrics", "m.json"]).args(options).write_stdin(lines);
     let text = String::from_utf8(program.unwrap().stdout).unwrap();
     let metrics: Value =

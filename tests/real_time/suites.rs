@@ -118,6 +118,7 @@ fn a_commit_without_its_quorum_fails_any_lesson_and_opens_in_the_monitor() {
 
     let file = evidence["file"].as_str().unwrap();
     let mut monitor = assert_cmd::Command::new(program_path());
+    monitor.env("XDG_STATE_HOME", folder.path());
     monitor.args(["replay", "--plain", file]).write_stdin("status R0.0\nput x 2\n");
     let output = monitor.output().unwrap();
     let shown = text(&[output.stdout, output.stderr].concat());
