@@ -49,15 +49,11 @@ pub fn demo(cluster: &ClusterArguments, screen: &ScreenArguments) -> anyhow::Res
 
 fn open(cluster: &ClusterArguments, screen: &ScreenArguments, is_demo: bool) -> anyhow::Result<()> {
     let options = embedded_options(cluster)?;
-    let Some(mut monitor) = MonitorSetup::prepare(screen, &cluster.outputs, options.replicas)?
-    else {
-        return Ok(());
-    };
+    let Some(mut monitor) = MonitorSetup::new(screen, is_demo)? else { return Ok(()) };
+    monitor.host.files = Some(OutputFiles::create(&cluster.outputs, options.replicas)?);
     resources::require(resources::embedded_files(&options), MONITOR_THREADS)?;
     if is_demo {
-        terminal::require_screen_for("--demo")?;
         monitor.screen.opening = tui::Opening::Demo;
-        monitor.front_end = FrontEnd::Terminal;
     }
     monitor.screen.insecure = options.access == AccessPolicy::Everyone;
     monitor.screen.has_data = options.data.is_some();
@@ -73,7 +69,7 @@ pub(super) fn look_at(
     config: ClusterConfig,
     setup: impl FnOnce(App) -> App,
 ) -> anyhow::Result<()> {
-    let Some(mut monitor) = MonitorSetup::new(screen)? else { return Ok(()) };
+    let Some(mut monitor) = MonitorSetup::new(screen, false)? else { return Ok(()) };
     // A person begins a recording or a lesson with keys.
     monitor.screen.opening = tui::Opening::Panes;
     monitor.run(ClusterLink::closed(config), setup)
@@ -89,18 +85,25 @@ enum FrontEnd {
 }
 
 impl FrontEnd {
-    fn choose(arguments: &ScreenArguments, preferences: &Preferences) -> anyhow::Result<Self> {
-        if preferences.plain {
-            return Ok(Self::Lines(Reader::Person));
-        }
-        if arguments.record_screen.is_some() {
-            terminal::require_screen_for("--record-screen")?;
-        } else if terminal::has_piped_input() {
-            return Ok(Self::Lines(Reader::Pipe));
-        }
-        terminal::require_screen()?;
+    fn choose(
+        arguments: &ScreenArguments,
+        preferences: &Preferences,
+        is_demo: bool,
+    ) -> anyhow::Result<Self> {
+        let option = match () {
+            () if is_demo => Some("--demo"),
+            () if preferences.plain => return Ok(Self::Lines(Reader::Person)),
+            () if arguments.record_screen.is_some() => Some("--record-screen"),
+            () if terminal::has_piped_input() => return Ok(Self::Lines(Reader::Pipe)),
+            () => None,
+        };
+        terminal::require_screen(option)?;
         tracing_subscriber::registry().with(tui::log_layer()).try_init().ok();
-        Ok(if preferences.start_in_panes { Self::DrivenTerminal } else { Self::Terminal })
+        Ok(if preferences.start_in_panes && !is_demo {
+            Self::DrivenTerminal
+        } else {
+            Self::Terminal
+        })
     }
 }
 
@@ -116,14 +119,14 @@ pub(super) struct MonitorSetup {
 
 impl MonitorSetup {
     /// Chooses the front end. With `--print-keys` or `--print-config`, prints these and returns `None`.
-    fn new(arguments: &ScreenArguments) -> anyhow::Result<Option<Self>> {
+    fn new(arguments: &ScreenArguments, is_demo: bool) -> anyhow::Result<Option<Self>> {
         let preferences = Preferences::of(arguments)?;
         let keys = keys(preferences.keys.as_deref())?;
         if arguments.print_keys || arguments.print_config {
             print(&if arguments.print_keys { keys.to_string() } else { preferences.to_string() })?;
             return Ok(None);
         }
-        let front_end = FrontEnd::choose(arguments, &preferences)?;
+        let front_end = FrontEnd::choose(arguments, &preferences, is_demo)?;
         let open = |file| Claim::new("--record-screen", file)?.stream(IfExists::Keep);
         let screen_recording =
             arguments.record_screen.as_deref().map(open).transpose().map_err(write_error)?;
@@ -150,7 +153,7 @@ impl MonitorSetup {
         outputs: &OutputArguments,
         replicas: usize,
     ) -> anyhow::Result<Option<Self>> {
-        let Some(mut monitor) = Self::new(screen)? else { return Ok(None) };
+        let Some(mut monitor) = Self::new(screen, false)? else { return Ok(None) };
         monitor.host.files = Some(OutputFiles::create(outputs, replicas)?);
         Ok(Some(monitor))
     }

@@ -27,20 +27,14 @@ pub(super) fn has_piped_input() -> bool {
     has_standard_input()
 }
 
-/// Fails without a terminal, for an option that has no form in lines.
-pub(super) fn require_screen_for(option: &str) -> Result<(), UsageError> {
-    if io::stdin().is_terminal() && io::stdout().is_terminal() {
-        return Ok(());
-    }
-    Err(UsageError(format!("with {option}, the monitor needs a terminal")))
-}
-
-/// Fails if the terminal cannot show the monitor.
-pub(super) fn require_screen() -> anyhow::Result<()> {
+/// Fails if the terminal cannot show the monitor. `option` is one that has no form in lines.
+pub(super) fn require_screen(option: Option<&str>) -> anyhow::Result<()> {
     if !io::stdin().is_terminal() || !io::stdout().is_terminal() {
         let example = r"printf 'put x 1\nget x @R3\nmetrics\n' | epaxos-tui --replicas 5";
-        let message =
-            format!("the monitor needs a terminal, or commands from a pipe:\n  {example}");
+        let message = match option {
+            Some(option) => format!("with {option}, the monitor needs a terminal"),
+            None => format!("the monitor needs a terminal, or commands from a pipe:\n  {example}"),
+        };
         return Err(UsageError(message).into());
     }
     if let Some(name) = without_cursor() {

@@ -82,6 +82,15 @@ fn errors_name_their_lines_and_set_the_status() {
 }
 
 #[test]
+fn the_demo_is_refused_without_waiting_for_input() {
+    let (input, _open) = std::io::pipe().unwrap();
+    let mut demo = std::process::Command::new(program_path());
+    Assert::new(demo.arg("--demo").stdin(input).output().unwrap())
+        .code(2)
+        .stderr("epaxos-tui: with --demo, the monitor needs a terminal\n");
+}
+
+#[test]
 fn no_pause_load_or_lost_majority_hangs_a_pipe() {
     let home = Home::new();
     home.pipe("pause\nput y 1\n", "").success().stderr(contains("the cluster is paused"));
