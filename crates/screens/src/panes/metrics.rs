@@ -117,7 +117,9 @@ fn lines(rate: &Rate, cx: &Context, columns: usize) -> Vec<Line<'static>> {
 /// Returns the figures for a monitor without a screen. It leaves out the counters that are zero.
 pub(crate) fn as_text(cx: &Context) -> Vec<String> {
     let total = cx.view.total();
-    let digits = total.sends_total().max(total.receives_total()).to_string().len();
+    let messages = total.sends_total().max(total.receives_total());
+    let largest = total.plain().into_iter().map(|(_, sum)| sum).fold(messages, u64::max);
+    let digits = largest.to_string().len();
     let width = (digits + 2).max(REPLICA - 1);
     let line = |name: &str, cells: Vec<String>| {
         let cells: Vec<_> = cells.iter().map(|cell| format!("{cell:>width$}")).collect();

@@ -147,3 +147,12 @@ fn the_views_show_a_cycle_in_the_present_and_its_beginning_in_the_past() {
     assert!(user.enter("logs").contains("R0.0 put x 1: pre-accepted\nLog of R1: 0 instances"));
     assert!(user.enter("trace").ends_with("#0 R0 → R2 PreAccept R0.0 seq=1 deps={} [R0-1]"));
 }
+
+#[test]
+fn the_columns_of_metrics_have_room_for_the_largest_counter() {
+    let mut user = Lines::new(|mut app| {
+        app.context.view.replicas[0].counters.proposals = 100_000;
+        PlainMonitor::new(app)
+    });
+    assert!(user.enter("metrics").contains(" 100000  100000 "));
+}
