@@ -12,9 +12,11 @@ use std::iter;
 
 use ratatui::backend::{Backend, ClearType, CrosstermBackend, WindowSize};
 use ratatui::buffer::{Buffer, Cell, CellDiffOption, CellWidth};
-use ratatui::crossterm::cursor::MoveTo;
+use ratatui::crossterm::cursor::{Hide, MoveTo, Show};
 use ratatui::crossterm::queue;
-use ratatui::crossterm::terminal::{Clear, ClearType as CrosstermClearType};
+use ratatui::crossterm::terminal::{
+    BeginSynchronizedUpdate, Clear, ClearType as CrosstermClearType, EndSynchronizedUpdate,
+};
 use ratatui::layout::{Position, Rect, Size};
 use ratatui::{Frame, Terminal};
 use unicode_width::UnicodeWidthChar;
@@ -32,7 +34,13 @@ impl<W: Write> Canvas<W> {
     /// terminal.
     pub fn new(writer: W, (width, height): (u16, u16)) -> io::Result<Self> {
         let size = Size { width, height };
-        let terminal = Terminal::new(CellWriter { terminal: CrosstermBackend::new(writer), size })?;
+        let terminal = Terminal::new(CellWriter {
+            writer,
+            size,
+            cells: Vec::new(),
+            cursor: None,
+            shown_cursor: None,
+        })?;
         Ok(Self { terminal, rows: Vec::new() })
     }
 
@@ -146,11 +154,17 @@ fn char_width_max(c: char) -> usize {
 /// Replaces a character that cannot be shown.
 const REPLACEMENT: char = '?';
 
-/// Writes cells to a terminal.
+/// Collects a frame, and writes it at once. Without synchronized output, a visible cursor would jump to
+/// each changed cell.
 #[derive(Debug)]
 struct CellWriter<W: Write> {
-    terminal: CrosstermBackend<W>,
+    writer: W,
     size: Size,
+    /// The bytes that draw the next frame.
+    cells: Vec<u8>,
+    /// The place of the cursor in the next frame, and in the last one. `None` if it is hidden.
+    cursor: Option<Position>,
+    shown_cursor: Option<Position>,
 }
 
 impl<W: Write> Backend for CellWriter<W> {
@@ -169,7 +183,7 @@ impl<W: Write> Backend for CellWriter<W> {
         while let Some((x, y, cell)) = cells.next() {
             if is_whole(cell) {
                 if row != Some(y) {
-                    queue!(self.terminal, MoveTo(0, y), Clear(CrosstermClearType::CurrentLine))?;
+                    queue!(self.cells, MoveTo(0, y), Clear(CrosstermClearType::CurrentLine))?;
                     (row, covered) = (Some(y), 0);
                 }
                 if x < covered {
@@ -188,33 +202,36 @@ impl<W: Write> Backend for CellWriter<W> {
                 last = (next.0, next.2);
                 Some(next)
             });
-            self.terminal.draw(iter::once((x, y, cell)).chain(run))?;
+            CrosstermBackend::new(&mut self.cells).draw(iter::once((x, y, cell)).chain(run))?;
         }
         Ok(())
     }
 
     fn hide_cursor(&mut self) -> io::Result<()> {
-        self.terminal.hide_cursor()
+        self.cursor = None;
+        Ok(())
     }
 
     fn show_cursor(&mut self) -> io::Result<()> {
-        self.terminal.show_cursor()
+        self.cursor.get_or_insert_default();
+        Ok(())
     }
 
     fn get_cursor_position(&mut self) -> io::Result<Position> {
-        self.terminal.get_cursor_position()
+        Ok(self.cursor.unwrap_or_default())
     }
 
     fn set_cursor_position<P: Into<Position>>(&mut self, position: P) -> io::Result<()> {
-        self.terminal.set_cursor_position(position)
+        self.cursor = Some(position.into());
+        Ok(())
     }
 
     fn clear(&mut self) -> io::Result<()> {
-        self.terminal.clear()
+        self.clear_region(ClearType::All)
     }
 
     fn clear_region(&mut self, region: ClearType) -> io::Result<()> {
-        self.terminal.clear_region(region)
+        CrosstermBackend::new(&mut self.cells).clear_region(region)
     }
 
     fn size(&self) -> io::Result<Size> {
@@ -226,6 +243,55 @@ impl<W: Write> Backend for CellWriter<W> {
     }
 
     fn flush(&mut self) -> io::Result<()> {
-        Backend::flush(&mut self.terminal)
+        if self.cells.is_empty() && self.cursor == self.shown_cursor {
+            return Ok(());
+        }
+        let mut frame = Vec::new();
+        queue!(frame, BeginSynchronizedUpdate, Hide)?;
+        frame.append(&mut self.cells);
+        if let Some(Position { x, y }) = self.cursor {
+            queue!(frame, MoveTo(x, y), Show)?;
+        }
+        queue!(frame, EndSynchronizedUpdate)?;
+        self.shown_cursor = self.cursor;
+        self.writer.write_all(&frame)?;
+        self.writer.flush()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Records each call of `write`.
+    struct Writes(Vec<String>);
+
+    impl Write for Writes {
+        fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+            self.0.push(String::from_utf8_lossy(bytes).into_owned());
+            Ok(bytes.len())
+        }
+
+        fn flush(&mut self) -> io::Result<()> {
+            Ok(())
+        }
+    }
+
+    #[test]
+    fn a_frame_is_one_write_with_a_hidden_cursor_and_an_equal_one_is_none() {
+        let mut canvas = Canvas::new(Writes(Vec::new()), (80, 24)).unwrap();
+        canvas.resize((60, 16)).unwrap();
+        for column in [3, 3, 4] {
+            let render = |frame: &mut Frame| {
+                frame.render_widget("text", frame.area());
+                frame.set_cursor_position((column, 0));
+            };
+            canvas.draw(render).unwrap();
+        }
+        let writes = &canvas.terminal.backend().writer.0;
+        let [first, moved] = &writes[..] else { panic!("{writes:?}") };
+        assert!(first.starts_with("\x1b[?2026h\x1b[?25l") && first.contains("text"), "{first:?}");
+        assert!(first.ends_with("\x1b[1;4H\x1b[?25h\x1b[?2026l"), "{first:?}");
+        assert_eq!(moved, "\x1b[?2026h\x1b[?25l\x1b[1;5H\x1b[?25h\x1b[?2026l");
     }
 }

@@ -15,8 +15,8 @@ use ratatui::crossterm::event::{
 use ratatui::crossterm::execute;
 use ratatui::crossterm::style::force_color_output;
 use ratatui::crossterm::terminal::{
-    BeginSynchronizedUpdate, EndSynchronizedUpdate, EnterAlternateScreen, LeaveAlternateScreen,
-    disable_raw_mode, enable_raw_mode,
+    EndSynchronizedUpdate, EnterAlternateScreen, LeaveAlternateScreen, disable_raw_mode,
+    enable_raw_mode,
 };
 use rustix::termios::{QueueSelector, tcflush};
 
@@ -142,13 +142,10 @@ impl TerminalScreen {
         if OWNER.lock().unwrap_or_else(PoisonError::into_inner).is_none() {
             return Ok(());
         }
-        execute!(io::stdout(), BeginSynchronizedUpdate)?;
         if std::mem::take(&mut self.invalid) {
             self.canvas.resize(self.size)?;
         }
-        let drawn = self.canvas.draw(|frame| render(frame, app));
-        execute!(io::stdout(), EndSynchronizedUpdate)?;
-        drawn
+        self.canvas.draw(|frame| render(frame, app))
     }
 }
 
