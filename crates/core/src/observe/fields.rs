@@ -4,6 +4,7 @@ mod step;
 mod view;
 
 use crate::observe::causality::EntryId;
+use crate::observe::links::LinkId;
 use epaxos_protocol::command::{Command, Operation, Payload};
 use epaxos_protocol::event::{Event, Timer};
 use epaxos_protocol::id::{InstanceId, ReplicaId};
@@ -31,6 +32,8 @@ pub struct EventFields<'a> {
     pub component: Option<u64>,
     /// The log entry that it belongs to, or that last changed it.
     pub entry: Option<EntryId>,
+    /// The link of its message.
+    pub(super) link: Option<LinkId>,
     /// The key of a store entry.
     key: Option<&'a str>,
     payloads: Vec<&'a Payload>,
@@ -58,6 +61,7 @@ impl<'a> EventFields<'a> {
         self.instances.extend(message.instance().real());
         self.kinds.push(message.kind());
         self.replicas.push(other);
+        self.link = Some(LinkId::of(envelope));
         self.payloads.extend(message.payload());
         self.seqs.extend(message.attributes().map(|attributes| attributes.seq));
         if let Message::Commit(commit) = message {

@@ -36,6 +36,8 @@ enum Test {
     Phase(Names<Phase>),
     Key(String),
     Replica(ReplicaId),
+    From(ReplicaId),
+    To(ReplicaId),
     Leader(ReplicaId),
     Instance(InstanceId),
     Since(EntryId),
@@ -187,6 +189,8 @@ impl Test {
             "phase" => names(lower, "phase", &Phase::ALL, Phase::name).map(Self::Phase),
             "key" => Ok(Self::Key(value.to_owned())),
             "replica" => lower.parse().map(Self::Replica).map_err(|error| format!("{error}")),
+            "from" => lower.parse().map(Self::From).map_err(|error| format!("{error}")),
+            "to" => lower.parse().map(Self::To).map_err(|error| format!("{error}")),
             "leader" => lower.parse().map(Self::Leader).map_err(|error| format!("{error}")),
             "instance" => value.parse().map(Self::Instance).map_err(|error| format!("{error}")),
             "since" => number("a step number").map(Self::Since),
@@ -206,6 +210,8 @@ impl Test {
             Self::Phase(names) => fields.phases.iter().any(|own| names.matches.contains(own)),
             Self::Key(key) => fields.accesses_key(key),
             Self::Replica(replica) => fields.replicas.contains(replica),
+            Self::From(sender) => fields.link.is_some_and(|link| link.from == *sender),
+            Self::To(receiver) => fields.link.is_some_and(|link| link.to == *receiver),
             Self::Leader(leader) => fields.instances.iter().any(|own| own.replica == *leader),
             Self::Instance(instance) => fields.instances.contains(instance),
             Self::Since(entry) => fields.entry.is_some_and(|own| own >= *entry),
@@ -273,6 +279,8 @@ impl fmt::Display for Test {
             Self::Phase(Names { word, .. }) => write!(f, "phase={word}"),
             Self::Key(key) => write!(f, "key={key}"),
             Self::Replica(replica) => write!(f, "replica={replica}"),
+            Self::From(sender) => write!(f, "from={sender}"),
+            Self::To(receiver) => write!(f, "to={receiver}"),
             Self::Leader(leader) => write!(f, "leader={leader}"),
             Self::Instance(instance) => write!(f, "instance={instance}"),
             Self::Since(entry) => write!(f, "since=#{entry}"),
@@ -301,7 +309,7 @@ pub fn words() -> Vec<String> {
 
 /// The names of all terms.
 const TERMS: &str =
-    "kind, event, path, phase, key, replica, leader, instance, since, component, seq";
+    "kind, from, to, event, path, phase, key, replica, leader, instance, since, component, seq";
 
 #[cfg(test)]
 mod tests {
@@ -316,6 +324,8 @@ mod tests {
             "phase=committed",
             "key=x",
             "replica=R3",
+            "from=R0",
+            "!to=R2",
             "leader=R0",
             "instance=R0.1",
             "since=#40",

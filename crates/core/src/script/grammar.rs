@@ -134,13 +134,13 @@ pub enum ScriptCommand {
     /// Pause when an event matches a description, or list the breakpoints
     Break {
         /// Terms; an event must match all of them
-        #[arg(value_name = "path=P|kind=K|key=K|instance=I|component>N|seq>N|WORD")]
+        #[arg(value_name = "path=P|kind=K|from=R|to=R|key=K|instance=I|component>N|seq>N|WORD")]
         terms: Vec<BreakpointTerm>,
     },
     /// Remove one breakpoint, or all
     Unbreak {
         /// Description of the breakpoint
-        #[arg(value_name = "path=P|kind=K|key=K|instance=I|component>N|seq>N|WORD")]
+        #[arg(value_name = "path=P|kind=K|from=R|to=R|key=K|instance=I|component>N|seq>N|WORD")]
         terms: Vec<BreakpointTerm>,
     },
     /// Show the effect of a message or of a replica's next timer in advance

@@ -3,11 +3,14 @@
 //! A line that is valid word for word always keeps that meaning, and may get a warning. Only an
 //! invalid line is repaired, and only if the repair has one reading.
 
+mod guesses;
+mod quoting;
 #[cfg(test)]
 mod tests;
 
 use crate::script::grammar::{ParseError, ScriptCommand};
-use crate::script::words::{ProposalWord, command_name};
+use crate::script::typed::quoting::{Quoting, is_step_number, spellings, written_words};
+use crate::script::words::{At, ProposalWord, command_name};
 use epaxos_protocol::command::shown;
 use epaxos_protocol::id::ReplicaId;
 
@@ -32,7 +35,9 @@ impl TypedLine {
     pub fn parse(line: &str) -> Result<Option<Self>, ParseError> {
         let mut line = line.trim().to_owned();
         let mut parsed = Self::word_for_word(&line);
-        for repair in [plain_spaces, plain_quotes, without_semicolon, attached_units] {
+        for repair in
+            [plain_spaces, plain_quotes, without_semicolon, attached_units, guesses::repaired]
+        {
             if parsed.is_ok() {
                 break;
             }
@@ -43,6 +48,16 @@ impl TypedLine {
             }
         }
         parsed.map_err(|error| cause(&line).map_or(error, ParseError))
+    }
+
+    /// Returns the words of a line up to its comment. A step such as `#12` directly after the command
+    /// begins none.
+    pub fn without_comment(line: &str) -> String {
+        let words = written_words(line).enumerate();
+        let kept = words.take_while(|(index, word)| {
+            !word.starts_with('#') || *index == 1 && is_step_number(word)
+        });
+        kept.map(|(_, word)| word).collect::<Vec<_>>().join(" ")
     }
 
     fn word_for_word(line: &str) -> Result<Option<Self>, ParseError> {
@@ -89,43 +104,6 @@ pub(super) fn unknown_command(word: &str) -> String {
 
 fn is_command(word: &str) -> bool {
     ScriptCommand::explain(word).is_some()
-}
-
-/// The position of a scanner among the quotation marks and backslashes of a shell.
-#[derive(Default)]
-struct Quoting {
-    open: Option<char>,
-    is_escaped: bool,
-}
-
-impl Quoting {
-    /// Passes a character. Returns whether it stands outside all quoting.
-    fn is_bare(&mut self, character: char) -> bool {
-        if std::mem::take(&mut self.is_escaped) {
-            return false;
-        }
-        let is_bare = self.open.is_none();
-        match (self.open, character) {
-            (None | Some('"'), '\\') => self.is_escaped = true,
-            (None, '"' | '\'') => self.open = Some(character),
-            (Some(open), _) if open == character => self.open = None,
-            _ => {}
-        }
-        is_bare
-    }
-}
-
-/// Returns the words of a line as they are written, with their quotation marks and with those of
-/// a comment.
-fn written_words(line: &str) -> impl Iterator<Item = &str> {
-    let mut quoting = Quoting::default();
-    line.split(move |c| quoting.is_bare(c) && matches!(c, ' ' | '\t' | '\n'))
-        .filter(|word| !word.is_empty())
-}
-
-/// Like [`written_words`], up to the comment.
-fn spellings(line: &str) -> impl Iterator<Item = &str> {
-    written_words(line).take_while(|word| !word.starts_with('#'))
 }
 
 fn is_invisible(character: char) -> bool {
@@ -254,6 +232,12 @@ fn cause(line: &str) -> Option<String> {
     let is_second = |pair: &&[&str]| pair[0].ends_with(';') && is_command(pair[1]);
     if let Some([_, second]) = written.windows(2).find(is_second) {
         return Some(format!("a line holds one command; begin a new line before '{second}'"));
+    }
+    if let Some((word, meant)) = guesses::correction(line) {
+        return Some(format!("'{word}' is invalid here; did you mean {meant}?"));
+    }
+    if name.parse::<At>().is_ok() && words.len() > 1 {
+        return ScriptCommand::from_words(words[1..].to_vec()).err().map(|error| error.0);
     }
     if !is_command(name) {
         return Some(unknown_command(name));

@@ -173,7 +173,7 @@ impl FromStr for MessageTerm {
 
     fn from_str(text: &str) -> Result<Self, String> {
         let message = |error: ParseIdError| error.to_string();
-        match text.split_once('=') {
+        match text.split_once(['=', ':']) {
             Some(("kind", kind)) => {
                 Named::Message.present(kind).parse().map(Self::Kind).map_err(|_| {
                     let names = MessageKind::ALL.map(MessageKind::name).join(", ");
@@ -202,7 +202,7 @@ impl FromStr for ScopeWord {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        if text.contains('=') {
+        if text.contains(['=', ':']) {
             return text.parse().map(Self::Term);
         }
         match (text.parse(), text.parse()) {

@@ -105,10 +105,7 @@ fn an_invalid_line_is_rejected_with_a_reason() {
         "the following required arguments were not provided: <VALUE>; usage: put <KEY> <VALUE> [@R|as=CLIENT#N]..."
     );
     assert_eq!(error("putt x 1"), "unknown command 'putt'; did you mean put?");
-    assert_eq!(
-        error("put x 1 R3"),
-        "invalid value 'R3' for '[@R|as=CLIENT#N]...': write the replica with @, such as @R3"
-    );
+    assert_eq!(error("put x 1 R3"), "'R3' is invalid here; did you mean put x 1 @R3?");
     assert_eq!(
         error("hold R0-1"),
         "R0-1 names one message; describe future messages, such as kind=Commit"

@@ -87,6 +87,39 @@ fn an_error_names_the_cause() {
     }
 }
 
+#[test]
+fn a_guess_with_one_meaning_is_accepted() {
+    for (guess, line) in [
+        ("@R1 put a 'b  c' # note", "put a 'b  c' @R1"),
+        ("@R1 txn put a 1 and get b", "txn put a 1 and get b @R1"),
+        ("why #3 # note", "why entry=3"),
+        ("partition R0 R1|R2 | R3/R4", "partition R0 R1 / R2 / R3 / R4"),
+    ] {
+        assert_eq!(typed(guess), typed(line));
+    }
+    for line in ["@R1 put a", "@R1 get", "@R1 put a 1 @R2", "@R1 pause", "@R1"] {
+        TypedLine::parse(line).expect_err(line);
+    }
+}
+
+#[test]
+fn another_guess_gets_the_corrected_line() {
+    for (guess, line) in [
+        ("R2 put b 2", "put b 2 @R2"),
+        ("R2> get b", "get b @R2"),
+        ("put c 3 at R3", "put c 3 @R3"),
+        ("put c 3 @ r3", "put c 3 @R3"),
+        ("put R1 3 R3", "put R1 3 @R3"),
+        ("put @R3 c 3", "put c 3 @R3"),
+        ("crash @R1", "crash R1"),
+        ("@R1 crash", "crash R1"),
+        ("y = 7 @R2", "put y 7 @R2"),
+    ] {
+        let error = TypedLine::parse(guess).expect_err(guess).to_string();
+        assert!(error.ends_with(&format!("did you mean {line}?")), "{guess}: {error}");
+    }
+}
+
 proptest! {
     #[test]
     fn no_repair_changes_a_valid_line(line in "(put|get|sleep) [x1s “”'\";#@R\\\\\u{a0}\u{200b}]{0,12}") {
