@@ -16,6 +16,7 @@ use crate::observe::message_index::MessageIndex;
 use crate::observe::network::NetworkConditions;
 use crate::observe::past_conditions::PastConditions;
 use crate::observe::series::Series;
+use crate::observe::slow_motion::SlowMotion;
 use crate::observe::trace::TraceLine;
 use epaxos_protocol::command::Payload;
 use epaxos_protocol::event::{Cause, Event, StatusChange};
@@ -156,6 +157,15 @@ impl View {
     /// Returns all replicas that the run has had so far.
     pub fn ids(&self) -> impl DoubleEndedIterator<Item = ReplicaId> + Clone + use<> {
         ReplicaId::all(self.replicas.len())
+    }
+
+    /// Returns the speed at which a monitor runs the clocks of its own cluster. Slow motion has nothing to
+    /// slow down while only timers are left. A load keeps it, because its rate follows the clocks.
+    pub fn pace(&self) -> SlowMotion {
+        let is_waiting = self.in_flight.in_transit() + self.in_flight.delayed() == 0
+            && self.load.is_none()
+            && self.replicas.iter().any(|replica| replica.up && replica.timer.is_some());
+        if is_waiting { SlowMotion::default() } else { self.conditions.slow }
     }
 
     /// Returns the quorums in the present epoch of a replica.

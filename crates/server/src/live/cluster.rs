@@ -5,6 +5,7 @@
 //! arrives before its effects. Only these reports change the view.
 
 mod burst;
+mod idle_time;
 mod load;
 mod lockstep;
 mod members;

@@ -108,17 +108,19 @@ impl SimulatedCluster {
     /// Runs the events of this real time, up to a breakpoint. The work of a call is limited. Fails at the
     /// first violation in a cluster with a rule off.
     pub fn run_for(&mut self, elapsed: Duration) -> Result<(), ControlError> {
-        let conditions = &self.view.conditions;
-        if conditions.paused {
+        if self.view.conditions.paused {
             return Ok(());
         }
-        let until = self.now + conditions.slow.on_clocks(elapsed);
+        let mut left = elapsed;
         let last_hit = self.view.breakpoint_hit.clone();
         for _ in 0..EVENTS_AT_ONCE {
+            let pace = self.view.pace();
+            let until = self.now + pace.on_clocks(left);
             let Some((time, event)) = self.next_event().filter(|(time, _)| *time <= until) else {
                 self.set_clocks(until);
                 return Ok(());
             };
+            left = left.saturating_sub(pace.in_real_time(time.since(self.now)));
             self.set_clocks(time);
             self.run_timed_event(time, event)?;
             if self.view.breakpoint_hit != last_hit {

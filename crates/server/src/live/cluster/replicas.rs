@@ -1,6 +1,7 @@
 //! The replicas of a live cluster: in this process, or in others.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use tokio::sync::mpsc;
 
@@ -113,6 +114,17 @@ impl LiveReplicas {
             // Only reruns need it, and they start their own cluster.
             Self::Remote(_) => Err(ControlError::NoData { replica, action }),
         }
+    }
+
+    /// Sets the clocks of this process forward. Other processes keep theirs.
+    pub async fn advance_clocks(&self, time: Duration) {
+        let Self::Embedded(cluster) = self else { return };
+        let operations = self.ids().iter().map(async |replica| {
+            let now = read(cluster, replica, ControlOperation::Now, "tell the time").await?;
+            cluster.control(replica, UserOperation::SetClock(now + time)).await
+        });
+        // A replica that has stopped has no timers.
+        futures::future::join_all(operations).await;
     }
 
     /// Arms the breakpoints for the next command, which begins in a `paused` cluster or not.

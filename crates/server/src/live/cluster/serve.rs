@@ -6,10 +6,10 @@ use std::thread::JoinHandle;
 use std::time::Duration;
 
 use tokio::sync::mpsc;
-use tokio::time::sleep_until;
+use tokio::time::{Instant, sleep_until};
 use tracing::warn;
 
-use crate::live::cluster::LiveCluster;
+use crate::live::cluster::{LiveCluster, idle_time};
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::control::request::Report;
 use epaxos_core::observe::cluster_event::ClusterEvent;
@@ -72,6 +72,8 @@ enum Next {
     StaleStop,
     /// A command of the load is due.
     Load,
+    /// Only timers have run in slow motion.
+    Idle,
 }
 
 /// Executes requests in order, and forwards every report at once, until the request channel closes.
@@ -89,28 +91,11 @@ pub fn serve(
     cluster.drain_inbox();
     let mut session = Session::default();
     let mut last_hit = None;
+    let mut idle_since: Option<Instant> = None;
     loop {
-        let is_raised = cluster.replicas.is_stopped();
-        let stopped = is_raised && !cluster.effective_conditions().paused;
-        let load = cluster.load_deadline();
-        let load_is_due = async {
-            match load {
-                Some(due) => sleep_until(due).await,
-                None => std::future::pending().await,
-            }
-        };
-        let LiveCluster { runtime, inbox, .. } = &mut cluster;
-        let next = runtime.block_on(async {
-            tokio::select! {
-                biased;
-                // Prefer requests, because a busy cluster always has reports.
-                request = requests.recv() => Next::Request(request),
-                () = load_is_due => Next::Load,
-                report = inbox.recv() => Next::Report(report),
-                () = tokio::time::sleep(STALE_STOP_TIMEOUT), if stopped => Next::StaleStop,
-            }
-        });
-        match next {
+        idle_since =
+            cluster.is_idle_in_slow_motion().then(|| idle_since.unwrap_or_else(Instant::now));
+        match next_input(&mut cluster, &mut requests, idle_since) {
             Next::Report(Some(report)) => {
                 cluster.receive(report);
                 for _ in 0..MAX_REPORTS {
@@ -133,6 +118,11 @@ pub fn serve(
                     cluster.submit_load();
                 }
             }
+            Next::Idle => {
+                if let Some(since) = idle_since.replace(Instant::now()) {
+                    cluster.catch_up(since);
+                }
+            }
             Next::StaleStop => resume(&mut cluster),
             Next::Report(None) | Next::Request(None) => break,
         }
@@ -147,6 +137,34 @@ pub fn serve(
     }
     let unread = cluster.inbox.len();
     ShutdownReport { view: cluster.shutdown(), unread }
+}
+
+fn next_input(
+    cluster: &mut LiveCluster,
+    requests: &mut mpsc::UnboundedReceiver<ScriptRequest>,
+    idle_since: Option<Instant>,
+) -> Next {
+    let stopped = cluster.replicas.is_stopped() && !cluster.effective_conditions().paused;
+    let load = cluster.load_deadline();
+    let LiveCluster { runtime, inbox, .. } = cluster;
+    runtime.block_on(async {
+        tokio::select! {
+            biased;
+            // Prefer requests, because a busy cluster always has reports.
+            request = requests.recv() => Next::Request(request),
+            () = wait_for(load) => Next::Load,
+            report = inbox.recv() => Next::Report(report),
+            () = wait_for(idle_since.map(|since| since + idle_time::INTERVAL)) => Next::Idle,
+            () = tokio::time::sleep(STALE_STOP_TIMEOUT), if stopped => Next::StaleStop,
+        }
+    })
+}
+
+async fn wait_for(deadline: Option<Instant>) {
+    match deadline {
+        Some(due) => sleep_until(due).await,
+        None => std::future::pending().await,
+    }
 }
 
 /// Resumes a cluster that stopped at a breakpoint which the view has not detected. The replicas and
