@@ -389,7 +389,7 @@ fn printed_keys_are_a_valid_key_file() {
     let printed = String::from_utf8(printed.get_output().stdout.clone()).expect("text");
     assert!(
         printed
-            .contains("normal     n,.,Right    step               # Deliver the oldest message\n")
+            .contains("normal     n,.,Right    step               # Deliver the oldest message, or else fire the next timer\n")
     );
     let folder = tempfile::tempdir().expect("a folder");
     let file = folder.path().join("keys.txt");

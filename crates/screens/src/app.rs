@@ -69,6 +69,8 @@ pub struct App {
     pub prompt: Prompt,
     /// The item of the last click. A second click opens it.
     pub(crate) clicked: Option<(PaneId, usize)>,
+    /// Whether the user has clicked a pane since the last typed command.
+    pub(crate) has_pointed: bool,
     /// The commands that the last click stands for, until the next input.
     pub(crate) echoed: Option<String>,
     pub(crate) guard: Guard,
@@ -99,6 +101,7 @@ impl App {
             mode: Mode::default(),
             prompt: Prompt::default(),
             clicked: None,
+            has_pointed: false,
             echoed: None,
             guard: Guard::default(),
             hidden: None,
@@ -237,6 +240,12 @@ impl App {
         self.mode == Mode::Prompt
             && self.focused_window().is_none()
             && self.prompt.text().is_empty()
+    }
+
+    /// Whether the focused pane stands out, and its selection makes offers. A click does that without
+    /// taking the keys from the prompt.
+    pub(crate) fn shows_selection(&self) -> bool {
+        self.mode != Mode::Prompt || self.has_pointed
     }
 
     /// Whether the monitor needs [`Frame`](crate::screen_event::ScreenEvent::Frame) events, because time

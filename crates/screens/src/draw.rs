@@ -4,6 +4,7 @@ pub mod answer;
 pub(crate) mod clock;
 pub(crate) mod command_name;
 pub mod dependencies;
+pub(crate) mod guide;
 pub mod instance;
 pub(crate) mod legend;
 pub(crate) mod markup;
@@ -14,6 +15,7 @@ pub mod reason;
 pub(crate) mod situation;
 pub(crate) mod story;
 pub(crate) mod things;
+mod values;
 pub(crate) mod welcome;
 
 use ratatui::Frame;

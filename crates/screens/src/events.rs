@@ -141,8 +141,8 @@ impl App {
         match (lines.as_slice(), &mut self.overlay, self.mode) {
             ([], ..) => {}
             ([line], Some(Overlay::Palette(palette)), _) => palette.insert(line),
-            ([line, ..], None, Mode::Filter(list)) => {
-                self.change_filter(list, |filter| filter.insert(line));
+            (lines, None, Mode::Filter(list)) => {
+                self.change_filter(list, |filter| filter.insert(&lines.join(" ")));
             }
             ([line], _, mode) => {
                 if mode == Mode::Normal {

@@ -24,7 +24,7 @@ impl Term {
     fn has_word(&self, word: &str) -> bool {
         let name = self.term.to_lowercase();
         name.split(", ").any(|part| part == word)
-            || name.split([' ', ',']).any(|part| part == word)
+            || name.split([' ', ',']).any(|part| part == word || is_in_range(word, part))
             || name == word
     }
 
@@ -32,6 +32,13 @@ impl Term {
     fn line(&self) -> String {
         format!("{}: {}", self.term, self.meaning)
     }
+}
+
+/// Whether a name lies in a range such as `q1–q6`.
+fn is_in_range(name: &str, range: &str) -> bool {
+    range
+        .split_once('–')
+        .is_some_and(|(first, last)| name.len() == first.len() && (first..=last).contains(&name))
 }
 
 /// Returns all terms: first those of the protocol, then those of each pane.
@@ -104,6 +111,7 @@ mod tests {
         let first = |word| find(word).expect("it is known")[0].clone();
         assert!(first("deps").starts_with("deps: The dependencies"));
         assert!(first("FastQ=3").starts_with("fast quorum 3, fastQ=3: The size of a fast"));
+        assert!(first("Q4").starts_with("rule Q1"));
         assert!(first("Checks").contains(':'));
         assert!(first("vector clock").contains("vector clock"));
         assert!(first("").starts_with("replica: "));

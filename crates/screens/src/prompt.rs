@@ -142,13 +142,20 @@ impl Prompt {
         }
     }
 
-    /// Inserts one line of pasted text at the cursor.
+    /// Inserts one line of pasted text at the cursor. If the line would be too long, it moves to the
+    /// history without that text, so that Enter cannot execute a part.
     pub fn insert(&mut self, text: &str) {
         self.replace_selection(text.chars().next());
-        let free = LENGTH_MAX.saturating_sub(self.text().chars().count());
-        for c in text.chars().filter(|c| !shown::is_control(*c)).take(free) {
-            self.input.handle(InputRequest::InsertChar(c));
+        let text = text.replace(shown::is_control, "");
+        let length = self.text().chars().count() + text.chars().count();
+        if length > LENGTH_MAX {
+            self.clear();
+            return self.reject(format!(
+                "the line is refused: it has {length} characters, and the limit is {LENGTH_MAX}"
+            ));
         }
+        let cursor = self.cursor_byte();
+        self.replace(cursor, cursor, &text);
         self.error = None;
         self.completion = None;
     }
@@ -321,7 +328,7 @@ fn error_span(line: &str, message: &str) -> (usize, usize) {
 const HISTORY_MAX: usize = 500;
 
 /// The maximum length of a line after a paste, in characters.
-const LENGTH_MAX: usize = 4_000;
+const LENGTH_MAX: usize = 20_000;
 
 #[cfg(test)]
 mod tests {

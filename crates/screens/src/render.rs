@@ -14,7 +14,7 @@ use ratatui::layout::{Position, Rect};
 use ratatui::widgets::{Paragraph, Wrap};
 use ratatui::{Frame, Terminal};
 
-use crate::app::{App, Mode};
+use crate::app::App;
 use crate::area::SizeClass;
 use crate::command::UiCommand;
 use crate::glyphs;
@@ -32,8 +32,8 @@ pub fn render(frame: &mut Frame, app: &App) {
     } else {
         header::render(frame, layout.header, cx);
         header::render_tabs(frame, layout.tabs, app.screens.shown, cx);
-        let has_keys = app.overlay.is_none() && app.mode != Mode::Prompt;
-        app.screens.render(frame, &layout, !has_keys, cx);
+        let shows_focus = app.overlay.is_none() && app.shows_selection();
+        app.screens.render(frame, &layout, !shows_focus, cx);
         player::render_track(frame, layout.timeline, cx);
         if !cx.front_end().is_embedded() {
             render_words(frame, &layout, app);

@@ -4,12 +4,14 @@
 mod added;
 mod all_panes;
 pub mod layout;
+mod shared_edge;
 mod titles;
 
 use std::collections::BTreeMap;
 
 use ratatui::Frame;
 use ratatui::layout::{Position, Rect};
+use ratatui::widgets::Clear;
 
 use crate::command::UiCommand;
 use crate::context::selection::Selection;
@@ -19,7 +21,7 @@ use crate::keys::{KeyBindings, KeyContext};
 use crate::pane::{Handled, Pane};
 use crate::panes::space_time::rows::SavedSelection;
 use crate::panes::{checks, execution, faults, graph, instances, lesson, log, messages};
-use crate::panes::{cluster, logs, replicas, space_time, trace};
+use crate::panes::{cluster, logs, replicas, sites, space_time, trace};
 use crate::screens::added::BoxedPane;
 use crate::screens::layout::lesson::LessonNeeds;
 use crate::screens::layout::{Layout, LayoutRequest, PaneId, Screen};
@@ -166,6 +168,7 @@ impl Screens {
             height,
             spare_rows: lesson.spare_rows(),
             is_challenge: self.shows_challenge(cx),
+            distances_width: sites::distances_width(cx),
             is_moving: cx.is_within_film(),
             has_recovery: self.shown == Screen::Lesson
                 && cx.selection.instance.is_some_and(is_recovered),
@@ -507,10 +510,17 @@ impl Screens {
     /// Draws the visible panes. While a window or the prompt has the keys, no frame shows the focus.
     pub fn render(&self, frame: &mut Frame, layout: &Layout, keys_elsewhere: bool, cx: &Context) {
         let focus = self.focus_in(layout, cx);
+        let edge = shared_edge::of(layout);
         for (id, _) in layout.panes.iter().filter(|(_, area)| !area.is_empty()) {
             let mut place = layout.place(*id, focus);
             place.framed = place.focused && !keys_elsewhere;
             self.pane(*id).render(frame, place, cx);
+            if let Some(edge) = edge.filter(|_| *id == PaneId::Logs) {
+                frame.render_widget(Clear, edge);
+            }
+        }
+        if let Some(edge) = edge {
+            shared_edge::render(frame, edge, cx);
         }
     }
 }

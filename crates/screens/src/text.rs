@@ -124,6 +124,11 @@ pub fn micros(micros: u64) -> String {
     }
 }
 
+/// Formats the rest of a countdown. It rounds up, so that it ends with the event.
+pub(crate) fn seconds_left(left: Duration) -> String {
+    format!("{}s", left.as_millis().div_ceil(1_000).max(1))
+}
+
 /// Formats a duration with a unit that keeps it short. The smallest unit is 1 µs.
 pub fn duration(duration: Duration) -> String {
     micros(u64::try_from(duration.as_micros()).unwrap_or(u64::MAX))

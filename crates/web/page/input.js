@@ -1,5 +1,6 @@
 // Passes keys, text and the presses of buttons to the monitor, and leaves the rest to the browser.
 
+import { isPressed } from "./pointer.js";
 import { act, actOnKey, holdWords, isMovingFocus, takeFocus } from "./view.js";
 
 const monitor = document.getElementById("monitor");
@@ -40,6 +41,7 @@ function onKey(event) {
     event.preventDefault();
     // The next Enter must not press a button that the visitor has left behind.
     if (document.activeElement === target && target.matches("button")) takeFocus();
+    else if (target.id === "panes" && field.value && monitor.matches(".typing")) takeFocus();
   }
 }
 
@@ -73,7 +75,8 @@ function onClick(event) {
 }
 
 function onFocus({ target }) {
-  if (!isMovingFocus && target.matches("[data-region]")) act((page) => page.focus(target.id));
+  // A click into the panes only selects, so letters still go where they went before.
+  if (!isMovingFocus && !isPressed() && target.matches("[data-region]")) act((page) => page.focus(target.id));
 }
 
 export function acceptInput() {

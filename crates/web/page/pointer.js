@@ -34,6 +34,8 @@ function onWheel(event) {
 // The pointer that is down. If it moves, a mouse selects text and a finger scrolls, except on the timeline.
 let press = null;
 
+export const isPressed = () => press !== null;
+
 function onDown(event) {
   press = null;
   if (event.button !== 0 || !event.isPrimary || event.target.matches("button") || !hasMouse()) return;

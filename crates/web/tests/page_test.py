@@ -381,6 +381,17 @@ class Browser(Page):
         page.click("Metrics")
         self.assertEqual(page.control("Metrics").get_attribute("aria-current"), "true")
 
+    def test_a_click_leaves_the_keys_at_the_field_and_a_wait_has_a_countdown(self):
+        page.open("#replicas=5")
+        page.enter("pause")
+        log = page.place("at R1")
+        page.drag(log, log)
+        page.see("Command at R1")
+        for line in ["put x 1", "crash R1", "run"]:
+            page.enter(line)
+        page.see("recovers R1.0 in")
+        page.see("began a recovery")
+
     def test_paste_and_the_keyboards_of_other_languages(self):
         page.open("#replicas=3")
         page.value("navigator.clipboard.writeText('slow off\\r\\nput a 1\\r\\n')")

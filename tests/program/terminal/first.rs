@@ -5,6 +5,8 @@ use super::Terminal;
 /// Returns the text within the frame that has this title.
 fn pane(screen: &vt100::Screen, title: &str) -> String {
     let contents = screen.rows(0, screen.size().1.get());
+    // Frames above each other may share an edge.
+    let contents = contents.map(|row| row.replace("├ ", "┌ ").replace('┤', "┐"));
     let rows: Vec<Vec<char>> = contents.map(|row| row.chars().collect()).collect();
     let start: Vec<char> = format!("┌ {title} ").chars().collect();
     let corner = rows.iter().enumerate().find_map(|(y, row)| {
@@ -125,4 +127,18 @@ fn a_monitor_that_a_script_has_started_continues_after_a_suspension() {
     }
     terminal.keys("\x03");
     terminal.wait_for_shell();
+}
+
+#[test]
+#[ignore = "long"]
+fn long_slow_motion_does_not_stretch_the_wait_for_a_recovery() {
+    let mut terminal = Terminal::without_settings(80, 24);
+    terminal.keys("epaxos-tui --theme dark\r");
+    terminal.wait("Overview");
+    // At this speed, the timer would take more than five minutes.
+    terminal.keys("slow 10s\rpause\rput x 1\rcrash R0\rstep all\rrun\r");
+    terminal.wait("R1 recovers R0.0 in");
+    terminal.wait("R1 began a recovery");
+    terminal.keys("pause\rstep all\r");
+    terminal.wait("put x 1 was executed");
 }

@@ -71,26 +71,27 @@ fn the_main_job_needs_no_key() {
         terminal.click_for("Enter deliver", "deliver R3-", "R4 → R3 PreAcceptReply");
         terminal.click_at((x + 4, y + 3));
         terminal.wait(" R4-");
-        terminal.click_for("d drop", "drop R4-", "3 messages");
+        terminal.click_for("drop  duplicate", "drop R4-", "3 messages");
         terminal.click_for("Space play", "run", "▶ RUN");
         // The dropped request is repeated after a timeout, and only then can both writes execute.
         terminal.wait("same order in every log");
 
         terminal.select("  at R1", "R1");
-        terminal.wait("w why");
-        terminal.click_for("w why", "why", "Why did");
+        terminal.wait("why  ");
+        terminal.click_for("why  ", "why", "Why did");
         terminal.click("Esc close");
         terminal.wait_gone("┌ Why ─");
-        terminal.click_for("p back", "step-back", "BACK");
+        terminal.click_for(", back", "step-back", "BACK");
         terminal.click_for("$ now", "now", "▶ RUN");
 
         terminal.select("  at R3", "R3");
-        terminal.click_for("c crash", "crash R3", "R3 DOWN");
-        terminal.click_for("c restart", "restart R3", "c crash");
+        terminal.click_for("crash", "crash R3", "R3 DOWN");
+        terminal.click_for("restart", "restart R3", "conflict  crash");
 
         terminal.click("7 Faults");
-        terminal.click_for("x cut", "cut R0 R1", "R0→R1 cut");
-        terminal.click_for("x uncut", "uncut R0 R1", "no faults");
+        terminal.wait("[7 Faults]");
+        terminal.click_for("cut  ", "cut R0 R1", "R0→R1 cut");
+        terminal.click_for("uncut", "uncut R0 R1", "no faults");
     }
 }
 

@@ -40,7 +40,7 @@ impl App {
             }
             OfferAction::ExecuteInPane(command) => {
                 self.overlay = None;
-                self.mode = Mode::Normal;
+                self.point_at_panes();
                 self.screens.focus_at(Position::new(offer.area.x, offer.area.y), &self.context);
                 self.settle();
                 self.execute_clicked(*command);
@@ -56,6 +56,14 @@ impl App {
                 }
             }
             OfferAction::RestartLesson => self.screens.panes.lesson.start_again(&mut self.context),
+        }
+    }
+
+    /// Prepares for a click into a pane. It ends the editing of a filter, and leaves the prompt its keys.
+    pub(crate) fn point_at_panes(&mut self) {
+        self.has_pointed = true;
+        if self.mode != Mode::Prompt {
+            self.mode = Mode::Normal;
         }
     }
 

@@ -7,7 +7,7 @@ use crate::command::UiCommand;
 use crate::context::Severity;
 use crate::context::challenge::Onward;
 use crate::effect::UiEffect;
-use crate::glossary;
+use crate::glossary::{self, Term};
 use crate::ids::Screen;
 use crate::overlay::Overlay;
 use crate::prompt_command::{self, PromptLine, ScreenCommand};
@@ -15,22 +15,24 @@ use crate::shell::line::{Line, without_sign};
 use crate::shell::table::{Action, Row, When};
 use crate::timeline_command::{Destination, TimelineCommand};
 use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::typed::TypedLine;
 
 impl App {
     /// Parses a line. The name of a screen or a pane shows it, and a term of the glossary explains it.
     pub(crate) fn parse(&self, text: &str) -> Result<Option<Line>, String> {
-        let text = match without_sign(text) {
+        let words = TypedLine::without_comment(without_sign(text));
+        let name = match words.as_str() {
             // The manual's words for these panes.
             "dependency graph" => "graph",
             "counters" | "message counters" => "messages",
-            text => text,
+            name => name,
         };
         let is_place = |name| Screen::parse(name).is_some() || self.screens.has_pane(name);
         let line = match Line::parse(text) {
             // The error of a command without its arguments says more.
-            Err(error) if Row::named(text).is_some() => return Err(error),
-            Err(_) if is_place(text) => Line::parse(&format!("screen {text}"))?,
-            Err(_) if glossary::has(text) => Line::parse(&format!("glossary {text}"))?,
+            Err(error) if Row::named(name).is_some() => return Err(error),
+            Err(_) if is_place(name) => Line::parse(&format!("screen {name}"))?,
+            Err(_) if is_term(name) => Line::parse(&format!("glossary {name}"))?,
             parsed => parsed?,
         };
         match line.as_ref().map(|line| &line.action) {
@@ -53,6 +55,7 @@ impl App {
         // The command may begin the next line.
         let text = self.prompt.accept();
         self.guard.taken_letter = None;
+        self.has_pointed = false;
         // It must not overtake a paste.
         while !self.waiting_lines.is_empty() {
             let lines = mem::take(&mut self.waiting_lines);
@@ -108,10 +111,12 @@ impl App {
         }
     }
 
-    /// The cluster executes its commands in order. All other lines act on what the monitor has seen of it.
+    /// The cluster executes its commands in order. All other lines act on what the monitor has seen of it,
+    /// and so does a step, which may fire a timer.
     fn is_ready_for(&self, line: &Line) -> bool {
-        let is_sent =
-            line.script().is_some_and(|command| !matches!(command, ScriptCommand::Why(_)));
+        let is_sent = line.script().is_some_and(|command| {
+            !matches!(command, ScriptCommand::Why(_) | ScriptCommand::Step { .. })
+        });
         !self.context.has_job() && (is_sent || self.context.requests.is_idle())
     }
 
@@ -144,12 +149,7 @@ impl App {
             },
             Action::Show(name) => self.show_named(&name, line.row)?,
             Action::Target(replica) => self.context.set_target(&replica)?,
-            Action::Back
-                if self.screens.lesson().is_some() && self.context.timeline.is_in_lesson() =>
-            {
-                self.execute_at_prompt(UiCommand::PreviousPart);
-            }
-            Action::Back => self.execute_at_prompt(UiCommand::StepBack),
+            Action::Back(count) => self.go_back(count),
             Action::NextOr(command) => match self.onward() {
                 Some(Onward::RealRule | Onward::NextChallenge) => {
                     self.execute_at_prompt(UiCommand::NextPart);
@@ -173,6 +173,27 @@ impl App {
             },
         }
         Ok(())
+    }
+
+    /// Goes back by pages of a lesson, by moves of a challenge, or by steps, at most to the start.
+    fn go_back(&mut self, count: u32) {
+        let turns_pages = self.screens.lesson().is_some() && self.context.timeline.is_in_lesson();
+        if !turns_pages && !self.context.makes_moves() {
+            self.context.feedback.message = None;
+            return self.context.step_back(count.into());
+        }
+        let command = if turns_pages { UiCommand::PreviousPart } else { UiCommand::StepBack };
+        let place = |app: &Self| {
+            let page = app.screens.panes.lesson.shown_lesson().map(|active| active.page);
+            (page, app.context.timeline.position())
+        };
+        for _ in 0..count {
+            let before = place(self);
+            self.execute_at_prompt(command);
+            if place(self) == before {
+                break;
+            }
+        }
     }
 
     /// Refuses a command that belongs elsewhere. The cluster judges its own commands, because it may be
@@ -261,14 +282,23 @@ impl App {
                 self.go_home();
             }
             ScreenCommand::Filter(text) => {
+                self.screens.focus_on_list(&self.context);
                 let list = self.screens.focused(&self.context);
-                if self.screens.pane(list).filter().is_none() {
-                    return Err("the focused pane is not a list; focus one to filter it".to_owned());
-                }
                 self.change_filter(list, |line| line.set(&text));
             }
             command => self.context.execute_screen_command(command)?,
         }
         Ok(())
     }
+}
+
+/// Whether a line can only ask for a term. The glossary also has examples, such as `x=1` and `put x`, whose
+/// explanation would look like a result.
+fn is_term(line: &str) -> bool {
+    let is_of_protocol =
+        |term: Term| term.panes().next().is_none() && term.term.eq_ignore_ascii_case(line);
+    let begins_command = line.split(' ').next().and_then(Row::named).is_some();
+    glossary::has(line)
+        && !line.contains(char::is_numeric)
+        && (!begins_command || glossary::terms().any(is_of_protocol))
 }

@@ -5,11 +5,13 @@ mod challenge;
 mod clocks;
 mod commands;
 pub mod comparing;
+mod countdown;
 mod demo;
 mod failed_test;
 mod jobs;
 mod leaving;
 mod lesson_step;
+mod next_step;
 mod offers;
 mod playback;
 mod player;
@@ -63,6 +65,7 @@ impl Context {
         self.advance_demo(now);
         self.sync_clocks();
         self.sync_subject();
+        self.feedback.revision += u64::from(self.next_actor().is_some());
         Ticked { now: self.picture_clock.at(now), stores, checks }
     }
 }

@@ -82,6 +82,11 @@ impl Answers {
         self.results.error = Some(sentence);
     }
 
+    /// Forgets the error about a command.
+    pub fn withdraw_error(&mut self, command: &str) {
+        self.results.error.take_if(|error| error.starts_with(&format!("{command}:")));
+    }
+
     pub fn add_output(&mut self, title: String, lines: Vec<String>) {
         let outputs = &mut self.results.outputs;
         outputs.push_back((title, lines));

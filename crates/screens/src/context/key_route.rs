@@ -92,11 +92,22 @@ impl KeyRoute {
         }
         let own = match self.holder {
             KeyHolder::Other(context) => &[context],
+            KeyHolder::EmptyPrompt if self.is_for_player(key, settings) => &[KeyContext::Normal],
             _ if self.reaches_panes(event, settings) => &self.panes[..],
             _ => &[KeyContext::Prompt],
         };
         let bound = settings.command(key, &[&[KeyContext::Always], own].concat());
         bound.or_else(|| self.of_readline(key))
+    }
+
+    /// Whether a sign goes to the player, even if a pane has its own use for it. At the prompt, the player has
+    /// no other keys. In a lesson, its controls turn the pages.
+    fn is_for_player(&self, key: KeyPress, settings: &MonitorSettings) -> bool {
+        let of_pane = settings.command(key, &self.panes);
+        key.is_text()
+            && self.reaches_panes(&key.event(), settings)
+            && settings.command(key, &[KeyContext::Normal]).is_some_and(UiCommand::is_of_player)
+            && !matches!(of_pane, Some(UiCommand::NextPart | UiCommand::PreviousPart))
     }
 
     /// Returns the command that a key without a binding has in a shell.
@@ -125,14 +136,19 @@ impl KeyRoute {
         if !matches!(self.holder, KeyHolder::EmptyPrompt | KeyHolder::Other(KeyContext::Prompt)) {
             return Vec::new();
         }
-        let in_panes = Self { holder: KeyHolder::Panes, panes: self.panes.clone(), window: None };
-        let keys = self.key_for(UiCommand::Back, settings).zip(in_panes.key_for(command, settings));
+        let keys =
+            self.key_for(UiCommand::Back, settings).zip(self.in_panes().key_for(command, settings));
         match keys {
             // The first one closes the window.
             Some((leave, key)) if self.window.is_some() => vec![leave, leave, key],
             Some((leave, key)) => vec![leave, key],
             None => Vec::new(),
         }
+    }
+
+    /// Returns the route after the user has left the prompt.
+    pub fn in_panes(&self) -> Self {
+        Self { holder: KeyHolder::Panes, panes: self.panes.clone(), window: None }
     }
 
     /// Returns the single key that executes a command now.

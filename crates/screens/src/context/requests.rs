@@ -31,6 +31,10 @@ pub struct PendingCommands {
     pub(super) of_demo: BTreeSet<RequestId>,
     /// The replicas that each pending command of the user needs, by request number.
     pub(super) addressees: BTreeMap<u64, Addressees>,
+    /// The pending requests that are steps of the player.
+    pub(super) steps: BTreeSet<u64>,
+    /// The request with which the player has last fired a timer.
+    pub(super) last_wake: u64,
     /// The last failure, while its message is on the screen.
     pub(super) outage: Option<Outage>,
     /// The predicted effect of the selected message or timer.

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use epaxos_core::explain::Story;
+use epaxos_core::explain::{Story, joined_ballots};
 use epaxos_core::observe::log::EntryId;
 use epaxos_core::observe::view::View;
 use epaxos_protocol::command::Operation;
@@ -18,8 +18,8 @@ pub(crate) struct Subject {
     pub story: Option<Story>,
     /// What the instance waits for, once its next turning point is overdue or its leader is down.
     pub obstacle: Option<String>,
-    /// The operation that the user has submitted last, until a replica proposes it.
-    pub awaited: Option<Operation>,
+    /// What the user has submitted last, until a replica proposes it.
+    pub awaited: Option<Awaited>,
     /// Whether the monitor has picked the subject.
     pub is_picked: bool,
     /// Whether the story stays while the cluster stands still: from a pause to the next step.
@@ -31,6 +31,14 @@ pub(crate) struct Subject {
     turned: Duration,
     /// The first step that may bring the next subject.
     unread: EntryId,
+}
+
+/// A proposal of the user.
+#[derive(Debug)]
+pub(crate) enum Awaited {
+    Operation(Operation),
+    /// The cluster chooses its writes.
+    Burst,
 }
 
 impl Subject {
@@ -114,10 +122,11 @@ impl Subject {
     }
 }
 
-/// Whether an instance has lost its leader before any vote, and so needs a recovery.
+/// Whether an instance has lost its leader before any vote, and no recovery has begun.
 fn is_orphan(view: &View, id: InstanceId) -> bool {
     view.best_known(id).is_some_and(|known| known.phase == Phase::PreAccepted)
         && !view.replica(id.replica).up
+        && joined_ballots(view, id).iter().all(Option::is_none)
 }
 
 /// What makes an instance a good subject, the most important property first.

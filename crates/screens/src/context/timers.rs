@@ -3,8 +3,11 @@
 
 use std::time::Duration;
 
+use epaxos_core::control::cluster::Cluster;
+use epaxos_core::control::stepwise::Stepwise;
 use epaxos_core::observe::slow_motion::SlowMotion;
 use epaxos_core::observe::view::View;
+use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_protocol::event::Timer;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::time::Time;
@@ -27,25 +30,44 @@ struct Countdown {
 }
 
 impl Timers {
-    /// `clock` is the time of the screen, if the clocks of the replicas run. A `simulated` cluster knows
-    /// its time.
-    pub fn sync(&mut self, view: &View, clock: Option<Duration>, simulated: Option<Time>) {
+    /// `running` has the time of the screen and the speed of the clocks, if they run. A `simulated` cluster
+    /// knows its time.
+    pub fn sync(
+        &mut self,
+        view: &View,
+        running: Option<(Duration, SlowMotion)>,
+        simulated: Option<&SimulatedCluster>,
+    ) {
         let passed = self
             .running
-            .zip(clock)
-            .map(|((then, slow), now)| slow.on_clocks(now.saturating_sub(then)));
-        self.running = clock.map(|now| (now, view.conditions.slow));
+            .zip(running)
+            .map(|((then, slow), (now, _))| slow.on_clocks(now.saturating_sub(then)));
+        self.running = running;
         self.by_replica.resize(view.replicas.len(), Countdown::default());
-        for (own, replica) in self.by_replica.iter_mut().zip(&view.replicas) {
+        for (own, id) in self.by_replica.iter_mut().zip(view.ids()) {
+            let replica = view.replica(id);
+            let known = simulated.filter(|cluster| id.index() < cluster.view().replicas.len());
             let is_idle = own.clock.0 == replica.steps;
-            let now = match simulated {
-                Some(common) if common >= replica.now => common,
+            let now = match known.map(|cluster| cluster.now().max(cluster.replicas().clock(id))) {
+                Some(exact) if exact >= replica.now => exact,
                 _ if is_idle => own.clock.1 + passed.unwrap_or_default(),
                 _ => replica.now,
             };
             let since = if own.timer == replica.timer { own.since } else { replica.now };
             *own = Countdown { clock: (replica.steps, now), timer: replica.timer, since };
         }
+    }
+
+    /// Follows the command `clock`, which causes no step.
+    pub fn set_forward(&mut self, id: ReplicaId, time: Time) {
+        if let Some(Countdown { clock: (_, now), .. }) = self.by_replica.get_mut(id.index()) {
+            *now = time.max(*now);
+        }
+    }
+
+    /// Returns how far the clock of a replica is from a time.
+    pub fn until(&self, id: ReplicaId, time: Time) -> Duration {
+        self.by_replica.get(id.index()).map(|own| time.since(own.clock.1)).unwrap_or_default()
     }
 
     /// Whether time alone changes a timer.

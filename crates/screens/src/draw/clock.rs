@@ -6,6 +6,7 @@ use ratatui::text::Line;
 
 use crate::context::Context;
 use crate::text;
+use epaxos_core::observe::cluster_event::StepInput;
 use epaxos_core::observe::log::EntryId;
 use epaxos_core::observe::view::View;
 use epaxos_protocol::id::ReplicaId;
@@ -14,8 +15,16 @@ use epaxos_protocol::id::ReplicaId;
 /// the replica's clock knows it, and the text says so.
 pub fn between(view: &View, steps: [EntryId; 2], measured: Duration) -> String {
     let real = |step| Some(view.conditions_at(step)?.slow.in_real_time(measured));
+    // Slow motion may have left out the wait for a timer.
+    let has_waited = || {
+        let mut between =
+            (steps[0]..=steps[1]).take(STEPS_MAX).filter_map(|step| view.log.get(step));
+        view.load.is_none() && between.any(|entry| entry.step.input == StepInput::Wake)
+    };
     match steps.map(real) {
-        [Some(first), Some(last)] if first == last => text::duration(first),
+        [Some(first), Some(last)] if first == last && (first == measured || !has_waited()) => {
+            text::duration(first)
+        }
         _ if view.series.was_slowed() => format!("{} (replica's clock)", text::duration(measured)),
         _ => text::duration(measured),
     }
@@ -23,8 +32,7 @@ pub fn between(view: &View, steps: [EntryId; 2], measured: Duration) -> String {
 
 /// Returns how long the cluster must run until the next timer of a replica fires.
 pub fn until_timer(cx: &Context, id: ReplicaId) -> Duration {
-    let left = cx.timers.of(id).map(|(_, left, _)| left).unwrap_or_default();
-    cx.view.conditions.slow.in_real_time(left)
+    cx.timer_of(id).map(|(_, left, _)| left).unwrap_or_default()
 }
 
 /// Returns how much slower than the user's clock those of the replicas run, if they do.
@@ -45,3 +53,6 @@ pub fn legend(cx: &Context) -> Line<'static> {
         cx.theme().text(),
     )
 }
+
+/// The most steps that are searched for a timer.
+const STEPS_MAX: usize = 500;

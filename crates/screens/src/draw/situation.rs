@@ -53,10 +53,9 @@ fn fault(cx: &Context) -> Option<Fault> {
 fn stopped_timer(cx: &Context) -> Option<Fault> {
     let is_stuck = cx.view.conditions.paused && cx.view.in_flight.is_empty() && cx.can_pass_time();
     let replica = next_to_wake(&cx.view).filter(|_| is_stuck)?;
-    Some((
-        "Only timers are left, and a pause stops them".to_owned(),
-        Some(format!("wake {replica}")),
-    ))
+    let remedy =
+        if cx.next_timer().is_some() { "step".to_owned() } else { format!("wake {replica}") };
+    Some(("Only timers are left, and a pause stops them".to_owned(), Some(remedy)))
 }
 
 /// Whether a load asks for conflicts, but its messages are so fast that it has had no slow path.

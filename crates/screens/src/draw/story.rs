@@ -11,7 +11,9 @@ use epaxos_core::explain::Story;
 /// others from the newest on.
 pub fn lines(story: &Story, columns: usize, rows: usize, cx: &Context) -> Vec<Line<'static>> {
     let theme = cx.theme();
-    let sentences = cx.story_lines();
+    let countdown = cx.countdown_sentence();
+    let mut sentences = cx.story_lines();
+    sentences.extend(countdown.as_deref().map(|sentence| (sentence, true)));
     let last = sentences.len().saturating_sub(1);
     let reason = sentences.iter().rposition(|(_, is_reason)| *is_reason);
     let mut by_need: Vec<_> = sentences.into_iter().enumerate().rev().collect();
@@ -33,7 +35,7 @@ pub fn lines(story: &Story, columns: usize, rows: usize, cx: &Context) -> Vec<Li
     shown.sort_by_key(|(index, ..)| *index);
     let mut lines = Vec::new();
     for (index, is_reason, wrapped) in shown {
-        let is_open = index == last && !story.is_over;
+        let is_open = index == last && (!story.is_over || countdown.is_some());
         let (sign, sign_style) =
             if is_open { (glyphs::SELECTED, theme.accent()) } else { ("✓", theme.dim()) };
         let style = if is_reason { theme.strong() } else { theme.text() };

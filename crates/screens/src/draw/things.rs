@@ -2,13 +2,12 @@
 
 use crate::command::UiCommand;
 use crate::context::Context;
+use crate::draw::values::{self, KEY};
 use crate::draw::{situation, welcome};
 use crate::glyphs;
 use crate::offer::{Offer, Thing};
 use epaxos_core::control::pending_input::PendingInput;
 use epaxos_core::observe::links::LinkId;
-use epaxos_core::observe::view::View;
-use epaxos_protocol::command::Operation;
 use epaxos_protocol::id::ReplicaId;
 
 /// Returns the name of a thing, and its offers. The keys are those of the pane that has selected it.
@@ -50,7 +49,7 @@ fn of_replica(id: ReplicaId, cx: &Context) -> Vec<Offer> {
     let has_timer = replica.timer.is_some() && (cx.view.load.is_none() || cx.is_stepping());
     let mut offers = Vec::from_iter(has_timer.then(|| cx.offer(UiCommand::Wake, "fire timer")));
     if replica.serves(id) {
-        let value = next_value(&cx.view);
+        let value = values::next(&cx.view);
         offers.push(Offer::typed("write", [format!("put {KEY} {value} @{id}")]));
         offers.push(Offer::typed("read", [format!("get {KEY} @{id}")]));
         offers.extend(conflict(id, value, cx));
@@ -73,24 +72,6 @@ fn conflict(id: ReplicaId, value: u64, cx: &Context) -> Option<Offer> {
     let writes = [(value, other), (value.saturating_add(1), id)];
     let writes = writes.map(|(value, at)| format!("put {KEY} {value} @{at}"));
     Some(Offer::typed("conflict", brake.map(str::to_owned).into_iter().chain(writes)))
-}
-
-/// Returns a number above those that the key has, and those that are on their way to it.
-fn next_value(view: &View) -> u64 {
-    let number = |value: &[u8]| str::from_utf8(value).ok()?.parse::<u64>().ok();
-    let mut highest = None;
-    for replica in &view.replicas {
-        highest = highest.max(replica.store.get(KEY).and_then(|value| number(value)));
-        let open = replica.open.iter().rev().take(OPEN_MAX).filter_map(|id| replica.instance(*id));
-        for operation in open.filter_map(|it| it.payload.operations().next()) {
-            if let Operation::Put(key, value) = operation
-                && **key == *KEY
-            {
-                highest = highest.max(number(value));
-            }
-        }
-    }
-    highest.unwrap_or(0).saturating_add(1)
 }
 
 fn of_link(link: LinkId, cx: &Context) -> Vec<Offer> {
@@ -127,9 +108,3 @@ pub fn next_steps(cx: &Context) -> Vec<Offer> {
     let stage = (!cx.settings.presenting).then(|| cx.offer(UiCommand::Present, "stage"));
     typed.chain(stage).collect()
 }
-
-/// The key of the commands that need no typing.
-const KEY: &str = "x";
-
-/// The most unexecuted instances of a replica that are searched for a value.
-const OPEN_MAX: usize = 20;

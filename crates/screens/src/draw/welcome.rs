@@ -12,6 +12,7 @@ use crate::glyphs;
 use crate::offer::Offer;
 use crate::prose::Block;
 use crate::text::{self, cell};
+use epaxos_protocol::id::ReplicaId;
 
 /// An offer, with what the user types for it, and its effect.
 struct Invitation {
@@ -45,31 +46,44 @@ pub(crate) fn render(frame: &mut Frame, mut area: Rect, cx: &Context) {
         let offer = cx.offer(command, effect);
         Invitation { typed: offer.key_names(), offer, effect }
     };
-    let first = FIRST.map(line);
-    let slow = SLOW.map(line);
-    let keys = KEYS.map(key);
-    let all = FIRST.len() + SLOW.len() + KEYS.len();
+    let second = format!("put x 2 @{}", other_leader(cx.selection.target, cx));
+    let writes = [(WRITE, "write a value"), (&second, "any replica can lead")];
+    let [writes, tours, slow] = [writes, TOURS, SLOW].map(|pair| Vec::from(pair.map(line)));
+    let keys = Vec::from(KEYS.map(key));
+    // The keys share a row.
+    let all = writes.len() + tours.len() + slow.len() + 1;
     let is_list = usize::from(area.height) >= all;
-    if usize::from(area.height) > if is_list { all } else { FIRST.len() } {
+    if usize::from(area.height) > if is_list { all } else { writes.len() + tours.len() } {
         let advice = " The logs are empty. Click a command, or type it and press Enter:";
         frame.render_widget(Line::raw(advice), take_top(&mut area, 1));
     }
     if is_list {
-        render_column(frame, area, first.into_iter().chain(slow).chain(keys).collect(), cx);
+        let lines: Vec<_> = [writes, tours, slow].into_iter().flatten().collect();
+        let height = u16::try_from(lines.len()).unwrap_or(u16::MAX);
+        render_column(frame, take_top(&mut area, height), lines, cx);
+        for key in keys {
+            area = render_column(frame, area, vec![key], cx);
+        }
         return;
     }
-    let mut right = render_column(frame, area, first.into(), cx);
-    render_column(frame, take_top(&mut right, 2), slow.into(), cx);
-    for key in keys {
-        right = render_column(frame, right, vec![key], cx);
+    for (left, right) in [(writes, keys), (tours, slow)] {
+        let rest = render_column(frame, take_top(&mut area, 2), left, cx);
+        render_column(frame, rest, right, cx);
     }
+}
+
+/// Returns the next replica that takes proposals.
+pub(super) fn other_leader(id: ReplicaId, cx: &Context) -> ReplicaId {
+    id.successors(cx.replicas()).find(|other| cx.view.replica(*other).serves(*other)).unwrap_or(id)
 }
 
 /// Returns the invitation of a web page, whose cluster is in slow motion from the start.
 pub(crate) fn block(cx: &Context) -> Block {
-    let sentence =
-        format!("Try {WRITE} to write a value, or {LOAD} for slow paths, or select a replica.");
-    Block::paragraph(sentence, cx.theme().text()).with_offers([WRITE, LOAD].map(Offer::line))
+    let sentence = format!(
+        "Try {WRITE} to write a value, {SECOND_WRITE} to let R1 lead, or {LOAD} for slow paths."
+    );
+    Block::paragraph(sentence, cx.theme().text())
+        .with_offers([WRITE, SECOND_WRITE, LOAD].map(Offer::line))
 }
 
 /// Draws a row for each invitation. Returns the area to the right of them.
@@ -92,9 +106,7 @@ fn render_column(frame: &mut Frame, area: Rect, rows: Vec<Invitation>, cx: &Cont
     rest
 }
 
-/// Commands that each work alone.
-const FIRST: [(&str, &str); 3] =
-    [(WRITE, "write a value"), ("learn", "take a lesson"), ("demo", "watch it run")];
+const TOURS: [(&str, &str); 2] = [("learn", "take a lesson"), ("demo", "watch it run")];
 
 /// The way to a slow path. Commands conflict only if their messages take time.
 const SLOW: [(&str, &str); 2] =
@@ -105,6 +117,9 @@ const KEYS: [(UiCommand, &str); 2] =
 
 /// The first command to try.
 pub(crate) const WRITE: &str = "put x 1";
+
+/// A command with another leader.
+const SECOND_WRITE: &str = "put x 2 @R1";
 
 /// The load that shows slow paths and a cycle in slow motion.
 pub(crate) const LOAD: &str = "load 3/s conflict=80";

@@ -5,9 +5,10 @@ use std::time::Duration;
 use crate::app::guard::BeforeLetter;
 use crate::app::{App, Mode};
 use crate::command::UiCommand;
-use crate::context::Severity;
 use crate::context::key_route::KeyHolder;
+use crate::context::{MonitorSettings, Severity};
 use crate::input::{KeyCode, KeyEvent, KeyEventKind, KeyModifiers};
+use crate::keys::KeyPress;
 use crate::overlay::Overlay;
 use crate::panes::lesson::active::ActiveLesson;
 use crate::prompt::editing::Edit;
@@ -19,6 +20,7 @@ pub(super) fn on_key(app: &mut App, event: KeyEvent) {
     if event.kind == KeyEventKind::Release {
         return;
     }
+    let event = with_english_shortcut(event, &app.context.settings);
     app.clicked = None;
     app.guard.asked_about_click = None;
     if is_escape_and_key(app, event) {
@@ -39,6 +41,13 @@ pub(super) fn on_key(app: &mut App, event: KeyEvent) {
             return app.context.restore_and_leave();
         }
     }
+    // No command begins with a sign of the player, so after a refused line it acts as a key.
+    if app.prompt.is_selected()
+        && app.mode == Mode::Prompt
+        && matches!(event.code, KeyCode::Char('.' | ','))
+    {
+        app.prompt.clear();
+    }
     let is_plain = !event.modifiers.intersects(KeyModifiers::CONTROL | KeyModifiers::ALT);
     match (event.code, app.context.clock) {
         (KeyCode::Char(character), Some(now))
@@ -48,6 +57,21 @@ pub(super) fn on_key(app: &mut App, event: KeyEvent) {
         }
         _ => press(app, event),
     }
+}
+
+/// With Ctrl or Alt, a letter of another script is never text. It means the English one on the same key,
+/// unless a key file binds it.
+fn with_english_shortcut(event: KeyEvent, settings: &MonitorSettings) -> KeyEvent {
+    let keys = &settings.keys;
+    let is_bound = |key| keys.command(key, &keys.contexts()).is_some();
+    if let KeyCode::Char(typed) = event.code
+        && event.modifiers.intersects(KeyModifiers::CONTROL | KeyModifiers::ALT)
+        && let Some(english) = settings.keyboard.english(typed)
+        && !KeyPress::pressed(&event).is_some_and(is_bound)
+    {
+        return KeyEvent::new(KeyCode::Char(english), event.modifiers);
+    }
+    event
 }
 
 /// Gives a key to its receiver at once.

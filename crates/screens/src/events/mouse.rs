@@ -5,8 +5,9 @@ use ratatui::layout::Position;
 use crate::app::{App, Mode};
 use crate::command::{Movement, UiCommand};
 use crate::context::Navigation;
+use crate::ids::PaneId;
 use crate::input::{MouseButton, MouseEvent, MouseEventKind};
-use crate::offer::Offer;
+use crate::offer::{Offer, Thing};
 use crate::overlay::WindowClick;
 use crate::render::{offer_at, player, timeline};
 use crate::screen_event::ScreenEvent;
@@ -89,9 +90,16 @@ fn click(app: &mut App, at: Position) {
     }
     if layout.timeline.contains(at) {
         seek_at(app, at);
-    } else {
-        app.mode = Mode::Normal;
+    } else if let Some(pane) = layout.pane_at(at) {
+        app.point_at_panes();
         let item = app.screens.click(at, &mut app.context);
+        // A whole column of the logs stands for its replica.
+        let is_on_log = pane == PaneId::Logs && layout.place(pane, pane).rows(0).contains(at);
+        if (item.is_some() || is_on_log)
+            && let Some(Thing::Replica(id)) = app.screens.pane(pane).selected_thing(&app.context)
+        {
+            app.context.aim_at(id);
+        }
         // A click beside all items separates two clicks on the same item.
         let last = std::mem::replace(&mut app.clicked, item);
         if item.is_some() && item == last {

@@ -86,7 +86,13 @@ pub const GLOBAL: &[TableRow] = &[
     bind(Always, &[ctrl('z')], Suspend, "", "Suspend the monitor, and return to the shell"),
     bind(Always, &[ctrl('c')], Quit, "", "Quit the monitor"),
     bind(Normal, &[char(' ')], PauseOrRun, "pause", "Pause or play"),
-    bind(Normal, &[char('n'), char('.'), RIGHT], Step, "step", "Deliver the oldest message"),
+    bind(
+        Normal,
+        &[char('n'), char('.'), RIGHT],
+        Step,
+        "step",
+        "Deliver the oldest message, or else fire the next timer",
+    ),
     bind(Normal, &[char('p'), char(',')], StepBack, "back", "Go one step back in time"),
     bind(
         Normal,

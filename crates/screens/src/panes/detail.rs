@@ -199,6 +199,7 @@ fn summary(
 
 /// The table with the state of the instance on each replica: the widths of its columns.
 struct ReplicaTable {
+    phase: usize,
     seq: usize,
     deps: usize,
     since: usize,
@@ -217,15 +218,17 @@ impl ReplicaTable {
         let ballot = if ballot > 0 { ballot.max(BALLOT) } else { 0 };
         let voted = if known().any(|known| known.phase == Phase::Accepted) { ballot } else { 0 };
         let used = NAME + PHASE + seq + 1 + ballot + voted;
-        let since = if voted > 0 && used + since + DEPS_MIN > columns { 0 } else { since };
-        Self { seq, deps: columns.saturating_sub(used + since), since, ballot, voted }
+        let since = if used + since + DEPS_MIN > columns { 0 } else { since };
+        let phase = if used + DEPS_MIN > columns { LETTER } else { PHASE };
+        let deps = columns.saturating_sub(used - PHASE + phase + since);
+        Self { phase, seq, deps, since, ballot, voted }
     }
 
     fn heading(&self, cx: &Context) -> Line<'static> {
         let style = cx.theme().heading();
         Line::from(vec![
             cell("", NAME, style),
-            cell("phase", PHASE, style),
+            cell(if self.phase == PHASE { "phase" } else { "" }, self.phase, style),
             number("seq", self.seq, style),
             whole(" deps", 1 + self.deps, style),
             number("since", self.since, style),
@@ -254,14 +257,17 @@ impl ReplicaTable {
                 _ if Some(own.number()) != epoch => format!("in epoch {}", own.number()),
                 _ => "unknown".to_owned(),
             };
-            let before_ballot = PHASE + self.seq + 1 + self.deps + self.since;
+            let before_ballot = self.phase + self.seq + 1 + self.deps + self.since;
             spans.push(whole(&why, before_ballot, theme.dim()));
             spans.extend(
                 joined.map(|ballot| number(&ballot.to_string(), self.ballot, theme.notable())),
             );
             return vec![Line::from(spans)];
         };
-        let phase = format!("{} {}", known.phase.letter(), known.phase);
+        let phase = match self.phase {
+            PHASE => format!("{} {}", known.phase.letter(), known.phase),
+            _ => known.phase.letter().to_string(),
+        };
         let changed = cx.is_changed(known.since);
         let style = if changed { theme.changed(theme.text()) } else { theme.dim() };
         let since = format!("{}#{}", if changed { "*" } else { "" }, known.since);
@@ -273,7 +279,7 @@ impl ReplicaTable {
         };
         let mut deps = text::wrap(&deps, self.deps).into_iter();
         spans.extend([
-            whole(&phase, PHASE, theme.phase(known.phase)),
+            whole(&phase, self.phase, theme.phase(known.phase)),
             number(&known.attributes.seq.to_string(), self.seq, theme.text()),
             Span::raw(" "),
             whole(&deps.next().unwrap_or_default(), self.deps, theme.text()),
@@ -287,7 +293,7 @@ impl ReplicaTable {
             let ballot = ballot.map(|ballot| ballot.to_string()).unwrap_or_default();
             spans.push(number(&ballot, width, theme.notable()));
         }
-        let margin = " ".repeat(NAME + PHASE + self.seq + 1);
+        let margin = " ".repeat(NAME + self.phase + self.seq + 1);
         let rest = deps.map(|deps| Line::styled(format!("{margin}{deps}"), theme.text()));
         std::iter::once(Line::from(spans)).chain(rest).collect()
     }
@@ -300,9 +306,12 @@ const NAME: usize = 4;
 
 const PHASE: usize = 14;
 
+/// The width of a phase without its name.
+const LETTER: usize = 1;
+
 const BALLOT: usize = 7;
 
-/// The width of the dependencies for which the column `since` gives way.
+/// The width of the dependencies for which the column `since` gives way, and then the name of the phase.
 const DEPS_MIN: usize = 8;
 
 /// Compares the decisions of the replicas that have committed the instance.

@@ -10,7 +10,7 @@ use ratatui::Frame;
 use ratatui::layout::{Position, Rect};
 use ratatui::text::{Line, Span};
 
-use crate::area::take_top;
+use crate::area::{SizeClass, take_top};
 use crate::command::{Movement, UiCommand};
 use crate::context::selection::FocusedItem;
 use crate::context::{Context, Navigation};
@@ -83,7 +83,7 @@ impl Pane for LogsPane {
             entries.get(place.row_at(at, HEADINGS)?)?.0
         } else {
             let (row, rows) = (place.row_at(at, HEADINGS + above)?, place.rows(HEADINGS + above));
-            *visible(cx, rows.height)[index].instances.get(row)?
+            *visible(cx, place, rows.height)[index].instances.get(row)?
         };
         cx.selection.select(id);
         Some(usize::try_from(id.slot).ok()?.wrapping_mul(cx.replicas()) + id.replica.index())
@@ -112,12 +112,14 @@ impl Pane for LogsPane {
         let above = bounds::rows_above(&cx.view, rows.height);
         let earlier = take_top(&mut rows, above.saturating_sub(1));
         let starts = take_top(&mut rows, above.min(1));
-        let columns = visible(cx, rows.height);
+        let columns = visible(cx, place, rows.height);
         for (id, column) in cx.view.ids().zip(&columns) {
             let area = share(headings, id.index(), cx);
             let is_current = place.framed && id == self.replica(cx);
-            let mut line = heading(cx, id, is_current, usize::from(area.width));
-            line.extend(column.is_shifted.then(|| Span::styled(" ↑", cx.theme().dim())));
+            let marks = column.marks();
+            let mut line =
+                heading(cx, id, is_current, usize::from(area.width), text::width(&marks));
+            line.push_span(Span::styled(marks, cx.theme().dim()));
             frame.render_widget(line, area);
         }
         let is_new = |it: &ReplicaView| {
@@ -190,11 +192,22 @@ struct Visible<'a> {
     below: u64,
     /// Whether it has scrolled past a position that another column shows.
     is_shifted: bool,
+    /// Whether the heading has the number of those below, because the rows are too few to spare one.
+    counts_in_heading: bool,
 }
 
 impl Visible<'_> {
     fn entries(&self) -> impl Iterator<Item = (InstanceId, &InstanceView)> {
         self.instances.iter().filter_map(|id| Some((*id, self.replica.instance(*id)?)))
+    }
+
+    /// Returns the end of the heading, which points to the instances out of sight.
+    fn marks(&self) -> String {
+        let above = if self.is_shifted { " ↑" } else { "" };
+        match self.below {
+            below @ 1.. if self.counts_in_heading => format!("{above} ↓{}", text::brief(below, 3)),
+            _ => above.to_owned(),
+        }
     }
 
     /// Counts the instances that the column does not show.
@@ -204,6 +217,7 @@ impl Visible<'_> {
             match (self.below, self.replica.executed_total().saturating_sub(earlier)) {
                 (0, executed @ 1..) if self.instances.is_empty() => (executed, "executed"),
                 (0, _) => return None,
+                _ if self.counts_in_heading => return None,
                 (below, _) => (below, "more"),
             };
         let note = format!(" +{count} {what}");
@@ -212,7 +226,10 @@ impl Visible<'_> {
     }
 }
 
-fn visible(cx: &Context, rows: u16) -> Vec<Visible<'_>> {
+fn visible(cx: &Context, place: Placement, rows: u16) -> Vec<Visible<'_>> {
+    let counts_in_heading = place.size == SizeClass::Compact
+        && !cx.settings.presenting
+        && share(place.rows(0), 0, cx).width >= HEADING_WITH_COUNT;
     let has_ends = cx.view.replicas.iter().any(|it| it.limit().is_some());
     let rows = u64::from(rows.saturating_sub(has_ends.into()));
     let columns: Vec<_> = cx.view.replicas.iter().map(Column::of).collect();
@@ -222,7 +239,8 @@ fn visible(cx: &Context, rows: u16) -> Vec<Visible<'_>> {
     let earliest = tops.iter().copied().min().unwrap_or_default();
     let parts = columns.iter().zip(tops).map(|(column, top)| {
         let count = column.count_from(top);
-        let shown = if count > rows { rows.saturating_sub(1) } else { count };
+        let shown =
+            if count > rows { rows.saturating_sub((!counts_in_heading).into()) } else { count };
         let instances: Vec<_> = (top..top + shown).filter_map(|at| column.get(at)).collect();
         let is_shifted = top > earliest.max(column.positions().start);
         Visible {
@@ -230,6 +248,7 @@ fn visible(cx: &Context, rows: u16) -> Vec<Visible<'_>> {
             below: count - instances.len() as u64,
             instances,
             is_shifted,
+            counts_in_heading,
         }
     });
     parts.collect()
@@ -267,7 +286,13 @@ fn remark(cx: &Context, conflicts: &Conflicts, columns: usize) -> String {
     unreachable.or(silent).or_else(usual).unwrap_or_else(|| order.to_owned())
 }
 
-fn heading(cx: &Context, id: ReplicaId, is_current: bool, columns: usize) -> Line<'static> {
+fn heading(
+    cx: &Context,
+    id: ReplicaId,
+    is_current: bool,
+    columns: usize,
+    marks: usize,
+) -> Line<'static> {
     let (theme, replica) = (cx.theme(), cx.view.replica(id));
     let fault = match (&replica.unreachable, replica.up, replica.lagging) {
         (Some(_), ..) => Some("UNREACHABLE"),
@@ -275,7 +300,14 @@ fn heading(cx: &Context, id: ReplicaId, is_current: bool, columns: usize) -> Lin
         (None, true, lagging) => lagging.map(|_| "LAGGING"),
     };
     let fault = fault.filter(|_| !replica.is_removed()).map(|it| (it.to_owned(), theme.bad()));
-    let (words, style) = match fault.or_else(|| members::state(cx, id)) {
+    let timer = cx.countdown(id).map(|(_, left)| {
+        let left = text::seconds_left(left);
+        let long = format!("timeout {left}");
+        let fits = " R0 ".len() + long.len() + marks <= columns;
+        (if fits { long } else { left }, theme.notable())
+    });
+    let (words, style) = match fault.or_else(|| members::state(cx, id)).or(timer) {
+        Some((_, style)) if !replica.up && columns < " R0 DOWN".len() => (format!("✗{id}"), style),
         Some((state, style)) => (format!("{id} {state}"), style),
         None if columns <= "at R0".len() => (id.to_string(), theme.title(is_current)),
         None => (format!("at {id}"), theme.title(is_current)),
@@ -289,6 +321,9 @@ fn heading(cx: &Context, id: ReplicaId, is_current: bool, columns: usize) -> Lin
 
 /// The number of executed instances from which conflicts matter more than the start of the epoch.
 const EPOCH_START_NEAR: usize = 4;
+
+/// The width of a heading such as ` R0 DOWN ↑ ↓123`.
+const HEADING_WITH_COUNT: u16 = 15;
 
 /// The number of rows with the names of the replicas.
 const HEADINGS: u16 = 1;

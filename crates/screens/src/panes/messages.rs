@@ -20,6 +20,7 @@ use crate::offer::{Offer, Thing};
 use crate::pane::{Handled, ListFilter, Pane, Placement};
 use crate::panes::messages::deliverables::{Deliverable, Deliverables};
 use crate::text::{self, brief, cell, column, number, right, whole};
+use epaxos_core::control::pending_input::PendingInput;
 use epaxos_core::observe::count::counted;
 use epaxos_core::observe::in_flight::Flight;
 use epaxos_core::observe::network::HeldBy;
@@ -80,8 +81,11 @@ impl Pane for MessagesPane {
         self.list.hide_timers(cx.view.ids().filter(is_barred).collect());
         self.list.sync(&cx.view, self.filter.query(), place.height(HEADINGS));
         // Without a visible cursor, a click chooses even the next message.
-        let next = if cx.has_move_buttons() { None } else { cx.next_message() };
-        let next = next.map(|flight| Deliverable::Message(flight.envelope.id));
+        let next = if cx.has_move_buttons() { None } else { cx.next_input() };
+        let next = next.map(|input| match input {
+            PendingInput::Deliver(id) => Deliverable::Message(id),
+            PendingInput::Wake(replica) => Deliverable::Timer(replica),
+        });
         cx.selection.is_input_chosen = self.list.follow(next, place.height(HEADINGS));
         cx.selection.input = self.list.selected().map(Deliverable::input);
     }

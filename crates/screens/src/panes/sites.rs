@@ -80,6 +80,12 @@ fn lines(cx: &Context, columns: usize) -> Vec<Line<'static>> {
     lines
 }
 
+/// Returns the width of the pane with its frame, while it shows only the round trips.
+pub(crate) fn distances_width(cx: &Context) -> Option<u16> {
+    let topology = cx.view.conditions.topology.as_ref().filter(|_| cx.quiz() != Quiz::Over)?;
+    u16::try_from(text::width(distances(topology, &cx.view).first()?) + 2).ok()
+}
+
 /// Returns only the round trips, from which a learner can predict the latencies.
 fn distances(topology: &Topology, view: &View) -> Vec<String> {
     let ids = || view.ids().take(view.quorums().replicas());

@@ -14,6 +14,7 @@ use crate::context::Severity;
 use crate::draw::{draw_lines, offers, reason, situation};
 use crate::offer::Offer;
 use crate::overlay::Overlay;
+use crate::prompt::Prompt;
 use crate::prose::{Block, BlockKind, Piece, UNWRAPPED};
 use crate::render::narration;
 use crate::text;
@@ -123,8 +124,8 @@ fn message(app: &App) -> Option<(String, Style)> {
         ));
     }
     let news = cx.watching.news();
-    let (said, style) = match (app.prompt.error(), &cx.feedback.message) {
-        (Some(error), _) if app.mode == Mode::Prompt => {
+    let (said, style) = match (app.edited_line().and_then(Prompt::error), &cx.feedback.message) {
+        (Some(error), _) => {
             return Some((format!("! {}", error.message), theme.bad()));
         }
         (_, Some((said, Severity::Bad))) => return Some((format!("! {said}"), theme.bad())),
@@ -147,7 +148,7 @@ fn remark(app: &App, screen: Rect, narration_rows: u16) -> Option<(String, Style
         return Some((sentence, cx.theme().notable()));
     }
     // At the prompt, the earlier answers matter more than the selection.
-    let has_answers = app.mode == Mode::Prompt && !cx.answers.is_empty();
+    let has_answers = !app.shows_selection() && !cx.answers.is_empty();
     if narration_rows > 0 || has_answers || !app.screens.needs_summary(screen, cx) {
         return None;
     }

@@ -229,6 +229,10 @@ fn facts(cx: &Context, wide: bool) -> Vec<HeaderFact> {
         };
         facts.push(HeaderFact::new(Rank::Fault, format!("{stopped}{later}"), theme.bad()));
     }
+    if let Some((replica, left)) = cx.next_actor() {
+        let next = format!("next: {replica} in {}", text::seconds_left(left));
+        facts.push(HeaderFact::new(Rank::Fault, next, theme.notable()));
+    }
     facts.extend(slow_motion(cx));
     facts.extend(view.load.map(|load| setting(&format!("load {}", load.rate))));
     let holds: Vec<String> = view.conditions.holds.iter().map(name).collect();
@@ -269,7 +273,9 @@ fn slow_motion(cx: &Context) -> Vec<HeaderFact> {
         facts.push(HeaderFact::new(Rank::Condition, format!("SLOW {slow}"), theme.text()));
     }
     // Timeouts take this much longer.
-    if let Some(factor) = clock::slowdown(cx).filter(|_| cx.is_speed_of_cluster()) {
+    if let Some(factor) =
+        clock::slowdown(cx).filter(|_| cx.is_speed_of_cluster() && !cx.clock_speed().is_off())
+    {
         facts.push(HeaderFact::new(Rank::Detail, format!("clocks {factor}× slower"), theme.dim()));
     }
     facts

@@ -8,7 +8,7 @@ use crate::app::App;
 use crate::area::split;
 use crate::command::UiCommand;
 use crate::context::WayBack;
-use crate::context::key_route::END_OF_INPUT;
+use crate::context::key_route::{END_OF_INPUT, KeyRoute};
 use crate::draw::offers;
 use crate::keys::{Binding, KeyContext};
 use crate::offer::{Offer, OfferAction};
@@ -36,7 +36,26 @@ fn render_demo(frame: &mut Frame, area: Rect, app: &App) {
 
 /// Returns the hints of the keys that work now.
 pub(crate) fn all(app: &App) -> Vec<Offer> {
-    if app.is_at_empty_prompt() { at_empty_prompt(app) } else { of_contexts(app) }
+    if !app.is_at_empty_prompt() {
+        return of_contexts(app, app.key_contexts(), &app.context.key_route);
+    }
+    let mut hints = at_empty_prompt(app);
+    if app.has_pointed && app.overlay.is_none() {
+        // The clicked pane offers its actions to the mouse, since their letters are text now.
+        let route = app.context.key_route.in_panes();
+        let mut clickable = of_contexts(app, route.panes.clone(), &route);
+        clickable.retain(|own| {
+            own.command() != Some(UiCommand::FocusNext)
+                && hints.iter().all(|other| other.action != own.action)
+        });
+        let after_enter =
+            usize::from(app.context.chosen_input().is_some() || app.enter_steps()).min(hints.len());
+        hints.splice(
+            after_enter..after_enter,
+            clickable.into_iter().map(|own| Offer { keys: Vec::new(), ..own }),
+        );
+    }
+    hints
 }
 
 /// Returns the hints that the key bar shows, in order.
@@ -46,6 +65,9 @@ fn fitting(area: Rect, app: &App) -> Vec<Offer> {
     let (_, above) = prompt_row::of_selection(app).unwrap_or_default();
     let mut places = HINTS_MAX.saturating_sub(above.len() + prompt_row::next_steps(app).len());
     hints.retain(|hint| above.iter().all(|other| other.action != hint.action));
+    hints.retain(|hint| {
+        !hint.keys.is_empty() || above.iter().all(|other| other.label != hint.label)
+    });
     // The way back to the live cluster comes first, and the palette last.
     let is = |hint: &Offer, command| hint.command() == Some(command);
     hints.sort_by_key(|it| (!is(it, UiCommand::Now), is(it, UiCommand::OpenPalette)));
@@ -85,11 +107,11 @@ pub(crate) fn rank(hint: &Offer, app: &App) -> u8 {
     }
 }
 
-fn of_contexts(app: &App) -> Vec<Offer> {
-    let narrow = app.key_contexts().into_iter().filter(|context| *context != KeyContext::Always);
+fn of_contexts(app: &App, contexts: Vec<KeyContext>, route: &KeyRoute) -> Vec<Offer> {
+    let narrow = contexts.into_iter().filter(|context| *context != KeyContext::Always);
     let bindings = narrow.flat_map(|context| app.context.settings.keys.of(context));
     let mut hints: Vec<Offer> = Vec::new();
-    for hint in bindings.filter_map(|binding| hint(app, binding)) {
+    for hint in bindings.filter_map(|binding| hint(app, binding, route)) {
         if hints.iter().all(|other| other.action != hint.action) {
             hints.push(hint);
         }
@@ -107,7 +129,7 @@ fn at_empty_prompt(app: &App) -> Vec<Offer> {
     let shared = [Now, Present, OpenPalette];
     let bindings =
         cx.settings.keys.of(KeyContext::Normal).filter(|it| shared.contains(&it.command));
-    hints.extend(bindings.filter_map(|it| hint(app, it)));
+    hints.extend(bindings.filter_map(|it| hint(app, it, &cx.key_route)));
     let back = if app.overlay.is_some() { "close" } else { "pane" };
     let own = [(Back, back), (Complete, "complete"), (HistoryBack, "history")];
     hints.extend(own.map(|(command, words)| cx.offer(command, words)));
@@ -119,7 +141,7 @@ fn at_empty_prompt(app: &App) -> Vec<Offer> {
 }
 
 /// Returns the hint of a binding, if its command has an effect now, and one of its keys executes it.
-fn hint(app: &App, binding: &Binding) -> Option<Offer> {
+fn hint(app: &App, binding: &Binding, route: &KeyRoute) -> Option<Offer> {
     let (cx, command) = (&app.context, binding.command);
     let is_cut = || cx.view.conditions.cuts.contains(&app.screens.panes.faults.link_cell);
     let words = match command {
@@ -137,7 +159,7 @@ fn hint(app: &App, binding: &Binding) -> Option<Offer> {
         _ => binding.hint,
     };
     // Another context may bind the same key to another command, which takes precedence.
-    let key = cx.key_route.key_for(command, &cx.settings).filter(|it| binding.keys.contains(it))?;
+    let key = route.key_for(command, &cx.settings).filter(|it| binding.keys.contains(it))?;
     app.can_execute(command).then(|| Offer::new(words, vec![key], OfferAction::Execute(command)))
 }
 

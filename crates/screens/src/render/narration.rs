@@ -10,7 +10,7 @@ use crate::app::App;
 use crate::area::{inner, split, take_bottom};
 use crate::context::Context;
 use crate::draw::{draw_lines, offers, situation, story};
-use crate::prose;
+use crate::prose::{self, BlockKind, Piece};
 use crate::screens::layout::Screen;
 use crate::text;
 use epaxos_core::explain::{Story, sentence};
@@ -46,6 +46,22 @@ pub(super) fn render(frame: &mut Frame, area: Rect, app: &App) {
         None if notice.is_none() => render_step(frame, rows, cx),
         None => {}
     }
+    if app.screens.layout_of(frame.area(), cx).has_story_on_edge() {
+        close_frames(frame, area, cx);
+    }
+}
+
+/// Draws the rest of the story's row as the lower edge of the panes.
+fn close_frames(frame: &mut Frame, row: Rect, cx: &Context) {
+    let style = cx.theme().border(false);
+    let buffer = frame.buffer_mut();
+    let last = row.right() - 1;
+    let text_end = (row.x..last).rfind(|column| buffer[(*column, row.y)].symbol() != " ");
+    for column in text_end.map_or(row.x, |end| end + 2)..last {
+        buffer.set_string(column, row.y, "─", style);
+    }
+    buffer.set_string(row.x, row.y, "└", style);
+    buffer.set_string(last, row.y, "┘", style);
 }
 
 /// Returns the narration for a web page. Each sentence is a block, so a screen reader says only the new ones.
@@ -61,6 +77,10 @@ pub(crate) fn blocks(cx: &Context) -> Vec<prose::Block> {
     } else {
         blocks.push(prose::Block::paragraph(last_step(cx), theme.text()));
     }
+    // A screen reader does not repeat an item each second.
+    blocks.extend(cx.countdown_sentence().map(|sentence| {
+        prose::Block::new(BlockKind::Item, [Piece::Text(sentence, theme.notable())])
+    }));
     // Without a message, its line may have the same notice.
     let has_message = cx.feedback.message.is_some();
     let is_remark = |notice: &String| {

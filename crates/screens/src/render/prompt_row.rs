@@ -9,7 +9,7 @@ use unicode_segmentation::UnicodeSegmentation;
 use crate::app::{App, Mode};
 use crate::area::split;
 use crate::command::UiCommand;
-use crate::draw::{offers, things, welcome};
+use crate::draw::{guide, offers, things};
 use crate::offer::Offer;
 use crate::prompt::Prompt;
 use crate::text;
@@ -42,7 +42,7 @@ pub fn render(frame: &mut Frame, area: Rect, app: &App) {
             Line::styled(text::cut(&sentence, rest.width.into()), theme.dim()),
             rest,
         );
-        let example = app.echoed.is_none().then(|| Offer::line(welcome::WRITE));
+        let example = app.echoed.is_none().then(|| Offer::line(&guide::hint(cx).1));
         offers::mark(frame, rest, example, cx);
     }
 }
@@ -98,24 +98,32 @@ fn render_offers(frame: &mut Frame, area: Rect, reserved: usize, app: &App) -> R
 
 /// Returns what the empty prompt suggests to try next.
 pub(super) fn next_steps(app: &App) -> Vec<Offer> {
-    if app.is_at_empty_prompt() { things::next_steps(&app.context) } else { Vec::new() }
+    if app.is_at_empty_prompt() && of_selection(app).is_none() {
+        things::next_steps(&app.context)
+    } else {
+        Vec::new()
+    }
 }
 
 /// Returns the name of what the focused pane has selected, and its offers.
 pub(crate) fn of_selection(app: &App) -> Option<(String, Vec<Offer>)> {
     let cx = &app.context;
-    if app.mode != Mode::Normal || app.overlay.is_some() || cx.is_read_only() {
+    let is_shown = app.mode == Mode::Normal || app.has_pointed && app.is_at_empty_prompt();
+    if !is_shown || app.overlay.is_some() || cx.is_read_only() {
         return None;
     }
     let thing = app.screens.pane(app.screens.focused(cx)).selected_thing(cx)?;
-    Some(things::offers(thing, cx))
+    let (name, mut offers) = things::offers(thing, cx);
+    // At the prompt, the way to a key of the panes is longer than a click.
+    offers.iter_mut().filter(|offer| offer.keys.len() > 1).for_each(|offer| offer.keys.clear());
+    Some((name, offers))
 }
 
 /// Returns what an empty text field suggests.
 pub(crate) fn suggestion(app: &App) -> String {
     let cx = &app.context;
     let sentence = match app.mode {
-        Mode::Filter(_) => "key: leader: kind: path: replica: instance: event: since:#40 !not word",
+        Mode::Filter(_) => "kind= from= to= key= path= replica= instance= since=#40 !not word",
         _ if cx.demo.is_some() => "",
         _ if cx.failed_test.is_some() && cx.shows_only_messages() => {
             "type space-time to see the messages"
@@ -127,9 +135,15 @@ pub(crate) fn suggestion(app: &App) -> String {
             "ask a question, such as why R0.0 or status"
         }
         _ if cx.challenge_in_force().is_some() => "type a move, or a question such as why R0.0",
+        _ if of_selection(app).is_some() => {
+            return format!("proposals go to {}", cx.selection.target);
+        }
         _ if cx.change_starts_branch() => "a command here starts a simulated branch",
         _ if cx.timeline.replay.is_some() => "commands go to this simulated branch",
-        _ => return format!("type a command, such as {}", welcome::WRITE),
+        _ => {
+            let (advice, line) = guide::hint(cx);
+            return format!("{advice} {line}");
+        }
     };
     sentence.to_owned()
 }

@@ -111,7 +111,7 @@ fn cells(cx: &Context, width: usize) -> Vec<TimelineCell> {
     cells
 }
 
-/// Returns a step. A delivery is a dot, unless it commits an instance. All other steps have words.
+/// Returns a step. A message is a dot, unless it commits an instance. All other steps have words.
 fn cell(cx: &Context, number: u64, is_current: bool) -> TimelineCell {
     let theme = cx.theme();
     let (branch, _) = cx.timeline.position();
@@ -121,27 +121,27 @@ fn cell(cx: &Context, number: u64, is_current: bool) -> TimelineCell {
         let step = cx.timeline.run_tree.step(branch, number);
         (step.and_then(|step| words(cx, &step.input, step.replica)), theme.dim())
     };
-    let fork = if cx.timeline.run_tree.is_left_at(branch, number + 1) { "Y " } else { "" };
     let span = match (words, is_current) {
         (words, true) => {
             let words = words.map(|words| format!(" {words}")).unwrap_or_default();
             let style = if cx.timeline.replay.is_some() { theme.selection() } else { style };
-            Span::styled(format!(" [#{number}{words}] {fork}"), style)
+            Span::styled(format!(" [#{number}{words}] "), style)
         }
-        (Some(words), false) => Span::styled(format!(" {words} {fork}"), style),
-        (None, false) if cx.settings.ascii => Span::styled(format!(".{fork}"), style),
-        (None, false) => Span::styled(format!("•{fork}"), style),
+        (Some(words), false) => Span::styled(format!(" {words} "), style),
+        (None, false) if cx.settings.ascii => Span::styled(".", style),
+        (None, false) => Span::styled("•", style),
     };
     TimelineCell { at: Some(number + 1), span }
 }
 
-/// Returns the words for the input of a replica. `None` for a delivery.
+/// Returns the words for the input of a replica. `None` for the fate of a message.
 fn words(cx: &Context, input: &ReplayInput, replica: ReplicaId) -> Option<String> {
     let event = match input {
-        ReplayInput::Deliver(_) => return None,
+        ReplayInput::Deliver(_)
+        | ReplayInput::Drop(_)
+        | ReplayInput::Lose(_)
+        | ReplayInput::Duplicate(..) => return None,
         ReplayInput::Propose(commands) => return Some(proposal(commands)),
-        ReplayInput::Drop(_) | ReplayInput::Lose(_) => return Some("lost".to_owned()),
-        ReplayInput::Duplicate(..) => return Some("duplicate".to_owned()),
         // Another implementation has sent something, for a reason that is not visible.
         ReplayInput::Wake if cx.view.config.external => return None,
         ReplayInput::Wake => "timer",

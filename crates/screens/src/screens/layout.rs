@@ -75,6 +75,8 @@ impl Layout {
             (false, _) => 0,
         };
         let message = take_bottom(&mut rest, narration + 1);
+        // A story of one row takes the place of the lowest edge, so the views keep their rows.
+        rest.height += u16::from(narration == 1 && !request.presenting && !request.zoomed);
         let (order, panes) = panes_of(rest, size, request, lesson);
         Self { size, header, tabs, panes, order, timeline, message, prompt, hints }
     }
@@ -120,9 +122,14 @@ impl Layout {
         }
     }
 
+    /// Whether the story takes the place of the lowest edge of the panes.
+    pub(crate) fn has_story_on_edge(&self) -> bool {
+        self.panes.iter().any(|(_, area)| area.intersects(self.message))
+    }
+
     /// Returns the pane at a position.
     pub fn pane_at(&self, place: Position) -> Option<PaneId> {
-        self.panes.iter().find(|(_, area)| area.contains(place)).map(|(pane, _)| *pane)
+        self.panes.iter().rfind(|(_, area)| area.contains(place)).map(|(pane, _)| *pane)
     }
 }
 

@@ -249,7 +249,9 @@ pub fn why(line: &BegunLine) -> Vec<String> {
 /// Offers the terms that describe an event.
 pub fn event(line: &BegunLine) -> Vec<String> {
     match line.term() {
-        None => words(["path=", "kind=", "key=", "instance=", "component>", "seq>"]),
+        None => {
+            words(["path=", "kind=", "from=", "to=", "key=", "instance=", "component>", "seq>"])
+        }
         Some("path") => prefixed("path=", Path::ALL),
         Some("key") => prefixed("key=", &line.known.keys),
         Some(_) => conditions(line),
@@ -264,8 +266,8 @@ pub fn what_if(_line: &BegunLine) -> Vec<String> {
     words(["drop", "duplicate", "delay", "swap", "crash", "change", "add"])
 }
 
-pub fn filter(_line: &BegunLine) -> Vec<String> {
-    words(["key:", "leader:", "kind:", "path:", "replica:", "instance:", "event:"])
+pub fn filter(line: &BegunLine) -> Vec<String> {
+    [event(line), words(["leader=", "replica=", "event="])].concat()
 }
 
 pub fn size(line: &BegunLine) -> Vec<String> {

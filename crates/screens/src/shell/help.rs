@@ -15,10 +15,11 @@ type Example = (&'static str, &'static str);
 /// The overview. The palette begins with these commands too.
 pub const ESSENTIALS: &[Example] = &[
     ("put x 1", "write a value; get x reads it"),
+    ("put x 2 @R1", "let R1 lead; in a pause, two writes of x conflict"),
     ("slow", "let every message take a visible time"),
     ("load 3/s conflict=80", "propose conflicting commands, until load off"),
     ("pause", "hold every message; run goes on"),
-    ("step", "deliver one message; back rewinds, and now returns"),
+    ("step", "take one step; back rewinds, and now returns"),
     ("crash R1", "stop a replica; restart R1 brings it back"),
     ("why R0.0", "explain what has happened to an instance"),
     ("learn", "take a lesson or a challenge"),

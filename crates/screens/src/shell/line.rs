@@ -4,6 +4,8 @@ use crate::command::UiCommand;
 use crate::prompt_command::{self, PromptLine, ScreenCommand};
 use crate::shell::table::{Action, Row, Syntax, TARGET};
 use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::typed::TypedLine;
+use epaxos_protocol::id::ReplicaId;
 
 /// A parsed line.
 #[derive(Clone)]
@@ -16,7 +18,8 @@ impl Line {
     /// Parses a line. Returns `None` for an empty line or a comment. The error is one sentence.
     pub fn parse(text: &str) -> Result<Option<Self>, String> {
         let text = without_sign(text);
-        let Some((row, rest)) = split(text) else { return repaired(text) };
+        let words = TypedLine::without_comment(text);
+        let Some((row, rest)) = split(&words) else { return repaired(text) };
         let action = match row.syntax {
             Syntax::Released => {
                 // The parser of scripts warns about the spelling, so it gets the line as it is.
@@ -25,9 +28,7 @@ impl Line {
                 let line = prompt_command::parse(if is_literal { text } else { &named })?;
                 return Ok(line.map(|line| Self { row, action: Action::Released(line) }));
             }
-            Syntax::Arguments(parser) => parser(
-                rest.split_once(" # ").map_or(rest, |(arguments, _comment)| arguments.trim_end()),
-            )?,
+            Syntax::Arguments(parser) => parser(rest)?,
             _ if !rest.is_empty() => return Err(prompt_command::no_arguments(row.name(), rest)),
             Syntax::Key(command) => Action::key(command),
             Syntax::Bare(action) => action(),
@@ -82,9 +83,12 @@ pub fn without_sign(text: &str) -> &str {
 /// Returns the row of a line, and its arguments. Before arguments, the shorter name counts.
 fn split(text: &str) -> Option<(&'static Row, &str)> {
     if let Some(replica) = text.strip_prefix('@') {
-        return Some((Row::named(TARGET)?, replica));
+        // Before a command, the replica belongs to that command.
+        let replica = replica.trim_start();
+        return Some((Row::named(TARGET)?, replica))
+            .filter(|_| !replica.contains(char::is_whitespace));
     }
-    let words = text.split_whitespace().take_while(|word| *word != "#");
+    let words = text.split_whitespace();
     if let Some(row) = Row::named(&words.collect::<Vec<_>>().join(" ")) {
         return Some((row, ""));
     }
@@ -110,6 +114,11 @@ fn repaired(text: &str) -> Result<Option<Line>, String> {
 fn misspelling(text: &str) -> Option<String> {
     let word = text.split_whitespace().next()?;
     let typed = word.to_lowercase();
+    if let Ok(replica) = text.trim_start_matches("at ").parse::<ReplicaId>() {
+        return Some(format!(
+            "this is not a command; @{replica} sends later proposals to {replica}"
+        ));
+    }
     let rated = Row::all()
         .filter(|row| row.name().len().abs_diff(typed.len()) <= 2)
         .map(|row| (strsim::normalized_damerau_levenshtein(&typed, row.name()), row));

@@ -71,7 +71,9 @@ impl Row {
         match self.syntax {
             Syntax::Key(command) => Some(command),
             Syntax::Bare(_) => None,
-            Syntax::Released | Syntax::Arguments(_) => UiCommand::parse(self.name()),
+            Syntax::Released => UiCommand::parse(self.name()),
+            Syntax::Arguments(parser) => UiCommand::parse(self.name())
+                .filter(|command| parser("") == Ok(Action::key(*command))),
         }
     }
 

@@ -23,8 +23,8 @@ pub enum Action {
     Show(String),
     /// Send later proposals to this replica.
     Target(String),
-    /// Go one step back in the lesson, or else in the run.
-    Back,
+    /// Go this many steps back in the lesson, or else in the run.
+    Back(u32),
     /// Go on in the lesson or after the challenge. Elsewhere, execute this command.
     NextOr(ScriptCommand),
     /// Start the lesson or the challenge again.
@@ -224,11 +224,8 @@ const MEMBERSHIP: &[Row] = &[
 const PAST: &[Row] = &[
     anywhere("back")
         .also(&["rewind"])
-        .about("", "Show the step before, in the lesson or in the run")
-        .reads(|rest| match rest {
-            "" => Ok(Action::Back),
-            _ => Err("back takes no arguments; goto #12 shows any step".to_owned()),
-        }),
+        .about("[N]", "Go back one step, or N, in the lesson or in the run")
+        .reads(back),
     anywhere("step-back").also(&["step back"]),
     anywhere("now").also(&["live", "back to live", "$"]),
     anywhere("start"),
@@ -310,7 +307,9 @@ const VIEWS: &[Row] = &[
     on_screen("next-pane").also(&["next pane"]),
     on_screen("previous-pane"),
     on_screen("full"),
-    on_screen("filter").about("TEXT", "Filter the list that has the focus").tab(tab::filter),
+    on_screen("filter")
+        .about("TEXT", "Filter the list that has the focus, or else the trace")
+        .tab(tab::filter),
     on_screen("theme")
         .about("NAME", "Change the colours: dark, light, mono or contrast")
         .tab(tab::theme),
@@ -417,6 +416,17 @@ const fn on_screen(name: &'static str) -> Row {
 
 const fn onward(name: &'static str, about: &'static str) -> Row {
     anywhere(name).about("", about).means(|| Action::Onward).when(When::Challenge)
+}
+
+fn back(count: &str) -> Result<Action, String> {
+    match count.parse() {
+        Ok(count @ 1..) => Ok(Action::Back(count)),
+        _ if count.is_empty() => Ok(Action::Back(1)),
+        _ if count.starts_with('#') => {
+            Err(format!("back counts steps; did you mean goto {count}?"))
+        }
+        _ => Err(format!("\"{count}\" is not a number of steps, as in back 5")),
+    }
 }
 
 fn learn_or(command: UiCommand, name: &str) -> Action {

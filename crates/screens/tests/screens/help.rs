@@ -125,7 +125,7 @@ fn help_fits_one_screen_and_its_topics_name_each_command_once() {
     let (help, screen) = output("help");
     assert!(help.lines().all(|line| screen.contains(line)), "{screen}");
     let examples = help.lines().map_while(|line| Some(line.split_once(' ')?.0));
-    assert_eq!(examples.collect::<Vec<_>>(), essentials(&[]));
+    assert_eq!(examples.collect::<Vec<_>>(), [vec!["put"], essentials(&[])].concat());
 
     let (_, topics) = help.split_once("Topics:").unwrap();
     let topics = topics.split(',').map(str::trim).filter(|topic| *topic != "all.");

@@ -7,12 +7,14 @@ use crate::{LARGE, SMALL};
 fn each_line_of_the_readme_shows_its_bold_words() {
     let rows = include_str!("../../../../README.md").lines();
     let rows: Vec<_> = rows.filter_map(|row| row.strip_prefix("| `")?.split_once("` | ")).collect();
-    assert_eq!(rows.len(), 5);
-    let mut viewer = Viewer::new(5, LARGE, &[]);
-    for (line, promise) in rows {
-        viewer.enter(line);
-        viewer.watch(3);
-        viewer.watch_for(promise.split("**").nth(1).unwrap(), 0);
+    assert_eq!(rows.len(), 7);
+    for size in [SMALL, LARGE] {
+        let mut viewer = Viewer::new(5, size, &[]);
+        for (line, promise) in &rows {
+            viewer.enter(line);
+            viewer.watch(3);
+            viewer.watch_for(promise.split("**").nth(1).unwrap(), 0);
+        }
     }
 }
 
@@ -24,10 +26,8 @@ fn a_pause_without_messages_leads_to_the_next_timer() {
         for line in ["put z 1", "crash R0", "step all"] {
             viewer.enter(line);
         }
-        viewer.watch_for("Type wake R1 to go on", 0);
-        viewer.enter("step");
-        viewer.watch_for("wake R1 fires the next timer", 0);
-        for line in ["wake R1", "step all", "why R0.0"] {
+        viewer.watch_for("if R1's timer fires", 1);
+        for line in ["step", "step all", "why R0.0"] {
             viewer.enter(line);
         }
         viewer.watch_for("decided by recovery?", 0);
@@ -65,7 +65,9 @@ fn in_slow_motion_why_names_its_clock() {
 #[test]
 fn a_near_guess_leads_on() {
     for (line, expected) in [
-        ("back 5", "goto #12 shows any step"),
+        ("back #5", "goto #5"),
+        ("slow path", "slow path: "),
+        ("put x", "usage: put"),
         ("hand in wins.txt", "hand in takes no arguments"),
         ("@R2 # a note", "proposals go to R2"),
         ("dependency graph", "[3 Graph]"),

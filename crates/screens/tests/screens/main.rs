@@ -20,6 +20,7 @@ mod graph;
 mod graph_picture;
 mod graph_search;
 mod graph_selection;
+mod guesses;
 mod header;
 mod help;
 mod inferred;
@@ -54,6 +55,7 @@ mod sites;
 #[path = "../../../../tests/support/size.rs"]
 mod size;
 mod sizes;
+mod small_terminal;
 mod space_time;
 mod speed;
 mod stage;
@@ -69,6 +71,7 @@ mod true_story;
 mod typing;
 mod user;
 mod viewer;
+mod waiting;
 mod why;
 mod words;
 

@@ -242,7 +242,8 @@ fn at_most_eight_hints_stand_beside_the_player() {
         hints.retain(|offer| [layout.prompt.y, layout.hints.y].contains(&offer.area.y));
         // This is the text of the empty prompt.
         hints.retain(|offer| {
-            offer.label != "put x 1" && offer.command() != Some(UiCommand::OpenPrompt)
+            let is_in_text = offer.area.y == layout.prompt.y && offer.area.x < 50;
+            !is_in_text && offer.command() != Some(UiCommand::OpenPrompt)
         });
         assert!(hints.len() <= 8, "{way}\n{}", user.text());
     }

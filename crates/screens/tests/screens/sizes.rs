@@ -5,7 +5,7 @@ use epaxos_core::script::file::Script;
 use epaxos_core::sim::plan::Plan;
 use epaxos_core::sim::simulation;
 use epaxos_screens::context::Severity;
-use epaxos_screens::screens::layout::Screen;
+use epaxos_screens::screens::layout::{PaneId, Screen};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
@@ -30,12 +30,15 @@ fn random(seed: u64, replicas: usize) -> ScriptedCluster {
 /// frame.
 fn is_whole(buffer: &Buffer, area: Rect) -> bool {
     let corner = |x, y, corner: &str| buffer[(x, y)].symbol() == corner;
+    // Frames above each other may share an edge.
+    let left = |y, own| corner(area.left(), y, own) || corner(area.left(), y, "├");
+    let right = |y, own| corner(area.right() - 1, y, own) || corner(area.right() - 1, y, "┤");
     area.width < 2
         || area.height < 2
-        || corner(area.left(), area.top(), "┌")
-            && corner(area.right() - 1, area.top(), "┐")
-            && corner(area.left(), area.bottom() - 1, "└")
-            && corner(area.right() - 1, area.bottom() - 1, "┘")
+        || left(area.top(), "┌")
+            && right(area.top(), "┐")
+            && left(area.bottom() - 1, "└")
+            && right(area.bottom() - 1, "┘")
 }
 
 /// Draws the current screen at a size and checks that its areas do not overlap.
@@ -56,7 +59,11 @@ fn check(user: &mut User, width: u16, height: u16) {
     let screen = app.screens.shown;
     let lines = [layout.header, layout.tabs, layout.timeline, layout.message];
     let others = [layout.prompt, layout.hints];
-    let panes = layout.panes.iter().map(|(_, area)| *area);
+    let panes = layout.panes.iter().map(|(pane, area)| {
+        let shares_edge = *pane == PaneId::Logs
+            && layout.pane(PaneId::Graph).is_some_and(|graph| graph.y + 1 == area.bottom());
+        Rect { height: area.height - u16::from(shares_edge), ..*area }
+    });
     let areas: Vec<Rect> = lines.into_iter().chain(others).chain(panes).collect();
     for (index, area) in areas.iter().enumerate().filter(|(_, area)| !area.is_empty()) {
         let within = app.context.area.intersection(*area) == *area;

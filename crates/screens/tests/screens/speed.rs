@@ -149,8 +149,9 @@ fn a_latency_is_the_time_that_the_user_has_waited() {
 
 #[test]
 fn a_listed_timer_has_the_time_that_is_left() {
-    let mut viewer = Viewer::new(5, LARGE, &["slow 1s", "hold", "put x 1"]);
+    let mut viewer = Viewer::new(5, LARGE, &["slow 1s", "delay 10s", "put x 1"]);
     viewer.watch(2);
     viewer.press("Space");
+    viewer.enter("deliverable");
     viewer.watch_for("in 1000ms", 0);
 }

@@ -121,7 +121,8 @@ fn a_conflict_in_slow_motion_fills_two_quorums() {
 
 #[test]
 fn a_timer_runs_out_in_real_time_and_stands_still_in_a_pause() {
-    let mut user = stage(5, &["slow 1s", "hold"], PROJECTOR);
+    let mut user = stage(5, &["slow 1s", "delay 10s"], PROJECTOR);
+    user.cluster.settles = false;
     user.wait(0);
     enter(&mut user, "put x 1");
     assert_card(&user, 0, &["resend ▮▮▮▮▮ 3s"]);

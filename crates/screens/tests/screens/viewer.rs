@@ -46,6 +46,11 @@ impl Viewer {
         }
     }
 
+    /// Presses keys before the cluster has answered the first.
+    pub fn press_at_once(&mut self, names: &str) {
+        names.split(' ').for_each(|name| self.send(ScreenEvent::Key(key(name))));
+    }
+
     pub fn click(&mut self, column: u16, row: u16) {
         let kind = MouseEventKind::Down(MouseButton::Left);
         self.send(ScreenEvent::Mouse(MouseEvent {
@@ -91,7 +96,9 @@ impl Viewer {
     /// Returns the sentences of the story on the screen, without their signs.
     pub fn sentences(&self) -> Vec<String> {
         let area = self.user.app.screens.layout(&self.user.app.context).message;
-        let sentence = |row: &String| Some(row.split_once(['✓', '►'])?.1.trim().to_owned());
+        let sentence = |row: &String| {
+            Some(row.split_once(['✓', '►'])?.1.trim_matches([' ', '─', '┘']).to_owned())
+        };
         self.user.rows_in(area).iter().filter_map(sentence).collect()
     }
 

@@ -27,7 +27,7 @@ impl Context {
     }
 
     /// Whether the screen shows the user's own moves in a challenge.
-    pub(super) fn makes_moves(&self) -> bool {
+    pub(crate) fn makes_moves(&self) -> bool {
         self.challenge.as_deref().is_some_and(ActiveChallenge::shows_own_moves)
     }
 

@@ -5,6 +5,7 @@ use std::time::Duration;
 use crate::context::{Context, Severity};
 use epaxos_core::control::stepwise::Stepwise;
 use epaxos_core::observe::series::Series;
+use epaxos_core::observe::slow_motion::SlowMotion;
 
 impl Context {
     /// Whether a branch follows the clock of the screen. In a film and without a screen, only the commands
@@ -34,10 +35,21 @@ impl Context {
         self.clock.map(|now| self.picture_clock.at(now))
     }
 
+    /// Returns the present speed of the displayed clocks. Only the monitor's own leave out idle time.
+    pub(crate) fn clock_speed(&self) -> SlowMotion {
+        if self.shows_own_replicas() { self.view.pace() } else { self.view.conditions.slow }
+    }
+
+    /// Whether the displayed replicas run in this process.
+    pub(super) fn shows_own_replicas(&self) -> bool {
+        self.timeline.replay.is_some() || !self.is_elsewhere()
+    }
+
     pub(crate) fn sync_clocks(&mut self) {
         self.picture_clock.set_frozen(self.is_frozen(), self.clock.unwrap_or_default());
-        let simulated = self.timeline.replay.as_ref().map(|replay| replay.cluster.now());
+        let simulated = self.timeline.replay.as_ref().map(|replay| &replay.cluster);
         let running = if self.stands_still() { None } else { self.clock };
+        let running = running.map(|now| (now, self.clock_speed()));
         self.timers.sync(&self.view, running, simulated);
     }
 
@@ -81,11 +93,12 @@ impl Context {
         let axis = |series: &Series| (!series.seconds.is_empty()).then(|| series.period());
         let before = axis(&self.view.series);
         let passed = now.saturating_sub(self.ticked.replace(now).unwrap_or(now));
+        let is_own = !self.is_elsewhere();
         let shown = (!self.stands_still()).then_some(&mut self.view);
         let live = self.timeline.replay.as_mut().and_then(|replay| replay.live.as_mut());
         let hidden = live.map(|live| &mut live.view).filter(|view| !view.conditions.paused);
         for view in shown.into_iter().chain(hidden) {
-            view.series.wait(passed, view.conditions.slow);
+            view.series.wait(passed, if is_own { view.pace() } else { view.conditions.slow });
         }
         self.has_axis_moved = axis(&self.view.series) != before;
     }

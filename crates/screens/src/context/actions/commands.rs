@@ -7,12 +7,9 @@ use crate::effect::UiEffect;
 use crate::keys::KeyContext;
 use crate::shell::table::{Row, When};
 use crate::timeline_command::{Destination, TimelineCommand};
-use epaxos_core::observe::in_flight::Flight;
 use epaxos_core::observe::links::LinkId;
-use epaxos_core::observe::network::HeldBy;
 use epaxos_core::script::grammar::ScriptCommand;
-use epaxos_core::script::stepping::steppable;
-use epaxos_core::script::words::{MessageTerm, StepCount};
+use epaxos_core::script::words::StepCount;
 use epaxos_core::timeline::tree::BranchId;
 use epaxos_protocol::id::ReplicaId;
 
@@ -55,7 +52,7 @@ impl Context {
         match command {
             UiCommand::StepBack if self.makes_moves() => self.undo_move(),
             UiCommand::Start if self.challenge.is_some() => self.start_again(),
-            UiCommand::StepBack => self.step_by(false),
+            UiCommand::StepBack => self.step_back(1),
             UiCommand::PreviousAction => self.go_to_action(false),
             UiCommand::NextAction => self.go_to_action(true),
             UiCommand::PreviousFork => self.go_to_fork(false),
@@ -182,24 +179,6 @@ impl Context {
         let message = format!("this is {place}; release {key} before the next step");
         self.notify(message, Severity::Plain);
         true
-    }
-
-    /// Delivers the [next message](Self::next_message).
-    pub(super) fn step_once(&mut self) {
-        let next = self.next_message().filter(|_| steppable(&self.view).next().is_none());
-        self.submit(match next.map(|flight| flight.envelope.id) {
-            Some(id) => ScriptCommand::Deliver { which: vec![MessageTerm::Id(id)] },
-            None => ScriptCommand::Step { count: StepCount::Some(1) },
-        });
-    }
-
-    /// Returns the message that the key for a step delivers: the oldest one. `step` skips delayed ones, but
-    /// between distant sites all are.
-    pub(crate) fn next_message(&self) -> Option<&Flight> {
-        let may_hurry = self.view.conditions.paused && !self.change_starts_branch();
-        let mut delayed =
-            self.view.in_flight.held().filter(|it| matches!(it.held, Some(HeldBy::Delay(_))));
-        steppable(&self.view).next().or_else(|| delayed.next().filter(|_| may_hurry))
     }
 
     fn crash_or_restart(&mut self) {

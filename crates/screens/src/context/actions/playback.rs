@@ -68,7 +68,8 @@ impl Context {
         }
         self.playback.last = Some(now);
         if self.has_steps_to_play() {
-            self.step_by(true);
+            let (branch, at) = self.timeline.position();
+            self.go_to_and_report(branch, at + 1);
             self.start_branch_clock();
             self.feedback.revision += 1;
             return;

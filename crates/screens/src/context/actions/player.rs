@@ -85,6 +85,7 @@ impl Context {
         match self.ahead() {
             Ahead::RecordedSteps => true,
             Ahead::Nothing => false,
+            _ if self.next_timer().is_some() => true,
             _ if self.view.conditions.paused => self.view.in_flight.held().next().is_some(),
             _ => self.pauses_for_step(),
         }
@@ -94,8 +95,8 @@ impl Context {
     fn pauses_for_step(&self) -> bool {
         self.has_real_time()
             && !self.view.conditions.paused
-            && (self.timeline.replay.is_some() || !self.is_elsewhere())
-            && steppable(&self.view).next().is_some()
+            && self.shows_own_replicas()
+            && (steppable(&self.view).next().is_some() || self.next_timer().is_some())
     }
 
     /// Shows the next step, and stays there.
@@ -107,6 +108,10 @@ impl Context {
             Ahead::Time | Ahead::Deliveries => {
                 if self.pauses_for_step() {
                     self.submit(ScriptCommand::Pause);
+                }
+                // An earlier message would hide the preview of each later step.
+                if self.has_real_time() {
+                    self.feedback.message = None;
                 }
                 self.step_once();
             }

@@ -49,19 +49,27 @@ impl Context {
         let next = self.selection.input.filter(|_| previews)?;
         if is_at_prompt && self.chosen_input().is_none() {
             let steps = self.stands_still() && self.can_step() && !self.has_next_step();
-            let envelope = &self.next_message().filter(|_| steps)?.envelope;
-            if next != PendingInput::Deliver(envelope.id) {
+            if !steps || self.next_input() != Some(next) {
                 return None;
             }
             // Only a delivery by name bypasses the faults of the link.
-            let is_lost = self.view.conditions.delivery_of(envelope) == Delivery::Lost;
-            if is_lost && steppable(&self.view).next().is_some() {
+            if let Some(envelope) = steppable(&self.view).next().map(|flight| &flight.envelope)
+                && self.view.conditions.delivery_of(envelope) == Delivery::Lost
+            {
                 return Some(format!(
                     "{} is next, and the link {} loses it",
                     envelope.id,
                     LinkId::of(envelope)
                 ));
             }
+        }
+        if let PendingInput::Deliver(id) = next
+            && let Some(receiver) = self.view.in_flight.get(id).map(|flight| flight.envelope.to)
+            && self.view.replicas.get(receiver.index()).is_some_and(|replica| !replica.up)
+        {
+            return Some(format!(
+                "if {id} is delivered: {receiver} is down, so the message is lost."
+            ));
         }
         let effect = self.requests.preview.of(next)?.first()?;
         Some(match next {

@@ -1,7 +1,7 @@
 //! Sends commands to the cluster, and processes its reports.
 
 use crate::context::addressees::Addressees;
-use crate::context::answers::ResultKind;
+use crate::context::answers::{ONE_LINE, ResultKind};
 use crate::context::doubts::Doubt;
 use crate::context::outage::Outage;
 use crate::context::{Context, Navigation, Severity, ShownCluster};
@@ -21,6 +21,7 @@ use epaxos_core::script::load::LoadWord;
 use epaxos_protocol::command::{Outcome, text};
 use epaxos_protocol::event::Event;
 use epaxos_protocol::id::InstanceId;
+use epaxos_protocol::time::Time;
 
 impl Context {
     /// Executes a script command on the displayed cluster: sends it to the live one, or executes it on
@@ -49,6 +50,9 @@ impl Context {
             self.notify("the load of the live cluster is off", Severity::Plain);
         } else if self.timeline.replay.is_some() {
             return self.execute_on_branch(&command);
+        }
+        if let ScriptCommand::Clock { replica, time } = command {
+            self.timers.set_forward(replica, Time::default() + time);
         }
         self.supersede_until(&command);
         let addressees = Addressees::of(&command, self.selection.target, &self.view);
@@ -198,6 +202,9 @@ impl Context {
         if self.continue_until(request, &output) {
             return;
         }
+        if self.requests.steps.remove(&request) && output.is_err() && self.retry_step(request) {
+            return;
+        }
         // A read-only monitor can propose at no replica.
         if let Err(error) = &output
             && self.settings.cluster != ShownCluster::ReadOnly
@@ -231,6 +238,9 @@ impl Context {
         // In a branch, a request can have the identifier of another one in the live cluster.
         let in_replay = self.timeline.replay.as_ref().and_then(|_| self.find_request(answer));
         let name = in_replay.or(proposal).unwrap_or_else(|| answer.request.to_string());
+        // A long value must not push the result off the screen.
+        let name =
+            if self.front_end().has_screen() { crate::text::cut(&name, ONE_LINE) } else { name };
         // A lesson has no live cluster that the user could mistake for the source.
         let source = if is_simulated && !self.settings.has_lessons { " (simulated)" } else { "" };
         match &answer.result {
@@ -295,7 +305,12 @@ impl Context {
         let shown = self.timeline.shown_source();
         for doubt in std::mem::take(&mut self.requests.doubts) {
             match (doubt.simulated_at == shown).then(|| doubt.fate(&self.view)).flatten() {
-                Some(fate) => self.notify(fate, Severity::Plain),
+                Some(fate) => {
+                    // A later answer would bring the error back.
+                    self.answers.withdraw_error(&doubt.name);
+                    self.answers.remember(shown, fate.clone());
+                    self.notify(fate, Severity::Plain);
+                }
                 None => self.requests.doubts.push_back(doubt),
             }
         }

@@ -2,6 +2,7 @@
 //! else one that the monitor picks.
 
 use crate::context::Context;
+use crate::context::subject::Awaited;
 use epaxos_core::control::load::is_of_load;
 use epaxos_core::explain::Story;
 use epaxos_core::script::grammar::{BatchWord, ScriptCommand};
@@ -15,12 +16,15 @@ impl Context {
         self.subject.story.as_ref()
     }
 
-    /// Returns the story, if the cluster keeps changing without the user: in slow motion, under a load, or
-    /// through other clients. A branch always has it, since the user has asked what would happen.
+    /// Returns the story, if the cluster keeps changing without the user: in slow motion, under a load,
+    /// through other clients, or by timers. A branch always has it, since the user has asked what would happen.
     pub(crate) fn running_story(&self) -> Option<&Story> {
         let has_clients = self.view.load.is_some() || self.is_elsewhere() && self.subject.is_picked;
         self.story().filter(|_| {
-            has_clients || self.timeline.replay.is_some() || !self.view.conditions.slow.is_off()
+            has_clients
+                || self.next_actor().is_some()
+                || self.timeline.replay.is_some()
+                || !self.view.conditions.slow.is_off()
         })
     }
 
@@ -48,14 +52,20 @@ impl Context {
             command => command.proposal().map(|(proposal, _)| proposal),
         };
         if let Some(proposal) = proposal {
-            self.subject.awaited = Some(proposal.operation);
+            self.subject.awaited = Some(Awaited::Operation(proposal.operation));
+        } else if matches!(command, ScriptCommand::Burst { .. }) {
+            self.subject.awaited = Some(Awaited::Burst);
         }
     }
 
     /// Selects a new instance, if it is the user's. Without a time to read, the selection follows all.
     pub(super) fn follow_proposal(&mut self, id: InstanceId, commands: &[Command]) {
-        let is_awaited = |awaited: &mut _| {
-            commands.iter().any(|it| it.operation == *awaited && !is_of_load(&it.request))
+        let is_awaited = |awaited: &mut Awaited| {
+            let mut own = commands.iter().filter(|command| !is_of_load(&command.request));
+            match awaited {
+                Awaited::Operation(operation) => own.any(|command| command.operation == *operation),
+                Awaited::Burst => own.next().is_some(),
+            }
         };
         let is_typed = self.subject.awaited.take_if(is_awaited).is_some();
         let is_next = if self.selection.follow {

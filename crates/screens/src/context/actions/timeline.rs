@@ -208,8 +208,9 @@ impl Context {
         self.feedback.revision += 1;
     }
 
-    /// Goes to the next or the previous step.
-    pub(super) fn step_by(&mut self, forward: bool) {
+    /// Goes back by some steps, at most to the start.
+    pub(crate) fn step_back(&mut self, count: u64) {
+        self.playback.on = false;
         let (branch, at) = self.timeline.position();
         if self.timeline.replay.is_none()
             && let Err(reason) = self.timeline.run_tree.check_whole()
@@ -225,10 +226,9 @@ impl Context {
             let steps = counted(at, "step");
             return self.notify(format!("the replay has only {steps}: {ended}"), Severity::Plain);
         }
-        let result = match at.checked_sub(1) {
-            _ if forward => self.go_to(branch, at + 1),
-            Some(before) => self.go_to(branch, before),
-            None => Err("this is the start of the run".to_owned()),
+        let result = match at {
+            0 => Err("this is the start of the run".to_owned()),
+            _ => self.go_to(branch, at.saturating_sub(count)),
         };
         self.report_position(result);
     }

@@ -5,6 +5,8 @@ use crate::effect::UiEffect;
 use crate::glossary;
 use crate::prompt_command::ScreenCommand;
 use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::why::QuestionSubject;
+use epaxos_core::script::words::StepCount;
 use epaxos_protocol::id::ReplicaId;
 
 impl Context {
@@ -13,13 +15,21 @@ impl Context {
         if let ScriptCommand::Why(asked) = &command {
             let question = asked.question()?;
             self.feedback.message = None;
+            if let QuestionSubject::Instance(id) = asked.what
+                && self.view.best_known(id).is_some()
+            {
+                self.selection.select_for_program(id);
+            }
             self.ask(question);
             return Ok(());
         }
         self.feedback.message = None;
         // The user wants to see the new instance.
         self.selection.follow |= command.proposal().is_some();
-        self.submit(command);
+        match command {
+            ScriptCommand::Step { count: StepCount::Some(count @ 1..) } => self.take_steps(count),
+            command => self.submit(command),
+        }
         Ok(())
     }
 
@@ -72,6 +82,13 @@ impl Context {
         }
         self.selection.target = replica;
         self.navigate(Navigation::Prompt(None));
+    }
+
+    /// Sends later proposals to a clicked replica, if it can take them.
+    pub(crate) fn aim_at(&mut self, replica: ReplicaId) {
+        if self.view.replica(replica).serves(replica) {
+            self.selection.target = replica;
+        }
     }
 
     fn check_target(&self, id: ReplicaId) -> Result<(), String> {

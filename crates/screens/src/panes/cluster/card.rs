@@ -1,7 +1,5 @@
 //! The box of a replica: its command, the quorums that it collects, and its next timer.
 
-use std::time::Duration;
-
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
@@ -159,7 +157,7 @@ impl Card<'_> {
         reason = "the share is at most 1"
     )]
     fn timer(&self, columns: usize) -> Option<Line<'static>> {
-        let (timer, left, share) = self.cx.timers.of(self.id)?;
+        let (timer, left, share) = self.cx.timer_of(self.id)?;
         // The clocks of a lesson stand still, and a timer would tell what comes next.
         // A challenge shows only those that the user may fire.
         let challenge = self.cx.challenge_in_force();
@@ -176,17 +174,11 @@ impl Card<'_> {
         if view.load.is_some() && story.is_some_and(|story| !is_awaited(story.id)) {
             return None;
         }
-        let left = self.cx.view.conditions.slow.in_real_time(left);
         let left = match left.as_secs() {
             0..2 => format!("{:.1}s ", left.as_secs_f64()),
-            _ => format!("{}s ", (left + Duration::from_millis(500)).as_secs()),
+            _ => format!("{} ", text::seconds_left(left)),
         };
-        let name = match timer.kind {
-            TimerKind::FastPath => "wait",
-            TimerKind::Resend => "resend",
-            TimerKind::Recover => "recover",
-            TimerKind::Change => "change",
-        };
+        let name = if timer.kind == TimerKind::FastPath { "wait" } else { timer.kind.name() };
         let length = (columns / 4).clamp(3, 8) as u8;
         let full = usize::from((share.min(1.0) * f64::from(length)).ceil() as u8);
         let bar = "▮".repeat(full) + &"▯".repeat(usize::from(length) - full);

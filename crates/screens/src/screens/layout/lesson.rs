@@ -25,6 +25,8 @@ pub struct LessonNeeds<'a> {
     pub is_moving: bool,
     /// Whether a replica has joined a recovery of the selected instance.
     pub has_recovery: bool,
+    /// The width of the sites, while they show only their distances.
+    pub distances_width: Option<u16>,
 }
 
 impl LessonNeeds<'_> {
@@ -36,6 +38,7 @@ impl LessonNeeds<'_> {
         is_challenge: false,
         is_moving: false,
         has_recovery: false,
+        distances_width: None,
     };
 }
 
@@ -65,6 +68,9 @@ const TEXT_WIDTH_MIN: u16 = 36;
 
 /// The least width of the cluster or the graph beside the text.
 const RING_WIDTH_MIN: u16 = 24;
+
+/// The width of the ballots or the times beside the text.
+const TABLE_WIDTH: u16 = 38;
 
 /// The least height at which a pane shows anything useful.
 const PANE_HEIGHT_MIN: u16 = 4;
@@ -251,7 +257,7 @@ fn tall(mut area: Rect, below: &[PaneId], lesson: LessonNeeds) -> Vec<(PaneId, R
 }
 
 /// Puts one pane below the text, in the rows that the question leaves. A drawing needs
-/// height, so it stands beside the text if both fit.
+/// height, so it stands beside the text if both fit. So does a table that would leave the text too few rows.
 fn compact(
     mut area: Rect,
     other: PaneId,
@@ -262,6 +268,20 @@ fn compact(
         let mut widths = (area.width / 2..=area.width - RING_WIDTH_MIN).step_by(2);
         widths.find(|own| (lesson.height)(*own) <= rows)
     };
+    let list = request.replicas.saturating_add(3);
+    let table_width = match other {
+        PaneId::Detail | PaneId::TimeScale => Some(TABLE_WIDTH),
+        PaneId::Sites => lesson.distances_width,
+        _ => None,
+    };
+    if let Some(width) = table_width.map(|table| area.width.saturating_sub(table))
+        && width >= TEXT_WIDTH_MIN
+        && (lesson.height)(area.width).saturating_add(list) > area.height
+        && (lesson.height)(width) <= area.height + lesson.spare_rows
+    {
+        let (text, table) = split(area, width);
+        return vec![(PaneId::Lesson, text), (other, table)];
+    }
     if matches!(other, PaneId::Cluster | PaneId::Graph)
         && let Some(width) =
             narrowest(area.height).or_else(|| narrowest(area.height + lesson.spare_rows))
@@ -277,7 +297,6 @@ fn compact(
         let (text, diagram) = split(area, beside);
         return vec![(PaneId::Lesson, text), (other, diagram)];
     }
-    let list = request.replicas.saturating_add(3);
     // These are of no use without their last row, so the text gives way.
     let is_table = matches!(other, PaneId::Detail | PaneId::Sites | PaneId::TimeScale);
     let wanted = match other {

@@ -93,7 +93,9 @@ fn compact(area: Rect, request: LayoutRequest) -> Vec<(PaneId, Rect)> {
         panes.push((request.focus, middle));
         return panes;
     }
-    panes.push((PaneId::Logs, take_top(&mut middle, area.height / 3)));
+    // The logs end on the upper edge of the panes below them.
+    let logs = take_top(&mut middle, area.height / 3);
+    panes.push((PaneId::Logs, Rect { height: logs.height + 1, ..logs }));
     if shows_held(request) {
         let (graph, held) = split(middle, area.width - HELD);
         panes.extend([(PaneId::Graph, graph), (PaneId::Messages, held)]);

@@ -1,0 +1,94 @@
+//! The step at the end of a run: it delivers the next message, or else fires the next timer.
+
+use crate::context::Context;
+use epaxos_core::control::pending_input::PendingInput;
+use epaxos_core::observe::in_flight::Flight;
+use epaxos_core::observe::network::HeldBy;
+use epaxos_core::script::grammar::ScriptCommand;
+use epaxos_core::script::stepping::{next_to_wake, steppable};
+use epaxos_core::script::words::{MessageTerm, StepCount};
+use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::time::Time;
+
+impl Context {
+    /// Returns what the key for a step triggers.
+    pub(crate) fn next_input(&self) -> Option<PendingInput> {
+        let message = self.next_message().map(|flight| PendingInput::Deliver(flight.envelope.id));
+        message.or_else(|| self.next_timer().map(PendingInput::Wake))
+    }
+
+    /// Returns the message that the key for a step delivers: the oldest one. `step` skips delayed ones, but
+    /// between distant sites all are.
+    pub(crate) fn next_message(&self) -> Option<&Flight> {
+        let may_hurry = self.view.conditions.paused && !self.change_starts_branch();
+        let mut delayed =
+            self.view.in_flight.held().filter(|it| matches!(it.held, Some(HeldBy::Delay(_))));
+        steppable(&self.view).next().or_else(|| delayed.next().filter(|_| may_hurry))
+    }
+
+    /// Returns the replica whose timer a step fires. In scripts, challenges and other processes, only
+    /// `wake` does that.
+    pub(crate) fn next_timer(&self) -> Option<ReplicaId> {
+        let fires = self.has_real_time()
+            && self.can_pass_time()
+            && self.shows_own_replicas()
+            && self.view.in_flight.iter().all(|flight| flight.held == Some(HeldBy::Rule));
+        next_to_wake(&self.view).filter(|_| fires)
+    }
+
+    /// Triggers the [next input](Self::next_input).
+    pub(super) fn step_once(&mut self) {
+        let delayed = self.next_message().filter(|_| steppable(&self.view).next().is_none());
+        match delayed.map(|flight| flight.envelope.id) {
+            Some(id) => self.submit(ScriptCommand::Deliver { which: vec![MessageTerm::Id(id)] }),
+            None => self.take_steps(1),
+        }
+    }
+
+    /// Delivers up to `count` messages, or fires one timer if none is left.
+    pub(super) fn take_steps(&mut self, count: u32) {
+        let is_live = self.timeline.replay.is_none();
+        let is_current = !is_live || self.requests.is_idle();
+        if let Some(replica) = self.next_timer().filter(|_| is_current && self.stands_still()) {
+            return self.fire_timer(replica);
+        }
+        if is_live {
+            self.requests.steps.insert(self.requests.next);
+        }
+        self.submit(ScriptCommand::Step { count: StepCount::Some(count) });
+    }
+
+    /// Makes up for a step that has found no message, because the cluster was ahead of the screen. Returns
+    /// whether a timer was left.
+    pub(super) fn retry_step(&mut self, request: u64) -> bool {
+        let is_paused = self.timeline.replay.is_none() && self.stands_still();
+        let Some(replica) = self.next_timer().filter(|_| is_paused) else { return false };
+        if request < self.requests.last_wake {
+            // An earlier step has fired this timer, and its messages will be there.
+            self.take_steps(1);
+        } else {
+            self.fire_timer(replica);
+        }
+        true
+    }
+
+    /// The time until the timer passes for all replicas, so that their timers keep their order.
+    fn fire_timer(&mut self, replica: ReplicaId) {
+        let Some((due, _)) = self.view.replica(replica).timer else { return };
+        if !self.view.conditions.paused {
+            self.submit(ScriptCommand::Pause);
+        }
+        let echoed = self.submitted.len();
+        for other in self.view.ids() {
+            if !self.view.replica(other).is_removed() {
+                self.submit(ScriptCommand::Clock {
+                    replica: other,
+                    time: due.since(Time::default()),
+                });
+            }
+        }
+        self.submitted.truncate(echoed);
+        self.requests.last_wake = self.requests.next;
+        self.submit(ScriptCommand::Wake { replica });
+    }
+}
