@@ -107,6 +107,7 @@ fn long_every_offered_condition_can_be_found() {
         let (cluster, goals): (_, &[&str]) = match offered.as_str() {
             "path=P" | "path=" => (held(), &["path=fast", "path=slow"]),
             "kind=" => (held(), &["kind=PreAccept", "kind=AcceptReply", "kind=Commit"]),
+            "from=" | "to=" => (held(), &["from=R1", "to=R2", "from=R1 to=R0"]),
             "key=" => (held(), &["key=x"]),
             "instance=" => (held(), &["instance=R2.0"]),
             "component>N" | "component>" => (held(), &["component>1"]),
