@@ -67,9 +67,7 @@ impl Context {
             && let Some(receiver) = self.view.in_flight.get(id).map(|flight| flight.envelope.to)
             && self.view.replicas.get(receiver.index()).is_some_and(|replica| !replica.up)
         {
-            return Some(format!(
-                "if {id} is delivered: {receiver} is down, so the message is lost."
-            ));
+            return Some(format!("{id} is next, and {receiver} is down, so the message is lost"));
         }
         let effect = self.requests.preview.of(next)?.first()?;
         Some(match next {
