@@ -515,7 +515,9 @@ impl Screens {
             let mut place = layout.place(*id, focus);
             place.framed = place.focused && !keys_elsewhere;
             self.pane(*id).render(frame, place, cx);
-            if let Some(edge) = edge.filter(|_| *id == PaneId::Logs) {
+            if let Some(edge) = edge
+                && *id == PaneId::Logs
+            {
                 frame.render_widget(Clear, edge);
             }
         }

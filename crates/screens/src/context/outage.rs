@@ -2,6 +2,7 @@
 //! that is up, and goes when the cause is over.
 
 use crate::context::addressees::Addressees;
+use crate::context::reach;
 use crate::text::listed;
 use epaxos_core::observe::view::View;
 use epaxos_protocol::id::ReplicaId;
@@ -67,8 +68,7 @@ impl Outage {
         } else {
             format!("{at} is unreachable: {error}")
         };
-        let serves = |id: &ReplicaId| view.replica(*id).serves(*id);
-        Err(match at.successors(view.replicas.len()).find(serves) {
+        Err(match reach::next_serving(view, at) {
             Some(other) => format!("{cause}; try @{other}, which is up"),
             None => format!("{cause}; no other replica is available"),
         })

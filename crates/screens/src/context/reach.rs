@@ -53,3 +53,8 @@ pub(crate) fn with_majority(view: &View) -> ReplicaSet {
     let needed = view.quorums().slow();
     voters(view).iter().filter(|id| reached_by(view, *id).len() >= needed).collect()
 }
+
+/// Returns the first replica after this one that takes proposals.
+pub(crate) fn next_serving(view: &View, id: ReplicaId) -> Option<ReplicaId> {
+    id.successors(view.replicas.len()).find(|other| view.replica(*other).serves(*other))
+}

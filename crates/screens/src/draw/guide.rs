@@ -1,9 +1,9 @@
 //! What the empty prompt suggests: a write, a second leader, a conflict, and the crash of a leader. Each hint
 //! follows from the state of the cluster, so it goes once the user has followed it.
 
-use crate::context::Context;
+use crate::context::{Context, reach};
 use crate::draw::values::{self, KEY};
-use crate::draw::welcome::{WRITE, other_leader};
+use crate::draw::welcome::WRITE;
 use epaxos_protocol::event::TimerKind;
 use epaxos_protocol::id::ReplicaId;
 
@@ -61,5 +61,6 @@ fn way_on(cx: &Context) -> Option<Hint> {
 }
 
 fn write_beside(id: ReplicaId, cx: &Context) -> String {
-    format!("put {KEY} {} @{}", values::next(&cx.view), other_leader(id, cx))
+    let other = reach::next_serving(&cx.view, id).unwrap_or(id);
+    format!("put {KEY} {} @{other}", values::next(&cx.view))
 }

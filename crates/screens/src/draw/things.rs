@@ -1,7 +1,7 @@
 //! What the selected replica, message or link offers, and what a person can try next.
 
 use crate::command::UiCommand;
-use crate::context::Context;
+use crate::context::{Context, reach};
 use crate::draw::values::{self, KEY};
 use crate::draw::{situation, welcome};
 use crate::glyphs;
@@ -62,7 +62,7 @@ fn of_replica(id: ReplicaId, cx: &Context) -> Vec<Offer> {
 /// time, or the first would commit before the second begins.
 fn conflict(id: ReplicaId, value: u64, cx: &Context) -> Option<Offer> {
     let view = &cx.view;
-    let other = id.successors(view.replicas.len()).find(|it| view.replica(*it).serves(*it))?;
+    let other = reach::next_serving(view, id)?;
     let brake = match () {
         () if view.conditions.paused => None,
         () if cx.timeline.replay.is_some() && !cx.has_real_time() => Some("pause"),

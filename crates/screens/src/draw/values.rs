@@ -10,7 +10,7 @@ pub(super) fn next(view: &View) -> u64 {
     for replica in &view.replicas {
         highest = highest.max(replica.store.get(KEY).and_then(|value| number(value)));
         let open = replica.open.iter().rev().take(OPEN_MAX).filter_map(|id| replica.instance(*id));
-        for operation in open.filter_map(|it| it.payload.operations().next()) {
+        for operation in open.filter_map(|instance| instance.payload.operations().next()) {
             if let Operation::Put(key, value) = operation
                 && **key == *KEY
             {

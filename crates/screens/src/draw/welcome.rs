@@ -6,13 +6,12 @@ use ratatui::text::{Line, Span};
 
 use crate::area::{split, take_top};
 use crate::command::UiCommand;
-use crate::context::Context;
+use crate::context::{Context, reach};
 use crate::draw::draw_lines;
 use crate::glyphs;
 use crate::offer::Offer;
 use crate::prose::Block;
 use crate::text::{self, cell};
-use epaxos_protocol::id::ReplicaId;
 
 /// An offer, with what the user types for it, and its effect.
 struct Invitation {
@@ -46,7 +45,8 @@ pub(crate) fn render(frame: &mut Frame, mut area: Rect, cx: &Context) {
         let offer = cx.offer(command, effect);
         Invitation { typed: offer.key_names(), offer, effect }
     };
-    let second = format!("put x 2 @{}", other_leader(cx.selection.target, cx));
+    let target = cx.selection.target;
+    let second = format!("put x 2 @{}", reach::next_serving(&cx.view, target).unwrap_or(target));
     let writes = [(WRITE, "write a value"), (&second, "any replica can lead")];
     let [writes, tours, slow] = [writes, TOURS, SLOW].map(|pair| Vec::from(pair.map(line)));
     let keys = Vec::from(KEYS.map(key));
@@ -70,11 +70,6 @@ pub(crate) fn render(frame: &mut Frame, mut area: Rect, cx: &Context) {
         let rest = render_column(frame, take_top(&mut area, 2), left, cx);
         render_column(frame, rest, right, cx);
     }
-}
-
-/// Returns the next replica that takes proposals.
-pub(super) fn other_leader(id: ReplicaId, cx: &Context) -> ReplicaId {
-    id.successors(cx.replicas()).find(|other| cx.view.replica(*other).serves(*other)).unwrap_or(id)
 }
 
 /// Returns the invitation of a web page, whose cluster is in slow motion from the start.

@@ -82,7 +82,10 @@ fn lines(cx: &Context, columns: usize) -> Vec<Line<'static>> {
 
 /// Returns the width of the pane with its frame, while it shows only the round trips.
 pub(crate) fn distances_width(cx: &Context) -> Option<u16> {
-    let topology = cx.view.conditions.topology.as_ref().filter(|_| cx.quiz() != Quiz::Over)?;
+    let topology = cx.view.conditions.topology.as_ref()?;
+    if cx.quiz() == Quiz::Over {
+        return None;
+    }
     u16::try_from(text::width(distances(topology, &cx.view).first()?) + 2).ok()
 }
 

@@ -273,8 +273,9 @@ fn slow_motion(cx: &Context) -> Vec<HeaderFact> {
         facts.push(HeaderFact::new(Rank::Condition, format!("SLOW {slow}"), theme.text()));
     }
     // Timeouts take this much longer.
-    if let Some(factor) =
-        clock::slowdown(cx).filter(|_| cx.is_speed_of_cluster() && !cx.clock_speed().is_off())
+    if let Some(factor) = clock::slowdown(cx)
+        && cx.is_speed_of_cluster()
+        && !cx.clock_speed().is_off()
     {
         facts.push(HeaderFact::new(Rank::Detail, format!("clocks {factor}× slower"), theme.dim()));
     }

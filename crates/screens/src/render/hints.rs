@@ -129,7 +129,7 @@ fn at_empty_prompt(app: &App) -> Vec<Offer> {
     let shared = [Now, Present, OpenPalette];
     let bindings =
         cx.settings.keys.of(KeyContext::Normal).filter(|it| shared.contains(&it.command));
-    hints.extend(bindings.filter_map(|it| hint(app, it, &cx.key_route)));
+    hints.extend(bindings.filter_map(|binding| hint(app, binding, &cx.key_route)));
     let back = if app.overlay.is_some() { "close" } else { "pane" };
     let own = [(Back, back), (Complete, "complete"), (HistoryBack, "history")];
     hints.extend(own.map(|(command, words)| cx.offer(command, words)));
@@ -159,7 +159,7 @@ fn hint(app: &App, binding: &Binding, route: &KeyRoute) -> Option<Offer> {
         _ => binding.hint,
     };
     // Another context may bind the same key to another command, which takes precedence.
-    let key = route.key_for(command, &cx.settings).filter(|it| binding.keys.contains(it))?;
+    let key = route.key_for(command, &cx.settings).filter(|key| binding.keys.contains(key))?;
     app.can_execute(command).then(|| Offer::new(words, vec![key], OfferAction::Execute(command)))
 }
 

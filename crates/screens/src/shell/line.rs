@@ -85,8 +85,10 @@ fn split(text: &str) -> Option<(&'static Row, &str)> {
     if let Some(replica) = text.strip_prefix('@') {
         // Before a command, the replica belongs to that command.
         let replica = replica.trim_start();
-        return Some((Row::named(TARGET)?, replica))
-            .filter(|_| !replica.contains(char::is_whitespace));
+        if replica.contains(char::is_whitespace) {
+            return None;
+        }
+        return Some((Row::named(TARGET)?, replica));
     }
     let words = text.split_whitespace();
     if let Some(row) = Row::named(&words.collect::<Vec<_>>().join(" ")) {

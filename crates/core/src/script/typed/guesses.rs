@@ -40,13 +40,16 @@ fn assignment(words: &[&str]) -> Option<ScriptCommand> {
     let line = words.join(" ");
     let (key, value) = line.split_once('=')?;
     let is_one_word = spellings(key).count() == 1 && words[0].parse::<At>().is_err();
-    command(&format!("put {key} {value}")).filter(|_| is_one_word)
+    if is_one_word { command(&format!("put {key} {value}")) } else { None }
 }
 
 /// Reads the word at an index as the replica of the command, as in `R2 put x 1` or `put x 1 at R2`.
 fn moved(words: &[&str], index: usize) -> Option<ScriptCommand> {
     let name = words[index].trim_start_matches('@').trim_end_matches([':', '>']);
-    let replica: ReplicaId = name.parse().ok().filter(|_| name.starts_with(['R', 'r']))?;
+    if !name.starts_with(['R', 'r']) {
+        return None;
+    }
+    let replica: ReplicaId = name.parse().ok()?;
     let before = match &words[..index] {
         [before @ .., "at" | "on" | "to" | "via" | "from" | "@"] | before => before,
     };

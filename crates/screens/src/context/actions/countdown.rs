@@ -26,7 +26,10 @@ impl Context {
     /// Returns the next timer of a replica with the real time that is left, if the cluster waits for it.
     /// Timers also run while messages travel, but those usually end them.
     pub(crate) fn countdown(&self, id: ReplicaId) -> Option<(Timer, Duration)> {
-        let (timer, left, _) = self.timer_of(id).filter(|_| self.shows_waits())?;
+        if !self.shows_waits() {
+            return None;
+        }
+        let (timer, left, _) = self.timer_of(id)?;
         let flights = self.view.in_flight.iter().take(FLIGHTS_MAX);
         let mut moving = flights.filter(|flight| flight.held != Some(HeldBy::Rule));
         let is_awaited = if self.has_lost_leader(timer) {
@@ -72,7 +75,7 @@ impl Context {
     }
 
     /// In a lesson or a challenge, a countdown would give the answer away.
-    fn shows_waits(&self) -> bool {
+    pub(super) fn shows_waits(&self) -> bool {
         self.has_real_time() && self.can_pass_time()
     }
 
@@ -86,10 +89,12 @@ impl Context {
         let slow = self.view.conditions.slow;
         self.view.in_flight.held().take(FLIGHTS_MAX).filter_map(move |flight| {
             let Some(HeldBy::Delay(delay)) = flight.held else { return None };
+            if slow.in_real_time(delay) < Duration::from_secs(1) {
+                return None;
+            }
             let sent = &self.view.log.get(flight.entry)?.step;
             let left = slow.in_real_time(self.timers.until(sent.replica, sent.now + delay));
-            (slow.in_real_time(delay) >= Duration::from_secs(1))
-                .then_some((flight.envelope.to, left))
+            Some((flight.envelope.to, left))
         })
     }
 }

@@ -6,7 +6,7 @@ use epaxos_core::observe::in_flight::Flight;
 use epaxos_core::observe::network::HeldBy;
 use epaxos_core::script::grammar::ScriptCommand;
 use epaxos_core::script::stepping::{next_to_wake, steppable};
-use epaxos_core::script::words::{MessageTerm, StepCount};
+use epaxos_core::script::words::StepCount;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::time::Time;
 
@@ -19,29 +19,35 @@ impl Context {
 
     /// Returns the message that the key for a step delivers: the oldest one. `step` skips delayed ones, but
     /// between distant sites all are.
-    pub(crate) fn next_message(&self) -> Option<&Flight> {
-        let may_hurry = self.view.conditions.paused && !self.change_starts_branch();
-        let mut delayed =
-            self.view.in_flight.held().filter(|it| matches!(it.held, Some(HeldBy::Delay(_))));
-        steppable(&self.view).next().or_else(|| delayed.next().filter(|_| may_hurry))
+    fn next_message(&self) -> Option<&Flight> {
+        steppable(&self.view).next().or_else(|| self.next_delayed())
+    }
+
+    /// Returns the oldest delayed message, if a step may deliver it early.
+    fn next_delayed(&self) -> Option<&Flight> {
+        if !self.view.conditions.paused || self.change_starts_branch() {
+            return None;
+        }
+        self.view.in_flight.held().find(|flight| matches!(flight.held, Some(HeldBy::Delay(_))))
     }
 
     /// Returns the replica whose timer a step fires. In scripts, challenges and other processes, only
     /// `wake` does that.
     pub(crate) fn next_timer(&self) -> Option<ReplicaId> {
-        let fires = self.has_real_time()
-            && self.can_pass_time()
+        let fires = self.shows_waits()
             && self.shows_own_replicas()
             && self.view.in_flight.iter().all(|flight| flight.held == Some(HeldBy::Rule));
-        next_to_wake(&self.view).filter(|_| fires)
+        if fires { next_to_wake(&self.view) } else { None }
     }
 
     /// Triggers the [next input](Self::next_input).
     pub(super) fn step_once(&mut self) {
-        let delayed = self.next_message().filter(|_| steppable(&self.view).next().is_none());
-        match delayed.map(|flight| flight.envelope.id) {
-            Some(id) => self.submit(ScriptCommand::Deliver { which: vec![MessageTerm::Id(id)] }),
-            None => self.take_steps(1),
+        if steppable(&self.view).next().is_none()
+            && let Some(id) = self.next_delayed().map(|flight| flight.envelope.id)
+        {
+            self.trigger(PendingInput::Deliver(id));
+        } else {
+            self.take_steps(1);
         }
     }
 
@@ -49,7 +55,10 @@ impl Context {
     pub(super) fn take_steps(&mut self, count: u32) {
         let is_live = self.timeline.replay.is_none();
         let is_current = !is_live || self.requests.is_idle();
-        if let Some(replica) = self.next_timer().filter(|_| is_current && self.stands_still()) {
+        if is_current
+            && self.stands_still()
+            && let Some(replica) = self.next_timer()
+        {
             return self.fire_timer(replica);
         }
         if is_live {
@@ -61,8 +70,10 @@ impl Context {
     /// Makes up for a step that has found no message, because the cluster was ahead of the screen. Returns
     /// whether a timer was left.
     pub(super) fn retry_step(&mut self, request: u64) -> bool {
-        let is_paused = self.timeline.replay.is_none() && self.stands_still();
-        let Some(replica) = self.next_timer().filter(|_| is_paused) else { return false };
+        if self.timeline.replay.is_some() || !self.stands_still() {
+            return false;
+        }
+        let Some(replica) = self.next_timer() else { return false };
         if request < self.requests.last_wake {
             // An earlier step has fired this timer, and its messages will be there.
             self.take_steps(1);

@@ -22,9 +22,9 @@ impl Context {
         let has_clients = self.view.load.is_some() || self.is_elsewhere() && self.subject.is_picked;
         self.story().filter(|_| {
             has_clients
-                || self.next_actor().is_some()
                 || self.timeline.replay.is_some()
                 || !self.view.conditions.slow.is_off()
+                || self.next_actor().is_some()
         })
     }
 

@@ -8,6 +8,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use crate::live::cluster::LiveCluster;
+use crate::live::cluster::replicas::LiveReplicas;
 
 /// The real time between two steps.
 pub(super) const INTERVAL: Duration = Duration::from_millis(20);
@@ -17,6 +18,7 @@ impl LiveCluster {
     pub(super) fn is_idle_in_slow_motion(&self) -> bool {
         let conditions = &self.view.conditions;
         self.view.pace() != conditions.slow
+            && matches!(self.replicas, LiveReplicas::Embedded(_))
             && !conditions.paused
             && self.lockstep.is_none()
             && !self.replicas.is_stopped()
