@@ -275,3 +275,10 @@ fn space_plays_right_after_the_key_that_goes_back() {
 fn a_key_file_of_a_release_may_use_the_comma() {
     assert!(key_bindings().with_file("normal Comma step").is_ok());
 }
+
+#[test]
+fn the_timeline_has_no_letter_for_a_fork() {
+    let text = Viewer::new(5, LARGE, &["put x 1", "goto #2", "crash R0", "now"]).user.text();
+    let row = text.lines().find(|row| row.ends_with("now ►|")).unwrap();
+    assert!(row.contains("put x ••• ●R0.0 fast"), "{row}");
+}

@@ -28,11 +28,13 @@ fn random(seed: u64, replicas: usize) -> ScriptedCluster {
 
 /// Whether all corners of a frame are intact. Drawing over another pane breaks a corner of its
 /// frame.
-fn is_whole(buffer: &Buffer, area: Rect) -> bool {
+fn is_whole(buffer: &Buffer, area: Rect, shared: Option<Rect>) -> bool {
     let corner = |x, y, corner: &str| buffer[(x, y)].symbol() == corner;
-    // Frames above each other may share an edge.
-    let left = |y, own| corner(area.left(), y, own) || corner(area.left(), y, "├");
-    let right = |y, own| corner(area.right() - 1, y, own) || corner(area.right() - 1, y, "┤");
+    let is_joint =
+        |x, y| shared.is_some_and(|edge| edge.y == y && [edge.x, edge.right() - 1].contains(&x));
+    let left = |y, own| corner(area.left(), y, if is_joint(area.left(), y) { "├" } else { own });
+    let right =
+        |y, own| corner(area.right() - 1, y, if is_joint(area.right() - 1, y) { "┤" } else { own });
     area.width < 2
         || area.height < 2
         || left(area.top(), "┌")
@@ -59,9 +61,12 @@ fn check(user: &mut User, width: u16, height: u16) {
     let screen = app.screens.shown;
     let lines = [layout.header, layout.tabs, layout.timeline, layout.message];
     let others = [layout.prompt, layout.hints];
+    // Only the logs share an edge, with the graph below them.
+    let shared = layout.pane(PaneId::Logs).and_then(|logs| logs.rows().next_back());
+    let shared =
+        shared.filter(|edge| layout.pane(PaneId::Graph).is_some_and(|graph| graph.y == edge.y));
     let panes = layout.panes.iter().map(|(pane, area)| {
-        let shares_edge = *pane == PaneId::Logs
-            && layout.pane(PaneId::Graph).is_some_and(|graph| graph.y + 1 == area.bottom());
+        let shares_edge = *pane == PaneId::Logs && shared.is_some();
         Rect { height: area.height - u16::from(shares_edge), ..*area }
     });
     let areas: Vec<Rect> = lines.into_iter().chain(others).chain(panes).collect();
@@ -74,7 +79,7 @@ fn check(user: &mut User, width: u16, height: u16) {
     let too_small = layout.size == epaxos_screens::area::SizeClass::None;
     for (pane, area) in layout.panes.iter().filter(|_| !too_small) {
         assert!(
-            is_whole(&buffer, *area),
+            is_whole(&buffer, *area, shared),
             "{screen:?} at {width}x{height}: the frame of {pane:?} is broken\n{}",
             user.text()
         );

@@ -190,3 +190,13 @@ fn a_countdown_promises_no_recovery_without_a_majority() {
     let mut viewer = Viewer::new(5, SMALL, &["partition R0 R1", "put x 1", "crash R0"]);
     viewer.watch_for("R1 tries a recovery in 3s, but reaches no majority.", 3);
 }
+
+#[test]
+fn an_attached_monitor_still_leads_to_wake() {
+    let mut viewer = Viewer::new(5, SMALL, &ORPHAN);
+    viewer.user.app.context.settings.cluster = ShownCluster::Attached;
+    viewer.enter("step all");
+    viewer.watch_for("Type wake R1 to go on", 0);
+    viewer.enter("step");
+    viewer.watch_for("wake R1 fires the next timer", 0);
+}
