@@ -1,17 +1,28 @@
 //! The values of the charts that the counters do not have: those over time, and those for each instance.
-//! Its latencies are the samples of the counters, on the clock of the user.
+//! All its times are on the clock of the user.
 
-use std::collections::BTreeMap;
+mod marks;
+mod tally;
+mod user_clock;
+
+use std::collections::{BTreeMap, VecDeque};
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use crate::observe::cluster_event::{Effect, Step, StepInput};
-use crate::observe::counters::{commit_sample, measured};
+use crate::observe::counters::commit_sample;
+use crate::observe::load::LoadSettings;
+use crate::observe::log::{Entry, EntryId};
+use crate::observe::series::tally::three_digits;
+use crate::observe::series::user_clock::UserClock;
 use crate::observe::slow_motion::SlowMotion;
-use epaxos_protocol::event::{Cause, Event};
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::event::{Cause, Event, Reply, StatusChange};
+use epaxos_protocol::id::{InstanceId, REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::instance::Path;
 use epaxos_protocol::time::Time;
+
+pub use crate::observe::series::marks::Mark;
+pub use crate::observe::series::tally::Tally;
 
 /// The values of the steps so far.
 #[derive(Clone, Debug, Default)]
@@ -29,16 +40,55 @@ pub struct Series {
     pub untimed: u64,
     /// For each [`Path`], the number of answers with each commit latency, in microseconds to three digits.
     pub commits: [BTreeMap<u64, u64>; Path::ALL.len()],
-    /// The latest time on the clocks of the replicas, in microseconds.
-    now: u64,
-    /// The time that this has taken for the user. It is longer in slow motion.
-    elapsed: Duration,
-    /// The speed at that time.
-    slow: SlowMotion,
-    /// The value of `now` after the last [`Self::wait`].
-    waited_until: u64,
-    /// How far the clock of a replica in another process is from that time, modulo 2^64.
-    offsets: BTreeMap<ReplicaId, u64>,
+    clock: UserClock,
+    /// The number of steps so far.
+    steps: EntryId,
+    /// The recent seconds that have a step, or in which steps were skipped.
+    tallies: BTreeMap<u64, Tally>,
+    total: Tally,
+    first_commit: Option<Duration>,
+    /// The number of commands that each replica has proposed in its instances.
+    led: [u64; REPLICAS_MAX],
+    /// The instances that are proposed, and not yet committed.
+    open: BTreeMap<InstanceId, Proposal>,
+    /// The time of the latest pause.
+    paused_at: Option<Time>,
+    /// The recent marks up to the latest step, each with its second.
+    marks: VecDeque<(u64, Mark)>,
+    /// The changes since that step. Only the next step settles their times.
+    changes: Vec<Change>,
+    /// The load at this point of the run. Unlike that of the view, a replay has it too.
+    load: Option<LoadSettings>,
+    /// Whether the replicas run in other processes.
+    is_attached: bool,
+    /// Whether a replica reports no steps at present.
+    is_skipping: bool,
+    /// Whether the messages of another implementation lack the fields that show its instances.
+    pub(super) lacks_instances: bool,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Proposal {
+    /// Its time on the clock of the cluster.
+    at: Time,
+    /// Its time on the clock of its leader.
+    at_leader: Time,
+    /// The messages of its instance so far.
+    messages: u64,
+}
+
+/// A change of the settings between two steps.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Change {
+    /// Its time. A recording does not have it.
+    at: Option<Duration>,
+    marks: Vec<Mark>,
+    /// The speed of the clocks after it.
+    pace: SlowMotion,
+    /// The load after it.
+    load: Option<LoadSettings>,
+    /// Whether the next step is the first one with the clock of its process.
+    has_new_clock: bool,
 }
 
 /// What happened within one second.
@@ -69,63 +119,260 @@ impl MeanLatency {
 }
 
 impl Series {
-    /// Adds a step. `paused_at` is the latest time at which the clock of its replica stood still.
-    pub(super) fn add(&mut self, step: &Step, paused_at: Option<Time>, slow: SlowMotion) {
-        if matches!(step.input, StepInput::Show(_) | StepInput::Load(_)) {
-            self.offsets.insert(step.replica, self.now.wrapping_sub(step.now.0));
-        }
-        let offset = self.offsets.get(&step.replica).copied().unwrap_or(0);
-        let passed = step.now.0.wrapping_add(offset).saturating_sub(self.now);
-        self.advance(passed, slow);
-        for effect in &step.effects {
-            match effect {
-                Effect::Event(event) => self.add_event(event, step.now, paused_at),
-                Effect::Reply(reply) => {
-                    let sample = commit_sample(reply, step.now, paused_at);
-                    self.untimed += u64::from(reply.commit_latency.is_some() && sample.is_none());
-                    let sample = sample.map(|latency| slow.in_real_time(latency));
-                    if let Some((latency, path)) = sample.zip(reply.path) {
-                        *self.commits[path as usize].entry(three_digits(latency)).or_default() += 1;
-                    }
-                    let second = self.second();
-                    second.answers = second.answers.saturating_add(1);
-                    if let Some(latency) = sample {
-                        second.commit.add(latency);
-                    }
-                }
-                Effect::Send(_) => {}
-            }
-        }
+    /// For how many seconds the tallies are kept.
+    pub const SECONDS_KEPT: u64 = 120;
+
+    /// Returns how long the cluster has run.
+    pub fn present(&self) -> Duration {
+        self.clock.present()
     }
 
-    /// Says that the cluster has run for this real time since the last call. An idle cluster has no steps
-    /// that would show it.
-    pub fn wait(&mut self, time: Duration, slow: SlowMotion) {
-        let on_clocks = u64::try_from(slow.on_clocks(time).as_micros()).unwrap_or(u64::MAX);
-        self.slow = slow;
-        self.advance(self.waited_until.saturating_add(on_clocks).saturating_sub(self.now), slow);
-        self.waited_until = self.now;
-        self.forget_old_seconds();
+    /// Returns the last second of the charts. It stops following the present while the cluster is idle,
+    /// so that the last commands stay in sight.
+    pub fn last_second(&self) -> u64 {
+        let present = self.present().as_secs();
+        if self.is_skipping {
+            return present;
+        }
+        let changed = self.changes.last().and_then(|change| change.at).unwrap_or_default();
+        present.min(self.clock.elapsed().max(changed).as_secs().saturating_add(IDLE_MAX))
+    }
+
+    /// Returns when the first command was committed.
+    pub fn first_commit(&self) -> Option<Duration> {
+        self.first_commit
+    }
+
+    /// Returns the tally of a second. `None` if nothing happened in it, or if it is too long ago.
+    pub fn tally(&self, second: u64) -> Option<&Tally> {
+        self.tallies.get(&second)
+    }
+
+    /// Returns the sum of the tallies from a second on.
+    pub fn tally_since(&self, second: u64) -> Tally {
+        let mut sum = Tally::default();
+        self.tallies.range(second..).for_each(|(_, tally)| sum.add(tally));
+        sum
+    }
+
+    /// Returns the tally of the whole run.
+    pub fn total(&self) -> &Tally {
+        &self.total
+    }
+
+    /// Returns how many commands a replica has led, if that is known.
+    pub fn led_by(&self, id: ReplicaId) -> Option<u64> {
+        (!self.lacks_instances).then(|| self.led[id.index()])
+    }
+
+    /// Returns the number of steps up to the end of a recent second.
+    pub fn steps_until(&self, second: u64) -> u64 {
+        let mut later = self.tallies.range(second.saturating_add(1)..);
+        later.next().map_or(self.steps, |(_, tally)| tally.steps_before)
+    }
+
+    /// Returns the recent marks with their seconds, the oldest first.
+    pub fn marks(&self) -> impl Iterator<Item = (u64, &Mark)> {
+        let unsettled = self.changes.iter().flat_map(|change| {
+            let second = change.at.unwrap_or_else(|| self.clock.elapsed()).as_secs();
+            change.marks.iter().map(move |mark| (second, mark))
+        });
+        self.marks.iter().map(|(second, mark)| (*second, mark)).chain(unsettled)
+    }
+
+    /// Returns the seconds of the last minute. They are those of the user, like the rate of a load.
+    pub fn period(&self) -> RangeInclusive<u64> {
+        let last = self.present().as_secs().max(10);
+        last.saturating_sub(PERIOD)..=last
     }
 
     /// Whether the clocks of the replicas have fallen behind that of the user.
     pub fn was_slowed(&self) -> bool {
-        self.elapsed > Duration::from_micros(self.now)
+        self.clock.elapsed() > Duration::from_micros(self.clock.now().0)
     }
 
-    fn advance(&mut self, micros: u64, slow: SlowMotion) {
-        // No event says when the speed has changed. At least this much time has passed.
-        let fastest = std::cmp::min_by_key(self.slow, slow, |speed| speed.hop());
-        self.elapsed =
-            self.elapsed.saturating_add(fastest.in_real_time(Duration::from_micros(micros)));
-        self.now += micros;
-        self.slow = slow;
+    /// Says that the cluster has run for this real time since the last call. An idle cluster has no steps
+    /// that would show it. The speed has no effect, because the events of the run determine it.
+    pub fn wait(&mut self, time: Duration, _slow: SlowMotion) {
+        self.clock.wait(time);
+        self.flag_partial_seconds();
+        self.forget_old_seconds();
+    }
+}
+
+/// The settings of the run.
+impl Series {
+    /// Follows the speed of the clocks, like [`View::pace`](super::view::View::pace). A monitor cannot
+    /// hurry the clocks of other processes.
+    pub(super) fn set_speed(&mut self, slow: SlowMotion, waits_for_timer: bool) {
+        let is_hurried = waits_for_timer && self.load.is_none() && !self.is_attached;
+        let pace = if is_hurried { SlowMotion::default() } else { slow };
+        match self.changes.last_mut() {
+            Some(change) => change.pace = pace,
+            None => self.clock.set_pace(pace),
+        }
     }
 
-    fn add_event(&mut self, event: &Event, now: Time, paused_at: Option<Time>) {
+    pub(super) fn set_load(&mut self, load: Option<LoadSettings>) {
+        if std::mem::replace(&mut self.load, load) != load {
+            self.change(vec![Mark::of_load(load)]);
+        }
+    }
+
+    pub(super) fn set_skipping(&mut self, is_skipping: bool) {
+        self.is_skipping = is_skipping;
+        self.flag_partial_seconds();
+    }
+
+    /// Records a change at the present.
+    pub(super) fn change(&mut self, marks: Vec<Mark>) {
+        if !marks.is_empty() {
+            self.changes.push(Change { marks, ..self.present_change() });
+        }
+    }
+
+    /// Says that the next step takes place at the present, whatever its time. It is the first one of
+    /// another process, whose clock began at its own start.
+    pub fn expect_new_clock(&mut self) {
+        self.changes.push(Change { has_new_clock: true, ..self.present_change() });
+    }
+
+    fn present_change(&self) -> Change {
+        Change {
+            at: self.clock.watched(),
+            marks: Vec::new(),
+            pace: self.changes.last().map_or_else(|| self.clock.pace(), |last| last.pace),
+            load: self.load,
+            has_new_clock: false,
+        }
+    }
+
+    /// Returns the changes since the latest step.
+    pub(crate) fn changes(&self) -> &[Change] {
+        &self.changes
+    }
+
+    /// Replaces those changes by the ones that the live run had at this position.
+    pub(crate) fn restore_changes(&mut self, changes: &[Change]) {
+        if let Some(last) = changes.last() {
+            self.load = last.load;
+            self.changes = changes.to_vec();
+        }
+    }
+
+    /// Passes the time up to a step, with the changes on the way.
+    fn advance(&mut self, step: &Step) {
+        let has_new_clock = self.changes.last().is_some_and(|last| last.has_new_clock);
+        self.is_attached |= has_new_clock;
+        let next = if has_new_clock { None } else { self.clock.time_of(step) };
+        for change in std::mem::take(&mut self.changes) {
+            let time = match change.at {
+                Some(at) => self.clock.time_at(at),
+                // At least the time at the faster speed has passed.
+                None if change.pace.hop() < self.clock.pace().hop() => self.clock.now(),
+                None => next.unwrap_or_default(),
+            };
+            self.clock.advance_to(next.map_or(time, |next| next.min(time)));
+            self.clock.set_pace(change.pace);
+            if change.marks.contains(&Mark::pause()) {
+                self.paused_at = Some(self.clock.now());
+            }
+            change.marks.into_iter().for_each(|mark| self.mark(mark));
+        }
+        self.clock.follow(step, next);
+    }
+
+    fn mark(&mut self, mark: Mark) {
+        self.marks.push_back((self.clock.elapsed().as_secs(), mark));
+        if self.marks.len() > MARKS_MAX {
+            self.marks.pop_front();
+        }
+    }
+}
+
+/// The steps of the run.
+impl Series {
+    /// Adds a step. `paused_at` is the latest time at which the clock of its replica stood still.
+    pub(super) fn add(&mut self, entry: &Entry, paused_at: Option<Time>) {
+        let step = &entry.step;
+        self.advance(step);
+        if paused_at == Some(step.now) && !matches!(step.input, StepInput::Lose(_)) {
+            self.paused_at = Some(self.clock.now());
+        }
+        self.flag_partial_seconds();
+        if let Some(mark) = Mark::of_step(step) {
+            self.mark(mark);
+        }
+        let mut messages = 0;
+        if matches!(step.input, StepInput::Show(_)) {
+            // Their commits may have been skipped.
+            messages = std::mem::take(&mut self.open).values().map(|open| open.messages).sum();
+        }
+        for effect in &step.effects {
+            match effect {
+                Effect::Event(event) => self.add_event(event, step),
+                Effect::Reply(reply) => {
+                    self.add_reply(reply, commit_sample(reply, step.now, paused_at));
+                }
+                Effect::Send(envelope) => match self.open.get_mut(&envelope.message.instance()) {
+                    Some(open) => open.messages += 1,
+                    None => messages += 1,
+                },
+            }
+        }
+        self.count(|tally| tally.messages += messages);
+        self.steps = entry.id + 1;
+    }
+
+    /// Adds the first commit of an instance, which belongs to the latest step.
+    pub(super) fn add_decision(&mut self, entry: &Entry, change: &StatusChange) {
+        let Some(path) = change.path() else { return };
+        let commands = change.payload.commands().len() as u64;
+        let proposal = self.open.remove(&change.instance);
+        self.count(|tally| tally.messages += proposal.map_or(0, |open| open.messages));
+        if commands == 0 {
+            return;
+        }
+        self.first_commit.get_or_insert(self.clock.elapsed());
+        let latency = match proposal {
+            // The times of inferred steps are those of the network that relays their messages.
+            _ if entry.inferred => None,
+            Some(open) if entry.step.replica == change.instance.replica => {
+                self.latency(entry.step.now.since(open.at_leader))
+            }
+            Some(open) => self.latency(self.clock.now().since(open.at)),
+            None => None,
+        };
+        self.count(|tally| tally.add_instance(commands, path, latency));
+    }
+
+    /// Converts a time that ends with the latest step. `None` if it includes a pause.
+    fn latency(&self, measured: Duration) -> Option<Duration> {
+        let has_run = self.paused_at.is_none_or(|paused| self.clock.now().since(paused) > measured);
+        has_run.then(|| self.clock.convert(measured))
+    }
+
+    /// Adds an answer, with its commit latency as the counters have it.
+    fn add_reply(&mut self, reply: &Reply, sample: Option<Duration>) {
+        let second = self.second();
+        second.answers = second.answers.saturating_add(1);
+        self.untimed += u64::from(reply.commit_latency.is_some() && sample.is_none());
+        if let Some((measured, path)) = sample.zip(reply.path) {
+            let latency = self.clock.convert(measured);
+            *self.commits[path as usize].entry(three_digits(latency)).or_default() += 1;
+            self.second().commit.add(latency);
+        }
+    }
+
+    fn add_event(&mut self, event: &Event, step: &Step) {
         match event {
-            Event::Proposed { commands, .. } => {
+            Event::Proposed { instance, commands, .. } => {
                 *self.batches.entry(commands.len() as u64).or_default() += 1;
+                self.led[step.replica.index()] += commands.len() as u64;
+                self.open.insert(
+                    *instance,
+                    Proposal { at: self.clock.now(), at_leader: step.now, messages: 0 },
+                );
             }
             Event::Status(change) if !matches!(change.cause, Cause::Committed { .. }) => {
                 let commands = change.payload.commands().len() as u64;
@@ -136,41 +383,67 @@ impl Series {
                 }
             }
             Event::Executed { results, .. } => {
-                for latency in results.iter().filter_map(|it| measured(it.latency, now, paused_at))
-                {
-                    let latency = self.slow.in_real_time(latency);
-                    self.second().execute.add(latency);
+                for measured in results.iter().filter_map(|result| result.latency) {
+                    let Some(latency) = self.latency(measured) else { continue };
+                    self.count(|tally| tally.raise_slowest(latency));
+                    if !latency.is_zero() {
+                        self.second().execute.add(latency);
+                    }
                 }
             }
             _ => {}
         }
     }
 
-    /// Returns the present second, and forgets those that it pushes out of the period.
+    /// Changes the tally of the latest step's second, and that of the whole run.
+    fn count(&mut self, change: impl Fn(&mut Tally)) {
+        change(self.tally_mut(self.clock.elapsed().as_secs()));
+        change(&mut self.total);
+    }
+
+    fn tally_mut(&mut self, second: u64) -> &mut Tally {
+        if !self.tallies.contains_key(&second) {
+            self.forget_old_seconds();
+        }
+        self.tallies.entry(second).or_insert_with(|| Tally::after(self.steps))
+    }
+
+    /// While the monitor cannot see every commit, each second since the last known one may lack some.
+    fn flag_partial_seconds(&mut self) {
+        if !self.is_skipping && !self.lacks_instances {
+            return;
+        }
+        let present = self.last_second();
+        let known = self.tallies.last_key_value().map_or(present, |(second, _)| *second);
+        for second in known.clamp(present.saturating_sub(Self::SECONDS_KEPT), present)..=present {
+            self.tally_mut(second).is_partial = true;
+        }
+        self.total.is_partial = true;
+    }
+
     fn second(&mut self) -> &mut Second {
-        self.forget_old_seconds();
-        self.seconds.entry(self.elapsed.as_secs()).or_default()
+        self.seconds.entry(self.clock.elapsed().as_secs()).or_default()
     }
 
     fn forget_old_seconds(&mut self) {
-        let now = self.elapsed.as_secs();
-        while let Some(old) =
-            self.seconds.first_entry().filter(|it| *it.key() < now.saturating_sub(SECONDS))
-        {
-            old.remove();
-        }
-    }
-
-    /// Returns the seconds that the charts show. They are those of the user, like the rate of a load.
-    pub fn period(&self) -> RangeInclusive<u64> {
-        let last = self.elapsed.as_secs().max(10);
-        last.saturating_sub(SECONDS)..=last
+        let present = self.present().as_secs();
+        forget_before(&mut self.seconds, present.saturating_sub(PERIOD));
+        let first = self.last_second().saturating_sub(Self::SECONDS_KEPT);
+        forget_before(&mut self.tallies, first);
     }
 }
 
-fn three_digits(latency: Duration) -> u64 {
-    let micros = u64::try_from(latency.as_micros()).unwrap_or(u64::MAX);
-    micros - micros % 10_u64.pow(micros.max(1).ilog10().saturating_sub(2))
+fn forget_before<T>(seconds: &mut BTreeMap<u64, T>, first: u64) {
+    while let Some(old) = seconds.first_entry().filter(|entry| *entry.key() < first) {
+        old.remove();
+    }
 }
 
-const SECONDS: u64 = 60;
+/// The length of [`Series::period`], in seconds.
+const PERIOD: u64 = 60;
+
+/// The most idle seconds at the end of the charts.
+const IDLE_MAX: u64 = 30;
+
+/// Far more marks than an axis has columns.
+const MARKS_MAX: usize = 1_000;

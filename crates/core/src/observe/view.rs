@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use crate::observe::cluster_event::{ClusterConfig, ClusterEvent, Step, StepInput};
+use crate::observe::cluster_event::{ClusterConfig, ClusterEvent, Effect, Step, StepInput};
 use crate::observe::counters::Counters;
 use crate::observe::epoch_history::EpochHistory;
 use crate::observe::fields::EventFields;
@@ -15,7 +15,7 @@ use crate::observe::members::width;
 use crate::observe::message_index::MessageIndex;
 use crate::observe::network::NetworkConditions;
 use crate::observe::past_conditions::PastConditions;
-use crate::observe::series::Series;
+use crate::observe::series::{Mark, Series};
 use crate::observe::slow_motion::SlowMotion;
 use crate::observe::trace::TraceLine;
 use epaxos_protocol::command::Payload;
@@ -99,6 +99,13 @@ impl View {
 
     /// Applies an event, and returns the new lines of the trace.
     pub fn apply(&mut self, event: ClusterEvent) -> Vec<TraceLine> {
+        let lines = self.apply_event(event);
+        let slow = self.conditions.slow;
+        self.series.set_speed(slow, !slow.is_off() && self.waits_for_timer());
+        lines
+    }
+
+    fn apply_event(&mut self, event: ClusterEvent) -> Vec<TraceLine> {
         self.version += 1;
         let lost = match event {
             ClusterEvent::Lost(id) => self.in_flight.get(id).map(|flight| flight.envelope.clone()),
@@ -123,6 +130,11 @@ impl View {
                 if before.is_some() && self.replica(replica).is_available() {
                     self.record_return(replica);
                 }
+                let is_reachable = self.replica(replica).unreachable.is_none();
+                if before.is_none() != is_reachable {
+                    self.series.change(vec![Mark::of_reachability(replica, is_reachable)]);
+                }
+                self.record_skipping();
                 Vec::new()
             }
             ClusterEvent::Lost(_) => lost.map_or_else(Vec::new, |envelope| self.lose(envelope)),
@@ -133,10 +145,12 @@ impl View {
             ClusterEvent::Throttled { replica, skipped } => {
                 self.widen((replica.index() + 1) | 1);
                 self.replicas[replica.index()].throttled = Some(skipped);
+                self.record_skipping();
                 Vec::new()
             }
             ClusterEvent::Load(load) => {
                 self.load = load;
+                self.series.set_load(load);
                 Vec::new()
             }
             ClusterEvent::Held(..) => Vec::new(),
@@ -162,10 +176,19 @@ impl View {
     /// Returns the speed at which a monitor runs the clocks of its own cluster. Slow motion has nothing to
     /// slow down while only timers are left. A load keeps it, because its rate follows the clocks.
     pub fn pace(&self) -> SlowMotion {
-        let is_waiting = self.in_flight.in_transit() + self.in_flight.delayed() == 0
-            && self.load.is_none()
-            && self.replicas.iter().any(|replica| replica.up && replica.timer.is_some());
+        let is_waiting = self.load.is_none() && self.waits_for_timer();
         if is_waiting { SlowMotion::default() } else { self.conditions.slow }
+    }
+
+    fn waits_for_timer(&self) -> bool {
+        self.in_flight.in_transit() + self.in_flight.delayed() == 0
+            && self.replicas.iter().any(|replica| replica.up && replica.timer.is_some())
+    }
+
+    fn record_skipping(&mut self) {
+        let skips =
+            |replica: &ReplicaView| replica.throttled.is_some() && replica.unreachable.is_none();
+        self.series.set_skipping(self.replicas.iter().any(skips));
     }
 
     /// Returns the quorums in the present epoch of a replica.
@@ -191,6 +214,11 @@ impl View {
             }
         }
         self.conditions_by = None;
+        self.series.change(Mark::of_conditions(
+            &self.conditions,
+            &conditions,
+            self.quorums().replicas(),
+        ));
         let replaced = std::mem::replace(&mut self.conditions, conditions);
         self.past_conditions.replace(replaced, self.log.len());
     }
@@ -207,7 +235,6 @@ impl View {
     fn apply_step(&mut self, step: Arc<Step>) -> Vec<TraceLine> {
         self.widen(width(&step));
         let entry = self.log.append(step);
-        self.recovered += entry.events().filter(|event| self.is_recovery(event)).count() as u64;
         if matches!(entry.step.input, StepInput::Restart) {
             self.record_return(entry.step.replica);
         }
@@ -217,10 +244,16 @@ impl View {
         }
         // The clock of a new process begins again.
         replica.paused_at = replica.paused_at.filter(|paused| *paused <= entry.step.now);
-        self.series.add(&entry.step, replica.paused_at, self.conditions.slow);
+        self.series.add(&entry, replica.paused_at);
+        self.count_decisions(&entry);
+        let replica = &mut self.replicas[entry.step.replica.index()];
         let epoch = replica.membership.number();
         replica.apply(&entry);
         self.epoch_history.record(&entry, epoch, &replica.membership);
+        if matches!(entry.step.input, StepInput::Show(_)) {
+            self.record_skipping();
+        }
+        self.series.lacks_instances |= entry.inferred && self.hides_instance(&entry.step);
         if entry.inferred
             && let Some(change) = self.delivered_decision(&entry.step)
         {
@@ -271,14 +304,35 @@ impl View {
         })
     }
 
-    /// Returns whether an event is the first decision of an instance, and a recovery has taken it.
-    fn is_recovery(&self, event: &Event) -> bool {
-        let Event::Status(StatusChange { instance, cause: Cause::RecoveryQuorum { .. }, .. }) =
-            event
-        else {
-            return false;
+    /// Whether an applied step has sent a proposal or a decision from which nothing was inferred.
+    fn hides_instance(&self, step: &Step) -> bool {
+        let phase = |id: InstanceId| {
+            let has_row = id.replica.index() < self.replicas.len();
+            has_row.then(|| self.replica(step.replica).instance(id))?.map(|known| known.phase)
         };
-        !self.best_known(*instance).is_some_and(|known| known.phase.is_committed())
+        step.effects.iter().any(|effect| match effect {
+            Effect::Send(Envelope { message: Message::PreAccept(sent), .. }) => {
+                phase(sent.instance).is_none()
+            }
+            Effect::Send(Envelope { message: Message::Commit(sent), .. }) => {
+                !phase(sent.instance).is_some_and(Phase::is_committed)
+            }
+            _ => false,
+        })
+    }
+
+    /// Counts the instances that a step is the first to commit. No replica may have applied it yet.
+    fn count_decisions(&mut self, entry: &Entry) {
+        for event in entry.events() {
+            if let Event::Status(change) = event
+                && change.path().is_some()
+                && !matches!(change.cause, Cause::Committed { .. })
+                && !self.best_known(change.instance).is_some_and(|known| known.phase.is_committed())
+            {
+                self.recovered += u64::from(matches!(change.cause, Cause::RecoveryQuorum { .. }));
+                self.series.add_decision(entry, change);
+            }
+        }
     }
 
     /// Returns whether an instance is a slot that its leader had reserved when its process ended, and

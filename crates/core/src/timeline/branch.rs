@@ -8,6 +8,7 @@ use crate::observe::cluster_event::{Step, StepInput};
 use crate::observe::log::Entry;
 use crate::observe::network::NetworkConditions;
 use crate::observe::replay_step::{ReplayInput, ReplayStep};
+use crate::observe::series::Change;
 use epaxos_protocol::id::ReplicaId;
 
 /// The identifier of a branch. The tree never reuses it, not even after the branch is deleted.
@@ -44,6 +45,8 @@ pub struct Branch {
 pub(super) struct Settings {
     pub(super) conditions: Option<NetworkConditions>,
     pub(super) armed: bool,
+    /// What the charts know about these changes and those of the load. No file has it.
+    pub(super) changes: Vec<Change>,
 }
 
 /// Why a branch ends although the run continued.

@@ -8,6 +8,7 @@ use crate::observe::count::counted;
 use crate::observe::log::Log;
 use crate::observe::network::NetworkConditions;
 use crate::observe::replay_step::{ExpectedStep, ReplayStep};
+use crate::observe::view::View;
 use crate::sim::cluster::SimulatedCluster;
 use crate::timeline::checkpoints::Checkpoints;
 
@@ -129,6 +130,19 @@ impl RunTree {
             && let Some(entry) = log.get(branch.len())
         {
             branch.record(entry);
+        }
+    }
+
+    /// Like [`Self::record_steps`], and also records the marks of the charts, so that the past shows them at
+    /// the same times. Call it after each event.
+    pub fn record_view(&mut self, id: BranchId, view: &View) {
+        self.record_steps(id, &view.log);
+        let changes = view.series.changes();
+        if let Some(branch) = self.branches.get_mut(&id)
+            && branch.ended.is_none()
+            && !changes.is_empty()
+        {
+            changes.clone_into(&mut branch.settings_at_end().changes);
         }
     }
 
@@ -499,6 +513,7 @@ impl RunTree {
         if settings.armed {
             cluster.arm_breakpoints();
         }
+        cluster.restore_changes(&settings.changes);
     }
 }
 

@@ -111,6 +111,7 @@ impl SimulatedCluster {
         if self.view.conditions.paused {
             return Ok(());
         }
+        self.view.series.wait(elapsed, self.view.conditions.slow);
         let mut left = elapsed;
         let last_hit = self.view.breakpoint_hit.clone();
         for _ in 0..EVENTS_AT_ONCE {

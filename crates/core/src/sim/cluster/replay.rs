@@ -6,6 +6,7 @@ use crate::control::cluster::{Cluster, requests};
 use crate::control::error::ControlError;
 use crate::observe::cluster_event::{ClusterEvent, Effect, Step, StepInput};
 use crate::observe::replay_step::{ReplayInput, ReplayStep};
+use crate::observe::series::Change;
 use crate::sim::cluster::SimulatedCluster;
 use epaxos_protocol::command::Command;
 use epaxos_protocol::host::HostError;
@@ -107,6 +108,11 @@ impl SimulatedCluster {
                 self.arrive(envelope);
             }
         }
+    }
+
+    /// Gives the charts the changes that the live run had before the next step.
+    pub(crate) fn restore_changes(&mut self, changes: &[Change]) {
+        self.view.series.restore_changes(changes);
     }
 
     /// Returns the complete input of a step, if it is possible now.
