@@ -120,10 +120,12 @@ pub struct Context {
     /// The front end, if it has announced itself. Read it with [`Context::front_end`].
     pub(crate) announced: Option<FrontEnd>,
     picture_clock: PictureClock,
-    /// The time of the last tick.
-    ticked: Option<Duration>,
-    /// Whether it has moved the time axis of a chart.
+    /// The time up to which the charts have followed the screen.
+    charted_until: Option<Duration>,
+    /// Whether the last tick has moved their time axis.
     pub(crate) has_axis_moved: bool,
+    /// The present second of the displayed and of the live cluster at that tick.
+    charted_seconds: [u64; 2],
     /// The next timer of each replica.
     pub(crate) timers: Timers,
     /// The demo, while it runs.
@@ -171,8 +173,9 @@ impl Context {
             clock: None,
             announced: None,
             picture_clock: PictureClock::default(),
-            ticked: None,
+            charted_until: None,
             has_axis_moved: false,
+            charted_seconds: [0; 2],
             timers: Timers::default(),
             demo: None,
             challenge: None,

@@ -23,6 +23,9 @@ impl App {
     pub fn update(&mut self, event: ScreenEvent) -> Vec<UiEffect> {
         let before = self.context.feedback.revision;
         self.context.submitted.clear();
+        if let Some(now) = self.context.clock {
+            self.context.extend_charts(now);
+        }
         let mut hidden = self.hidden.as_deref_mut().filter(|side| side.is_home());
         match (event, &mut hidden) {
             (ScreenEvent::Reports(reports), Some(cluster)) => cluster.on_reports(reports),

@@ -2,8 +2,8 @@
 //!
 //! Text has the terminal's own colour, or one of the 240 fixed colours of a terminal. The 16 named
 //! colours and dimmed text differ between terminals, so no theme could promise their contrast. The
-//! background stays that of the terminal, except behind a component: a selection has reversed
-//! colours and a mark. No information depends on colour alone, and each colour has one meaning.
+//! background stays that of the terminal, except behind a component and within a stacked bar: a selection
+//! has reversed colours and a mark. No information needs colour, and each colour has one meaning.
 
 use ratatui::style::{Color, Modifier, Style};
 use serde::{Deserialize, Serialize};

@@ -107,6 +107,19 @@ class Monitor(Page):
             page.see(text)
         page.see("7 replicas ▶ SLOW 400ms 0 steps")
 
+    def test_a_click_on_the_dashboard_goes_back(self):
+        page.open("#replicas=5")
+        for line in ["slow 20ms", "put x 1", "metrics"]:
+            page.enter(line)
+        page.see("p99 40ms 8.0 m")
+        page.wait("a later second", lambda: "last 1s" not in page.screen())
+        page.enter("crash R1")
+        page.see("R1 DOWN")
+        first_mark = page.place("▲")
+        page.drag(first_mark, first_mark)
+        page.see("LOOKING BACK")
+        self.assertNotIn("R1 DOWN", page.screen())
+
     def test_a_run_of_the_page_replays_in_the_program(self):
         page.open("#replicas=5")
         for line in [

@@ -49,8 +49,10 @@ impl Context {
 
     /// Processes the time since the start. Returns what has changed.
     pub fn tick(&mut self, now: Duration) -> Ticked {
-        self.run_branch();
         self.extend_charts(now);
+        self.run_branch();
+        let seconds = [&self.view, self.live_view()].map(|view| view.series.last_second());
+        self.has_axis_moved = std::mem::replace(&mut self.charted_seconds, seconds) != seconds;
         let stores = self.digests.tick(&self.view, now);
         let checks = self.checks.tick(now);
         self.report_violation();

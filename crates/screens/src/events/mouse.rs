@@ -4,11 +4,12 @@ use ratatui::layout::Position;
 
 use crate::app::{App, Mode};
 use crate::command::{Movement, UiCommand};
-use crate::context::Navigation;
+use crate::context::{Navigation, Severity};
 use crate::ids::PaneId;
 use crate::input::{MouseButton, MouseEvent, MouseEventKind};
 use crate::offer::{Offer, Thing};
 use crate::overlay::WindowClick;
+use crate::panes::charts;
 use crate::render::{offer_at, player, timeline};
 use crate::screen_event::ScreenEvent;
 
@@ -43,11 +44,22 @@ fn seek_at(app: &mut App, at: Position) -> bool {
     else {
         return false;
     };
+    seek(app, step);
+    true
+}
+
+/// Goes to the position after this many steps, and shows the command that does the same.
+fn seek(app: &mut App, step: u64) {
+    let cx = &mut app.context;
     let (branch, _) = cx.timeline.position();
+    if let Some(ended) = cx.timeline.branch().ended
+        && step > cx.timeline.branch().len()
+    {
+        return cx.notify(format!("the replay ends before that moment: {ended}"), Severity::Bad);
+    }
     cx.go_to_and_report(branch, step);
     let destination = step.checked_sub(1).map_or("start".to_owned(), |last| format!("#{last}"));
     app.echoed = Some(format!("goto {destination}"));
-    true
 }
 
 fn scroll(app: &mut App, at: Position, to: Movement) {
@@ -90,6 +102,10 @@ fn click(app: &mut App, at: Position) {
     }
     if layout.timeline.contains(at) {
         seek_at(app, at);
+    } else if let Some(area) = layout.pane(PaneId::Charts)
+        && let Some(step) = charts::position_at(at, area, cx)
+    {
+        seek(app, step);
     } else if let Some(pane) = layout.pane_at(at) {
         app.point_at_panes();
         let item = app.screens.click(at, &mut app.context);

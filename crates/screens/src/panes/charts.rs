@@ -1,275 +1,185 @@
-//! The metrics as charts. Each chart has one series, so none needs colour.
+//! The dashboard: the present figures, two charts on one time axis, and the work of each replica.
 
-use std::collections::BTreeMap;
+mod axis;
+mod commands;
+pub(super) mod figures;
+mod latency;
+mod marks;
+mod scale;
+mod work;
 
 use ratatui::Frame;
-use ratatui::layout::{Constraint, Layout, Rect};
-use ratatui::symbols::Marker;
-use ratatui::text::Line;
-use ratatui::widgets::{Axis, Bar, BarChart, Chart, Dataset, GraphType};
+use ratatui::layout::{Margin, Position, Rect};
+use ratatui::text::{Line, Span};
+use ratatui::widgets::{Block, Clear};
 
-use crate::area::take_top;
+use crate::area::{SizeClass, inner, split, take_bottom, take_top};
 use crate::command::UiCommand;
 use crate::context::{Context, Ticked};
-use crate::draw::{framed, legend, offers};
+use crate::draw::{draw_lines, framed, offers};
 use crate::pane::{Pane, Placement};
-use crate::text;
-use epaxos_core::observe::count::counted;
-use epaxos_core::observe::counters::Counters;
-use epaxos_core::observe::series::Second;
-use epaxos_protocol::instance::Path;
+use crate::panes::charts::axis::TimeAxis;
+use crate::panes::charts::figures::Figures;
+use crate::panes::charts::work::Rows;
 
 /// The pane.
 #[derive(Clone, Debug, Default)]
 pub struct ChartsPane {}
-
-/// The content of one chart.
-enum Plot {
-    OverTime(Measure),
-    /// Counts with their labels.
-    Counts(Vec<(String, u64)>),
-}
-
-impl Plot {
-    fn has_values(&self, cx: &Context) -> bool {
-        match self {
-            Self::OverTime(measure) => over_period(*measure, cx).any(|(_, value)| value > 0),
-            Self::Counts(counts) => counts.iter().any(|(_, count)| *count > 0),
-        }
-    }
-}
-
-/// Returns the seconds of the displayed period that have a value.
-fn over_period((value, _): Measure, cx: &Context) -> impl Iterator<Item = (u64, u64)> + Clone {
-    let series = &cx.view.series;
-    series
-        .seconds
-        .range(series.period())
-        .filter_map(move |(at, second)| Some((*at, value(second)?)))
-}
 
 impl Pane for ChartsPane {
     fn titles(&self) -> &'static [&'static str] {
         &["Charts"]
     }
 
-    /// The time axis ends at the present.
+    /// The time axis and the rate follow the clock.
     fn changes_with(&mut self, _ticked: Ticked, cx: &Context) -> bool {
         cx.has_axis_moved
     }
 
     fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
         let theme = cx.theme();
-        let inner = place.rows(0);
-        let plots: Vec<_> =
-            Self::plots(cx).into_iter().filter(|(_, plot)| plot.has_values(cx)).collect();
-        let columns = usize::from((inner.width + 2) / 25).clamp(1, 3);
-        let rows = usize::from(inner.height / 5).clamp(1, plots.len().div_ceil(columns).max(2));
-        let numbers = cx.offer_in_pane(place.focused, UiCommand::FocusNext, "shows numbers");
-        let remark = match plots.len().saturating_sub(rows * columns) {
-            _ if cx.view.replicas.iter().any(|it| it.counters.skipped > 0) => {
-                "without skipped steps".to_owned()
-            }
-            _ if cx.view.series.untimed > 0 => format!(
-                "{} untimed: the clocks stood still",
-                counted(cx.view.series.untimed, "command")
-            ),
-            0 => numbers.text(),
-            hidden => format!("{hidden} more with more room"),
+        let figures = Figures::of(cx);
+        let lines = figures.lines(place.area.width.saturating_sub(MARGINS), theme);
+        let areas = Areas::of(place.area, lines.len(), cx);
+        let lacks_sites = place.size == SizeClass::Compact && cx.view.conditions.topology.is_some();
+        let label = if lacks_sites { "sites, numbers" } else { "shows numbers" };
+        let numbers = cx.offer_in_pane(place.focused, UiCommand::FocusNext, label);
+        let mut heading = areas.commands_heading;
+        if areas.has_title {
+            framed(frame, place, theme, "Charts", &numbers.text());
+            offers::mark_in_title(frame, place.area, [numbers], cx);
+            divide(frame, areas.commands_heading, place, cx);
+        } else {
+            let block = Block::bordered().border_style(theme.border(place.framed));
+            frame.render_widget(block, place.area);
+            let offer = Line::styled(numbers.text(), theme.dim());
+            heading = caption(frame, heading, [offer.right_aligned()]);
+            offers::mark(frame, areas.commands_heading, [numbers], cx);
+        }
+        for (row, line) in areas.figures.rows().zip(lines) {
+            caption(frame, row, [line]);
+        }
+        caption(frame, heading, commands::headings(cx));
+
+        let axis = TimeAxis::new(areas.commands, cx);
+        commands::render(frame, areas.commands, &axis, cx);
+        divide(frame, areas.latency_heading, place, cx);
+        let legends = latency::render(frame, areas.latency, &axis, cx);
+        let rest = caption(frame, areas.latency_heading, latency::headings(&figures, cx));
+        caption(frame, rest, legends.into_iter().map(Line::right_aligned));
+        axis.render(frame, areas.axis, cx);
+
+        divide(frame, areas.work_heading, place, cx);
+        let title = if areas.has_title { areas.work_heading } else { areas.lower_edge };
+        let rest = caption(frame, title, work::titles(areas.has_title, cx));
+        let rest = if areas.has_title { areas.lower_edge } else { rest };
+        caption(frame, rest, figures::savings(cx).into_iter().map(Line::right_aligned));
+        work::render(frame, areas.work, areas.rows, cx);
+    }
+}
+
+/// Returns the number of steps up to the moment at a position in the charts of a pane.
+pub(crate) fn position_at(at: Position, pane: Rect, cx: &Context) -> Option<u64> {
+    let lines = Figures::of(cx).lines(pane.width.saturating_sub(MARGINS), cx.theme());
+    let areas = Areas::of(pane, lines.len(), cx);
+    if ![areas.commands, areas.latency, areas.axis].iter().any(|area| area.contains(at)) {
+        return None;
+    }
+    TimeAxis::new(areas.commands, cx).steps_at(at.x)
+}
+
+/// The parts of the pane, from its top.
+struct Areas {
+    /// Without titles, the figures and the heading of the table lie on the frame.
+    has_title: bool,
+    figures: Rect,
+    commands_heading: Rect,
+    commands: Rect,
+    latency_heading: Rect,
+    latency: Rect,
+    axis: Rect,
+    work_heading: Rect,
+    /// The table with its heading.
+    work: Rect,
+    rows: Rows,
+    lower_edge: Rect,
+}
+
+impl Areas {
+    fn of(pane: Rect, figure_lines: usize, cx: &Context) -> Self {
+        let mut edges = pane.inner(Margin::new(1, 0));
+        let mut rest = inner(pane);
+        let replicas = u16::try_from(cx.view.replicas.len()).unwrap_or(u16::MAX);
+        let second_line = u16::from(figure_lines > 1);
+        let chart_rows = rest.height.saturating_sub(FIXED_ROWS + second_line + replicas);
+        let has_title = chart_rows >= ROOMY;
+        let (rows, table_rows) = match chart_rows {
+            0..LEAST => (Rows::Sum, 1),
+            LEAST..AMPLE => (Rows::Replicas, replicas),
+            _ => (Rows::Both, replicas + 1),
         };
-        framed(frame, place, theme, "Charts", &remark);
-        offers::mark_in_title(frame, place.area, [numbers], cx);
-        if cx.view.series.was_slowed() {
-            legend::render(
-                frame,
-                place.area,
-                Line::styled(" all times on your clock ", theme.dim()),
-            );
-        }
-        let gap = u16::from(usize::from(inner.height) >= 7 * rows);
-        let rows = Layout::vertical(vec![Constraint::Fill(1); rows]).spacing(gap).split(inner);
-        let across = Layout::horizontal(vec![Constraint::Fill(1); columns]).spacing(2);
-        let areas = rows.iter().flat_map(|row| across.split(*row).to_vec());
-        if plots.is_empty() {
-            frame.render_widget(
-                Line::styled("Charts appear with the first command.", theme.dim()),
-                inner,
-            );
-        }
-        for ((title, plot), mut area) in plots.into_iter().zip(areas) {
-            frame.render_widget(Line::styled(title, theme.strong()), take_top(&mut area, 1));
-            match plot {
-                Plot::OverTime(measure) => Self::over_time(frame, area, measure, cx),
-                Plot::Counts(counts) => bars(frame, area, &counts, cx),
-            }
+        let inside = take_top(&mut rest, u16::from(has_title) + second_line);
+        let figures = if has_title { inside } else { take_top(&mut edges, 1 + second_line) };
+        let work = take_bottom(&mut rest, table_rows + 1);
+        let work_heading =
+            if has_title { take_bottom(&mut rest, 1) } else { take_top(&mut { work }, 1) };
+        let axis = take_bottom(&mut rest, 1 + u16::from(chart_rows >= AMPLE));
+        let commands_heading = take_top(&mut rest, 1);
+        let latency_rows = (rest.height.saturating_sub(1) * 4 / 9).max(1);
+        let latency = take_bottom(&mut rest, latency_rows);
+        let latency_heading = take_bottom(&mut rest, 1);
+        Self {
+            has_title,
+            figures,
+            commands_heading,
+            commands: rest,
+            latency_heading,
+            latency,
+            axis,
+            work_heading,
+            work,
+            rows,
+            lower_edge: take_bottom(&mut edges, 1),
         }
     }
 }
 
-/// A value for each second, and its notation.
-type Measure = (fn(&Second) -> Option<u64>, fn(u64) -> String);
-
-impl ChartsPane {
-    fn plots(cx: &Context) -> [(&'static str, Plot); 9] {
-        let total = cx.view.total();
-        // Both paths have the same classes, so that a reader can compare them.
-        let limits = latency_limits(&cx.view.series.commits);
-        let latencies = |path, committed: u64| {
-            let timed = &cx.view.series.commits[path as usize];
-            let mut counts = classes(timed, &limits);
-            let rest = committed.saturating_sub(timed.values().sum());
-            counts.extend(
-                (rest > 0 && !cx.view.config.external).then(|| ("untimed".to_owned(), rest)),
-            );
-            Plot::Counts(counts)
-        };
-        let by_size = |counts: &BTreeMap<u64, u64>, one: &str| {
-            let sizes = [(1, one), (3, "2-3"), (15, "4-15"), (u64::MAX, "16+")];
-            let sizes = sizes.map(|(max, label)| (max, label.to_owned()));
-            let mut counts = classes(counts, &sizes);
-            // Without a batch or a cycle, the chart would only count the instances again.
-            if counts.iter().all(|(class, _)| class == one) {
-                counts.clear();
-            }
-            Plot::Counts(counts)
-        };
-        let components = &cx.view.replica(cx.view.furthest_replica()).counters.components;
-        let load = cx.view.replicas.iter().enumerate().map(|(id, replica)| {
-            (format!("R{id}"), replica.counters.sends_total() + replica.counters.receives_total())
-        });
-        [
-            (
-                "commands per second",
-                Plot::OverTime((|it| Some(it.answers.into()), |it| text::brief(it, 6))),
-            ),
-            ("mean commit latency", Plot::OverTime((|it| it.commit.micros(), text::micros))),
-            ("mean execute latency", Plot::OverTime((|it| it.execute.micros(), text::micros))),
-            ("instances by path", paths(&total, cx.view.recovered)),
-            ("fast commands by latency", latencies(Path::Fast, cx.view.series.fast_commands)),
-            ("slow commands by latency", latencies(Path::Slow, cx.view.series.slow_commands)),
-            ("messages sent+received", Plot::Counts(load.collect())),
-            ("instances by size", by_size(&cx.view.series.batches, "1 command")),
-            ("components by size", by_size(components, "1 instance")),
-        ]
-    }
-
-    #[expect(clippy::cast_precision_loss, reason = "a chart has few rows and columns")]
-    fn over_time(frame: &mut Frame, area: Rect, measure @ (_, notation): Measure, cx: &Context) {
-        let values = over_period(measure, cx);
-        let top = values.clone().map(|(_, value)| value).max().unwrap_or(0);
-        let points: Vec<_> = values.map(|(at, value)| (at as f64, value as f64)).collect();
-        let marker = if cx.settings.ascii { Marker::Block } else { Marker::HalfBlock };
-        let bars = Dataset::default().data(&points).graph_type(GraphType::Bar).marker(marker);
-        let period = <[u64; 2]>::from(cx.view.series.period().into_inner());
-        let axis = Axis::default().style(cx.theme().dim());
-        let time = axis
-            .clone()
-            .bounds(period.map(|it| it as f64))
-            .labels(period.map(|it| format!("{it}s")));
-        let height = axis.bounds([0.0, top as f64]).labels(["0".to_owned(), notation(top)]);
-        frame.render_widget(
-            Chart::new(vec![bars.style(cx.theme().dim())]).x_axis(time).y_axis(height),
-            area,
-        );
-    }
+/// Draws a line across the pane.
+fn divide(frame: &mut Frame, row: Rect, place: Placement, cx: &Context) {
+    let line = format!("├{}┤", "─".repeat(usize::from(row.width)));
+    let across = Rect { x: place.area.x, width: place.area.width, ..row };
+    draw_lines(frame, across, vec![Line::styled(line, cx.theme().border(place.framed))]);
 }
 
-/// Draws counts as bars: lying with their numbers if the rows suffice, and otherwise upright.
-fn bars(frame: &mut Frame, area: Rect, counts: &[(String, u64)], cx: &Context) {
-    let top = counts.iter().map(|(_, count)| *count).max().unwrap_or(0);
-    let number = u16::try_from(counts.len()).unwrap_or(u16::MAX);
-    let names = counts.iter().map(|(name, _)| text::width(name)).max().unwrap_or(0);
-    let lies = number <= area.height;
-    let bars = counts.iter().map(|(name, count)| {
-        let label = match area.width / number {
-            _ if lies => {
-                text::left(name, names)
-                    + &text::right(&text::brief(*count, 6), top.to_string().len().min(5) + 2)
-            }
-            ..=2 => name.trim_start_matches('R').to_owned(),
-            room if text::width(name) < usize::from(room) => name.clone(),
-            _ => name.split([' ', '-']).next().unwrap_or_default().to_owned(),
-        };
-        Bar::with_label(label, *count).text_value("")
-    });
-    let bars: Vec<_> = bars.collect();
-    let chart = if lies {
-        BarChart::horizontal(bars).bar_gap(u16::from(2 * number <= area.height + 1))
+/// Draws the first form that fits into a row, with a space on each side. Returns the rest of the row.
+fn caption(frame: &mut Frame, row: Rect, forms: impl IntoIterator<Item = Line<'static>>) -> Rect {
+    let fits = |form: &Line| form.width() + 2 <= usize::from(row.width);
+    let Some(mut line) = forms.into_iter().find(fits) else { return row };
+    line.spans.insert(0, Span::raw(" "));
+    let width = u16::try_from(line.width() + 1).unwrap_or(row.width);
+    let (own, rest) = if line.alignment.take().is_some() {
+        let (rest, own) = split(row, row.width - width);
+        (own, rest)
     } else {
-        BarChart::vertical(bars).bar_width((area.width / number).saturating_sub(1).max(1))
+        split(row, width)
     };
-    frame.render_widget(chart.bar_style(cx.theme().dim()).label_style(cx.theme().text()), area);
+    // Without `Clear`, the letters would keep the style of the frame.
+    frame.render_widget(Clear, own);
+    draw_lines(frame, own, vec![line]);
+    rest
 }
 
-/// Returns the number and the share of the instances on each path.
-fn paths(total: &Counters, recovered: u64) -> Plot {
-    let all = (total.fasts + total.slows + recovered).max(1);
-    let share = |name, count: u64| (format!("{name} {}%", (100 * count + all / 2) / all), count);
-    let mut counts = vec![share("fast", total.fasts), share("slow", total.slows)];
-    counts.extend((recovered > 0).then(|| share("recovered", recovered)));
-    Plot::Counts(counts)
-}
+/// The rows of three headings and the axis.
+const FIXED_ROWS: u16 = 4;
 
-/// Returns the least value that so many percent of the counted ones do not exceed.
-fn percentile(counts: &BTreeMap<u64, u64>, percent: u64) -> Option<u64> {
-    let rank = (counts.values().sum::<u64>() * percent).div_ceil(100);
-    let mut seen = 0;
-    counts.iter().find_map(|(value, count)| {
-        seen += count;
-        (seen >= rank).then_some(*value)
-    })
-}
+/// The rows that both charts keep, even if the table then has only its sums.
+const LEAST: u16 = 3;
 
-/// Adds the count of each value to the first class whose limit includes it. Omits empty classes.
-fn classes(values: &BTreeMap<u64, u64>, limits: &[(u64, String)]) -> Vec<(String, u64)> {
-    let mut counts: Vec<_> = limits.iter().map(|(_, label)| (label.clone(), 0)).collect();
-    for (value, count) in values {
-        let class = limits.partition_point(|(limit, _)| limit < value);
-        counts[class.min(limits.len() - 1)].1 += count;
-    }
-    counts.retain(|(_, count)| *count > 0);
-    counts
-}
+/// From this many, they spare one for the sums and one for the marks.
+const AMPLE: u16 = 9;
 
-/// Returns the limits of four classes of latencies, in microseconds. They are round and evenly spaced. If
-/// both paths occur, their medians lie in different classes, and else the classes cover most values.
-fn latency_limits(commits: &[BTreeMap<u64, u64>]) -> [(u64, String); 4] {
-    let mut rounds = (0..48_u32).map(|index| [1, 2, 5][index as usize % 3] * 10_u64.pow(index / 3));
-    let median = |path: Path| percentile(&commits[path as usize], 50);
-    let (lowest, step) = match (median(Path::Fast), median(Path::Slow)) {
-        (Some(fast), Some(slow)) if slow > fast + fast / 10 => {
-            (fast, rounds.rfind(|step| *step <= (slow - fast).div_ceil(2)))
-        }
-        _ => {
-            let of_paths =
-                |percent| commits.iter().filter_map(move |counts| percentile(counts, percent));
-            let least = of_paths(0).min().unwrap_or(0);
-            let most = of_paths(95).max().unwrap_or(0);
-            (least, rounds.find(|step| *step >= (most.saturating_sub(least) / 3).max(most / 10)))
-        }
-    };
-    let step = step.unwrap_or(1);
-    let [first, second, third] = [1, 2, 3].map(|class| (lowest / step + class) * step);
-    let range = |from, to| {
-        let (from, to) = (round_time(from), round_time(to));
-        let unit = to.trim_start_matches(|sign: char| !sign.is_alphabetic());
-        let number = from.strip_suffix(unit).filter(|it| !it.ends_with(char::is_alphabetic));
-        format!("{}-{to}", number.unwrap_or(&from))
-    };
-    [
-        (first - 1, format!("<{}", round_time(first))),
-        (second - 1, range(first, second)),
-        (third - 1, range(second, third)),
-        (u64::MAX, format!("{}+", round_time(third))),
-    ]
-}
+/// From this many, they also spare two for titles.
+const ROOMY: u16 = 13;
 
-/// Formats a round number of microseconds exactly.
-#[expect(clippy::cast_precision_loss, reason = "a round number has few digits")]
-fn round_time(micros: u64) -> String {
-    match micros {
-        0..1_000 => format!("{micros}µs"),
-        1_000..1_000_000 => format!("{}ms", micros as f64 / 1e3),
-        _ => format!("{}s", micros as f64 / 1e6),
-    }
-}
+/// The columns of the frame and the spaces around a caption.
+const MARGINS: u16 = 4;

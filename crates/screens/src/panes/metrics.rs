@@ -14,6 +14,7 @@ use crate::draw::{COPIED_COLUMNS, clock, draw_lines, framed, legend, plain};
 use crate::glyphs;
 use crate::list::ListState;
 use crate::pane::{Handled, Pane, Placement};
+use crate::panes::charts::figures;
 use crate::panes::metrics::rate::Rate;
 use crate::text;
 use crate::text::{cell, number};
@@ -134,7 +135,11 @@ pub(crate) fn as_text(cx: &Context) -> Vec<String> {
             iter::once(&total).chain(cx.view.replicas.iter().map(|replica| &replica.counters));
         line(&format!("  {name}"), all.map(|counters| value(counters).to_string()).collect())
     };
-    let mut lines = Vec::new();
+    let mut lines = figures::as_text(cx);
+    let led = cx.view.ids().map(|id| cx.view.series.led_by(id));
+    let led = iter::once(led.clone().sum()).chain(led);
+    let led = led.map(|count| count.map_or("?".to_owned(), |count| count.to_string()));
+    lines.extend([String::new(), heading("commands"), line("  led", led.collect())]);
     let directions: [(&str, CountsByKind); 2] = [
         ("messages sent", |counters| &counters.sends),
         ("messages received", |counters| &counters.receives),

@@ -12,7 +12,7 @@ use ratatui::layout::{Position, Rect};
 use crate::area::{SizeClass, split, take_bottom, take_top};
 use crate::pane::{Placement, ShownElsewhere};
 use crate::screens::layout::lesson::{LessonNeeds, lesson_panes};
-use crate::screens::layout::request::{Panes, WIDE};
+use crate::screens::layout::request::Panes;
 
 pub use crate::ids::{PaneId, Screen};
 pub use crate::screens::layout::request::LayoutRequest;
@@ -179,19 +179,27 @@ fn space_time_panes(area: Rect, size: SizeClass, request: LayoutRequest) -> Pane
 
 fn metrics_panes(area: Rect, size: SizeClass, request: LayoutRequest) -> Panes {
     const ALL: &[PaneId] = &[PaneId::Charts, PaneId::Metrics, PaneId::Sites];
+    /// The least room that the charts need beside another pane, without a row for each replica.
+    const CHARTS_ROWS: u16 = 13;
+    const CHARTS_COLUMNS: u16 = 80;
     let order = if request.has_sites { ALL } else { &ALL[..2] };
     let focus = if order.contains(&request.focus) { request.focus } else { PaneId::Charts };
-    if request.zoomed || matches!(size, SizeClass::Small | SizeClass::None) {
+    let sites = if request.has_sites { request.replicas.saturating_add(3) } else { 0 };
+    let is_low = size == SizeClass::Compact && area.height < sites + CHARTS_ROWS + request.replicas;
+    if request.zoomed
+        || matches!(size, SizeClass::Small | SizeClass::None)
+        || is_low && focus == PaneId::Charts
+    {
         return (order, vec![(focus, area)]);
     }
     let (mut rest, mut panes) = (area, Vec::new());
     if request.has_sites {
-        panes.push((PaneId::Sites, take_top(&mut rest, request.replicas.saturating_add(3))));
+        panes.push((PaneId::Sites, take_top(&mut rest, sites)));
     }
     // The numbers appear with the focus, beside the charts if both fit.
-    let has_numbers = focus == PaneId::Metrics || area.width >= WIDE;
+    let has_numbers = focus == PaneId::Metrics || is_low;
     let numbers = (30 + 7 * request.replicas).max(88);
-    if has_numbers && area.width >= numbers + 30 {
+    if has_numbers && area.width >= numbers + CHARTS_COLUMNS {
         let (charts, numbers) = split(rest, area.width - numbers);
         panes.extend([(PaneId::Charts, charts), (PaneId::Metrics, numbers)]);
     } else {

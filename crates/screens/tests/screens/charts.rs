@@ -21,7 +21,7 @@ fn charts_need_neither_colour_nor_unicode() {
         (1..4).for_each(|second| user.tick(second));
         let text = user.text();
         assert!(text.is_ascii(), "{text}");
-        for part in ["commands per second", "fast 100%", "slow 0%", "####"] {
+        for part in ["commands per second", "100% fast", "# fast", "###"] {
             assert!(text.contains(part), "{part}\n{text}");
         }
     }
@@ -38,7 +38,7 @@ fn one_put_is_one_component_also_after_a_restart() {
     for (size, _) in SIZES {
         let mut user = User::with(ScriptedCluster::after(&lines), size);
         user.press("4");
-        for empty in ["by size", "slow commands", "no values"] {
+        for empty in ["■ slow", "recovered", " Accept"] {
             assert!(!words(&user).contains(empty), "{}", user.text());
         }
         user.press("Tab f");
@@ -54,7 +54,7 @@ fn the_numbers_of_a_batch_name_their_units() {
     cluster.run(&["batch 'put x 1' 'put y 1' 'put z 1'", "settle"]);
     let mut user = User::with(cluster, (100, 120));
     user.press("4");
-    assert!(words(&user).contains("fast commands by latency"), "{}", user.text());
+    assert!(words(&user).contains("3.0 commands/batch"), "{}", user.text());
     user.press("Tab f");
     let text = words(&user).replace(" │ │", "\n");
     for part in [

@@ -91,6 +91,7 @@ fn no_screen_claims_unseen_state() {
         ("2", "answers"),
         ("3", "Execution order unknown"),
         ("4", "unknown"),
+        ("4", "75% fast path   commit p50 ?   p99 ?   9.0 messages per command"),
         ("5", "not their stores"),
         ("5", "? ? ? ?"),
         ("7 Left", "its timers are unknown"),

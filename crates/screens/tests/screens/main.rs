@@ -9,6 +9,7 @@ mod clients;
 mod commands;
 mod content;
 mod contrast;
+mod dashboard;
 mod drawn_graph;
 mod excerpt;
 mod false_pictures;

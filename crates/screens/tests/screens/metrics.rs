@@ -8,42 +8,13 @@ use epaxos_core::observe::view::View;
 use epaxos_protocol::event::{Cause, Event};
 use epaxos_screens::screens::layout::PaneId;
 
+use crate::dashboard::assert_shows;
 use crate::random_run::RandomRun;
 use crate::scripted_cluster::ScriptedCluster;
 use crate::size::seeds_from;
 use crate::user::User;
 
 const ROOMY: (u16, u16) = (150, 60);
-
-/// Returns the rows of the chart with this title, with single spaces and without bars. A chart without
-/// values is absent.
-pub fn chart(user: &User, title: &str) -> Vec<String> {
-    let Some((x, y)) = user.find(title) else { return Vec::new() };
-    let text = user.text();
-    let rows = text.lines().skip(usize::from(y) + 1).take(12).map(|line| {
-        let row: String = line.chars().skip(x.into()).take(46).filter(|it| *it != '█').collect();
-        row.split_whitespace().collect::<Vec<_>>().join(" ")
-    });
-    rows.filter(|row| !row.is_empty()).collect()
-}
-
-/// Returns the count of each bar whose name begins with one of these words.
-fn bars(user: &User, title: &str, names: &[&str]) -> Vec<u64> {
-    let rows = chart(user, title).into_iter();
-    let matching = rows.filter(|row| names.iter().any(|name| row.starts_with(name)));
-    matching.filter_map(|row| row.rsplit(' ').next()?.parse().ok()).collect()
-}
-
-/// Returns the name and the count of each bar in the chart of a path's latencies.
-pub fn latency_bars(user: &User, path: &str) -> Vec<(String, u64)> {
-    let rows = chart(user, &format!("{path} commands by latency"));
-    let is_class = |name: &str| name == "untimed" || name.contains(['<', '-', '+']);
-    let bar = |row: &String| {
-        let (name, count) = row.split_once(' ').filter(|(name, _)| is_class(name))?;
-        Some((name.to_owned(), count.parse().ok()?))
-    };
-    rows.iter().filter_map(bar).collect()
-}
 
 /// Returns the numbers in the row of the table that begins with this name.
 pub fn numbers(user: &User, name: &str) -> Vec<u64> {
@@ -58,13 +29,11 @@ fn commands_that_were_open_during_a_pause_are_left_out_everywhere() {
     cluster.run(&["put a 1", "sleep 10ms", "pause", "burst 10 conflict=100", "run", "sleep 50ms"]);
     let mut user = User::with(cluster, ROOMY);
     user.press("4");
-    assert!(user.text().contains("10 commands untimed"), "{}", user.text());
-    for title in ["mean commit latency", "mean execute latency"] {
-        assert!(chart(&user, title)[0].starts_with("2.0ms"), "{}", user.text());
-    }
-    let slow = user.view().total().slows;
-    assert!(slow > 0);
-    assert_eq!(bars(&user, "slow commands by latency", &["untimed"]), [slow]);
+    assert!(user.view().total().slows > 0);
+    assert_shows(
+        &user,
+        &["11.0 commands/s", "p99 2.0ms", "latency fast 2.0ms (last 1s)", "peak 2.0ms"],
+    );
     user.press("Tab f");
     assert_eq!((numbers(&user, "commit latency")[0], numbers(&user, "untimed")[0]), (1, 10));
 }
@@ -83,14 +52,15 @@ fn a_read_that_was_committed_during_a_pause_has_no_latency() {
 struct Traced {
     /// The fast, the slow and the recovered instances.
     instances: [u64; 3],
-    /// The commands of the fast and of the slow instances.
-    commands: [u64; 2],
+    /// The commands that were first committed on each path.
+    commands: [u64; 3],
     answers: u64,
     counters: BTreeMap<&'static str, u64>,
 }
 
 fn traced(view: &View) -> Traced {
     let (mut traced, mut decided) = (Traced::default(), BTreeSet::new());
+    let mut committed = BTreeSet::new();
     for effect in view.log.iter().flat_map(|entry| &entry.step.effects) {
         let name = match (effect, effect.event()) {
             (Effect::Send(_), _) => "sent in total",
@@ -109,8 +79,10 @@ fn traced(view: &View) -> Traced {
                     _ => continue,
                 };
                 traced.instances[path] += 1;
-                if let Some(commands) = traced.commands.get_mut(path) {
-                    *commands += change.payload.commands().len() as u64;
+                // A later epoch may use the slot again.
+                for command in change.payload.commands() {
+                    traced.commands[path] +=
+                        u64::from(committed.insert((change.instance, &command.request)));
                 }
                 continue;
             }
@@ -128,12 +100,11 @@ fn check(run: &mut RandomRun) -> Traced {
     run.user.resize(ROOMY.0, ROOMY.1);
     run.user.press("4");
     run.user.focus(PaneId::Charts);
-    let mut paths = bars(&run.user, "instances by path", &["fast", "slow", "recovered"]);
-    paths.resize(3, 0);
-    assert_eq!(paths, traced.instances, "{run}");
-    for (path, commands) in ["fast", "slow"].into_iter().zip(traced.commands) {
-        let bars = latency_bars(&run.user, path).into_iter().map(|(_, count)| count);
-        assert_eq!(bars.sum::<u64>(), commands, "{path}: {run}");
+    assert_eq!(run.user.view().series.total().commands, traced.commands, "{run}");
+    let text = run.user.text();
+    for (path, commands) in ["■ fast", "■ slow", "■ recovered"].into_iter().zip(traced.commands)
+    {
+        assert_eq!(text.contains(path), commands > 0, "{path}: {run}");
     }
     run.user.resize(70, 140);
     run.user.focus(PaneId::Metrics);

@@ -177,6 +177,7 @@ fn is_as_labelled(offer: &Offer, before: &User, after: &User) -> bool {
         "full" => after.app.screens.zoomed,
         "observer" => new.selection.observer != old.selection.observer,
         "shows numbers" => after.rows_of(PaneId::Metrics).is_some(),
+        "sites, numbers" => after.rows_of(PaneId::Sites).is_some(),
         "follow" => text.matches("following").count() > before.text().matches("following").count(),
         "matrix" => text.contains("┌ Component"),
         "waiting" => text.contains("┌ Waiting"),

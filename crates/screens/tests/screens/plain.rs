@@ -149,6 +149,21 @@ fn the_views_show_a_cycle_in_the_present_and_its_beginning_in_the_past() {
 }
 
 #[test]
+fn metrics_has_the_figures_of_the_dashboard() {
+    let mut user = pipe();
+    user.enter("delay 1ms; batch 'put x 1' 'put y 1'; settle");
+    let text = user.enter("metrics");
+    for part in [
+        "2.0 commands/s   100% fast path   commit p50 2.0ms   p99 2.0ms   4.0 messages per command",
+        "commit p50 by path:  fast 2.0ms (last 1s)",
+        "takes 8 messages, not 12; batching: 2.0 commands per instance",
+        "  led                   2    2    0",
+    ] {
+        assert!(text.contains(part), "{part}\n{text}");
+    }
+}
+
+#[test]
 fn the_columns_of_metrics_have_room_for_the_largest_counter() {
     let mut user = Lines::new(|mut app| {
         app.context.view.replicas[0].counters.proposals = 100_000;

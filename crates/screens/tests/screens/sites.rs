@@ -3,16 +3,25 @@
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_protocol::round_trips::QuorumOrder;
 
-use crate::SIZES;
 use crate::scripted_cluster::ScriptedCluster;
 use crate::user::User;
+use crate::{SIZES, SMALL};
+
+/// A low terminal has them behind the dashboard.
+fn show_sites(user: &mut User) {
+    user.press("4");
+    if user.app.context.area.height == SMALL.1 {
+        assert!(user.text().contains("Tab sites"), "{}", user.text());
+        user.press("Tab");
+    }
+}
 
 #[test]
 fn the_screens_show_sites_latencies_and_the_scale_of_time() {
     for (size, _) in SIZES {
         let cluster = ScriptedCluster::after(&["topology revisited-5", "put x 1 @R1", "settle"]);
         let mut user = User::with(cluster, size);
-        user.press("4");
+        show_sites(&mut user);
         // In ring order, California waits for Japan, although Virginia is nearer.
         let row = "R1 CA      98    64     -   128    64    -   26   98  137";
         assert!(user.find(row).is_some(), "{}", user.text());
@@ -38,7 +47,7 @@ fn a_median_above_the_best_has_a_reason() {
         let mut cluster = ScriptedCluster::with_config(config);
         cluster.run(&[&["topology revisited-5"], lines, &["settle"]].concat());
         let mut user = User::with(cluster, size);
-        user.press("4");
+        show_sites(&mut user);
         user.text()
     };
     for (size, _) in SIZES {

@@ -2,7 +2,7 @@
 
 use epaxos_screens::screens::layout::PaneId;
 
-use crate::metrics::{chart, latency_bars};
+use crate::dashboard::{Dashboard, assert_shows};
 use crate::stage::card;
 use crate::viewer::Viewer;
 use crate::{LARGE, SMALL};
@@ -41,21 +41,12 @@ fn the_keys_change_the_speed_that_the_header_shows() {
 fn the_charts_show_what_the_slow_path_costs() {
     let mut viewer = Viewer::new(5, (150, 60), &["slow", "load 3/s conflict=80", "screen metrics"]);
     viewer.watch(20);
-    let filled = |path| {
-        let bars = latency_bars(&viewer.user, path).into_iter();
-        let timed = bars.filter(|(name, count)| *count > 0 && name != "untimed");
-        timed.map(|(name, _)| name).collect::<Vec<_>>()
-    };
-    assert_eq!([filled("fast"), filled("slow")], [["<1s"], ["1.4s+"]]);
-    viewer.watch_for("all times on your clock", 0);
-    assert!(chart(&viewer.user, "mean commit latency")[0].starts_with("1.6s"));
+    assert_shows(&viewer.user, &["latency fast 800ms slow 1.6s (last 10s)"]);
     let seconds = &viewer.user.view().series.seconds;
     let answers: u32 = seconds.values().map(|it| it.answers).sum();
     assert!((40..80).contains(&answers) && seconds.keys().next_back() >= Some(&18), "{seconds:?}");
-    let most = seconds.values().map(|it| it.answers).max().unwrap();
-    assert!(
-        most < 10 && chart(&viewer.user, "commands per second")[0].starts_with(&format!("{most}│"))
-    );
+    let [_, top] = Dashboard::of(&viewer.user).commands.ends().unwrap();
+    assert!(top < 10.0, "{}", viewer.user.text());
     viewer.enter("next-pane");
     viewer.watch_for("latencies: replicas' clocks, 4× slower; rates: your clock", 0);
     let rows = viewer.user.rows_of(PaneId::Metrics).unwrap();
@@ -128,7 +119,8 @@ fn the_time_axis_ends_at_the_present_whatever_the_speed_was() {
     assert!((51..=52).contains(&end(&viewer)), "while idle: {}", end(&viewer));
     viewer.watch_for(&format!(" {}s ", end(&viewer)), 0);
     viewer.watch(50);
-    assert!(chart(&viewer.user, "commands per second").is_empty());
+    assert!(viewer.user.view().series.seconds.is_empty());
+    assert_shows(&viewer.user, &["last 10s: 0 commands/s", "s idle"]);
 }
 
 #[test]

@@ -114,7 +114,7 @@ impl UserClock {
     fn elapsed_at(&self, time: Time) -> Duration {
         if let Some(stretch) = self.stretches.iter().rfind(|stretch| stretch.start <= time) {
             let since = stretch.pace.in_real_time(time.since(stretch.start));
-            return stretch.elapsed.saturating_add(since);
+            return stretch.elapsed.saturating_add(since).min(ELAPSED_MAX);
         }
         match self.stretches.front() {
             Some(first) => first.elapsed.saturating_sub(first.start.since(time)),
@@ -132,3 +132,6 @@ const SLACK: Duration = Duration::from_millis(250);
 
 /// How many changes of the speed one latency can span. Earlier time counts at full speed.
 const STRETCHES_MAX: usize = 256;
+
+/// A time or a speed from a file can be arbitrary. Below this bound, no sum of seconds overflows.
+const ELAPSED_MAX: Duration = Duration::from_micros(u64::MAX);

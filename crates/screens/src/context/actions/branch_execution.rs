@@ -205,7 +205,7 @@ impl Context {
             self.record_proposals(&event);
             let last_hit = self.view.breakpoint_hit.clone();
             self.view.apply(event);
-            self.timeline.run_tree.record_steps(branch, &self.view.log);
+            self.timeline.run_tree.record_view(branch, &self.view);
             if self.view.breakpoint_hit != last_hit {
                 self.report_breakpoint();
             }

@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use crate::context::{Context, Severity};
 use epaxos_core::control::stepwise::Stepwise;
-use epaxos_core::observe::series::Series;
 use epaxos_core::observe::slow_motion::SlowMotion;
 
 impl Context {
@@ -89,18 +88,15 @@ impl Context {
     }
 
     /// Tells the charts of each running cluster how much time has passed.
-    pub(super) fn extend_charts(&mut self, now: Duration) {
-        let axis = |series: &Series| (!series.seconds.is_empty()).then(|| series.period());
-        let before = axis(&self.view.series);
-        let passed = now.saturating_sub(self.ticked.replace(now).unwrap_or(now));
-        let is_own = !self.is_elsewhere();
+    pub(crate) fn extend_charts(&mut self, now: Duration) {
+        let passed = now.saturating_sub(self.charted_until.unwrap_or(now));
+        self.charted_until = self.charted_until.max(Some(now));
         let shown = (!self.stands_still()).then_some(&mut self.view);
         let live = self.timeline.replay.as_mut().and_then(|replay| replay.live.as_mut());
         let hidden = live.map(|live| &mut live.view).filter(|view| !view.conditions.paused);
         for view in shown.into_iter().chain(hidden) {
-            view.series.wait(passed, if is_own { view.pace() } else { view.conditions.slow });
+            view.series.wait(passed, view.conditions.slow);
         }
-        self.has_axis_moved = axis(&self.view.series) != before;
     }
 }
 

@@ -10,10 +10,11 @@ use crate::context::{Context, Navigation, Severity};
 use crate::effect::UiEffect;
 use crate::timeline_command::{Destination, TimelineCommand};
 use epaxos_core::control::cluster::Cluster;
-use epaxos_core::observe::cluster_event::ClusterEvent;
+use epaxos_core::observe::cluster_event::{ClusterEvent, StepInput};
 use epaxos_core::observe::count::counted;
 use epaxos_core::observe::log::proposed_instance;
 use epaxos_core::observe::replay_step::ReplayInput;
+use epaxos_core::observe::view::View;
 use epaxos_core::script::session::Session;
 use epaxos_core::sim::cluster::SimulatedCluster;
 use epaxos_core::timeline::link;
@@ -34,6 +35,7 @@ impl Context {
 
     /// Records an event of the live cluster, also while a replay is shown.
     pub(super) fn record_event(&mut self, event: ClusterEvent) {
+        let is_elsewhere = self.is_elsewhere();
         let run_tree = &mut self.timeline.run_tree;
         run_tree.record_event(BranchId::MAIN, &event);
         let (view, checks) = match &mut self.timeline.replay {
@@ -43,9 +45,13 @@ impl Context {
             },
             None => (&mut self.view, &mut self.checks),
         };
+        if is_elsewhere && begins_process(&event, view) {
+            view.series.expect_new_clock();
+            run_tree.record_view(BranchId::MAIN, view);
+        }
         checks.event(&event);
         view.apply(event);
-        run_tree.record_steps(BranchId::MAIN, &view.log);
+        run_tree.record_view(BranchId::MAIN, view);
     }
 
     /// Shows the position after the first `at` steps of a branch. The end of the run is the live
@@ -145,6 +151,8 @@ impl Context {
         // Settings that the user changed after this step belong to the same position.
         self.timeline.run_tree.apply_settings(replay.branch, replay.at, &mut replay.cluster);
         replay.cluster.take_answers();
+        // No event has the recorded marks.
+        let series = replay.cluster.view().series.clone();
         for event in replay.cluster.take_events() {
             if let ClusterEvent::Step(step) = &event {
                 self.checks.step(step);
@@ -152,6 +160,7 @@ impl Context {
             self.record_proposals(&event);
             self.view.apply(event);
         }
+        self.view.series = series;
         self.timeline.last_step_start = self.view.log.len().checked_sub(1);
         self.playback.on &= self.has_steps_to_play();
         Ok(())
@@ -435,6 +444,13 @@ impl Context {
             }
             None => self.jump(id, at)?,
         }
+        // The load of the live cluster does not follow into a branch, and the charts mark its end.
+        if let Some(replay) = &mut self.timeline.replay
+            && self.view.load.is_none()
+        {
+            replay.cluster.set_load(None).map_err(|error| error.to_string())?;
+            self.record_branch_events();
+        }
         let name = self.timeline.branch().name.clone();
         self.notify(format!("this is {name}, in the simulator"), Severity::Good);
         Ok(())
@@ -469,6 +485,13 @@ impl Context {
         let what_if = self.timeline.run_tree.start_what_if(of, at, change, name)?;
         self.continue_what_if(Box::new(what_if))
     }
+}
+
+/// Whether an event may be the first step that a view gets from a process.
+fn begins_process(event: &ClusterEvent, view: &View) -> bool {
+    let ClusterEvent::Step(step) = event else { return false };
+    matches!(step.input, StepInput::Show(_) | StepInput::Load(_))
+        || view.replicas.get(step.replica.index()).is_none_or(|replica| replica.steps == 0)
 }
 
 /// The version numbers of different displayed positions are this many bits apart, so that they

@@ -40,7 +40,8 @@ pub fn lines(cx: &Context, total: &Counters) -> Vec<Line<'static>> {
     ];
     let untimed = cx.view.series.untimed;
     if untimed > 0 {
-        let why = format!(" {}: the clocks stood still, as in a pause", noun(&untimed, "command"));
+        let why =
+            format!(" {}: open in a pause, or simulated without delay", noun(&untimed, "command"));
         let count = number(&text::brief(untimed, COUNT), COUNT, theme.text());
         lines.insert(
             5,

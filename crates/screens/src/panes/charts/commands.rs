@@ -1,0 +1,135 @@
+//! The chart of the commands per second, stacked by path. Ratatui has no stacked bars.
+
+use ratatui::Frame;
+use ratatui::layout::Rect;
+use ratatui::style::Style;
+use ratatui::text::{Line, Span};
+
+use crate::context::Context;
+use crate::glyphs::BARS;
+use crate::panes::charts::axis::TimeAxis;
+use crate::panes::charts::scale::{EIGHTHS, Scale};
+use crate::text;
+use crate::theme::Theme;
+use epaxos_core::observe::series::Tally;
+use epaxos_protocol::instance::{Path, Phase};
+
+/// Returns the title with the paths that have occurred, the fullest form first.
+pub fn headings(cx: &Context) -> impl Iterator<Item = Line<'static>> {
+    let forms = [
+        ("commands per second", [" path", " path (conflict or timeout)", " instance"]),
+        ("commands/s", ["", " (conflict, timeout)", ""]),
+        ("commands per second", [""; 3]),
+        ("commands/s", [""; 3]),
+        ("cmds/s", [""; 3]),
+    ];
+    let has_occurred = |path: &Path| cx.view.series.total().commands[*path as usize] > 0;
+    let with_legend = forms.map(|(title, remarks)| {
+        let mut line = Line::from(Span::styled(title, cx.theme().strong()));
+        for path in Path::ALL.into_iter().filter(has_occurred) {
+            let sample = pattern(path, cx).unwrap_or("■");
+            let entry = format!("  {sample} {}{}", name(path), remarks[path as usize]);
+            line.push_span(Span::styled(entry, style(path, cx.theme())));
+        }
+        line
+    });
+    with_legend.into_iter().chain([Line::styled("cmds/s", cx.theme().strong())])
+}
+
+pub fn name(path: Path) -> &'static str {
+    match path {
+        Path::Fast => "fast",
+        Path::Slow => "slow",
+        Path::Recovery => "recovered",
+    }
+}
+
+/// A path has the colour of the last phase before its commit, like the messages of that phase.
+pub fn style(path: Path, theme: Theme) -> Style {
+    match path {
+        Path::Fast => theme.phase(Phase::PreAccepted),
+        Path::Slow => theme.phase(Phase::Accepted),
+        Path::Recovery => theme.bad(),
+    }
+}
+
+/// Returns the character that fills whole cells of a path, where colours or blocks are missing.
+fn pattern(path: Path, cx: &Context) -> Option<&'static str> {
+    match path {
+        Path::Slow if has_patterns(cx) => Some("s"),
+        Path::Recovery if has_patterns(cx) => Some("r"),
+        _ => None,
+    }
+}
+
+fn has_patterns(cx: &Context) -> bool {
+    cx.settings.ascii || cx.theme() == Theme::Mono
+}
+
+pub fn render(frame: &mut Frame, chart: Rect, axis: &TimeAxis, cx: &Context) {
+    if chart.is_empty() {
+        return;
+    }
+    let theme = cx.theme();
+    let tallies = || axis.seconds().map(|second| (second, cx.view.series.tally(second)));
+    let most = tallies().filter_map(|(_, tally)| tally.map(Tally::committed)).max().unwrap_or(0);
+    let scale = Scale::up_to(most.max(TOP_MIN));
+    scale.render(frame, chart, |count| text::brief(count, 6), theme);
+    for (second, tally) in tallies() {
+        let cells = match tally {
+            Some(tally) if tally.is_partial => vec![("?", theme.dim())],
+            Some(tally) if tally.committed() > 0 => bar(&layers(tally, scale, chart.height), cx),
+            _ => vec![("_", theme.faint())],
+        };
+        for (y, (symbol, style)) in (chart.top()..chart.bottom()).rev().zip(cells) {
+            for x in axis.columns(second) {
+                frame.buffer_mut()[(x, y)].set_symbol(symbol).set_style(style);
+            }
+        }
+    }
+    axis.render_lines(frame, chart, cx);
+    if cx.view.log.is_empty() {
+        axis.note(frame, chart, "No commands yet. Try put x 1, or load 10/s conflict=50.", cx);
+    }
+}
+
+/// Returns the path of each eighth of a bar, from the bottom. The rare paths lie there, where their heights
+/// are easy to compare.
+fn layers(tally: &Tally, scale: Scale, rows: u16) -> Vec<Path> {
+    let mut layers = Vec::new();
+    let mut sum = 0;
+    for path in [Path::Recovery, Path::Slow, Path::Fast] {
+        let count = tally.commands[path as usize];
+        if count > 0 {
+            sum += count;
+            let top = usize::try_from(scale.height(sum, rows)).unwrap_or(0);
+            layers.resize(top.max(layers.len() + 1), path);
+        }
+    }
+    layers
+}
+
+/// Returns the cells of a bar, from the bottom. A full cell can show two paths, with its background.
+fn bar(layers: &[Path], cx: &Context) -> Vec<(&'static str, Style)> {
+    let theme = cx.theme();
+    let full = usize::try_from(EIGHTHS).unwrap_or(1);
+    let mut below = None;
+    let cell = |eighths: &[Path]| {
+        let lowest = eighths[0];
+        let own = eighths.iter().take_while(|path| **path == lowest).count();
+        let is_new = below.replace(lowest) != Some(lowest);
+        // The top cell cannot show two paths and blank space. It leaves out the upper path or the space.
+        let blank = full - eighths.len();
+        if eighths.len() - own > blank && !has_patterns(cx) {
+            let upper = style(eighths[own], theme).fg;
+            return (BARS[own], Style { bg: upper, ..style(lowest, theme) });
+        }
+        // A rare path keeps its only cell.
+        let path = if is_new { lowest } else { eighths[eighths.len() / 2] };
+        (pattern(path, cx).unwrap_or(BARS[eighths.len()]), style(path, theme))
+    };
+    layers.chunks(full).map(cell).collect()
+}
+
+/// With this top, a single command has a short bar.
+const TOP_MIN: u64 = 4;

@@ -1,0 +1,102 @@
+//! The vertical scales of the charts. They end at round values.
+
+use ratatui::Frame;
+use ratatui::layout::Rect;
+use ratatui::text::Span;
+
+use crate::text;
+use crate::theme::Theme;
+
+/// The columns to the left of a chart.
+pub const LABELS: u16 = 6;
+
+/// The parts of a row that a bar can fill.
+pub const EIGHTHS: u64 = 8;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Scale {
+    /// From zero to this value.
+    Linear(u64),
+    /// Between two values above zero.
+    Logarithmic { low: u64, high: u64 },
+}
+
+impl Scale {
+    /// Returns the least round scale that includes a value. Half of its top is round too.
+    pub fn up_to(most: u64) -> Self {
+        Self::Linear(round_up(most))
+    }
+
+    /// Returns the logarithmic scale on which both values have a bar.
+    pub fn around(least: u64, most: u64) -> Self {
+        Self::Logarithmic { low: round_up(least / 3), high: round_up(most) }
+    }
+
+    /// Returns the height of a value in eighths of a row. Only zero has none.
+    #[expect(
+        clippy::cast_precision_loss,
+        clippy::cast_possible_truncation,
+        clippy::cast_sign_loss,
+        reason = "a chart has few rows"
+    )]
+    pub fn height(self, value: u64, rows: u16) -> u64 {
+        let full = (u64::from(rows) * EIGHTHS) as f64;
+        let height = match self {
+            Self::Linear(top) => full * value as f64 / top as f64,
+            Self::Logarithmic { low, high } => {
+                full * (value as f64 / low as f64).log(high as f64 / low as f64)
+            }
+        };
+        (height.round() as u64).max(u64::from(value > 0))
+    }
+
+    /// Returns the row of a chart in which the bar of a value ends.
+    pub fn row(self, value: u64, chart: Rect) -> u16 {
+        let below = self.height(value, chart.height).saturating_sub(1) / EIGHTHS;
+        (chart.bottom() - 1).saturating_sub(u16::try_from(below).unwrap_or(u16::MAX)).max(chart.y)
+    }
+
+    /// Draws the labels. Of two in one row, the end of the scale stays.
+    pub fn render(self, frame: &mut Frame, chart: Rect, notation: fn(u64) -> String, theme: Theme) {
+        let (mut values, ends) = match self {
+            Self::Linear(top) => (vec![top / 2], [0, top]),
+            Self::Logarithmic { low, high } => {
+                let powers = low.ilog10() + 1..=high.ilog10();
+                (powers.map(|power| 10_u64.pow(power)).collect(), [low, high])
+            }
+        };
+        if chart.height < ROWS_FOR_MIDDLE {
+            values.clear();
+        }
+        values.extend(ends);
+        for value in values {
+            let label = text::right(&notation(value), usize::from(LABELS) - 1);
+            let label = Span::styled(label, theme.dim());
+            frame.buffer_mut().set_span(chart.x, self.row(value, chart), &label, chart.width);
+        }
+    }
+}
+
+fn round_up(value: u64) -> u64 {
+    let unit = 10_u64.pow(value.max(1).ilog10());
+    let rounds = [1, 2, 3, 4, 6, 8, 10].map(|factor| unit.saturating_mul(factor));
+    rounds.into_iter().find(|round| *round >= value).unwrap_or(value)
+}
+
+/// Formats microseconds with two or three digits.
+pub fn short_time(micros: u64) -> String {
+    match micros {
+        0 => "0".to_owned(),
+        10_000..1_000_000 => format!("{}ms", micros / 1_000),
+        10_000_000.. => format!("{}s", micros / 1_000_000),
+        _ => text::micros(micros),
+    }
+}
+
+/// Formats a round number of microseconds.
+pub fn round_time(micros: u64) -> String {
+    short_time(micros).replace(".0", "")
+}
+
+/// In a lower chart, a row spans too much of the scale to have a label between the ends.
+const ROWS_FOR_MIDDLE: u16 = 6;
