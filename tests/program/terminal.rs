@@ -159,7 +159,7 @@ fn every_screen_opens_and_the_palette_runs_commands() {
     terminal.command("burst 20 keys=3 conflict=50");
     terminal.wait("fast");
     terminal.keys("4");
-    terminal.wait("instances by path");
+    terminal.wait("commands led");
     terminal.keys("\t");
     terminal.wait("PreAcceptReply");
     terminal.keys("5");
