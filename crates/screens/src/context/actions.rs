@@ -51,7 +51,9 @@ impl Context {
     pub fn tick(&mut self, now: Duration) -> Ticked {
         self.extend_charts(now);
         self.run_branch();
-        let seconds = [&self.view, self.live_view()].map(|view| view.series.last_second());
+        // An axis that waits needs one more frame, which says so.
+        let seconds = [&self.view.series, &self.live_view().series]
+            .map(|series| series.present().as_secs().min(series.last_second() + 1));
         self.has_axis_moved = std::mem::replace(&mut self.charted_seconds, seconds) != seconds;
         let stores = self.digests.tick(&self.view, now);
         let checks = self.checks.tick(now);

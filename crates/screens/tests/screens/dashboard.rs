@@ -289,3 +289,14 @@ fn an_absurd_speed_from_another_process_overflows_nothing() {
     }
     assert_shows(&user, &["100% fast", "8.0 m"]);
 }
+
+#[test]
+fn the_last_frame_of_an_idle_axis_says_that_it_waits() {
+    let mut user = after(ClusterConfig::new(5), &["put x 1", "settle"], SMALL);
+    (0..=30).for_each(|second| user.tick(second));
+    assert_shows(&user, &["30s now"]);
+    let drawn = user.app.context.feedback.revision;
+    user.tick(31);
+    assert!(user.app.context.feedback.revision > drawn);
+    assert_shows(&user, &["30s idle"]);
+}
