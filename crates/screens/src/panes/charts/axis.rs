@@ -87,7 +87,7 @@ impl<'a> TimeAxis<'a> {
 
     /// Draws the times and the marks. If they share one row, the marks come first.
     pub fn render(&self, frame: &mut Frame, area: Rect, cx: &Context) {
-        if area.is_empty() {
+        if self.plot(area).is_empty() {
             return;
         }
         let mut row = LabelRow::new(area, area.bottom() - 1);
