@@ -184,7 +184,7 @@ fn what_cannot_be_graded_is_refused_before_the_start() {
     }
     refused(
         &["14", "--submission", "ann=touch started"],
-        "14: line 31: \"wipe R2\" cannot be graded",
+        "14: line 33: \"wipe R2\" cannot be graded",
     );
     assert!(!folder.path().join("started").exists());
     let config = concat!(env!("CARGO_MANIFEST_DIR"), "/config.json");
