@@ -32,6 +32,8 @@ func (e *executor) onCommitted(inst *instance) {
 	case executeOnArrival.on:
 		e.execute(inst)
 		return
+	case skipsOthersReads.on && inst.id.row != e.id && !inst.accesses.interfere(inst.accesses):
+		e.log.markExecuted(inst)
 	}
 	if slowExecution.on {
 		// An interpreter would take this much longer.

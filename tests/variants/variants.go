@@ -176,6 +176,7 @@ var (
 	descendingSeq              = define("descending-seq", answerAtCommit)
 	neverRetry                 = define("never-retry")
 	depthLimit                 = define("depth-limit")
+	skipsOthersReads           = define("skips-others-reads")
 	localReads                 = define("local-reads")
 	readAtCommit               = define("read-at-commit")
 	emptyIsNotFound            = define("empty-is-not-found")

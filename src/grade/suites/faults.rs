@@ -62,7 +62,11 @@ fn lost_commit(trial: &mut Trial) -> Checked {
     trial.settle(|envelope| !is_commit(envelope))?;
     trial.lose(is_commit)?;
     trial.read_everywhere(&[key])?;
-    if is_answered { Ok(()) } else { Err(Stop::NotReached("the write was not answered in time")) }
+    if is_answered {
+        Ok(())
+    } else {
+        Err(Stop::NotReached("the write was not answered in time".to_owned()))
+    }
 }
 
 /// The leader answers one write on the fast path and one after a conflict, and has begun a third.
@@ -96,7 +100,7 @@ fn leader_crashes(trial: &mut Trial) -> Checked {
     if is_answered {
         Ok(())
     } else {
-        Err(Stop::NotReached("the leader's writes were not answered in time"))
+        Err(Stop::NotReached("the leader's writes were not answered in time".to_owned()))
     }
 }
 

@@ -64,7 +64,11 @@ fn leaders_conflict(trial: &mut Trial, times: usize) -> Checked {
         let proposed = instance.proposal.as_ref().map(|proposal| proposal.attributes);
         instance.replies.iter().any(|reply| Some(reply.attributes) != proposed)
     });
-    if has_conflict { Ok(()) } else { Err(Stop::NotReached("no reply differed from its proposal")) }
+    if has_conflict {
+        Ok(())
+    } else {
+        Err(Stop::NotReached("no reply differed from its proposal".to_owned()))
+    }
 }
 
 /// Only from seven replicas on is a fast quorum more than a majority.

@@ -25,11 +25,17 @@ pub const TESTS: &[Test] = &[
         replicas: 3,
         run: waiting::chains,
     },
-    Test { claim: RANDOM, replicas: 3, run: |trial| rounds(trial, 30, Workload::Store) },
+    Test { claim: RANDOM, replicas: 3, run: rounds_and_read_cycles },
     Test { claim: RANDOM, replicas: 5, run: |trial| rounds(trial, 25, Workload::Store) },
 ];
 
 const RANDOM: &str = "the store is linearizable while messages are late";
+
+/// Random rounds rarely let a read close a cycle. With three replicas, a test can arrange it.
+fn rounds_and_read_cycles(trial: &mut Trial) -> Checked {
+    rounds(trial, 30, Workload::Store)?;
+    order::cycles_through_a_read(trial)
+}
 
 fn one_store(trial: &mut Trial) -> Checked {
     let keys = [trial.new_key(), trial.new_key()];

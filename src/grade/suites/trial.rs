@@ -42,7 +42,7 @@ pub enum Stop {
     /// The replicas have made a mistake.
     Failed(Box<Finding>),
     /// The situation of the test did not come about, for this reason.
-    NotReached(&'static str),
+    NotReached(String),
 }
 
 /// The result of a step of a test.

@@ -37,7 +37,11 @@ pub fn components(trial: &mut Trial) -> Checked {
     for leaders in [3, 4, 3, 4] {
         has_cycle |= write_ring(trial, leaders)?;
     }
-    if has_cycle { Ok(()) } else { Err(Stop::NotReached("no instances depended on each other")) }
+    if has_cycle {
+        Ok(())
+    } else {
+        Err(Stop::NotReached("no instances depended on each other".to_owned()))
+    }
 }
 
 fn write_one_key(trial: &mut Trial, leaders: usize) -> Checked<bool> {
@@ -106,6 +110,32 @@ fn write_ring(trial: &mut Trial, leaders: usize) -> Checked<bool> {
         trial.propose(at, puts)?;
     }
     commit_and_read(trial, &keys)
+}
+
+/// Each of three replicas asks its neighbour first, so only a read joins two writes into one component. A replica that
+/// skips the read may order them differently. Thrifty leaders fix the direction, and the tie-break decides which reader
+/// shows the mistake, so all are tried.
+pub fn cycles_through_a_read(trial: &mut Trial) -> Checked {
+    for distance in [1, 2] {
+        for reader in ReplicaId::all(3) {
+            let key = trial.new_key();
+            trial.situation = Some(format!(
+                "{reader} reads {key} while the others write it. The read may close a cycle, and then \
+                 decides the order of the writes at every replica."
+            ));
+            for at in ReplicaId::all(3) {
+                let operation = if at == reader { Operation::get(&key) } else { trial.put(&key) };
+                trial.propose(at, vec![operation])?;
+            }
+            let is_onward = |envelope: &Envelope| {
+                envelope.to.index() == (envelope.id.sender.index() + distance) % 3
+            };
+            trial.settle(|envelope| is_onward(envelope) && is_pre_accept(envelope))?;
+            trial.settle(|envelope| !is_onward(envelope) && !is_commit(envelope))?;
+            commit_and_read(trial, &[key])?;
+        }
+    }
+    Ok(())
 }
 
 /// Whose write has the higher seq.

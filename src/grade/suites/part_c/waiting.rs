@@ -35,7 +35,11 @@ pub fn reads(trial: &mut Trial) -> Checked {
             is_reached |= read_after_write(trial, path, [peers[0], peers[1], reader])?;
         }
     }
-    if is_reached { Ok(()) } else { Err(Stop::NotReached("no write was answered in time")) }
+    if is_reached {
+        Ok(())
+    } else {
+        Err(Stop::NotReached("no write was answered in time".to_owned()))
+    }
 }
 
 /// Returns whether the write was answered before the read.
@@ -97,11 +101,11 @@ pub fn chains(trial: &mut Trial) -> Checked {
     let [builder, late, first] = leader_and_peers(trial)?;
     let length = build_chain(trial, [first, builder, late], links, SHORT_CHAIN_TIME)?;
     trial.read_everywhere(&[key])?;
-    match length {
-        ..CHAIN_MIN => Err(Stop::NotReached("the chain stayed short")),
-        SHORT_CHAIN => deep_chain(trial),
-        _ => Ok(()),
-    }
+    if length < SHORT_CHAIN { Err(stayed_short(length)) } else { deep_chain(trial) }
+}
+
+fn stayed_short(length: usize) -> Stop {
+    Stop::NotReached(format!("the chain reached {length} of {DEEP_CHAIN} instances in time"))
 }
 
 /// Only neighbours share a key, so no search has a shortcut. A replica fails if it crashes, gives a wrong answer or
@@ -112,7 +116,7 @@ fn deep_chain(trial: &mut Trial) -> Checked {
         keys.windows(2).map(|pair| vec![trial.put(&pair[1]), trial.put(&pair[0])]).collect();
     // The read commits while the chain waits.
     let [late, builder, first] = leader_and_peers(trial)?;
-    build_chain(trial, [first, builder, late], links, DEEP_CHAIN_TIME)?;
+    let length = build_chain(trial, [first, builder, late], links, DEEP_CHAIN_TIME)?;
     if !trial.deliver_until(|_| true, |trial| trial.open_requests() == 0, EXECUTION_TIME)? {
         let unrelated = Operation::get(&trial.new_key());
         let probe = trial.request(late, vec![unrelated]).remove(0).request;
@@ -121,7 +125,13 @@ fn deep_chain(trial: &mut Trial) -> Checked {
             trial.finish()?;
         }
     }
-    trial.check_answers()
+    trial.check_answers()?;
+    if trial.open_requests() > 0 {
+        return Err(Stop::NotReached(format!(
+            "the chain reached {length} of {DEEP_CHAIN} instances, and {late} was still executing it"
+        )));
+    }
+    if length < DEEP_CHAIN { Err(stayed_short(length.max(SHORT_CHAIN))) } else { Ok(()) }
 }
 
 /// Returns a replica, a peer that it asks, and the third one.
@@ -156,10 +166,13 @@ fn build_chain(
     for link in links {
         read = vec![Operation::get(link[0].key())];
         trial.request(if length == 0 { first } else { builder }, link);
-        if !trial.await_answers(passes)? || Instant::now() > deadline {
+        if !trial.await_answers(passes)? {
             break;
         }
         length += 1;
+        if Instant::now() > deadline {
+            break;
+        }
     }
     trial.propose(late, read)?;
     trial.settle(passes)?;
@@ -171,8 +184,6 @@ fn is_commit(envelope: &Envelope, from: ReplicaId, to: ReplicaId) -> bool {
         && envelope.id.sender == from
         && envelope.to == to
 }
-
-const CHAIN_MIN: usize = 10;
 
 /// Even a simple replica executes this many in time.
 const SHORT_CHAIN: usize = 150;
