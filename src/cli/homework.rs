@@ -2,17 +2,18 @@
 //! searched for runs, so it cannot define a challenge.
 
 pub(super) mod runs;
+pub(super) mod search;
 
-use std::collections::BTreeMap;
-use std::ffi::OsStr;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use anyhow::bail;
-use walkdir::WalkDir;
+use anyhow::{Context, bail};
 
 use crate::cli::files::open_output;
-use crate::cli::output::print;
-use crate::files::{FileKind, list_folder, read_any_text};
+use crate::cli::homework::search::{Search, temporary_folder};
+use crate::cli::output::{print, warn_about};
+use crate::cli::terminal;
+use crate::files::inbox::{Content, Inbox, Notes, Student};
 use crate::grade::gradebook::sheet::{MarkSheet, SheetRow};
 use epaxos_core::challenge::CHALLENGES;
 use epaxos_core::challenge::attempt::Attempt;
@@ -32,52 +33,61 @@ impl Task {
         self.start.challenge().opening().points
     }
 
-    fn is_attempted_in(&self, run: &RunTree) -> bool {
-        self.start.is_start_of(run, BranchId::MAIN)
+    /// Returns the moves of a win or the reason against it, if a run attempts this task.
+    fn verdict(&self, run: &RunTree) -> Option<Result<u64, String>> {
+        self.start.is_start_of(run, BranchId::MAIN).then(|| self.start.verify(run))
     }
 }
 
-/// What a student has handed in.
-#[derive(Default)]
+/// What remains of a run: for each task that it attempts, whether it wins, or why not.
+type Verdicts = Vec<Option<Result<u64, String>>>;
+
+/// The results of what a student has handed in.
 struct Submission {
-    runs: Vec<RunTree>,
-    /// What could not be read.
-    problems: Vec<String>,
+    name: String,
+    runs: Vec<Verdicts>,
+    /// Whether a file could not be read, and so may have more runs.
+    has_unread: bool,
+    notes: Notes,
+}
+
+/// A task that counts.
+struct Column {
+    /// Its index among the verdicts.
+    task: usize,
+    name: String,
+    points: u32,
 }
 
 /// Prints the marks. Without tasks, these are the built-in challenges that any student has attempted.
 pub(super) fn mark(folder: &Path, mut tasks: Vec<Task>, csv: Option<&Path>) -> anyhow::Result<()> {
-    let of_teacher = tasks.iter().map(|task| task.source.as_path()).chain(csv);
-    let of_teacher: Vec<_> = of_teacher.filter_map(|file| file.canonicalize().ok()).collect();
-    let mut paths = list_folder(folder)?;
-    paths.retain(|path| !path.file_name().is_some_and(is_hidden));
-    paths.retain(|path| !path.canonicalize().is_ok_and(|file| of_teacher.contains(&file)));
-    if paths.is_empty() {
+    let room = temporary_folder()?;
+    let of_teacher: Vec<_> = tasks.iter().map(|task| task.source.as_path()).chain(csv).collect();
+    let inbox = Inbox::read(folder, &of_teacher, Some(room.path()));
+    let Inbox { students, unread } =
+        inbox.with_context(|| format!("cannot read {}", folder.display()))?;
+    if students.is_empty() {
+        warn_about(folder, &unread);
         bail!("{} is empty; it needs a file or a folder for each student", folder.display());
     }
-    let mut submissions: BTreeMap<String, Submission> = BTreeMap::new();
-    for (name, path) in names(&paths).iter().zip(&paths) {
-        // Moodle has one folder for a student's text, and another for the files.
-        let student = name.split("_assignsubmission_").next().unwrap_or_default();
-        submissions.entry(student.to_owned()).or_default().read(path);
-    }
+    let may_be_class = students.len() == 1 && students.values().all(may_be_class);
     let are_guessed = tasks.is_empty();
     if are_guessed {
-        tasks = attempted_built_in(&submissions)?;
+        for source in CHALLENGES {
+            tasks.push(Task { source: source.name.into(), start: Attempt::new(source.parse())? });
+        }
     }
-    let sources: Vec<_> = tasks.iter().map(|task| task.source.clone()).collect();
-    let tasks: Vec<_> = names(&sources).into_iter().zip(tasks).collect();
-    let students = submissions.into_iter();
+    let submissions = judge_all(students, &tasks)?;
+    let counted_tasks =
+        if are_guessed { attempted(&submissions, &tasks) } else { (0..tasks.len()).collect() };
+    let columns: Vec<_> = counted_tasks.into_iter().map(|task| Column::of(task, &tasks)).collect();
     let mut sheet = MarkSheet {
-        rows: students
-            .map(|(name, submission)| submission.marks(name, &tasks, are_guessed))
-            .collect(),
-        columns: tasks.iter().map(|(name, task)| (name.clone(), task.points())).collect(),
+        rows: submissions.into_iter().map(|own| own.marks(&columns, are_guessed)).collect(),
+        columns: columns.into_iter().map(|column| (column.name, column.points)).collect(),
+        unread,
     };
-    if let [only] = &paths[..]
-        && only.is_dir()
-    {
-        let doubt = "this folder counts as one student; if it has the class, name it instead";
+    if may_be_class {
+        let doubt = "this counts as one student; if it has the class, name the folder with their files instead";
         sheet.rows[0].remarks.push(doubt.to_owned());
     }
     let printed = print(&sheet.to_string());
@@ -95,113 +105,101 @@ pub(super) fn mark(folder: &Path, mut tasks: Vec<Task>, csv: Option<&Path>) -> a
     }
 }
 
-fn attempted_built_in(submissions: &BTreeMap<String, Submission>) -> anyhow::Result<Vec<Task>> {
-    let mut tasks = Vec::new();
-    for source in CHALLENGES {
-        tasks.push(Task { source: source.name.into(), start: Attempt::new(source.parse())? });
-    }
+fn judge_all(
+    students: BTreeMap<String, Student>,
+    tasks: &[Task],
+) -> anyhow::Result<Vec<Submission>> {
+    let bar = terminal::progress_bar()?.with_message("marking");
+    bar.set_length(students.len() as u64);
+    bar.wrap_iter(students.into_iter())
+        .map(|(name, student)| Submission::judge(&name, student, tasks))
+        .collect()
+}
+
+fn may_be_class(student: &Student) -> bool {
+    let mut contents = student.uploads.iter().map(|upload| upload.item.content());
+    !student.is_enrolled && contents.all(|own| matches!(own, Content::Folder | Content::Archive))
+}
+
+/// Returns the indices of the tasks that any run is meant for.
+fn attempted(submissions: &[Submission], tasks: &[Task]) -> BTreeSet<usize> {
     // The start of one challenge may begin with that of another.
-    let meant = |run| {
-        let attempted = tasks.iter().filter(|task| task.is_attempted_in(run));
-        Some(attempted.max_by_key(|task| task.start.view().log.len())?.source.clone())
+    let meant = |run: &Verdicts| {
+        let attempted = (0..tasks.len()).filter(|task| run[*task].is_some());
+        attempted.max_by_key(|task| tasks[*task].start.view().log.len())
     };
-    let attempted: Vec<_> =
-        submissions.values().flat_map(|own| &own.runs).filter_map(meant).collect();
-    tasks.retain(|task| attempted.contains(&task.source));
-    Ok(tasks)
+    submissions.iter().flat_map(|own| &own.runs).filter_map(meant).collect()
+}
+
+impl Column {
+    /// Its name is that of the task's file without the extension, unless that makes two of them equal.
+    fn of(task: usize, tasks: &[Task]) -> Self {
+        let source = &tasks[task].source;
+        let namesakes = tasks.iter().filter(|other| other.source.file_stem() == source.file_stem());
+        let name = if namesakes.count() > 1 { source.file_name() } else { source.file_stem() };
+        let name = shown::name(&name.unwrap_or_default().to_string_lossy());
+        Self { task, name, points: tasks[task].points() }
+    }
 }
 
 impl Submission {
-    /// Reads a file, or all files below a folder.
-    fn read(&mut self, path: &Path) {
-        let entries = WalkDir::new(path).follow_root_links(false).sort_by_file_name();
-        for entry in entries.into_iter().filter_entry(|entry| !is_hidden(entry.file_name())) {
-            match entry {
-                Ok(entry) if entry.file_type().is_dir() => {}
-                Ok(entry) => self.add(&entry),
-                Err(error) => self.problems.push(shown::name(&error.to_string())),
-            }
-        }
-        self.problems.dedup();
-    }
-
-    fn add(&mut self, file: &walkdir::DirEntry) {
-        // A symbolic link could lead to the work of another student, and a pipe may never end.
-        let found = if file.file_type().is_file() {
-            runs_in_file(file.path())
-        } else {
-            vec![Err("it is not a regular file".to_owned())]
+    fn judge(name: &str, student: Student, tasks: &[Task]) -> anyhow::Result<Self> {
+        let room = temporary_folder()?;
+        let mut runs = Vec::new();
+        let mut judge = |run: Result<RunTree, String>| {
+            runs.extend(run.map(|run| tasks.iter().map(|task| task.verdict(&run)).collect()));
         };
-        let name = shown::name(&file.file_name().to_string_lossy());
-        for run in found {
-            match run {
-                Ok(run) => self.runs.push(run),
-                Err(reason) => self.problems.push(format!("{name}: {reason}")),
-            }
+        let mut search = Search::new(room.path(), student.notes, &mut judge);
+        let mut sources = Vec::new();
+        for upload in &student.uploads {
+            let before = search.found;
+            search.read(&upload.item, 0);
+            sources.extend((search.found > before).then(|| upload.item.to_string()));
         }
+        let has_unread = search.unread > 0;
+        let mut notes = search.finish();
+        if sources.len() > 1 {
+            notes.files.push(format!("{} count together", sources.join(" and ")));
+        }
+        Ok(Self { name: shown::name(name), runs, has_unread, notes })
     }
 
     /// The best run for each challenge counts. If the tasks `are_guessed`, any other run may deserve points too.
-    fn marks(self, name: String, tasks: &[(String, Task)], are_guessed: bool) -> SheetRow {
+    fn marks(self, columns: &[Column], are_guessed: bool) -> SheetRow {
         let mut points = Vec::new();
         let mut reasons = Vec::new();
+        let missing =
+            if self.has_unread { "not in the files that were read" } else { "not handed in" };
         // Two challenges may share a start. The win of one is no failed attempt at the other.
-        let is_win = |run| tasks.iter().any(|(_, task)| task.start.verify(run).is_ok());
-        for (name, task) in tasks {
-            let attempts = self.runs.iter().filter(|run| task.is_attempted_in(run));
-            let verdicts = attempts.filter_map(|run| {
-                Some(task.start.verify(run)).filter(|verdict| verdict.is_ok() || !is_win(run))
+        let is_win =
+            |run: &Verdicts| columns.iter().any(|own| matches!(run[own.task], Some(Ok(_))));
+        for Column { task, name, points: maximum } in columns {
+            let verdicts = self.runs.iter().filter_map(|run| {
+                run[*task].as_ref().filter(|verdict| verdict.is_ok() || !is_win(run))
             });
-            let best = verdicts.max_by_key(Result::is_ok);
-            points.push(best.as_ref().map(|best| if best.is_ok() { task.points() } else { 0 }));
+            let best = verdicts.max_by_key(|verdict| verdict.is_ok());
+            points.push(best.map(|best| if best.is_ok() { *maximum } else { 0 }));
             match best {
                 Some(Ok(_)) => {}
                 Some(Err(reason)) => reasons.push(format!("{name}: {reason}")),
-                None => reasons.push(format!("{name}: not handed in")),
+                None => reasons.push(format!("{name}: {missing}")),
             }
         }
         if self.runs.is_empty() {
-            reasons = vec!["no valid link or token".to_owned()];
+            let reason =
+                if self.has_unread { "could not be marked" } else { "no valid link or token" };
+            reasons = vec![reason.to_owned()];
         }
-        let is_foreign = |run| !tasks.iter().any(|(_, task)| task.is_attempted_in(run));
+        let is_foreign = |run: &Verdicts| columns.iter().all(|own| run[own.task].is_none());
         let foreign = self.runs.iter().any(is_foreign).then(|| FOREIGN.to_owned());
         let mut remarks = Vec::new();
-        if !reasons.is_empty() || tasks.is_empty() {
+        if !reasons.is_empty() || columns.is_empty() {
             reasons.extend(foreign);
-            reasons.extend(self.problems);
         } else if are_guessed {
             remarks.extend(foreign);
         }
-        SheetRow { name, points, reasons, remarks }
+        SheetRow { name: self.name, points, reasons, notes: self.notes, remarks }
     }
-}
-
-fn runs_in_file(file: &Path) -> Vec<Result<RunTree, String>> {
-    let text = match read_any_text(file, FileKind::Lesson) {
-        Ok(text) => text,
-        Err(error) => return vec![Err(shown::name(&format!("{:#}", anyhow::Error::from(error))))],
-    };
-    let mut found = runs::in_text(&text);
-    if ["PK\u{3}\u{4}", "%PDF"].iter().any(|start| text.starts_with(start)) {
-        found.push(Err("it is an archive or a document; unpack it, or save it as text".to_owned()));
-    }
-    found
-}
-
-/// Returns the names of files without their extensions, unless that makes two of them equal.
-fn names(paths: &[PathBuf]) -> Vec<String> {
-    let name = |path: &PathBuf| {
-        let namesakes = paths.iter().filter(|other| other.file_stem() == path.file_stem()).count();
-        let name = if namesakes > 1 || path.is_dir() { path.file_name() } else { path.file_stem() };
-        shown::name(&name.unwrap_or_default().to_string_lossy())
-    };
-    paths.iter().map(name).collect()
-}
-
-/// Whether a file belongs to an operating system or an editor.
-fn is_hidden(name: &OsStr) -> bool {
-    name.as_encoded_bytes().starts_with(b".")
-        || ["__MACOSX", "Thumbs.db", "desktop.ini"].iter().any(|known| name == *known)
 }
 
 const FOREIGN: &str =

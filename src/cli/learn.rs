@@ -12,10 +12,11 @@ use crate::cli::arguments::screen::ScreenArguments;
 use crate::cli::challenges::{self, Judge};
 use crate::cli::error::UsageError;
 use crate::cli::files::write_folder;
-use crate::cli::homework::{self, Task, runs};
+use crate::cli::homework::{self, Task, runs, search};
 use crate::cli::monitor;
 use crate::cli::output::{print, warn_about};
-use crate::files::{FileKind, read_any_text, read_text};
+use crate::files::inbox::{Content, Inbox, Item};
+use crate::files::{FileKind, read_text};
 use crate::tools::lesson_site;
 use epaxos_core::challenge::attempt::Attempt;
 use epaxos_core::challenge::{CHALLENGES, Challenge};
@@ -29,7 +30,7 @@ pub fn run(arguments: &LearnArguments) -> anyhow::Result<()> {
     if arguments.list {
         return list();
     }
-    if arguments.csv.is_some() || arguments.check.iter().any(|word| is_folder(word)) {
+    if arguments.csv.is_some() || arguments.check.iter().any(|word| is_class(word)) {
         return check_class(&arguments.check, arguments.csv.as_deref());
     }
     if !arguments.check.is_empty() {
@@ -198,16 +199,25 @@ fn check_one(word: &Path, judge: &mut Judge) -> anyhow::Result<String> {
     if let Some(run) = word.to_str().filter(|word| OpenedRun::is_one(word)) {
         return judge.check_runs(None, vec![runs::open(run)]);
     }
+    let content = Item::at(word).content();
+    if content.is_wrapping() || content == Content::Document {
+        let (found, notes) = search::in_file(word)?;
+        warn_about(word, &notes.all().collect::<Vec<_>>());
+        if found.is_empty() {
+            bail!("{} has no link or token that could be read", word.display());
+        }
+        return judge.check_runs(Some(word), found);
+    }
     let text = match text_of(word) {
         Err(error) if word.is_file() => {
-            let found = runs::in_text(&read_any_text(word, FileKind::Lesson)?);
+            let (found, _) = search::in_file(word)?;
             return if found.is_empty() { Err(error) } else { judge.check_runs(Some(word), found) };
         }
         text => text?,
     };
     let name = word.display();
     if !is_of_author(word, &text) {
-        let mut found = runs::in_text(&text);
+        let mut found = search::in_text(&text)?;
         if found.is_empty() && OpenedRun::is_one(&text) {
             found.push(runs::open(&text));
         }
@@ -244,16 +254,16 @@ fn is_of_author(file: &Path, text: &str) -> bool {
 }
 
 /// A folder does not hide a built-in lesson or challenge with its name.
-fn is_folder(word: &Path) -> bool {
+fn is_class(word: &Path) -> bool {
     let is_built_in =
         named_by(word).is_some() || CHALLENGES.iter().any(|own| word.as_os_str() == own.name);
-    word.is_dir() && !is_built_in
+    !is_built_in && (word.is_dir() || Inbox::is_class(&Item::at(word)))
 }
 
 /// Marks the folder among the words. The other words are the challenges.
 fn check_class(words: &[PathBuf], csv: Option<&Path>) -> anyhow::Result<()> {
     let usage = "name the challenges, and one folder with a file or a folder for each student";
-    let (folders, sources): (Vec<_>, Vec<_>) = words.iter().partition(|word| is_folder(word));
+    let (folders, sources): (Vec<_>, Vec<_>) = words.iter().partition(|word| is_class(word));
     let mut tasks = Vec::new();
     for source in sources {
         let name = source.display();

@@ -1,14 +1,15 @@
-//! Unpacks a tar or zip archive from someone else.
+//! Unpacks a tar, gzip or zip archive from someone else.
 //!
-//! Symbolic links are created last, so no entry is written through one. Each is then followed to its end.
+//! Symbolic links are created last, so no entry is written through one. Each is then followed to its end, and
+//! removed unless that lies inside.
 
 use std::fs::{self, File, Permissions};
 use std::io::{self, BufRead, BufReader, Read, Seek};
 use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::{Component, Path, PathBuf};
 
-use flate2::bufread::MultiGzDecoder;
-use tar::EntryType;
+use flate2::bufread::GzDecoder;
+use tar::{EntryType, Header};
 use zip::ZipArchive;
 use zip::result::ZipError;
 
@@ -19,9 +20,9 @@ use epaxos_protocol::command::shown;
 pub enum ArchiveError {
     #[error("is not in the format tar, tar with gzip, or zip; unpack it into a folder of its own")]
     Format,
-    #[error("unpacks to more than {} MiB, which is the limit", BYTES_MAX >> 20)]
+    #[error("unpacks to more than {} MiB, which is the limit for all archives of a student", BYTES_MAX >> 20)]
     TooLarge,
-    #[error("has more than {ENTRIES_MAX} files, which is the limit")]
+    #[error("has more than {ENTRIES_MAX} files, which is the limit for all archives of a student")]
     TooMany,
     #[error("contains {}, which leads outside its folder", shown::quoted(&*.0.to_string_lossy()))]
     Outside(PathBuf),
@@ -31,52 +32,157 @@ pub enum ArchiveError {
     Zip(#[from] ZipError),
 }
 
-/// Unpacks an archive into an empty folder. Leaves out the files and folders whose names are skipped.
+/// The size and the number of the entries of several archives, with the skipped ones.
+#[derive(Debug, Default)]
+pub struct Usage {
+    bytes: u64,
+    entries: usize,
+}
+
+impl Usage {
+    /// Counts entries, unless they would exceed a limit.
+    pub fn add(&mut self, entries: usize, bytes: u64) -> Result<(), ArchiveError> {
+        if self.entries + entries > ENTRIES_MAX {
+            return Err(ArchiveError::TooMany);
+        }
+        if bytes > self.bytes_left() {
+            return Err(ArchiveError::TooLarge);
+        }
+        self.entries += entries;
+        self.bytes += bytes;
+        Ok(())
+    }
+
+    pub fn bytes_left(&self) -> u64 {
+        BYTES_MAX - self.bytes
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Format {
+    Zip,
+    Gzip,
+    Tar,
+    /// xz, Zstandard, 7z, RAR or bzip2.
+    Unsupported,
+}
+
+impl Format {
+    /// Recognizes an archive by its first bytes. The name says little: a browser may have changed it, or removed
+    /// the compression.
+    pub fn of(start: &[u8]) -> Option<Self> {
+        match start {
+            [b'P', b'K', 3 | 5, ..] => Some(Self::Zip),
+            [0x1f, 0x8b, ..] => Some(Self::Gzip),
+            _ if is_tar(start) => Some(Self::Tar),
+            [0xfd, b'7', b'z', b'X', b'Z', ..]
+            | [0x28, 0xb5, 0x2f, 0xfd, ..]
+            | [b'7', b'z', 0xbc, 0xaf, ..]
+            | [b'R', b'a', b'r', b'!', 0x1a, ..]
+            | [b'B', b'Z', b'h', _, b'1', b'A', b'Y', ..] => Some(Self::Unsupported),
+            _ => None,
+        }
+    }
+}
+
+/// The oldest form of tar has no signature, but every header has a checksum.
+fn is_tar(start: &[u8]) -> bool {
+    let Some(header) = start.get(..size_of::<Header>()).map(Header::from_byte_slice) else {
+        return false;
+    };
+    let mut valid = header.clone();
+    valid.set_cksum();
+    header.cksum().ok() == valid.cksum().ok()
+}
+
+/// Returns the names in a zip file, and none for any other file.
+pub fn names_in_zip(archive: &Path) -> Vec<String> {
+    let names = || -> Result<_, ZipError> {
+        let archive = ZipArchive::new(BufReader::new(File::open(archive)?))?;
+        archive.file_names().map(|name| Ok(name?.into_owned())).collect()
+    };
+    names().unwrap_or_default()
+}
+
+/// Unpacks an archive into an empty folder. Leaves out the files and folders whose names are skipped, and the links
+/// that lead to nothing inside the folder. Returns these links.
 pub fn unpack(
     archive: &Path,
     folder: &Path,
     is_skipped: fn(&str) -> bool,
-) -> Result<(), ArchiveError> {
+    usage: &mut Usage,
+) -> Result<Vec<PathBuf>, ArchiveError> {
     // Opening a pipe would wait for its writer.
     if !fs::metadata(archive)?.is_file() {
         return Err(ArchiveError::Format);
     }
     let folder = folder.canonicalize()?;
-    let mut target = Target { folder, is_skipped, bytes: 0, entries: 0, links: Vec::new() };
+    let mut target = Target { folder, is_skipped, usage, links: Vec::new(), left_out: Vec::new() };
     let mut file = BufReader::new(File::open(archive)?);
-    // The name says little: a browser may have removed the compression.
-    match file.fill_buf()? {
-        [b'P', b'K', 3 | 5, ..] => target.read_zip(file)?,
-        [0x1f, 0x8b, ..] => target.read_tar(MultiGzDecoder::new(file))?,
-        start if start.get(257..262) == Some(b"ustar") => target.read_tar(file)?,
-        _ => return Err(ArchiveError::Format),
+    match Format::of(file.fill_buf()?) {
+        Some(Format::Zip) => target.read_zip(file)?,
+        Some(Format::Gzip) => target.read_stream(Gunzip(Some(GzDecoder::new(file))))?,
+        Some(Format::Tar) => target.read_stream(file)?,
+        Some(Format::Unsupported) | None => return Err(ArchiveError::Format),
     }
     target.create_links()
 }
 
-/// The folder that receives the entries.
-struct Target {
-    folder: PathBuf,
-    is_skipped: fn(&str) -> bool,
-    /// The size and the number of the entries so far, with the skipped ones.
-    bytes: u64,
-    entries: usize,
-    /// The name and the content of each symbolic link.
-    links: Vec<(PathBuf, PathBuf)>,
+/// Reads all members of a gzip file. `MultiGzDecoder` would refuse the zeros with which some programs pad it.
+struct Gunzip<R>(Option<GzDecoder<R>>);
+
+impl<R: BufRead> Read for Gunzip<R> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        while let Some(mut member) = self.0.take() {
+            let count = member.read(buffer);
+            if !matches!(count, Ok(0)) || buffer.is_empty() {
+                self.0 = Some(member);
+                return count;
+            }
+            let mut rest = member.into_inner();
+            if matches!(rest.fill_buf()?, [1..=255, ..]) {
+                self.0 = Some(GzDecoder::new(rest));
+            }
+        }
+        Ok(0)
+    }
 }
 
-impl Target {
-    fn read_tar(&mut self, stream: impl Read) -> Result<(), ArchiveError> {
-        // This also limits the headers, which may have any size.
-        let mut stream = stream.take(BYTES_MAX + 1);
-        let result = self.read_tar_entries(&mut stream).and_then(|()| {
-            // The checksum of gzip comes last.
-            Ok(io::copy(&mut stream, &mut io::sink()).map(drop)?)
-        });
+/// The folder that receives the entries.
+struct Target<'a> {
+    folder: PathBuf,
+    is_skipped: fn(&str) -> bool,
+    usage: &'a mut Usage,
+    /// The name and the content of each symbolic link.
+    links: Vec<(PathBuf, PathBuf)>,
+    left_out: Vec<PathBuf>,
+}
+
+impl Target<'_> {
+    /// Limits and counts all bytes of a stream, since headers and padding may have any size too.
+    fn read_stream(&mut self, stream: impl Read) -> Result<(), ArchiveError> {
+        let mut stream = stream.take(self.usage.bytes_left());
+        let result = self.read_tar_or_file(&mut stream);
+        self.usage.bytes = self.usage.bytes.max(BYTES_MAX - stream.limit());
         if stream.limit() == 0 { Err(ArchiveError::TooLarge) } else { result }
     }
 
-    fn read_tar_entries(&mut self, stream: impl Read) -> Result<(), ArchiveError> {
+    fn read_tar_or_file(&mut self, mut stream: impl Read) -> Result<(), ArchiveError> {
+        let mut start = Vec::new();
+        stream.by_ref().take(size_of::<Header>() as u64).read_to_end(&mut start)?;
+        let mut whole = start.as_slice().chain(stream);
+        if is_tar(&start) {
+            self.read_tar(&mut whole)?;
+            // The checksum of gzip comes last.
+            io::copy(&mut whole, &mut io::sink())?;
+        } else {
+            self.usage.add(1, 0)?;
+            io::copy(&mut whole, &mut File::create(self.folder.join("content"))?)?;
+        }
+        Ok(())
+    }
+
+    fn read_tar(&mut self, stream: impl Read) -> Result<(), ArchiveError> {
         for entry in tar::Archive::new(stream).entries()? {
             let mut entry = entry?;
             let name = entry.path()?.into_owned();
@@ -86,9 +192,17 @@ impl Target {
             match entry.header().entry_type() {
                 EntryType::Directory => fs::create_dir_all(path)?,
                 EntryType::Symlink => self.links.push((name, link)),
-                EntryType::Link if !is_inside(&link) => return Err(ArchiveError::Outside(name)),
                 // tar writes a file that was named twice as a link to itself.
-                EntryType::Link if !path.exists() => fs::hard_link(self.folder.join(link), path)?,
+                EntryType::Link if link == name => {}
+                EntryType::Link if !is_inside(&link) || !self.folder.join(&link).is_file() => {
+                    self.left_out.push(name);
+                }
+                EntryType::Link if !path.exists() => {
+                    let original = self.folder.join(link);
+                    // Its reader has the work of a copy.
+                    self.usage.add(0, original.metadata()?.len())?;
+                    fs::hard_link(original, path)?;
+                }
                 EntryType::Regular | EntryType::Continuous | EntryType::GNUSparse => {
                     write(&path, entry.header().mode()?, size, &mut entry)?;
                 }
@@ -126,14 +240,7 @@ impl Target {
         let path = self.folder.join(name);
         let new_folders =
             path.ancestors().skip(1).take_while(|above| !is_skipped && !above.exists());
-        self.entries += 1 + new_folders.take(ENTRIES_MAX).count();
-        self.bytes = self.bytes.saturating_add(size);
-        if self.entries > ENTRIES_MAX {
-            return Err(ArchiveError::TooMany);
-        }
-        if self.bytes > BYTES_MAX {
-            return Err(ArchiveError::TooLarge);
-        }
+        self.usage.add(1 + new_folders.take(ENTRIES_MAX).count(), size)?;
         if is_skipped {
             return Ok(None);
         }
@@ -141,23 +248,18 @@ impl Target {
         Ok(Some(path))
     }
 
-    fn create_links(self) -> Result<(), ArchiveError> {
+    fn create_links(mut self) -> Result<Vec<PathBuf>, ArchiveError> {
         for (name, link) in &self.links {
-            if link.is_absolute() {
-                return Err(ArchiveError::Outside(name.clone()));
-            }
             symlink(link, self.folder.join(name))?;
         }
         for (name, _) in self.links {
             let path = self.folder.join(&name);
-            match path.canonicalize() {
-                Ok(end) if end.starts_with(&self.folder) => {}
-                Ok(_) => return Err(ArchiveError::Outside(name)),
-                // It leads nowhere, like the lock file of an editor.
-                Err(_) => fs::remove_file(path)?,
+            if !path.canonicalize().is_ok_and(|end| end.starts_with(&self.folder)) {
+                fs::remove_file(path)?;
+                self.left_out.push(name);
             }
         }
-        Ok(())
+        Ok(self.left_out)
     }
 }
 

@@ -10,6 +10,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;
 use std::time::Duration;
 
+use crate::files::inbox::Notes;
 use crate::grade::marks::Marks;
 use crate::grade::report::GradeReport;
 use crate::grade::scenario::Scenario;
@@ -64,6 +65,10 @@ impl Class {
 #[derive(Debug)]
 pub(crate) struct Course {
     pub submissions: Vec<Submission>,
+    /// For each submission, the notes on its files.
+    pub notes: Vec<Notes>,
+    /// A sentence about each file that belongs to no submission.
+    pub unread: Vec<String>,
     pub scenarios: Vec<(String, Scenario)>,
     pub logs: Option<PathBuf>,
     pub quiet: Duration,
@@ -87,6 +92,8 @@ impl Course {
         let Class { submissions, scenarios, logs, quiet } = class.clone();
         let scenarios = scenarios.into_iter().map(|(name, own)| (name, Scenario::of_lesson(own)));
         Self {
+            notes: vec![Notes::default(); submissions.len()],
+            unread: Vec::new(),
             submissions,
             scenarios: scenarios.collect(),
             logs,

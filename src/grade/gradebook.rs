@@ -46,7 +46,11 @@ impl Gradebook {
     }
 
     /// Like [`record`](Self::record).
-    pub(crate) fn record_marks(&mut self, finished: Marked) -> bool {
+    pub(crate) fn record_marks(&mut self, mut finished: Marked) -> bool {
+        // No output of a class has the trace, which is large.
+        if let Ok(marks) = &mut finished.result {
+            marks.report.trace = Vec::new();
+        }
         let own = &mut self.results[finished.submission];
         own[finished.scenario] = Some(finished.result);
         own.iter().all(Option::is_some)
@@ -85,7 +89,7 @@ impl Gradebook {
         self.class.scenarios.iter().map(|(_, scenario)| scenario.maximum()).sum()
     }
 
-    /// Returns why a submission has not passed a scenario, in one line.
+    /// Returns why a submission has not passed a scenario. Only the error output of a start adds lines.
     fn reason(&self, submission: usize, scenario: usize) -> Option<String> {
         match &self.results[submission][scenario] {
             None => Some(UNFINISHED.to_owned()),
@@ -142,7 +146,8 @@ impl Gradebook {
                 scenario.maximum()
             )
         });
-        std::iter::once(total).chain(parts).collect()
+        let notes = self.class.notes[submission].all().map(|note| format!("  {note}\n"));
+        std::iter::once(total).chain(notes).chain(parts).collect()
     }
 
     /// Returns the gradebook as CSV, with one line for each submission.
@@ -156,10 +161,15 @@ impl Gradebook {
             name: submission.name.clone(),
             points: (0..scenarios.len()).map(|own| Some(self.marks(index, own)?.points)).collect(),
             reasons: self.reasons(index),
+            notes: self.class.notes[index].clone(),
             remarks: self.remarks(index),
         });
         let columns = scenarios.iter().map(|(name, scenario)| (name.clone(), scenario.maximum()));
-        MarkSheet { columns: columns.collect(), rows: rows.collect() }
+        MarkSheet {
+            columns: columns.collect(),
+            rows: rows.collect(),
+            unread: self.class.unread.clone(),
+        }
     }
 
     /// Returns the gradebook as JUnit XML: a test suite for each submission, and in it a test case for
@@ -208,6 +218,7 @@ impl Gradebook {
                     "submission": submission.name,
                     "points": self.points(index, own),
                     "maximum": scenario.maximum(),
+                    "notes": self.class.notes[index].all().collect::<Vec<_>>(),
                 });
                 let report = match &self.results[index][own] {
                     Some(Ok(marks)) => marks.to_json(name),

@@ -59,7 +59,6 @@ const OPENS_FILES: &[(&str, &str)] = &[
     ("cli/replica/memory.rs", "reads the memory limits of the process from /proc and /sys"),
     ("cli/resources.rs", "counts the open files of the process"),
     ("grade/processes.rs", "writes to a temporary folder, and creates the log files of replicas"),
-    ("grade/submission.rs", "lists the folders of a class, and opens none of their files"),
     ("grade/submission/program.rs", "reads the first line of a program, which may be a binary"),
     ("storage/folder.rs", "creates the data folder and lists its files"),
     ("live/starved.rs", "tests whether the system can open another file"),

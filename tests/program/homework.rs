@@ -13,10 +13,10 @@ use crate::support::processes::program_path;
 use crate::wide_area::run;
 
 /// A win of `four-deliveries`.
-const LINK: &str = include_str!("../released/51a4c922/challenge-link.txt").trim_ascii();
+pub const LINK: &str = include_str!("../released/51a4c922/challenge-link.txt").trim_ascii();
 
 /// A win of `stale-read`.
-const TOKEN: &str = include_str!("../released/next/stale-read.token").trim_ascii();
+pub const TOKEN: &str = include_str!("../released/next/stale-read.token").trim_ascii();
 
 const CHALLENGE: &str =
     include_str!("../../crates/core/assets/challenges/four-deliveries.challenge");
@@ -25,11 +25,12 @@ const EXCUSE: &str = "# Homework\n\n## Week 1\n\nSorry, I had no time.\n";
 
 fn play(home: &Path, challenge: &str, lines: &str) -> String {
     let mut monitor = Command::new(program_path());
+    monitor.current_dir(home);
     monitor.env("XDG_STATE_HOME", home).args(["learn", challenge, "--plain"]).write_stdin(lines);
     String::from_utf8(monitor.unwrap().stdout).unwrap()
 }
 
-fn hand_in(folder: &Path, name: &str, content: impl AsRef<[u8]>) {
+pub fn hand_in(folder: &Path, name: &str, content: impl AsRef<[u8]>) {
     let file = folder.join("inbox").join(name);
     fs::create_dir_all(file.parent().unwrap()).unwrap();
     fs::write(file, content).unwrap();
@@ -82,6 +83,7 @@ fn a_link_and_a_token_are_found_in_any_text() {
     };
     let escaped = |text| utf8_percent_encode(text, NON_ALPHANUMERIC);
     let texts = [
+        ("signs.txt", format!("2 < 3 replicas\n{both}\nR2 -> R0")),
         ("named.txt", format!("Ada\n{both}")),
         ("notes.md", format!("# Ada\n## Week 1\n[win]({LINK}), `{}`", TOKEN.replace('_', "\\_"))),
         (

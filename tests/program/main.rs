@@ -4,6 +4,7 @@ mod accidents;
 mod attach;
 mod backup;
 mod challenges;
+mod classes;
 mod cli;
 mod client;
 mod completions;

@@ -13,12 +13,13 @@ use crate::cli::error::UsageError;
 use crate::cli::files::{write_error, write_folder};
 use crate::cli::grade::scenarios;
 use crate::cli::interrupt::Interrupt;
-use crate::cli::output::{notify, print};
+use crate::cli::output::{notify, print, warn_about};
 use crate::cli::resources;
+use crate::files::inbox::{Inbox, Notes};
 use crate::files::output::{Claim, IfExists, OutputFile};
 use crate::grade::class::Course;
 use crate::grade::gradebook::Gradebook;
-use crate::grade::submission::{Submission, distinct, unpack_submissions};
+use crate::grade::submission::{Submission, Submissions, distinct};
 use crate::grade::{StartCommand, kill_all};
 use epaxos_core::observe::count::counted;
 use epaxos_protocol::command::shown;
@@ -143,16 +144,15 @@ fn read_class(arguments: &GradeArguments, room: &Path) -> anyhow::Result<Course>
             Submission { name: own.name.clone(), start: Ok(start) }
         })
         .collect();
+    let mut notes = vec![Notes::default(); submissions.len()];
+    let mut unread = Vec::new();
     if let Some(folder) = &own.submissions {
-        let name = folder.display();
-        let found = unpack_submissions(folder, arguments.start.as_deref(), room);
-        let found = found.map_err(|error| UsageError(format!("cannot read {name}: {error}")))?;
-        if found.is_empty() {
-            let message =
-                format!("{name} contains no submissions; each one needs its own folder or archive");
-            return Err(UsageError(message).into());
+        let found = read_folder(folder, arguments, room)?;
+        for (submission, own) in found.rows {
+            submissions.push(submission);
+            notes.push(own);
         }
-        submissions.extend(found);
+        unread = found.unread;
     }
     let distinct = distinct(submissions.iter().map(|submission| submission.name.clone()));
     for (submission, name) in submissions.iter_mut().zip(distinct) {
@@ -169,6 +169,8 @@ fn read_class(arguments: &GradeArguments, room: &Path) -> anyhow::Result<Course>
     }
     Ok(Course {
         submissions,
+        notes,
+        unread,
         scenarios: names.into_iter().zip(read).collect(),
         logs: arguments.logs.clone(),
         quiet: arguments.idle_timeout,
@@ -177,4 +179,25 @@ fn read_class(arguments: &GradeArguments, room: &Path) -> anyhow::Result<Course>
         rerun_options: arguments.rerun_options(),
         notify,
     })
+}
+
+fn read_folder(
+    folder: &Path,
+    arguments: &GradeArguments,
+    room: &Path,
+) -> Result<Submissions, UsageError> {
+    let name = folder.display();
+    let outputs = [&arguments.class.csv, &arguments.class.junit, &arguments.logs];
+    let outputs: Vec<_> = outputs.into_iter().filter_map(Option::as_deref).collect();
+    let inbox = Inbox::read(folder, &outputs, Some(room));
+    let inbox = inbox.map_err(|error| UsageError(format!("cannot read {name}: {error}")))?;
+    let found = Submissions::of(inbox, arguments.start.as_deref(), Some(room));
+    // The table comes much later, and JSON has no place for these.
+    warn_about(folder, &found.unread);
+    if found.rows.is_empty() {
+        return Err(UsageError(format!(
+            "{name} contains no submissions; each one needs its own folder or archive"
+        )));
+    }
+    Ok(found)
 }

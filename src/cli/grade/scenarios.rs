@@ -5,8 +5,8 @@ use std::path::Path;
 use crate::cli::error::UsageError;
 use crate::cli::learn;
 use crate::cli::output::warn_about;
+use crate::files::inbox::is_archive_name;
 use crate::grade::scenario::Scenario;
-use crate::grade::submission::archive_stem;
 use crate::grade::suites::Suite;
 
 /// Reads a suite or a lesson. Refuses a lesson that external replicas cannot follow.
@@ -17,7 +17,7 @@ pub fn read(word: &Path) -> anyhow::Result<Scenario> {
     {
         return Ok(Scenario::Suite(suite));
     }
-    if let Some(name) = word.to_str().filter(|name| archive_stem(name).is_some()) {
+    if let Some(name) = word.to_str().filter(|name| is_archive_name(name)) {
         return Err(UsageError(format!(
             "{name} is no suite; to grade an archive, put --submissions before it"
         ))

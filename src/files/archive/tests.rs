@@ -28,7 +28,7 @@ fn tar(entries: &[Entry]) -> Vec<u8> {
     for &(kind, name, text) in entries {
         let content = if kind == Regular { text } else { "" };
         let mut header = header(kind, name, content.len() as u64);
-        header.set_link_name_literal(text).unwrap();
+        header.set_link_name_literal(if kind == Regular { "" } else { text }).unwrap();
         header.set_cksum();
         archive.append(&header, content.as_bytes()).unwrap();
     }
@@ -56,16 +56,16 @@ fn zip(entries: &[Entry]) -> Vec<u8> {
 }
 
 /// Unpacks into `inner` of a new folder, and checks that nothing beside it has changed.
-fn unpacked(bytes: &[u8]) -> Result<TempDir, String> {
+fn unpacked(bytes: &[u8]) -> Result<(TempDir, Vec<PathBuf>), String> {
     let outer = TempDir::new().unwrap();
     let archive = outer.path().join("archive");
     let inner = outer.path().join("inner");
     fs::write(&archive, bytes).unwrap();
     fs::create_dir(&inner).unwrap();
-    let result = unpack(&archive, &inner, |name| name == ".venv");
+    let result = unpack(&archive, &inner, |name| name == ".venv", &mut Usage::default());
     assert_eq!(fs::read_dir(&outer).unwrap().count(), 2);
     assert_eq!(fs::read(archive).unwrap(), bytes);
-    result.map(|()| outer).map_err(|error| error.to_string())
+    result.map(|left_out| (outer, left_out)).map_err(|error| error.to_string())
 }
 
 #[test]
@@ -77,30 +77,33 @@ fn files_and_inner_links_arrive() {
         (Symlink, "partA/.venv/python", "/usr/bin/python3"),
     ];
     for pack in [tar, tgz, zip] {
-        let outer = unpacked(&pack(&entries)).unwrap();
+        let (outer, _) = unpacked(&pack(&entries)).unwrap();
         let folder = outer.path().join("inner/partA");
         assert_eq!(fs::read_to_string(folder.join("sub/start")).unwrap(), "text");
         assert_eq!(fs::metadata(folder.join("run")).unwrap().permissions().mode() & 0o7777, 0o755);
         assert_eq!(fs::read_dir(folder).unwrap().count(), 2);
     }
-    let from_windows = unpacked(&zip(&[(Regular, "partA\\run", "text")])).unwrap();
+    let (from_windows, _) = unpacked(&zip(&[(Regular, "partA\\run", "text")])).unwrap();
     assert!(from_windows.path().join("inner/partA/run").is_file());
 }
 
 #[test]
 fn nothing_leads_outside() {
-    let cases: [&[Entry]; 6] = [
-        &[(Regular, "a/../../new", "text")],
-        &[(Regular, "/dev/null/new", "text")],
+    let links: [&[Entry]; 4] = [
         &[(Symlink, "a", "/dev/null")],
         &[(Symlink, "a", "../archive")],
         &[(Link, "a", "../archive")],
         &[(Symlink, "a", "here/.."), (Symlink, "here", ".")],
     ];
     for pack in [tar, zip] {
-        for entries in cases {
-            let error = unpacked(&pack(entries)).unwrap_err();
-            assert!(error.ends_with("which leads outside its folder"), "{entries:?}: {error}");
+        for name in ["a/../../new", "/dev/null/new"] {
+            let error = unpacked(&pack(&[(Regular, name, "text")])).unwrap_err();
+            assert!(error.ends_with("which leads outside its folder"), "{name}: {error}");
+        }
+        for entries in links {
+            let (outer, left_out) = unpacked(&pack(entries)).unwrap();
+            assert_eq!(left_out, [Path::new("a")]);
+            assert!(outer.path().join("inner/a").symlink_metadata().is_err(), "{entries:?}");
         }
         assert!(unpacked(&pack(&[(Symlink, "up", ".."), (Regular, "up/new", "text")])).is_err());
     }
@@ -118,4 +121,31 @@ fn a_large_or_damaged_archive_is_refused() {
             assert!(unpacked(&whole[..length]).unwrap_err().starts_with("cannot be unpacked"));
         }
     }
+}
+
+#[test]
+fn the_limits_hold_for_several_archives_in_sum() {
+    let few_bytes = || Usage { bytes: BYTES_MAX - 5_000, entries: 0 };
+    let few_entries = || Usage { bytes: 0, entries: ENTRIES_MAX - 1 };
+    for pack in [tar, tgz, zip] {
+        let archive = tempfile::NamedTempFile::new().unwrap();
+        fs::write(&archive, pack(&[(Regular, "run", "x".repeat(3_000).leak())])).unwrap();
+        for (mut usage, limit) in [(few_bytes(), "256 MiB"), (few_entries(), "20000 files")] {
+            let mut next = || unpack(archive.path(), TempDir::new()?.path(), |_| false, &mut usage);
+            next().unwrap();
+            assert!(next().unwrap_err().to_string().contains(limit));
+        }
+    }
+}
+
+#[test]
+fn gzip_may_have_several_members_and_padding() {
+    let members = tar(&[(Regular, "run", "text")]);
+    let members = members.chunks(514).flat_map(|piece| {
+        let mut encoder = GzEncoder::new(Vec::new(), Compression::fast());
+        encoder.write_all(piece).unwrap();
+        encoder.finish().unwrap()
+    });
+    let (outer, _) = unpacked(&members.chain([0; 100]).collect::<Vec<_>>()).unwrap();
+    assert_eq!(fs::read_to_string(outer.path().join("inner/run")).unwrap(), "text");
 }

@@ -4,6 +4,7 @@ use std::fmt;
 
 use unicode_width::UnicodeWidthStr;
 
+use crate::files::inbox::Notes;
 use crate::grade::gradebook::spreadsheet::{text_cell, with_byte_order_mark};
 
 /// The points of each submission for each task.
@@ -11,6 +12,8 @@ pub struct MarkSheet {
     /// The name of each task, and its maximum.
     pub columns: Vec<(String, u32)>,
     pub rows: Vec<SheetRow>,
+    /// A sentence about each file that belongs to no row.
+    pub unread: Vec<String>,
 }
 
 /// The results of a submission.
@@ -20,6 +23,7 @@ pub struct SheetRow {
     pub points: Vec<Option<u32>>,
     /// Why it has lost points.
     pub reasons: Vec<String>,
+    pub notes: Notes,
     /// Further lines below the table.
     pub remarks: Vec<String>,
 }
@@ -27,6 +31,23 @@ pub struct SheetRow {
 impl SheetRow {
     fn total(&self) -> u32 {
         self.points.iter().flatten().sum()
+    }
+
+    /// Returns the reasons in one line. A file that has not counted matters only if points are lost.
+    fn summary(&self) -> String {
+        let files = if self.reasons.is_empty() { &[] } else { &self.notes.files[..] };
+        let all = self.reasons.iter().chain(&self.notes.doubts).chain(files.iter().take(FILES_MAX));
+        let more =
+            (files.len() > FILES_MAX).then(|| format!("and {} more", files.len() - FILES_MAX));
+        all.map(|reason| in_one_line(reason)).chain(more).collect::<Vec<_>>().join("; ")
+    }
+}
+
+/// Shortens the error output after a sentence. A compiler begins with the cause, and a traceback ends with it.
+fn in_one_line(reason: &str) -> String {
+    match &reason.lines().map(str::trim).collect::<Vec<_>>()[..] {
+        [sentence, first, _, .., last] => format!("{sentence} {first} ... {last}"),
+        few => few.join(" "),
     }
 }
 
@@ -45,7 +66,7 @@ impl MarkSheet {
             let sums = [text_cell(&row.name), row.total().to_string(), self.maximum().to_string()];
             let points = row.points.iter().map(|points| points.unwrap_or(0).to_string());
             // An arrow alone should not give the file a byte order mark.
-            let reasons = text_cell(&row.reasons.join("; ").replace('→', "->"));
+            let reasons = text_cell(&row.summary().replace('→', "->"));
             writer.write_record(sums.into_iter().chain(points).chain([reasons]))?;
         }
         Ok(with_byte_order_mark(writer.into_inner()?))
@@ -75,14 +96,32 @@ impl fmt::Display for MarkSheet {
             }
             writeln!(f)?;
         }
-        for row in self.rows.iter().filter(|row| row.reasons.len() + row.remarks.len() > 0) {
-            writeln!(f, "\n{}", row.name)?;
-            row.reasons.iter().chain(&row.remarks).try_for_each(|note| writeln!(f, "  {note}"))?;
+        for row in &self.rows {
+            write_section(
+                f,
+                &row.name,
+                row.reasons.iter().chain(row.notes.all()).chain(&row.remarks),
+            )?;
         }
-        Ok(())
+        write_section(f, "Not read", self.unread.iter())
     }
+}
+
+fn write_section<'a>(
+    f: &mut fmt::Formatter<'_>,
+    title: &str,
+    notes: impl Iterator<Item = &'a String>,
+) -> fmt::Result {
+    let mut lines = notes.flat_map(|note| note.lines()).peekable();
+    if lines.peek().is_some() {
+        writeln!(f, "\n{title}")?;
+    }
+    lines.try_for_each(|line| writeln!(f, "  {line}"))
 }
 
 fn line(name: &str, cells: impl Iterator<Item = String>, sum: String) -> Vec<String> {
     [name.to_owned()].into_iter().chain(cells).chain([sum]).collect()
 }
+
+/// The most notes on files in one cell.
+const FILES_MAX: usize = 20;

@@ -5,51 +5,35 @@ use std::ffi::OsStr;
 use std::fs::{self, File};
 use std::io::Read;
 use std::os::unix::fs::PermissionsExt;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
-use crate::files::list_folder;
+use crate::files::inbox::Item;
 use crate::grade::processes::StartCommand;
-use epaxos_protocol::command::shown;
 
 /// The name of the program that starts a replica in the folder of a submission.
 pub const PROGRAM: &str = "run";
 
-/// Returns the command that starts the program of a submission.
-pub fn start_command(submission: &Path) -> Result<StartCommand, String> {
-    let folder = match &nearest_programs(submission)[..] {
-        [] => return Err(format!("the folder has no program \"{PROGRAM}\"")),
-        [only] => only.clone(),
-        several => {
-            let below = several.iter().filter_map(|own| own.strip_prefix(submission).ok());
-            let names: Vec<_> = below.map(|own| shown::quoted(&*own.to_string_lossy())).collect();
-            let names = names.join(", ");
-            return Err(format!(
-                "several folders have a program \"{PROGRAM}\"; keep one of {names}"
-            ));
-        }
-    };
+/// Returns the command that starts the program in a folder.
+pub fn start_command(folder: &Path) -> Result<StartCommand, String> {
     let launcher = launcher(&folder.join(PROGRAM))?;
     let line = format!("exec {launcher}./{PROGRAM} {{id}} {{config}} {{folder}}");
-    Ok(StartCommand { line: line.into(), folder: Some(folder) })
-}
-
-/// Returns whether a file or a folder comes from a tool, and not from a student.
-pub fn is_clutter(path: &Path) -> bool {
-    let name = path.file_name().unwrap_or_default().to_string_lossy();
-    name.starts_with('.') || name == "__MACOSX"
+    Ok(StartCommand { line: line.into(), folder: Some(folder.to_owned()) })
 }
 
 /// Returns the folders with a program that are the fewest levels below a submission.
-fn nearest_programs(submission: &Path) -> Vec<PathBuf> {
-    let mut level = vec![submission.to_owned()];
+pub fn nearest_programs(submission: &Item) -> Vec<Item> {
+    let mut level = vec![submission.clone()];
     for _ in 0..=DEPTH_MAX {
-        let found = level.iter().filter(|folder| folder.join(PROGRAM).is_file());
+        let found = level.iter().filter(|folder| folder.path.join(PROGRAM).is_file());
         let found: Vec<_> = found.cloned().collect();
         if !found.is_empty() {
             return found;
         }
-        let below = level.iter().flat_map(|folder| list_folder(folder).unwrap_or_default());
-        level = below.filter(|path| path.is_dir() && !is_clutter(path)).take(FOLDERS_MAX).collect();
+        let below = level.iter().flat_map(|folder| folder.children().unwrap_or_default());
+        let is_searched = |item: &Item| {
+            item.path.is_dir() && !item.name().starts_with('.') && !item.is_environment()
+        };
+        level = below.filter(is_searched).take(FOLDERS_MAX).collect();
     }
     Vec::new()
 }

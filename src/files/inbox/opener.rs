@@ -1,0 +1,199 @@
+//! Unpacks the archives, documents and mails of one student, within limits that hold for all of them together.
+//!
+//! Each gets a new folder, so none is written through a link of another.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use tempfile::TempDir;
+
+use crate::files::archive::{self, ArchiveError, Usage};
+use crate::files::inbox::item::{Content, Item};
+use crate::files::inbox::mail::{self, Head, Part};
+use crate::files::inbox::names::{is_known_extra, is_of_other_machine};
+use epaxos_protocol::command::shown;
+
+/// What the teacher should know about the files of a student.
+#[derive(Clone, Debug, Default)]
+pub struct Notes {
+    /// Why the row may not be that of exactly one student.
+    pub doubts: Vec<String>,
+    /// What has not counted, and why.
+    pub files: Vec<String>,
+}
+
+impl Notes {
+    pub fn all(&self) -> impl Iterator<Item = &String> {
+        self.doubts.iter().chain(&self.files)
+    }
+}
+
+/// Why an item was not opened.
+#[derive(Debug, thiserror::Error)]
+pub enum OpenError {
+    #[error("{0} is an archive; unpack it into a folder of its own")]
+    NoRoom(Item),
+    #[error("{0} lies inside {DEPTH_MAX} other archives or mails, which is the limit")]
+    TooDeep(Item),
+    #[error("{0} {1}")]
+    Unpacking(Item, ArchiveError),
+}
+
+pub struct Opener<'a> {
+    room: Option<&'a Path>,
+    usage: Usage,
+    senders: BTreeSet<String>,
+    notes: Notes,
+}
+
+impl<'a> Opener<'a> {
+    /// Returns an opener that unpacks below `room`, and adds to some notes.
+    pub fn new(room: Option<&'a Path>, notes: Notes) -> Self {
+        Self { room, usage: Usage::default(), senders: BTreeSet::new(), notes }
+    }
+
+    pub fn note(&mut self, sentence: String) {
+        self.notes.files.push(sentence);
+    }
+
+    pub fn finish(mut self) -> Notes {
+        if self.senders.len() > 1 {
+            let senders: Vec<_> = self.senders.iter().map(|sender| shown::name(sender)).collect();
+            self.notes.doubts.push(format!(
+                "the mails of {} count as one student; if they are several, save each mail in the folder of the class",
+                senders.join(" and ")
+            ));
+        }
+        let mut known = BTreeSet::new();
+        self.notes.files.retain(|note| known.insert(note.clone()));
+        self.notes
+    }
+
+    /// Like [`Item::children`], and notes an error.
+    pub fn children(&mut self, folder: &Item) -> Vec<Item> {
+        folder.children().unwrap_or_else(|error| {
+            self.note(format!("not read: {folder}: {error}"));
+            Vec::new()
+        })
+    }
+
+    /// Returns all files below a folder, except those of environments.
+    pub fn files_below(&mut self, folder: &Item) -> Vec<Item> {
+        let (files, environments) = self.walk(folder);
+        for environment in environments {
+            self.note(format!("left out: {environment} is a virtual environment"));
+        }
+        files
+    }
+
+    /// Returns the files and the environments below a folder.
+    fn walk(&mut self, folder: &Item) -> (Vec<Item>, Vec<Item>) {
+        let mut files = Vec::new();
+        let mut environments = Vec::new();
+        let mut folders = vec![folder.clone()];
+        while let Some(folder) = folders.pop() {
+            for child in self.children(&folder) {
+                if child.path.is_symlink() || !child.path.is_dir() {
+                    files.push(child);
+                } else if child.is_environment() {
+                    environments.push(child);
+                } else {
+                    folders.push(child);
+                }
+            }
+        }
+        (files, environments)
+    }
+
+    /// Unpacks a file that lies inside `depth` others. Returns a folder with its label.
+    pub fn open(&mut self, file: &Item, depth: usize) -> Result<Item, OpenError> {
+        if depth >= DEPTH_MAX {
+            return Err(OpenError::TooDeep(file.clone()));
+        }
+        self.fill_folder(file, |opener, folder| match file.content() {
+            Content::Mailbox => {
+                let mailbox = opener.read(file)?;
+                opener.write(mail::split(&mailbox), folder)
+            }
+            Content::Mail => {
+                let mail = opener.read(file)?;
+                opener.senders.extend(Head::of(&mail).and_then(|head| Some(head.sender?.key())));
+                opener.write(mail::parts(&mail), folder)
+            }
+            _ => opener.unpack(file, folder),
+        })
+    }
+
+    /// Copies single files into one folder, each under a new name. `owner` labels that folder.
+    pub fn gather(&mut self, owner: &str, files: &[(&Item, &str)]) -> Result<Item, OpenError> {
+        self.fill_folder(
+            &Item { label: owner.to_owned(), path: PathBuf::new() },
+            |opener, folder| {
+                files.iter().enumerate().try_for_each(|(index, (file, name))| {
+                    opener.usage.add(1, file.path.metadata()?.len())?;
+                    fs::copy(&file.path, free_path(&folder.path, name, index))?;
+                    Ok(())
+                })
+            },
+        )
+    }
+
+    fn fill_folder(
+        &mut self,
+        source: &Item,
+        fill: impl FnOnce(&mut Self, &Item) -> Result<(), ArchiveError>,
+    ) -> Result<Item, OpenError> {
+        let room = self.room.ok_or_else(|| OpenError::NoRoom(source.clone()))?;
+        let filled = TempDir::with_prefix_in("", room).map_err(ArchiveError::Io).and_then(|own| {
+            fill(self, &Item { label: source.label.clone(), path: own.path().to_owned() })?;
+            Ok(Item { label: source.label.clone(), path: own.keep() })
+        });
+        filled.map_err(|error| OpenError::Unpacking(source.clone(), error))
+    }
+
+    fn unpack(&mut self, file: &Item, folder: &Item) -> Result<(), ArchiveError> {
+        let links =
+            archive::unpack(&file.path, &folder.path, is_of_other_machine, &mut self.usage)?;
+        let mut links: Vec<_> = links.iter().map(|link| folder.join(link)).collect();
+        // A script would take the remains of an environment for a working one.
+        for environment in self.walk(folder).1 {
+            fs::remove_dir_all(&environment.path)?;
+            links.retain(|link| !link.path.starts_with(&environment.path));
+            self.note(format!("left out: {environment} is a virtual environment"));
+        }
+        for link in links.iter().filter(|link| !is_known_extra(link.name())) {
+            self.note(format!("left out: {link} is a link to something outside its archive"));
+        }
+        Ok(())
+    }
+
+    fn read(&self, file: &Item) -> Result<Vec<u8>, ArchiveError> {
+        if file.path.metadata()?.len() > self.usage.bytes_left() {
+            return Err(ArchiveError::TooLarge);
+        }
+        Ok(fs::read(&file.path)?)
+    }
+
+    fn write(&mut self, parts: Vec<Part>, folder: &Item) -> Result<(), ArchiveError> {
+        for (index, Part { name, content }) in parts.into_iter().enumerate() {
+            self.usage.add(1, content.len() as u64)?;
+            fs::write(free_path(&folder.path, &name, index), content)?;
+        }
+        Ok(())
+    }
+}
+
+/// Returns a new path directly in a folder, for a name that a student has chosen. `index` counts the files.
+fn free_path(folder: &Path, name: &str, index: usize) -> PathBuf {
+    let name = name.replace(['/', '\0'], "-");
+    let name = &name[name.ceil_char_boundary(name.len().saturating_sub(NAME_BYTES_MAX))..];
+    let numbered = (index..usize::MAX).map(|number| format!("{number}-{name}"));
+    let mut paths = std::iter::once(name.to_owned()).chain(numbered).map(|name| folder.join(name));
+    paths.find(|path| !path.exists()).expect("there are more numbers than files")
+}
+
+const DEPTH_MAX: usize = 8;
+
+/// File systems allow 255.
+const NAME_BYTES_MAX: usize = 200;
