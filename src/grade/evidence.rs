@@ -53,8 +53,8 @@ impl Evidence {
         let leader = cause.instances.first().map(|id| id.replica);
         let suspect = cause.replicas.first().copied().or(leader).unwrap_or_default();
         let lines = cluster.error_output(suspect);
-        // The sentence about a replica that has exited quotes its output.
-        let is_new = lines.last().is_some_and(|last| !finding.sentence.ends_with(last));
+        // The sentence about a replica that has exited quotes one line.
+        let is_new = lines.iter().any(|line| !finding.sentence.ends_with(line));
         let errors = is_new.then_some((suspect, lines));
         Self { line, cause, messages: story.lines(), errors, ..Self::default() }
     }

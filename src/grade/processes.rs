@@ -4,6 +4,7 @@
 
 mod crash;
 mod error_output;
+mod excerpt;
 mod filling;
 mod log;
 
@@ -137,7 +138,8 @@ impl Processes {
     /// Starts a replica, and waits until it listens at its endpoint.
     pub fn start(&mut self, id: ReplicaId) -> Result<(), String> {
         self.spawn(id)?;
-        self.wait_until_listening(id, &|_| ())
+        // The error of a command has one line.
+        self.wait_until_listening(id, &|_| ()).map_err(|error| error.replace("\n   ", ""))
     }
 
     fn spawn(&mut self, id: ReplicaId) -> Result<(), String> {
@@ -158,7 +160,8 @@ impl Processes {
         command.envs(without_http_proxy(&self.endpoints[id.index()].host));
         let log = self.logs.get(id.index());
         let (reader, writer) = std::io::pipe().map_err(failed)?;
-        let errors = ErrorOutput::follow(reader, log.cloned()).map_err(failed)?;
+        let lab = self.command.folder.as_deref().unwrap_or(Path::new("."));
+        let errors = ErrorOutput::follow(reader, log.cloned(), lab).map_err(failed)?;
         let output = log.map(Log::pipe).transpose().map_err(failed)?;
         command.stdout(output.map_or_else(Stdio::null, Stdio::from)).stderr(writer);
         let mut child = command.spawn().map_err(failed)?;
@@ -182,7 +185,6 @@ impl Processes {
 
     fn wait_until_listening(&mut self, id: ReplicaId, notify: Notify) -> Result<(), String> {
         let endpoint = self.endpoints[id.index()].to_string();
-        let line = self.line(id);
         let Some(process) = &mut self.running[id.index()] else { return Ok(()) };
         let began = Instant::now();
         let mut next_notice = USUAL_START;
@@ -197,8 +199,8 @@ impl Processes {
                     last.unwrap_or_default()
                 ));
             }
-            let is_late =
-                process.errors.silence().min(waited) > START_LIMIT || waited > BUILD_LIMIT;
+            let is_silent = process.errors.silence().min(waited) > START_LIMIT;
+            let is_late = is_silent && !process.errors.is_building() || waited > BUILD_LIMIT;
             let failure = match process.child.try_wait() {
                 Ok(Some(status)) => format!("has ended: {status}"),
                 _ if is_late => {
@@ -210,9 +212,12 @@ impl Processes {
                 }
             };
             kill(process);
-            let errors = process.errors.last_lines();
+            let errors = process.errors.of_failed_start();
             self.running[id.index()] = None;
-            return Err(format!("{id}, started as \"{}\", {failure}{errors}", line.display()));
+            return Err(format!(
+                "{id}, started as \"{}\", {failure}{errors}",
+                self.command.line.display()
+            ));
         }
         Ok(())
     }
@@ -243,10 +248,15 @@ impl Processes {
         self.running.iter_mut().position(ended).map(ReplicaId::from_index)
     }
 
-    /// Returns the last lines of the error output of a replica that has exited, as the end of a
-    /// sentence.
+    /// Returns why a replica has exited according to its error output, as the end of a sentence.
     pub(super) fn last_errors(&self, id: ReplicaId) -> String {
-        self.running[id.index()].as_ref().map(|it| it.errors.last_lines()).unwrap_or_default()
+        self.running[id.index()].as_ref().map(|it| it.errors.last_words()).unwrap_or_default()
+    }
+
+    /// Like [`Self::last_errors`] for a replica that has not come to serve, with the output on lines of its own.
+    pub(super) fn start_errors(&self, id: ReplicaId) -> String {
+        let process = self.running[id.index()].as_ref();
+        process.map(|process| process.errors.of_failed_start()).unwrap_or_default()
     }
 
     /// Returns the last lines that a replica has written to its error output so far.
@@ -338,7 +348,7 @@ const NOTICE_EVERY: Duration = Duration::from_secs(10);
 /// The time limit for a silent replica to listen at its endpoint.
 const START_LIMIT: Duration = Duration::from_secs(30);
 
-/// The same for one that keeps writing to its error output, as a compiler does.
+/// The same for one that keeps writing to its error output, or has announced a build there.
 const BUILD_LIMIT: Duration = Duration::from_mins(5);
 
 /// The interval between two connection attempts.

@@ -132,6 +132,7 @@ impl JudgedExpectation {
         match verdict {
             ExpectationVerdict::Held => writeln!(f, "  held      {unit} {line}: {expected}"),
             ExpectationVerdict::NotHeld(reason) => {
+                let reason = reason.replace('\n', "\n          ");
                 writeln!(f, "  NOT HELD  {unit} {line}: {expected}\n            {reason}")
             }
             ExpectationVerdict::NotSeen => writeln!(f, "  not seen  {unit} {line}: {expected}"),

@@ -217,7 +217,8 @@ fn text_in_the_csv_is_no_formula() {
     fs::write(room.0.path().join("+read.lesson"), READ).unwrap();
     let names = ["+1", "-1", "=1+1", "@A1"];
     for name in names {
-        room.submit(name, "exit 1");
+        // Different reasons begin with the names of their scenarios.
+        room.submit(name, "echo $$ >&2; exit 1");
     }
     room.grade(&["+read.lesson", "read.lesson", "--submissions", "class", "--csv", "points.csv"]);
     let mut reader = csv::Reader::from_path(room.0.path().join("points.csv")).unwrap();
@@ -243,8 +244,8 @@ fn a_replica_that_ends_shows_the_end_of_its_error_output() {
     for logs in [&[][..], &["--logs", "logs"]] {
         let words = [&["slow.lesson", "--submissions", "class", "--json"], logs].concat();
         let out = text(&room.grade(&words).stdout);
-        let start = "exit status: 1; its error output ends with: 49994 | ";
-        assert!(out.contains(start) && out.contains("50000 | no module\""), "{out}");
+        let start = r"exit status: 1; its error output:\n    1\n    2\n";
+        assert!(out.contains(start) && out.contains("50000\\n    no module\""), "{out}");
         assert!(
             out.contains("exited unexpectedly; its error") && out.contains("late panic"),
             "{out}"
@@ -272,7 +273,7 @@ fn a_class_works_as_it_was_downloaded() {
         ("ann.zip", &script, 0o644),
         ("ben.TAR.GZ", &script, 0o644),
         ("cleo/new/run", &script, 0o755),
-        ("cleo/old/run", &script, 0o755),
+        ("cleo/old/run", &windows, 0o755),
     ] {
         let file = room.0.path().join("class").join(path);
         fs::create_dir_all(file.parent().unwrap()).unwrap();

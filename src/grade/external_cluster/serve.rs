@@ -60,7 +60,11 @@ impl ExternalCluster {
         if let Some(processes) = self.started.as_mut().map(|it| &mut it.processes)
             && let Some(replica) = processes.exited()
         {
-            warn!("the process of {replica} has ended by itself{}", processes.last_errors(replica));
+            let reason = processes.last_errors(replica);
+            for line in processes.errors(replica) {
+                warn!("{replica}: {line}");
+            }
+            warn!("the process of {replica} has ended by itself{reason}");
             self.crash(replica)?;
         }
         pause_at_breakpoint(self, last_hit.as_ref()).map(|_| ())

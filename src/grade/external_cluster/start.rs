@@ -108,7 +108,7 @@ impl ExternalCluster {
         proxies.listen_for(self.view.ids().collect())?;
         processes.start_all(notify)?;
         for id in self.view.ids() {
-            proxies.open_links(id).map_err(|reason| reason + &processes.last_errors(id))?;
+            proxies.open_links(id).map_err(|reason| reason + &processes.start_errors(id))?;
         }
         if assumed == Dialling::OnDemand || !proxies.wait_for_all_dials() {
             *dialling = Dialling::OnDemand;

@@ -1,12 +1,16 @@
 //! Picks the reason of a crash from a replica's error output. A stack trace may be long, and have the reason
 //! and the student's line at either end.
 
+use crate::grade::processes::excerpt::Excerpt;
+
 /// The telling lines of a stack trace.
 #[derive(Clone, Debug)]
 pub struct Crash {
     order: Order,
-    /// The reason, and the frames next to it.
-    pub lines: Vec<String>,
+    /// The line that names the error.
+    pub reason: String,
+    /// A whole traceback, or else the reason and the frames next to it.
+    pub lines: Excerpt,
     /// Whether the frames of the crashed thread have begun.
     has_thread: bool,
     is_complete: bool,
@@ -26,26 +30,41 @@ impl Crash {
     /// Returns the crash that begins with a line.
     pub fn beginning_with(line: &str) -> Option<Self> {
         let is_of_rust = line.starts_with("thread '") && line.contains(" panicked at ");
-        let order = if line == "Traceback (most recent call last):" {
+        let order = if line == TRACEBACK {
             Order::ReasonLast
         } else if is_of_rust || REASONS.iter().any(|start| line.starts_with(start)) {
             Order::ReasonFirst
         } else {
             return None;
         };
+        let mut lines = Excerpt::default();
+        lines.add(line);
         Some(Self {
             order,
-            lines: vec![line.to_owned()],
+            reason: line.to_owned(),
+            lines,
             has_thread: false,
             is_complete: false,
             later_lines: 0,
         })
     }
 
+    /// Returns whether a traceback that begins now belongs to this crash.
+    pub fn awaits_traceback(&self) -> bool {
+        self.order == Order::ReasonLast && !self.is_complete
+    }
+
     /// Takes the next line of the output, with its indentation.
     pub fn add(&mut self, line: &str) {
         match self.order {
             Order::ReasonFirst if self.is_complete => {}
+            Order::ReasonLast
+                if line == TRACEBACK && !self.is_complete || CHAINS.contains(&line) =>
+            {
+                self.lines.add(line);
+                self.is_complete = false;
+                self.later_lines = 0;
+            }
             Order::ReasonLast if self.is_complete => self.later_lines += 1,
             Order::ReasonFirst => self.add_caller(line.trim()),
             Order::ReasonLast => self.add_callee(line),
@@ -61,20 +80,25 @@ impl Crash {
                 .iter()
                 .filter_map(|address| line.find(address))
                 .min();
-            self.lines.push(line[..end.unwrap_or(line.len())].to_owned());
+            self.lines.add(&line[..end.unwrap_or(line.len())]);
             self.is_complete = self.lines.len() == LINES_MAX;
         }
     }
 
     fn add_callee(&mut self, line: &str) {
         self.is_complete = !line.starts_with(' ');
-        let is_underlining = line.chars().all(|sign| " ~^".contains(sign));
-        if !is_underlining {
-            self.lines.push(line.trim().to_owned());
-            self.lines.drain(..self.lines.len().saturating_sub(LINES_MAX));
-        }
+        self.lines.add(line);
+        line.clone_into(&mut self.reason);
     }
 }
+
+const TRACEBACK: &str = "Traceback (most recent call last):";
+
+/// The lines between the traceback of a cause and that of its effect.
+const CHAINS: [&str; 2] = [
+    "During handling of the above exception, another exception occurred:",
+    "The above exception was the direct cause of the following exception:",
+];
 
 const REASONS: [&str; 3] = ["panic: ", "fatal error: ", "Exception in thread "];
 

@@ -1,12 +1,16 @@
-//! The end of a replica's error output, which usually says why the replica has failed.
+//! The parts of a replica's error output that say why it has failed: a crash, a compiler's messages, or the end.
 
 use std::collections::VecDeque;
 use std::io::{self, Read, Write};
+use std::path::Path;
 use std::sync::mpsc::{self, Receiver};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, LazyLock, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
+use regex::Regex;
+
 use crate::grade::processes::crash::Crash;
+use crate::grade::processes::excerpt::Excerpt;
 use crate::grade::processes::log::Log;
 use epaxos_protocol::command::shown;
 
@@ -25,6 +29,11 @@ struct Tail {
     open_line: Vec<u8>,
     /// The last crash.
     crash: Option<Crash>,
+    /// All lines, or those from a compiler's first message on.
+    from_start: Excerpt,
+    has_diagnostic: bool,
+    /// The path of the lab with a slash, which means nothing to the author of an unpacked archive.
+    lab: String,
     written: Option<Instant>,
 }
 
@@ -40,28 +49,64 @@ impl Tail {
     }
 
     fn end_line(&mut self) {
-        let line = printable(&String::from_utf8_lossy(&std::mem::take(&mut self.open_line)));
+        let bytes = std::mem::take(&mut self.open_line);
+        let line = printable(&self.with_own_paths(&String::from_utf8_lossy(&bytes)));
         if line.is_empty() {
             return;
         }
+        // A build lists its downloads and packages first.
+        if !self.has_diagnostic && self.from_start.len() < BUILD_LINES_MAX && is_diagnostic(&line) {
+            self.has_diagnostic = true;
+            self.from_start = Excerpt::default();
+        }
+        self.from_start.add(&line);
         // Python reports further exceptions while it ends after the first one.
         let is_ignored =
             self.lines.back().is_some_and(|last| last.starts_with("Exception ignored"));
         match (Crash::beginning_with(&line), &mut self.crash) {
+            (_, Some(crash)) if crash.awaits_traceback() => crash.add(&line),
             (Some(new), crash) if !is_ignored => *crash = Some(new),
             (_, Some(crash)) => crash.add(&line),
             (_, None) => {}
         }
-        self.lines.push_back(line.trim_start().to_owned());
+        self.lines.push_back(line);
         self.lines.drain(..self.lines.len().saturating_sub(LINES_MAX));
+    }
+
+    /// Lets the paths in a line begin in the lab.
+    fn with_own_paths(&self, line: &str) -> String {
+        // Without modules, the Go starter builds through a link in a temporary GOPATH.
+        match line.split_once("/src/epaxos/") {
+            Some((gopath, own)) if !gopath.contains(' ') => format!("{}{own}", indentation(gopath)),
+            _ => line.replace(&self.lab, ""),
+        }
     }
 }
 
+fn indentation(line: &str) -> &str {
+    &line[..line.len() - line.trim_start().len()]
+}
+
+/// Returns whether a line is a message of a compiler, as those of Go, C, Java and Rust write them.
+fn is_diagnostic(line: &str) -> bool {
+    static DIAGNOSTIC: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r"^[^ :][^:]*\.[a-z]+:[0-9]+:([0-9]+: | error)|^error(\[E[0-9]+\])?: ")
+            .expect("a valid pattern")
+    });
+    DIAGNOSTIC.is_match(line)
+}
+
 impl ErrorOutput {
-    /// Reads a stream to its end, and copies it to `log`.
-    pub fn follow(mut stream: impl Read + Send + 'static, log: Option<Log>) -> io::Result<Self> {
+    /// Reads a stream to its end, and copies it to `log`. Its writer runs in the folder `lab`.
+    pub fn follow(
+        mut stream: impl Read + Send + 'static,
+        log: Option<Log>,
+        lab: &Path,
+    ) -> io::Result<Self> {
         let (reading, ended) = mpsc::channel();
-        let mut sink = Sink { tail: Arc::default(), log };
+        let lab = lab.canonicalize().ok().filter(|folder| folder.parent().is_some());
+        let lab = lab.map(|folder| format!("{}/", folder.display())).unwrap_or_default();
+        let mut sink = Sink { tail: Arc::new(Mutex::new(Tail { lab, ..Tail::default() })), log };
         let tail = sink.tail.clone();
         std::thread::Builder::new().spawn(move || {
             io::copy(&mut stream, &mut sink).ok();
@@ -75,23 +120,45 @@ impl ErrorOutput {
         self.ended.lock().unwrap_or_else(PoisonError::into_inner).recv_timeout(END_LIMIT).ok();
     }
 
-    /// Returns the last lines of a process that has ended, as the end of a sentence of one line.
-    /// Empty if the process has written nothing.
-    pub fn last_lines(&self) -> String {
+    /// Returns why a process has ended, as the end of a sentence of one line. Empty if it has written nothing.
+    pub fn last_words(&self) -> String {
         self.finish();
-        match &self.lines()[..] {
-            [] => String::new(),
-            last => format!("; its error output ends with: {}", last.join(" | ")),
-        }
+        let mut tail = self.so_far();
+        let last = tail.crash.map(|crash| crash.reason).or_else(|| tail.lines.pop_back());
+        last.map(|line| format!("; its error output says: {}", line.trim())).unwrap_or_default()
     }
 
-    /// Returns the reason of the last crash, if any, and the last lines so far.
-    pub fn lines(&self) -> Vec<String> {
+    /// Like [`Self::last_words`] for a process that has not started, with the output on lines of its own.
+    pub fn of_failed_start(&self) -> String {
+        self.finish();
+        let tail = self.so_far();
+        let is_crash = tail.crash.is_some() && !tail.has_diagnostic;
+        let lines = if is_crash { self.lines() } else { tail.from_start.into_lines() };
+        if lines.is_empty() {
+            return String::new();
+        }
+        format!("; its error output:\n    {}", lines.join("\n    "))
+    }
+
+    /// Returns whether the last line announces work that may be silent for long.
+    pub fn is_building(&self) -> bool {
+        let last = self.so_far().lines.pop_back().unwrap_or_default().to_lowercase();
+        last.split_whitespace().take(2).any(|word| BUILD_WORDS.contains(&word))
+    }
+
+    fn so_far(&self) -> Tail {
         let mut tail = self.tail.lock().unwrap_or_else(PoisonError::into_inner).clone();
         tail.end_line();
-        let Some(Crash { mut lines, later_lines, .. }) = tail.crash else {
+        tail
+    }
+
+    /// Returns the last crash, if any, and the last lines so far.
+    pub fn lines(&self) -> Vec<String> {
+        let mut tail = self.so_far();
+        let Some(Crash { lines, later_lines, .. }) = tail.crash else {
             return tail.lines.into();
         };
+        let mut lines = lines.into_lines();
         lines.extend((later_lines > LINES_AFTER_CRASH).then(|| "…".to_owned()));
         lines.extend(tail.lines.split_off(tail.lines.len() - later_lines.min(LINES_AFTER_CRASH)));
         lines
@@ -106,12 +173,14 @@ impl ErrorOutput {
 
 /// Shortens a line, and removes its colours and control characters.
 fn printable(line: &str) -> String {
+    let line = line.trim_end().replace('\t', "    ");
     let mut parts = line.split("\x1b[");
     let first = parts.next().unwrap_or_default();
     let rest = parts.map(|part| part.split_once(char::is_alphabetic).map_or("", |(_, rest)| rest));
     let plain = std::iter::once(first).chain(rest).flat_map(str::chars);
-    let plain = plain.map(|c| if shown::is_control(c) { ' ' } else { c }).take(LINE_MAX);
-    plain.collect::<String>().trim_end().to_owned()
+    let mut plain = plain.map(|c| if shown::is_control(c) { ' ' } else { c });
+    let start: String = plain.by_ref().take(LINE_MAX).collect();
+    format!("{}{}", start.trim_end(), if plain.next().is_some() { "…" } else { "" })
 }
 
 struct Sink {
@@ -135,8 +204,14 @@ impl Write for Sink {
     }
 }
 
+/// How Go, pip, Cargo and the starters announce a step of a build.
+const BUILD_WORDS: [&str; 5] = ["building", "compiling", "collecting", "downloading", "installing"];
+
+/// Later lines come from the running replica.
+const BUILD_LINES_MAX: usize = 2_000;
+
 /// The number of bytes that are read of a line, with its colours.
-const LINE_BYTES_MAX: usize = 1 << 10;
+const LINE_BYTES_MAX: usize = 4 << 10;
 
 /// The number of lines that a message shows.
 const LINES_MAX: usize = 8;
@@ -144,7 +219,7 @@ const LINES_MAX: usize = 8;
 const LINES_AFTER_CRASH: usize = 3;
 
 /// The number of characters that a message shows of a line.
-const LINE_MAX: usize = 200;
+const LINE_MAX: usize = 500;
 
 /// The longest wait for the end of the stream, which a detached child process can keep open.
 const END_LIMIT: Duration = Duration::from_millis(500);
@@ -153,12 +228,48 @@ const END_LIMIT: Duration = Duration::from_millis(500);
 mod tests {
     use super::*;
 
-    fn shown(output: &str) -> Vec<String> {
-        let mut sink = Sink { tail: Arc::default(), log: None };
+    fn written(output: &str) -> ErrorOutput {
+        let tail = Tail { lab: "/room/lab/".to_owned(), ..Tail::default() };
+        let mut sink = Sink { tail: Arc::new(Mutex::new(tail)), log: None };
         for chunk in output.as_bytes().chunks(7) {
             sink.write_all(chunk).unwrap();
         }
-        ErrorOutput { tail: sink.tail, ended: Mutex::new(mpsc::channel().1) }.lines()
+        ErrorOutput { tail: sink.tail, ended: Mutex::new(mpsc::channel().1) }
+    }
+
+    fn shown(output: &str) -> Vec<String> {
+        written(output).lines()
+    }
+
+    #[test]
+    fn the_first_message_of_a_compiler_comes_first() {
+        let packages = "google.golang.org/grpc\n".repeat(200);
+        let error =
+            |line| format!("../tmp.1/src/epaxos/replica/a.go:{line}:2: wrong\n\twant (int)\n");
+        let errors: String = (1..=30).map(error).collect();
+        let report = written(&format!("{packages}# epaxos/replica\n{errors}")).of_failed_start();
+        let lines: Vec<_> = report.lines().collect();
+        assert_eq!(lines[1..3], ["    replica/a.go:1:2: wrong", "        want (int)"]);
+        assert_eq!(lines[31..33], ["    [18 lines omitted]", "    replica/a.go:25:2: wrong"]);
+    }
+
+    #[test]
+    fn a_traceback_keeps_its_cause_and_its_layout() {
+        let frame = "Traceback (most recent call last):\n  File \"/room/lab/a.py\", line 9\n    f()\n    ^^^\n";
+        let chain = "During handling of the above exception, another exception occurred:";
+        let traceback = format!("{frame}KeyError: 3\n{chain}\n{frame}TypeError: no");
+        let output = written(&format!("listening\n{traceback}\n"));
+        assert_eq!(output.lines().join("\n"), traceback.replace("/room/lab/", ""));
+        assert_eq!(output.last_words(), "; its error output says: TypeError: no");
+    }
+
+    #[test]
+    fn a_build_may_be_silent_until_it_says_something_else() {
+        for line in ["building the replica", "go: downloading grpc v1", "  Downloading grpcio.whl"]
+        {
+            assert!(written(line).is_building(), "{line}");
+            assert!(!written(&format!("{line}\nstarting the replica\n")).is_building());
+        }
     }
 
     #[test]
@@ -188,10 +299,7 @@ mod tests {
         let noise =
             format!("Exception ignored in: 'Server'\n{start}{frames}RuntimeError: closed\n");
         let lines = shown(&format!("{start}{frames}KeyError: 3\n{noise}"));
-        assert_eq!(
-            lines[4..7],
-            ["File \"replica.py\", line 9, in run", "self.log[id]", "KeyError: 3"]
-        );
+        assert_eq!(lines[..29].join("\n"), format!("{start}{frames}KeyError: 3"));
         assert_eq!(lines.last().unwrap(), "RuntimeError: closed");
     }
 }
