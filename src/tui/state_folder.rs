@@ -5,7 +5,7 @@
 //! commands contain keys and values.
 
 use std::collections::BTreeMap;
-use std::fs;
+use std::fs::{self, File};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
@@ -48,14 +48,21 @@ impl StateFolder {
         self.read("state.json")
     }
 
-    /// Reads the wins. If their file is damaged, the next win reports it.
-    pub(crate) fn wins(&self) -> Wins {
-        self.read(WINS).unwrap_or_default()
+    /// Reads the wins of all monitors.
+    pub(crate) fn wins(&self) -> anyhow::Result<Wins> {
+        self.read(WINS)
+    }
+
+    /// Keeps other monitors from replacing a file that this one has read, if the file system has locks.
+    fn lock(&self) -> Option<File> {
+        fs::create_dir_all(&self.path).ok()?;
+        File::open(&self.path).ok().filter(|folder| folder.lock().is_ok())
     }
 
     /// Adds wins to those of all monitors, and returns all. Keeps a file that it cannot read.
     pub(crate) fn save_wins(&self, new: Wins) -> anyhow::Result<Wins> {
-        let saved = self.read(WINS).and_then(|mut wins: Wins| {
+        let _lock = self.lock();
+        let saved = self.wins().and_then(|mut wins| {
             wins.add(new);
             write(&self.path, WINS, &wins).map(|()| wins)
         });
@@ -75,12 +82,12 @@ impl StateFolder {
     /// other monitors in the meantime, and a file that it cannot read.
     pub fn save(&self, app: &App, start: &UserState, theme: Option<Theme>) -> anyhow::Result<()> {
         let run = self.save_run_of(app);
+        let _lock = self.lock();
         let mut state = self.load()?;
         state.history.retain(|line| !start.history.contains(line));
         state.history.splice(0..0, app.prompt.history().cloned());
         state.theme = theme.or(state.theme);
-        let lessons = app.context.settings.lessons.clone().into_iter();
-        state.lessons.extend(lessons.filter(|(title, now)| start.lessons.get(title) != Some(now)));
+        LessonProgress::merge(&mut state.lessons, &start.lessons, &app.context.settings.lessons);
         write(&self.path, "state.json", &state).and(run).map(drop)
     }
 

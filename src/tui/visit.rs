@@ -1,11 +1,15 @@
 //! The start and the end of a monitor, with or without a screen: what it recalls, and what it saves.
 
+use std::env;
+use std::path::PathBuf;
+
+use crate::files::output::write_numbered;
 use crate::tui::MonitorOptions;
 use crate::tui::state_folder::{StateFolder, UserState};
 use epaxos_core::observe::cluster_event::ClusterConfig;
 use epaxos_core::observe::count::counted;
 use epaxos_screens::keys::Keyboard;
-use epaxos_screens::{App, MonitorSettings, Theme, Wins};
+use epaxos_screens::{App, MonitorSettings, Theme, WinStore, Wins};
 
 /// One use of the monitor.
 pub(crate) struct Visit {
@@ -38,7 +42,10 @@ impl Visit {
         let mut app = App::new(config, settings);
         app.context.feedback.output.clone_from(&options.window);
         start.history.iter().for_each(|line| app.prompt.remember(line));
-        app.add_wins(folder.as_ref().map(StateFolder::wins).unwrap_or_default());
+        let store = WinFiles(folder.clone());
+        // The next win or `hand in` reports a file that cannot be read.
+        app.add_wins(store.load().unwrap_or_default());
+        app.set_win_store(Box::new(store));
         (Self { folder, start, theme }, app)
     }
 
@@ -70,6 +77,24 @@ impl Visit {
         let part = saved_part(app).map(|part| format!(" {part}")).unwrap_or_default();
         let sentence = format!("The run is saved{part}; epaxos-tui resume opens it.");
         Ok(app.context.is_run_saved().then_some(sentence))
+    }
+}
+
+/// The wins in the state folder, and the files to hand in.
+struct WinFiles(Option<StateFolder>);
+
+impl WinStore for WinFiles {
+    fn load(&self) -> Result<Wins, String> {
+        let stored = self.0.as_ref().map(StateFolder::wins).transpose();
+        stored.map(Option::unwrap_or_default).map_err(|error| format!("{error:#}"))
+    }
+
+    /// The state folder is hidden, so a student would not find a file there when attaching it.
+    fn write_file(&self, text: &str) -> Result<String, String> {
+        let write_to = |folder: PathBuf| write_numbered(&folder, "epaxos-wins", "txt", text);
+        let file =
+            write_to(env::current_dir().unwrap_or_default()).or_else(|_| write_to(env::temp_dir()));
+        file.map_err(|error| error.to_string())
     }
 }
 

@@ -38,6 +38,7 @@ mod upgrade;
 mod violations;
 mod watch;
 mod wide_area;
+mod wins;
 
 #[path = "../support/broken.rs"]
 mod broken;

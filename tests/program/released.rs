@@ -122,6 +122,7 @@ fn check_wins(file: &Path) {
     fs::create_dir(home.path().join("epaxos-tui")).unwrap();
     fs::copy(file, home.path().join("epaxos-tui/wins.json")).unwrap();
     let mut monitor = assert_cmd::Command::new(program_path());
+    monitor.current_dir(home.path());
     monitor.env("XDG_STATE_HOME", home.path()).arg("--plain").write_stdin("hand in\n");
     let handed_in = fs::read_to_string(file.with_file_name("homework/terminal.txt")).unwrap();
     monitor.assert().success().stdout(handed_in);

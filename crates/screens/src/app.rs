@@ -34,7 +34,7 @@ use crate::screens::Screens;
 use crate::screens::layout::PaneId;
 use crate::shell::front_end::FrontEnd;
 use crate::shell::line::Line;
-use crate::wins::Wins;
+use crate::wins::{WinStore, Wins};
 use epaxos_core::challenge::Challenge;
 use epaxos_core::lesson::Lesson;
 use epaxos_core::observe::cluster_event::ClusterConfig;
@@ -85,6 +85,7 @@ pub struct App {
     wins: Wins,
     /// The wins that the front end has not stored yet.
     new_wins: Wins,
+    win_store: Option<Box<dyn WinStore>>,
 }
 
 impl App {
@@ -110,6 +111,7 @@ impl App {
             own_challenges: Vec::new(),
             wins: Wins::default(),
             new_wins: Wins::default(),
+            win_store: None,
         }
     }
 

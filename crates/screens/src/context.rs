@@ -36,6 +36,7 @@ pub(crate) mod lesson_step;
 mod offers;
 mod outage;
 mod picture_clock;
+mod progress;
 pub(crate) mod reach;
 mod settings;
 mod subject;

@@ -143,4 +143,4 @@ pub use self::screens::key_bindings;
 #[doc(inline)]
 pub use self::theme::Theme;
 #[cfg_attr(doc, doc(hidden))]
-pub use self::wins::Wins;
+pub use self::wins::{WinStore, Wins};

@@ -37,7 +37,7 @@ pub struct PlainMonitor {
     turn: Turn,
     stage: Stage,
     said: Vec<String>,
-    /// The errors and warnings of a pipe.
+    /// The errors and warnings of a pipe, and the remarks of `hand in`.
     complaints: Vec<String>,
     errors: usize,
     /// The number of lines so far.
@@ -163,7 +163,7 @@ impl PlainMonitor {
         (mem::take(&mut self.said), mem::take(&mut self.requests))
     }
 
-    /// Returns the new errors and warnings of a pipe.
+    /// Returns the new errors and warnings of a pipe, and the remarks of `hand in`.
     pub fn take_complaints(&mut self) -> Vec<String> {
         mem::take(&mut self.complaints)
     }
@@ -325,10 +325,22 @@ impl PlainMonitor {
         Ok(())
     }
 
-    fn execute(&mut self, line: Line) -> Result<(), String> {
-        if matches!(line.action, Action::HandIn) {
-            self.told_wins = self.app.wins().clone();
+    /// The output may go to the teacher, so all words for the student are kept apart.
+    fn hand_in(&mut self) {
+        match self.app.write_wins() {
+            Ok(remarks) => {
+                self.told_wins = self.app.wins().clone();
+                self.said.extend(self.told_wins.to_string().lines().map(str::to_owned));
+                self.complaints.extend(remarks);
+            }
+            Err(error) => {
+                self.errors += 1;
+                self.complaints.push(format!("Error: {error}"));
+            }
         }
+    }
+
+    fn execute(&mut self, line: Line) -> Result<(), String> {
         let cx = &mut self.app.context;
         if !cx.front_end().offers(line.row) {
             return Err(self.needs_screen());
@@ -351,6 +363,7 @@ impl PlainMonitor {
             (Some(command), ..) => cx.submit(command),
             (_, Some(UiCommand::Quit), _) => self.quit(self.wait()),
             (_, Some(UiCommand::Show(screen)), _) => self.tell_view(screen.name())?,
+            (.., Action::HandIn) => self.hand_in(),
             (.., Action::Show(name)) => self.tell_view(name)?,
             // Without arguments, these act on the selection of a screen.
             (_, Some(command), _) if line.row.is_script() || command == UiCommand::WhatIf => {

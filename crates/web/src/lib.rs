@@ -11,7 +11,7 @@
 
 // The modules in reading order: `host`, `keys`, `screen` and `words` speak to the browser. A `run` is an app with
 // its cluster, and `effects` are its downloads and copies. The `monitor` has the runs. `opening`, `progress`
-// and `wins` act on it.
+// and `wins` act on it, and read the `storage`.
 
 mod effects;
 mod host;
@@ -21,6 +21,7 @@ mod opening;
 mod progress;
 mod run;
 mod screen;
+mod storage;
 mod wins;
 mod words;
 

@@ -97,6 +97,25 @@ class Homework(Page):
         page.open(text.split()[-1].removeprefix(page.address))
         page.see("Solved in 5 moves.")
 
+    def test_a_damaged_store_is_reported_and_kept(self):
+        page.open("#replicas=3")
+        self.addCleanup(page.value, "localStorage.clear()")
+        keys = [f"epaxos-tui {name} /course/monitor/" for name in ["wins", "progress"]]
+        for key in keys:
+            page.value("localStorage.setItem(arguments[0], '{')", key)
+        page.open("#replicas=5")
+        page.enter("hand in")
+        page.see("store of wins is damaged")
+        page.open("#lesson=stale-read")
+        click(*STALE_READ)
+        page.see("is not stored")
+        file = page.folder / "epaxos-wins.txt"
+        file.unlink(missing_ok=True)
+        page.click("copy to hand in")
+        page.see(file.name)
+        page.wait("the download", lambda: file.exists() and "stale-read, 5 moves:" in file.read_text())
+        self.assertEqual([page.value("localStorage.getItem(arguments[0])", key) for key in keys], ["{", "{"])
+
     def test_a_teachers_file_has_its_name_its_lists_and_its_warnings(self):
         page.open("#play")
         file = page.folder / "week_1.lesson"

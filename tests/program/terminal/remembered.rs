@@ -77,6 +77,9 @@ fn a_win_is_handed_in_after_the_next_start() {
     terminal.start_at_home("");
     terminal.keys(":hand in\r");
     terminal.wait("four-deliveries, 4 moves:");
+    terminal.wait("epaxos-wins-1.txt");
+    let text = fs::read_to_string(terminal.home.path().join("epaxos-wins-1.txt")).unwrap();
+    assert!(text.starts_with("four-deliveries, 4 moves:\nepaxos:"), "{text}");
 }
 
 #[test]

@@ -6,7 +6,7 @@ use crate::app::App;
 use crate::context::Severity;
 use crate::context::challenge::progress_key;
 use crate::effect::UiEffect;
-use crate::wins::{Win, Wins};
+use crate::wins::{Win, WinStore, Wins};
 use epaxos_core::challenge::attempt::Attempt;
 use epaxos_core::observe::count::counted;
 use epaxos_core::timeline::branch_format::token;
@@ -14,6 +14,11 @@ use epaxos_core::timeline::link::{self, LinkedLesson};
 use epaxos_core::timeline::tree::{BranchId, RunTree};
 
 impl App {
+    /// Lets `hand in` add the wins of other monitors, and write a file.
+    pub fn set_win_store(&mut self, store: Box<dyn WinStore>) {
+        self.win_store = Some(store);
+    }
+
     /// Takes over the wins that the front end has stored.
     pub fn add_wins(&mut self, wins: Wins) {
         for win in wins.0.values() {
@@ -51,15 +56,35 @@ impl App {
         }
     }
 
-    /// Copies all wins as one text. A window shows it too, since a terminal may ignore the request to copy.
-    pub(super) fn hand_in(&mut self) -> Result<(), String> {
-        let missing = self.unstored_wins();
+    /// Writes all wins to a file. Returns what the user must know beside their text.
+    pub(crate) fn write_wins(&mut self) -> Result<Vec<String>, String> {
+        let missing = match self.win_store.as_ref().map(|store| store.load()).transpose() {
+            Ok(stored) => {
+                self.add_wins(stored.unwrap_or_default());
+                self.add_wins(self.new_wins.clone());
+                self.unstored_wins()
+            }
+            Err(reason) => Some(format!("Your stored wins are missing: {reason}")),
+        };
         if self.wins.0.is_empty() {
             let none = "you have not won a challenge yet; learn lists them";
             return Err(missing.unwrap_or_else(|| none.to_owned()));
         }
+        let file = self.win_store.as_ref().map(|store| {
+            match store.write_file(&format!("{}\n", self.wins)) {
+                Ok(file) => format!("Hand in this text, or the file {file}"),
+                Err(reason) => format!("Copy this text, since it has no file: {reason}"),
+            }
+        });
+        Ok(file.into_iter().chain(missing).collect())
+    }
+
+    /// Writes, copies and shows all wins as one text. A terminal may ignore the request to copy.
+    pub(super) fn hand_in(&mut self) -> Result<(), String> {
+        let mut lines = self.write_wins()?;
         let text = self.wins.to_string();
-        let lines = missing.into_iter().chain(text.lines().map(str::to_owned)).collect();
+        lines.extend((!lines.is_empty()).then(String::new));
+        lines.extend(text.lines().map(str::to_owned));
         let title = format!("For your teacher: {}", counted(self.wins.0.len(), "win"));
         let feedback = &mut self.context.feedback;
         feedback.message = None;

@@ -273,7 +273,7 @@ const LEARNING: &[Row] = &[
     onward("next challenge", "After a win, take the next unsolved challenge"),
     anywhere("hand in")
         .also(&["hand-in", "copy to hand in"])
-        .about("", "Copy all your wins as one text for your teacher")
+        .about("", "Save and copy all your wins for your teacher")
         .means(|| Action::HandIn),
     anywhere("lesson")
         .also(&["back to the lesson"])
