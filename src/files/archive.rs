@@ -214,10 +214,15 @@ impl Target<'_> {
 
     fn read_zip(&mut self, file: impl Read + Seek) -> Result<(), ArchiveError> {
         let mut archive = ZipArchive::new(file)?;
+        // `zip -r ../NAME.zip ../lab` keeps the way to the lab in each name.
+        let steps_up = |name: &str| name.split('/').take_while(|part| *part == "..").count();
+        let shared_steps = archive.file_names().flatten().map(|name| steps_up(&name)).min();
+        let way = "../".repeat(shared_steps.unwrap_or(0));
         for index in 0..archive.len() {
             let mut entry = archive.by_index(index)?;
             // Some programs for Windows write its separator.
-            let name = PathBuf::from(entry.name()?.replace('\\', "/"));
+            let name = entry.name()?.replace('\\', "/");
+            let name = PathBuf::from(name.strip_prefix(&way).unwrap_or(&name));
             let size = entry.size();
             let Some(path) = self.admit(&name, size)? else { continue };
             if entry.is_dir() {

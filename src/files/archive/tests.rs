@@ -88,6 +88,15 @@ fn files_and_inner_links_arrive() {
 }
 
 #[test]
+fn a_zip_file_from_a_neighbouring_folder_arrives() {
+    let lab = (Regular, "../../lab/run", "text");
+    let (outer, _) = unpacked(&zip(&[lab])).unwrap();
+    assert!(outer.path().join("inner/lab/run").is_file());
+    let error = unpacked(&zip(&[lab, (Regular, "../new", "text")])).unwrap_err();
+    assert!(error.ends_with("which leads outside its folder"), "{error}");
+}
+
+#[test]
 fn nothing_leads_outside() {
     let links: [&[Entry]; 4] = [
         &[(Symlink, "a", "/dev/null")],
