@@ -15,7 +15,7 @@ use crate::cli::files::write_folder;
 use crate::cli::homework::{self, Task, runs, search};
 use crate::cli::monitor;
 use crate::cli::output::{print, warn_about};
-use crate::files::inbox::{Content, Inbox, Item};
+use crate::files::inbox::{self, Content, Item};
 use crate::files::{FileKind, read_text};
 use crate::tools::lesson_site;
 use epaxos_core::challenge::attempt::Attempt;
@@ -257,7 +257,7 @@ fn is_of_author(file: &Path, text: &str) -> bool {
 fn is_class(word: &Path) -> bool {
     let is_built_in =
         named_by(word).is_some() || CHALLENGES.iter().any(|own| word.as_os_str() == own.name);
-    !is_built_in && (word.is_dir() || Inbox::is_class(&Item::at(word)))
+    !is_built_in && (word.is_dir() || inbox::is_class(&Item::at(word)))
 }
 
 /// Marks the folder among the words. The other words are the challenges.

@@ -2,8 +2,10 @@
 //!
 //! Each entry of the folder is the upload of one student, a known extra such as `.DS_Store`, or reported as unread.
 //! Its owner is the student that one of the course `sites` has put into its name, the sender of a `mail`, or else
-//! what `names` leaves of its name. An `opener` unpacks each `item` that contains others.
+//! what `names` leaves of its name. An `opener` unpacks each `item` that contains others. An entry that has a whole
+//! `class` is split first.
 
+mod class;
 mod item;
 mod mail;
 mod names;
@@ -14,11 +16,11 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 
+pub use crate::files::inbox::class::is_class;
 pub use crate::files::inbox::item::{Content, Item};
 pub use crate::files::inbox::names::{is_archive_name, is_document_name};
 pub use crate::files::inbox::opener::{Notes, Opener};
 
-use crate::files::archive::names_in_zip;
 use crate::files::inbox::mail::{Head, Sender};
 use crate::files::inbox::sites::SiteName;
 use epaxos_protocol::command::shown;
@@ -75,33 +77,13 @@ impl Inbox {
         Ok(inbox)
     }
 
-    /// Returns whether a file has the work of several students: a mailbox, or the download from a course site.
-    pub fn is_class(item: &Item) -> bool {
-        match item.content() {
-            Content::Mailbox => true,
-            Content::Archive => {
-                let paths = names_in_zip(&item.path);
-                let level = |depth| {
-                    paths.iter().filter_map(move |path| path.split_terminator('/').nth(depth))
-                };
-                sites::is_download(level(0)) || sites::is_download(level(1))
-            }
-            // Apple Mail exports a folder.
-            Content::Folder if item.path.extension().is_some_and(|own| own == "mbox") => true,
-            Content::Folder => {
-                sites::is_download(item.children().unwrap_or_default().iter().map(Item::name))
-            }
-            _ => false,
-        }
-    }
-
     /// Returns an entry of the folder, or its parts if they belong to several students.
     fn uploads_in(&mut self, item: Item, room: Option<&Path>) -> Vec<Item> {
         if item.name().starts_with('.') {
             self.unread.push(format!("{item} is hidden; rename it if it should count"));
             return Vec::new();
         }
-        if sites::parse(item.name()).is_some() || !Self::is_class(&item) {
+        if sites::parse(item.name()).is_some() || !is_class(&item) {
             return vec![item];
         }
         let mut opener = Opener::new(room, Notes::default());
@@ -116,8 +98,6 @@ impl Inbox {
     fn uploads_in_part(&mut self, part: Item, room: Option<&Path>) -> Vec<Item> {
         match part.content() {
             Content::Folder | Content::Mailbox => self.uploads_in(part, room),
-            // The index of Apple Mail.
-            _ if part.name() == "table_of_contents" => Vec::new(),
             _ => vec![part],
         }
     }

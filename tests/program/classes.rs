@@ -6,7 +6,7 @@ mod random;
 use std::collections::BTreeMap;
 use std::fs;
 
-use self::packing::{File, docx, file, in_mailbox, mail, tar, zip};
+use self::packing::{File, docx, file, gzip, in_mailbox, mail, tar, zip};
 use crate::homework::{LINK, TOKEN, hand_in};
 use crate::wide_area::run;
 
@@ -155,6 +155,44 @@ fn a_mailbox_or_a_download_is_a_class() {
     assert_eq!(marks.points(), expected);
     marks.assert_reason("b@example.org", "wins.docx: no link or token");
     marks.assert_reason("di_102", "could not be marked; not read: ");
+}
+
+#[test]
+fn an_export_of_mails_is_a_class_in_any_packing() {
+    let mails = [("a", TOKEN), ("b", "Sorry"), ("c", LINK)]
+        .map(|(name, text)| mail(&format!("{name}@example.org"), &[file("wins.txt", text)]));
+    let mailbox: String = mails.iter().map(|mail| in_mailbox(mail)).collect();
+    let takeout = [file("Takeout/Mail/a.mbox", &mailbox), file("Takeout/archive_browser.html", "")];
+    let saved = |name: &str| [0, 1, 2].map(|n| file(&name.replace('#', &n.to_string()), &mails[n]));
+    let expected = [("a@example.org", 1), ("b@example.org", 0), ("c@example.org", 1)];
+    for export in [zip(&takeout), gzip(mailbox.as_bytes()), tar(&saved("Week 1 (#).eml"))] {
+        assert_eq!(check(&format!("{MARK}/all"), &[file("all", export)]).points(), expected);
+    }
+    for folder in [&takeout[..], &saved("new/1791201600.M#P7.host")] {
+        assert_eq!(check(MARK, folder).points(), expected);
+    }
+}
+
+#[test]
+fn the_patches_of_a_team_do_not_split_its_lab() {
+    let patches = ["a", "b", "c"]
+        .map(|name| file(&format!("lab/{name}.patch"), format!("From: {name}@example.org\n\n+")));
+    let sources = [file("lab/go.mod", ""), file("lab/replica.go", "")];
+    let files = [&lab("team")[..], &sources, &patches].concat();
+    check(GRADE, &[file("team.zip", zip(&files))]).assert_reason("team", "output: team");
+}
+
+#[test]
+fn an_anonymous_student_of_canvas_has_one_row() {
+    let files = [
+        file("HW/anon_a1B2c_5001_a.txt", TOKEN),
+        file("HW/anon_a1B2c_5002_b.txt", LINK),
+        file("HW/anon_Zz9yX_5003_a.txt", TOKEN),
+        file("HW/anon_Zz9yX_5004_a.pdf", "%PDF"),
+        file("HW/LATE_anon_k7mNp_text.html", LINK),
+    ];
+    let marks = check(MARK, &[file("all.tgz", gzip(&tar(&files)))]);
+    assert_eq!(marks.points(), [("anon_Zz9yX", 1), ("anon_a1B2c", 2), ("anon_k7mNp", 1)]);
 }
 
 #[test]

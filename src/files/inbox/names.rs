@@ -72,6 +72,9 @@ pub fn split_copy(name: &str) -> (String, Option<&str>) {
 
 /// Returns whether a mail program has named a file: after the subject, or with a word that says nothing.
 pub fn is_of_mail_program(name: &str, subject: &str) -> bool {
+    // The time of delivery, a unique word, and the host.
+    static MAILDIR: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r"^[0-9]{10}\.[^.]+\.").expect("a valid pattern"));
     let letters = |text: &str| -> String {
         text.nfc().filter(|sign| sign.is_alphabetic()).flat_map(char::to_lowercase).collect()
     };
@@ -84,12 +87,13 @@ pub fn is_of_mail_program(name: &str, subject: &str) -> bool {
         return stem(name).len() < STUDENT_NUMBER_MIN;
     }
     without("mbox", name).is_some()
+        || MAILDIR.is_match(name)
         || NAMELESS.contains(&own.as_str())
         || [&whole, &without_re].iter().any(|topic| !topic.is_empty() && own.contains(*topic))
         || own.len() >= SHORTENED_MIN && whole.starts_with(&own)
 }
 
-const EXTRAS: [&str; 9] = [
+const EXTRAS: [&str; 11] = [
     ".DS_Store",
     ".directory",
     ".git",
@@ -99,6 +103,9 @@ const EXTRAS: [&str; 9] = [
     ".vscode",
     "Thumbs.db",
     "desktop.ini",
+    // Gmail and Apple Mail add these to an export.
+    "archive_browser.html",
+    "table_of_contents",
 ];
 
 const ARCHIVES: &str = "zip tgz tar gz bz2 tbz2 xz txz zst 7z rar";

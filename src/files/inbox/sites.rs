@@ -30,7 +30,7 @@ pub fn parse(name: &str) -> Option<SiteName> {
         own_name: if part("number").is_some() { without_version(file) } else { file.to_owned() },
         order: part("number").or(part("time")).and_then(|own| own.replace('-', "").parse().ok()),
         is_late: part("late").is_some(),
-        is_doubtful: part("number").is_some() && part("late").is_none(),
+        is_doubtful: part("number").is_some() && part("late").or(part("anonymous")).is_none(),
     })
 }
 
@@ -84,7 +84,7 @@ const FILE_ID_MIN: i64 = 100;
 
 const FEW_FILES: usize = 3;
 
-static PATTERNS: LazyLock<[Regex; 5]> = LazyLock::new(|| {
+static PATTERNS: LazyLock<[Regex; 6]> = LazyLock::new(|| {
     [
         // Moodle: Ann Lee_1234_assignsubmission_file_lab.zip
         r"^(?<name>.+?)_assignsubmission_[a-z]*_?(?<file>.+)?$",
@@ -92,6 +92,8 @@ static PATTERNS: LazyLock<[Regex; 5]> = LazyLock::new(|| {
         r"^(?<name>.+?)_attempt_(?<time>[0-9]{4}(-[0-9]{2}){5})(_(?<file>.+)|\.txt)$",
         // Brightspace: 1234-5678 - Ann Lee - Oct 5, 2026 1159 PM - lab.zip
         r"^(?<id>[0-9]+)-[0-9]{3,} - (?<name>.+?) ?- .*?[0-9]{4}.*?( - (?<file>.+))?$",
+        // Canvas, with anonymous grading: LATE_anon_a1B2c_567890_lab.zip
+        r"^(?<late>LATE_)?(?<name>(?<anonymous>anon))_(?<id>[[:alnum:]]{5})_((?<number>[1-9][0-9]*)_)?(?<file>.+)$",
         // Canvas: leeann_LATE_1234_567890_lab.zip
         r"^(?<name>.+?)(?<late>_LATE|_late)?_(?<id>[1-9][0-9]+)_(?<number>[1-9][0-9]*)_(?<file>.+)$",
         // Canvas, for a text or an address: leeann_1234_text.html
