@@ -43,7 +43,10 @@ const FIXED: &[(&str, &[&str])] = &[
         "it is a time, and runs let clocks jump and timers fire at any moment",
         &["UNMEASURED", "ROUND_TRIP_MAX", "FRESH", "PROBE_INTERVAL", "POSTPONED_MAX"],
     ),
-    ("it changes the layout in memory, and no result", &["EXTENSION_MAX", "SPARE_MAX"]),
+    (
+        "it changes the layout in memory, and no result",
+        &["EXTENSION_MAX", "SPARE_MAX", "KEYS_PER_TABLE"],
+    ),
     ("it belongs to an option, which runs vary", &["HOLD_AFTER_MAX"]),
     (
         "it limits a request or an answer, and changes nothing in the store",

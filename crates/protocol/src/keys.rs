@@ -1,6 +1,7 @@
 //! Keys: a numeric id for each key in use, and tables with an entry for each key.
 
 mod by_key;
+mod large_map;
 mod map;
 mod retired;
 
@@ -12,6 +13,7 @@ use crate::command::{Command, Key, Operation, Payload, SCANS};
 use crate::thresholds::Threshold;
 
 pub use self::by_key::ByKey;
+pub(crate) use self::large_map::LargeKeyMap;
 pub use self::map::{KeyMap, KeyText};
 #[expect(deprecated, reason = "the released paths stay")]
 pub use self::retired::{FoundKey, Lookup};

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::command::{Key, Listing, Operation, Outcome, Page, StateMachine, Value};
 use crate::fnv::{OFFSET, fnv};
-use crate::keys::KeyMap;
+use crate::keys::{KeyMap, LargeKeyMap};
 
 pub use self::changes::Change;
 pub(crate) use self::changes::ChangeLog;
@@ -21,7 +21,7 @@ use self::changes::Recorder;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(from = "UncountedStore")]
 pub struct Store {
-    values: KeyMap<Value>,
+    values: LargeKeyMap<Value>,
     /// The keys that have a value. Most writes change the value of an existing key, and do not
     /// access this set.
     order: BTreeSet<Key>,
@@ -42,7 +42,7 @@ struct UncountedStore {
 impl From<UncountedStore> for Store {
     fn from(UncountedStore { values, order }: UncountedStore) -> Self {
         let bytes = values.sorted().iter().map(|(key, value)| key.len() + value.len()).sum();
-        Self { values, order, bytes, recorder: Recorder::default() }
+        Self { values: values.into(), order, bytes, recorder: Recorder::default() }
     }
 }
 
@@ -110,7 +110,7 @@ impl Store {
 
     /// Returns whether the store has no keys.
     pub fn is_empty(&self) -> bool {
-        self.values.is_empty()
+        self.len() == 0
     }
 
     /// Returns a hash of the contents, which is the same on every machine. Replicas that have
@@ -230,7 +230,9 @@ mod tests {
             assert_eq!(store.bytes(), 2);
         }
         assert_eq!(Store::from_contents(store.contents()), store);
-        let Store { values, order, .. } = store.clone();
+        let mut values = KeyMap::default();
+        store.iter().for_each(|(key, value)| _ = values.insert(key.clone(), value.clone()));
+        let order = store.order.clone();
         assert_eq!(Store::from(UncountedStore { values, order }), store);
     }
 

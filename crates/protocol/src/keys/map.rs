@@ -39,13 +39,15 @@ impl<V: PartialEq> PartialEq for KeyMap<V> {
 
 impl<V: Eq> Eq for KeyMap<V> {}
 
-/// Adds up the hashes of the entries, so that their order does not matter.
 impl<V: Hash> Hash for KeyMap<V> {
     fn hash<H: Hasher>(&self, state: &mut H) {
-        let one = |entry| FxBuildHasher.hash_one(entry);
-        let sum = self.entries.iter().map(one).fold(0u64, u64::wrapping_add);
-        (self.entries.len(), sum).hash(state);
+        (self.entries.len(), hash_entries(self.entries.iter())).hash(state);
     }
+}
+
+/// Adds up the hashes of the entries, so that their order does not matter.
+pub(super) fn hash_entries(entries: impl Iterator<Item: Hash>) -> u64 {
+    entries.map(|entry| FxBuildHasher.hash_one(entry)).fold(0, u64::wrapping_add)
 }
 
 /// Writes the entries in key order, because the internal order has no meaning.
@@ -99,11 +101,7 @@ impl<V> KeyMap<V> {
     /// Separate lookups wait for the memory of one key after another. These short loops let the
     /// processor wait for many at once.
     pub fn prefetch(&self, keys: &[&Key], load: impl FnMut(&V)) {
-        let candidate = |key: &&Key| self.entries.find(hash(*key), |_| true);
-        let mut found = Vec::with_capacity(keys.len());
-        found.extend(keys.iter().filter_map(candidate));
-        std::hint::black_box(found.iter().map(|(key, _)| key.len()).sum::<usize>());
-        found.iter().map(|(_, value)| value).for_each(load);
+        prefetch_in(|_| self, keys, load);
     }
 
     /// Removes the keys for whose values `keep` returns false. The order of the calls is
@@ -131,9 +129,11 @@ impl<V> KeyMap<V> {
         self.entries.iter()
     }
 
-    /// Frees memory if the map has room for more than twice its keys.
-    pub(crate) fn shrink(&mut self) {
-        self.entries.shrink_to(2 * self.len(), |(held, _)| hash(held));
+    /// Frees memory if the map has room for several times its keys. A tiny one stays as it is.
+    pub(super) fn shrink_if_sparse(&mut self) {
+        if self.entries.num_buckets() > 8 * self.len().max(4) {
+            self.entries.shrink_to(2 * self.len(), |(held, _)| hash(held));
+        }
     }
 
     /// Returns the number of keys.
@@ -145,6 +145,19 @@ impl<V> KeyMap<V> {
     pub fn is_empty(&self) -> bool {
         self.entries.is_empty()
     }
+}
+
+/// Does the work of [`KeyMap::prefetch`]. `map_of` returns the map for the hash of a key.
+pub(super) fn prefetch_in<'a, V: 'a>(
+    map_of: impl Fn(u64) -> &'a KeyMap<V>,
+    keys: &[&Key],
+    load: impl FnMut(&V),
+) {
+    let candidate = |hash| map_of(hash).entries.find(hash, |_| true);
+    let mut found = Vec::with_capacity(keys.len());
+    found.extend(keys.iter().map(|key| hash(*key)).filter_map(candidate));
+    std::hint::black_box(found.iter().map(|(key, _)| key.len()).sum::<usize>());
+    found.iter().map(|(_, value)| value).for_each(load);
 }
 
 /// Returns the hash of a key.

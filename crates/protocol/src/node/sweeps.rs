@@ -3,6 +3,7 @@
 use crate::command::Command;
 use crate::id::ReplicaId;
 use crate::node::{MessageGate, Node, Requester};
+use crate::replica::Replica;
 use crate::step::StepInput;
 use crate::thresholds::Threshold;
 use crate::time::Time;
@@ -30,7 +31,23 @@ impl<C: Requester, G: MessageGate> Node<C, G> {
     #[doc(hidden)]
     pub fn can_sweep(&self) -> bool {
         let is_open = |last| self.host().replica().is_some_and(|it| it.is_open(last));
-        !self.last_sweep.as_ref().is_some_and(is_open) && self.check_leads().is_ok()
+        !self.last_sweep.as_ref().is_some_and(is_open)
+            && !self.is_sweeping()
+            && self.check_leads().is_ok()
+    }
+
+    /// Returns whether the program should call [`Node::continue_sweep`] between other inputs.
+    #[doc(hidden)]
+    pub fn is_sweeping(&self) -> bool {
+        self.host().replica().is_some_and(Replica::is_sweeping)
+    }
+
+    /// Does a bounded part of the work that a sweep has left in an [unattended](Node::leave_unattended) replica.
+    #[doc(hidden)]
+    pub fn continue_sweep(&mut self) {
+        if let Some(replica) = self.stepper.host.replica_mut() {
+            replica.continue_sweep();
+        }
     }
 
     /// Proposes a forced sweep, unless one of its sweeps is open. All replicas must be able to execute it.

@@ -92,14 +92,14 @@ impl<M: StateMachine> Replica<M> {
         out: &mut Vec<Output>,
     ) {
         let payload = self.durable.instances[id].payload.as_ref().expect("it is decided");
-        let requests = &mut self.store.requests;
         for command in payload.commands() {
-            requests.committed(command, path, now);
+            self.store.requests.committed(command, path, now);
             // The outcome of any other operation depends on the store.
             if self.options.reply_on == ReplyOn::Commit && command.operation.change().is_some() {
                 // The replica may learn at execution that the outcome is unknown.
-                let outcome = requests.outcome(command).unwrap_or(Outcome::Written);
-                requests.answer_early(command, outcome, out);
+                self.store.prepare(command);
+                let outcome = self.store.requests.outcome(command).unwrap_or(Outcome::Written);
+                self.store.requests.answer_early(command, outcome, out);
             }
         }
         let is_leader = id.replica == self.options.id && self.missing().is_none();
@@ -147,6 +147,9 @@ impl<M: StateMachine> Replica<M> {
                 CommandResult { outcome, repeated, latency }
             };
             let results: SmallVec<[_; 1]> = payload.commands().iter().map(apply).collect();
+            if !self.options.is_unattended {
+                self.store.finish_sweep();
+            }
             self.emit(out, || {
                 let members = members.get_or_insert_with(|| component.into());
                 Event::Executed {

@@ -93,7 +93,7 @@ impl<M: StateMachine> Replica<M> {
         };
         if draft.is_none() && commands.iter().any(|it| it.request == order.list) {
             let keys = self.store.machine.key_count() as u64;
-            let items = draft.insert(DraftImage::of(&self.store, Vec::new())).items;
+            let items = draft.insert(DraftImage::of(&mut self.store, Vec::new())).items;
             size.set(CopySize { keys, records: items - keys }).ok();
         }
         let Some(draft) = draft else { return };

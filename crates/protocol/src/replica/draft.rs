@@ -16,7 +16,8 @@ use crate::stored_writes::StoredWrites;
 
 impl DraftImage {
     /// Begins a snapshot of the present store, with these executed instances.
-    pub(super) fn of<M: StateMachine>(store: &DurableStore<M>, executed: Vec<Commit>) -> Self {
+    pub(super) fn of<M: StateMachine>(store: &mut DurableStore<M>, executed: Vec<Commit>) -> Self {
+        store.finish_sweep();
         let swept: Vec<_> = store.requests.remembered().stored_swept().collect();
         let keys = store.machine.key_count() + store.requests.written_keys();
         Self {
@@ -178,7 +179,7 @@ mod tests {
             for command in &before {
                 apply(&mut store, command);
             }
-            let (expected, mut draft) = (store.image().contents, DraftImage::of(&store, Vec::new()));
+            let (expected, mut draft) = (store.image().contents, DraftImage::of(&mut store, Vec::new()));
             let (mut at_once, mut parts) = (vec![SnapshotContent::default()], vec![SnapshotContent::default()]);
             draft.clone().fill(Parts { list: &mut at_once, limit, wanted: usize::MAX }, &store);
 

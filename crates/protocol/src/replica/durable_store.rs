@@ -1,5 +1,7 @@
 //! The key-value store with the outcomes of client requests, as it survives a crash.
 
+use std::ops::Bound;
+
 use crate::attributes::Dependencies;
 use crate::command::{Command, Key, Operation, Outcome, Payload, StateMachine};
 use crate::id::ReplicaId;
@@ -53,7 +55,16 @@ impl<M: StateMachine> DurableStore<M> {
 
     /// Returns the writes of named clients, in key order.
     pub fn writes(&self) -> Vec<StoredWrites> {
-        self.requests.stored_writes()
+        let records = self.requests.remembered();
+        if !records.is_sweeping() {
+            return records.stored_writes();
+        }
+        let mut records = records.without_reads();
+        records.finish_sweep(&mut |key| {
+            let next = self.machine.contents_from(Bound::Included(key)).next();
+            next.is_some_and(|(found, _)| found == *key)
+        });
+        records.stored_writes()
     }
 
     /// Continues in an epoch with this [base](crate::epoch::Epoch::base). Like a snapshot, the store then
@@ -73,29 +84,41 @@ impl<M: StateMachine> DurableStore<M> {
         for command in payload.commands() {
             self.apply(command, rules, thresholds);
         }
+        self.finish_sweep();
         self.executed += 1;
     }
 
+    /// Makes the outcome that the requests know of a command exact, although a sweep is open.
+    pub(super) fn prepare(&mut self, command: &Command) {
+        self.requests.remembered_mut().prepare(command, &mut has_value(&mut self.machine));
+    }
+
+    /// Does one slice of the work of an open sweep.
+    pub(super) fn continue_sweep(&mut self) {
+        self.requests.remembered_mut().continue_sweep(&mut has_value(&mut self.machine));
+    }
+
+    /// Does all the work of an open sweep.
+    pub(super) fn finish_sweep(&mut self) {
+        self.requests.remembered_mut().finish_sweep(&mut has_value(&mut self.machine));
+    }
+
     /// Applies a command, unless its request has taken effect before or may have. Returns the outcome,
-    /// and whether the command is such a repetition.
+    /// and whether the command is such a repetition. A sweep stays open.
     pub(super) fn apply(
         &mut self,
         command: &Command,
         rules: &Rules,
         thresholds: &Thresholds,
     ) -> (Outcome, bool) {
+        self.prepare(command);
         if let Some(outcome) = self.requests.outcome(command).filter(|it| rules.settles_request(it))
         {
             return (outcome, true);
         }
         if command.is_sweep() {
-            if let Some(generation) = command.generation() {
-                self.requests.compact(generation, rules, thresholds);
-                return (Outcome::Written, false);
-            }
-            let get = |key: &Key| self.machine.apply(&Operation::Get(key.clone()));
-            let is_forced = matches!(command.operation, Operation::Put(..));
-            self.requests.sweep(get, is_forced, rules, thresholds);
+            let has_value = &mut has_value(&mut self.machine);
+            self.requests.remembered_mut().begin_sweep(command, has_value, rules, thresholds);
             return (Outcome::Written, false);
         }
         let outcome = self.machine.apply(&command.operation);
@@ -104,4 +127,8 @@ impl<M: StateMachine> DurableStore<M> {
         }
         (outcome, false)
     }
+}
+
+fn has_value(machine: &mut impl StateMachine) -> impl FnMut(&Key) -> bool {
+    |key| machine.apply(&Operation::Get(key.clone())) != Outcome::NotFound
 }

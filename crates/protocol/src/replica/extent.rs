@@ -67,6 +67,7 @@ impl DurableStore<Store> {
     pub(crate) fn fits_in(&self, budget: &mut Budget) -> bool {
         self.machine.iter().all(|(key, value)| budget.take_value(key, value))
             && budget.take(self.requests.written_keys(), 0)
+            && budget.take(self.requests.remembered().dropped_numbers(), 0)
             && budget.take(0, self.requests.written_bytes())
     }
 }

@@ -139,7 +139,8 @@ pub struct Options {
     pub journaled: bool,
     /// Whether no script or recording fixes the steps of the replica. It then keeps the ballot of a recovery that has
     /// no quorum yet or waits for a conflict, allows for congested peers, marks peers silent when it loses an
-    /// instance to a recovery, and follows rule D6 before the first membership change too.
+    /// instance to a recovery, and follows rule D6 before the first membership change too. It leaves the work of a
+    /// large sweep to [`Node::continue_sweep`](crate::node::Node::continue_sweep).
     #[doc(hidden)]
     #[serde(skip)]
     pub is_unattended: bool,

@@ -28,6 +28,7 @@ impl<M: StateMachine> Replica<M> {
             return;
         }
         commands.retain(|command| {
+            self.store.prepare(command);
             let (is_repeated, reply) = self.store.requests.is_repeated(command);
             if is_repeated {
                 self.emit(out, || Event::Repeated { request: command.request.clone() });

@@ -8,7 +8,7 @@ mod writes;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use crate::command::{Client, Command, Key, Operation, Outcome, RequestId};
+use crate::command::{Client, Command, Operation, Outcome, RequestId};
 use crate::event::Reply;
 use crate::id::ReplicaId;
 use crate::image::RequestImage;
@@ -178,11 +178,6 @@ impl Requests {
         self.remembered.written_keys()
     }
 
-    /// Returns the writes of named clients in their stored form, in key order.
-    pub(super) fn stored_writes(&self) -> Vec<StoredWrites> {
-        self.remembered.stored_writes()
-    }
-
     /// Returns the approximate size of the records of writes, in bytes.
     pub(super) fn written_bytes(&self) -> u64 {
         self.remembered.written_bytes()
@@ -282,20 +277,8 @@ impl Requests {
         &self.remembered
     }
 
-    /// Executes a sweep. `get` reads a key of the store.
-    pub(super) fn sweep(
-        &mut self,
-        get: impl FnMut(&Key) -> Outcome,
-        is_forced: bool,
-        rules: &Rules,
-        thresholds: &Thresholds,
-    ) {
-        self.remembered.sweep(get, is_forced, rules, thresholds);
-    }
-
-    /// Executes a compaction.
-    pub(super) fn compact(&mut self, generation: u64, rules: &Rules, thresholds: &Thresholds) {
-        self.remembered.compact(generation, rules, thresholds);
+    pub(super) fn remembered_mut(&mut self) -> &mut RequestOutcomes {
+        &mut self.remembered
     }
 
     /// Records the outcome of a command, if its client can repeat it.

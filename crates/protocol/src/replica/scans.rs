@@ -36,6 +36,18 @@ impl<M: StateMachine> Replica<M> {
         self.store.requests.remembered().has_swept()
     }
 
+    /// Returns whether an executed sweep has work left. Only an [unattended](crate::replica::Options::is_unattended)
+    /// replica leaves any. Until then, the sizes and the generation of its records may be earlier ones.
+    #[doc(hidden)]
+    pub fn is_sweeping(&self) -> bool {
+        self.store.requests.remembered().is_sweeping()
+    }
+
+    /// Does a bounded part of that work. This changes no output.
+    pub(crate) fn continue_sweep(&mut self) {
+        self.store.continue_sweep();
+    }
+
     /// Returns whether a command arrived here and is not executed.
     #[doc(hidden)]
     pub fn is_open(&self, command: &Command) -> bool {
@@ -52,7 +64,7 @@ impl Replica<Store> {
     }
 
     /// Returns the number that the next [compaction](Command::compaction) must name. Each one changes it, and it is
-    /// 0 if the next one would drop nothing. Reads all records.
+    /// 0 if the next one would drop nothing.
     pub fn record_generation(&self) -> u64 {
         self.store.requests.remembered().generation()
     }

@@ -141,7 +141,9 @@ impl<M: StateMachine + Clone> Replica<M> {
     /// Returns the number of items that [`Replica::copy_journaled`] copies, in addition to the state
     /// machine.
     pub fn journaled_items(&self) -> usize {
-        self.durable.instances.len() + self.store.requests.written_keys()
+        let records = self.store.requests.remembered();
+        let writes = records.long_writes().saturating_add(records.dropped_numbers());
+        writes.saturating_add(self.durable.instances.len() + self.write_records())
     }
 }
 

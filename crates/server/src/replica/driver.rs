@@ -12,6 +12,7 @@ mod reports;
 mod rounds;
 mod status;
 mod stragglers;
+mod sweeps;
 mod watchers;
 
 use std::collections::BTreeMap;
@@ -134,6 +135,8 @@ pub struct Driver {
     monitors: Monitors,
     watchers: Watchers,
     quota: StoreQuota,
+    /// When the last slice of a sweep permits the next one.
+    next_slice: Instant,
     stats: ReplicaStats,
 }
 
@@ -185,6 +188,7 @@ impl Driver {
             monitors,
             watchers: Watchers::default(),
             quota: StoreQuota::default(),
+            next_slice: Instant::now(),
             stats: ReplicaStats::default(),
         }
     }
@@ -225,7 +229,7 @@ impl Driver {
             }
             let due = self.node.next_wake().and_then(|time| self.clock.instant_of(time));
             let due = due.map(Instant::from_std).into_iter().chain(self.subscribers.next_check());
-            let due = due.chain(self.rounds.due).min();
+            let due = due.chain(self.rounds.due).chain(self.sweep_due()).min();
             // Timers usually move to a later time. An alarm that fires too early is cheaper than
             // resetting it after every input.
             if let Some(due) = due.filter(|due| alarm.is_elapsed() || *due < alarm.deadline()) {
@@ -314,6 +318,9 @@ impl Driver {
         self.act(Self::make_round).ok();
         self.act(|it, now| it.node.tick(now)).ok();
         self.act(|it, _| it.resume_reports()).ok();
+        if self.sweep_due().is_some_and(|due| due <= Instant::now()) {
+            self.act(|it, _| it.continue_sweep()).ok();
+        }
     }
 
     /// Calls `action` after all earlier inputs, and lets the node do the work that follows from it.

@@ -127,7 +127,8 @@ impl StoreQuota {
 
     /// Returns the generation for a compaction, if the replica should propose one now. Call this in each round.
     pub fn due_compaction(&mut self, replica: &Replica<Store>) -> Option<u64> {
-        let max_bytes = self.max_bytes?;
+        // The time between two compactions begins when the work of the first has ended.
+        let max_bytes = self.max_bytes.filter(|_| !replica.is_sweeping())?;
         self.pressure = self.pressure.saturating_sub(1);
         let room =
             if self.pressure > 0 { 0 } else { max_bytes.saturating_sub(store_bytes(replica)) };
@@ -255,7 +256,7 @@ const RETRY_LOOKS: u32 = 5;
 /// Enough rounds for three compactions.
 const PRESSURE_ROUNDS: u32 = 40 * ROUNDS_PER_LOOK;
 
-/// The rounds between two looks at the records, about a second. A look reads all of them.
+/// The rounds between two looks at the records, about a second.
 const ROUNDS_PER_LOOK: u32 = 7;
 
 /// The memory for a key in the store besides its text and its value, in bytes.

@@ -231,6 +231,6 @@ impl StorageWork {
 /// The maximum number of further requests in one write.
 const ENTRIES_MAX: usize = 1000;
 
-/// The number of keys and instances up to which the event loop copies its state for a checkpoint. The
-/// copy takes a few milliseconds.
+/// The number of keys, instances and remembered writes up to which the event loop copies its state for a
+/// checkpoint. The copy takes a few milliseconds.
 const COPIED_MAX: usize = 100_000;

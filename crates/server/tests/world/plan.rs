@@ -18,6 +18,8 @@ pub fn millis(rng: &mut Rng, values: &[u64]) -> Duration {
     Duration::from_millis(one_of(rng, values))
 }
 
+const TIGHT_QUOTA: u64 = 6000;
+
 /// Returns options with which a few commands reach the limits. Those of batches and messages are constants,
 /// so clients fill them instead.
 pub fn random_options(rng: &mut Rng) -> ClusterOptions {
@@ -28,7 +30,7 @@ pub fn random_options(rng: &mut Rng) -> ClusterOptions {
     options.quorum_order =
         one_of(rng, &[QuorumOrder::Ring, QuorumOrder::Ring, QuorumOrder::Nearest]);
     options.max_store_bytes =
-        one_of(rng, &[None, Some(1 << 30), Some(12 << 20), Some(1 << 20), Some(6000)]);
+        one_of(rng, &[None, Some(1 << 30), Some(12 << 20), Some(1 << 20), Some(TIGHT_QUOTA)]);
     if rng.bool() {
         options.retention = Retention {
             gossip_every: one_of(rng, &[1, 4, 16]),
@@ -40,6 +42,10 @@ pub fn random_options(rng: &mut Rng) -> ClusterOptions {
     }
     if rng.bool() {
         options.thresholds = random_thresholds(rng);
+    }
+    if options.max_store_bytes == Some(TIGHT_QUOTA) {
+        // The compactions of these runs then take many slices.
+        options.thresholds.set(Threshold::SweptRecords, 2).unwrap();
     }
     if rng.u8(..4) == 0 {
         options.limits = random_limits(rng);

@@ -247,3 +247,28 @@ fn a_client_keeps_its_number_if_another_call_may_have_had_an_effect() {
         assert_eq!(scene.send_new(put).await, (Ok(Outcome::Unknown), 7));
     });
 }
+
+#[test]
+fn puts_are_answered_between_the_slices_of_a_compaction() {
+    let thresholds = Thresholds::from_named([("swept-records", 10)]).unwrap();
+    play(ClusterOptions { thresholds, ..with_quota() }, async |scene| {
+        let put = |number| named("ann", number, Operation::put(&format!("k{}", number % 100), "v"));
+        for first in (0..1200).step_by(40) {
+            let batch: Vec<_> = (first..first + 40).map(put).collect();
+            scene.client.run(async move { connect(0).propose_batch(&batch).await.unwrap() }).await;
+        }
+        let full = scene.metric(0, "epaxos_store_bytes").await;
+        while log::count(0, "R0 proposes a compaction") < 2 {
+            sleep(millis(20)).await;
+        }
+        let mut sizes = Vec::new();
+        for number in 1200..1230 {
+            let put = named("ann", number, Operation::put("other", "v"));
+            assert_eq!(within(50, scene.send(0, put)).await, Ok(Outcome::Written));
+            sizes.push(scene.metric(0, "epaxos_store_bytes").await / full);
+        }
+        assert!(sizes.iter().filter(|size| (0.3..0.9).contains(*size)).count() > 1, "{sizes:?}");
+        assert!(sizes[29] < 0.3, "{sizes:?}");
+        assert_eq!(scene.send(1, put(0)).await, Ok(Outcome::Unknown));
+    });
+}

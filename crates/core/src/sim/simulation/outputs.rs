@@ -54,6 +54,9 @@ impl Simulation<'_> {
     pub(super) fn advance(&mut self, id: ReplicaId) -> Checked {
         let now = self.set_clock(id, self.now);
         while self.call(id, |node| node.advance(now))? {}
+        if self.machines[id.index()].node.is_sweeping() {
+            self.call(id, SimulatedNode::continue_sweep)?;
+        }
         Ok(())
     }
 

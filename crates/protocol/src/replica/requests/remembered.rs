@@ -1,15 +1,18 @@
 //! The outcomes of commands that a named client may repeat.
 
+mod sweep;
+
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Bound;
 use std::sync::Arc;
 
 use crate::command::{Client, Command, Key, Outcome};
-use crate::keys::KeyMap;
-use crate::replica::requests::writes::{Swept, WriteStatus, Writes};
-use crate::rules::Rules;
+use crate::keys::LargeKeyMap;
+use crate::replica::requests::writes::{Ceilings, Swept, WRITE_BYTES, WriteStatus, Writes};
 use crate::stored_writes::StoredWrites;
 use crate::thresholds::{Threshold, Thresholds};
+
+use self::sweep::OpenSweep;
 
 /// The outcomes of executed commands of named clients.
 ///
@@ -18,16 +21,46 @@ use crate::thresholds::{Threshold, Thresholds};
 /// own latest reads, and executes an older read again if a client repeats it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(in crate::replica) struct RequestOutcomes {
-    writes: KeyMap<Writes>,
+    writes: LargeKeyMap<Writes>,
     /// The keys of `writes`, so that a snapshot can read them a few at a time.
     order: BTreeSet<Key>,
-    /// The number of records in `writes` that a sweep has marked.
+    totals: Totals,
+    /// What remains of the records that sweeps have dropped.
+    swept: Swept,
+    ceilings: Ceilings,
+    /// While there is one, the other fields may lack a part of its effect.
+    open: Option<Box<OpenSweep>>,
+    reads: Reads,
+}
+
+/// Sums over all records.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+struct Totals {
+    /// The number of records that a sweep has marked.
     marked: usize,
     /// The sum of [`Writes::excess`].
     excess: u64,
-    /// What remains of the records that sweeps have dropped.
-    swept: Swept,
-    reads: Reads,
+    /// The number of watermarks, by generation.
+    watermarks: BTreeMap<u64, usize>,
+}
+
+impl Totals {
+    fn add(&mut self, writes: &Writes) {
+        self.marked += usize::from(writes.is_marked);
+        self.excess += writes.excess();
+        if let Some(generation) = writes.generation() {
+            *self.watermarks.entry(generation).or_default() += 1;
+        }
+    }
+
+    fn remove(&mut self, writes: &Writes) {
+        self.marked -= usize::from(writes.is_marked);
+        self.excess -= writes.excess();
+        if let Some(generation) = writes.generation() {
+            *self.watermarks.entry(generation).or_default() -= 1;
+            self.watermarks.retain(|_, count| *count > 0);
+        }
+    }
 }
 
 /// The outcomes of the latest reads.
@@ -41,7 +74,8 @@ struct Reads {
 }
 
 impl RequestOutcomes {
-    /// Returns the outcome of a command, which may be unknown, or `None` if the command is new.
+    /// Returns the outcome of a command, which may be unknown, or `None` if the command is new. During a sweep,
+    /// this is exact only after [`Self::prepare`].
     pub(super) fn get(&self, command: &Command) -> Option<Outcome> {
         let Command { request, operation } = command;
         let Client::Named(client) = &request.client else { return None };
@@ -51,7 +85,9 @@ impl RequestOutcomes {
         let writes = self.writes.get(operation.key());
         match writes.map_or(WriteStatus::New, |it| it.status(client, request.number, operation)) {
             WriteStatus::New => {
-                self.swept.may_contain(client, request.number).then_some(Outcome::Unknown)
+                let is_swept = self.swept.may_contain(client, request.number)
+                    || self.open.as_ref().is_some_and(|it| it.will_add(client, request.number));
+                is_swept.then_some(Outcome::Unknown)
             }
             WriteStatus::Written => Some(Outcome::Written),
             WriteStatus::Transacted(result) => Some(Outcome::Transacted(result)),
@@ -64,89 +100,28 @@ impl RequestOutcomes {
         let Command { request, operation } = command;
         let Client::Named(client) = &request.client else { return };
         if operation.is_write() {
-            let writes = self.writes.get_or_insert_with(operation.key(), |_| {
+            let writes = self.writes.get_or_insert_with(operation.key(), || {
                 self.order.insert(operation.key().clone());
                 Writes::default()
             });
-            self.marked -= usize::from(std::mem::take(&mut writes.is_marked));
-            self.excess -= writes.excess();
+            self.totals.marked -= usize::from(std::mem::take(&mut writes.is_marked));
+            self.totals.excess -= writes.excess();
+            self.ceilings.cover_oldest(writes, thresholds);
             writes.insert(client, request.number, operation, outcome, thresholds);
-            self.excess += writes.excess();
+            self.totals.excess += writes.excess();
         } else {
             self.reads.insert(command, outcome.clone(), thresholds);
         }
     }
 
-    /// Executes a sweep: of the records of keys without a value, drops the marked ones and marks the others.
-    /// `get` reads a key of the store.
-    pub(super) fn sweep(
-        &mut self,
-        mut get: impl FnMut(&Key) -> Outcome,
-        is_forced: bool,
-        rules: &Rules,
-        thresholds: &Thresholds,
-    ) {
-        let (mut marked, mut unmarked) = (Vec::new(), Vec::new());
-        for (key, writes) in self.writes.unordered() {
-            let list = if writes.is_marked { &mut marked } else { &mut unmarked };
-            if !(writes.is_marked && writes.has_floor()) && get(key) == Outcome::NotFound {
-                list.push(key.clone());
-            }
-        }
-        // Two replicas may propose a sweep at once. The second one must not drop the latest records.
-        if !is_forced && (unmarked.len() as u64) < thresholds[Threshold::SweptRecords] {
-            return;
-        }
-        self.marked = self.marked + unmarked.len() - marked.len();
-        for key in &unmarked {
-            self.writes.get_mut(key).expect("the key has a record").is_marked = true;
-        }
-        for key in &marked {
-            self.order.remove(key);
-        }
-        let dropped = marked.iter().filter_map(|key| self.writes.remove(key));
-        let dropped = dropped.inspect(|writes| self.excess -= writes.excess());
-        let keeps = rules.keeps_swept_numbers() && (!is_forced || rules.keeps_forced_numbers());
-        self.swept.add(dropped.filter(|_| keeps), thresholds);
-        self.writes.shrink();
-    }
-
-    /// Executes a compaction: long records keep only their writes since the last one.
-    pub(super) fn compact(&mut self, generation: u64, rules: &Rules, thresholds: &Thresholds) {
-        // Two replicas may propose one at once. The second must not drop the latest writes.
-        if generation != self.generation() {
-            return;
-        }
-        let long = self.writes.unordered().filter(|(_, writes)| writes.needs_compaction());
-        let keys: Vec<_> = long.map(|(key, _)| key.clone()).collect();
-        let mut dropped = Vec::new();
-        for key in &keys {
-            let writes = self.writes.get_mut(key).expect("the key has a record");
-            self.excess -= writes.excess();
-            self.marked -= usize::from(writes.is_marked);
-            dropped.extend(writes.compact(generation.saturating_add(1)));
-            if writes.is_empty() {
-                self.writes.remove(key);
-                self.order.remove(key);
-            } else {
-                self.excess += writes.excess();
-                self.marked += usize::from(writes.is_marked);
-            }
-        }
-        if rules.keeps_forced_numbers() {
-            self.swept.add(dropped.into_iter(), thresholds);
-        }
-        self.writes.shrink();
-    }
-
-    /// Returns the generation of the watermarks, or 0 if no record has one. Reads all records.
+    /// Returns the generation of the watermarks, or 0 if no record has one.
     pub(in crate::replica) fn generation(&self) -> u64 {
-        self.writes.unordered().filter_map(|(_, writes)| writes.generation()).max().unwrap_or(0)
+        self.totals.watermarks.last_key_value().map_or(0, |(generation, _)| *generation)
     }
 
     /// Returns the memory of all records beyond that of as many short ones.
     pub(in crate::replica) fn excess(&self) -> u64 {
-        self.excess
+        self.totals.excess
     }
 
     /// Returns the part of [`excess`](Self::excess) that sweeps could free.
@@ -160,7 +135,8 @@ impl RequestOutcomes {
     pub(in crate::replica) fn next_number(&self, command: &Command, limit: u64) -> Option<u64> {
         let Client::Named(client) = &command.request.client else { return None };
         let of_key = self.writes.get(command.operation.key()).and_then(Writes::highest);
-        let highest = of_key.max(self.swept.highest(client))?;
+        let of_sweep = self.open.as_ref().and_then(|open| open.highest(client));
+        let highest = of_key.max(self.swept.highest(client)).max(of_sweep)?;
         let mut next = command.clone();
         next.request.number = highest.saturating_add(1).min(limit);
         self.get(&next).is_none().then_some(next.request.number)
@@ -168,12 +144,12 @@ impl RequestOutcomes {
 
     /// Returns the number of records that no sweep has marked.
     pub(in crate::replica) fn unmarked(&self) -> usize {
-        self.writes.len() - self.marked
+        self.writes.len() - self.totals.marked
     }
 
     /// Returns whether a sweep has left a trace.
     pub(in crate::replica) fn has_swept(&self) -> bool {
-        self.marked > 0 || !self.swept.is_empty()
+        self.totals.marked > 0 || !self.swept.is_empty()
     }
 }
 
@@ -190,15 +166,32 @@ impl RequestOutcomes {
         records.map(|(key, writes)| (key.len() + writes.bytes()) as u64).sum()
     }
 
+    /// Returns about how many writes the long records hold.
+    pub(in crate::replica) fn long_writes(&self) -> usize {
+        usize::try_from(self.totals.excess / WRITE_BYTES as u64).unwrap_or(usize::MAX)
+    }
+
+    /// Returns how many numbers an open sweep holds.
+    pub(in crate::replica) fn dropped_numbers(&self) -> usize {
+        self.open.as_deref().map_or(0, OpenSweep::dropped_numbers)
+    }
+
     /// Forgets the reads.
     pub(super) fn into_writes(self) -> Self {
         Self { reads: Reads::default(), ..self }
     }
 
     /// Returns a copy without the reads.
-    pub(super) fn without_reads(&self) -> Self {
-        let (writes, order, swept) = (self.writes.clone(), self.order.clone(), self.swept.clone());
-        Self { writes, order, swept, reads: Reads::default(), ..*self }
+    pub(in crate::replica) fn without_reads(&self) -> Self {
+        Self {
+            writes: self.writes.clone(),
+            order: self.order.clone(),
+            totals: self.totals.clone(),
+            swept: self.swept.clone(),
+            ceilings: self.ceilings.clone(),
+            open: self.open.clone(),
+            reads: Reads::default(),
+        }
     }
 
     /// Returns the number of keys with remembered writes.
@@ -207,12 +200,13 @@ impl RequestOutcomes {
     }
 
     /// Returns the records of all written keys in their stored form, in key order.
-    pub(super) fn stored_writes(&self) -> Vec<StoredWrites> {
+    pub(in crate::replica) fn stored_writes(&self) -> Vec<StoredWrites> {
         self.stored_swept().chain(self.stored_from(Bound::Unbounded).map(|(_, it)| it)).collect()
     }
 
     /// Returns what remains of the records that sweeps have dropped.
     pub(in crate::replica) fn stored_swept(&self) -> impl Iterator<Item = StoredWrites> {
+        assert!(self.open.is_none(), "a sweep must end before its result is read");
         self.swept.to_stored()
     }
 
@@ -234,7 +228,7 @@ impl RequestOutcomes {
 
     /// Returns the outcomes with these writes and without reads. `None` if a record is invalid.
     pub(super) fn from_stored_writes(stored: Vec<StoredWrites>) -> Option<Self> {
-        let (mut writes, mut swept) = (KeyMap::default(), Swept::default());
+        let (mut writes, mut swept) = (LargeKeyMap::default(), Swept::default());
         let order = stored.iter().filter(|it| !it.is_swept()).map(|it| it.key.clone()).collect();
         for stored in stored {
             if stored.is_swept() {
@@ -243,9 +237,13 @@ impl RequestOutcomes {
                 writes.insert(stored.key.clone(), Writes::from_stored(stored)?);
             }
         }
-        let marked = writes.unordered().filter(|(_, writes)| writes.is_marked).count();
-        let excess = writes.unordered().map(|(_, writes)| writes.excess()).sum();
-        Some(Self { writes, order, marked, excess, swept, reads: Reads::default() })
+        let mut totals = Totals::default();
+        let mut ceilings = swept.ceilings();
+        for (_, record) in writes.unordered() {
+            totals.add(record);
+            ceilings.cover(record);
+        }
+        Some(Self { writes, order, totals, swept, ceilings, open: None, reads: Reads::default() })
     }
 }
 

@@ -9,14 +9,21 @@ use crate::replica::requests::numbers::Numbers;
 use crate::stored_writes::KEPT_READ_BYTES_MAX;
 use crate::thresholds::{Threshold, Thresholds};
 
+mod ceilings;
 mod compaction;
+mod dropped;
 mod memory;
 mod stored;
 mod swept;
 
+pub(super) use self::ceilings::Ceilings;
 use self::compaction::Watermark;
+pub(super) use self::dropped::DroppedNumbers;
+pub(super) use self::memory::WRITE_BYTES;
 pub use self::memory::record_growth_max;
 pub(super) use self::swept::Swept;
+#[cfg(test)]
+pub(super) use self::swept::group;
 
 /// Whether a write of a named client has taken effect.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -175,6 +182,16 @@ impl Writes {
     pub(super) fn highest(&self) -> Option<u64> {
         let older = self.older.as_ref().and_then(|older| older.highest());
         self.recent.iter().map(|write| write.number).max().max(older)
+    }
+
+    /// Returns how many recent writes and ranges of older ones the record has.
+    pub(super) fn numbers(&self) -> usize {
+        self.recent.len() + self.older.as_ref().map_or(0, |older| older.ranges)
+    }
+
+    /// Marks the record of a key without a value. If it has the mark already, empties it and returns its writes.
+    pub(super) fn sweep(&mut self) -> Option<Self> {
+        std::mem::replace(&mut self.is_marked, true).then(|| std::mem::take(self))
     }
 
     /// Returns whether the record has dropped a client. It then stands for numbers of all clients.

@@ -53,7 +53,7 @@ impl<M: StateMachine> Replica<M> {
         self.durable.has_reported = true;
         let executed = self.durable.instances.iter().filter(|(_, it)| it.phase == Phase::Executed);
         let executed = executed.filter_map(|(id, it)| self.rules.decision(id, it)).collect();
-        let mut draft = DraftImage::of(&self.store, executed);
+        let mut draft = DraftImage::of(&mut self.store, executed);
         let mut parts = vec![SnapshotContent::default()];
         let first = Parts { list: &mut parts, limit: self.part_bytes(), wanted: 2 };
         let has_several = draft.fill(first, &self.store);

@@ -6,7 +6,6 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use crate::net::handshake::Handshake;
-use crate::net::handshake::history::COMPACTION;
 use crate::net::link::PeerLink;
 use crate::net::pulse::{Flow, Pulse, Role};
 use crate::net::reachability::PROBE_INTERVAL;
@@ -14,7 +13,6 @@ use crate::replica::driver::Driver;
 use crate::replica::driver::lag::ProgressHistory;
 use crate::replica::driver::stragglers::Blockers;
 use crate::replica::neighbours::{Neighbours, count};
-use crate::replica::quota::log_compaction;
 use crate::replica::status::Vitals;
 use epaxos_protocol::attributes::Dependencies;
 use epaxos_protocol::id::{InstanceId, REPLICAS_MAX, ReplicaId};
@@ -159,20 +157,6 @@ impl Driver {
         let waited = PROBE_INTERVAL * count(&mut self.rounds.unready, why.is_some());
         if let Some(why) = why.filter(|_| waited >= WATCH_WAIT_MAX) {
             self.node.end_watches(&why);
-        }
-    }
-
-    /// Proposes a compaction if the records of named writes take room from the quota, and all peers can execute it.
-    fn free_records(&mut self, now: Time) {
-        let (Some(replica), Some(linker)) = (self.node.host().replica(), &self.linker) else {
-            return;
-        };
-        self.quota.can_compact = linker.admission.all_support(self.peers().iter(), COMPACTION);
-        if let Some(generation) = self.quota.due_compaction(replica)
-            && self.node.can_sweep()
-        {
-            log_compaction(replica);
-            self.node.compact(now, generation);
         }
     }
 

@@ -8,7 +8,7 @@ use crate::stored_writes::KEPT_READ_BYTES_MAX;
 const SHORT_BYTES: u64 = 256;
 
 /// The memory of a recent write, without its name and its result.
-const WRITE_BYTES: usize = 96;
+pub(in crate::replica::requests) const WRITE_BYTES: usize = 96;
 
 /// The memory of a result, and of each of its reads, without keys and values.
 const RESULT_BYTES: usize = 96;

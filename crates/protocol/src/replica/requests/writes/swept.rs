@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use crate::command::Key;
 use crate::fnv::{OFFSET, fnv};
-use crate::replica::requests::writes::{Older, Writes};
+use crate::replica::requests::writes::dropped::UsedRange;
+use crate::replica::requests::writes::{Ceilings, Older, Writes};
 use crate::stored_writes::StoredWrites;
 use crate::thresholds::Thresholds;
 
@@ -30,29 +31,29 @@ impl Swept {
         self.0.get(&group(client))?.highest()
     }
 
-    /// Adds all numbers of these records, which have no floor. Their order does not matter.
-    pub fn add(&mut self, records: impl Iterator<Item = Writes>, thresholds: &Thresholds) {
-        let mut ranges = Vec::new();
-        for Writes { recent, older, .. } in records {
-            ranges.extend(recent.into_iter().map(|it| ((it.number, it.number), it.client)));
-            for (client, used) in older.into_iter().flat_map(|older| older.clients) {
-                ranges.extend(used.numbers.as_ranges().iter().map(|it| (*it, client.clone())));
-            }
-        }
-        ranges.sort_unstable();
-        for (range, client) in ranges {
-            self.0.entry(group(&client)).or_default().insert(client, range, thresholds);
-        }
+    /// Adds a range. A sweep adds all its ranges in ascending order, and then trims all groups.
+    pub fn insert(&mut self, (range, client): UsedRange, thresholds: &Thresholds) {
+        self.0.entry(group(&client)).or_default().insert(client, range, thresholds);
+    }
+
+    /// Drops the excess clients of one group. Returns how many clients it had, or `None` if no group has too many.
+    pub fn trim_one_group(&mut self, thresholds: &Thresholds) -> Option<usize> {
+        let group = self.0.values_mut().find(|group| group.excess(thresholds) > 0)?;
         // The floor applies to all keys. One client with huge numbers must not raise it for all others.
-        for group in self.0.values_mut().filter(|group| group.excess(thresholds) > 0) {
-            let clients =
-                group.clients.iter().map(|(name, it)| (it.numbers.highest(), name.clone()));
-            let mut clients: Vec<_> = clients.collect();
-            clients.sort_unstable();
-            for (_, client) in clients.into_iter().take(group.excess(thresholds)) {
-                group.drop_client(&client);
-            }
+        let clients = group.clients.iter().map(|(name, it)| (it.numbers.highest(), name.clone()));
+        let mut clients: Vec<_> = clients.collect();
+        clients.sort_unstable();
+        for (_, client) in &clients[..group.excess(thresholds)] {
+            group.drop_client(client);
         }
+        Some(clients.len())
+    }
+
+    /// Returns bounds that cover these numbers.
+    pub fn ceilings(&self) -> Ceilings {
+        let mut ceilings = Ceilings::default();
+        self.0.values().for_each(|group| ceilings.cover_older(group));
+        ceilings
     }
 
     /// Returns each group as a [record of the empty key](StoredWrites::is_swept).
@@ -72,6 +73,6 @@ impl Swept {
 }
 
 /// Returns the group of a client. Stored states depend on this function.
-fn group(client: &str) -> u8 {
+pub(in crate::replica::requests) fn group(client: &str) -> u8 {
     fnv(OFFSET, client.as_bytes()).to_le_bytes()[0]
 }
