@@ -381,6 +381,7 @@ impl Bounds {
             unused_since: AtomicU64::new(now),
             last_sent: AtomicU64::new(now),
             last_read: AtomicU64::new(now),
+            received: AtomicU64::new(0),
             bounds: self.clone(),
         }))
     }
@@ -437,6 +438,8 @@ struct ConnectionState {
     last_sent: AtomicU64,
     /// When it last read a part of a charged answer.
     last_read: AtomicU64,
+    /// The bytes that have arrived.
+    received: AtomicU64,
 }
 
 impl<F: Future<Output = ()> + Send + 'static> hyper::rt::Executor<F> for ConnectionHandle {
@@ -472,6 +475,11 @@ impl ConnectionHandle {
     /// Returns the account for answers that the client has not read.
     pub fn answers(&self) -> &Account {
         &self.0.answers
+    }
+
+    /// Returns the number of bytes that have arrived.
+    pub(super) fn received_bytes(&self) -> u64 {
+        self.0.received.load(Ordering::Relaxed)
     }
 
     /// Sets one of the times of this connection to the present.

@@ -38,6 +38,7 @@ use crate::net::convert::MessageCodec;
 use crate::net::convert::stream_dictionary::DictionaryEncoder;
 use crate::net::handshake::Handshake;
 use crate::net::link::in_transit::{InTransit, Receipt};
+use crate::net::link::probes::StallDetector;
 use crate::net::link::queue::{CHUNK, LinkQueue, QueueEnd, QueuedMessages};
 use crate::net::liveness::{Dialer, Distance};
 use crate::net::reachability::Contact;
@@ -335,7 +336,7 @@ impl LinkWriter {
                 None => self.open(&state).await,
             };
             match opened {
-                Ok((mut responses, channel)) => {
+                Ok(stream) => {
                     if std::mem::take(&mut is_lost) {
                         info!(target: LOG_TARGET, "the link from {from} to {to} is up again");
                     } else {
@@ -344,11 +345,7 @@ impl LinkWriter {
                     self.is_open.store(true, Ordering::Relaxed);
                     reasons.clear();
                     let up = Instant::now();
-                    let end = tokio::select! {
-                        biased;
-                        end = self.read_heartbeats(&mut responses) => end,
-                        () = self.keep_probing(channel, up - dialled) => unreachable!("it never ends"),
-                    };
+                    let end = self.follow(stream, up - dialled).await;
                     let why = match end {
                         Ok(()) => "the stream has ended".to_owned(),
                         Err(status) => {
@@ -392,32 +389,38 @@ impl LinkWriter {
         }
     }
 
-    /// Waits for the end of a stream.
-    async fn read_heartbeats(
-        &self,
-        responses: &mut Streaming<wire::DispatchResponse>,
-    ) -> Result<(), Status> {
-        while responses.message().await?.is_some()
-            && let Some(contact) = &self.contact
-        {
-            contact.record_message();
+    /// Probes the peer until a stream, which took `opening` to open, ends or stalls.
+    async fn follow(&self, stream: OpenStream, opening: Duration) -> Result<(), Status> {
+        let OpenStream { mut heartbeats, channel, abort, reports_progress } = stream;
+        let Some(contact) = &self.contact else { return heartbeats.message().await.map(drop) };
+        let detector = StallDetector::default();
+        let read_heartbeats = async {
+            while heartbeats.message().await?.is_some() {
+                contact.record_message();
+                detector.record_progress();
+            }
+            Ok(())
+        };
+        let probing = probes::keep_probing(contact, &channel, &self.dialer, opening, &detector);
+        tokio::select! {
+            biased;
+            end = read_heartbeats => end,
+            () = probing => unreachable!("it never ends"),
+            () = detector.stalled(), if reports_progress => {
+                abort.cancel();
+                Err(Status::unavailable("the stream has stalled, although a second connection works"))
+            }
         }
-        Ok(())
     }
 
-    /// Probes the peer on the connection of the stream. Never completes.
-    async fn keep_probing(&self, channel: Channel, opening: Duration) {
-        let Some(contact) = &self.contact else { return std::future::pending().await };
-        probes::keep_probing(contact, channel, self.dialer.connect_lazy(), opening).await;
-    }
-
-    /// Opens a stream at the peer. The returned stream has only heartbeats.
-    async fn open(
-        &self,
-        state: &Arc<StreamState>,
-    ) -> Result<(Streaming<wire::DispatchResponse>, Channel), OpenError> {
-        let channel =
-            self.dialer.connect().await.map_err(|error| OpenError::Other(root_cause(&error)))?;
+    /// Opens a stream at the peer.
+    async fn open(&self, state: &Arc<StreamState>) -> Result<OpenStream, OpenError> {
+        let abort = CancellationToken::new();
+        let channel = self
+            .dialer
+            .connect(&abort)
+            .await
+            .map_err(|error| OpenError::Other(root_cause(&error)))?;
         let dictionary = DictionaryEncoder::new(self.always_full);
         let mut request = Request::new(Outgoing {
             queue: self.queued.0.clone(),
@@ -440,8 +443,19 @@ impl LinkWriter {
         let checked = self.handshake.check_answer(self.to, answer.metadata());
         checked.map_err(|error| OpenError::Rejected(error.to_string()))?;
         state.set(if bulk::FLAG.is_set(answer.metadata()) { BULK } else { OPEN });
-        Ok((answer.into_inner(), channel))
+        let reports_progress = bulk::PROGRESS_FLAG.is_set(answer.metadata());
+        Ok(OpenStream { heartbeats: answer.into_inner(), channel, abort, reports_progress })
     }
+}
+
+/// A stream whose handshake has succeeded.
+struct OpenStream {
+    heartbeats: Streaming<wire::DispatchResponse>,
+    channel: Channel,
+    /// Closes the connection at once.
+    abort: CancellationToken,
+    /// Whether the peer has set [`bulk::PROGRESS_FLAG`]. Otherwise a slow stream would look like a stalled one.
+    reports_progress: bool,
 }
 
 /// Why a link cannot open its stream.

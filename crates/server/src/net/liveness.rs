@@ -32,6 +32,7 @@ use hyper_util::rt::TokioIo;
 use socket2::{SockRef, TcpKeepalive};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::time::timeout;
+use tokio_util::sync::CancellationToken;
 use tonic::codegen::http::Uri;
 use tonic::transport::{Channel, Endpoint, Error};
 use tower::util::BoxCloneSyncService;
@@ -107,9 +108,11 @@ impl Dialer {
         Self { secure: credentials.map(|credentials| (credentials.clone(), expected)), ..self }
     }
 
-    /// Connects immediately.
-    pub async fn connect(&self) -> Result<Channel, Error> {
-        self.endpoint.connect_with_connector(self.connector()).await
+    /// Connects immediately. `abort` closes the connection at once. Dropping the channel closes it only when all
+    /// its bytes are sent.
+    pub async fn connect(&self, abort: &CancellationToken) -> Result<Channel, Error> {
+        let endpoint = self.endpoint.clone().executor(SpawnerUntil(abort.clone()));
+        endpoint.connect_with_connector(self.connector()).await
     }
 
     /// Returns a channel that connects on first use, and again after the connection breaks.
@@ -130,6 +133,17 @@ impl Dialer {
                 Ok(TokioIo::new(Box::new(stream) as _))
             }
         }))
+    }
+}
+
+/// Starts the tasks of a channel, which end with a token.
+#[derive(Clone, Debug)]
+struct SpawnerUntil(CancellationToken);
+
+impl<F: Future<Output = ()> + Send + 'static> hyper::rt::Executor<F> for SpawnerUntil {
+    fn execute(&self, task: F) {
+        // Each poll locks the token, so busy tasks do not share one.
+        world::spawn(self.0.child_token().run_until_cancelled_owned(task).map(drop));
     }
 }
 
@@ -252,7 +266,8 @@ mod tests {
         let name = format!("slow.test:{}", address.port());
         let plain = Dialer::with_resolver(&name, Distance::Network, slow).unwrap();
         let secure = plain.clone().with_tls(Some(&credentials()), None);
-        let (plain, secure) = tokio::join!(plain.connect(), secure.connect());
+        let abort = CancellationToken::new();
+        let (plain, secure) = tokio::join!(plain.connect(&abort), secure.connect(&abort));
         plain.expect("the lookup may take longer than the limit");
         let error = format!("{:?}", secure.unwrap_err());
         assert!(error.contains("the TLS handshake got no answer"), "{error}");

@@ -475,10 +475,12 @@ impl<C: Send + 'static> Replica for Service<C> {
         let Admitted { from, mut answer, ends, open } = admitted;
         if bulk::FLAG.is_set(&metadata) {
             bulk::FLAG.set(&mut answer);
+            bulk::PROGRESS_FLAG.set(&mut answer);
             envelopes.heartbeats = Some(Heartbeats::default());
         }
-        let heartbeats =
-            stream::iter(envelopes.heartbeats.clone()).flat_map(Heartbeats::into_stream);
+        let heartbeats = envelopes.heartbeats.clone();
+        let heartbeats = heartbeats.map(|it| it.into_stream(call.client().clone()));
+        let heartbeats = stream::iter(heartbeats).flatten();
         let service = self.clone();
         // Polling the responses reads the messages, so both streams end together.
         let reading = async move {

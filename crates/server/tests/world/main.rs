@@ -31,5 +31,6 @@ mod scene;
 mod search;
 #[path = "../../../../tests/support/size.rs"]
 mod size;
+mod stalls;
 mod truth;
 mod verdict;

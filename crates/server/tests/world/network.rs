@@ -161,6 +161,28 @@ impl Network {
         });
     }
 
+    /// Lets a proxy keep the present connections of a host to other replicas open, and forward nothing more that
+    /// these sides write. The one that has dialled is side 0.
+    pub fn wedge(&self, host: Host, sides: &[usize]) {
+        self.0.lock().unwrap().update(|connection| {
+            if connection.hosts.contains(&host) && !connection.hosts.contains(&OUTSIDE) {
+                for side in sides {
+                    connection.is_wedged[*side] = true;
+                }
+            }
+        });
+    }
+
+    /// Returns how many of these connections the side that has dialled still has open.
+    pub fn wedged(&self) -> usize {
+        let connections = &self.0.lock().unwrap().connections;
+        let is_open = |connection: &Arc<Mutex<Connection>>| {
+            let Connection { is_wedged, pipes, .. } = &*connection.lock().unwrap();
+            is_wedged.contains(&true) && !pipes[1].has_no_reader
+        };
+        connections.iter().filter_map(Weak::upgrade).filter(is_open).count()
+    }
+
     pub fn listen(&self, host: Host, address: &str) -> io::Result<Box<dyn Listener>> {
         let ports = &mut self.0.lock().unwrap().ports;
         if host_of(address) != Some(host) {
@@ -187,6 +209,7 @@ impl Network {
             cut_since: None,
             stalled_until: Instant::now(),
             has_failed: [false; 2],
+            is_wedged: [false; 2],
             pipes: Default::default(),
         }));
         let interfaces = [from, to].map(|host| match from {
@@ -222,6 +245,8 @@ struct Connection {
     stalled_until: Instant,
     /// Whether a side has forgotten the connection without a word.
     has_failed: [bool; 2],
+    /// Whether the bytes of a side never arrive.
+    is_wedged: [bool; 2],
     /// The bytes that each side has written.
     pipes: [Pipe; 2],
 }
@@ -278,7 +303,8 @@ impl Connection {
         if self.has_failed[1 - side] {
             return Some((Instant::now(), Some(ErrorKind::ConnectionReset)));
         }
-        Some((self.pipes[1 - side].segments.front()?.0.max(self.stalled_until), None))
+        let next = self.pipes[1 - side].segments.front().filter(|_| !self.is_wedged[1 - side]);
+        Some((next?.0.max(self.stalled_until), None))
     }
 }
 

@@ -273,6 +273,7 @@ impl AsyncRead for ServerConnection {
             Poll::Ready(read) => {
                 let bytes = &buffer.filled()[before..];
                 self.client.0.turns.count(bytes.len());
+                self.client.0.received.fetch_add(bytes.len() as u64, Ordering::Relaxed);
                 self.count_preface(bytes);
                 Poll::Ready(read)
             }

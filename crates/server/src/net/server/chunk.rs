@@ -52,7 +52,8 @@ impl ChunkReader {
         &mut self,
         mut read: impl FnMut(&[u8], &mut Vec<T>) -> Result<usize, ChunkError>,
     ) -> Option<StreamChunk<T>> {
-        poll_fn(|context| {
+        self.heartbeats.iter().for_each(|heartbeats| heartbeats.set_waiting(true));
+        let chunk = poll_fn(|context| {
             let mut chunk = StreamChunk { read: Vec::new(), weight: 0, error: None };
             match self.poll_fill(context, &mut chunk, &mut read) {
                 Poll::Ready(Err(error)) => chunk.error = Some(error),
@@ -61,7 +62,9 @@ impl ChunkReader {
             }
             Poll::Ready(Some(chunk))
         })
-        .await
+        .await;
+        self.heartbeats.iter().for_each(|heartbeats| heartbeats.set_waiting(false));
+        chunk
     }
 
     /// Adds messages until the chunk is full or the stream ends.
