@@ -44,12 +44,28 @@ pub(crate) struct Claims {
     pub requests: BTreeMap<RequestHash, Claim>,
     /// A reading of that replica's clock, and when it was taken.
     reading: Option<(Duration, Instant)>,
+    /// The time of the last probe of that replica.
+    last_probe: Option<Duration>,
+    /// The time of a probe that meets no queue.
+    round_trip: Option<Duration>,
 }
 
 impl Claims {
-    /// Returns when a peer has written its claims. `None` if its release has none.
-    pub fn written(&self) -> Option<Instant> {
-        self.reading.map(|(_, taken)| taken)
+    /// Returns when the answer to a probe at the time of these claims would have arrived, had it met no queue.
+    /// `None` if the peer's release has no claims.
+    pub fn next_due(&self) -> Option<Instant> {
+        self.reading.map(|(_, taken)| taken + self.round_trip.unwrap_or_default())
+    }
+
+    /// Records how long a probe has taken. Queues only add to that, so the quickest one shows the distance.
+    pub fn record_probe(&mut self, time: Duration) {
+        self.last_probe = Some(time);
+        self.round_trip = Some(self.round_trip.map_or(time, |shortest| shortest.min(time)));
+    }
+
+    /// Records that no queue is known. If probes have become slower, then the distance has grown.
+    pub fn record_idle_links(&mut self) {
+        self.round_trip = self.last_probe;
     }
 
     /// Writes the own claims.

@@ -9,6 +9,7 @@ use futures::future::RemoteHandle;
 use futures::{StreamExt, stream};
 use tokio::time::{Instant, sleep, sleep_until};
 
+use crate::clients::connect;
 use crate::cluster::default_options;
 use crate::network::Host;
 use crate::scene::{Scene, millis, play, within};
@@ -192,5 +193,26 @@ fn an_earlier_outage_does_not_prolong_a_claim() {
             propose_at_any(&connect_all(&config[..2]), 0, &named_put(0, 100_000)).await.unwrap().0
         });
         assert_eq!(within(6000, put).await, 1);
+    });
+}
+
+#[test]
+fn distance_does_not_make_a_large_put_wait_for_claims() {
+    play(default_options(3), async |scene| {
+        for (one, other) in [(0, 1), (0, 2), (1, 2)] {
+            scene.set_delay(one, other, millis(300));
+        }
+        sleep(millis(5000)).await;
+        let mut totals = [Duration::ZERO; 2];
+        for number in 0..20 {
+            let size = number as usize % 2;
+            let put = named_put(number, [900, 1100][size]);
+            let start = Instant::now();
+            scene.client.run(async move { connect(0).propose(&put).await.unwrap() }).await;
+            totals[size] += start.elapsed();
+            sleep(millis(37)).await;
+        }
+        let [small, large] = totals.map(|total| total / 10);
+        assert!(large < small + millis(20), "{small:?} for 900 bytes, and {large:?} for 1,100");
     });
 }

@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use tokio::sync::{Mutex, Notify};
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 use tonic::metadata::MetadataMap;
 use tonic::transport::Channel;
 use tonic::{Request, Status};
@@ -61,7 +61,7 @@ pub(super) async fn keep_probing(
         let mut bypass = bypass.lock().await;
         loop {
             sleep(PROBE_INTERVAL).await;
-            match timeout(USER_TIMEOUT, ask(&bypass)).await {
+            match timeout(USER_TIMEOUT, ask(contact, &bypass)).await {
                 Ok(Ok(answer)) => {
                     contact.pulse().record(&answer);
                     contact.record_message();
@@ -76,7 +76,7 @@ pub(super) async fn keep_probing(
     let probe = || async {
         let answer = tokio::select! {
             biased;
-            answer = ask(channel) => answer,
+            answer = ask(contact, channel) => answer,
             never = ask_meanwhile() => never,
         };
         // An error of the peer shows that it runs, too. One of the transport also ends the stream.
@@ -87,9 +87,11 @@ pub(super) async fn keep_probing(
     contact.keep_probing(opening, probe).await;
 }
 
-async fn ask(channel: &Channel) -> Result<MetadataMap, Status> {
+async fn ask(contact: &Contact, channel: &Channel) -> Result<MetadataMap, Status> {
     let mut request = Request::new(HealthCheckRequest::default());
     insert(request.metadata_mut(), pulse::KEY, "?");
+    let sent = Instant::now();
     let (metadata, ..) = HealthClient::new(channel.clone()).check(request).await?.into_parts();
+    contact.pulse().claims().record_probe(sent.elapsed());
     Ok(metadata)
 }

@@ -10,7 +10,7 @@ use tokio::time::Instant;
 
 use crate::net::claims::{Claim, RequestHash};
 use crate::net::convert::ClientRequest;
-use crate::net::link::TRACKED_BYTES;
+use crate::net::link::{PeerLink, TRACKED_BYTES};
 use crate::net::reachability::PROBE_INTERVAL;
 use crate::replica::backpressure::{Arrival, WaitingRequests, is_awaited, size};
 use crate::replica::driver::Driver;
@@ -72,7 +72,7 @@ impl Driver {
         for contact in serving.iter().filter_map(|peer| self.contact(peer)) {
             let claims = contact.pulse().claims();
             rivals += u32::from(claims.requests.get(&hash).is_some_and(|theirs| *theirs < own));
-            is_unsure |= claims.written().is_some_and(|written| written + HEAD_START < arrived);
+            is_unsure |= claims.next_due().is_some_and(|due| due + HEAD_START < arrived);
         }
         let now = self.clock.now();
         let has_time = if rivals > 0 {
@@ -92,8 +92,18 @@ impl Driver {
             && self.node.host().replica().is_some_and(|replica| !replica.is_repetition(command))
     }
 
+    /// Takes the times of the last probes for the distances, if no replica has large messages in transit.
+    fn follow_distances(&self) {
+        let peers_are_idle = self.flows().all(|(.., flow)| flow.sends_to.is_empty());
+        if peers_are_idle && self.links_with(PeerLink::is_sending).is_empty() {
+            let contacts = self.linked().iter().filter_map(|peer| self.contact(peer));
+            contacts.for_each(|contact| contact.pulse().claims().record_idle_links());
+        }
+    }
+
     /// Ends the waits that are over, and the claims of the calls that have ended. Call this once in each round.
     pub(super) fn follow_hedges(&mut self) {
+        self.follow_distances();
         let mut before = std::mem::take(&mut self.hedges.parked);
         for arrival in std::iter::from_fn(|| before.pop()).filter(is_awaited) {
             if first_command(&arrival).is_some_and(|first| self.must_wait(&first)) {
