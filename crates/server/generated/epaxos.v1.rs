@@ -416,9 +416,11 @@ pub mod kv_client {
     /// linearizable: a read reflects every write that was completed before it, whichever replicas serve
     /// the two calls.
     ///
-    /// UNAVAILABLE means that the replica is down, or went down during the call. The call may have taken
-    /// effect, or may still do so. The client may repeat it under the same identity and number, at any
-    /// replica. A write takes effect at most once, however late it is repeated.
+    /// UNAVAILABLE means that this replica cannot serve the call, though another one may. It is down or
+    /// shutting down, is no member, needs a snapshot, has too many unexecuted commands, or is a straggler
+    /// that has fallen behind the others. The message has the reason. The call may have taken effect, or
+    /// may still do so. The client may repeat it under the same identity and number, at any replica. A
+    /// write takes effect at most once, however late it is repeated.
     ///
     /// RESOURCE_EXHAUSTED means that the replica has reached a limit, and has not proposed this call. It says
     /// nothing about an earlier call under the same identity and number: that one may still take effect, so
@@ -747,9 +749,11 @@ pub mod kv_server {
     /// linearizable: a read reflects every write that was completed before it, whichever replicas serve
     /// the two calls.
     ///
-    /// UNAVAILABLE means that the replica is down, or went down during the call. The call may have taken
-    /// effect, or may still do so. The client may repeat it under the same identity and number, at any
-    /// replica. A write takes effect at most once, however late it is repeated.
+    /// UNAVAILABLE means that this replica cannot serve the call, though another one may. It is down or
+    /// shutting down, is no member, needs a snapshot, has too many unexecuted commands, or is a straggler
+    /// that has fallen behind the others. The message has the reason. The call may have taken effect, or
+    /// may still do so. The client may repeat it under the same identity and number, at any replica. A
+    /// write takes effect at most once, however late it is repeated.
     ///
     /// RESOURCE_EXHAUSTED means that the replica has reached a limit, and has not proposed this call. It says
     /// nothing about an earlier call under the same identity and number: that one may still take effect, so

@@ -376,7 +376,7 @@ impl Driver {
                     }
                     responder.answer_with(reply.outcome, next);
                 }
-                Action::Refuse(mut responder, why) => responder.reject(&why),
+                Action::Refuse(responder, why) => self.refuse(responder, &why),
                 Action::Store(entry) => {
                     self.storage.as_ref().expect("it has a journal").thread.append(*entry);
                     self.rounds.entries.0 += 1;

@@ -82,6 +82,8 @@ impl ReplicaMetrics {
         let answered = Path::ALL.map(|path| (path, answered[path as usize]));
         metrics.counters("commands", "Answered client commands", &answered);
         metrics.counter("led_instances", "Instances that this replica proposed", *led);
+        let help = "Requests refused with UNAVAILABLE, for example by a straggler";
+        metrics.counter("refused_requests", help, self.stats.refused);
         let help = "Time from a proposal to its commit, at the command leader";
         metrics.path_latencies("commit_latency_seconds", help, commit);
         let help = "Time from a proposal to its execution, at the command leader";

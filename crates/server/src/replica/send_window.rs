@@ -76,7 +76,7 @@ impl SendWindow {
     }
 
     /// Lets the first instances, as long as they are decided, wait for a journal entry.
-    pub fn record_decisions(&mut self, entry: u64, is_decided: impl Fn(u64) -> bool) {
+    pub fn record_decisions(&mut self, entry: u64, mut is_decided: impl FnMut(u64) -> bool) {
         while let Some(&(_, flight)) = self.undecided.front().filter(|(slot, _)| is_decided(*slot))
         {
             self.undecided.pop_front();

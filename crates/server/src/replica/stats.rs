@@ -24,6 +24,8 @@ pub struct ReplicaStats {
     pub commit: PathLatencies,
     /// Latency from proposal to execution at the command leader.
     pub execute: PathLatencies,
+    /// Client requests that it answered with `UNAVAILABLE`.
+    pub(crate) refused: u64,
     /// The last answers, if they were identical, and their number. They are not in the figures
     /// above yet. The answers of one batch are identical and consecutive, so the histograms need
     /// one update per batch.
@@ -50,6 +52,7 @@ impl Default for ReplicaStats {
             messages: 0,
             led: 0,
             held: 0,
+            refused: 0,
             last_led: None,
             answered: [0; Path::ALL.len()],
             commit: PathLatencies::default(),
@@ -96,6 +99,7 @@ impl ReplicaStats {
         self.messages += other.messages;
         self.led += other.led;
         self.held += other.held;
+        self.refused += other.refused;
         for (mine, theirs) in self.answered.iter_mut().zip(other.answered) {
             *mine += theirs;
         }
@@ -109,6 +113,7 @@ impl ReplicaStats {
         self.messages -= earlier.messages;
         self.led -= earlier.led;
         self.held -= earlier.held;
+        self.refused -= earlier.refused;
         for (mine, theirs) in self.answered.iter_mut().zip(earlier.answered) {
             *mine -= theirs;
         }

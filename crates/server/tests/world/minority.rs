@@ -25,7 +25,7 @@ use crate::clients::{WatchedCopy, Worker, anonymous, connect, flood, key};
 use crate::cluster::default_options;
 use crate::hedging::{connect_all, named_put};
 use crate::load::{Load, Tally};
-use crate::log::tell;
+use crate::log::{self, tell};
 use crate::network::Host;
 use crate::plan::one_of;
 use crate::scene::{Scene, millis, play, within};
@@ -300,6 +300,8 @@ fn a_straggler_refuses_requests_until_it_has_caught_up() {
         let get = async { connect(2).propose(&anonymous(Operation::get("key"))).await };
         let refusal = "R2 is more than 3 s behind R0; ask another replica".to_owned();
         assert_eq!(within(10, scene.client.run(get)).await, Err(CallError::Unreachable(refusal)));
+        assert_eq!(log::count(2, "R2 refused a request: R2 is more than 3 s behind R0"), 1);
+        assert!((scene.metric(2, "epaxos_refused_requests_total").await - 1.0).abs() < 0.5);
         drop(loads);
         within(60_000, scene.put(2, "key", "1")).await;
     });
@@ -398,4 +400,31 @@ fn a_majority_stays_ready_behind_the_slow_commits_of_one_leader() {
         }
         assert!(scene.metric(0, "epaxos_lag_instances").await > 0.0);
     });
+}
+
+#[test]
+fn a_leader_that_fills_its_links_warns_of_takeovers_and_the_named_option_ends_them() {
+    for (recover_after, is_taken_over) in [(3000, true), (30_000, false)] {
+        let options =
+            ClusterOptions { recover_after: Some(millis(recover_after)), ..default_options(3) };
+        play(options, async |scene| {
+            Handicap::Outbound(50_000).afflict(scene, 0).await;
+            let _large = scene.write_steadily(0, 20_000, &Tally::default());
+            sleep(millis(4000)).await;
+            let _light = [1, 2].map(|host| {
+                let load = async move {
+                    loop {
+                        let put = anonymous(Operation::put("load-0-0", "1"));
+                        connect(host).propose(&put).await.ok();
+                        sleep(millis(100)).await;
+                    }
+                };
+                scene.client.run(load)
+            });
+            sleep(millis(8000)).await;
+            let warnings = log::count(0, "if R0 is only busy or distant, raise --recover-after");
+            assert_eq!(warnings > 0, is_taken_over, "{warnings} warnings");
+            assert_eq!(log::count(1, "taken over") + log::count(2, "taken over"), 0);
+        });
+    }
 }

@@ -1,9 +1,12 @@
 //! Flow control of a replica in its own process: backpressure on its clients, and acknowledgements for its links.
 
+use tracing::warn;
+
 use crate::net::link::PeerLink;
-use crate::net::server::PendingRequest;
+use crate::net::server::{PendingRequest, Responder};
+use crate::net::throttle::Throttle;
 use crate::replica::backpressure::{Arrival, WaitingRequests, size};
-use crate::replica::driver::Driver;
+use crate::replica::driver::{Driver, LOG_TARGET};
 use crate::replica::send_window::{SendWindow, WINDOW_MIN};
 use epaxos_protocol::id::{InstanceId, REPLICAS_MAX, ReplicaId};
 use epaxos_protocol::instance::Instance;
@@ -17,6 +20,8 @@ pub(super) struct FlowControl {
     pub window: SendWindow,
     /// Why the replica refuses requests as a [straggler](Driver::straggles).
     pub refusal: Option<String>,
+    refusal_log: Throttle,
+    pub takeover_log: Throttle,
     /// The epoch, and the first own slot that the window has not counted.
     counted: Option<(u64, u64)>,
     /// The bytes of the requests that the node has received, and not proposed yet.
@@ -69,13 +74,25 @@ impl Driver {
 
     /// Handles requests whose turn has come.
     fn dispatch(&mut self, arrival: Arrival) {
-        if let Some(why) = &self.flow.refusal {
+        if let Some(why) = self.flow.refusal.clone() {
             let (requests, _) = arrival;
-            for mut pending in requests {
-                pending.responder.reject(why);
+            for pending in requests {
+                self.refuse(pending.responder, &why);
             }
         } else {
             self.propose_or_park(arrival);
+        }
+    }
+
+    /// Answers a request with `UNAVAILABLE`, and tells the operator.
+    pub(super) fn refuse(&mut self, mut responder: Responder, why: &str) {
+        responder.reject(why);
+        self.stats.refused += 1;
+        // A monitor in this process shows each refusal itself.
+        if self.rounds.due.is_some() {
+            let me = self.id();
+            let log = |more: &str| warn!(target: LOG_TARGET, "{me} refused a request: {why}{more}");
+            self.flow.refusal_log.log(log);
         }
     }
 
@@ -110,13 +127,22 @@ impl Driver {
             }
             _ => *window = SendWindow::default(),
         }
-        // A recovery may wait for a failed replica, and must not stop the commands for other keys.
-        let is_over =
-            |instance: &Instance| instance.phase.is_committed() || !instance.ballot.is_initial();
+        let me = self.node.id();
+        let mut successor = None;
         let (written, stored) = self.rounds.entries;
-        window.record_decisions(written, |slot| own(slot).is_none_or(is_over));
+        window.record_decisions(written, |slot| {
+            let Some(instance) = own(slot) else { return true };
+            if instance.ballot.replica != me {
+                successor = Some(instance.ballot.replica);
+            }
+            // A recovery may wait for a failed replica, and must not stop the commands for other keys.
+            instance.phase.is_committed() || !instance.ballot.is_initial()
+        });
         window.record_stored(now, stored);
         window.record_held(now, self.node.host().held_bytes());
+        if let Some(peer) = successor {
+            self.warn_of_takeover(now, peer);
+        }
     }
 
     /// Passes the acknowledgements in the pulses to the links, and tells the replica which peers are congested.

@@ -6,9 +6,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use tracing::warn;
+
 use crate::net::reachability::PROBE_INTERVAL;
-use crate::replica::driver::Driver;
-use epaxos_protocol::id::{Ballot, InstanceId};
+use crate::replica::driver::{Driver, LOG_TARGET};
+use epaxos_protocol::id::{Ballot, InstanceId, ReplicaId};
 use epaxos_protocol::time::Time;
 
 /// For how many rounds each instance has blocked the own commands in its present ballot.
@@ -50,6 +52,23 @@ impl Driver {
                 self.node.hurry_recovery(now, *id);
             }
         }
+    }
+
+    /// Tells the operator that a peer has taken over an own instance, if that was for its latency. To its peers, a
+    /// leader that fills its links looks like a straggler.
+    pub(super) fn warn_of_takeover(&self, now: Time, peer: ReplicaId) {
+        let latency = self.flow.window.latency(now);
+        if latency < self.patience_min() || !self.is_undisturbed() || !self.has_majority() {
+            return;
+        }
+        self.flow.takeover_log.log(|more| {
+            warn!(
+                target: LOG_TARGET,
+                "the commands of {me} are being taken over by {peer}, because its commits take {latency:.1?}; \
+                 if {me} is only busy or distant, raise --recover-after at all replicas{more}",
+                me = self.id()
+            );
+        });
     }
 
     /// Returns why this replica should lead no commands: it would answer them late, and delay those of the others.
