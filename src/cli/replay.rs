@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use anyhow::{Context, anyhow};
+use anyhow::{Context, anyhow, bail};
 
 use crate::cli::arguments::screen::ScreenArguments;
 use crate::cli::challenges::rule_off;
@@ -17,6 +17,7 @@ use epaxos_core::observe::count::counted;
 use epaxos_core::timeline::branch_format::is_token;
 use epaxos_core::timeline::link::Link;
 use epaxos_core::timeline::opened_run::OpenedRun;
+use epaxos_core::timeline::reader::Recorded;
 use epaxos_core::timeline::saved_run::SavedRun;
 use epaxos_core::timeline::tree::{BranchId, RunTree};
 use epaxos_screens::context::Severity;
@@ -59,7 +60,8 @@ pub fn check(file: &Path) -> anyhow::Result<()> {
     let OpenedRun { recorded, problems, .. } = read(file)?;
     let removed = rule_off(recorded.run_tree.config());
     let len = recorded.run_tree.main().len();
-    let reason = recorded.why.map(|reason| format!("; the recording ends there, since {reason}"));
+    let reason = recorded.why.as_ref();
+    let reason = reason.map(|reason| format!("; the recording ends there, since {reason}"));
     let matches = match (recorded.has_comparable_digests, len) {
         (true, 1) => "matches the recording".to_owned(),
         (true, _) => "match the recording".to_owned(),
@@ -67,7 +69,7 @@ pub fn check(file: &Path) -> anyhow::Result<()> {
     };
     let verdict = format!("{} {matches}{}", counted(len, "step"), reason.unwrap_or_default());
     let printed = print(&lines(removed.iter().chain(&problems).chain([&verdict])));
-    check_complete(file, &problems)?;
+    check_complete(file, &recorded, &problems)?;
     Ok(printed?)
 }
 
@@ -77,7 +79,7 @@ pub fn rerun(file: &Path) -> anyhow::Result<()> {
     let printed = print(&lines(&problems));
     let verdict = rerun::rerun(&recorded.run_tree).map_err(|reason| anyhow!(reason))?;
     let printed = printed.and_then(|()| print(&lines([&verdict])));
-    check_complete(file, &problems)?;
+    check_complete(file, &recorded, &problems)?;
     Ok(printed?)
 }
 
@@ -86,9 +88,23 @@ fn lines<'a>(sentences: impl IntoIterator<Item = &'a String>) -> String {
     sentences.into_iter().flat_map(|sentence| [sentence.as_str(), "\n"]).collect()
 }
 
-/// Fails if a recording has problems.
-fn check_complete(file: &Path, problems: &[String]) -> anyhow::Result<()> {
-    if problems.is_empty() { Ok(()) } else { Err(anyhow!("{} is damaged", name(file))) }
+/// Fails if a recording has problems. An intact file has one if its replay diverges.
+fn check_complete(file: &Path, recorded: &Recorded, problems: &[String]) -> anyhow::Result<()> {
+    if problems.is_empty() {
+        return Ok(());
+    }
+    let name = name(file);
+    if recorded.damage.is_some() {
+        bail!("{name} is damaged");
+    }
+    // Every replica process has this option.
+    if recorded.run_tree.config().options.resumes_snapshots {
+        bail!(
+            "the replay of {name} diverges; that is expected for an attached cluster after an early takeover \
+             or under overload, because a replay lacks those rules"
+        );
+    }
+    bail!("the replay of {name} diverges; the file was changed, or another version wrote it")
 }
 
 /// Opens a recording in the monitor.

@@ -481,6 +481,28 @@ fn a_damaged_recording_is_replayed_up_to_the_damage() {
 }
 
 #[test]
+fn an_intact_recording_whose_replay_diverges_is_not_called_damaged() {
+    for (options, reason) in [
+        (&["--resume-snapshots"][..], "expected for an attached cluster after an early takeover"),
+        (&[], "the file was changed, or another version wrote it"),
+    ] {
+        let folder = tempfile::tempdir().expect("a folder");
+        let file = folder.path().join("run.jsonl");
+        let mut run = program();
+        run.args(["run", "-"]).args(options).arg("--record").arg(&file);
+        run.write_stdin("put x 1\nsettle\n").assert().success();
+        let text = std::fs::read_to_string(&file).expect("the recording");
+        program()
+            .args(["replay", "--check", "-"])
+            .write_stdin(text.replace(r#""value":"1""#, r#""value":"2""#))
+            .assert()
+            .code(1)
+            .stdout(contains("#0 has other effects than recorded"))
+            .stderr(contains("diverges").and(contains(reason)).and(contains("damaged").not()));
+    }
+}
+
+#[test]
 fn unknown_names_cause_an_error_message() {
     let token = format!("epaxos:{}", "x".repeat(200));
     program()
