@@ -20,6 +20,7 @@ impl<M: StateMachine> Replica<M> {
     /// rebuild it: see [`Durable::keeps_store`].
     pub fn crash(self) -> (Durable, Option<DurableStore<M>>) {
         let Self { durable, mut store, rules, options, .. } = self;
+        store.finish_sweep();
         let durable = rules.survives(options.id, durable);
         if rules.keeps_outcomes(&durable) {
             store.requests.close_all();
@@ -32,6 +33,7 @@ impl<M: StateMachine> Replica<M> {
 
     /// Returns the store, with the outcomes of requests, as it survives a crash.
     pub fn into_store(mut self) -> DurableStore<M> {
+        self.store.finish_sweep();
         self.store.requests.close_all();
         self.store
     }
