@@ -27,24 +27,26 @@ fn table_of(hash: u64, count: usize) -> usize {
     if bits & mask < count { bits & mask } else { bits & (mask >> 1) }
 }
 
-impl<V, const KEYS_PER_TABLE: usize> LargeKeyMap<V, KEYS_PER_TABLE> {
-    fn index(&self, key: &(impl KeyText + ?Sized)) -> usize {
-        if self.tables.len() == 1 { 0 } else { table_of(hash(key), self.tables.len()) }
-    }
+#[inline]
+fn index(key: &(impl KeyText + ?Sized), count: usize) -> usize {
+    if count == 1 { 0 } else { table_of(hash(key), count) }
+}
 
+impl<V, const KEYS_PER_TABLE: usize> LargeKeyMap<V, KEYS_PER_TABLE> {
     pub fn get(&self, key: &(impl KeyText + ?Sized)) -> Option<&V> {
-        self.tables[self.index(key)].get(key)
+        let tables = self.tables.as_slice();
+        tables[index(key, tables.len())].get(key)
     }
 
     pub fn get_mut(&mut self, key: &(impl KeyText + ?Sized)) -> Option<&mut V> {
-        let index = self.index(key);
-        self.tables[index].get_mut(key)
+        let tables = self.tables.as_mut_slice();
+        tables[index(key, tables.len())].get_mut(key)
     }
 
     /// Returns the value of `key`. If there is none, inserts the result of `new`.
     pub fn get_or_insert_with(&mut self, key: &Key, new: impl FnOnce() -> V) -> &mut V {
         self.make_room();
-        let index = self.index(key);
+        let index = index(key, self.tables.len());
         self.tables[index].get_or_insert_with(key, |_| {
             self.len += 1;
             new()
@@ -54,7 +56,7 @@ impl<V, const KEYS_PER_TABLE: usize> LargeKeyMap<V, KEYS_PER_TABLE> {
     /// Sets the value of `key`.
     pub fn insert(&mut self, key: Key, value: V) {
         self.make_room();
-        let index = self.index(&key);
+        let index = index(&key, self.tables.len());
         self.len += usize::from(self.tables[index].insert(key, value).is_none());
     }
 
@@ -78,7 +80,7 @@ impl<V, const KEYS_PER_TABLE: usize> LargeKeyMap<V, KEYS_PER_TABLE> {
 
     /// Removes `key` and returns its value.
     pub fn remove(&mut self, key: &str) -> Option<V> {
-        let index = self.index(key);
+        let index = index(key, self.tables.len());
         let value = self.tables[index].remove(key)?;
         self.tables[index].shrink_if_sparse();
         self.len -= 1;
@@ -87,8 +89,10 @@ impl<V, const KEYS_PER_TABLE: usize> LargeKeyMap<V, KEYS_PER_TABLE> {
 
     /// See [`KeyMap::prefetch`].
     pub fn prefetch(&self, keys: &[&Key], load: impl FnMut(&V)) {
-        let tables = self.tables.as_slice();
-        prefetch_in(|hash| &tables[table_of(hash, tables.len())], keys, load);
+        match self.tables.as_slice() {
+            [only] => only.prefetch(keys, load),
+            tables => prefetch_in(|hash| &tables[table_of(hash, tables.len())], keys, load),
+        }
     }
 
     /// Returns all keys and values. No result may depend on their order.

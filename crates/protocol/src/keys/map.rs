@@ -82,6 +82,7 @@ impl<V> KeyMap<V> {
     }
 
     /// Returns the value of `key` for modification.
+    #[inline]
     pub fn get_mut(&mut self, key: &(impl KeyText + ?Sized)) -> Option<&mut V> {
         self.entries.find_mut(hash(key), |(held, _)| key == held).map(|(_, value)| value)
     }
@@ -148,14 +149,18 @@ impl<V> KeyMap<V> {
 }
 
 /// Does the work of [`KeyMap::prefetch`]. `map_of` returns the map for the hash of a key.
+#[inline]
 pub(super) fn prefetch_in<'a, V: 'a>(
     map_of: impl Fn(u64) -> &'a KeyMap<V>,
     keys: &[&Key],
     load: impl FnMut(&V),
 ) {
-    let candidate = |hash| map_of(hash).entries.find(hash, |_| true);
+    let candidate = |key: &&Key| {
+        let hash = hash(*key);
+        map_of(hash).entries.find(hash, |_| true)
+    };
     let mut found = Vec::with_capacity(keys.len());
-    found.extend(keys.iter().map(|key| hash(*key)).filter_map(candidate));
+    found.extend(keys.iter().filter_map(candidate));
     std::hint::black_box(found.iter().map(|(key, _)| key.len()).sum::<usize>());
     found.iter().map(|(_, value)| value).for_each(load);
 }

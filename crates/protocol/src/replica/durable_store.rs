@@ -89,6 +89,7 @@ impl<M: StateMachine> DurableStore<M> {
     }
 
     /// Makes the outcome that the requests know of a command exact, although a sweep is open.
+    #[inline]
     pub(super) fn prepare(&mut self, command: &Command) {
         self.requests.remembered_mut().prepare(command, &mut has_value(&mut self.machine));
     }
@@ -99,6 +100,7 @@ impl<M: StateMachine> DurableStore<M> {
     }
 
     /// Does all the work of an open sweep.
+    #[inline]
     pub(super) fn finish_sweep(&mut self) {
         self.requests.remembered_mut().finish_sweep(&mut has_value(&mut self.machine));
     }

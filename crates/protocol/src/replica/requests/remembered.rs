@@ -76,9 +76,14 @@ struct Reads {
 impl RequestOutcomes {
     /// Returns the outcome of a command, which may be unknown, or `None` if the command is new. During a sweep,
     /// this is exact only after [`Self::prepare`].
+    #[inline]
     pub(super) fn get(&self, command: &Command) -> Option<Outcome> {
+        let Client::Named(client) = &command.request.client else { return None };
+        self.get_named(client, command)
+    }
+
+    fn get_named(&self, client: &Arc<str>, command: &Command) -> Option<Outcome> {
         let Command { request, operation } = command;
-        let Client::Named(client) = &request.client else { return None };
         if !operation.is_write() {
             return self.reads.outcomes.get(command).cloned();
         }
