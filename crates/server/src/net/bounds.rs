@@ -346,7 +346,7 @@ impl Bounds {
     }
 
     /// Admits a connection, unless too many are open. It counts as open until its slot is dropped.
-    fn try_connect(self: &Arc<Self>) -> Option<(ConnectionHandle, ConnectionSlot)> {
+    pub(super) fn try_connect(self: &Arc<Self>) -> Option<(ConnectionHandle, ConnectionSlot)> {
         if !self.connections.try_raise(self.limits.connections) {
             return None;
         }
@@ -390,7 +390,7 @@ impl Bounds {
 /// The slot of an open connection. It is separate from the handle, because requests may outlive
 /// their connection and must not block a slot.
 #[derive(Debug)]
-struct ConnectionSlot(Arc<Bounds>);
+pub(super) struct ConnectionSlot(Arc<Bounds>);
 
 impl Drop for ConnectionSlot {
     fn drop(&mut self) {

@@ -73,3 +73,23 @@ impl Heartbeats {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use tokio::time::timeout;
+
+    use super::*;
+    use crate::net::bounds::{Bounds, Limits};
+    use crate::net::liveness::USER_TIMEOUT;
+
+    #[tokio::test(start_paused = true)]
+    async fn without_bytes_only_a_reader_that_applies_backpressure_sends_heartbeats() {
+        let (connection, _slot) = Bounds::new(Limits::default()).try_connect().unwrap();
+        let heartbeats = Heartbeats::default();
+        for is_waiting in [true, false] {
+            heartbeats.set_waiting(is_waiting);
+            let heartbeat = timeout(USER_TIMEOUT / 2, heartbeats.next(&connection)).await;
+            assert_eq!(heartbeat.is_ok(), !is_waiting);
+        }
+    }
+}

@@ -17,7 +17,7 @@ fn a_stream_that_a_proxy_no_longer_forwards_is_opened_again() {
         play(default_options(3), async |scene| {
             scene.network.wedge(2, sides);
             // This fills the buffers of the connections.
-            let _large = scene.client.run(flood(2, 1, 1 << 20));
+            let _large = scene.client.run(flood(2, 3, 1 << 20));
             let put = scene.put(2, "key", "1");
             sleep(millis(7500)).await;
             assert_eq!((redials(), scene.network.wedged()), (4, 0), "{sides:?}");
@@ -56,21 +56,6 @@ fn a_stream_stays_while_its_receiver_is_stopped() {
         sleep(millis(15_000)).await;
         scene.revive(2);
         sleep(millis(1000)).await;
-        assert_eq!(redials(), 0);
-    });
-}
-
-#[test]
-#[ignore = "long"]
-fn long_a_stream_stays_while_its_receiver_applies_backpressure() {
-    play(default_options(3), async |scene| {
-        scene.process(2).state().write_time = None;
-        // R2 stops reading when 1,000 entries wait for its disk. The large puts then fill its buffers.
-        for bytes in [10; 1200].into_iter().chain([1 << 20; 45]) {
-            scene.client.run(flood(0, 1, bytes)).await;
-            sleep(millis(25)).await;
-        }
-        sleep(millis(15_000)).await;
         assert_eq!(redials(), 0);
     });
 }
