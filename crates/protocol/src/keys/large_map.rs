@@ -72,7 +72,7 @@ impl<V, const KEYS_PER_TABLE: usize> LargeKeyMap<V, KEYS_PER_TABLE> {
         let new = self.tables.len();
         let source = &mut self.tables[new - (1 << new.ilog2())];
         let mut table = KeyMap::default();
-        for (key, value) in source.entries.extract_if(|it| table_of(hash(&it.0), new + 1) == new) {
+        for (key, value) in source.entries.extract_if(|(key, _)| index(key, new + 1) == new) {
             table.insert(key, value);
         }
         self.tables.push(table);
@@ -157,7 +157,8 @@ mod tests {
     #[test]
     fn it_behaves_like_a_btree_map() {
         let mut rng = fastrand::Rng::with_seed(1);
-        let (mut map, mut known) = (SmallTables::default(), BTreeMap::new());
+        let mut map = SmallTables::default();
+        let mut known = BTreeMap::new();
         for step in 0..20_000 {
             let key = key(rng.u32(..2000));
             // The map grows, shrinks, and grows again.
@@ -181,7 +182,7 @@ mod tests {
     fn tables_stay_small_and_free_their_memory() {
         let mut map = SmallTables::default();
         let buckets =
-            |map: &SmallTables| map.tables.iter().map(|it| it.entries.num_buckets()).max();
+            |map: &SmallTables| map.tables.iter().map(|table| table.entries.num_buckets()).max();
         (0..10_000).for_each(|number| map.insert(key(number), number));
         assert!(buckets(&map) <= Some(256), "{:?}", buckets(&map));
         (0..10_000).for_each(|number| _ = map.remove(&key(number)));

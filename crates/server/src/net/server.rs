@@ -479,7 +479,7 @@ impl<C: Send + 'static> Replica for Service<C> {
             envelopes.heartbeats = Some(Heartbeats::default());
         }
         let heartbeats = envelopes.heartbeats.clone();
-        let heartbeats = heartbeats.map(|it| it.into_stream(call.client().clone()));
+        let heartbeats = heartbeats.map(|beats| beats.into_stream(call.client().clone()));
         let heartbeats = stream::iter(heartbeats).flatten();
         let service = self.clone();
         // Polling the responses reads the messages, so both streams end together.

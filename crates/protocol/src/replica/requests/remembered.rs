@@ -91,7 +91,7 @@ impl RequestOutcomes {
         match writes.map_or(WriteStatus::New, |it| it.status(client, request.number, operation)) {
             WriteStatus::New => {
                 let is_swept = self.swept.may_contain(client, request.number)
-                    || self.open.as_ref().is_some_and(|it| it.will_add(client, request.number));
+                    || self.open.as_ref().is_some_and(|open| open.will_add(client, request.number));
                 is_swept.then_some(Outcome::Unknown)
             }
             WriteStatus::Written => Some(Outcome::Written),
@@ -233,7 +233,8 @@ impl RequestOutcomes {
 
     /// Returns the outcomes with these writes and without reads. `None` if a record is invalid.
     pub(super) fn from_stored_writes(stored: Vec<StoredWrites>) -> Option<Self> {
-        let (mut writes, mut swept) = (LargeKeyMap::default(), Swept::default());
+        let mut writes = LargeKeyMap::default();
+        let mut swept = Swept::default();
         let order = stored.iter().filter(|it| !it.is_swept()).map(|it| it.key.clone()).collect();
         for stored in stored {
             if stored.is_swept() {

@@ -19,9 +19,11 @@ pub(in crate::replica::requests) struct DroppedNumbers {
 impl DroppedNumbers {
     /// Adds all numbers of a record, which has no floor. Sorts them once there are `run_length`.
     pub fn add(&mut self, Writes { recent, older, .. }: Writes, run_length: usize) {
-        self.unsorted.extend(recent.into_iter().map(|it| ((it.number, it.number), it.client)));
+        let singles = recent.into_iter().map(|write| ((write.number, write.number), write.client));
+        self.unsorted.extend(singles);
         for (client, used) in older.into_iter().flat_map(|older| older.clients) {
-            self.unsorted.extend(used.numbers.as_ranges().iter().map(|it| (*it, client.clone())));
+            let ranges = used.numbers.as_ranges().iter();
+            self.unsorted.extend(ranges.map(|range| (*range, client.clone())));
         }
         if self.unsorted.len() >= run_length {
             self.end_run();
@@ -52,7 +54,7 @@ impl DroppedNumbers {
         let wanted = ((number, number), client.clone());
         self.unsorted.contains(&wanted)
             || self.runs.iter().any(|((lowest, _), rest)| {
-                *lowest == wanted || rest.binary_search_by(|it| wanted.cmp(it)).is_ok()
+                *lowest == wanted || rest.binary_search_by(|range| wanted.cmp(range)).is_ok()
             })
     }
 

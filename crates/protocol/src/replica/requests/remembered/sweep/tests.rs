@@ -144,7 +144,7 @@ fn sweeps_leave_the_same_records_as_in_release_150a180c() {
         for record in store.store.writes() {
             let recent = record.recent.iter().map(|write| write.number);
             let older =
-                record.older.iter().flat_map(|it| it.bounds().into_iter().chain([it.since]));
+                record.older.iter().flat_map(|set| set.bounds().into_iter().chain([set.since]));
             for number in recent.chain(older).chain(record.floor).chain([record.count]) {
                 digest = fnv(digest, &number.to_le_bytes());
             }
@@ -179,7 +179,10 @@ fn sweeping(first: &Command, second: &Command) -> Sliced {
 }
 
 fn pairs() -> [[Command; 2]; 2] {
-    [[0, 1].map(|it| Command::compaction(ME, 0, it)), [0, 1].map(|it| Command::sweep(ME, it))]
+    [
+        [0, 1].map(|generation| Command::compaction(ME, 0, generation)),
+        [0, 1].map(|number| Command::sweep(ME, number)),
+    ]
 }
 
 #[test]
