@@ -331,3 +331,17 @@ fn the_estimate_of_the_records_is_close_to_their_memory() {
         assert!((85..150).contains(&percent), "{operation} by {clients} clients: {percent} %");
     }
 }
+
+/// The server copies its state for a checkpoint only if that has few items.
+#[test]
+fn each_write_of_a_long_record_counts_as_an_item_to_copy() {
+    let mut store = Direct::new(&[]);
+    for number in 0..1000 {
+        store.write("ann", number, Operation::put(&(number % 10).to_string(), "v"));
+    }
+    let state = StoredState { store: store.0, ..StoredState::new(ReplicaId(0), 3) };
+    let mut host = Restartable::stored(Options::new(ReplicaId(0), 3), state);
+    host.restart(Time(0), &mut Vec::new());
+    let items = host.replica().unwrap().journaled_items();
+    assert!((900..1200).contains(&items), "{items} items for 10 keys with 100 writes each");
+}

@@ -29,7 +29,7 @@ pub(super) struct OpenSweep {
     thresholds: Thresholds,
     /// Where the unvisited records begin. `None` if there are none.
     cursor: Option<Bound<Key>>,
-    /// The keys behind the cursor that were visited early.
+    /// The keys that were visited before the cursor reached them.
     visited: BTreeSet<Key>,
     /// At least the number of writes to keys since the sweep.
     writes: u64,
