@@ -13,7 +13,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           # .ci/released needs the history.
           fetch-depth: 0
@@ -26,7 +26,7 @@ jobs:
       - run: >-
           sudo apt-get install -y golang-go golang-google-grpc-dev golang-google-protobuf-dev
           protobuf-compiler protoc-gen-go protoc-gen-go-grpc
-      - uses: actions/setup-go@v5
+      - uses: actions/setup-go@v6
         with:
           go-version: stable
           cache: false
@@ -37,7 +37,7 @@ jobs:
     runs-on: macos-latest
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
       - run: rustup default 1.95.0 && rustup component add clippy
       - uses: Swatinem/rust-cache@v2
       - run: cargo clippy --locked --all-targets --features otlp -- -D warnings
