@@ -59,7 +59,7 @@ pub struct Arguments {
     /// The command; `None` opens the monitor.
     #[command(subcommand)]
     pub command: Option<CliCommand>,
-    /// Show a slow load, a conflict and a crash, with explanations; any key takes over
+    /// Show a slow load, a conflict and a crash, with explanations; Space pauses, and typing takes over
     #[arg(long, conflicts_with_all = ["paused", "plain", "data"], help_heading = "Screen")]
     pub demo: bool,
     /// The monitor's cluster.
@@ -104,8 +104,8 @@ pub enum CliCommand {
     ///
     /// With --data, the replica stores its state before it acts on it, and continues from it after a
     /// restart. Without --data, it keeps its state in memory. A stopped replica has then lost its
-    /// votes, so the other replicas reject it when it returns. To restart such a cluster, stop all
-    /// replicas and start them together.
+    /// votes, so the other replicas reject it when it returns. Bring it back with --join and
+    /// 'members replace', or stop all replicas and start them together.
     Replica(ReplicaArguments),
     /// Send an operation to a running cluster
     #[command(after_help = propose::EXAMPLES)]
@@ -160,7 +160,7 @@ pub enum CliCommand {
     /// Open a recording in the monitor, go to any step, and try alternatives
     #[command(after_help = REPLAY_EXAMPLES)]
     Replay {
-        /// Recording made with --record, a token, or a link from share; - for standard input
+        /// Recording made with --record, a failed run of grade, a token, or a link from share; - for standard input
         recording: PathBuf,
         /// Replay the recording in the simulator and compare every step, without the monitor
         #[arg(long)]
@@ -172,9 +172,9 @@ pub enum CliCommand {
         #[command(flatten)]
         screen: ScreenArguments,
     },
-    /// Take an interactive lesson on the protocol
+    /// Take an interactive lesson on the protocol, or play a challenge
     ///
-    /// Without a lesson, the monitor lists all lessons.
+    /// Without a lesson, the monitor lists all lessons and challenges.
     #[command(after_help = LEARN_EXAMPLES)]
     Learn(LearnArguments),
     /// Test another implementation of a replica with scenarios
@@ -257,7 +257,7 @@ pub struct FilmArguments {
     /// Use the light theme
     #[arg(long)]
     pub light: bool,
-    /// Run the demo until the script presses a key
+    /// Run the demo until the script types a command or takes over with a key
     #[arg(long, conflicts_with_all = ["paused", "data"])]
     pub demo: bool,
     /// The new cluster.
@@ -487,11 +487,12 @@ const FILM_EXAMPLES: &str = "\
 Examples:
   epaxos-tui film script.txt --output run.svg
 
-Each command of the script gets one frame. Four more commands direct the film:
+Each command of the script gets one frame. These commands direct the film:
   type LINE    execute a command without a frame
   keys KEY...  press keys, such as: keys 2 Space Enter
   wait TEXT    wait until the screen shows this text
-  show S       add a frame of S seconds";
+  show S       add a frame of S seconds
+  record S     let S seconds pass, and add five frames per second";
 
 const REPLAY_EXAMPLES: &str = "\
 Examples:
@@ -509,8 +510,10 @@ Examples:
   epaxos-tui learn 1                         take the first lesson
   epaxos-tui learn mine.lesson               take a lesson from a file
   epaxos-tui learn --check mine.lesson       verify the claims of a lesson
+  epaxos-tui learn --check slow-path inbox   mark the homework in the folder inbox
 
-Exit status: 0 for success, 1 if a lesson cannot be played or a claim is false.";
+Exit status: 0 for success, 1 if a lesson cannot be played, a claim is false, or checked homework
+lacks a win.";
 
 const GRADE_EXAMPLES: &str = "\
 Examples:

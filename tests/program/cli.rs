@@ -144,6 +144,17 @@ fn the_plain_monitor_takes_a_lesson_and_exits() {
 }
 
 #[test]
+fn the_help_of_film_names_every_film_command() {
+    let (_, play) = include_str!("../../src/cli/film.rs").split_once("fn play(").unwrap();
+    let arms = play.lines().filter_map(|line| line.trim().strip_prefix('"')?.split_once("\" =>"));
+    let names: Vec<_> = arms.map(|(name, _)| name).collect();
+    assert!(names.contains(&"record"), "{names:?}");
+    for name in names {
+        program().args(["film", "--help"]).assert().stdout(contains(format!("\n  {name} ")));
+    }
+}
+
+#[test]
 fn help_contains_examples_and_version_prints_the_version() {
     program().arg("--help").assert().success().stdout(contains("Examples:\n  epaxos-tui  "));
     program().args(["run", "--help"]).assert().success().stdout(contains("epaxos-tui run -"));

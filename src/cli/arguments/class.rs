@@ -14,7 +14,7 @@ pub struct ClassArguments {
     /// Repeat the option for several submissions. COMMAND has the same placeholders as for --start.
     #[arg(long, value_name = "NAME=COMMAND", value_parser = parse_submission, conflicts_with = "config")]
     pub submission: Vec<NamedCommand>,
-    /// Grade one submission for each folder, tar file or zip file in FOLDER
+    /// Grade each student's folder, archive or mail in FOLDER, which may itself be an archive or an mbox
     ///
     /// The program "run" in the folder of a submission starts a replica. Its arguments are the number
     /// of the replica, the configuration file, and an empty folder. If you specify --start, that

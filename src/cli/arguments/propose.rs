@@ -32,7 +32,7 @@ pub struct ProposeArguments {
     /// Wait at most TIME for each answer
     #[arg(long, value_name = "TIME", default_value = "10s", value_parser = parse_timeout)]
     pub timeout: Duration,
-    /// Name the request, so that a repetition has no further effect [default: a new name]
+    /// Name the request, so that a retry has no further effect [default: a new name]
     #[arg(long = "as", value_name = "CLIENT#N", value_parser = parse_request)]
     pub request: Option<RequestId>,
     /// Print one JSON object per answer, or per key of a list
