@@ -7,13 +7,55 @@ use crate::{LARGE, SMALL};
 fn each_line_of_the_readme_shows_its_bold_words() {
     let rows = include_str!("../../../../README.md").lines();
     let rows: Vec<_> = rows.filter_map(|row| row.strip_prefix("| `")?.split_once("` | ")).collect();
-    assert_eq!(rows.len(), 7);
+    assert_eq!(rows.len(), 8);
     for size in [SMALL, LARGE] {
         let mut viewer = Viewer::new(5, size, &[]);
         for (line, promise) in &rows {
             viewer.enter(line);
-            viewer.watch(3);
+            viewer.watch(4);
             viewer.watch_for(promise.split("**").nth(1).unwrap(), 0);
+        }
+    }
+}
+
+#[test]
+fn slow_motion_leads_through_both_paths_to_a_recovery_in_a_branch() {
+    for size in [SMALL, LARGE] {
+        let mut viewer = Viewer::new(5, size, &[]);
+        for (line, expected) in [
+            ("slow", "SLOW"),
+            ("put x 1", "fast path"),
+            ("put x 2 @R1", "R1.0"),
+            ("burst 2 conflict=100", "slow path"),
+            ("why R0.1", "take the slow path"),
+            ("goto #2", "BACK"),
+            ("crash R0", "recovers"),
+        ] {
+            viewer.enter(line);
+            viewer.watch(3);
+            viewer.watch_for(expected, 0);
+        }
+    }
+}
+
+#[test]
+fn the_recipe_for_a_projector_leads_to_a_branch() {
+    let page = include_str!("../../../../docs/teaching.md");
+    let (_, section) = page.split_once("## Use a projector").unwrap();
+    let recipe = section.split("\n\n").find(|it| it.starts_with("1. ")).unwrap();
+    for size in [SMALL, LARGE] {
+        let mut viewer = Viewer::new(5, size, &[]);
+        for input in recipe.split('`').skip(1).step_by(2) {
+            if input.len() == 1 || input == "Esc" {
+                viewer.press(input);
+            } else {
+                viewer.enter(input);
+            }
+            viewer.watch(1);
+            assert_eq!(viewer.user.app.prompt.text(), "", "after {input}");
+        }
+        for text in ["leave stage", "alt1", "R2 pre-accepts R0.0"] {
+            viewer.watch_for(text, 0);
         }
     }
 }
