@@ -165,7 +165,10 @@ fn anchor(heading: &str) -> String {
 
 /// Returns `docs/glossary.md`. The signs of a pane make sense only beside it, so the monitor explains them.
 fn glossary() -> String {
-    let terms = glossary::terms().filter(|term| term.panes().next().is_none());
+    // Panes show these words, but they belong to the protocol too.
+    let shared = ["seq", "deps", "component"];
+    let terms =
+        glossary::terms().filter(|it| it.panes().next().is_none() || shared.contains(&it.term));
     let entries: String =
         terms.map(|term| wrapped(&format!("* `{}`: {}", term.term, term.meaning))).collect();
     format!(
