@@ -487,9 +487,9 @@ const FILM_EXAMPLES: &str = "\
 Examples:
   epaxos-tui film script.txt --output run.svg
 
-Each command of the script gets one frame. These commands direct the film:
+Each command of the script gets a frame of two seconds. These commands direct the film:
   type LINE    execute a command without a frame
-  keys KEY...  press keys, such as: keys 2 Space Enter
+  keys KEY...  press characters, Enter, Esc, Tab, BackTab or Space
   wait TEXT    wait until the screen shows this text
   show S       add a frame of S seconds
   record S     let S seconds pass, and add five frames per second";
