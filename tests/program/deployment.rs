@@ -210,9 +210,7 @@ fn documents_and_dashboards_name_the_metrics_of_a_replica() {
         let name = cells.next().expect("a name").trim_matches('`');
         (name, cells.next().expect("a meaning"))
     });
-    for (name, meaning) in documented {
-        assert_eq!(metrics.get(name), Some(&meaning), "{name}");
-    }
+    assert_eq!(documented.collect::<BTreeMap<_, _>>(), metrics);
 
     for path in ["assets/deploy/dashboard.json", "assets/deploy/alerts.yaml"] {
         let text = read(path);
