@@ -90,6 +90,13 @@ class Scripts(unittest.TestCase):
         self.assertEqual(process.returncode, 0)
         self.assertEqual([line.split()[-1] for line in results[2:]], ["10..1010"] * 6 + ["10..60"])
 
+    def test_only_scripts_for_linux_use_options_that_macos_lacks(self):
+        gnu_only = "realpath -|readlink -[em]|sed -i |stat -c|grep -P|nproc|mapfile|--ignore-failed-read"
+        exempt = [f":!.ci/{name}" for name in ["starters", "deployment", "hosts", "*.py"]]
+        command = ["git", "grep", "-nE", gnu_only, "--", ".ci", "assets/update", "assets/starters", *exempt]
+        process = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
+        self.assertEqual((process.returncode, process.stdout), (1, ""))
+
     def test_autocrlf_changes_no_file(self):
         with tempfile.TemporaryDirectory() as folder:
             for value in ["true", "false"]:

@@ -1,8 +1,7 @@
 # shellcheck shell=bash
 # The stages that .ci/run describes, and the four that prepare them: tools, build, site and optimized.
 
-target=${CARGO_TARGET_DIR:-target}
-[[ $target == /* ]] || target=$PWD/$target
+target=$(.ci/target)
 python=$target/python
 
 needs() {
@@ -133,6 +132,10 @@ stage_released() {
 
 stage_install() {
     PATH=$python/bin:$PATH .ci/install packages
+}
+
+stage_macos() {
+    .ci/macos
 }
 
 stage_deployment() {
