@@ -49,6 +49,8 @@ const BASH: &str = r#"
 _epaxos_tui_values() {
     local name="$1" cur="$2" prev="$3" at=$COMP_CWORD candidate kept=()
     COMPREPLY=()
+    # Bash 3, which macOS has, does not split FORMAT=FILE into words.
+    [[ "${COMP_WORDS[at]#--export=}" == [!-]*=* ]] && return 0
     # The word after "=" is the value of an option, or FILE in --export=FORMAT=FILE.
     [[ "$prev" == "=" ]] && at=$((COMP_CWORD - 1))
     if [[ "${COMP_WORDS[at]}" == "=" ]]; then
