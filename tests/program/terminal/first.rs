@@ -56,6 +56,24 @@ fn a_new_user_types_at_once_and_sees_logs_graph_counters_and_trace() {
 }
 
 #[test]
+#[ignore = "long"]
+fn long_the_lines_of_the_readme_work_on_real_replicas() {
+    let mut terminal = start(80, 24, "--replicas 5");
+    let rows = include_str!("../../../README.md").lines();
+    for (line, promise) in rows.filter_map(|row| row.strip_prefix("| `")?.split_once("` | ")) {
+        // A reader is slower than the messages of the line before.
+        if line == "pause" {
+            terminal.wait_until("five executions", |screen| {
+                pane(screen, "Logs").matches(" X").count() == 5
+            });
+        }
+        terminal.keys(&format!("{line}\r"));
+        terminal.wait(promise.split("**").nth(1).unwrap());
+    }
+    terminal.wait("[4 Metrics]");
+}
+
+#[test]
 fn a_new_user_asks_for_help_edits_as_in_a_shell_and_hears_of_resume() {
     let mut terminal = start(80, 24, "--replicas 3");
     terminal.keys("help\r");
