@@ -167,8 +167,8 @@ fn anchor(heading: &str) -> String {
 fn glossary() -> String {
     // Panes show these words, but they belong to the protocol too.
     let shared = ["seq", "deps", "component"];
-    let terms =
-        glossary::terms().filter(|it| it.panes().next().is_none() || shared.contains(&it.term));
+    let terms = glossary::terms()
+        .filter(|entry| entry.panes().next().is_none() || shared.contains(&entry.term));
     let entries: String =
         terms.map(|term| wrapped(&format!("* `{}`: {}", term.term, term.meaning))).collect();
     format!(
