@@ -204,8 +204,12 @@ fn a_file_on_standard_output_follows_the_normal_output() {
 #[test]
 fn files_may_have_any_name() {
     let folder = TempDir::new().unwrap();
-    // Names need not be valid text.
-    for name in [&b"it's a \"file\" $x"[..], b"l\xe9on", "schlüssel 日本".as_bytes()] {
+    let mut names = vec![&b"it's a \"file\" $x"[..], "schlüssel 日本".as_bytes()];
+    // Names need not be valid text, except in the file system of macOS.
+    if cfg!(not(target_os = "macos")) {
+        names.push(b"l\xe9on");
+    }
+    for name in names {
         let own = folder.path().join(OsStr::from_bytes(name));
         fs::create_dir(&own).unwrap();
         let (lesson, log) = (own.join("lesson"), own.join("log"));

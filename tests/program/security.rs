@@ -480,6 +480,8 @@ fn the_documented_commands_start_a_secure_cluster() {
 
 /// Opens a connection whose TLS handshake never continues.
 fn half_open(address: &str, first_bytes: &[u8]) -> TcpStream {
+    // macOS resets the connections that exceed its backlog of 128.
+    std::thread::sleep(Duration::from_millis(1));
     let mut stream = TcpStream::connect(address).expect("the replica listens");
     stream.write_all(first_bytes).expect("the connection is open");
     stream

@@ -283,7 +283,8 @@ fn a_replica_that_panics_is_shown_and_can_restart() {
 #[test]
 fn copying_uses_the_system_tool_or_the_terminal() {
     let folder = tempfile::tempdir().expect("a folder");
-    let tool = folder.path().join("xclip");
+    let name = if cfg!(target_os = "macos") { "pbcopy" } else { "xclip" };
+    let tool = folder.path().join(name);
     std::fs::write(&tool, "#!/bin/sh\ncat > copied.txt\n").expect("a tool");
     let executable = std::os::unix::fs::PermissionsExt::from_mode(0o755);
     std::fs::set_permissions(&tool, executable).expect("a tool");
@@ -294,7 +295,7 @@ fn copying_uses_the_system_tool_or_the_terminal() {
     terminal
         .wait_until("three executions", |it| it.contents().matches("R1.0 X put x 1").count() >= 3);
     terminal.keys("5y");
-    terminal.wait("copied 4 lines with xclip");
+    terminal.wait(&format!("copied 4 lines with {name}"));
     let copied = std::fs::read_to_string(folder.path().join("copied.txt")).expect("a copy");
     assert_eq!(copied, "x\n  R0 1\n  R1 1\n  R2 1");
     // A tool that hangs does not block the monitor. After a timeout, the monitor uses the terminal

@@ -86,7 +86,8 @@ mod tests {
     /// Returns the output of a shell command with this path filled in.
     fn words(command: &str, path: &OsStr) -> OsString {
         let line = fill_in(command.as_ref(), &[("{config}", path.to_owned())]);
-        let output = Command::new("sh").arg("-c").arg(line).output().unwrap();
+        // In other locales, the `sed` of macOS refuses bytes that are not text.
+        let output = Command::new("sh").env("LC_ALL", "C").arg("-c").arg(line).output().unwrap();
         OsString::from_vec(output.stdout)
     }
 

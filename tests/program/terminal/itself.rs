@@ -165,9 +165,10 @@ fn a_late_or_missing_terminal_size_is_tolerated() {
     // When the program starts, the window is too small for any screen.
     for (rows, columns) in [(0, 0), (0, 120), (1, 1)] {
         let mut terminal = Terminal::open(120, 40);
+        // It is part of the foreground job, because macOS stops a background job that sets the size.
         let later = "(sleep 0.3; stty rows 40 cols 120 </dev/tty) &";
         terminal.keys(&format!(
-            "stty rows {rows} cols {columns}; {later} epaxos-tui --theme dark --replicas 3\r"
+            "stty rows {rows} cols {columns}; sh -c '{later} exec epaxos-tui --theme dark --replicas 3'\r"
         ));
         terminal.wait("Overview");
         terminal.quit();

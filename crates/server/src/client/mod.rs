@@ -174,11 +174,10 @@ const RETRY: Duration = Duration::from_millis(100);
 
 #[cfg(test)]
 mod tests {
-    use std::net::{SocketAddr, TcpListener};
-
-    use socket2::{Domain, Socket, Type};
+    use std::net::TcpListener;
 
     use super::*;
+    use crate::net::reserved_port::ReservedPort;
 
     /// Returns the error message for an operation without an answer.
     fn failure(endpoint: &str, operation: Operation) -> String {
@@ -202,9 +201,8 @@ mod tests {
         assert_eq!(failure(&endpoint, Operation::delete("x")), format!("{timeout}{warning}"));
         assert_eq!(failure(&endpoint, Operation::get("x")), timeout);
         // This port refuses connections, and no other test can take it.
-        let closed = Socket::new(Domain::IPV4, Type::STREAM, None).unwrap();
-        closed.bind(&SocketAddr::from(([127, 0, 0, 1], 0)).into()).unwrap();
-        let endpoint = closed.local_addr().unwrap().as_socket().unwrap().to_string();
+        let closed = ReservedPort::new().unwrap();
+        let endpoint = closed.address().to_string();
         let error = failure(&endpoint, Operation::put("x", "1"));
         assert!(error.contains("Connection refused"), "{error}");
         assert!(!error.contains("take effect"), "{error}");

@@ -12,6 +12,7 @@ use crate::admission::{PeerAdmission, RejectionReporter};
 use crate::net::bounds::{Bounds, Limits};
 use crate::net::handshake::{Hello, LogIncarnation};
 use crate::net::health::Health;
+use crate::net::reserved_port::ReservedPort;
 use crate::net::server::{Incoming, Service, serve};
 use epaxos_protocol::attributes::Attributes;
 use epaxos_protocol::command::{Command, Operation, Payload, RequestId};
@@ -218,10 +219,9 @@ async fn the_size_of_a_queue_is_limited_in_bytes() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_link_reports_each_message_that_it_loses() {
     let cancel = CancellationToken::new();
-    // The bound socket reserves the port: no other process listens there, and dialling fails.
-    let unused = tokio::net::TcpSocket::new_v4().unwrap();
-    unused.bind("127.0.0.1:0".parse().unwrap()).unwrap();
-    let address = unused.local_addr().unwrap().to_string();
+    // No other process listens there, so dialling fails.
+    let unused = ReservedPort::new().unwrap();
+    let address = unused.address().to_string();
     let (report, mut lost) = mpsc::unbounded_channel();
     let losses = LossReporter::new(move |id| report.send(id.number).unwrap_or_default());
     let (mut link, writer) = connect(&address, losses);
