@@ -53,7 +53,7 @@ check_rust() {
 stage_quick() {
     check_rust
     cargo test --locked --lib -- --quiet
-    cargo test --locked --test scenarios --test library --test screens -- --quiet \
+    cargo test --locked --test scenarios --test library --test screens -- --quiet --include-ignored \
         simulated:: tidy:: cycles:: documents:: shell:: plain_rows::
 }
 

@@ -160,7 +160,8 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_client_waits_for_the_pause_after_an_answer() {
+    #[ignore = "long"]
+    async fn long_a_client_waits_for_the_pause_after_an_answer() {
         let (think, service) = (Duration::from_millis(20), Duration::from_millis(10));
         let pace = Pace::InFlight { max: 2, think };
         let sent = sent(pace, service, Duration::from_secs(1)).await;

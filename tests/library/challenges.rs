@@ -113,7 +113,8 @@ fn another_way_to_the_goal_wins_too() {
 }
 
 #[test]
-fn random_moves_never_panic_and_are_safe_with_the_real_rule() {
+#[ignore = "long"]
+fn long_random_moves_never_panic_and_are_safe_with_the_real_rule() {
     for source in CHALLENGES {
         let lines = source.text.lines().filter(|line| !line.starts_with("rule-off:"));
         let real = start(&lines.collect::<Vec<_>>().join("\n"));
@@ -139,7 +140,8 @@ fn random_moves_never_panic_and_are_safe_with_the_real_rule() {
 
 /// A teacher may allow any move, and a recording may be continued with any command.
 #[test]
-fn a_cluster_with_a_rule_off_stops_before_an_assertion_fails() {
+#[ignore = "long"]
+fn long_a_cluster_with_a_rule_off_stops_before_an_assertion_fails() {
     for removed in REMOVED {
         let mut stopped = 0;
         for seed in seeds_from(&[1, 2, 815], 1_500) {
@@ -329,7 +331,8 @@ fn shows_its_idea(name: &str, won: &Attempt) -> bool {
 }
 
 #[test]
-fn every_random_win_shows_the_idea_and_every_dead_end_has_a_reason() {
+#[ignore = "long"]
+fn long_every_random_win_shows_the_idea_and_every_dead_end_has_a_reason() {
     for source in CHALLENGES {
         let own = start(source.text);
         let solution = own.solution().unwrap();
@@ -391,7 +394,8 @@ fn a_near_miss_loses_and_says_why() {
 }
 
 #[test]
-fn a_watched_solution_is_no_win_even_with_an_own_last_move() {
+#[ignore = "long"]
+fn long_a_watched_solution_is_no_win_even_with_an_own_last_move() {
     for source in CHALLENGES {
         let own = start(source.text);
         let run = |attempt: &Attempt| shared(&own.view().config, attempt.steps(0));

@@ -93,7 +93,8 @@ fn violated(rules: &'static Rules, replicas: usize, seed: u64) -> Option<&'stati
 }
 
 #[test]
-fn random_runs_with_changes_are_sound() {
+#[ignore = "long"]
+fn long_random_runs_with_changes_are_sound() {
     for (replicas, runs) in sample([(3, 1500), (5, 1000), (7, 200), (9, 100)]) {
         let runs = scaled(runs);
         let search =

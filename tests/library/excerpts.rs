@@ -51,7 +51,8 @@ fn shown(cluster: &SimulatedCluster, replica: ReplicaId) -> ClusterEvent {
 }
 
 #[test]
-fn each_growing_part_of_a_replica_counts() {
+#[ignore = "long"]
+fn long_each_growing_part_of_a_replica_counts() {
     let read = |_| Operation::get("x");
     assert!(after(false, read).host(R0).fits_in(BYTES));
     let deleted = after(false, |number| Operation::delete(&format!("k{number}")));

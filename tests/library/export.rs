@@ -66,7 +66,8 @@ fn long_exports_of_all_scenarios_are_correct() {
 }
 
 #[test]
-fn exports_of_special_keys_and_values_are_correct() {
+#[ignore = "long"]
+fn long_exports_of_special_keys_and_values_are_correct() {
     let runs = runs::special();
     for (index, view) in sample(runs.iter().enumerate()) {
         check(&format!("special-{index}"), view);

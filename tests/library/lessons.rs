@@ -76,7 +76,8 @@ fn a_saved_answer_outlasts_a_change_of_its_reason() {
 }
 
 #[test]
-fn web_lessons_name_no_keys_or_screens_of_the_monitor() {
+#[ignore = "long"]
+fn long_web_lessons_name_no_keys_or_screens_of_the_monitor() {
     for source in BUILT_IN {
         let lesson = Lesson::parse(source.text).expect(source.name);
         let files = lesson_site::files(&[(source.name.to_owned(), lesson)]).expect(source.name);
@@ -144,7 +145,8 @@ fn negated_expectations_fail() {
 }
 
 #[test]
-fn an_incorrectly_marked_choice_is_reported() {
+#[ignore = "long"]
+fn long_an_incorrectly_marked_choice_is_reported() {
     let mut negated = 0;
     for source in BUILT_IN {
         let lesson = Lesson::parse(source.text).expect(source.name);

@@ -34,7 +34,8 @@ fn proposals(cluster: &SimulatedCluster) -> Vec<(Time, ReplicaId, Operation)> {
 }
 
 #[test]
-fn a_load_has_its_rate_its_conflicts_and_exponential_gaps() {
+#[ignore = "long"]
+fn long_a_load_has_its_rate_its_conflicts_and_exponential_gaps() {
     let (cluster, output) = run(5, "load 20/s conflict=30\nsleep 50s\nload off\nsleep 5s\nsettle");
     check(&cluster);
     assert_eq!(output, Vec::<String>::new(), "the answers belong to the load");

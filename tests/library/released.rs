@@ -109,7 +109,8 @@ fn a_saved_run_of_inputs_opens_and_names_its_damage() {
 
 /// These runs have states, unseen messages and membership changes.
 #[test]
-fn every_kind_of_step_survives_saving() {
+#[ignore = "long"]
+fn long_every_kind_of_step_survives_saving() {
     for name in ["attached", "continued", "members", "sim-17", "sim-changes"] {
         let tree = Recorded::read(read(&format!("150a180c/{name}.rec"))).unwrap().run_tree;
         let file = serde_json::to_vec(&SavedRun::new(&tree, &BTreeMap::new()).unwrap()).unwrap();

@@ -264,7 +264,8 @@ proptest! {
 
 /// The random schedules include slow paths, cycles, repeated messages and recoveries.
 #[test]
-fn random_schedules_cover_the_protocol() {
+#[ignore = "long"]
+fn long_random_schedules_cover_the_protocol() {
     use proptest::strategy::ValueTree;
     use proptest::test_runner::TestRunner;
 

@@ -24,7 +24,7 @@ use crate::support::mutations;
 const RUNS: u64 = 3_000;
 
 /// So many of them are not among the long tests.
-const FIRST_RUNS: u64 = 200;
+const FIRST_RUNS: u64 = 40;
 
 /// The number of runs for variants.
 const FEW_RUNS: u64 = 1_000;
@@ -218,7 +218,8 @@ fn play(failure: &Failure, rules: &'static Rules) -> (Checker, String) {
 }
 
 #[test]
-fn a_script_says_when_it_ends_before_the_violation() {
+#[ignore = "long"]
+fn long_a_script_says_when_it_ends_before_the_violation() {
     let failure = failed_run(&mutations::RESTLESS_RECOVERY, 68);
     let script = failure.script();
     assert!(script.contains("\ncut R") && script.contains("ends before the violation"), "{script}");
@@ -237,7 +238,8 @@ fn runs_whose_batches_have_quoted_words_can_be_recorded() {
 /// The script of a failed run causes the same violation in the simulator, and `check` finds it in
 /// the trace. Without the mutation, the script causes no violation.
 #[test]
-fn a_violation_is_reproducible() {
+#[ignore = "long"]
+fn long_a_violation_is_reproducible() {
     for (mutation, seed) in
         sample([(&mutations::SKIP_VALIDATE, 263), (&mutations::SINGLE_BALLOT, 8360)])
     {

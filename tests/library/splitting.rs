@@ -191,7 +191,8 @@ fn own_key(rng: &mut Rng, site: usize) -> Operation {
 }
 
 #[test]
-fn a_hot_key_delays_no_other_commands() {
+#[ignore = "long"]
+fn long_a_hot_key_delays_no_other_commands() {
     let without = measure(BATCHES, own_key);
     let with = measure(
         BATCHES,

@@ -44,7 +44,8 @@ fn hot(_: usize) -> String {
 }
 
 #[test]
-fn a_hot_key_executes_only_if_leaders_hold_commands_back() {
+#[ignore = "long"]
+fn long_a_hot_key_executes_only_if_leaders_hold_commands_back() {
     let (interval, end) = (Duration::from_millis(10), Time(6_000_000));
     let unheld = latencies(&mut loaded(&five_sites(None), interval), end, hot);
     assert!(unheld.len() < 100, "{} of about 3,000 commands are answered", unheld.len());
@@ -58,7 +59,8 @@ fn a_hot_key_executes_only_if_leaders_hold_commands_back() {
 
 /// No two puts conflict, but each list depends on later puts, and these on later lists.
 #[test]
-fn lists_and_puts_execute_under_a_steady_load() {
+#[ignore = "long"]
+fn long_lists_and_puts_execute_under_a_steady_load() {
     for every in sample([2, 10, 100]) {
         let mut cluster = loaded(&five_sites(Some(HOLD_AFTER)), Duration::from_millis(10));
         let (end, mut count, mut longest) = (Time(8_000_000), 0, Duration::ZERO);
@@ -76,7 +78,8 @@ fn lists_and_puts_execute_under_a_steady_load() {
 }
 
 #[test]
-fn without_conflicts_nothing_is_held() {
+#[ignore = "long"]
+fn long_without_conflicts_nothing_is_held() {
     let run = |limit| {
         let mut cluster = loaded(&five_sites(limit), Duration::from_millis(5));
         latencies(&mut cluster, Time(2_000_000), |client| format!("key of {client}"))

@@ -78,7 +78,8 @@ impl Trio {
 }
 
 #[test]
-fn deleted_keys_leave_few_records_and_no_write_takes_effect_twice() {
+#[ignore = "long"]
+fn long_deleted_keys_leave_few_records_and_no_write_takes_effect_twice() {
     let mut trio = Trio::new(true);
     assert_eq!(trio.put(0), Outcome::Written);
     for key in 1..=1500 {

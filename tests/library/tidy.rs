@@ -53,6 +53,18 @@ fn files_are_short() {
     }
 }
 
+/// CI selects the long tests by their names, so one with another name would never run.
+#[test]
+fn each_long_test_has_its_prefix() {
+    for (path, text) in ["crates", "src", "tests"].into_iter().flat_map(sources) {
+        for test in text.split("#[ignore = \"long\"]\n").skip(1) {
+            let (_, rest) = test.split_once("fn ").unwrap();
+            let (name, _) = rest.split_once('(').unwrap();
+            assert!(name.starts_with("long_"), "{}: {name}", path.display());
+        }
+    }
+}
+
 /// Files outside `src/files` that open files themselves, with the reason.
 const OPENS_FILES: &[(&str, &str)] = &[
     ("cli/interrupt.rs", "reads the state of the process from /proc"),

@@ -101,7 +101,8 @@ fn the_size_of_values_counts_towards_the_limit() {
 }
 
 #[test]
-fn the_size_of_all_commands_in_a_batch_counts_towards_the_limit() {
+#[ignore = "long"]
+fn long_the_size_of_all_commands_in_a_batch_counts_towards_the_limit() {
     let batch = |_| (0..16).map(|at| large_put(&format!("k{at}"), MEBIBYTE / 16)).collect();
     let cluster = execute(SimulatedCluster::new(ClusterConfig::new(REPLICAS)), (0..64).map(batch));
     for id in ReplicaId::all(REPLICAS) {
@@ -111,7 +112,8 @@ fn the_size_of_all_commands_in_a_batch_counts_towards_the_limit() {
 }
 
 #[test]
-fn the_size_of_keys_counts_towards_the_limit() {
+#[ignore = "long"]
+fn long_the_size_of_keys_counts_towards_the_limit() {
     let key = "k".repeat(usize::try_from(MEBIBYTE / 2).unwrap());
     let reads = (0..128).map(|_| vec![Operation::get(&key)]);
     let cluster = execute(SimulatedCluster::new(ClusterConfig::new(REPLICAS)), reads);
@@ -152,7 +154,8 @@ fn long_the_log_for_a_crashed_replica_has_a_maximum_size() {
 }
 
 #[test]
-fn a_replica_that_lags_less_than_the_limit_catches_up() {
+#[ignore = "long"]
+fn long_a_replica_that_lags_less_than_the_limit_catches_up() {
     let mut cluster = new_unthrifty_cluster();
     let crashed = ReplicaId(2);
     cluster.crash(crashed).unwrap();

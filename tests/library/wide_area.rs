@@ -50,7 +50,8 @@ fn assert_median(site: &SiteResult, expected: f64, tolerance: f64) {
 }
 
 #[test]
-fn without_conflicts_the_median_is_the_closed_form() {
+#[ignore = "long"]
+fn long_without_conflicts_the_median_is_the_closed_form() {
     for site in NAMES.into_iter().flat_map(|name| sites(&nearest(name), 0.0)) {
         assert_median(&site, site.closed_form_ms, 0.01);
     }

@@ -64,7 +64,8 @@ fn copy(from: &Path, to: &Path) {
 }
 
 #[test]
-fn only_the_replica_with_the_folder_of_another_cluster_is_refused() {
+#[ignore = "long"]
+fn long_only_the_replica_with_the_folder_of_another_cluster_is_refused() {
     let mut earlier = ProcessCluster::start(5);
     (0..5).for_each(|id| drop(earlier.answer(id, &["put", "x", "earlier"])));
     earlier.kill_all();
@@ -152,7 +153,8 @@ fn check_old_copy(cluster: &mut ProcessCluster, copy: &Path, evidence: &str) {
 }
 
 #[test]
-fn a_copy_from_before_the_last_start_takes_no_part() {
+#[ignore = "long"]
+fn long_a_copy_from_before_the_last_start_takes_no_part() {
     let mut cluster = ProcessCluster::start(3);
     cluster.answer(0, &["put", "x", "old"]);
     cluster.stop(1);
@@ -168,7 +170,8 @@ fn a_copy_from_before_the_last_start_takes_no_part() {
 }
 
 #[test]
-fn a_copy_of_a_running_replica_takes_no_part() {
+#[ignore = "long"]
+fn long_a_copy_of_a_running_replica_takes_no_part() {
     let mut cluster = ProcessCluster::start(3);
     cluster.answer(1, &["put", "x", "old"]);
     cluster.process(1).signal(Signal::STOP);

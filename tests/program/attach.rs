@@ -54,7 +54,8 @@ fn breakpoints_end_with_their_monitor() {
 
 /// A new process of a replica begins with another clock.
 #[test]
-fn the_recording_of_an_attached_run_contains_the_restart_of_a_replica() {
+#[ignore = "long"]
+fn long_the_recording_of_an_attached_run_contains_the_restart_of_a_replica() {
     let mut cluster = ProcessCluster::start(3);
     let recording = cluster.folder.path().join("run.jsonl");
     let (data, config) = (cluster.folder.path().join("data"), cluster.config.clone());
@@ -106,7 +107,8 @@ fn an_attached_run_has_a_trace_and_exports() {
 }
 
 #[test]
-fn a_benchmark_measures_the_cost_of_an_attached_monitor() {
+#[ignore = "long"]
+fn long_a_benchmark_measures_the_cost_of_an_attached_monitor() {
     let cluster = ProcessCluster::start(3);
     let mut bench = Command::new(env!("CARGO_BIN_EXE_epaxos-tui"));
     bench.arg("bench").arg("--config").arg(&cluster.config);

@@ -99,7 +99,8 @@ pub fn check_backup_of_folder(old: &ProcessCluster) {
 }
 
 #[test]
-fn a_larger_cluster_continues_from_a_backup_that_skips_a_frozen_replica() {
+#[ignore = "long"]
+fn long_a_larger_cluster_continues_from_a_backup_that_skips_a_frozen_replica() {
     let old = ProcessCluster::start(3);
     for write in WRITES {
         old.answer_line(2, write);
@@ -134,7 +135,8 @@ fn a_restored_store_survives_a_crash_within_its_process() {
 }
 
 #[test]
-fn replicas_with_another_beginning_are_rejected() {
+#[ignore = "long"]
+fn long_replicas_with_another_beginning_are_rejected() {
     let mut cluster = ProcessCluster::start(3);
     cluster.answer_line(2, "put x other");
     cluster.asserted("backup other --timeout 100s").success();

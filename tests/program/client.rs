@@ -109,7 +109,8 @@ fn released_calls_keep_their_meaning() {
 }
 
 #[test]
-fn a_list_follows_all_pages() {
+#[ignore = "long"]
+fn long_a_list_follows_all_pages() {
     let cluster = ready();
     let keys: Vec<_> = (0..2100).map(|number| format!("jobs/{number:04}")).collect();
     for keys in keys.chunks(100) {
@@ -146,7 +147,8 @@ fn the_client_moves_on_from_a_dead_or_frozen_replica() {
 }
 
 #[test]
-fn without_an_answer_the_error_has_the_reason_of_each_replica() {
+#[ignore = "long"]
+fn long_without_an_answer_the_error_has_the_reason_of_each_replica() {
     let mut cluster = ProcessCluster::stopped(3);
     let refused = cluster.client("put x 1 --timeout 1s").code(1);
     let text = String::from_utf8_lossy(&refused.get_output().stderr).into_owned();

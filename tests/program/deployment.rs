@@ -90,7 +90,8 @@ fn a_replica_is_ready_while_it_reaches_a_majority() {
 }
 
 #[test]
-fn a_paused_replica_says_who_has_paused_it() {
+#[ignore = "long"]
+fn long_a_paused_replica_says_who_has_paused_it() {
     let cluster = ProcessCluster::stopped(3);
     let (first, address) = cluster.observed(0, &["--paused"]);
     let _others = [1, 2].map(|id| Process::listening(id, &cluster.config));

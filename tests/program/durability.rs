@@ -211,7 +211,8 @@ fn kill_at_random(replicas: usize, duration: Duration, seed: u64) {
 }
 
 #[test]
-fn killed_replicas_lose_nothing_that_they_have_answered() {
+#[ignore = "long"]
+fn long_killed_replicas_lose_nothing_that_they_have_answered() {
     kill_at_random(3, Duration::from_secs(8), 1);
 }
 

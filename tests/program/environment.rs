@@ -71,8 +71,9 @@ fn counters(output: &str) -> Value {
 }
 
 #[test]
-#[cfg_attr(not(target_os = "linux"), ignore = "needs /dev/full")]
-fn a_replica_with_a_full_disk_continues_and_counts_lost_lines() {
+#[cfg(target_os = "linux")]
+#[ignore = "long"]
+fn long_a_replica_with_a_full_disk_continues_and_counts_lost_lines() {
     let cluster = ProcessCluster::stopped(3);
     let mut command = cluster.replica(0, &["-d", "2"]);
     let full = File::options().write(true).open("/dev/full").unwrap();
@@ -217,7 +218,8 @@ fn a_full_output_causes_an_error() {
 }
 
 #[test]
-fn the_exit_code_does_not_depend_on_the_reader() {
+#[ignore = "long"]
+fn long_the_exit_code_does_not_depend_on_the_reader() {
     let closed = || {
         let (reader, writer) = std::io::pipe().unwrap();
         drop(reader);
@@ -259,8 +261,9 @@ fn processes_with(text: &str) -> Vec<String> {
 }
 
 #[test]
-#[cfg_attr(not(target_os = "linux"), ignore = "needs /proc")]
-fn graded_replicas_end_with_the_grader_however_it_ends() {
+#[cfg(target_os = "linux")]
+#[ignore = "long"]
+fn long_graded_replicas_end_with_the_grader_however_it_ends() {
     for (signal, code) in [
         (Signal::HUP, Some(129)),
         (Signal::INT, Some(130)),
@@ -337,7 +340,8 @@ fn readers(file: &str) -> Vec<(Vec<&str>, &'static str, &'static str)> {
 }
 
 #[test]
-fn endless_files_are_rejected_by_every_command() {
+#[ignore = "long"]
+fn long_endless_files_are_rejected_by_every_command() {
     for (arguments, size, kind) in readers("/dev/zero") {
         let output =
             Command::new(program_path()).args(&arguments).stdin(Stdio::null()).output().unwrap();

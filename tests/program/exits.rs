@@ -15,7 +15,7 @@ use serde_json::Value;
 use tempfile::TempDir;
 
 use crate::support::ports::Ports;
-use crate::support::processes::{self, Process, advice_of_sim, program_path};
+use crate::support::processes::{self, Process, program_path};
 use crate::support::terminal::Terminal;
 use crate::support::waiting::{SHORT_TIMEOUT, wait_briefly};
 
@@ -152,7 +152,8 @@ enum End {
 }
 
 #[test]
-fn the_monitor_leaves_complete_files_however_it_ends() {
+#[ignore = "long"]
+fn long_the_monitor_leaves_complete_files_however_it_ends() {
     let signals = SIGNALS.map(|(signal, status)| (End::Signal(signal), status));
     for (end, status) in signals.into_iter().chain([(End::Key, 0), (End::Closed, 129)]) {
         let files = Files::new();
@@ -208,8 +209,9 @@ fn lessons_and_recordings_restore_the_terminal() {
 }
 
 #[test]
-#[cfg_attr(not(target_os = "linux"), ignore = "needs /proc")]
-fn an_interrupted_simulation_reports_its_progress() {
+#[cfg(target_os = "linux")]
+#[ignore = "long"]
+fn long_an_interrupted_simulation_reports_its_progress() {
     for json in [false, true] {
         let mut arguments = vec!["sim", "--replicas", "3", "--seeds", "0..100_000_000"];
         arguments.extend(json.then_some("--json"));
@@ -218,7 +220,7 @@ fn an_interrupted_simulation_reports_its_progress() {
         thread::sleep(Duration::from_secs(1));
         process.signal(Signal::INT);
         let (exit, output, stderr) = process.end();
-        assert_eq!((exit.code(), stderr), (Some(130), advice_of_sim()), "{output}");
+        assert_eq!((exit.code(), stderr), (Some(130), processes::advice_of_sim()), "{output}");
         if json {
             let output: Value = serde_json::from_str(&output).expect("an object");
             assert_eq!(
@@ -236,8 +238,9 @@ fn an_interrupted_simulation_reports_its_progress() {
 }
 
 #[test]
-#[cfg_attr(not(target_os = "linux"), ignore = "needs /proc")]
-fn an_interrupted_benchmark_prints_its_results_so_far() {
+#[cfg(target_os = "linux")]
+#[ignore = "long"]
+fn long_an_interrupted_benchmark_prints_its_results_so_far() {
     for json in [false, true] {
         let mut arguments = vec!["bench", "--duration", "1h", "--warm-up", "0s"];
         arguments.extend(json.then_some("--json"));

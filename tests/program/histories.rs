@@ -170,7 +170,8 @@ fn registers_begin_with_the_initial_value() {
 
 /// The violation at the end is certain only after all orders of forty concurrent writes.
 #[test]
-fn an_undecided_history_has_its_own_status() {
+#[ignore = "long"]
+fn long_an_undecided_history_has_its_own_status() {
     let mut lines = vec!["99 :invoke :write 99".to_owned()];
     for kind in ["invoke", "ok"] {
         lines.extend(

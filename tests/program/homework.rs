@@ -73,7 +73,8 @@ fn a_damaged_file_of_wins_is_kept_and_reported() {
 }
 
 #[test]
-fn a_link_and_a_token_are_found_in_any_text() {
+#[ignore = "long"]
+fn long_a_link_and_a_token_are_found_in_any_text() {
     let folder = tempfile::tempdir().unwrap();
     let folder = folder.path();
     let both = format!("{LINK}\n{TOKEN}\nBest wishes\nAda");

@@ -1,5 +1,5 @@
 //! Compares the names that programs rely on with `tests/released/interface.txt`. No line may leave this
-//! list. `UPDATE_GOLDENFILES=1` adds the new ones.
+//! list. `UPDATE_GOLDENFILES=1 cargo test --test program interface -- --ignored` adds the new ones.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -146,8 +146,11 @@ fn the_messages_of_the_starters_are_a_part_of_the_api() {
 }
 
 #[test]
-fn no_released_name_has_vanished() {
+#[ignore = "long"]
+fn long_no_released_name_has_vanished() {
     let mut offered = BTreeSet::from_iter([flags(&[]), rpcs("proto"), outputs()].concat());
+    // The list has the names that every build offers.
+    assert_eq!(offered.remove("flag replica --otlp"), cfg!(feature = "otlp"));
     offered.extend(ScriptCommand::list().into_iter().map(|(name, _)| format!("script {name}")));
     let keys = output(&released(), &["--print-keys"]);
     let keys = keys.lines().filter(|line| !line.starts_with('#'));

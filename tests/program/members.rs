@@ -109,7 +109,8 @@ impl Drop for Changing {
 }
 
 #[test]
-fn an_empty_replica_returns_only_by_joining() {
+#[ignore = "long"]
+fn long_an_empty_replica_returns_only_by_joining() {
     let mut cluster = Changing::start();
     for epoch in 1..=2 {
         cluster.lose_disk(2);
@@ -142,7 +143,8 @@ fn an_empty_replica_returns_only_by_joining() {
 }
 
 #[test]
-fn a_replaced_process_learns_it_while_it_runs_and_after_a_restart() {
+#[ignore = "long"]
+fn long_a_replaced_process_learns_it_while_it_runs_and_after_a_restart() {
     let mut cluster = Changing::start();
     cluster.configure("new.json", &[0, 1, 5]);
     // This one keeps its state in memory.
@@ -164,7 +166,8 @@ fn a_replaced_process_learns_it_while_it_runs_and_after_a_restart() {
 }
 
 #[test]
-fn a_replica_and_a_client_follow_although_all_their_peers_are_replaced() {
+#[ignore = "long"]
+fn long_a_replica_and_a_client_follow_although_all_their_peers_are_replaced() {
     let mut cluster = Changing::start();
     (3..5).for_each(|id| cluster.launch(id, id, "five.json", "--join"));
     cluster.hosts.kill(0);
@@ -200,7 +203,8 @@ fn a_replica_and_a_client_follow_although_all_their_peers_are_replaced() {
 }
 
 #[test]
-fn a_client_waits_for_slow_replicas_to_name_a_new_member() {
+#[ignore = "long"]
+fn long_a_client_waits_for_slow_replicas_to_name_a_new_member() {
     let mut cluster = Changing::start();
     (3..5).for_each(|id| cluster.launch(id, id, "five.json", "--join"));
     cluster.run("members apply five.json").success();
@@ -243,7 +247,8 @@ fn long_replicas_with_outdated_configurations_follow_their_stored_members() {
 }
 
 #[test]
-fn a_replica_moves_with_its_folder() {
+#[ignore = "long"]
+fn long_a_replica_moves_with_its_folder() {
     let mut cluster = Changing::start();
     for (from, to) in [(2, 5), (5, 6)] {
         cluster.configure("new.json", &[0, 1, to]);

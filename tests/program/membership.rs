@@ -102,12 +102,14 @@ fn kill_and_restart(replicas: usize) {
 }
 
 #[test]
-fn one_of_five_replicas_without_its_data_is_rejected() {
+#[ignore = "long"]
+fn long_one_of_five_replicas_without_its_data_is_rejected() {
     kill_and_restart(5);
 }
 
 #[test]
-fn one_of_three_replicas_without_its_data_is_rejected() {
+#[ignore = "long"]
+fn long_one_of_three_replicas_without_its_data_is_rejected() {
     kill_and_restart(3);
 }
 
@@ -157,7 +159,8 @@ fn a_replica_may_start_later_than_the_others() {
 }
 
 #[test]
-fn a_replica_configured_for_five_is_rejected_by_three() {
+#[ignore = "long"]
+fn long_a_replica_configured_for_five_is_rejected_by_three() {
     let test = ProcessCluster::stopped(5);
     let endpoints = test.ports.endpoints();
     let three = config(test.folder.path(), "three.json", &endpoints[..3]);
@@ -178,7 +181,8 @@ fn a_replica_configured_for_five_is_rejected_by_three() {
 }
 
 #[test]
-fn a_replica_with_different_endpoints_is_rejected_and_exits() {
+#[ignore = "long"]
+fn long_a_replica_with_different_endpoints_is_rejected_and_exits() {
     let test = ProcessCluster::stopped(5);
     let mut endpoints = test.ports.endpoints();
     let unused = Ports::reserve(1);
@@ -218,7 +222,8 @@ fn a_replica_accepted_by_too_few_serves_no_clients() {
 }
 
 #[test]
-fn a_second_process_for_the_same_replica_is_rejected() {
+#[ignore = "long"]
+fn long_a_second_process_for_the_same_replica_is_rejected() {
     let test = ProcessCluster::stopped(3);
     let mut all = test.start_in_memory(0..3);
     test.put_until_accepted(0, "x", "1");

@@ -233,7 +233,8 @@ fn long_a_cluster_continues_after_one_process_was_stopped() {
 }
 
 #[test]
-fn a_whole_cluster_continues_after_it_was_stopped() {
+#[ignore = "long"]
+fn long_a_whole_cluster_continues_after_it_was_stopped() {
     let folder = TempDir::new().unwrap();
     let script = folder.path().join("script");
     // The signal stops the cluster during `sleep`. Afterwards every replica must still reach all

@@ -32,7 +32,8 @@ fn entries(folder: &Path) -> impl Iterator<Item = PathBuf> + use<> {
 }
 
 #[test]
-fn every_released_file_opens_whole() {
+#[ignore = "long"]
+fn long_every_released_file_opens_whole() {
     let scratch = TempDir::new().unwrap();
     let run = |arguments: &[&str]| output(scratch.path(), arguments);
     for file in entries(&released()).filter(|path| path.is_dir()).flat_map(|it| entries(&it)) {

@@ -337,7 +337,8 @@ fn a_replica_logs_each_new_reason_why_a_peer_is_unreachable() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn strangers_cannot_connect() {
+#[ignore = "long"]
+async fn long_strangers_cannot_connect() {
     let cluster = SecureConfig::new();
     let mut replica = cluster.start(0);
     let operator = PeerIdentity::Operator;
@@ -507,7 +508,8 @@ fn half_open_handshakes_do_not_block_clients() {
 
 /// `grade` reaches replicas with TLS as every client does. It cannot relay their messages.
 #[test]
-fn grade_checks_replicas_with_certificates() {
+#[ignore = "long"]
+fn long_grade_checks_replicas_with_certificates() {
     let cluster = SecureConfig::new();
     let _replicas: Vec<_> = (0..3).map(|id| cluster.start(id)).collect();
     // After this write, the replicas are connected.

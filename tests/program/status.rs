@@ -34,7 +34,8 @@ fn lines(assert: &Assert) -> Vec<String> {
 }
 
 #[test]
-fn each_replica_has_a_line_with_its_health() {
+#[ignore = "long"]
+fn long_each_replica_has_a_line_with_its_health() {
     let mut cluster = ProcessCluster::start(3);
     let (addresses, version) = (cluster.ports.endpoints(), env!("PROGRAM_VERSION"));
     cluster.answer(0, &["put", "x", "1"]);

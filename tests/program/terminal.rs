@@ -212,7 +212,8 @@ fn a_signal_restores_the_terminal_and_writes_the_files() {
 }
 
 #[test]
-fn a_busy_cluster_is_shown() {
+#[ignore = "long"]
+fn long_a_busy_cluster_is_shown() {
     let mut terminal = Terminal::with_monitor(120, 40, "--replicas 3");
     terminal.command("sleep 8s");
     terminal.wait("busy: sleep 8s");
@@ -256,7 +257,8 @@ fn a_key_cuts_and_heals_a_link() {
 }
 
 #[test]
-fn a_replica_that_panics_is_shown_and_can_restart() {
+#[ignore = "long"]
+fn long_a_replica_that_panics_is_shown_and_can_restart() {
     let mut terminal = Terminal::with_monitor(120, 80, "--replicas 5 --panic-at R2=boom");
     terminal.command("put x 1");
     terminal.wait("put x 1 = ok");
@@ -281,7 +283,8 @@ fn a_replica_that_panics_is_shown_and_can_restart() {
 }
 
 #[test]
-fn copying_uses_the_system_tool_or_the_terminal() {
+#[ignore = "long"]
+fn long_copying_uses_the_system_tool_or_the_terminal() {
     let folder = tempfile::tempdir().expect("a folder");
     let name = if cfg!(target_os = "macos") { "pbcopy" } else { "xclip" };
     let tool = folder.path().join(name);
@@ -349,7 +352,8 @@ fn a_key_file_changes_the_keys() {
 }
 
 #[test]
-fn a_whole_lesson_with_a_step_back() {
+#[ignore = "long"]
+fn long_a_whole_lesson_with_a_step_back() {
     let mut terminal = Terminal::open(80, 24);
     terminal.keys("epaxos-tui learn 1 --theme dark\r");
     terminal.wait("step 1 of 7, score 0 of 4");

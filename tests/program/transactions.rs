@@ -191,7 +191,8 @@ fn long_a_counter_equals_the_number_of_successful_swaps() {
 }
 
 #[test]
-fn transfers_keep_their_sum_in_every_list() {
+#[ignore = "long"]
+fn long_transfers_keep_their_sum_in_every_list() {
     let (mut cluster, runtime) = (ProcessCluster::start(3), Runtime::new().unwrap());
     let _runtime = runtime.enter();
     let account = |index: usize| format!("account/{index}");
@@ -224,7 +225,8 @@ fn transfers_keep_their_sum_in_every_list() {
 }
 
 #[test]
-fn a_failed_swap_stays_failed_after_a_restart_and_a_checkpoint() {
+#[ignore = "long"]
+fn long_a_failed_swap_stays_failed_after_a_restart_and_a_checkpoint() {
     let (mut cluster, runtime) = (ProcessCluster::start(3), Runtime::new().unwrap());
     let _runtime = runtime.enter();
     let addresses = cluster.ports.endpoints();

@@ -31,7 +31,8 @@ fn each_typed_command_has_its_own_instance() {
 }
 
 #[test]
-fn the_option_and_a_long_burst_form_batches() {
+#[ignore = "long"]
+fn long_the_option_and_a_long_burst_form_batches() {
     for (options, burst) in [("--batch", 1000), ("--replicas=3", 1001)] {
         let (_, total) =
             typed(&[options, "--recover-after=never"], &format!("burst {burst}\nsettle\n"));
@@ -43,7 +44,8 @@ fn the_option_and_a_long_burst_form_batches() {
 }
 
 #[test]
-fn a_load_runs_in_plain_mode_in_a_script_and_in_a_film() {
+#[ignore = "long"]
+fn long_a_load_runs_in_plain_mode_in_a_script_and_in_a_film() {
     // A load leaves out late commands, so a machine that stalls can cost it a whole sleep.
     let script = &format!("load 50/s conflict=20\n{}settle\nload\n", "sleep 300ms\n".repeat(5));
     let (text, total) = typed(&[], script);

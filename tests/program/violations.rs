@@ -19,7 +19,8 @@ fn program(arguments: &str) -> Command {
 }
 
 #[test]
-fn the_script_of_a_violation_fails_its_check_on_grpc() {
+#[ignore = "long"]
+fn long_the_script_of_a_violation_fails_its_check_on_grpc() {
     let found = program(&format!("sim --replicas 5 --unsafe-forgetting --seed {SEED}")).assert();
     let script = String::from_utf8(found.code(1).get_output().stdout.clone()).unwrap();
     let again =

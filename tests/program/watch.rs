@@ -72,7 +72,8 @@ fn a_watch_says_why_it_cannot_begin() {
 }
 
 #[test]
-fn a_watch_leaves_a_frozen_replica() {
+#[ignore = "long"]
+fn long_a_watch_leaves_a_frozen_replica() {
     let cluster = ProcessCluster::start(3);
     (0..3).for_each(|id| drop(cluster.answer(id, &["list"])));
     let mut watcher = Watcher::start(&cluster, &[]);

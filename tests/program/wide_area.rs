@@ -82,7 +82,8 @@ fn a_benchmark_of_sites_says_whether_it_batches_like_a_replica() {
 }
 
 #[test]
-fn the_report_says_when_commands_were_held_back() {
+#[ignore = "long"]
+fn long_the_report_says_when_commands_were_held_back() {
     let folder = tempfile::tempdir().unwrap();
     let line = "bench --topology sosp-5 --virtual --conflict 100 --duration 5s";
     let result = |options| json(folder.path(), &format!("{line} --json{options}"));

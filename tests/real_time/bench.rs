@@ -61,7 +61,8 @@ async fn count_answers(call: CallMode, batch: bool) {
 }
 
 #[test]
-fn every_answer_is_counted_once_by_clients_and_replicas() {
+#[ignore = "long"]
+fn long_every_answer_is_counted_once_by_clients_and_replicas() {
     let _alone = alone();
     let runtime = Runtime::new().expect("a runtime");
     for (call, batch) in
@@ -72,7 +73,8 @@ fn every_answer_is_counted_once_by_clients_and_replicas() {
 }
 
 #[test]
-fn the_load_does_not_wait_for_commands_due_after_its_end() {
+#[ignore = "long"]
+fn long_the_load_does_not_wait_for_commands_due_after_its_end() {
     let _alone = alone();
     Runtime::new().expect("a runtime").block_on(end_slow_loads());
 }

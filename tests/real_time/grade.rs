@@ -91,7 +91,8 @@ fn the_simulator_meets_the_expectations_of_all_scenarios() {
 }
 
 #[test]
-fn our_replicas_take_the_fast_path() {
+#[ignore = "long"]
+fn long_our_replicas_take_the_fast_path() {
     let _alone = alone();
     passes("1-fast-path.lesson", PATIENT);
 }
@@ -246,7 +247,8 @@ The other replicas do not know the decision.
 }
 
 #[test]
-fn replicas_that_already_run_are_checked_as_a_client_sees_them() {
+#[ignore = "long"]
+fn long_replicas_that_already_run_are_checked_as_a_client_sees_them() {
     let _alone = alone();
     let folder = TempDir::new().unwrap();
     let (_ports, config) = config(&folder, 3);

@@ -152,7 +152,8 @@ maximum            2        3       5
 }
 
 #[test]
-fn names_on_the_command_line_may_repeat_and_contain_slashes() {
+#[ignore = "long"]
+fn long_names_on_the_command_line_may_repeat_and_contain_slashes() {
     let _alone = alone();
     let room = Classroom::new();
     let submission = |name: &str| format!("{name}={}", replica("{id}", "{config}", ""));
@@ -230,7 +231,8 @@ fn text_in_the_csv_is_no_formula() {
 }
 
 #[test]
-fn a_replica_that_ends_shows_the_end_of_its_error_output() {
+#[ignore = "long"]
+fn long_a_replica_that_ends_shows_the_end_of_its_error_output() {
     let _alone = alone();
     let room = Classroom::new();
     room.submit(
@@ -256,7 +258,8 @@ fn a_replica_that_ends_shows_the_end_of_its_error_output() {
 }
 
 #[test]
-fn a_class_works_as_it_was_downloaded() {
+#[ignore = "long"]
+fn long_a_class_works_as_it_was_downloaded() {
     let _alone = alone();
     let room = Classroom::new();
     let script = format!(
@@ -293,7 +296,8 @@ cleo,0,2,0,\"several folders have a program \"\"run\"\"; keep one of \"\"new\"\"
 }
 
 #[test]
-fn archives_are_graded_and_each_author_gets_a_report() {
+#[ignore = "long"]
+fn long_archives_are_graded_and_each_author_gets_a_report() {
     let _alone = alone();
     let room = Classroom::new();
     let class = room.0.path().join("class");
@@ -331,7 +335,8 @@ fn archives_are_graded_and_each_author_gets_a_report() {
 }
 
 #[test]
-fn the_log_of_a_replica_is_capped() {
+#[ignore = "long"]
+fn long_the_log_of_a_replica_is_capped() {
     let _alone = alone();
     let room = Classroom::new();
     room.submit("loud", "seq 500000; seq 500000 >&2; echo the end >&2; exit 1");

@@ -28,7 +28,8 @@ fn grade(lab: &TempDir, line: &str) -> Command {
 }
 
 #[test]
-fn the_build_and_each_result_show_as_they_come() {
+#[ignore = "long"]
+fn long_the_build_and_each_result_show_as_they_come() {
     let _alone = alone();
     let lab = lab(
         "if [ $1 = 0 ]; then echo compiling >&2; until rm permit 2> /dev/null; do sleep 0.05; done; fi",
@@ -48,7 +49,8 @@ fn the_build_and_each_result_show_as_they_come() {
 }
 
 #[test]
-fn the_worst_run_counts_and_its_command_runs_it_alone() {
+#[ignore = "long"]
+fn long_the_worst_run_counts_and_its_command_runs_it_alone() {
     let _alone = alone();
     let lab = lab(
         "if [ $1 = 0 ]; then printf x >> starts; fi\nif [ $(cat starts) = xx ]; then options=--no-thrifty; fi",

@@ -52,7 +52,8 @@ fn passes(scenarios: &[&str], start: &str) {
 }
 
 #[test]
-fn our_replicas_pass_part_a_although_they_start_one_by_one() {
+#[ignore = "long"]
+fn long_our_replicas_pass_part_a_although_they_start_one_by_one() {
     let _alone = alone();
     passes(&["part-a"], &format!("sleep 0.$((2 * {{id}} % 10)); {}", ours()));
 }
@@ -95,7 +96,8 @@ fn long_the_mutations_of_the_normal_path_fail_their_suite() {
 }
 
 #[test]
-fn a_commit_without_its_quorum_fails_any_lesson_and_opens_in_the_monitor() {
+#[ignore = "long"]
+fn long_a_commit_without_its_quorum_fails_any_lesson_and_opens_in_the_monitor() {
     let _alone = alone();
     let folder = TempDir::new().unwrap();
     let start =

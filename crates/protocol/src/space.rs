@@ -451,7 +451,8 @@ mod tests {
 
     proptest! {
         #[test]
-        fn a_row_is_a_map(
+        #[ignore = "long"]
+        fn long_a_row_is_a_map(
             changes in proptest::collection::vec(change(), 0..200),
             from in slot(),
         ) {

@@ -451,7 +451,8 @@ mod tests {
 
     proptest! {
         #[test]
-        fn no_input_causes_a_panic(
+        #[ignore = "long"]
+        fn long_no_input_causes_a_panic(
             text in "\\PC{0,20}",
             keys in proptest::collection::vec(0usize..9, 0..30),
         ) {

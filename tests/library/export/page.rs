@@ -29,7 +29,8 @@ fn last<'a>(run: &'a Value, key: &str) -> &'a [Value] {
 }
 
 #[test]
-fn a_frame_holds_all_shown_members_of_a_component_and_counts_the_others() {
+#[ignore = "long"]
+fn long_a_frame_holds_all_shown_members_of_a_component_and_counts_the_others() {
     let waiting = ["hold kind=Accept", "burst 40 conflict=100", "settle"];
     for lines in sample([&["burst 40 conflict=100", "settle"][..], &waiting]) {
         let view = super::runs::after(5, lines);

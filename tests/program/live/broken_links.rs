@@ -43,7 +43,8 @@ fn forward(at: &str, behind: String, marker: &'static [u8]) {
 }
 
 #[test]
-fn a_message_that_a_broken_connection_has_swallowed_counts_as_lost() {
+#[ignore = "long"]
+fn long_a_message_that_a_broken_connection_has_swallowed_counts_as_lost() {
     let (mut cluster, hidden) = (ProcessCluster::stopped(3), Ports::reserve(1));
     let direct = hidden.endpoints().remove(0);
     let _behind =

@@ -123,7 +123,8 @@ fn start_monitored(limit: u64) -> (EmbeddedCluster, TestMonitor) {
 /// The monitor processes no reports during the load. The replicas stop sending events. When the
 /// monitor catches up, its view matches the replicas.
 #[tokio::test(flavor = "multi_thread")]
-async fn unprocessed_events_are_skipped_and_replaced_by_snapshots() {
+#[ignore = "long"]
+async fn long_unprocessed_events_are_skipped_and_replaced_by_snapshots() {
     let (cluster, mut monitor) = start_monitored(2_000);
     run_load(&cluster, 3_000).await;
     assert!(monitor.backlog.len() < 4_000, "the backlog has {} events", monitor.backlog.len());
@@ -208,7 +209,8 @@ async fn held_messages_in_snapshots_can_be_delivered() {
 
 /// A subscriber that does not acknowledge events receives all of them.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_subscriber_without_a_backlog_receives_every_event() {
+#[ignore = "long"]
+async fn long_a_subscriber_without_a_backlog_receives_every_event() {
     let (cluster, mut monitor) = start_monitored(500);
     cluster.shutdown().await;
     let (reports, received_reports) = mpsc::unbounded_channel();

@@ -49,7 +49,8 @@ impl ProcessCluster {
 }
 
 #[test]
-fn a_monitor_admits_joined_processes_and_erases_no_folder() {
+#[ignore = "long"]
+fn long_a_monitor_admits_joined_processes_and_erases_no_folder() {
     let mut all = ProcessCluster::with_spares();
     let mut monitor = attach(&all.ports.endpoints()[..3], "guest", false);
     let run_tree = record(&mut monitor);
@@ -90,7 +91,8 @@ fn a_monitor_admits_joined_processes_and_erases_no_folder() {
 }
 
 #[test]
-fn monitors_follow_an_operator_also_with_an_outdated_configuration() {
+#[ignore = "long"]
+fn long_monitors_follow_an_operator_also_with_an_outdated_configuration() {
     let mut all = ProcessCluster::with_spares();
     let first = all.ports.endpoints()[..3].to_vec();
     config(all.folder.path(), "first.json", &first);

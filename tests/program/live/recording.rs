@@ -57,7 +57,8 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 48, ..ProptestConfig::default() })]
 
     #[test]
-    fn a_recording_reproduces_its_run(actions in actions(120)) {
+    #[ignore = "long"]
+    fn long_a_recording_reproduces_its_run(actions in actions(120)) {
         let (cluster, text) = record(&actions);
         let mut recorded = Recorded::read(&text).expect("a recording");
         prop_assert_eq!(&recorded.damage, &None);
@@ -217,7 +218,8 @@ fn record_live(options: &ClusterOptions, script: &str) -> String {
 
 /// A live run over real gRPC, with crashes, has the same result in the simulator, digest by digest.
 #[test]
-fn the_simulator_reproduces_a_live_run_with_crashes() {
+#[ignore = "long"]
+fn long_the_simulator_reproduces_a_live_run_with_crashes() {
     let options = ClusterOptions::new(5);
     let script = "loss 5\nburst 200 keys=5 conflict=40\ncrash R1\nburst 100 conflict=50\nsettle\n\
                   restart R1\ndup 10\ndelay 0ms..3ms\nburst 200 conflict=30\nsleep 400ms\ncrash R4\n\

@@ -24,7 +24,8 @@ impl Changing {
 }
 
 #[test]
-fn empty_founders_with_the_first_configuration_stop_when_they_meet_the_grown_cluster() {
+#[ignore = "long"]
+fn long_empty_founders_with_the_first_configuration_stop_when_they_meet_the_grown_cluster() {
     let mut cluster = Changing::grown();
     cluster.check_store(2);
     cluster.hosts.kill_all();
@@ -42,7 +43,8 @@ fn empty_founders_with_the_first_configuration_stop_when_they_meet_the_grown_clu
 }
 
 #[test]
-fn a_copy_takes_no_part_beside_its_original() {
+#[ignore = "long"]
+fn long_a_copy_takes_no_part_beside_its_original() {
     for has_changed in [false, true] {
         let mut cluster = Changing::start();
         if has_changed {
@@ -68,7 +70,8 @@ fn a_copy_takes_no_part_beside_its_original() {
 }
 
 #[test]
-fn apply_changes_only_the_cluster_of_its_configuration() {
+#[ignore = "long"]
+fn long_apply_changes_only_the_cluster_of_its_configuration() {
     let (meant, other) = (Changing::start(), Changing::grown());
     let mut apply = meant.hosts.command("members --config config.json --timeout 1s apply");
     apply.arg(&other.hosts.config).assert().code(1).stderr(contains("belongs to another cluster"));

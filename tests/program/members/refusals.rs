@@ -19,7 +19,8 @@ impl Changing {
 }
 
 #[test]
-fn a_change_that_could_not_finish_is_refused_with_the_reason() {
+#[ignore = "long"]
+fn long_a_change_that_could_not_finish_is_refused_with_the_reason() {
     let mut cluster = Changing::start();
     cluster.check_refusal("replace R1", "R1 is not an empty replica that waits to join");
     cluster.check_refusal("replace R4", "has 3 members and no R4");

@@ -14,7 +14,8 @@ fn attach(config: &std::path::Path, options: &str) -> Terminal {
 }
 
 #[test]
-fn a_monitor_controls_the_replicas_of_other_processes() {
+#[ignore = "long"]
+fn long_a_monitor_controls_the_replicas_of_other_processes() {
     let folder = tempfile::tempdir().expect("a folder");
     let ports = Ports::reserve(5);
     let config = config(folder.path(), "config.json", &ports.endpoints());

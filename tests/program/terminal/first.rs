@@ -114,7 +114,8 @@ fn a_command_that_is_typed_into_the_panes_reaches_the_prompt() {
 }
 
 #[test]
-fn the_demo_runs_until_a_key_takes_over() {
+#[ignore = "long"]
+fn long_the_demo_runs_until_a_key_takes_over() {
     let mut terminal = start(120, 40, "--demo");
     terminal.wait("Any other key takes over");
     wait_in(&mut terminal, "Cluster", "●P");

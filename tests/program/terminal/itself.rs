@@ -151,7 +151,8 @@ fn a_terminal_type_without_cursor_movement_is_rejected() {
 }
 
 #[test]
-fn a_dumb_terminal_shows_no_progress_bar() {
+#[ignore = "long"]
+fn long_a_dumb_terminal_shows_no_progress_bar() {
     let mut terminal = Terminal::open(120, 40);
     terminal.keys("TERM=dumb epaxos-tui sim --seeds 0..40; echo status $?\r");
     terminal.wait("status 0");
@@ -161,7 +162,8 @@ fn a_dumb_terminal_shows_no_progress_bar() {
 }
 
 #[test]
-fn a_late_or_missing_terminal_size_is_tolerated() {
+#[ignore = "long"]
+fn long_a_late_or_missing_terminal_size_is_tolerated() {
     // When the program starts, the window is too small for any screen.
     for (rows, columns) in [(0, 0), (0, 120), (1, 1)] {
         let mut terminal = Terminal::open(120, 40);

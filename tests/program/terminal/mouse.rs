@@ -96,7 +96,8 @@ fn the_main_job_needs_no_key() {
 }
 
 #[test]
-fn the_stage_needs_no_key() {
+#[ignore = "long"]
+fn long_the_stage_needs_no_key() {
     let mut terminal = Terminal::for_mouse(120, 40);
     terminal.click_for("V stage", "present", "leave stage");
     terminal.select("╭ R4", "R4");

@@ -37,7 +37,8 @@ fn tour() -> Vec<(Vec<String>, Vec<String>)> {
 }
 
 #[test]
-fn a_new_user_can_follow_the_tour() {
+#[ignore = "long"]
+fn long_a_new_user_can_follow_the_tour() {
     let mut terminal = Terminal::without_settings(120, 40);
     let steps = tour();
     assert!(steps.len() > 25, "{} steps", steps.len());

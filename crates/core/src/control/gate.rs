@@ -210,7 +210,8 @@ mod tests {
     }
 
     #[test]
-    fn the_size_of_held_messages_is_limited() {
+    #[ignore = "long"]
+    fn long_the_size_of_held_messages_is_limited() {
         let mut gate = Gate::new(paused());
         let each = envelope(0).message.bytes();
         for number in 0..=BYTES_MAX / each {

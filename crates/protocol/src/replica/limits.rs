@@ -418,7 +418,8 @@ mod tests {
     }
 
     #[test]
-    fn memory_for_blocked_instances_is_bounded() {
+    #[ignore = "long"]
+    fn long_memory_for_blocked_instances_is_bounded() {
         let mut replica = replica();
         // All commands share one value in memory, but the limit counts each of them.
         let value: Value = vec![b'v'; 1 << 20].into();

@@ -229,7 +229,8 @@ fn request(size: (u16, u16), selected: InstanceId) -> PictureRequest {
 }
 
 #[test]
-fn a_thousand_graphs_have_all_dependencies_of_the_selection_and_edges_that_can_be_followed() {
+#[ignore = "long"]
+fn long_a_thousand_graphs_have_all_dependencies_of_the_selection_and_edges_that_can_be_followed() {
     let (mut mutual, mut largest) = (0, 0);
     for seed in 0..1_000 {
         let mut random = Rng::with_seed(seed);
@@ -255,7 +256,8 @@ fn a_thousand_graphs_have_all_dependencies_of_the_selection_and_edges_that_can_b
 }
 
 #[test]
-fn windows_and_rings_of_any_size_show_the_selection_and_true_edges() {
+#[ignore = "long"]
+fn long_windows_and_rings_of_any_size_show_the_selection_and_true_edges() {
     let mut rings = 0;
     for seed in 0..300 {
         let mut random = Rng::with_seed(seed);

@@ -128,7 +128,8 @@ const CHECKS: [Check; 6] = [
 ];
 
 #[test]
-fn random_screens_have_no_false_picture() {
+#[ignore = "long"]
+fn long_random_screens_have_no_false_picture() {
     let mut met = [0; CHECKS.len()];
     for seed in seeds_from(&[2, 10, 11], 16) {
         let mut run = RandomRun::new(seed);

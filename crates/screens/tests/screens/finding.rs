@@ -42,7 +42,8 @@ fn a_found_schedule_becomes_a_branch() {
 
 /// While the user types, reads, or looks at another position, a result only causes a message.
 #[test]
-fn a_search_result_does_not_interrupt_the_user() {
+#[ignore = "long"]
+fn long_a_search_result_does_not_interrupt_the_user() {
     let held = ["pause", "put x 1 @R0", "put x 2 @R4"];
     let started = || {
         let mut user = User::with(ScriptedCluster::after(&held), LARGE);
@@ -237,6 +238,7 @@ fn until_violation_pauses_the_live_cluster() {
 
 /// The app replays a long run in small parts and handles keys in between.
 #[test]
+#[ignore = "long"]
 fn long_jobs_do_not_block_the_user() {
     let mut cluster = ScriptedCluster::new(5);
     cluster.run(&["burst 600 conflict=20", "settle"]);

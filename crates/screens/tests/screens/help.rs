@@ -18,7 +18,8 @@ fn essentials(unavailable: &[&str]) -> Vec<&'static str> {
 }
 
 #[test]
-fn the_load_of_the_first_screen_shows_slow_paths_and_a_cycle_within_20_seconds() {
+#[ignore = "long"]
+fn long_the_load_of_the_first_screen_shows_slow_paths_and_a_cycle_within_20_seconds() {
     for (replicas, seed) in [3, 5, 7, 9].into_iter().flat_map(|n| (0..4).map(move |seed| (n, seed)))
     {
         let mut user = User::with(ScriptedCluster::new(replicas), LARGE);

@@ -281,7 +281,8 @@ fn long_every_question_is_visible_with_all_its_choices() {
 }
 
 #[test]
-fn a_long_question_takes_the_rows_of_other_panes() {
+#[ignore = "long"]
+fn long_a_long_question_takes_the_rows_of_other_panes() {
     let long =
         "This text needs two lines on a small screen, because it has more than eighty signs.";
     let choices = format!("+ {long}\n{}", format!("- {long}\n").repeat(4));
@@ -369,7 +370,8 @@ fn a_lesson_or_a_step_names_its_panes() {
 
 /// The second release saved the index of an answer. These are the right answers of its lessons.
 #[test]
-fn answers_of_the_second_release_keep_their_score() {
+#[ignore = "long"]
+fn long_answers_of_the_second_release_keep_their_score() {
     let right =
         ["bacb", "bcac", "bbbc", "bab", "ccba", "abac", "bbbb", "acbb", "bca", "bbb", "bbb"];
     for (source, right) in BUILT_IN.iter().zip(right) {
@@ -412,7 +414,8 @@ fn every_step_has_the_cluster_and_at_most_one_more_pane() {
 }
 
 #[test]
-fn no_pane_gives_an_answer_away() {
+#[ignore = "long"]
+fn long_no_pane_gives_an_answer_away() {
     for (lesson, page, answers) in [
         ("fast-path", 0, &["fast quorum 3", "fastQ"][..]),
         ("fast-path", 1, &["fast quorum 3", "fastQ", "/3", "□"]),

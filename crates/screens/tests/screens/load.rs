@@ -34,7 +34,8 @@ fn the_header_shows_a_load_and_its_answers_leave_the_message_alone() {
 }
 
 #[test]
-fn a_late_answer_names_its_command_after_much_load() {
+#[ignore = "long"]
+fn long_a_late_answer_names_its_command_after_much_load() {
     let mut user = User::new(LARGE);
     for line in ["hold instance=R0.0", "put y 1", "load 1000/s", "sleep 700ms", "release"] {
         run(&mut user, line);
@@ -44,7 +45,8 @@ fn a_late_answer_names_its_command_after_much_load() {
 }
 
 #[test]
-fn a_branch_has_its_own_load() {
+#[ignore = "long"]
+fn long_a_branch_has_its_own_load() {
     let mut user = User::new(LARGE);
     for line in ["load 5/s conflict=100", "sleep 2s", "goto #30"] {
         run(&mut user, line);

@@ -134,7 +134,8 @@ fn a_slower_demo_keeps_each_sentence_longer() {
 
 /// A page gives the panes fewer cells than any terminal.
 #[test]
-fn random_controls_work_at_every_size() {
+#[ignore = "long"]
+fn long_random_controls_work_at_every_size() {
     for seed in seeds_from(&[0, 1, 2], 24) {
         let mut rng = Rng::with_seed(seed);
         let mut user = match seed % 3 {

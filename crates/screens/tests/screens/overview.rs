@@ -241,7 +241,8 @@ fn play_until(user: &mut User, now: &mut Duration, text: &str) {
 }
 
 #[test]
-fn the_demo_does_what_it_says_and_a_key_takes_over() {
+#[ignore = "long"]
+fn long_the_demo_does_what_it_says_and_a_key_takes_over() {
     for replicas in sample([3, 5, 9]) {
         let mut config = epaxos_core::observe::cluster_event::ClusterConfig::new(replicas);
         config.options.adaptive_timeouts = true;

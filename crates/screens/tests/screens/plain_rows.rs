@@ -122,7 +122,8 @@ fn output(before: &str, lines: &str) -> String {
 }
 
 #[test]
-fn every_row_prints_its_result() {
+#[ignore = "long"]
+fn long_every_row_prints_its_result() {
     let mut wrong = Vec::new();
     for (before, line, after, expected) in ROWS {
         let said = output(before, &format!("{line}; {after}"));

@@ -63,7 +63,8 @@ fn click(viewer: &mut Viewer, control: usize) {
 }
 
 #[test]
-fn no_control_moves_or_changes_history() {
+#[ignore = "long"]
+fn long_no_control_moves_or_changes_history() {
     for (mode, seed) in
         (0..MODES.len()).flat_map(|mode| (0..scaled(10)).map(move |seed| (mode, seed)))
     {
@@ -102,7 +103,8 @@ fn no_control_moves_or_changes_history() {
 }
 
 #[test]
-fn back_step_play_and_pause_mean_the_same_everywhere() {
+#[ignore = "long"]
+fn long_back_step_play_and_pause_mean_the_same_everywhere() {
     for mode in 0..MODES.len() {
         let mut viewer = in_mode(mode, LARGE);
         let (branch, end) = position(&viewer);

@@ -90,7 +90,8 @@ fn output_has_the_height_of_its_lines_directly_above_the_message() {
 }
 
 #[test]
-fn a_command_typed_into_a_lesson_answers_nothing() {
+#[ignore = "long"]
+fn long_a_command_typed_into_a_lesson_answers_nothing() {
     for gap in [0, 300, 900] {
         for line in ["crash R1", "del x", "batch 'get x'", "cas x 1 2"] {
             let mut user = after("learn 2");

@@ -190,7 +190,8 @@ fn before_example(name: &str) -> User {
 }
 
 #[test]
-fn every_row_works_typed_and_pasted() {
+#[ignore = "long"]
+fn long_every_row_works_typed_and_pasted() {
     let mut wrong = Vec::new();
     for name in names() {
         let (line, _) = example(&name);
@@ -266,7 +267,8 @@ pub fn somewhere(seed: u64) -> (User, String) {
 
 /// No letter of a paste acts as a key, so it shows what the line alone does.
 #[test]
-fn a_typed_line_does_what_it_says_and_nothing_else() {
+#[ignore = "long"]
+fn long_a_typed_line_does_what_it_says_and_nothing_else() {
     let names = names();
     let mut wrong = Vec::new();
     for seed in 0..scaled(800) {

@@ -64,7 +64,8 @@ fn demo_after_the_crash() -> Viewer {
 }
 
 #[test]
-fn space_pauses_the_demo_as_it_is() {
+#[ignore = "long"]
+fn long_space_pauses_the_demo_as_it_is() {
     let mut viewer = demo_after_the_crash();
     let steps = viewer.user.view().log.len();
     viewer.watch(40);
@@ -91,7 +92,8 @@ fn another_key_takes_over_the_paused_demo_as_it_is() {
 }
 
 #[test]
-fn the_demo_shows_the_cluster_and_a_story_at_every_size() {
+#[ignore = "long"]
+fn long_the_demo_shows_the_cluster_and_a_story_at_every_size() {
     for size in [(60, 16), SMALL, (100, 30), (120, 33), LARGE] {
         let mut viewer = Viewer::new(5, size, &["demo"]);
         viewer.watch_for("knew a conflict, put z 1", 10);

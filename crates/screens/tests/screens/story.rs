@@ -142,7 +142,8 @@ fn only_the_subject_and_its_rival_have_labels_and_boxes() {
 }
 
 #[test]
-fn all_panes_of_the_overview_keep_the_subject_until_it_is_executed() {
+#[ignore = "long"]
+fn long_all_panes_of_the_overview_keep_the_subject_until_it_is_executed() {
     let mut viewer = Viewer::new(5, LARGE, &["slow", LOAD]);
     let (mut before, mut subjects) = (subject(&viewer), BTreeSet::new());
     for _ in 0..300 {
@@ -186,7 +187,8 @@ fn the_selection_comes_before_the_typed_command_and_that_before_a_pick() {
 }
 
 #[test]
-fn at_full_speed_each_story_has_just_ended() {
+#[ignore = "long"]
+fn long_at_full_speed_each_story_has_just_ended() {
     let mut viewer = on_stage(5, LARGE, &["load 20/s conflict=50"]);
     let stories = stories(&mut viewer);
     assert!((2..=4).contains(&stories.len()), "{stories:#?}");
@@ -229,7 +231,8 @@ fn a_pause_keeps_the_whole_sentence_of_each_step() {
 }
 
 #[test]
-fn answers_and_errors_stand_beside_the_story() {
+#[ignore = "long"]
+fn long_answers_and_errors_stand_beside_the_story() {
     for (size, screen) in [(LARGE, "1"), (SMALL, "1"), (LARGE, "2"), (SMALL, "3")] {
         let mut viewer = on_stage(5, size, &["put mine 4", "load 20/s"]);
         viewer.press(screen);
@@ -294,7 +297,8 @@ fn a_write_that_no_replica_accepts_is_not_unknown() {
 
 /// A slow path takes five messages from its proposal to its last execution, and five seconds to read.
 #[test]
-fn the_slower_the_messages_the_less_time_a_finished_story_has() {
+#[ignore = "long"]
+fn long_the_slower_the_messages_the_less_time_a_finished_story_has() {
     for (slow, most_percent) in [("slow", 70), ("slow 800ms", 40)] {
         let mut viewer = on_stage(5, SMALL, &[slow, LOAD]);
         let mut finished = 0;

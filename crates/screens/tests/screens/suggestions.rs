@@ -139,7 +139,8 @@ fn the_sleep_that_a_scripted_branch_suggests_is_accepted() {
 }
 
 #[test]
-fn the_commands_on_a_screen_are_accepted() {
+#[ignore = "long"]
+fn long_the_commands_on_a_screen_are_accepted() {
     for way in FAULTS {
         for line in in_offers(&after(way)) {
             assert_accepts(after(way), &line, way);
@@ -160,7 +161,8 @@ fn the_commands_on_a_screen_are_accepted() {
 }
 
 #[test]
-fn the_commands_of_a_challenge_are_accepted_at_each_stage() {
+#[ignore = "long"]
+fn long_the_commands_of_a_challenge_are_accepted_at_each_stage() {
     let stages = ["step", "hint; hint; hint", "solution", "play", "deliver all", "real rule"];
     for source in sample(CHALLENGES) {
         for count in 0..=stages.len() {
@@ -173,7 +175,8 @@ fn the_commands_of_a_challenge_are_accepted_at_each_stage() {
 }
 
 #[test]
-fn the_commands_of_a_lesson_are_accepted_on_their_pages() {
+#[ignore = "long"]
+fn long_the_commands_of_a_lesson_are_accepted_on_their_pages() {
     let mut tried = 0;
     for source in BUILT_IN {
         let at_page = |page| {
@@ -204,7 +207,8 @@ fn the_commands_of_a_lesson_are_accepted_on_their_pages() {
 }
 
 #[test]
-fn the_examples_of_help_are_accepted() {
+#[ignore = "long"]
+fn long_the_examples_of_help_are_accepted() {
     for way in ["pause; put x 1; help", "learn four-deliveries; step; help"] {
         let help = after(way).app.text_to_copy().unwrap();
         for (line, _) in help.lines().filter_map(|line| line.split_once("  ")) {

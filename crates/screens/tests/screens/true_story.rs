@@ -285,7 +285,8 @@ fn random_line(random: &mut Rng, value: usize) -> String {
 }
 
 #[test]
-fn each_claim_has_its_step_in_the_trace_and_no_line_changes() {
+#[ignore = "long"]
+fn long_each_claim_has_its_step_in_the_trace_and_no_line_changes() {
     let mut met = BTreeSet::new();
     for seed in 0..scaled(200) {
         let mut random = Rng::with_seed(seed);

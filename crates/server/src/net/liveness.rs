@@ -255,7 +255,8 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn the_time_limit_covers_tls_but_not_the_name_lookup() {
+    #[ignore = "long"]
+    async fn long_the_time_limit_covers_tls_but_not_the_name_lookup() {
         // The system accepts connections, and no process answers.
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();

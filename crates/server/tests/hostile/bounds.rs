@@ -20,7 +20,9 @@ use tonic::transport::Channel;
 use tonic::{Code, Request, Response, Status, Streaming};
 use tower::ServiceExt as _;
 
-use super::test_cluster::{Raw, TIMEOUT, TestCluster, call, peak, resident};
+#[cfg(target_os = "linux")]
+use super::test_cluster::call;
+use super::test_cluster::{Raw, TIMEOUT, TestCluster, peak, resident};
 use super::{DISPATCH, METHODS};
 
 use crate::support::wire::kv_client::KvClient;
@@ -28,6 +30,7 @@ use crate::support::wire::{GetRequest, ProposeRequest, PutRequest};
 
 const PUT: &str = METHODS[0];
 const GET: &str = METHODS[1];
+#[cfg(target_os = "linux")]
 const BATCH: &str = METHODS[4];
 const STREAM: &str = METHODS[5];
 const WATCH: &str = "/grpc.health.v1.Health/Watch";
@@ -412,8 +415,9 @@ async fn too_large_metadata_fails_and_keeps_the_connection() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[cfg_attr(not(target_os = "linux"), ignore = "needs /proc")]
-async fn millions_of_empty_commands_use_little_memory() {
+#[cfg(target_os = "linux")]
+#[ignore = "long"]
+async fn long_millions_of_empty_commands_use_little_memory() {
     let mut cluster = TestCluster::start(None).await;
     let channel = cluster.channel(0).await;
     // Each command has two bytes: a field and the length 0.

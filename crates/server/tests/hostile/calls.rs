@@ -146,7 +146,8 @@ impl http_body::Body for Interleaved {
 }
 
 #[tokio::test]
-async fn interleaved_puts_succeed_or_are_refused() {
+#[ignore = "long"]
+async fn long_interleaved_puts_succeed_or_are_refused() {
     // A sixteenth of the defaults.
     let limits = Limits {
         bytes_per_connection: 2 << 20,
@@ -175,7 +176,8 @@ async fn interleaved_puts_succeed_or_are_refused() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn large_concurrent_calls_wait_and_succeed() {
+#[ignore = "long"]
+async fn long_large_concurrent_calls_wait_and_succeed() {
     let limits = Limits { bytes_per_connection: 2 << 20, ..Limits::default() };
     let cluster = TestCluster::with_limits(limits).await;
     let client = KvClient::new(cluster.channel(0).await);

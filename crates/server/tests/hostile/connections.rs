@@ -19,7 +19,8 @@ fn put_request(key: &str, value: Vec<u8>) -> PutRequest {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn connections_cut_at_any_byte_affect_no_other_client() {
+#[ignore = "long"]
+async fn long_connections_cut_at_any_byte_affect_no_other_client() {
     let mut cluster = TestCluster::start(None).await;
     let request = put_request("cut", vec![7; 100]).encode_to_vec();
     let message = envelope(messages().remove(0)).encode_to_vec();
@@ -80,6 +81,7 @@ async fn a_client_that_never_reads_its_answers_uses_little_memory() {
 }
 
 /// Opens a connection that sends nothing, or only the start of HTTP/2.
+#[cfg_attr(not(target_os = "linux"), expect(dead_code, reason = "its test needs /proc"))]
 fn idle(address: &str, silent: bool) -> TcpStream {
     let mut stream = TcpStream::connect(address).expect("the replica listens");
     stream.set_read_timeout(Some(TIMEOUT)).expect("the socket accepts a timeout");
@@ -95,8 +97,9 @@ fn idle(address: &str, silent: bool) -> TcpStream {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[cfg_attr(not(target_os = "linux"), ignore = "needs /proc")]
-async fn a_thousand_idle_connections_use_little_memory() {
+#[cfg(target_os = "linux")]
+#[ignore = "long"]
+async fn long_a_thousand_idle_connections_use_little_memory() {
     const CONNECTIONS: usize = 1000;
     let mut cluster = TestCluster::start(None).await;
     cluster.check().await;

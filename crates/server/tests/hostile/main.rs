@@ -159,7 +159,8 @@ fn check_end(
 }
 
 #[test]
-fn every_method_rejects_random_bytes() {
+#[ignore = "long"]
+fn long_every_method_rejects_random_bytes() {
     let runtime = Runtime::new().unwrap();
     let mut cluster = runtime.block_on(TestCluster::start(None));
     let channel = runtime.block_on(cluster.channel(0));
@@ -176,7 +177,8 @@ fn every_method_rejects_random_bytes() {
 }
 
 #[test]
-fn damaged_messages_are_rejected_or_harmless() {
+#[ignore = "long"]
+fn long_damaged_messages_are_rejected_or_harmless() {
     let runtime = Runtime::new().unwrap();
     let mut cluster = runtime.block_on(TestCluster::start(None));
     let channel = runtime.block_on(cluster.channel(0));

@@ -111,7 +111,8 @@ fn a_monitor_receives_a_bounded_part_of_a_large_store() {
 /// The sessions begin one after the other. A message may be sent after the first has begun, and arrive before
 /// the last does.
 #[test]
-fn a_monitor_that_attaches_to_a_busy_cluster_keeps_no_message_in_flight() {
+#[ignore = "long"]
+fn long_a_monitor_that_attaches_to_a_busy_cluster_keeps_no_message_in_flight() {
     let mut owner = start_live(&ClusterOptions::new(5), false).expect("free ports");
     let endpoints = owner.view().config.endpoints.clone();
     let guests = std::thread::scope(|scope| {

@@ -38,7 +38,8 @@ fn command(cluster: &mut LiveCluster, session: &mut Session, line: &str) -> Vec<
 /// Each other replica completes at most its current step. The breakpoint stops a burst while many
 /// messages are in flight. `run` continues the burst up to the next step that meets the breakpoint.
 #[test]
-fn a_running_cluster_stops_before_the_next_delivery() {
+#[ignore = "long"]
+fn long_a_running_cluster_stops_before_the_next_delivery() {
     for at in ["path=slow", "component>1", "kind=AcceptReply", "event=execute key=hot", "Commit"] {
         let mut cluster = start_live(&ClusterOptions::new(REPLICAS), false).expect("free ports");
         let mut session = Session::default();
@@ -72,7 +73,8 @@ fn a_running_cluster_stops_before_the_next_delivery() {
 
 /// Timers fire without any command, so breakpoints must stop them too.
 #[test]
-fn a_timer_that_meets_a_breakpoint_stops_the_cluster() {
+#[ignore = "long"]
+fn long_a_timer_that_meets_a_breakpoint_stops_the_cluster() {
     let mut cluster = start_live(&ClusterOptions::new(REPLICAS), false).expect("free ports");
     let mut session = Session::default();
     for line in ["break event=timer", "crash R1", "put x 1 @R0", "put y 1 @R4"] {

@@ -143,7 +143,8 @@ async fn a_repeated_request_takes_effect_once_at_any_replica() {
 }
 
 #[test]
-fn concurrent_clients_get_their_own_answers_and_all_stores_are_equal() {
+#[ignore = "long"]
+fn long_concurrent_clients_get_their_own_answers_and_all_stores_are_equal() {
     let mut script = Script::new(start_live(&without_recovery(5), false).expect("free ports"));
     let endpoints = script.cluster.view().config.endpoints.clone();
     let runtime = tokio::runtime::Runtime::new().unwrap();

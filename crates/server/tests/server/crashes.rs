@@ -79,7 +79,8 @@ async fn read_until_equal(cluster: &EmbeddedCluster, key: &str) -> Outcome {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn acknowledged_writes_survive_crashes() {
+#[ignore = "long"]
+async fn long_acknowledged_writes_survive_crashes() {
     let options = ClusterOptions {
         recover_after: Some(Duration::from_millis(150)),
         ..ClusterOptions::new(REPLICAS)

@@ -47,7 +47,8 @@ impl LiveSession {
 }
 
 #[test]
-fn stores_are_equal_after_loss_duplicates_and_delays() {
+#[ignore = "long"]
+fn long_stores_are_equal_after_loss_duplicates_and_delays() {
     // A short recovery delay, so that the test ends soon.
     let recover_after = Some(Duration::from_millis(300));
     let mut live = LiveSession::start(&ClusterOptions { recover_after, ..ClusterOptions::new(5) });

@@ -118,7 +118,8 @@ fn only_the_commands_of_monitors_get_an_instance_each() {
 
 #[test]
 #[expect(clippy::disallowed_methods, reason = "compares the replicas' clocks with the real one")]
-fn slow_motion_repeats_no_request_and_slows_a_replica_that_joins() {
+#[ignore = "long"]
+fn long_slow_motion_repeats_no_request_and_slows_a_replica_that_joins() {
     let mut cluster = start_live(&ClusterOptions::new(3), false).expect("a cluster");
     let start = std::time::Instant::now();
     let answers = perform(&mut cluster, "slow 1s\nput x 1\nsettle");

@@ -18,7 +18,8 @@ use crate::support::ports::Ports;
 use crate::support::waiting::wait_for;
 
 #[test]
-fn changes_under_load_replay_and_rerun() {
+#[ignore = "long"]
+fn long_changes_under_load_replay_and_rerun() {
     let mut cluster = start_live(&ClusterOptions::new(3), false).unwrap();
     let run_tree = record(&mut cluster);
     perform(&mut cluster, "put x 1\nsettle\nload 50/s\nwipe R2");
@@ -45,7 +46,8 @@ fn changes_under_load_replay_and_rerun() {
 }
 
 #[test]
-fn a_cluster_starts_again_with_its_stored_members() {
+#[ignore = "long"]
+fn long_a_cluster_starts_again_with_its_stored_members() {
     let folder = TempDir::new().unwrap();
     let start = |replicas| {
         let data = Some(folder.path().to_owned());

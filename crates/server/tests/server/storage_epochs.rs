@@ -82,7 +82,8 @@ fn the_files_follow_every_epoch_whatever_the_configured_size() {
 }
 
 #[test]
-fn a_failing_disk_has_the_start_of_an_epoch_whole_or_not_at_all() {
+#[ignore = "long"]
+fn long_a_failing_disk_has_the_start_of_an_epoch_whole_or_not_at_all() {
     let mut reached = [false; 6];
     for seed in 0..6 {
         let ((entries, history), mut rng) = (journal(seed, 3), Rng::with_seed(seed));

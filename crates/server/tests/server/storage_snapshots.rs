@@ -50,7 +50,8 @@ fn changes(entries: &[JournalEntry]) -> StorageChanges {
 }
 
 #[test]
-fn an_installation_survives_a_crash_at_every_write() {
+#[ignore = "long"]
+fn long_an_installation_survives_a_crash_at_every_write() {
     let (history, earlier, entry) = installation(40);
     let (install, mut rng) = (changes(&[entry]), Rng::with_seed(1));
     for operations in 0.. {

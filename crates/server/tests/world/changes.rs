@@ -25,7 +25,8 @@ fn all_members_follow_new_addresses_after_a_change() {
 }
 
 #[test]
-fn the_replaced_member_helps_to_finish_its_epoch() {
+#[ignore = "long"]
+fn long_the_replaced_member_helps_to_finish_its_epoch() {
     use MessageKind::{Close, Closed, Seal};
     for (kind, victim) in [Seal, Close, Closed].into_iter().flat_map(|it| [(it, 0), (it, 1)]) {
         play(default_options(3), async |scene| {
@@ -94,7 +95,8 @@ fn apply_moves_a_member_that_no_peer_has_rejected_yet() {
 }
 
 #[test]
-fn two_founders_that_have_moved_together_wait_for_their_operator() {
+#[ignore = "long"]
+fn long_two_founders_that_have_moved_together_wait_for_their_operator() {
     play(default_options(5), async |scene| {
         let moved = scene.relocate([0, 1]).await;
         sleep(millis(10_000)).await;

@@ -78,7 +78,8 @@ fn a_full_batch_is_recovered() {
 }
 
 #[test]
-fn a_leader_that_one_peer_cannot_reach_keeps_its_instances() {
+#[ignore = "long"]
+fn long_a_leader_that_one_peer_cannot_reach_keeps_its_instances() {
     play(default_options(3), async |scene| {
         scene.cut(0, 1);
         scene.set_delay(0, 2, millis(40));
@@ -122,7 +123,8 @@ fn a_withheld_instance_that_nobody_points_out_blocks_its_key() {
 }
 
 #[test]
-fn a_leader_does_not_withhold_from_the_recovery_of_its_own_instance() {
+#[ignore = "long"]
+fn long_a_leader_does_not_withhold_from_the_recovery_of_its_own_instance() {
     play(truncating(5), async |scene| {
         // Nobody gets the proposal of R0.
         (1..5).for_each(|host| scene.set_cut(0, host, true));
@@ -200,7 +202,8 @@ fn a_replica_without_a_majority_does_not_end_the_recoveries_of_others() {
 }
 
 #[test]
-fn a_replica_that_hears_nobody_keeps_the_ballot_of_its_recovery() {
+#[ignore = "long"]
+fn long_a_replica_that_hears_nobody_keeps_the_ballot_of_its_recovery() {
     play(default_options(3), async |scene| {
         // R1 has the proposal, and never learns the decision.
         let (proposal, _put) = (scene.next(MessageKind::PreAccept), scene.put(0, "key", "1"));

@@ -105,7 +105,8 @@ impl Stall {
 }
 
 #[test]
-fn latency_is_normal_again_soon_after_a_stall() {
+#[ignore = "long"]
+fn long_latency_is_normal_again_soon_after_a_stall() {
     let spread =
         Stall { replicas: 3, leaders: 3, value_bytes: 100_000, is_shared: false, frozen: None };
     for stall in sample([spread, Stall { leaders: 1, is_shared: true, frozen: Some(0), ..spread }])
@@ -176,7 +177,8 @@ fn a_large_put_fails_over_after_half_a_second() {
 }
 
 #[test]
-fn an_earlier_outage_does_not_prolong_a_claim() {
+#[ignore = "long"]
+fn long_an_earlier_outage_does_not_prolong_a_claim() {
     play(default_options(3), async |scene| {
         scene.process(1).state().write_time = None;
         let delayed = scene.put(1, "key", "1");

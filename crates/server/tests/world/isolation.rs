@@ -138,7 +138,8 @@ fn long_unread_answers_delay_nobody_and_other_calls_do_not_hide_them() {
 }
 
 #[test]
-fn a_quiet_watch_lasts_until_its_replica_freezes() {
+#[ignore = "long"]
+fn long_a_quiet_watch_lasts_until_its_replica_freezes() {
     play(default_options(3), async |scene| {
         let (copy, mut watch) = scene.watch(0);
         sleep(millis(20_000)).await;

@@ -255,7 +255,8 @@ fn cost_of_one_list(options: ClusterOptions, handicap: Handicap, after: Duration
 }
 
 #[test]
-fn a_list_at_a_slow_replica_costs_at_most_two_seconds_more_than_a_freeze() {
+#[ignore = "long"]
+fn long_a_list_at_a_slow_replica_costs_at_most_two_seconds_more_than_a_freeze() {
     let frozen = cost_of_one_list(default_options(3), Handicap::Frozen, millis(0));
     for (replicas, handicap, after) in sample([
         (3, Handicap::BothWays(30_000), 20_000),
@@ -270,7 +271,8 @@ fn a_list_at_a_slow_replica_costs_at_most_two_seconds_more_than_a_freeze() {
 }
 
 #[test]
-fn without_the_early_takeover_the_majority_waits_for_its_recovery_timer() {
+#[ignore = "long"]
+fn long_without_the_early_takeover_the_majority_waits_for_its_recovery_timer() {
     let node = NodeRules { is_unattended: |_| false, ..NodeRules::STANDARD };
     let rules = Box::leak(Rules { name: "no-flow-control", node, ..Rules::STANDARD }.into());
     for (rules, delays) in [(&Rules::STANDARD, 1500..1700), (&*rules, 3000..6000)] {
@@ -292,7 +294,8 @@ fn without_the_early_takeover_the_majority_waits_for_its_recovery_timer() {
 }
 
 #[test]
-fn a_straggler_refuses_requests_until_it_has_caught_up() {
+#[ignore = "long"]
+fn long_a_straggler_refuses_requests_until_it_has_caught_up() {
     play(default_options(3), async |scene| {
         let loads = [0, 1].map(|host| scene.write_steadily(host, 20_000, &Tally::default()));
         Handicap::BothWays(30_000).afflict(scene, 2).await;
@@ -308,7 +311,8 @@ fn a_straggler_refuses_requests_until_it_has_caught_up() {
 }
 
 #[test]
-fn a_slow_leader_proposes_a_lost_command_again_only_while_its_client_waits() {
+#[ignore = "long"]
+fn long_a_slow_leader_proposes_a_lost_command_again_only_while_its_client_waits() {
     play(default_options(3), async |scene| {
         let _load = scene.write_steadily(0, 10, &Tally::default());
         Handicap::Distance(millis(1200)).afflict(scene, 2).await;
@@ -327,7 +331,8 @@ fn a_slow_leader_proposes_a_lost_command_again_only_while_its_client_waits() {
 }
 
 #[test]
-fn a_slow_member_is_replaced_while_the_majority_serves() {
+#[ignore = "long"]
+fn long_a_slow_member_is_replaced_while_the_majority_serves() {
     for handicap in sample([
         Handicap::BothWays(30_000),
         Handicap::Outbound(30_000),
@@ -349,7 +354,8 @@ fn a_slow_member_is_replaced_while_the_majority_serves() {
 
 /// Without a quick majority, a takeover would only turn commands into no-ops.
 #[test]
-fn replicas_that_are_all_slow_leave_each_other_their_instances() {
+#[ignore = "long"]
+fn long_replicas_that_are_all_slow_leave_each_other_their_instances() {
     for handicap in sample([
         Handicap::BothWays(50_000),
         Handicap::Distance(millis(500)),
@@ -403,7 +409,8 @@ fn a_majority_stays_ready_behind_the_slow_commits_of_one_leader() {
 }
 
 #[test]
-fn a_leader_that_fills_its_links_warns_of_takeovers_and_the_named_option_ends_them() {
+#[ignore = "long"]
+fn long_a_leader_that_fills_its_links_warns_of_takeovers_and_the_named_option_ends_them() {
     for (recover_after, is_taken_over) in [(3000, true), (30_000, false)] {
         let options =
             ClusterOptions { recover_after: Some(millis(recover_after)), ..default_options(3) };

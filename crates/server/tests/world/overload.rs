@@ -133,7 +133,8 @@ impl Pause {
 }
 
 #[test]
-fn latency_is_normal_again_soon_after_a_pause_of_the_leader() {
+#[ignore = "long"]
+fn long_latency_is_normal_again_soon_after_a_pause_of_the_leader() {
     for bottleneck in sample(BOTTLENECKS) {
         Pause { bottleneck, ..Pause::OF_LEADER }.play(default_options(3));
     }
@@ -186,7 +187,8 @@ async fn offer_twice_the_capacity(scene: &mut Scene) {
 }
 
 #[test]
-fn goodput_stays_high_at_twice_the_capacity() {
+#[ignore = "long"]
+fn long_goodput_stays_high_at_twice_the_capacity() {
     for bottleneck in sample(BOTTLENECKS) {
         bottleneck.play(default_options(3), offer_twice_the_capacity);
     }
@@ -265,7 +267,8 @@ fn start_slow_batch(scene: &Scene) -> RemoteHandle<bool> {
 }
 
 #[test]
-fn a_message_that_outlasts_all_timers_is_sent_once() {
+#[ignore = "long"]
+fn long_a_message_that_outlasts_all_timers_is_sent_once() {
     play(default_options(3), async |scene| {
         let batch = start_slow_batch(scene);
         sleep(millis(8000)).await;
@@ -277,7 +280,8 @@ fn a_message_that_outlasts_all_timers_is_sent_once() {
 }
 
 #[test]
-fn a_recovery_whose_messages_outlast_all_timers_ends() {
+#[ignore = "long"]
+fn long_a_recovery_whose_messages_outlast_all_timers_ends() {
     play(default_options(3), async |scene| {
         let proposal = scene.delivery(|envelope| envelope.message.kind() == MessageKind::PreAccept);
         let _batch = start_slow_batch(scene);

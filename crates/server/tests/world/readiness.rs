@@ -74,7 +74,8 @@ fn a_disk_that_hangs_shows_and_stops_no_other_replica() {
 const BEHIND: &str = "R2 is more than 3 s behind";
 
 #[test]
-fn a_replica_that_progresses_too_slowly_is_not_ready_and_ends_its_watches() {
+#[ignore = "long"]
+fn long_a_replica_that_progresses_too_slowly_is_not_ready_and_ends_its_watches() {
     play(default_options(3), async |scene| {
         let (_, watch) = scene.watch(2);
         sleep(millis(100)).await;
@@ -94,7 +95,8 @@ fn a_replica_that_progresses_too_slowly_is_not_ready_and_ends_its_watches() {
 }
 
 #[test]
-fn a_restarted_replica_is_not_ready_before_it_has_caught_up() {
+#[ignore = "long"]
+fn long_a_restarted_replica_is_not_ready_before_it_has_caught_up() {
     play(default_options(3), async |scene| {
         scene.kill(2).await;
         scene.client.run(flood(0, 40, 50_000)).await;
@@ -136,7 +138,8 @@ fn long_replicas_that_are_all_behind_each_other_stay_ready() {
 }
 
 #[test]
-fn a_change_that_cannot_end_shows() {
+#[ignore = "long"]
+fn long_a_change_that_cannot_end_shows() {
     play(default_options(3), async |scene| {
         scene.kill(2).await;
         let joiner = scene.add_joiner(2);

@@ -62,7 +62,8 @@ fn read_and_write(number: u64, round: u64) -> Command {
 }
 
 #[test]
-fn records_count_towards_the_quota_until_they_are_compacted() {
+#[ignore = "long"]
+fn long_records_count_towards_the_quota_until_they_are_compacted() {
     play(with_quota(), async |scene| {
         scene.send(0, anonymous(Operation::put("read", &"v".repeat(900)))).await.unwrap();
         for round in 0..2 {
@@ -172,7 +173,8 @@ fn long_compaction_continues_without_a_dead_member_after_the_others_restart() {
 }
 
 #[test]
-fn a_full_store_accepts_each_write_that_frees_space() {
+#[ignore = "long"]
+fn long_a_full_store_accepts_each_write_that_frees_space() {
     play(with_quota(), async |scene| {
         for key in ["read", "long", "old"] {
             scene.put(0, key, &"v".repeat(900)).await;
@@ -249,7 +251,8 @@ fn a_client_keeps_its_number_if_another_call_may_have_had_an_effect() {
 }
 
 #[test]
-fn puts_are_answered_between_the_slices_of_a_compaction() {
+#[ignore = "long"]
+fn long_puts_are_answered_between_the_slices_of_a_compaction() {
     let thresholds = Thresholds::from_named([("swept-records", 10)]).unwrap();
     play(ClusterOptions { thresholds, ..with_quota() }, async |scene| {
         let put = |number| named("ann", number, Operation::put(&format!("k{}", number % 100), "v"));

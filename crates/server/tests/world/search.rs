@@ -121,7 +121,8 @@ fn search(seeds: Range<u64>) {
 }
 
 #[test]
-fn a_live_majority_serves_in_seeded_runs() {
+#[ignore = "long"]
+fn long_a_live_majority_serves_in_seeded_runs() {
     search(0..scaled(24));
 }
 
@@ -134,7 +135,8 @@ fn a_member_that_a_stranger_rejects_follows_a_change() {
 }
 
 #[test]
-fn a_watch_is_current_although_its_replica_froze_while_it_opened() {
+#[ignore = "long"]
+fn long_a_watch_is_current_although_its_replica_froze_while_it_opened() {
     assert_eq!(play(8_000_717).0.end, Ok(()));
 }
 
@@ -145,7 +147,8 @@ fn long_a_replacement_does_not_succeed_because_its_new_replica_has_vanished() {
 }
 
 #[test]
-fn one_seed_gives_one_log() {
+#[ignore = "long"]
+fn long_one_seed_gives_one_log() {
     for seed in 100..100 + scaled(4) {
         assert!(play(seed) == play(seed), "seed {seed}");
     }

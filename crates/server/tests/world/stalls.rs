@@ -41,7 +41,8 @@ fn a_stalled_bypass_is_opened_again_too() {
 }
 
 #[test]
-fn a_slow_stream_stays_although_one_frame_takes_half_a_minute() {
+#[ignore = "long"]
+fn long_a_slow_stream_stays_although_one_frame_takes_half_a_minute() {
     play(default_options(3), async |scene| {
         (1..3).for_each(|peer| scene.network.throttle(0, peer, Some(4000)));
         assert_eq!(within(60_000, scene.client.run(flood(0, 1, 120_000))).await, 1);

@@ -109,7 +109,8 @@ impl Sample {
 }
 
 #[test]
-fn every_strategy_agrees_with_brute_force() {
+#[ignore = "long"]
+fn long_every_strategy_agrees_with_brute_force() {
     let (mut violated, mut subtle) = (0, 0);
     for seed in 0..4000 {
         let mut rng = fastrand::Rng::with_seed(seed);

@@ -199,7 +199,8 @@ mod tests {
 
     /// R1 is loaded, and postpones its retransmissions until R3 has recovered the instance.
     #[test]
-    fn a_leader_that_loses_each_instance_changes_its_quorum() {
+    #[ignore = "long"]
+    fn long_a_leader_that_loses_each_instance_changes_its_quorum() {
         let mut plan = Plan::from_seed(9_052_645, Some(5));
         let run = check_random_run(&plan);
         assert_eq!((run.finding, run.coverage.lasting, run.coverage.excused), (None, 1, [0; 3]));

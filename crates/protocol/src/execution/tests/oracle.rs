@@ -282,7 +282,8 @@ proptest! {
     }
 
     #[test]
-    fn the_order_does_not_depend_on_how_commits_arrive(
+    #[ignore = "long"]
+    fn long_the_order_does_not_depend_on_how_commits_arrive(
         decisions in any_log(),
         agreed_log in agreed(),
     ) {

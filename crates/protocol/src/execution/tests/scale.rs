@@ -128,7 +128,8 @@ fn lists_among_writes_need_few_edges() {
 }
 
 #[test]
-fn the_log_of_a_restart_needs_few_edges() {
+#[ignore = "long"]
+fn long_the_log_of_a_restart_needs_few_edges() {
     let mut log = random(COUNT, 1_000);
     // The commits arrive row by row.
     log.sort_by_key(|decision| decision.instance);
@@ -148,12 +149,14 @@ fn a_single_large_component_needs_few_edges() {
 }
 
 #[test]
-fn a_hot_key_needs_few_edges() {
+#[ignore = "long"]
+fn long_a_hot_key_needs_few_edges() {
     assert!(edges(hot_key(COUNT)) <= 10 * COUNT);
 }
 
 #[test]
-fn many_keys_need_few_edges() {
+#[ignore = "long"]
+fn long_many_keys_need_few_edges() {
     assert!(edges(random(COUNT, 1000)) <= 10 * COUNT);
 }
 

@@ -402,7 +402,8 @@ mod tests {
     proptest! {
         /// The receiver restores any sequence of messages.
         #[test]
-        fn every_sequence_of_messages_is_restored(
+        #[ignore = "long"]
+        fn long_every_sequence_of_messages_is_restored(
             messages in proptest::collection::vec((0..8u64, 0..3usize, any::<bool>()), 0..200),
             is_bulk: bool,
         ) {

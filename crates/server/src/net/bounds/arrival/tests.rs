@@ -145,7 +145,8 @@ fn a_call_is_new_until_its_length_has_arrived() {
 proptest! {
     /// The clients send their frames in any order, but no more than a window that the calls have not read.
     #[test]
-    fn every_call_ends_or_is_refused(
+    #[ignore = "long"]
+    fn long_every_call_ends_or_is_refused(
         messages in vec((0..3_usize, any::<bool>(), 1..15_000_u32), 1..24),
         seed in any::<u64>(),
     ) {
