@@ -46,7 +46,9 @@ fn messages_of_the_terminal_are_not_keys() {
         text.contains("replies to R0 with unchanged attributes.\n")
             && text.ends_with("\n Tab pane  w why  q quit  ? help")
     });
-    let before = trimmed(terminal.contents());
+    // The sparkline of the counters moves with the clock.
+    let still = |text: String| trimmed(text.replace('▇', " "));
+    let before = still(terminal.contents());
     for report in REPORTS {
         terminal.keys(report);
         for split in 1..report.len() {
@@ -59,7 +61,7 @@ fn messages_of_the_terminal_are_not_keys() {
     terminal.wait("stores");
     terminal.keys("1");
     terminal.wait_until(&format!("the earlier screen:\n{before}"), |screen| {
-        trimmed(screen.contents()) == before
+        still(screen.contents()) == before
     });
     // Keys between such messages still arrive.
     terminal.keys(&format!(":pu{}t y{} 2\r", REPORTS[0], REPORTS[8]));
