@@ -42,7 +42,7 @@ fn slow_motion_leads_through_both_paths_to_a_recovery_in_a_branch() {
 fn the_recipe_for_a_projector_leads_to_a_branch() {
     let page = include_str!("../../../../docs/teaching.md");
     let (_, section) = page.split_once("## Use a projector").unwrap();
-    let recipe = section.split("\n\n").find(|it| it.starts_with("1. ")).unwrap();
+    let recipe = section.split("\n\n").find(|paragraph| paragraph.starts_with("1. ")).unwrap();
     for size in [SMALL, LARGE] {
         let mut viewer = Viewer::new(5, size, &[]);
         for input in recipe.split('`').skip(1).step_by(2) {
