@@ -125,8 +125,9 @@ fn long_every_kind_of_step_survives_saving() {
 
 #[test]
 fn a_released_link_opens_at_its_step() {
-    for name in ["2ea6b9e4/link.txt", "51a4c922/link.txt", "150a180c/link.txt"] {
-        let run = OpenedRun::read("the link", read(name).as_bytes()).unwrap();
+    for release in ["2ea6b9e4", "51a4c922", "150a180c", "db6a8805"] {
+        let link = read(&format!("{release}/link.txt"));
+        let run = OpenedRun::read("the link", link.as_bytes()).unwrap();
         assert_eq!(run.problems, [""; 0]);
         assert_eq!(run.recorded.run_tree.main().len(), 23);
         assert_eq!(run.at, 23);
@@ -149,7 +150,7 @@ fn the_progress_that_a_browser_has_stored_is_read_whole() {
             serde_json::from_str(&read(&format!("{release}/local-storage.json"))).unwrap();
         serde_json::from_str(&storage["epaxos-tui progress /site/"]).unwrap()
     };
-    for release in ["2ea6b9e4", "51a4c922", "150a180c"] {
+    for release in ["2ea6b9e4", "51a4c922", "150a180c", "db6a8805"] {
         let progress = &stored_by(release)["The fast path"];
         assert_eq!(progress.page, 1);
         assert_eq!(progress.answers, [(1, 1)].into());
@@ -160,19 +161,35 @@ fn the_progress_that_a_browser_has_stored_is_read_whole() {
 
 #[test]
 fn the_wins_that_a_browser_has_stored_are_read_whole() {
-    let storage: BTreeMap<String, String> =
-        serde_json::from_str(&read("150a180c/local-storage.json")).unwrap();
-    let wins: Wins = serde_json::from_str(&storage["epaxos-tui wins /site/"]).unwrap();
-    let handed_in = read("150a180c/homework/page.txt").replace("https://example.org/", "");
-    assert_eq!(wins.to_string().trim(), handed_in.trim());
+    for release in ["150a180c", "db6a8805"] {
+        let storage: BTreeMap<String, String> =
+            serde_json::from_str(&read(&format!("{release}/local-storage.json"))).unwrap();
+        let wins: Wins = serde_json::from_str(&storage["epaxos-tui wins /site/"]).unwrap();
+        let handed_in = read(&format!("{release}/homework/page.txt"));
+        assert_eq!(wins.to_string().trim(), handed_in.replace("https://example.org/", "").trim());
+    }
 }
 
 #[test]
 fn the_progress_that_a_terminal_has_stored_is_read_whole() {
-    let state = StateFolder { path: folder().join("150a180c"), saved_runs: 0 };
-    let lessons = state.load().unwrap().lessons;
-    assert_eq!(lessons["A cycle, and the order of execution"].answers, [(0, 0)].into());
-    assert_eq!(lessons["Challenge: Two writes, both fast"].score, Some(13));
+    for release in ["150a180c", "db6a8805"] {
+        let state = StateFolder { path: folder().join(release), saved_runs: 0 };
+        let lessons = state.load().unwrap().lessons;
+        assert_eq!(lessons["A cycle, and the order of execution"].answers, [(0, 0)].into());
+        assert_eq!(lessons["Challenge: Two writes, both fast"].score, Some(13));
+    }
+}
+
+#[test]
+fn a_released_run_of_inputs_has_its_steps_its_bookmark_and_its_branch() {
+    let text = read("db6a8805/saved-runs/run-00001799025883428027.json");
+    let (mut tree, bookmarks) = serde_json::from_str::<SavedRun>(&text).unwrap().restore().unwrap();
+    assert_eq!(bookmarks["first"], (BranchId::MAIN, 9));
+    let branches: Vec<_> = tree.iter().map(|(id, branch)| (id, branch.len())).collect();
+    assert_eq!(branches.iter().map(|(_, steps)| *steps).collect::<Vec<_>>(), [18, 6]);
+    for (branch, steps) in branches {
+        assert_eq!(tree.at(branch, steps).unwrap().view().log.len(), steps);
+    }
 }
 
 #[test]

@@ -94,11 +94,18 @@ fn long_every_released_file_opens_whole() {
             }
             ("failure.run" | "cause.run" | "part-a.run", _) => check_failure(&file),
             ("homework", _) => check_homework(&file),
+            ("epaxos-wins-1.txt", _) => {
+                let verdict = run(&["learn", "--check", path]);
+                for win in ["solves both-fast in 13 moves", "solves decide-twice in 4 moves"] {
+                    assert!(verdict.contains(win), "{verdict}");
+                }
+            }
             ("wins.json", _) => check_wins(&file),
             (_, "gz" | "xz") => check_data(&file),
             // The cases above, `tests/library/released.rs` and `.ci/starters` read these.
             (
-                "state" | "state.json" | "local-storage.json" | "lab-go.tgz" | "lab-python.tgz",
+                "state" | "saved-runs" | "state.json" | "local-storage.json" | "lab-go.tgz"
+                | "lab-python.tgz",
                 _,
             )
             | (_, "metrics" | "csv" | "txt" | "lines" | "rs" | "msgpack") => {}

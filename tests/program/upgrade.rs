@@ -32,7 +32,7 @@ fn a_rolling_upgrade_keeps_the_history_linearizable() {
 fn has_all_features() -> bool {
     let version = Command::new(std::env::var_os("EARLIER").unwrap()).arg("--version").output();
     let version = String::from_utf8(version.unwrap().stdout).unwrap();
-    ["51a4c922", "150a180c"].iter().any(|release| version.contains(release))
+    ["51a4c922", "150a180c", "db6a8805"].iter().any(|release| version.contains(release))
 }
 
 fn upgrade(replicas: usize) {
