@@ -54,14 +54,7 @@ fn long_every_released_file_opens_whole() {
                 let report: Value = serde_json::from_str(&run(&["check", path, "--json"])).unwrap();
                 assert_eq!(report["events"], text().matches("{\"n\":").count(), "{path}");
             }
-            ("conflict.script", _) => {
-                let answers = run(&["run", path, "--replicas", "5", "--metrics", "now.metrics"]);
-                assert!(answers.contains("get x = "), "{answers}");
-                let files = [file.with_extension("metrics"), scratch.path().join("now.metrics")];
-                let [then, now] = files.map(|it| json_paths(&fs::read_to_string(it).unwrap()));
-                assert_eq!(then.difference(&now).next(), None, "{path}");
-                fs::remove_file(scratch.path().join("now.metrics")).unwrap();
-            }
+            ("conflict.script", _) => check_metrics(&file, scratch.path()),
             (_, "script") => {
                 let (cluster, retain) = (["--replicas", "5"], ["--keep", "2", "--keep-most", "99"]);
                 run(&[&["run", path, "--gossip-every", "4"], &cluster[..], &retain].concat());
@@ -94,12 +87,7 @@ fn long_every_released_file_opens_whole() {
             }
             ("failure.run" | "cause.run" | "part-a.run", _) => check_failure(&file),
             ("homework", _) => check_homework(&file),
-            ("epaxos-wins-1.txt", _) => {
-                let verdict = run(&["learn", "--check", path]);
-                for win in ["solves both-fast in 13 moves", "solves decide-twice in 4 moves"] {
-                    assert!(verdict.contains(win), "{verdict}");
-                }
-            }
+            ("epaxos-wins-1.txt", _) => check_hand_in(&run(&["learn", "--check", path])),
             ("wins.json", _) => check_wins(&file),
             (_, "gz" | "xz") => check_data(&file),
             // The cases above, `tests/library/released.rs` and `.ci/starters` read these.
@@ -111,6 +99,23 @@ fn long_every_released_file_opens_whole() {
             | (_, "metrics" | "csv" | "txt" | "lines" | "rs" | "msgpack") => {}
             _ => panic!("no test opens {path}"),
         }
+    }
+}
+
+/// The script still answers, and its metrics have every field that they had.
+fn check_metrics(script: &Path, scratch: &Path) {
+    let path = script.to_str().unwrap();
+    let answers = output(scratch, &["run", path, "--replicas", "5", "--metrics", "now.metrics"]);
+    assert!(answers.contains("get x = "), "{answers}");
+    let files = [script.with_extension("metrics"), scratch.join("now.metrics")];
+    let [then, now] = files.map(|file| json_paths(&fs::read_to_string(file).unwrap()));
+    assert_eq!(then.difference(&now).next(), None, "{path}");
+    fs::remove_file(scratch.join("now.metrics")).unwrap();
+}
+
+fn check_hand_in(verdict: &str) {
+    for win in ["solves both-fast in 13 moves", "solves decide-twice in 4 moves"] {
+        assert!(verdict.contains(win), "{verdict}");
     }
 }
 
