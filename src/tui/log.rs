@@ -1,5 +1,7 @@
 //! Collects the log of the program, and draws it for the log screen.
 
+mod turning_points;
+
 use std::sync::Arc;
 
 use ratatui::Frame;
@@ -13,6 +15,8 @@ use tui_logger::{TuiLoggerLevelOutput, TuiLoggerSmartWidget, TuiWidgetEvent, Tui
 use epaxos_screens::command::LogKey;
 use epaxos_screens::panes::log::{LogPane, ProgramLog};
 use epaxos_screens::theme::Theme;
+
+pub(super) use turning_points::log_turning_points;
 
 /// Returns a layer for `tracing` that collects the entries of the log screen: those of this program
 /// from level DEBUG, and those of its libraries from level INFO.

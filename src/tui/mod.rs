@@ -259,6 +259,7 @@ impl Monitor<'_> {
                 }
                 reports = self.link.next_from(pacing.reports_at) => {
                     pacing.on_reports(now(), reports.len());
+                    log::log_turning_points(&reports);
                     Some(ScreenEvent::Reports(reports))
                 }
                 // In play mode, the app needs ticks at the rate of the steps.

@@ -1,0 +1,55 @@
+//! Logs the rare events of a cluster: crashes, restarts, recoveries, snapshots and membership changes.
+
+use tracing::{info, warn};
+
+use epaxos_core::control::request::Report;
+use epaxos_core::observe::cluster_event::{ClusterEvent, Effect, Step, StepInput};
+use epaxos_protocol::command::Payload;
+use epaxos_protocol::event::{Cause, Event};
+use epaxos_protocol::id::ReplicaId;
+
+const LOG_TARGET: &str = "epaxos_tui::cluster";
+
+/// Logs the turning points among the reports of a cluster.
+pub(crate) fn log_turning_points(reports: &[Report]) {
+    for report in reports {
+        if let Report::Event(ClusterEvent::Step(step)) = report {
+            log_input(step);
+            for event in step.effects.iter().filter_map(Effect::event) {
+                log_event(step.replica, event);
+            }
+        }
+    }
+}
+
+fn log_input(step: &Step) {
+    let replica = step.replica;
+    match &step.input {
+        StepInput::Crash => warn!(target: LOG_TARGET, "{replica} has crashed"),
+        StepInput::Panic(reason) => warn!(target: LOG_TARGET, "{replica} has failed: {reason}"),
+        StepInput::Unreachable(reason) => {
+            warn!(target: LOG_TARGET, "{replica} is unreachable: {reason}");
+        }
+        StepInput::Restart => info!(target: LOG_TARGET, "{replica} has restarted"),
+        StepInput::Wipe(_) => warn!(target: LOG_TARGET, "{replica} starts with an empty disk"),
+        StepInput::Change(request) => {
+            info!(target: LOG_TARGET, "{replica} is asked to end epoch {}", request.epoch);
+        }
+        _ => {}
+    }
+}
+
+fn log_event(replica: ReplicaId, event: &Event) {
+    match event {
+        Event::Recovering { instance, .. } => {
+            info!(target: LOG_TARGET, "{replica} begins to recover {instance}");
+        }
+        Event::Status(change) if matches!(change.cause, Cause::RecoveryQuorum { .. }) => {
+            let result = if change.payload == Payload::Noop { " as a no-op" } else { "" };
+            info!(target: LOG_TARGET, "{replica} has recovered {}{result}", change.instance);
+        }
+        Event::Lagging { .. } => warn!(target: LOG_TARGET, "{replica} lags, and needs a snapshot"),
+        Event::CaughtUp => info!(target: LOG_TARGET, "{replica} has caught up"),
+        _ => {}
+    }
+}
