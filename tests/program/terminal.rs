@@ -344,7 +344,7 @@ fn a_key_file_changes_the_keys() {
     std::fs::write(&keys, "normal P pause-or-run\nnormal none mouse\n").expect("a file");
     let arguments = format!("--replicas 3 --keys {}", keys.display());
     let mut terminal = Terminal::with_monitor(100, 30, &arguments);
-    terminal.wait("P pause");
+    terminal.wait("[P] pause");
     terminal.keys("P");
     terminal.wait("PAUSED");
     terminal.quit();

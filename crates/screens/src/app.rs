@@ -186,9 +186,14 @@ impl App {
         // A request for another position concerns the panes that show it.
         self.screens.follow_display(&self.context);
         self.follow_navigation();
-        self.context.questions.is_open = matches!(self.overlay, Some(Overlay::Why));
+        self.context.sync_answer(matches!(self.overlay, Some(Overlay::Why)));
         self.context.key_route = self.key_route();
         self.screens.sync(&mut self.context);
+        // The message depends on what the panes select, and their height on the message.
+        let rows = self.sentence_rows(self.context.area);
+        if std::mem::replace(&mut self.screens.sentence_rows, rows) != rows {
+            self.screens.sync(&mut self.context);
+        }
         self.keep_win();
         if let Some(overlay) = &mut self.overlay {
             overlay.sync(&self.context);
@@ -370,6 +375,9 @@ impl App {
             return self.text_to_copy().is_some();
         }
         if matches!(command, UiCommand::Lesson | UiCommand::Lessons) && !cx.settings.has_lessons {
+            return true;
+        }
+        if command == UiCommand::Now && self.screens.has_held_view(cx) {
             return true;
         }
         let delivers = cx.selection.focused.previews && cx.selection.input.is_some()

@@ -23,7 +23,7 @@ use ratatui::layout::{Alignment, Rect};
 use ratatui::text::{Line, Span};
 use ratatui::widgets::{Block, Paragraph};
 
-use crate::area::inner;
+use crate::area::{inner, split};
 use crate::command::{Movement, UiCommand};
 use crate::context::Context;
 use crate::offer::Offer;
@@ -57,21 +57,52 @@ pub fn framed(
     inner(area)
 }
 
-/// Like [`framed`], for a list of events. Its remark ends with whether it follows new ones, or else with
-/// the offer to do so.
-pub(crate) fn framed_list(
+/// Like [`framed`], for a view that moves with the run. If the user holds it, its title says so, and offers
+/// the way back.
+pub(crate) fn framed_view(
     frame: &mut Frame,
     place: Placement,
     cx: &Context,
     [title, remark]: [&str; 2],
-    follows: bool,
+    is_held: bool,
 ) -> Rect {
-    let follow = UiCommand::Go(Movement::Bottom);
-    let offer = (!follows).then(|| cx.offer_in_pane(place.focused, follow, "follow"));
-    let state = offer.as_ref().map_or_else(|| "following".to_owned(), Offer::text);
-    let rows = framed(frame, place, cx.theme(), title, &format!("{remark}  {state}"));
-    offers::mark_in_title(frame, place.area, offer, cx);
+    if !is_held {
+        return framed(frame, place, cx.theme(), title, remark);
+    }
+    let release = release_offer(place, cx);
+    let mark = held_mark(&release);
+    let room = usize::from(place.area.width).saturating_sub(4 + text::width(&mark));
+    let title = text::cut(title, room);
+    let rows = framed(frame, place, cx.theme(), &format!("{title}{mark}"), remark);
+    let edge = Rect { height: place.area.height.min(1), ..place.area };
+    let (_, after_title) = split(edge, 2 + offers::columns(&title));
+    let (cells, _) = split(after_title, offers::columns(&mark));
+    frame.buffer_mut().set_style(cells, cx.theme().notable());
+    offers::mark(frame, cells, [release], cx);
     rows
+}
+
+/// Returns the columns that [`framed_view`] has for a remark.
+pub(crate) fn room_for_remark(place: Placement, cx: &Context, title: &str, is_held: bool) -> usize {
+    let mark = if is_held { text::width(&held_mark(&release_offer(place, cx))) } else { 0 };
+    usize::from(place.area.width).saturating_sub(text::width(title) + mark + 7)
+}
+
+fn held_mark(release: &Offer) -> String {
+    format!(": view held, {}", release.text())
+}
+
+/// Returns the way back from a held view. In the past or in a branch, `now` would also leave that place.
+fn release_offer(place: Placement, cx: &Context) -> Offer {
+    let mut offer = match cx.timeline.replay {
+        None => cx.offer(UiCommand::Now, "now"),
+        Some(_) => cx.offer_in_pane(place.focused, UiCommand::Go(Movement::Bottom), "follow"),
+    };
+    // A narrow frame has no room for the keys that first leave the prompt.
+    if offer.keys.len() > 1 {
+        offer.keys.clear();
+    }
+    offer
 }
 
 /// Draws lines from the top of an area.

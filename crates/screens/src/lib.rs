@@ -42,7 +42,7 @@
 //   It wraps the parsers `prompt_command`, `timeline_command`, `exporting` and `saving`, and their
 //   `usage`. An `offer` is a hint that a key or a click can follow.
 // * What enters and leaves: `input`, `screen_event`, `effect`.
-// * The parts of a picture: `theme`, `glyphs`, `text`, `area`, `list`, `graph`, `draw`.
+// * The parts of a picture: `theme`, `glyphs`, `text`, `area`, `list`, `following`, `graph`, `draw`.
 // * What all panes share: `context` has the displayed cluster, the run with its branches, and the
 //   selection. Its playback has one of the `rates`. The `wins` outlast their challenges.
 // * The panes: each module of `panes` is a `pane` with its state, its keys and its picture.
@@ -113,6 +113,7 @@ pub mod timeline_command;
 
 mod events;
 mod export_job;
+mod following;
 mod graph;
 mod ids;
 mod plain;

@@ -67,9 +67,19 @@ impl Offer {
         self.keys.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ")
     }
 
+    /// Returns the keys as the screen shows them. Without brackets, a sign would look like punctuation.
+    pub(crate) fn shown_keys(&self) -> String {
+        let shown = |key: &KeyPress| {
+            let name = key.to_string();
+            let is_sign = name.len() == 1 && !name.contains(char::is_alphabetic);
+            if is_sign { format!("[{name}]") } else { name }
+        };
+        self.keys.iter().map(shown).collect::<Vec<_>>().join(" ")
+    }
+
     /// Returns the keys, followed by the label.
     pub(crate) fn text(&self) -> String {
-        format!("{} {}", self.key_names(), self.label).trim().to_owned()
+        format!("{} {}", self.shown_keys(), self.label).trim().to_owned()
     }
 }
 

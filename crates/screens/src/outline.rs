@@ -12,7 +12,7 @@ use crate::offer::Offer;
 use crate::overlay::{NO_MATCH, Overlay};
 use crate::prose::{Block, BlockKind, ControlState, Piece};
 use crate::render::player::Control;
-use crate::render::{bottom, header, hints, narration, prompt_row};
+use crate::render::{actions, bottom, header, hints, narration, prompt_row};
 
 /// Everything on the screen except the cells.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -149,7 +149,7 @@ fn message(app: &App) -> Option<Block> {
 }
 
 fn selection(app: &App) -> Option<Block> {
-    let (name, offers) = prompt_row::of_selection(app)?;
+    let (name, offers) = actions::of_selection(app)?;
     let name = Piece::Text(format!("{name}: "), app.context.theme().strong());
     let is_shown = !offers.is_empty()
         && !app.context.is_in_demo()

@@ -1,5 +1,6 @@
 //! Draws the whole screen: the lines at its edges, the panes, and the open window.
 
+pub(crate) mod actions;
 pub mod bottom;
 pub mod header;
 pub(crate) mod hints;
@@ -25,7 +26,8 @@ use crate::screens::layout::{Layout, MIN_SIZE};
 pub fn render(frame: &mut Frame, app: &App) {
     let area = frame.area();
     let cx = &app.context;
-    let layout = app.screens.layout_of(area, cx);
+    // A front end may have changed the message since the last event.
+    let layout = app.screens.layout_with_message(area, app.sentence_rows(area), cx);
     cx.offers.take();
     if layout.size == SizeClass::None {
         too_small(frame, area);
@@ -53,7 +55,13 @@ fn render_words(frame: &mut Frame, layout: &Layout, app: &App) {
         app.context.offers.take();
     }
     player::render_controls(frame, layout.timeline, app);
-    hints::render_hints(frame, layout.hints, app);
+    // A window with the focus and the demo need no prompt, so their keys can take its row.
+    let has_no_prompt = app.focused_window().is_some() || app.context.is_in_demo();
+    if !layout.hints.is_empty() {
+        hints::render_hints(frame, layout.hints, app);
+    } else if has_no_prompt {
+        hints::render_hints(frame, layout.prompt, app);
+    }
     if let Some(overlay) = &app.overlay {
         overlay.render(frame, frame.area(), &app.context);
     }

@@ -1,7 +1,11 @@
 //! Released items that the monitor does not use.
 
 use crate::command::UiCommand;
+use crate::context::selection::Selection;
+use crate::following::Following;
 use crate::keys::KeyBindings;
+use crate::panes::space_time::rows::SpaceTime;
+use crate::panes::trace::list::TraceList;
 use crate::shell;
 use crate::shell::front_end::FrontEnd;
 use crate::shell::table::Row;
@@ -14,6 +18,32 @@ impl Theme {
     #[allow(clippy::disallowed_methods, reason = "the released behaviour")]
     pub fn of_environment() -> Option<Self> {
         std::env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty()).then_some(Self::Mono)
+    }
+}
+
+impl Selection {
+    /// Resumes following if the program suspended it.
+    #[deprecated = "every action on the cluster sets `follow`"]
+    pub fn follow_again(&mut self) {
+        if self.follow_suspended {
+            self.release();
+        }
+    }
+}
+
+impl TraceList {
+    /// Resumes following.
+    #[deprecated = "every action on the cluster sets `follow`"]
+    pub fn follow_again(&mut self) {
+        self.release();
+    }
+}
+
+impl SpaceTime {
+    /// Resumes following.
+    #[deprecated = "every action on the cluster sets `follow`"]
+    pub fn follow_again(&mut self) {
+        self.release();
     }
 }
 

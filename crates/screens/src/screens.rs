@@ -13,6 +13,7 @@ use ratatui::Frame;
 use ratatui::layout::{Position, Rect};
 use ratatui::widgets::Clear;
 
+use crate::area::SizeClass;
 use crate::command::UiCommand;
 use crate::context::selection::Selection;
 use crate::context::{Context, Navigation, Ticked};
@@ -24,7 +25,7 @@ use crate::panes::{checks, execution, faults, graph, instances, lesson, log, mes
 use crate::panes::{cluster, logs, replicas, sites, space_time, trace};
 use crate::screens::added::BoxedPane;
 use crate::screens::layout::lesson::LessonNeeds;
-use crate::screens::layout::{Layout, LayoutRequest, PaneId, Screen};
+use crate::screens::layout::{Layout, LayoutRequest, PaneId, Screen, Words, size_class};
 use epaxos_core::explain::answer::ClauseLink;
 use epaxos_core::explain::joined_ballots;
 use epaxos_core::export::space_time::DiagramPart;
@@ -49,6 +50,8 @@ pub struct Screens {
     jump_list: Vec<JumpOrigin>,
     /// The [added] pane on the screen, and whose place it has.
     added: Option<(PaneId, BoxedPane)>,
+    /// The rows of the message above the prompt.
+    pub(crate) sentence_rows: u16,
 }
 
 /// A copy of what the user can change in the screens with a key.
@@ -87,6 +90,12 @@ pub fn key_bindings() -> KeyBindings {
         lesson::KEYS,
         TEXT,
     ])
+}
+
+/// Whether a terminal shows the stage. The demo is about the cluster, which a small overview lacks.
+fn is_presenting(area: Rect, cx: &Context) -> bool {
+    cx.settings.presenting
+        || (cx.is_in_demo() && size_class(area.width, area.height) != SizeClass::Large)
 }
 
 impl Screens {
@@ -150,6 +159,11 @@ impl Screens {
 
     /// Returns the layout for an area of another size.
     pub fn layout_of(&self, area: Rect, cx: &Context) -> Layout {
+        self.layout_with_message(area, self.sentence_rows, cx)
+    }
+
+    /// Returns the layout for a message of this many rows.
+    pub(crate) fn layout_with_message(&self, area: Rect, message: u16, cx: &Context) -> Layout {
         let request = LayoutRequest {
             screen: self.shown,
             focus: self.wanted_focus(cx),
@@ -176,13 +190,22 @@ impl Screens {
         if cx.front_end().is_embedded() {
             return Layout::of_panes(area, request, needs);
         }
-        let of = |request| Layout::with_needs(area, request, needs, cx.running_story().is_some());
-        match of(request) {
-            // The demo is about the cluster, which a small overview lacks.
-            usual if cx.is_in_demo() && usual.pane(PaneId::Cluster).is_none() => {
-                of(LayoutRequest { presenting: true, ..request })
-            }
-            usual => usual,
+        let request = LayoutRequest { presenting: is_presenting(area, cx), ..request };
+        let words = Words { narration: self.narration_rows(area, cx), message };
+        Layout::with_needs(area, request, needs, words)
+    }
+
+    /// Returns the rows of the narration in a terminal.
+    pub(crate) fn narration_rows(&self, area: Rect, cx: &Context) -> u16 {
+        let is_overview = self.shown == Screen::Overview;
+        let is_challenge = self.shows_challenge(cx);
+        match (is_presenting(area, cx), size_class(area.width, area.height)) {
+            (_, SizeClass::Large) if is_challenge => 3,
+            _ if is_challenge => 2 * u16::from(area.height >= 22),
+            (true, _) => layout::narration_rows(area, self.shown),
+            // A larger overview has the story in the pane Instance.
+            (false, SizeClass::Compact) => u16::from(is_overview && cx.running_story().is_some()),
+            (false, _) => 0,
         }
     }
 
@@ -226,6 +249,13 @@ impl Screens {
     pub(crate) fn show_overview(&mut self) {
         (self.shown, self.zoomed) = (Screen::Overview, false);
         self.focuses.remove(&Screen::Overview);
+    }
+
+    /// Ends the enlargement of a pane. Its focus ends too, since that may hide other panes.
+    fn show_all_panes(&mut self) {
+        if std::mem::take(&mut self.zoomed) {
+            self.focuses.remove(&self.shown);
+        }
     }
 
     /// Shows another screen, with the focus on a pane.
@@ -298,6 +328,12 @@ impl Screens {
         changed
     }
 
+    /// Whether the user holds any view.
+    pub(crate) fn has_held_view(&self, cx: &Context) -> bool {
+        let Panes { trace, space_time, log, .. } = &self.panes;
+        cx.is_selection_held() || !trace.list.follow || space_time.rows.is_held() || log.is_held()
+    }
+
     /// Whether something moves in a pane.
     pub(crate) fn is_moving(&self) -> bool {
         PaneId::ALL.into_iter().any(|id| self.pane(id).is_moving())
@@ -320,8 +356,14 @@ impl Screens {
             UiCommand::FocusBack => self.move_focus(-1, cx),
             UiCommand::Zoom => self.zoomed = !self.zoomed,
             UiCommand::Show(screen) => {
+                self.show_all_panes();
                 self.shown = screen;
                 self.jump_list.clear();
+            }
+            // An enlarged pane would hide the stage. The context executes the command.
+            UiCommand::Present if self.shown == Screen::Overview => {
+                self.show_all_panes();
+                return false;
             }
             _ => return self.handle_in_panes(command, cx),
         }
@@ -510,19 +552,20 @@ impl Screens {
     /// Draws the visible panes. While a window or the prompt has the keys, no frame shows the focus.
     pub fn render(&self, frame: &mut Frame, layout: &Layout, keys_elsewhere: bool, cx: &Context) {
         let focus = self.focus_in(layout, cx);
-        let edge = shared_edge::of(layout);
-        for (id, _) in layout.panes.iter().filter(|(_, area)| !area.is_empty()) {
+        for (id, area) in layout.panes.iter().filter(|(_, area)| !area.is_empty()) {
             let mut place = layout.place(*id, focus);
             place.framed = place.focused && !keys_elsewhere;
-            self.pane(*id).render(frame, place, cx);
-            if let Some(edge) = edge
-                && *id == PaneId::Logs
-            {
+            let edge = shared_edge::above(*area, layout);
+            if let Some(edge) = edge {
                 frame.render_widget(Clear, edge);
             }
-        }
-        if let Some(edge) = edge {
-            shared_edge::render(frame, edge, cx);
+            self.pane(*id).render(frame, place, cx);
+            if let Some(edge) = edge {
+                shared_edge::join(frame.buffer_mut(), edge);
+            }
+            if self.zoomed && layout.order.len() > 1 {
+                self.render_way_back(frame, *area, cx);
+            }
         }
     }
 }

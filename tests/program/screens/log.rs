@@ -33,6 +33,15 @@ fn the_log_fits_every_size() {
 }
 
 #[test]
+fn a_scrolled_log_says_so_until_now() {
+    let mut user = open((80, 24));
+    user.press("PgUp");
+    assert!(user.text().contains("┌ Debug log: view held, [$] now"), "{}", user.text());
+    user.press("$");
+    assert!(!user.text().contains("view held"), "{}", user.text());
+}
+
+#[test]
 fn the_log_takes_keys_and_outlasts_the_cluster() {
     let mut user = open((120, 40));
     user.app.context.open_cluster(ClusterConfig::new(3));

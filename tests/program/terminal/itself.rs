@@ -36,7 +36,7 @@ fn messages_of_the_terminal_are_not_keys() {
     terminal.wait_gone("Enter deliver");
     terminal.keys("1");
     terminal.wait("Deliverable");
-    terminal.wait("Press : to type a command");
+    terminal.wait("Press [:] to type a command");
     terminal.wait("Enter deliver");
     // The replica computes the preview, so it may arrive in a later frame.
     // Whether the blank end of a line was ever written depends on the earlier frames.
@@ -44,7 +44,7 @@ fn messages_of_the_terminal_are_not_keys() {
     terminal.wait_until("the preview", |screen| {
         let text = trimmed(screen.contents());
         text.contains("replies to R0 with unchanged attributes.\n")
-            && text.ends_with("\n Tab pane  w why  q quit  ? help")
+            && text.ends_with("\n Tab pane  w why  q quit  [?] help")
     });
     // The sparkline of the counters moves with the clock.
     let still = |text: String| trimmed(text.replace('▇', " "));
@@ -186,4 +186,21 @@ fn long_a_late_or_missing_terminal_size_is_tolerated() {
     terminal.wait("Overview");
     terminal.quit();
     terminal.check_restored();
+}
+
+#[test]
+fn the_debug_log_has_a_crash_its_recovery_and_the_restart() {
+    let mut terminal = Terminal::without_settings(80, 24);
+    terminal.launch("--recover-after 200ms", "watch a conflict and a crash");
+    terminal.enter("pause", "PAUSED");
+    terminal.enter("put x 1 @R1", "2 messages");
+    terminal.enter("step", "PreAcceptReply");
+    terminal.enter("crash R1", "R1 DOWN");
+    terminal.enter("run", "after a recovery");
+    terminal.enter("log", "R1 has crashed");
+    terminal.wait("begins to recover R1.0");
+    terminal.wait("has recovered R1.0");
+    terminal.enter("restart R1", "R1 has restarted");
+    terminal.wait("Type trace for each message");
+    terminal.exit();
 }

@@ -54,14 +54,14 @@ impl Terminal {
 fn the_main_job_needs_no_key() {
     for (columns, rows) in [(120, 40), (80, 24)] {
         let mut terminal = Terminal::for_mouse(columns, rows);
-        terminal.click_for("→ put x 1", "put x 1", "put x 1 = ok");
+        terminal.click_for("write a value", "put x 1", "put x 1 = ok");
         terminal.select("  at R3", "R3");
         terminal.click_for("write  read", "put x 2 @R3", "put x 2 = ok");
         terminal.click_for("read  conflict", "get x @R3", "get x = 2");
         terminal.wait(" 0 in flight");
-        terminal.click_for("< ", "slow 100ms", "SLOW 100ms");
-        terminal.click_for("> ", "slow off", "▶ RUN");
-        terminal.click_for("Space pause", "pause", "PAUSED");
+        terminal.click_for("[<]", "slow 100ms", "SLOW 100ms");
+        terminal.click_for("[>]", "slow off", "▶ RUN");
+        terminal.click_for("[Space] pause", "pause", "PAUSED");
         terminal.click_for("conflict  c", "put x 3 @R4", "Deliverable");
 
         terminal.wait("4 messages");
@@ -72,17 +72,20 @@ fn the_main_job_needs_no_key() {
         terminal.click_at((x + 4, y + 3));
         terminal.wait(" R4-");
         terminal.click_for("drop  duplicate", "drop R4-", "3 messages");
-        terminal.click_for("Space play", "run", "▶ RUN");
+        terminal.click_for("[Space] play", "run", "▶ RUN");
         // The dropped request is repeated after a timeout, and only then can both writes execute.
-        terminal.wait("same order in every log");
+        terminal.wait_until("both writes are executed", |screen| {
+            let text = screen.contents();
+            ["X put x 3", "X put x 4"].iter().all(|entry| text.matches(entry).count() == 5)
+        });
 
         terminal.select("  at R1", "R1");
         terminal.wait("why  ");
         terminal.click_for("why  ", "why", "Why did");
         terminal.click("Esc close");
         terminal.wait_gone("┌ Why ─");
-        terminal.click_for(", back", "step-back", "BACK");
-        terminal.click_for("$ now", "now", "▶ RUN");
+        terminal.click_for("[,] back", "step-back", "BACK");
+        terminal.click_for("[$] now", "now", "▶ RUN");
 
         terminal.select("  at R3", "R3");
         terminal.click_for("crash", "crash R3", "R3 DOWN");
@@ -99,7 +102,7 @@ fn the_main_job_needs_no_key() {
 #[ignore = "long"]
 fn long_the_stage_needs_no_key() {
     let mut terminal = Terminal::for_mouse(120, 40);
-    terminal.click_for("V stage", "present", "leave stage");
+    terminal.click_for("see the messages move", "stage", "leave stage");
     terminal.select("╭ R4", "R4");
     terminal.click_for("conflict  c", "slow; put x 1 @R0; put x 2 @R4", "R4 asked R0 and R1.");
     terminal.wait(" knew a conflict, put x 1, ");

@@ -9,19 +9,19 @@ use crate::support::processes::config;
 
 impl Terminal {
     /// Starts the program in the terminal's own folder, and waits for a text.
-    fn launch(&mut self, arguments: &str, text: &str) {
+    pub(super) fn launch(&mut self, arguments: &str, text: &str) {
         let home = self.home.path().display();
         self.keys(&format!("cd {home}; epaxos-tui {arguments} --theme dark\r"));
         self.wait(text);
     }
 
     /// Types a line at the prompt, which has the keys, and waits for a text.
-    fn enter(&mut self, line: &str, text: &str) {
+    pub(super) fn enter(&mut self, line: &str, text: &str) {
         self.keys(&format!("{line}\r"));
         self.wait(text);
     }
 
-    fn exit(&mut self) {
+    pub(super) fn exit(&mut self) {
         self.keys("exit\r");
         self.wait_for_shell();
     }
@@ -73,13 +73,13 @@ fn the_live_cluster_waits_behind_a_lesson_and_the_demo() {
     terminal.enter("learn", "┌ Lessons");
     terminal.enter("", "step 1 of");
     terminal.enter("", "step 2 of");
-    terminal.wait("$ back to live");
+    terminal.wait("[$] back to live");
     terminal.keys("$");
     terminal.wait("this is your live cluster");
     terminal.enter("demo", "Any other key returns");
     terminal.wait("R1.0");
     terminal.keys(" ");
-    terminal.wait("Space play");
+    terminal.wait("[Space] play");
     terminal.wait("DEMO");
     terminal.keys("\r");
     terminal.wait("the demo has ended");
@@ -98,7 +98,7 @@ fn the_live_cluster_waits_behind_a_lesson_and_the_demo() {
 #[test]
 fn the_command_learn_leads_to_a_live_cluster() {
     let mut terminal = Terminal::without_settings(80, 24);
-    terminal.launch("learn 1", "$ back to live");
+    terminal.launch("learn 1", "[$] back to live");
     terminal.keys("$");
     terminal.wait("this is a new, empty cluster");
     terminal.enter("put x 1", "put x 1 = ok");
@@ -112,7 +112,7 @@ fn the_command_learn_leads_to_a_live_cluster() {
 #[test]
 fn the_demo_of_the_first_screen_ends_with_a_takeover() {
     let mut terminal = Terminal::without_settings(80, 24);
-    terminal.launch("", "watch it run");
+    terminal.launch("", "watch a conflict and a crash");
     terminal.enter("demo", "Any other key takes over");
     terminal.wait("R1.0");
     terminal.enter("reset", "this is a new, empty cluster");

@@ -219,6 +219,11 @@ impl App {
 
     /// Executes the command of a key, or returns why it has no effect.
     fn execute_named(&mut self, command: UiCommand, row: &Row) -> Result<(), String> {
+        let is_live = self.context.timeline.replay.is_none();
+        if command == UiCommand::Now && is_live && !self.can_execute(command) {
+            self.context.notify("this is the present already", Severity::Plain);
+            return Ok(());
+        }
         if !self.can_execute(command) {
             let name = row.name();
             return Err(match (command, ScriptCommand::parse(name)) {

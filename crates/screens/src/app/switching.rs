@@ -104,6 +104,7 @@ impl App {
             return self.context.feedback.effects.push(UiEffect::Reset);
         };
         self.show_side(home);
+        self.context.release_views();
         // What has happened in the meantime matters more.
         if self.context.feedback.message.is_none() {
             let here = self.way_here().name();

@@ -8,6 +8,7 @@ pub mod comparing;
 mod countdown;
 mod demo;
 mod failed_test;
+mod following;
 mod jobs;
 mod leaving;
 mod lesson_step;
@@ -63,7 +64,8 @@ impl Context {
             self.requests.preview.forget();
         }
         let busy = self.requests.tick();
-        self.feedback.revision += u64::from(busy);
+        let has_forgotten = self.answers.tick(now);
+        self.feedback.revision += u64::from(busy || has_forgotten);
         self.check_until_idle();
         self.play_next_step(now);
         self.advance_demo(now);

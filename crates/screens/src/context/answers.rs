@@ -1,7 +1,8 @@
 //! The results of the user's commands. One input may have several, as a batch or a paste does, and none
-//! may hide another. The answers to earlier proposals stay beside them.
+//! may hide another. The answers to earlier proposals stay beside them for a while.
 
 use std::collections::VecDeque;
+use std::time::Duration;
 
 use crate::context::feedback::Severity;
 use crate::text;
@@ -32,7 +33,16 @@ pub(crate) type Source = Option<u64>;
 pub(crate) struct Answers {
     results: Results,
     /// The answers to proposals, the newest first.
-    recent: VecDeque<(Source, String)>,
+    recent: VecDeque<RecentAnswer>,
+    has_answered: bool,
+}
+
+#[derive(Debug)]
+struct RecentAnswer {
+    source: Source,
+    text: String,
+    /// The first tick after it has arrived.
+    since: Option<Duration>,
 }
 
 #[derive(Debug, Default)]
@@ -54,13 +64,21 @@ impl Answers {
 
     /// Whether no proposal has been answered.
     pub fn is_empty(&self) -> bool {
-        self.recent.is_empty()
+        !self.has_answered
     }
 
     /// Keeps an answer beyond the next input.
     pub fn remember(&mut self, source: Source, text: String) {
-        self.recent.push_front((source, text));
+        self.recent.push_front(RecentAnswer { source, text, since: None });
         self.recent.truncate(RECENT_MAX);
+        self.has_answered = true;
+    }
+
+    /// Forgets the answers that are no longer recent. Returns whether there were any.
+    pub fn tick(&mut self, now: Duration) -> bool {
+        let count = self.recent.len();
+        self.recent.retain_mut(|answer| now < *answer.since.get_or_insert(now) + RECENT_FOR);
+        self.recent.len() < count
     }
 
     pub fn add(&mut self, text: String, kind: ResultKind) {
@@ -141,8 +159,8 @@ impl Answers {
         source: Source,
         message: &'a str,
     ) -> impl Iterator<Item = &'a String> {
-        let own = self.recent.iter().filter(move |(from, _)| *from == source);
-        own.map(|(_, answer)| answer).skip_while(move |answer| message.contains(*answer))
+        let own = self.recent.iter().filter(move |answer| answer.source == source);
+        own.map(|answer| &answer.text).skip_while(move |answer| message.contains(*answer))
     }
 }
 
@@ -152,6 +170,9 @@ pub(crate) const ONE_LINE: usize = 200;
 
 /// The most answers of earlier inputs.
 const RECENT_MAX: usize = 6;
+
+/// How long an answer stays beside later messages.
+const RECENT_FOR: Duration = Duration::from_secs(10);
 
 /// The most writes of one input whose answers are shown. A burst has thousands.
 const WRITES_MAX: usize = 3;

@@ -63,7 +63,7 @@ pub enum Navigation {
     Deliverable(MessageId),
     /// Go to the end of every list of events: the last step is there.
     LastStep,
-    /// The cluster continues, so lists follow again if only the program stopped them.
+    /// The user has acted on the cluster, or asked for the present, so all lists follow again.
     Continue,
     /// Show the lesson.
     Lesson,

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use crate::following::Following;
 use epaxos_core::control::pending_input::PendingInput;
 use epaxos_core::observe::in_flight::Flight;
 use epaxos_core::observe::log::{Entry, EntryId};
@@ -16,9 +17,10 @@ pub struct Selection {
     pub instance: Option<InstanceId>,
     /// Whether the selection follows the latest proposed instance.
     pub follow: bool,
-    /// Whether `follow` is off only because the program selected another instance. The selection
-    /// follows again when the cluster continues.
+    /// Whether `follow` is off only because the program selected another instance.
     pub follow_suspended: bool,
+    /// The instance and `follow` from before the open answer, unless the user has selected since.
+    before_answer: Option<(Option<InstanceId>, bool)>,
     /// The replica whose knowledge the panes show. None shows the knowledge of all replicas.
     pub observer: Option<ReplicaId>,
     /// The replica that has executed the most. Panes that need one observer use it by default.
@@ -61,6 +63,7 @@ impl Default for Selection {
             instance: None,
             follow: true,
             follow_suspended: false,
+            before_answer: None,
             observer: None,
             most_advanced: ReplicaId(0),
             target: ReplicaId(0),
@@ -72,25 +75,42 @@ impl Default for Selection {
     }
 }
 
+impl Following for Selection {
+    fn flag(&mut self) -> &mut bool {
+        // The new state replaces a hold of the program or of an answer.
+        self.follow_suspended = false;
+        self.before_answer = None;
+        &mut self.follow
+    }
+}
+
 impl Selection {
     /// Selects an instance for the user, and stops following the latest one.
     pub fn select(&mut self, instance: InstanceId) {
         self.instance = Some(instance);
-        self.follow = false;
-        self.follow_suspended = false;
+        self.hold();
     }
 
-    /// Selects an instance for the program, not for the user. If the selection followed the latest
-    /// instance, it does so again when the cluster continues.
+    /// Selects an instance for the program, not for the user.
     pub fn select_for_program(&mut self, instance: InstanceId) {
         let followed = self.follow || self.follow_suspended;
         self.select(instance);
         self.follow_suspended = followed;
     }
 
-    /// Resumes following if the program suspended it.
-    pub fn follow_again(&mut self) {
-        self.follow |= std::mem::take(&mut self.follow_suspended);
+    /// Holds an instance until [`Self::end_answer`].
+    pub(super) fn select_for_answer(&mut self, instance: Option<InstanceId>) {
+        self.before_answer.get_or_insert((self.instance, self.follow));
+        self.instance = instance;
+        self.follow = false;
+    }
+
+    /// Restores the selection from before an answer. Returns whether that has ended a hold.
+    pub(super) fn end_answer(&mut self) -> bool {
+        let Some((instance, followed)) = self.before_answer.take() else { return false };
+        self.instance = instance;
+        self.follow = followed;
+        followed
     }
 
     /// Returns the replica for a command that names none: the selected one, or the one that receives
@@ -135,6 +155,9 @@ impl Selection {
     pub(super) fn fit(&mut self, view: &View) {
         let exists = |id: &ReplicaId| id.index() < view.replicas.len();
         self.instance = self.instance.filter(|id| exists(&id.replica));
+        if let Some((earlier, _)) = &mut self.before_answer {
+            *earlier = earlier.filter(|id| exists(&id.replica));
+        }
         self.observer = self.observer.filter(exists);
         self.focused.replica = self.focused.replica.filter(exists);
         self.most_advanced = Some(self.most_advanced).filter(exists).unwrap_or_default();

@@ -1,5 +1,5 @@
-//! The subject: the one instance that all panes show while the cluster runs. It
-//! stays until its story is told and read.
+//! The subject: the one instance on which the story and the graph dwell while the cluster runs. It stays
+//! until its story is told and read.
 
 use std::time::Duration;
 
@@ -87,19 +87,18 @@ impl Subject {
     pub fn successor(&self, view: &View, now: Duration) -> Option<InstanceId> {
         let due = self.read_at(view).filter(|due| now >= *due)?;
         let present = self.story.as_ref().map(|story| story.id);
-        let first = self.unread.max(view.log.len().saturating_sub(STEPS_MAX));
-        let steps = (first..view.log.len()).rev().filter_map(|step| view.log.get(step));
-        let begun = steps.flat_map(|entry| entry.events()).filter_map(|event| match event {
-            Event::Proposed { instance, .. } | Event::Recovering { instance, .. } => {
-                Some(*instance)
-            }
-            _ => None,
-        });
-        let candidates = begun.filter(|id| Some(*id) != present).take(CANDIDATES_MAX);
+        let earliest = view.log.len().saturating_sub(STEPS_MAX);
+        let unread = begun_since(view, self.unread.max(earliest));
+        let candidates = unread.filter(|id| Some(*id) != present).take(CANDIDATES_MAX);
         let rated = candidates.filter_map(|id| Some((Appeal::of(view, id)?, id)));
         // Of equals, the newest comes first.
-        let (appeal, id) = rated.min_by_key(|(appeal, _)| std::cmp::Reverse(*appeal))?;
-        let may_wait = view.load.is_some() && present.is_some() && now < due + PATIENCE;
+        let Some((appeal, id)) = rated.min_by_key(|(appeal, _)| std::cmp::Reverse(*appeal)) else {
+            // A quiet cluster ends on its newest instance, and not on the most appealing one.
+            return begun_since(view, earliest).next().filter(|id| Some(*id) != present);
+        };
+        // At full speed commands rarely overlap, so no conflict would end the wait.
+        let may_overlap = view.load.is_some() && view.conditions.delays_any();
+        let may_wait = may_overlap && present.is_some() && now < due + PATIENCE;
         (appeal.is_recovered || appeal.is_timely && appeal.conflicts || !may_wait).then_some(id)
     }
 
@@ -120,6 +119,15 @@ impl Subject {
         let lines = u32::try_from(story.lines.len()).unwrap_or(u32::MAX);
         Some((self.began + LINE * lines.max(LINES_MIN)).max(last))
     }
+}
+
+/// Returns the instances whose proposal or recovery has begun since a step, the newest first.
+fn begun_since(view: &View, first: EntryId) -> impl Iterator<Item = InstanceId> {
+    let steps = (first..view.log.len()).rev().filter_map(|step| view.log.get(step));
+    steps.flat_map(|entry| entry.events()).filter_map(|event| match event {
+        Event::Proposed { instance, .. } | Event::Recovering { instance, .. } => Some(*instance),
+        _ => None,
+    })
 }
 
 /// Whether an instance has lost its leader before any vote, and no recovery has begun.

@@ -59,7 +59,7 @@ pub fn mark_in_title(
 }
 
 fn register(frame: &mut Frame, area: Rect, offer: Offer, cx: &Context) {
-    let keys = columns(&offer.key_names());
+    let keys = columns(&offer.shown_keys());
     let marked = if keys == 0 { area } else { split(area, keys).0 };
     frame.buffer_mut().set_style(marked, cx.theme().accent());
     cx.offers.add(offer, area);

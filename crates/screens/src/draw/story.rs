@@ -3,6 +3,7 @@
 use ratatui::text::{Line, Span};
 
 use crate::context::Context;
+use crate::draw::command_name;
 use crate::glyphs;
 use crate::text;
 use epaxos_core::explain::Story;
@@ -11,7 +12,7 @@ use epaxos_core::explain::Story;
 /// others from the newest on.
 pub fn lines(story: &Story, columns: usize, rows: usize, cx: &Context) -> Vec<Line<'static>> {
     let theme = cx.theme();
-    let countdown = cx.countdown_sentence();
+    let countdown = own_countdown(cx);
     let mut sentences = cx.story_lines();
     sentences.extend(countdown.as_deref().map(|sentence| (sentence, true)));
     let last = sentences.len().saturating_sub(1);
@@ -46,6 +47,26 @@ pub fn lines(story: &Story, columns: usize, rows: usize, cx: &Context) -> Vec<Li
     }
     lines
 }
+
+/// Says what the first awaited timer will do, if that concerns the command of the story.
+pub fn own_countdown(cx: &Context) -> Option<String> {
+    let (about, sentence) = cx.countdown_sentence()?;
+    (about == Some(cx.story()?.id)).then_some(sentence)
+}
+
+/// Says what the first awaited timer will do, if that is no part of the story. It names its own command.
+pub fn other_countdown(cx: &Context) -> Option<String> {
+    let story = cx.story()?;
+    let (about, sentence) =
+        cx.countdown_sentence().filter(|(about, _)| *about != Some(story.id))?;
+    let Some(id) = about else { return Some(sentence) };
+    let command = cx.view.payload(id).map(|payload| command_name::of(id, payload, cx));
+    let name = command.map_or_else(|| id.to_string(), |command| text::cut(&command, COMMAND_MAX));
+    Some(format!("{name}: {sentence}"))
+}
+
+/// The most columns of a command before a countdown.
+const COMMAND_MAX: usize = 16;
 
 /// The width of the sign before a sentence.
 const MARK: usize = 2;

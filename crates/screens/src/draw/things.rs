@@ -96,15 +96,19 @@ pub fn next_steps(cx: &Context) -> Vec<Offer> {
             cx.has_real_time() && cx.view.conditions.slow.is_off() && !cx.view.config.external;
         return Vec::from_iter(is_fast.then(|| suggest("slow")));
     }
+    let conditions = &cx.view.conditions;
+    let has_slow_path = cx.view.replicas.iter().any(|replica| replica.counters.slows > 0);
     let experiment = match () {
         () if cx.is_elsewhere() || cx.is_stepping() => None,
-        () if cx.view.conditions.slow.is_off() => Some("slow"),
-        () if cx.view.load.is_none() => Some(welcome::LOAD),
-        () => Some("load off"),
+        () if cx.view.load.is_some() => Some("load off"),
+        () => (!conditions.slow.is_off() && !has_slow_path).then_some(welcome::LOAD),
     };
     let remedy = situation::remedy(cx);
-    let lines = remedy.as_deref().or(experiment).into_iter().chain(["learn"]);
-    let typed = lines.map(suggest);
-    let stage = (!cx.settings.presenting).then(|| cx.offer(UiCommand::Present, "stage"));
-    typed.chain(stage).collect()
+    let mut steps = Vec::from_iter(remedy.as_deref().or(experiment).map(suggest));
+    // A terminal has these on its first screen. A web page needs them as buttons.
+    if cx.front_end().is_embedded() {
+        steps.push(suggest("learn"));
+        steps.extend((!cx.settings.presenting).then(|| cx.offer(UiCommand::Present, "stage")));
+    }
+    steps
 }

@@ -1,74 +1,105 @@
-//! The first screen: what a person can do with an empty cluster.
+//! The first screen: what this is, and a few things to do with an empty cluster.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
-use ratatui::text::{Line, Span};
+use ratatui::text::Line;
 
 use crate::area::{split, take_top};
-use crate::command::UiCommand;
 use crate::context::{Context, reach};
 use crate::draw::draw_lines;
-use crate::glyphs;
 use crate::offer::Offer;
 use crate::prose::Block;
 use crate::text::{self, cell};
+use epaxos_core::observe::view::View;
 
-/// An offer, with what the user types for it, and its effect.
-struct Invitation {
-    offer: Offer,
-    typed: String,
-    effect: &'static str,
+/// A line to type, and its effect.
+type Invitation = (String, String);
+
+/// Whether no replica has had an instance.
+pub(crate) fn is_unused(view: &View) -> bool {
+    view.replicas.iter().all(|replica| {
+        replica.progress() == (0, 0) && replica.instances.is_empty() && replica.limit().is_none()
+    })
 }
 
-const ONLY_MESSAGES: [&str; 2] =
-    [" These messages lack the fields that fill a log.", " Trace and Space-time show them."];
+/// Whether the cluster is unused, and the user can act on it. A web page has the invitation as a [`block`].
+pub(crate) fn is_due(cx: &Context) -> bool {
+    is_unused(&cx.view)
+        && !cx.shows_only_messages()
+        && cx.timeline.replay.is_none()
+        && cx.failed_test.is_none()
+        && !cx.is_read_only()
+        && !cx.is_in_demo()
+        && !cx.front_end().is_embedded()
+}
 
-/// Draws what a person can do with a new cluster: as a list, or in two columns if that is too high.
-pub(crate) fn render(frame: &mut Frame, mut area: Rect, cx: &Context) {
-    if cx.shows_only_messages() {
-        let lines = ONLY_MESSAGES.map(|line| Line::styled(line, cx.theme().dim()));
-        return draw_lines(frame, area, lines.into());
+/// Draws the introduction, and below it as many invitations as fit.
+pub(crate) fn render(frame: &mut Frame, area: Rect, cx: &Context) {
+    let (_, mut area) = split(area, 1);
+    let introduction = format!(
+        "{} replicas agree on commands with Egalitarian Paxos. Any of them can lead.",
+        cx.view.quorums().replicas()
+    );
+    let lines = text::wrap(&introduction, area.width.into());
+    let own = take_top(&mut area, u16::try_from(lines.len()).unwrap_or(u16::MAX));
+    draw_lines(frame, own, lines.into_iter().map(Line::raw).collect());
+
+    let invitations = invitations(cx);
+    let (left, right) = invitations.split_at(invitations.len().div_ceil(2));
+    let has_two_columns = width(left) + width(right) <= area.width;
+    let rows = if has_two_columns { left.len() } else { invitations.len() };
+    let gap = usize::from(area.height) > rows;
+    take_top(&mut area, gap.into());
+    if has_two_columns {
+        let (first, second) = split(area, width(left));
+        render_column(frame, first, left, cx);
+        render_column(frame, second, right, cx);
+    } else {
+        render_column(frame, area, &invitations, cx);
     }
-    if cx.failed_test.is_some()
-        || cx.timeline.replay.is_some()
-        || cx.is_read_only()
-        || cx.front_end().is_embedded()
-    {
-        return draw_lines(frame, area, vec![Line::styled(" No instances yet.", cx.theme().dim())]);
-    }
-    let line = |(line, effect): (&str, _)| Invitation {
-        offer: Offer::line(line),
-        typed: line.to_owned(),
-        effect,
-    };
-    let key = |(command, effect)| {
-        let offer = cx.offer(command, effect);
-        Invitation { typed: offer.key_names(), offer, effect }
-    };
+}
+
+fn invitations(cx: &Context) -> Vec<Invitation> {
     let target = cx.selection.target;
-    let second = format!("put x 2 @{}", reach::next_serving(&cx.view, target).unwrap_or(target));
-    let writes = [(WRITE, "write a value"), (&second, "any replica can lead")];
-    let [writes, tours, slow] = [writes, TOURS, SLOW].map(|pair| Vec::from(pair.map(line)));
-    let keys = Vec::from(KEYS.map(key));
-    // The keys share a row.
-    let all = writes.len() + tours.len() + slow.len() + 1;
-    let is_list = usize::from(area.height) >= all;
-    if usize::from(area.height) > if is_list { all } else { writes.len() + tours.len() } {
-        let advice = " The logs are empty. Click a command, or type it and press Enter:";
-        frame.render_widget(Line::raw(advice), take_top(&mut area, 1));
-    }
-    if is_list {
-        let lines: Vec<_> = [writes, tours, slow].into_iter().flatten().collect();
-        let height = u16::try_from(lines.len()).unwrap_or(u16::MAX);
-        render_column(frame, take_top(&mut area, height), lines, cx);
-        for key in keys {
-            area = render_column(frame, area, vec![key], cx);
+    let other = reach::next_serving(&cx.view, target).unwrap_or(target);
+    let mut invitations = vec![
+        (WRITE.to_owned(), "write a value".to_owned()),
+        (format!("put x 2 @{other}"), format!("let {other} lead")),
+    ];
+    let further = [
+        (!cx.view.conditions.paused, "pause", "hold the messages"),
+        (!cx.settings.presenting, "stage", "see the messages move"),
+        (true, "demo", "watch a conflict and a crash"),
+        (true, "learn", "take a lesson"),
+    ];
+    let open = further.into_iter().filter(|(is_open, ..)| *is_open);
+    invitations.extend(open.map(|(_, line, effect)| (line.to_owned(), effect.to_owned())));
+    invitations
+}
+
+/// Returns the widths of the lines and of their effects, each with the gap after it.
+fn widths(invitations: &[Invitation]) -> (usize, usize) {
+    let lines = text::column(invitations.iter().map(|(line, _)| line), 0);
+    let effects = text::column(invitations.iter().map(|(_, effect)| effect), 0);
+    (lines + 1, effects + GAP)
+}
+
+fn width(invitations: &[Invitation]) -> u16 {
+    let (lines, effects) = widths(invitations);
+    u16::try_from(lines + effects).unwrap_or(u16::MAX)
+}
+
+/// Draws a row for each invitation. It leaves out an effect that would be cut.
+fn render_column(frame: &mut Frame, area: Rect, invitations: &[Invitation], cx: &Context) {
+    let (lines, _) = widths(invitations);
+    let (area, _) = split(area, width(invitations));
+    for ((line, effect), cells) in invitations.iter().zip(area.rows()) {
+        let mut row = Line::from(cell(line, lines, cx.theme().accent()));
+        if lines + text::width(effect) <= usize::from(cells.width) {
+            row.push_span(effect.as_str());
         }
-        return;
-    }
-    for (left, right) in [(writes, keys), (tours, slow)] {
-        let rest = render_column(frame, take_top(&mut area, 2), left, cx);
-        render_column(frame, rest, right, cx);
+        frame.render_widget(row, cells);
+        cx.offers.add(Offer::line(line), cells);
     }
 }
 
@@ -81,34 +112,8 @@ pub(crate) fn block(cx: &Context) -> Block {
         .with_offers([WRITE, SECOND_WRITE, LOAD].map(Offer::line))
 }
 
-/// Draws a row for each invitation. Returns the area to the right of them.
-fn render_column(frame: &mut Frame, area: Rect, rows: Vec<Invitation>, cx: &Context) -> Rect {
-    let theme = cx.theme();
-    let mark = format!(" {} ", glyphs::TO);
-    let typed = text::column(rows.iter().map(|row| &row.typed), 0) + 1;
-    let effects = text::column(rows.iter().map(|row| row.effect), 0);
-    let width = text::width(&mark) + typed + effects;
-    let (own, rest) = split(area, u16::try_from(width).unwrap_or(u16::MAX));
-    for (row, cells) in rows.into_iter().zip(own.rows()) {
-        let spans = vec![
-            Span::styled(mark.clone(), theme.dim()),
-            cell(&row.typed, typed, theme.accent()),
-            cell(row.effect, effects, theme.text()),
-        ];
-        frame.render_widget(Line::from(spans), cells);
-        cx.offers.add(row.offer, cells);
-    }
-    rest
-}
-
-const TOURS: [(&str, &str); 2] = [("learn", "take a lesson"), ("demo", "watch it run")];
-
-/// The way to a slow path. Commands conflict only if their messages take time.
-const SLOW: [(&str, &str); 2] =
-    [("slow", "watch in slow motion"), (LOAD, "slow paths, until load off")];
-
-const KEYS: [(UiCommand, &str); 2] =
-    [(UiCommand::Present, "stage for a projector"), (UiCommand::OpenPalette, "help")];
+/// The additional blanks between two columns.
+const GAP: usize = 3;
 
 /// The first command to try.
 pub(crate) const WRITE: &str = "put x 1";

@@ -102,6 +102,8 @@ fn click(app: &mut App, at: Position) {
     }
     if layout.timeline.contains(at) {
         seek_at(app, at);
+    } else if app.screens.click_title(at, cx) {
+        app.clicked = None;
     } else if let Some(area) = layout.pane(PaneId::Charts)
         && let Some(step) = charts::position_at(at, area, cx)
     {

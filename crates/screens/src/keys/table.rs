@@ -131,7 +131,7 @@ pub const GLOBAL: &[TableRow] = &[
         &[key(KeyCode::F(5)), char('V')],
         Present,
         "",
-        "Show or leave the stage, a large picture for an audience",
+        "Show or leave the stage, a large picture in which the messages move",
     ),
     bind(Normal, &[char('i'), char('a'), char(':')], OpenPrompt, "command", "Type a command"),
     bind(Normal, &[char('/')], OpenFilter, "filter", "Filter the current list"),

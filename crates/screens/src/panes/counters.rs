@@ -1,22 +1,25 @@
 //! The pane 'Messages': the number of messages of each kind that has occurred.
 
+mod summary;
+
 use std::collections::VecDeque;
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 
-use crate::command::UiCommand;
 use crate::context::{Context, Ticked};
 use crate::draw::phases::kind_style;
 use crate::draw::{COPIED_COLUMNS, COPIED_ROWS, draw_lines, framed, plain};
 use crate::glyphs;
-use crate::list::ListState;
-use crate::pane::{Handled, Pane, Placement};
+use crate::pane::{Pane, Placement};
+use crate::panes::counters::summary::SummaryRow;
 use crate::text::{self, brief, cell, number};
 use epaxos_core::observe::counters::Counters;
 use epaxos_protocol::id::ReplicaId;
 use epaxos_protocol::message::MessageKind;
+
+pub(super) use summary::reply_to;
 
 /// A number for each kind of message.
 type ByKind = [u64; MessageKind::ALL.len()];
@@ -24,7 +27,6 @@ type ByKind = [u64; MessageKind::ALL.len()];
 /// The counters of messages, with a short history.
 #[derive(Clone, Debug, Default)]
 pub struct CountersPane {
-    place: ListState,
     /// The messages that were sent in each of the last seconds, the newest last.
     seconds: VecDeque<ByKind>,
     last: Option<SentSample>,
@@ -44,23 +46,10 @@ impl Pane for CountersPane {
         &["Messages"]
     }
 
-    fn sync(&mut self, place: Placement, cx: &mut Context) {
+    fn sync(&mut self, _place: Placement, cx: &mut Context) {
         if self.last.is_some_and(|last| last.switches != cx.timeline.switches) {
             (self.seconds, self.last) = (VecDeque::new(), None);
         }
-        if self.place.offset > 0 {
-            self.place.clamp_offset(self.lines(cx, place.rows(0)).len(), place.height(0));
-        }
-    }
-
-    fn handle(&mut self, command: UiCommand, place: Placement, _cx: &mut Context) -> Handled {
-        let UiCommand::Go(to) = command else { return Handled::Ignored };
-        self.place.scroll(to.by(place.height(0)));
-        Handled::Done
-    }
-
-    fn can_handle(&self, command: UiCommand, _cx: &Context) -> Option<bool> {
-        matches!(command, UiCommand::Go(_)).then_some(true)
     }
 
     fn changes_with(&mut self, ticked: Ticked, cx: &Context) -> bool {
@@ -91,20 +80,15 @@ impl Pane for CountersPane {
     }
 
     fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
-        let (lines, height) = (self.lines(cx, place.rows(0)), place.height(0));
-        let offset = self.place.offset.min(lines.len().saturating_sub(height));
         let sent: u64 = total(cx, |counters| &counters.sends).iter().sum();
-        let remark = match lines.len().saturating_sub(offset + height) {
-            0 => format!("{} sent", brief(sent, 6)),
-            below => format!("{below} more"),
-        };
+        let remark = format!("{} sent", brief(sent, 6));
         let rows = framed(frame, place, cx.theme(), "Messages", &remark);
-        draw_lines(frame, rows, lines.into_iter().skip(offset).collect());
+        draw_lines(frame, rows, self.lines(cx, rows));
     }
 }
 
 impl CountersPane {
-    /// Returns the fullest form that fits into an area.
+    /// Returns the fullest form that fits into an area. Each form counts every message.
     fn lines(&self, cx: &Context, area: Rect) -> Vec<Line<'static>> {
         let (width, height) = (usize::from(area.width), usize::from(area.height));
         let sent = total(cx, |counters| &counters.sends);
@@ -116,39 +100,30 @@ impl CountersPane {
             return vec![Line::styled(" No messages yet.", cx.theme().dim())];
         }
         let cell = width.saturating_sub(KIND + DIRECTION) / (cx.replicas() + 1);
-        if cell >= NUMBER_MIN && height >= FULL_ROWS {
-            return self.by_replica(cx, &kinds, cell.min(NUMBER), width);
+        if cell >= NUMBER_MIN && height >= FULL_ROWS && height > kinds.len() {
+            let has_received = height > 2 * kinds.len();
+            return self.by_replica(cx, &kinds, cell.min(NUMBER), width, has_received);
         }
-        let is_folded = kinds.len() > height;
-        let reply = |kind| reply_to(kind).filter(|reply| is_folded && kinds.contains(reply));
-        let own = kinds.iter().filter(|kind| !kinds.iter().any(|it| reply(*it) == Some(**kind)));
-        let row = |kind: &MessageKind| {
-            let count =
-                |kind: MessageKind| brief(sent[kind.index()], if is_folded { 4 } else { 6 });
-            match reply(*kind) {
-                Some(reply) => {
-                    (format!("{kind}/Reply"), format!("{}/{}", count(*kind), count(reply)))
-                }
-                None => (kind.to_string(), count(*kind)),
-            }
-        };
-        let rows: Vec<_> = own.map(|kind| (*kind, row(kind))).collect();
-        let counts = text::column(rows.iter().map(|(_, (_, count))| count), NUMBER_MIN);
-        let lines = rows.into_iter().map(|(kind, (name, count))| {
-            let name = text::whole(&format!(" {name}"), KIND, kind_style(cx.theme(), kind));
-            let history = self.history(cx, kind, width.saturating_sub(KIND + counts));
+        let rows = summary::rows(&cx.view, &kinds, &sent, height);
+        let counts = text::column(rows.iter().map(|row| &row.count), NUMBER_MIN);
+        let names = text::column(rows.iter().map(|row| &row.name), KIND);
+        let names = names.min(width.saturating_sub(counts));
+        let lines = rows.into_iter().map(|SummaryRow { kind, name, count }| {
+            let name = text::whole(&format!(" {name}"), names, kind_style(cx.theme(), kind));
+            let history = self.history(cx, kind, width.saturating_sub(names + counts));
             Line::from(vec![name, number(&count, counts, cx.theme().text()), history])
         });
         lines.collect()
     }
 
-    /// Returns the messages that each replica has sent and received, in cells of this width.
+    /// Returns the messages that each replica has sent, and maybe received, in cells of this width.
     fn by_replica(
         &self,
         cx: &Context,
         kinds: &[MessageKind],
         columns: usize,
         width: usize,
+        has_received: bool,
     ) -> Vec<Line<'static>> {
         let theme = cx.theme();
         let names = ReplicaId::all(cx.replicas()).map(|id| id.to_string());
@@ -172,7 +147,10 @@ impl CountersPane {
             let mut sent =
                 row(cell(&format!(" {kind}"), KIND, kind_style(theme, *kind)), "sent", sends);
             sent.push_span(self.history(cx, *kind, room));
-            lines.extend([sent, row(cell("", KIND, theme.text()), "received", receives)]);
+            lines.push(sent);
+            if has_received {
+                lines.push(row(cell("", KIND, theme.text()), "received", receives));
+            }
         }
         lines
     }
@@ -196,18 +174,6 @@ impl CountersPane {
 fn total(cx: &Context, counter: fn(&Counters) -> &ByKind) -> ByKind {
     let replicas = &cx.view.replicas;
     std::array::from_fn(|kind| replicas.iter().map(|it| counter(&it.counters)[kind]).sum())
-}
-
-pub(super) fn reply_to(request: MessageKind) -> Option<MessageKind> {
-    match request {
-        MessageKind::PreAccept => Some(MessageKind::PreAcceptReply),
-        MessageKind::Accept => Some(MessageKind::AcceptReply),
-        MessageKind::Recover => Some(MessageKind::RecoverReply),
-        MessageKind::Validate => Some(MessageKind::ValidateReply),
-        MessageKind::Seal => Some(MessageKind::SealReply),
-        MessageKind::Close => Some(MessageKind::CloseReply),
-        _ => None,
-    }
 }
 
 /// The length of the history.

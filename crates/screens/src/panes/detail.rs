@@ -91,7 +91,6 @@ impl Pane for DetailPane {
         let offset = self.place.offset.min(lines.len().saturating_sub(height));
         let below = lines.len().saturating_sub(offset + height);
         let remark = match below {
-            0 if cx.selection.follow => "following".to_owned(),
             0 => String::new(),
             below => format!("{below} more below"),
         };
@@ -110,7 +109,13 @@ fn lines(cx: &Context, place: Placement, width: usize) -> Vec<Line<'static>> {
     let known = cx.view.instance(id);
     // The full reasons change with every message, so they wait until the user opens the pane.
     let story = cx.running_story().filter(|_| !place.framed && !place.elsewhere.answer);
-    let story = story.map(|it| story::lines(it, width.min(TABLE_MOST), usize::MAX, cx));
+    let story = story.map(|story| {
+        let columns = width.min(TABLE_MOST);
+        let mut lines = story::lines(story, columns, usize::MAX, cx);
+        let other = story::other_countdown(cx).map(|sentence| text::wrap(&sentence, columns));
+        lines.extend(other.into_iter().flatten().map(|line| Line::styled(line, theme.notable())));
+        lines
+    });
     let Some(best) = cx.view.best_known(id) else {
         if let Some(story) = story {
             return story;

@@ -22,7 +22,8 @@ use crate::context::checks::PropertyStatus;
 use crate::context::selection::FocusedItem;
 use crate::context::{Context, Navigation};
 use crate::draw::dependencies::listed;
-use crate::draw::{draw_lines, framed, row_of};
+use crate::draw::{draw_lines, framed_view, row_of};
+use crate::following::Following;
 use crate::glyphs;
 use crate::keys::KeyContext;
 use crate::keys::table::{ENTER, TableRow, bind};
@@ -127,7 +128,7 @@ impl Pane for ExecutionPane {
             (format!("Execution order at {observer}{chosen}"), remark)
         };
         let title = list.filter.title(&title);
-        let mut rows = framed(frame, place, cx.theme(), &title, &remark);
+        let mut rows = framed_view(frame, place, cx, [&title, &remark], cx.is_selection_held());
         let heading = take_top(&mut rows, HEADINGS);
         let below = footer_height(rows.height);
         let footer = take_bottom(&mut rows, below);
@@ -172,7 +173,7 @@ impl ExecutionPane {
         if let Some(id) = self.list.listed(&cx.view, index, 1).first() {
             cx.selection.select(*id);
         }
-        cx.selection.follow = by > 0 && index + 1 == length;
+        cx.selection.after_move(by, index + 1 == length);
     }
 }
 

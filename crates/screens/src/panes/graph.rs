@@ -12,7 +12,7 @@ use ratatui::text::{Line, Span};
 use crate::command::{Movement, UiCommand};
 use crate::context::Context;
 use crate::context::selection::FocusedItem;
-use crate::draw::{COPIED_COLUMNS, COPIED_ROWS, draw_lines, framed, offers, plain};
+use crate::draw::{COPIED_COLUMNS, COPIED_ROWS, draw_lines, framed_view, offers, plain};
 use crate::graph::order::InstanceOrder;
 use crate::keys::KeyContext;
 use crate::keys::table::{ENTER, LEFT, RIGHT, TableRow, bind, char};
@@ -181,7 +181,7 @@ impl Pane for GraphPane {
                 ("Search for components", format!("at {seen}  {}", offers::joined(&moves)))
             }
         };
-        let rows = framed(frame, place, cx.theme(), title, &remark);
+        let rows = framed_view(frame, place, cx, [title, &remark], cx.is_selection_held());
         offers::mark_in_title(frame, place.area, moves, cx);
         let height = usize::from(rows.height);
         let lines = self.lines(cx, usize::from(rows.width), height);

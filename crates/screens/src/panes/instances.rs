@@ -12,7 +12,8 @@ use crate::command::{Movement, UiCommand};
 use crate::context::selection::FocusedItem;
 use crate::context::{Context, Navigation};
 use crate::draw::phases::counts;
-use crate::draw::{draw_lines, framed, instance, legend};
+use crate::draw::{draw_lines, framed_view, instance, legend};
+use crate::following::Following;
 use crate::keys::KeyContext;
 use crate::keys::table::{ENTER, RIGHT, TableRow, bind};
 use crate::pane::{Handled, ListFilter, Pane, Placement};
@@ -109,7 +110,8 @@ impl Pane for InstancesPane {
         };
         let is_large = place.size == SizeClass::Large;
         let title = if is_large { "Instances" } else { "Replicas and instances" };
-        let mut rows = framed(frame, place, theme, &self.filter.title(title), &seen);
+        let title = self.filter.title(title);
+        let mut rows = framed_view(frame, place, cx, [&title, &seen], cx.is_selection_held());
         let heading = take_top(&mut rows, HEADINGS);
         let shown = self.slots(place, cx);
         let mut titles = if is_large {
@@ -196,7 +198,7 @@ impl InstancesPane {
             Movement::Bottom => (replica, last),
         };
         cx.selection.select(InstanceId::new(replica, slot.min(last)));
-        cx.selection.follow = to == Movement::Bottom;
+        cx.selection.after_move(to.by(1), to == Movement::Bottom);
     }
 
     /// Whether an instance matches the filter.

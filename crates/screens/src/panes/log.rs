@@ -6,11 +6,14 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 
+use crate::area::take_bottom;
 use crate::command::{LogKey, UiCommand};
-use crate::context::{Context, Ticked};
-use crate::draw::framed;
+use crate::context::{Context, Navigation, Ticked};
+use crate::draw::{framed, framed_view, offers};
+use crate::following::Following;
 use crate::keys::KeyContext;
 use crate::keys::table::{DOWN, ESC, LEFT, PAGE_DOWN, PAGE_UP, RIGHT, TableRow, UP, bind, char};
+use crate::offer::Offer;
 use crate::pane::{Handled, Pane, Placement};
 use crate::theme::Theme;
 
@@ -102,17 +105,44 @@ pub trait ProgramLog: Send + Sync {
 }
 
 /// The pane. By default, it has no log.
-#[derive(Clone, Default)]
+#[derive(Clone)]
 pub struct LogPane {
     /// Copies of the pane share the log, because it belongs to the program and not to the displayed
     /// cluster.
     log: Option<Arc<dyn ProgramLog>>,
+    follow: bool,
+}
+
+impl Default for LogPane {
+    fn default() -> Self {
+        Self { log: None, follow: true }
+    }
+}
+
+impl Following for LogPane {
+    fn flag(&mut self) -> &mut bool {
+        &mut self.follow
+    }
 }
 
 impl LogPane {
     /// Creates a pane that shows this log.
     pub fn new(log: Arc<dyn ProgramLog>) -> Self {
-        Self { log: Some(log) }
+        Self { log: Some(log), follow: true }
+    }
+
+    pub(crate) fn is_held(&self) -> bool {
+        !self.follow
+    }
+
+    fn press(&mut self, key: LogKey) {
+        let Some(log) = &self.log else { return };
+        log.press(key);
+        match key {
+            LogKey::PageUp => self.hold(),
+            LogKey::Escape => self.release(),
+            _ => {}
+        }
     }
 }
 
@@ -127,10 +157,14 @@ impl Pane for LogPane {
 
     fn handle(&mut self, command: UiCommand, _place: Placement, _cx: &mut Context) -> Handled {
         let UiCommand::LogWidget(key) = command else { return Handled::Ignored };
-        if let Some(log) = &self.log {
-            log.press(key);
-        }
+        self.press(key);
         Handled::Done
+    }
+
+    fn navigate(&mut self, to: &Navigation, _cx: &mut Context) {
+        if *to == Navigation::Continue {
+            self.press(LogKey::Escape);
+        }
     }
 
     fn can_handle(&self, command: UiCommand, _cx: &Context) -> Option<bool> {
@@ -142,12 +176,25 @@ impl Pane for LogPane {
         true
     }
 
-    fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
-        if let Some(log) = &self.log {
-            log.render(frame, place.area, cx.theme());
-        } else {
+    fn render(&self, frame: &mut Frame, mut place: Placement, cx: &Context) {
+        let row = take_bottom(&mut place.area, 1);
+        frame.render_widget(Line::styled(OTHER_VIEWS, cx.theme().dim()), row);
+        let views = ["logs", "trace"];
+        let views = views.map(|name| Offer::typed(format!("Type {name}"), [name.to_owned()]));
+        offers::mark(frame, row, views, cx);
+        let Some(log) = &self.log else {
             let rows = framed(frame, place, cx.theme(), "Debug log", "");
-            frame.render_widget(Line::styled("This program keeps no log.", cx.theme().dim()), rows);
+            let notice = Line::styled("This program keeps no log.", cx.theme().dim());
+            return frame.render_widget(notice, rows);
+        };
+        log.render(frame, place.area, cx.theme());
+        if self.is_held() {
+            // The front end draws the frames, so only their upper edge is replaced.
+            let edge = Rect { height: place.area.height.min(1), ..place.area };
+            framed_view(frame, Placement { area: edge, ..place }, cx, ["Debug log", ""], true);
         }
     }
 }
+
+/// Many users come here in search of these two views.
+const OTHER_VIEWS: &str = " Type logs for replica logs. Type trace for each message.";

@@ -5,6 +5,7 @@ mod bounds;
 pub(crate) mod column;
 mod conflicts;
 mod entry;
+mod title;
 
 use ratatui::Frame;
 use ratatui::layout::{Position, Rect};
@@ -15,19 +16,18 @@ use crate::command::{Movement, UiCommand};
 use crate::context::selection::FocusedItem;
 use crate::context::{Context, Navigation};
 use crate::draw::members;
-use crate::draw::{draw_lines, framed, instance, legend, welcome};
+use crate::draw::{draw_lines, instance, welcome};
+use crate::following::Following;
 use crate::keys::KeyContext;
 use crate::keys::table::{ENTER, RIGHT, TableRow, bind};
 use crate::offer::Thing;
 use crate::pane::{Handled, Pane, Placement};
 use crate::panes::logs::column::{Column, tops};
-use crate::panes::logs::conflicts::Conflicts;
 use crate::panes::logs::entry::Form;
 use crate::text;
 use epaxos_core::observe::view::{InstanceView, ReplicaView};
 use epaxos_protocol::attributes::Dependencies;
 use epaxos_protocol::id::{InstanceId, ReplicaId};
-use epaxos_protocol::quorum::ReplicaSet;
 
 const CONTEXT: KeyContext = KeyContext::Pane("logs");
 
@@ -102,12 +102,13 @@ impl Pane for LogsPane {
     }
 
     fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
-        let room = usize::from(place.area.width).saturating_sub("┌ Logs ─  ─┐".chars().count());
-        let draw_frame = |frame: &mut Frame, conflicts: &Conflicts| {
-            let remark = text::cut(&remark(cx, conflicts, room), room);
-            framed(frame, place, cx.theme(), "Logs", &remark);
-        };
+        let is_empty = welcome::is_unused(&cx.view);
+        title::render(frame, place, is_empty, cx);
         let mut rows = place.rows(0);
+        // The graph has the invitation if it is visible. Below headings, it would look like entries.
+        if welcome::is_due(cx) && cx.view.log.is_empty() && !place.elsewhere.dependencies {
+            return welcome::render(frame, rows, cx);
+        }
         let headings = take_top(&mut rows, HEADINGS);
         let above = bounds::rows_above(&cx.view, rows.height);
         let earlier = take_top(&mut rows, above.saturating_sub(1));
@@ -122,12 +123,8 @@ impl Pane for LogsPane {
             line.push_span(Span::styled(marks, cx.theme().dim()));
             frame.render_widget(line, area);
         }
-        let is_new = |it: &ReplicaView| {
-            it.progress() == (0, 0) && it.instances.is_empty() && it.limit().is_none()
-        };
-        if cx.view.replicas.iter().all(is_new) {
-            draw_frame(frame, &Conflicts::default());
-            return welcome::render(frame, rows, cx);
+        if is_empty {
+            return render_empty(frame, rows, cx);
         }
         let ended: Vec<_> =
             cx.view.replicas.iter().map(|it| bounds::ended(cx, it, earlier.height)).collect();
@@ -141,8 +138,6 @@ impl Pane for LogsPane {
             }
         }
         let form = Form::of(&known, usize::from(rows.width) / cx.replicas(), cx);
-        draw_frame(frame, &form.conflicts);
-        legend::render(frame, place.area, legend::phases(cx.theme()));
         for (index, (column, ended)) in columns.iter().zip(ended).enumerate() {
             let epoch = column.replica.membership.number();
             let [earlier, start, area] = [earlier, starts, rows].map(|it| share(it, index, cx));
@@ -179,7 +174,7 @@ impl LogsPane {
         let there = here.unwrap_or(positions.end).saturating_add_signed(by);
         if let Some(id) = column.get(there.clamp(positions.start, last)) {
             cx.selection.select(id);
-            cx.selection.follow = to == Movement::Bottom;
+            cx.selection.after_move(to.by(1), to == Movement::Bottom);
         }
     }
 }
@@ -233,8 +228,12 @@ fn visible(cx: &Context, place: Placement, rows: u16) -> Vec<Visible<'_>> {
     let has_ends = cx.view.replicas.iter().any(|it| it.limit().is_some());
     let rows = u64::from(rows.saturating_sub(has_ends.into()));
     let columns: Vec<_> = cx.view.replicas.iter().map(Column::of).collect();
-    let kept =
-        cx.selection.instance.filter(|_| !cx.selection.follow || cx.running_story().is_some());
+    let kept = |column: &Column| {
+        let id = cx.selection.instance?;
+        // The story may dwell on a command for seconds, but a log only until it has executed it.
+        let is_waiting = column.replica.open.contains(&id) && !cx.view.config.external;
+        (!cx.selection.follow || is_waiting).then_some(id)
+    };
     let tops = tops(&columns, rows, kept, !cx.view.config.external);
     let earliest = tops.iter().copied().min().unwrap_or_default();
     let parts = columns.iter().zip(tops).map(|(column, top)| {
@@ -262,28 +261,15 @@ fn share(area: Rect, index: usize, cx: &Context) -> Rect {
     Rect { x: area.x + edge(index), width: edge(index + 1) - edge(index), ..area }
 }
 
-/// Returns the first problem that explains why a log is behind, or else the order of the entries.
-fn remark(cx: &Context, conflicts: &Conflicts, columns: usize) -> String {
-    let replicas = || cx.view.ids().zip(&cx.view.replicas).filter(|(_, it)| !it.is_removed());
-    let unreachable = replicas()
-        .find_map(|(id, it)| Some(format!("{id} is unreachable: {}", it.unreachable.as_ref()?)));
-    let silent = replicas().find_map(|(id, it)| {
-        let silent = it.unanswering().iter();
-        let up: ReplicaSet = silent.filter(|peer| members::should_answer(cx, *peer)).collect();
-        (!up.is_empty()).then(|| format!("{id} has no answer from {}", text::listed(up)))
-    });
-    let order = if cx.view.config.external {
-        "inferred from the messages; executions are unknown"
+/// Says why the logs have no entries.
+fn render_empty(frame: &mut Frame, rows: Rect, cx: &Context) {
+    let lines: &[&str] = if cx.shows_only_messages() {
+        &[" These messages lack the fields that fill a log.", " Trace and Space-time show them."]
     } else {
-        "executed in order, then waiting"
+        &[" The logs are empty. Each replica has a column."]
     };
-    let conflicts = || conflicts.remark(cx).filter(|_| !cx.view.config.external);
-    let epoch = || bounds::remark(&cx.view, columns);
-    // The start of an epoch matters most to its first instances, whose dependencies name it.
-    let is_near = cx.view.next_epoch().is_some()
-        || cx.view.replica(cx.view.furthest()).executed.len() < EPOCH_START_NEAR;
-    let usual = || if is_near { epoch().or_else(conflicts) } else { conflicts().or_else(epoch) };
-    unreachable.or(silent).or_else(usual).unwrap_or_else(|| order.to_owned())
+    let lines = lines.iter().map(|line| Line::styled(*line, cx.theme().dim()));
+    draw_lines(frame, rows, lines.collect());
 }
 
 fn heading(
@@ -318,9 +304,6 @@ fn heading(
         Span::styled(text::cut(&words, columns.saturating_sub(1)), style),
     ])
 }
-
-/// The number of executed instances from which conflicts matter more than the start of the epoch.
-const EPOCH_START_NEAR: usize = 4;
 
 /// The width of a heading such as ` R0 DOWN ↑ ↓123`.
 const HEADING_WITH_COUNT: u16 = 15;

@@ -12,7 +12,7 @@ use crate::command::UiCommand;
 use crate::context::selection::FocusedItem;
 use crate::context::{Context, Navigation, Severity};
 use crate::draw::phases::kind_style;
-use crate::draw::{clock, draw_lines, framed, legend, offers, row_of, welcome};
+use crate::draw::{clock, dependencies, draw_lines, framed, legend, offers, row_of, welcome};
 use crate::glyphs;
 use crate::keys::KeyContext;
 use crate::keys::table::{ENTER, TableRow, bind, char};
@@ -280,6 +280,7 @@ impl MessageColumns {
         let held = if wide && is_held { 1 + HELD } else { 0 };
         let age = if wide { AGE } else { 0 };
         let names = flights
+            .clone()
             .map(|flight| if wide { flight.envelope.id.to_string() } else { route_of(flight) });
         let instances = seen.filter_map(|row| match row {
             Deliverable::Message(id) => {
@@ -291,9 +292,14 @@ impl MessageColumns {
         let route = if wide { ROUTE } else { 0 };
         let instance = column(instances.map(text::instance), 5);
         let marks = if !wide && is_held { 3 } else { 2 };
-        let used = marks + id + route + KIND + instance + seq + age + held;
-        let deps = usize::from(width).saturating_sub(used);
-        let has_whole_deps = longest.max("deps".len()) <= deps;
+        let used = marks + id + route + KIND + instance + age + held;
+        let free = usize::from(width).saturating_sub(used);
+        let briefs = flights.map(|flight| brief_deps(cx, &flight.envelope.message).0.len());
+        // Long names leave little room, and an added dependency says more than the sequence number.
+        let is_crowded = seq + longest > free && seq + briefs.max().unwrap_or(0) > free;
+        let seq = if is_crowded { 0 } else { seq };
+        let deps = free.saturating_sub(seq);
+        let has_whole_deps = !is_crowded && longest.max("deps".len()) <= deps;
         Self { wide, id, route, instance, seq, deps, has_whole_deps, held, marks }
     }
 
@@ -306,7 +312,7 @@ impl MessageColumns {
             cell("route", self.route, style),
             cell("kind", KIND, style),
             cell("inst", self.instance, style),
-            cell(&right("seq", self.seq - 1), self.seq, style),
+            self.seq_cell("seq", style),
             whole("deps", self.deps, style),
         ];
         if self.wide {
@@ -316,11 +322,20 @@ impl MessageColumns {
     }
 
     /// Returns the cells of `seq` and `deps`; blank for a message without attributes.
-    fn attributes(&self, message: &Message, style: Style) -> [Span<'static>; 2] {
+    fn attributes(&self, cx: &Context, message: &Message) -> [Span<'static>; 2] {
+        let style = cx.theme().text();
         let attributes = message.attributes();
         let seq = attributes.map(|attributes| attributes.seq.to_string()).unwrap_or_default();
-        let deps = attributes.map(|attributes| attributes.deps.to_string()).unwrap_or_default();
-        [cell(&right(&seq, self.seq - 1), self.seq, style), whole(&deps, self.deps, style)]
+        let mut deps = attributes.map(|attributes| attributes.deps.to_string()).unwrap_or_default();
+        let mut deps_style = style;
+        if deps.len() > self.deps {
+            (deps, deps_style) = brief_deps(cx, message);
+        }
+        [self.seq_cell(&seq, style), whole(&deps, self.deps, deps_style)]
+    }
+
+    fn seq_cell(&self, seq: &str, style: Style) -> Span<'static> {
+        cell(&right(seq, self.seq.saturating_sub(1)), self.seq, style)
     }
 
     fn row(&self, cx: &Context, row: Deliverable) -> Vec<Span<'static>> {
@@ -340,7 +355,7 @@ impl MessageColumns {
         let message = &envelope.message;
         let route = format!("{}{}{}", envelope.id.sender, glyphs::TO, envelope.to);
         let age = cx.view.log.len().saturating_sub(flight.entry + 1);
-        let [seq, deps] = self.attributes(message, theme.text());
+        let [seq, deps] = self.attributes(cx, message);
         vec![
             Span::raw(" "),
             cell(&envelope.id.to_string(), self.id, name_style(cx, flight)),
@@ -359,7 +374,7 @@ impl MessageColumns {
         let message = &flight.envelope.message;
         // The column `held` does not fit.
         let mark = if held_by(cx, flight).is_empty() { " " } else { "h" };
-        let [seq, deps] = self.attributes(message, theme.text());
+        let [seq, deps] = self.attributes(cx, message);
         vec![
             cell(mark, self.marks - 1, theme.notable()),
             cell(&route_of(flight), self.id, name_style(cx, flight)),
@@ -384,6 +399,17 @@ impl MessageColumns {
             cell(&text::instance(timer.instance), self.instance, theme.text()),
             whole(&ahead, self.seq + self.deps, theme.dim()),
         ]
+    }
+}
+
+/// Returns what the dependencies of a message add to the proposal, for a narrow cell.
+fn brief_deps(cx: &Context, message: &Message) -> (String, Style) {
+    let theme = cx.theme();
+    let Some(attributes) = message.attributes() else { return (String::new(), theme.text()) };
+    match dependencies::added(&cx.view, message.instance(), &attributes.deps) {
+        Some(added) => (added, theme.notable().patch(theme.strong())),
+        None if dependencies::is_same_reply(&cx.view, message) => ("same".to_owned(), theme.text()),
+        None => (counted(attributes.deps.iter().count(), "dep"), theme.text()),
     }
 }
 

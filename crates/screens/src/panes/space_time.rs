@@ -29,7 +29,8 @@ use crate::area::{SizeClass, take_top};
 use crate::command::{Movement, UiCommand};
 use crate::context::selection::{FocusedItem, SelectedEvent};
 use crate::context::{Context, Navigation};
-use crate::draw::framed_list;
+use crate::draw::framed_view;
+use crate::following::Following;
 use crate::keys::KeyContext;
 use crate::keys::table::{ENTER, LEFT, RIGHT, TableRow, bind, char};
 use crate::offer::Thing;
@@ -148,7 +149,7 @@ impl SpaceTimePane {
         if let Some(instance) = self.event_instance(&cx.view) {
             cx.selection.select(instance);
         }
-        cx.selection.follow = self.rows.follow;
+        *cx.selection.flag() = self.rows.follow;
     }
 
     /// Discards the rows if the displayed cluster is another one than before.
@@ -316,13 +317,11 @@ impl Pane for SpaceTimePane {
                     ClauseLink::Message(id) => self.rows.select_flight(*id),
                     ClauseLink::Instance(..) | ClauseLink::Replica(_) => return,
                 }
-                let followed = cx.selection.follow || cx.selection.follow_suspended;
                 self.select_instance(cx);
-                // The program selected the instance, not the user.
-                cx.selection.follow_suspended = followed && !cx.selection.follow;
             }
-            Navigation::LastStep => self.rows.follow = true,
-            Navigation::Continue => self.rows.follow_again(),
+            Navigation::LastStep => self.rows.release(),
+            // A user who delivers the messages in flight one by one keeps the cursor among them.
+            Navigation::Continue if self.rows.is_held() => self.rows.release(),
             _ => {}
         }
     }
@@ -355,7 +354,7 @@ impl Pane for SpaceTimePane {
     fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
         let title = self.filter.title("Space-time");
         let remark = self.remark(&cx.view);
-        let mut body = framed_list(frame, place, cx, [&title, &remark], self.rows.follow);
+        let mut body = framed_view(frame, place, cx, [&title, &remark], self.rows.is_held());
         // The names of the lanes stay in place while the rows scroll.
         let heading = take_top(&mut body, HEADINGS);
         let (rows, focused) = (&self.rows, place.focused);

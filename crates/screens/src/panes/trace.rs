@@ -3,17 +3,19 @@
 pub mod list;
 
 use ratatui::Frame;
-use ratatui::layout::Position;
+use ratatui::layout::{Position, Rect};
 use ratatui::style::Style;
 use ratatui::text::Line;
 
 use crate::command::UiCommand;
 use crate::context::selection::FocusedItem;
 use crate::context::{Context, Navigation, Severity};
-use crate::draw::{draw_lines, framed_list, row_of};
+use crate::draw::{dependencies, draw_lines, framed_view, offers, row_of, welcome};
+use crate::following::Following;
 use crate::glyphs;
 use crate::keys::KeyContext;
 use crate::keys::table::{ENTER, TableRow, bind};
+use crate::offer::Offer;
 use crate::pane::{Handled, ListFilter, Pane, Placement};
 use crate::panes::trace::list::TraceList;
 use crate::text;
@@ -85,8 +87,7 @@ impl Pane for TracePane {
                 self.list.scan(&cx.view, cx.timeline.switches);
                 self.list.select_entry(&cx.view, *entry);
             }
-            Navigation::LastStep => self.list.follow = true,
-            Navigation::Continue => self.list.follow_again(),
+            Navigation::LastStep | Navigation::Continue => self.list.release(),
             _ => {}
         }
     }
@@ -115,10 +116,9 @@ impl Pane for TracePane {
 
     fn render(&self, frame: &mut Frame, place: Placement, cx: &Context) {
         let title = self.list.filter.title("Trace");
-        let rows = framed_list(frame, place, cx, [&title, &self.remark(cx)], self.list.follow);
+        let rows = framed_view(frame, place, cx, [&title, &self.remark(cx)], !self.list.follow);
         if cx.view.trace_len == 0 {
-            let advice = " Each step of each replica appears here.";
-            return draw_lines(frame, rows, vec![Line::styled(advice, cx.theme().dim())]);
+            return render_empty(frame, rows, cx);
         }
         let position = self.list.place(&cx.view);
         let seen = (position.offset..self.list.len(&cx.view)).take(usize::from(rows.height));
@@ -151,6 +151,21 @@ impl TracePane {
     }
 }
 
+/// Says what will appear, and how to enlarge a view.
+fn render_empty(frame: &mut Frame, rows: Rect, cx: &Context) {
+    let mut lines = vec![" Each step of each replica appears here."];
+    if welcome::is_due(cx) && rows.width + 2 < frame.area().width {
+        lines.extend([
+            "",
+            " To enlarge a view, click its title,",
+            " or type its name, such as trace.",
+        ]);
+    }
+    let lines = lines.into_iter().map(|line| Line::styled(line, cx.theme().dim()));
+    draw_lines(frame, rows, lines.collect());
+    offers::mark(frame, rows, [Offer::line("trace")], cx);
+}
+
 fn row(
     cx: &Context,
     line: &TraceLine,
@@ -168,9 +183,43 @@ fn row(
     let spans = vec![
         whole(mark, 1, theme.accent()),
         cell(shown, numbers, theme.dim()),
-        whole(&text::trace(&format!("{line:#}"), room), room, style(theme, line)),
+        whole(&fitted(cx, line, room), room, style(theme, line)),
     ];
     row_of(theme, spans, focused)
+}
+
+/// Returns a line in at most `columns`. Dependencies that would be cut give way to their change.
+fn fitted(cx: &Context, line: &TraceLine, columns: usize) -> String {
+    let whole = format!("{line:#}");
+    let shortened = text::trace(&whole, columns);
+    let (attributes, message) = match line.part() {
+        TracePart::Input(StepInput::Deliver(envelope))
+        | TracePart::Effect(Effect::Send(envelope)) => {
+            (envelope.message.attributes().copied(), Some(&envelope.message))
+        }
+        TracePart::Effect(Effect::Event(event)) => match &**event {
+            Event::Status(change) => (Some(change.after), None),
+            _ => (None, None),
+        },
+        _ => (None, None),
+    };
+    let Some((attributes, id)) = attributes.zip(line.instance()) else { return shortened };
+    let listed = format!("deps={}", attributes.deps);
+    if shortened.contains(&listed) {
+        return shortened;
+    }
+    let is_same = || message.is_some_and(|message| dependencies::is_same_reply(&cx.view, message));
+    let change = match dependencies::added(&cx.view, id, &attributes.deps) {
+        Some(added) => format!("deps {added}"),
+        None if is_same() => "same deps".to_owned(),
+        None => return shortened,
+    };
+    let with_seq = text::trace(&whole.replacen(&listed, &change, 1), columns);
+    if with_seq.contains(&change) {
+        return with_seq;
+    }
+    // Long names leave no room for both attributes.
+    text::trace(&whole.replacen(&attributes.to_string(), &change, 1), columns)
 }
 
 fn style(theme: Theme, line: &TraceLine) -> Style {

@@ -5,7 +5,6 @@ use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::Line;
-use ratatui::widgets::Clear;
 
 use crate::app::{App, Mode};
 use crate::area::{split, take_bottom};
@@ -23,36 +22,17 @@ pub use crate::render::hint_at;
 pub use crate::render::hints::render_hints;
 pub use crate::render::prompt_row::render;
 
-/// Draws the last message in the last row of an area, and the narration in the others. A long message
-/// temporarily moves the narration up, over the panes.
+/// Draws the last message at the end of an area, and the narration above it.
 pub fn render_message(frame: &mut Frame, mut area: Rect, app: &App) {
     let cx = &app.context;
-    let mut own = take_bottom(&mut area, 1);
-    let message = message(app).or_else(|| remark(app, frame.area(), area.height));
-    let (sentence, style) = message.unwrap_or_default();
-    let mut lines = text::wrap(&sentence, usize::from(own.width).saturating_sub(2));
-    lines.truncate(SENTENCE_ROWS);
-    // A window would cover the first rows.
-    if lines.len() > 1 && matches!(app.overlay, Some(Overlay::Output(_) | Overlay::Why)) {
-        lines = vec![text::cut(&sentence, usize::from(own.width).saturating_sub(2))];
-    }
+    let (sentence, style) = sentence(app, frame.area()).unwrap_or_default();
+    let lines = lines(&sentence, area.width, app);
     let used = lines.last().map_or(0, |line| text::width(line));
-    let extra = u16::try_from(lines.len()).unwrap_or(1).saturating_sub(1).min(area.y);
-    own.y -= extra;
-    own.height += extra;
-    // The sentences of the demo, and the previews in a challenge, would cover a pane for good.
-    let yielded = match () {
-        () if cx.is_in_demo() => extra.min(area.height.saturating_sub(1)),
-        () if app.screens.shows_challenge(cx) => extra.min(area.height),
-        () => 0,
-    };
-    area.y -= extra - yielded;
-    area.height -= yielded;
+    let mut own = take_bottom(&mut area, u16::try_from(lines.len().max(1)).unwrap_or(1));
+    area.height = area.height.min(app.screens.narration_rows(frame.area(), cx));
     if !area.is_empty() {
         narration::render(frame, area, app);
     }
-    frame.render_widget(Clear, own);
-    cx.offers.cover(own);
     let lines = lines.into_iter().map(|line| Line::styled(format!(" {line}"), style));
     draw_lines(frame, own, lines.collect());
     if !sentence.is_empty() {
@@ -66,6 +46,30 @@ pub fn render_message(frame: &mut Frame, mut area: Rect, app: &App) {
         let (_, end) = split(row, row.width.saturating_sub(offers::columns(&earlier) + 1));
         frame.render_widget(Line::styled(earlier, cx.theme().dim()), end);
     }
+}
+
+impl App {
+    /// Returns the rows that the last message needs in a terminal.
+    pub(crate) fn sentence_rows(&self, screen: Rect) -> u16 {
+        let Some((sentence, _)) = sentence(self, screen) else { return 1 };
+        u16::try_from(lines(&sentence, screen.width, self).len().max(1)).unwrap_or(1)
+    }
+}
+
+fn sentence(app: &App, screen: Rect) -> Option<(String, Style)> {
+    message(app).or_else(|| remark(app, screen, app.screens.narration_rows(screen, &app.context)))
+}
+
+/// Breaks a sentence into rows.
+fn lines(sentence: &str, width: u16, app: &App) -> Vec<String> {
+    let columns = usize::from(width).saturating_sub(2);
+    let mut lines = text::wrap(sentence, columns);
+    lines.truncate(SENTENCE_ROWS);
+    // A window would cover the first rows.
+    if lines.len() > 1 && matches!(app.overlay, Some(Overlay::Output(_) | Overlay::Why)) {
+        return vec![text::cut(sentence, columns)];
+    }
+    lines
 }
 
 /// Returns the answers before a message, the newest first, as many as fit.

@@ -10,7 +10,7 @@ use crate::command::UiCommand;
 use crate::context::lesson_step::Quiz;
 use crate::context::{Context, ShownCluster, reach};
 use crate::draw::situation::spaced;
-use crate::draw::{clock, members, offers};
+use crate::draw::{clock, members, offers, welcome};
 use crate::glyphs;
 use crate::offer::Offer;
 use crate::prose::{Block, BlockKind, Piece};
@@ -34,7 +34,9 @@ use epaxos_protocol::rules::removed::RemovedRule;
 pub fn render(frame: &mut Frame, area: Rect, cx: &Context) {
     let theme = cx.theme();
     let wide = area.width >= 100;
-    let name = if wide && !cx.front_end().is_embedded() { " epaxos-tui " } else { "" };
+    let is_first_screen = cx.view.log.is_empty() && welcome::is_due(cx);
+    let has_name = is_first_screen || (wide && !cx.front_end().is_embedded());
+    let name = if has_name { " epaxos-tui " } else { "" };
     let size = format!(" {}", counted(cx.view.quorums().replicas(), "replica"));
     let mut spans = vec![Span::styled(name, theme.strong()), Span::styled(size, theme.text())];
     // This stands first, where no other fact can push it out.
@@ -84,6 +86,8 @@ enum Rank {
     Fault,
     /// Anything else that is special about this cluster.
     Condition,
+    /// The counts of the paths, once a recovery is among them.
+    Recovery,
     Count,
     /// A fact that follows from the number of replicas, or that rarely matters.
     Detail,
@@ -125,16 +129,18 @@ fn fitting(cx: &Context, wide: bool, room: usize) -> Vec<Span<'static>> {
 }
 
 /// The order in which the forms of the facts get room.
-const PRIORITIES: [(Rank, usize); 12] = [
+const PRIORITIES: [(Rank, usize); 14] = [
     (Rank::Checks, 0),
     (Rank::Fault, 0),
     (Rank::Fault, 1),
     (Rank::Condition, 0),
     (Rank::Fault, 2),
+    (Rank::Recovery, 0),
     (Rank::Count, 0),
-    (Rank::Count, 1),
+    (Rank::Recovery, 1),
     (Rank::Condition, 1),
-    (Rank::Count, 2),
+    (Rank::Count, 1),
+    (Rank::Recovery, 2),
     (Rank::Detail, 0),
     (Rank::Detail, 1),
     (Rank::Detail, 2),
@@ -310,17 +316,7 @@ fn newcomers(cx: &Context) -> impl Iterator<Item = HeaderFact> {
 /// Returns the facts to show after the result of the checks: counters and the sizes of quorums.
 fn counts(cx: &Context) -> Vec<HeaderFact> {
     let (theme, view) = (cx.theme(), &cx.view);
-    let count = |pick: fn(&Counters) -> u64| -> u64 {
-        view.replicas.iter().map(|replica| pick(&replica.counters)).sum()
-    };
-    let recovered = match view.recovered {
-        0 => String::new(),
-        recovered => format!(" recovered {recovered}"),
-    };
-    let paths = format!("fast {} slow {}", count(|c| c.fasts), count(|c| c.slows));
-    let all = format!("{paths}{recovered}");
-    let with_unit = format!("instances: {all}");
-    let mut facts = vec![HeaderFact::new(Rank::Count, paths, theme.text()).or(all).or(with_unit)];
+    let mut facts = vec![paths(cx)];
     let detail = |text: String| HeaderFact::new(Rank::Detail, text, theme.dim());
     let truncated = view
         .replicas
@@ -333,12 +329,33 @@ fn counts(cx: &Context) -> Vec<HeaderFact> {
     }
     let quorums = view.quorums();
     let (failures, fast, slow) = (quorums.failures(), quorums.fast(), quorums.slow());
-    let short = format!("F={failures} fastQ={fast} slowQ={slow}");
-    let long = format!("{failures} may fail, fast quorum {fast}, slow quorum {slow}");
+    let short = format!("{failures} may fail");
+    let middle = format!("{short}, fast quorum {fast}");
+    let long = format!("{middle}, slow quorum {slow}");
     if cx.quiz() == Quiz::Over {
-        facts.push(detail(format!("F={failures}")).or(short).or(long));
+        facts.push(detail(short).or(middle).or(long));
     }
     facts
+}
+
+/// Returns the numbers of instances by path. No form leaves out a path that an instance has taken.
+fn paths(cx: &Context) -> HeaderFact {
+    let count = |pick: fn(&Counters) -> u64| -> u64 {
+        cx.view.replicas.iter().map(|replica| pick(&replica.counters)).sum()
+    };
+    let fast = count(|counters| counters.fasts);
+    let slow = count(|counters| counters.slows);
+    let recovered = cx.view.recovered;
+    let style = cx.theme().text();
+    if recovered == 0 {
+        let both = format!("fast {fast} slow {slow}");
+        return HeaderFact::new(Rank::Count, &both, style).or(format!("instances: {both}"));
+    }
+    let counts = [("fast", fast), ("slow", slow), ("recovered", recovered)];
+    let taken = counts.into_iter().filter(|(_, count)| *count > 0);
+    let taken: Vec<_> = taken.map(|(path, count)| format!("{path} {count}")).collect();
+    let all = format!("fast {fast} slow {slow} recovered {recovered}");
+    HeaderFact::new(Rank::Recovery, taken.join(" "), style).or(&all).or(format!("instances: {all}"))
 }
 
 /// Returns the faults of replicas.

@@ -12,8 +12,8 @@ use crate::context::key_route::{END_OF_INPUT, KeyRoute};
 use crate::draw::offers;
 use crate::keys::{Binding, KeyContext};
 use crate::offer::{Offer, OfferAction};
+use crate::render::actions;
 use crate::render::player::Control;
-use crate::render::prompt_row;
 use crate::screens::layout::PaneId;
 
 /// Draws the available keys, as many as fit.
@@ -22,7 +22,8 @@ pub fn render_hints(frame: &mut Frame, area: Rect, app: &App) {
     if app.context.is_in_demo() {
         return render_demo(frame, area, app);
     }
-    offers::render_row(frame, area, fitting(area, app), &app.context);
+    let next_steps = actions::next_steps(app).len();
+    offers::render_row(frame, area, fitting(area.width.into(), next_steps, app), &app.context);
 }
 
 fn render_demo(frame: &mut Frame, area: Rect, app: &App) {
@@ -58,12 +59,12 @@ pub(crate) fn all(app: &App) -> Vec<Offer> {
     hints
 }
 
-/// Returns the hints that the key bar shows, in order.
-fn fitting(area: Rect, app: &App) -> Vec<Offer> {
+/// Returns the hints that fit into `columns`, in order, beside a number of next steps.
+pub(super) fn fitting(columns: usize, next_steps: usize, app: &App) -> Vec<Offer> {
     let mut hints = all(app);
-    // The row above has the offers of the selection.
-    let (_, above) = prompt_row::of_selection(app).unwrap_or_default();
-    let mut places = HINTS_MAX.saturating_sub(above.len() + prompt_row::next_steps(app).len());
+    // The row of the prompt has the offers of the selection.
+    let (_, above) = actions::of_selection(app).unwrap_or_default();
+    let mut places = HINTS_MAX.saturating_sub(above.len() + next_steps);
     hints.retain(|hint| above.iter().all(|other| other.action != hint.action));
     hints.retain(|hint| {
         !hint.keys.is_empty() || above.iter().all(|other| other.label != hint.label)
@@ -71,7 +72,7 @@ fn fitting(area: Rect, app: &App) -> Vec<Offer> {
     // The way back to the live cluster comes first, and the palette last.
     let is = |hint: &Offer, command| hint.command() == Some(command);
     hints.sort_by_key(|it| (!is(it, UiCommand::Now), is(it, UiCommand::OpenPalette)));
-    let mut left = usize::from(area.width);
+    let mut left = columns;
     for wanted in 0..=3 {
         hints.retain(|hint| {
             if rank(hint, app) != wanted {
@@ -89,7 +90,7 @@ fn fitting(area: Rect, app: &App) -> Vec<Offer> {
 /// Hints of a lower rank get their room first.
 pub(crate) fn rank(hint: &Offer, app: &App) -> u8 {
     use UiCommand::{
-        Branch, Complete, ExplainPane, FocusNext, HistoryBack, Lesson, Now, Observer, Open,
+        Branch, Complete, Enter, ExplainPane, FocusNext, HistoryBack, Lesson, Now, Observer, Open,
         OpenFilter, OpenPalette, Present, Quit, Release, Step, Wake, Why, Zoom,
     };
     let cx = &app.context;
@@ -97,7 +98,7 @@ pub(crate) fn rank(hint: &Offer, app: &App) -> u8 {
         // The palette lists all other keys.
         Some(OpenPalette | Now | Present) => 0,
         Some(FocusNext) if cx.settings.presenting => 3,
-        Some(Step | FocusNext | Quit | Why) => 1,
+        Some(Enter | Step | FocusNext | Quit | Why) => 1,
         Some(Open) if app.screens.focused(cx) == PaneId::Logs => 3,
         Some(
             Complete | HistoryBack | OpenFilter | ExplainPane | Wake | Branch | Release | Observer
@@ -147,6 +148,7 @@ fn hint(app: &App, binding: &Binding, route: &KeyRoute) -> Option<Offer> {
     let words = match command {
         UiCommand::Present if cx.settings.presenting => "leave stage",
         _ if binding.hint.is_empty() => return None,
+        UiCommand::Zoom if app.screens.zoomed => return None,
         UiCommand::Open if cx.selection.flight(&cx.view).is_some() => "deliver",
         UiCommand::Back if app.overlay.is_some() => "close",
         UiCommand::Cut if is_cut() => "uncut",

@@ -4,7 +4,7 @@
 use ratatui::Frame;
 use ratatui::layout::{Margin, Rect};
 use ratatui::text::Line;
-use ratatui::widgets::{Block, Clear};
+use ratatui::widgets::Block;
 
 use crate::app::App;
 use crate::area::{inner, split, take_bottom};
@@ -19,8 +19,6 @@ use epaxos_core::observe::epochs::ChangePhase;
 /// Draws the narration. On the screens beside the stage, it has a frame.
 pub(super) fn render(frame: &mut Frame, area: Rect, app: &App) {
     let cx = &app.context;
-    frame.render_widget(Clear, area);
-    cx.offers.cover(area);
     let mut rows = area.inner(Margin::new(1, 0));
     let is_challenge = app.screens.shows_challenge(cx);
     if app.screens.shown != Screen::Overview && !is_challenge {
@@ -41,27 +39,16 @@ pub(super) fn render(frame: &mut Frame, area: Rect, app: &App) {
         );
         offers::mark(frame, own, situation::offer(cx), cx);
     }
+    if let Some(sentence) = story::other_countdown(cx).filter(|_| !rows.is_empty()) {
+        let line = Line::styled(text::cut(&sentence, rows.width.into()), cx.theme().strong());
+        frame.render_widget(line, take_bottom(&mut rows, 1));
+    }
     match cx.story() {
+        _ if rows.is_empty() => {}
         Some(story) => render_story(frame, rows, story, cx),
         None if notice.is_none() => render_step(frame, rows, cx),
         None => {}
     }
-    if app.screens.layout_of(frame.area(), cx).has_story_on_edge() {
-        close_frames(frame, area, cx);
-    }
-}
-
-/// Draws the rest of the story's row as the lower edge of the panes.
-fn close_frames(frame: &mut Frame, row: Rect, cx: &Context) {
-    let style = cx.theme().border(false);
-    let buffer = frame.buffer_mut();
-    let last = row.right() - 1;
-    let text_end = (row.x..last).rfind(|column| buffer[(*column, row.y)].symbol() != " ");
-    for column in text_end.map_or(row.x, |end| end + 2)..last {
-        buffer.set_string(column, row.y, "─", style);
-    }
-    buffer.set_string(row.x, row.y, "└", style);
-    buffer.set_string(last, row.y, "┘", style);
 }
 
 /// Returns the narration for a web page. Each sentence is a block, so a screen reader says only the new ones.
@@ -78,7 +65,8 @@ pub(crate) fn blocks(cx: &Context) -> Vec<prose::Block> {
         blocks.push(prose::Block::paragraph(last_step(cx), theme.text()));
     }
     // A screen reader does not repeat an item each second.
-    blocks.extend(cx.countdown_sentence().map(|sentence| {
+    let countdown = story::own_countdown(cx).or_else(|| story::other_countdown(cx));
+    blocks.extend(countdown.map(|sentence| {
         prose::Block::new(BlockKind::Item, [Piece::Text(sentence, theme.notable())])
     }));
     // Without a message, its line may have the same notice.

@@ -74,28 +74,28 @@ impl Control {
             Self::Step => (26, 8),
             Self::Slower => (SPEED - 3, 3),
             Self::Faster => (SPEED + speed_columns(row), 3),
-            Self::Now => (row.width.saturating_sub(9), 8),
+            Self::Now => (row.width.saturating_sub(8), 7),
         };
         split(split(row, start).1, width).0
     }
 
-    /// Returns the text before the key, the key, and the text after it.
-    fn face(self, offer: &Offer, cx: &Context) -> [String; 3] {
-        let label = &offer.label;
-        let key = text::right(&offer.key_names(), self.key_columns());
-        let sign = |sign: &str| [" ", sign, " "].map(str::to_owned);
-        match self {
-            Self::Back => [format!("{} ", glyphs::BACK), key, format!(" {label}")],
-            Self::Play => {
-                let glyph = if cx.is_playing() { glyphs::PAUSED } else { glyphs::RUNNING };
-                [format!("{glyph} "), key, format!(" {label}")]
-            }
-            Self::Step => [String::new(), key, format!(" {label} ►")],
-            Self::Now => [String::new(), key, format!(" {label} ►|")],
-            Self::Slower if offer.keys.is_empty() => sign("<"),
-            Self::Faster if offer.keys.is_empty() => sign(">"),
-            Self::Slower | Self::Faster => sign(&key),
-        }
+    /// Returns the key, or a symbol while no key works, and the label after it.
+    fn face(self, offer: &Offer, cx: &Context) -> [String; 2] {
+        let symbol = match self {
+            Self::Back => glyphs::BACK,
+            Self::Play if cx.is_playing() => glyphs::PAUSED,
+            Self::Play => glyphs::RUNNING,
+            Self::Step => "►",
+            Self::Now => "►|",
+            Self::Slower => "< ",
+            Self::Faster => "> ",
+        };
+        let key = offer.keys.first().map_or_else(|| symbol.to_owned(), |key| format!("[{key}]"));
+        let label = match self {
+            Self::Slower | Self::Faster => String::new(),
+            _ => format!(" {}", offer.label),
+        };
+        [text::right(&key, self.key_columns() + "[]".len()), label]
     }
 }
 
@@ -106,11 +106,7 @@ pub(super) fn render_controls(frame: &mut Frame, row: Rect, app: &App) {
     for control in Control::ALL {
         let offer = control.offer(app);
         let is_ready = app.can_execute(control.command(app));
-        let styles = if is_ready {
-            [theme.strong(), theme.accent(), theme.strong()]
-        } else {
-            [theme.dim(); 3]
-        };
+        let styles = if is_ready { [theme.accent(), theme.strong()] } else { [theme.dim(); 2] };
         let parts = control.face(&offer, cx).into_iter().zip(styles);
         let line: Line = parts.map(|(part, style)| Span::styled(part, style)).collect();
         frame.render_widget(line, control.area(row));
@@ -132,7 +128,7 @@ pub(crate) fn track(row: Rect, cx: &Context) -> Rect {
     if cx.front_end().is_embedded() {
         return row;
     }
-    let x = Control::Faster.area(row).right();
+    let x = Control::Faster.area(row).right() + 1;
     Rect { x, width: Control::Now.area(row).x.saturating_sub(x + 1), ..row }
 }
 

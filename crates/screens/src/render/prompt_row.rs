@@ -1,5 +1,5 @@
 //! The row of the prompt. While nobody types, it shows the command of the last click, and at its end what
-//! the selection offers and what to try next.
+//! the selection offers and what to try next. Without a key bar, it also has the keys.
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
@@ -9,9 +9,12 @@ use unicode_segmentation::UnicodeSegmentation;
 use crate::app::{App, Mode};
 use crate::area::split;
 use crate::command::UiCommand;
-use crate::draw::{guide, offers, things};
+use crate::draw::{guide, offers};
 use crate::offer::Offer;
 use crate::prompt::Prompt;
+use crate::render::actions::{next_steps, of_selection};
+use crate::render::hints;
+use crate::screens::layout::has_key_bar;
 use crate::text;
 
 /// Draws the prompt, or the filter while one is typed.
@@ -19,6 +22,11 @@ pub fn render(frame: &mut Frame, area: Rect, app: &App) {
     let cx = &app.context;
     let theme = cx.theme();
     if area.is_empty() {
+        return;
+    }
+    let has_no_prompt = app.focused_window().is_some() || cx.is_in_demo();
+    if has_no_prompt && !has_key_bar(frame.area()) {
+        // The keys take the whole row.
         return;
     }
     if app.focused_window().is_some() {
@@ -56,7 +64,8 @@ fn render_without_keys(frame: &mut Frame, area: Rect, app: &App) {
     let end = if draft.is_empty() { ".".to_owned() } else { format!(": {draft}") };
     let object = if draft.is_empty() { " a command" } else { "" };
     let long = format!("The panes have focus. Press {}{object}{end}", prompt.text());
-    let least = echo(app).unwrap_or_else(|| format!("Press {}{end}", prompt.text()));
+    let short = if draft.is_empty() { prompt.text() } else { format!("{}{end}", prompt.text()) };
+    let least = echo(app).unwrap_or(short);
     let rest = render_offers(frame, split(area, 1).1, text::width(&least), app);
     let is_long = app.echoed.is_none() && text::width(&long) <= usize::from(rest.width);
     let sentence = text::cut(if is_long { &long } else { &least }, rest.width.into());
@@ -91,32 +100,14 @@ fn render_offers(frame: &mut Frame, area: Rect, reserved: usize, app: &App) -> R
         free -= if fits { offers::width(step) } else { 0 };
         fits
     });
+    if !has_key_bar(frame.area()) {
+        let keys = hints::fitting(free.saturating_sub(reserved + 2), steps.len(), app);
+        free -= keys.iter().map(offers::width).sum::<usize>();
+        steps.extend(keys);
+    }
     let (area, end) = split(area, u16::try_from(free).unwrap_or(u16::MAX));
     offers::render_row(frame, end, steps, cx);
     area
-}
-
-/// Returns what the empty prompt suggests to try next.
-pub(super) fn next_steps(app: &App) -> Vec<Offer> {
-    if app.is_at_empty_prompt() && of_selection(app).is_none() {
-        things::next_steps(&app.context)
-    } else {
-        Vec::new()
-    }
-}
-
-/// Returns the name of what the focused pane has selected, and its offers.
-pub(crate) fn of_selection(app: &App) -> Option<(String, Vec<Offer>)> {
-    let cx = &app.context;
-    let is_shown = app.mode == Mode::Normal || app.has_pointed && app.is_at_empty_prompt();
-    if !is_shown || app.overlay.is_some() || cx.is_read_only() {
-        return None;
-    }
-    let thing = app.screens.pane(app.screens.focused(cx)).selected_thing(cx)?;
-    let (name, mut offers) = things::offers(thing, cx);
-    // At the prompt, the way to a key of the panes is longer than a click.
-    offers.iter_mut().filter(|offer| offer.keys.len() > 1).for_each(|offer| offer.keys.clear());
-    Some((name, offers))
 }
 
 /// Returns what an empty text field suggests.
@@ -135,6 +126,8 @@ pub(crate) fn suggestion(app: &App) -> String {
             "ask a question, such as why R0.0 or status"
         }
         _ if cx.challenge_in_force().is_some() => "type a move, or a question such as why R0.0",
+        // The keys for the chosen message need the room.
+        _ if of_selection(app).is_some() && cx.chosen_input().is_some() => "",
         _ if of_selection(app).is_some() => {
             return format!("proposals go to {}", cx.selection.target);
         }

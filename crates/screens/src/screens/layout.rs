@@ -36,23 +36,23 @@ pub struct Layout {
     pub message: Rect,
     /// The prompt.
     pub prompt: Rect,
-    /// The key bar.
+    /// The key bar. Empty if the row of the prompt has its keys.
     pub hints: Rect,
 }
 
 impl Layout {
     /// Computes the layout of `area`.
     pub fn of(area: Rect, request: LayoutRequest) -> Self {
-        Self::with_needs(area, request, LessonNeeds::NONE, false)
+        let narration = if request.presenting { narration_rows(area, request.screen) } else { 0 };
+        Self::with_needs(area, request, LessonNeeds::NONE, Words { narration, message: 1 })
     }
 
-    /// Computes the layout of `area`, for the displayed step of a lesson, and for a story that goes on
-    /// without the user.
+    /// Computes the layout of `area`, for the displayed step of a lesson, and for the words below the panes.
     pub(super) fn with_needs(
         area: Rect,
         request: LayoutRequest,
         lesson: LessonNeeds,
-        has_story: bool,
+        words: Words,
     ) -> Self {
         let size = size_class(area.width, area.height);
         let mut rest = area;
@@ -60,24 +60,27 @@ impl Layout {
         let is_overview = request.screen == Screen::Overview;
         let is_stage = is_overview && request.presenting;
         let tabs = take_top(&mut rest, u16::from(!is_stage));
-        let hints = take_bottom(&mut rest, 1);
+        let hints = take_bottom(&mut rest, u16::from(has_key_bar(area)));
         // Below the prompt, neither a long message nor a window can move or cover the player.
         let timeline = take_bottom(&mut rest, 1);
         let prompt = take_bottom(&mut rest, 1);
-        let narration = match (request.presenting, size) {
-            (_, SizeClass::Large) if lesson.is_challenge => 3,
-            _ if lesson.is_challenge => 2 * u16::from(area.height >= 22),
-            (true, _) if is_overview => stage::narration_rows(area.height),
-            (true, SizeClass::Large) => 5,
-            (true, _) => 4,
-            // A larger overview has the story in the pane Instance.
-            (false, SizeClass::Compact) => u16::from(is_overview && has_story),
-            (false, _) => 0,
+        let Words { narration, message } = words;
+        // The usual sentences have their rows even while there are none, so that the panes keep their size.
+        let reserved = if is_overview && !is_stage && size == SizeClass::Compact {
+            2
+        } else {
+            narration + 1 + u16::from(hints.is_empty())
         };
-        let message = take_bottom(&mut rest, narration + 1);
-        // A story of one row takes the place of the lowest edge, so the views keep their rows.
-        rest.height += u16::from(narration == 1 && !request.presenting && !request.zoomed);
-        let (order, panes) = panes_of(rest, size, request, lesson);
+        // In a challenge, a long preview takes rows from the narration.
+        let needed = if lesson.is_challenge { message } else { narration + message };
+        let mut usual = rest;
+        take_bottom(&mut usual, reserved);
+        let (order, mut panes) = panes_of(usual, size, request, lesson);
+        // A longer sentence shortens only the lowest panes, so that the others do not move.
+        let message = take_bottom(&mut rest, reserved.max(needed));
+        for (_, pane) in &mut panes {
+            pane.height = pane.height.min(message.y.saturating_sub(pane.y));
+        }
         Self { size, header, tabs, panes, order, timeline, message, prompt, hints }
     }
 
@@ -122,18 +125,34 @@ impl Layout {
         }
     }
 
-    /// Whether the story takes the place of the lowest edge of the panes.
-    pub(crate) fn has_story_on_edge(&self) -> bool {
-        self.panes.iter().any(|(_, area)| area.intersects(self.message))
-    }
-
     /// Returns the pane at a position.
     pub fn pane_at(&self, place: Position) -> Option<PaneId> {
         self.panes.iter().rfind(|(_, area)| area.contains(place)).map(|(pane, _)| *pane)
     }
 }
 
-fn size_class(width: u16, height: u16) -> SizeClass {
+/// The numbers of rows between the panes and the prompt.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Words {
+    pub narration: u16,
+    pub message: u16,
+}
+
+/// Returns the rows of the narration in presentation mode.
+pub(super) fn narration_rows(area: Rect, screen: Screen) -> u16 {
+    match (screen, size_class(area.width, area.height)) {
+        (Screen::Overview, _) => stage::narration_rows(area.height),
+        (_, SizeClass::Large) => 5,
+        _ => 4,
+    }
+}
+
+/// Whether the keys have a row of their own. At 80x24, the sentences need it, and the keys stand beside the prompt.
+pub(crate) fn has_key_bar(screen: Rect) -> bool {
+    size_class(screen.width, screen.height) != SizeClass::Compact || screen.height > 24
+}
+
+pub(super) fn size_class(width: u16, height: u16) -> SizeClass {
     match (width, height) {
         (110.., 34..) => SizeClass::Large,
         (78.., 22..) => SizeClass::Compact,

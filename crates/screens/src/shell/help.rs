@@ -24,7 +24,7 @@ pub const ESSENTIALS: &[Example] = &[
     ("why R0.0", "explain what has happened to an instance"),
     ("learn", "take a lesson or a challenge"),
     ("demo", "watch a conflict, a crash and a recovery"),
-    ("present", "show a large picture for an audience"),
+    ("present", "see the messages move in a large picture"),
     ("reset", "start again with an empty cluster"),
     ("quit", "leave the monitor"),
 ];

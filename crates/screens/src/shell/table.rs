@@ -292,7 +292,7 @@ const LEARNING: &[Row] = &[
 const VIEWS: &[Row] = &[
     anywhere("screen")
         .also(&["show"])
-        .about("NAME", "Go to a screen or a pane, such as graph")
+        .about("NAME", "Go to a screen, or enlarge a pane, such as trace")
         .reads(|name| Ok(Action::Show(name.to_owned())))
         .tab(tab::screen),
     on_screen("present").also(&["stage"]),

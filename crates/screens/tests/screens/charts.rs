@@ -74,7 +74,7 @@ fn the_numbers_of_a_batch_name_their_units() {
 fn a_wide_overview_gives_its_room_to_text() {
     for size in [(180, 56), (200, 60)] {
         let text = User::conflict(size).text();
-        let (text, _player) = text.split_once("◄ p back").unwrap();
+        let (text, _player) = text.split_once("[p] back").unwrap();
         let line = "R3 R4.0 committed seq=2 deps={R0.0} (Commit from R4, slow path)";
         assert!(text.contains(line) && text.contains("received") && !text.contains("… "), "{text}");
     }

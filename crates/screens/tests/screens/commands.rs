@@ -211,7 +211,7 @@ fn custom_key_bindings_work_and_appear_in_hints() {
     let before = user.cluster.view().log.len();
     user.press("x Left n");
     assert_eq!(user.cluster.view().log.len(), before + 2, "n has no binding");
-    assert!(user.text().contains("p play"), "{}", user.text());
+    assert!(user.text().contains("[p] play"), "{}", user.text());
     user.press("s");
     assert_eq!(user.shown(), Screen::Store);
     user.press("i");

@@ -182,11 +182,12 @@ fn a_branch_continues_the_charts_without_the_load() {
     viewer.enter("cut R2 R3");
     viewer.watch(3);
     assert_shows(&viewer.user, &["BRANCH", "▲ crash R1 ▲ load off ▲ cut", "18s here"]);
-    let cut = viewer.user.find("▲ cut");
+    let column_of_cut = |viewer: &Viewer| viewer.user.find("▲ cut").unwrap().0;
+    let cut = column_of_cut(&viewer);
     viewer.enter("now");
     assert_shows(&viewer.user, &["▲ crash R1 ▲ restart R1"]);
     viewer.enter("switch alt1");
-    assert_eq!(viewer.user.find("▲ cut"), cut);
+    assert_eq!(column_of_cut(&viewer), cut);
 }
 
 #[test]
@@ -215,7 +216,7 @@ fn a_replica_that_was_never_reached_has_no_zeros() {
 #[test]
 fn an_empty_chart_says_why() {
     for (lines, reason) in [
-        (&[][..], "No commands yet"),
+        (&[][..], "To see both paths, type"),
         (&["put x 1", "settle"], "Simulated messages take no time"),
         (&["pause", "put x 1", "step all"], "Unknown: the commands were open in a pause"),
     ] {

@@ -1,5 +1,4 @@
-//! Lists follow new steps. They pause while the app displays something else, and stop when the user
-//! scrolls.
+//! Views follow new steps, unless the user holds them. `now` and actions on the cluster release them.
 
 use epaxos_protocol::id::{InstanceId, ReplicaId};
 use epaxos_screens::screens::layout::PaneId;
@@ -53,7 +52,7 @@ fn continuing_after_a_breakpoint_resumes_following() {
 }
 
 #[test]
-fn a_list_scrolled_after_a_breakpoint_does_not_follow() {
+fn a_list_scrolled_after_a_breakpoint_stays_until_the_cluster_continues() {
     let mut user = at_breakpoint();
     user.press("Tab");
     while user.focused() != PaneId::Trace {
@@ -62,9 +61,9 @@ fn a_list_scrolled_after_a_breakpoint_does_not_follow() {
     user.press("k k");
     let line = user.panes().trace.list.selected(user.view()).map(|line| line.n);
     command(&mut user, "unbreak");
-    command(&mut user, "run");
-    assert_eq!(follows(&user), [false, true, true], "only the trace was scrolled");
     assert_eq!(user.panes().trace.list.selected(user.view()).map(|line| line.n), line);
+    command(&mut user, "run");
+    assert_eq!((follows(&user), at_the_end(&user)), ([true; 3], [true; 2]));
 }
 
 #[test]
@@ -86,12 +85,13 @@ fn continuing_or_going_back_after_a_link_resumes_following() {
     }
 }
 
-/// If the user scrolled before opening a link, new steps do not move the diagram from its target.
 #[test]
-fn the_target_of_a_link_stays_if_the_user_had_scrolled() {
+fn the_target_of_a_link_stays_until_the_user_acts() {
     let mut user = User::conflict(LARGE);
     user.press("2 k k w j Enter");
     let target = user.panes().space_time.rows.entry(user.view()).map(|entry| entry.id);
-    command(&mut user, "put z 1 @R3");
+    user.meanwhile(&["put z 1 @R3", "settle"]);
     assert_eq!(user.panes().space_time.rows.entry(user.view()).map(|entry| entry.id), target);
+    command(&mut user, "put z 2 @R3");
+    assert_eq!(at_the_end(&user), [true; 2]);
 }

@@ -87,7 +87,7 @@ fn the_graph_screen_has_room_for_twelve_instances() {
 #[test]
 fn the_first_command_appears_without_any_edge() {
     let mut user = picture_of(ScriptedCluster::new(5));
-    assert!(pane(&user).contains("Each instance appears here"), "{}", pane(&user));
+    assert!(pane(&user).contains("Egalitarian Paxos"), "{}", pane(&user));
     run(&mut user, &["put x 1", "settle"]);
     let text = pane(&user);
     assert!(text.contains("R0.0 put x 1") && text.contains("R0.0 has no dependencies"), "{text}");

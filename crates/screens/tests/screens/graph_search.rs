@@ -58,8 +58,9 @@ fn look_around(run: &mut RandomRun, logs: &[TracedLog]) {
     }
     user.app.overlay = None;
     user.press(["1", "1", "3"][random.usize(..3)]);
-    // A long message or the answer to a list would cover a part of the panes.
-    (user.app.context.feedback.message, user.app.overlay) = (None, None);
+    // The answer to a list would cover a part of the panes.
+    user.app.overlay = None;
+    user.app.settle();
 }
 
 /// The graph that the pane should show a part of.

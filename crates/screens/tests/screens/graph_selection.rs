@@ -55,7 +55,7 @@ fn an_edge_to_an_earlier_instance_of_a_row_is_dashed_and_explained() {
     let mut user = after(3, "get x @R1;settle;get x @R1;settle;put x 1;settle", LARGE);
     let drawn = DrawnGraph::of(&user).unwrap();
     assert_eq!(drawn.arrows, [(id("R1.0"), false), (id("R1.1"), true)].into());
-    assert!(drawn.rows[0].contains("dashed: precedes a listed dep in its row"), "{}", user.text());
+    assert!(drawn.rows[0].contains("dashed: an indirect dependency"), "{}", user.text());
     user.app.context.settings.ascii = true;
     assert!(pane(&user, PaneId::Graph).concat().contains("...."), "{}", user.text());
 }
@@ -131,8 +131,8 @@ fn the_logs_mark_what_interferes_with_the_selection_in_one_order() {
     };
     assert!((0..5).all(|at| column(at, "•►") == hot), "{}", user.text());
     assert!((1..5).any(|at| column(at, "•► ") != column(0, "•► ")), "{}", user.text());
-    let remark = format!("• interferes with {}: same order in every log", hot[1]);
-    assert!(user.text().contains(&remark), "{}", user.text());
+    let remark = "conflicting commands (•) execute in one order everywhere";
+    assert!(user.text().contains(remark), "{}", user.text());
 }
 
 /// Opens a lesson, and goes on until the screen has a text.

@@ -165,9 +165,8 @@ fn the_keys_of_the_player_work_on_every_screen() {
 fn a_question_makes_its_instance_the_subject() {
     let mut viewer =
         Viewer::new(5, LARGE, &["slow", "put x 1", "put x 2", "load 3/s", "put x 3", "why R0.1"]);
-    viewer.press("Esc");
     viewer.watch(10);
-    viewer.watch_for("Instance R0.1 ", 0);
+    assert_eq!(viewer.user.app.context.selection.instance.unwrap().to_string(), "R0.1");
     viewer.enter("put z 1 @R2");
     viewer.watch_for("Instance R2.", 0);
 }
@@ -196,5 +195,5 @@ fn a_pasted_line_is_whole_or_refused() {
 
 #[test]
 fn a_burst_becomes_the_subject_at_once() {
-    after(&["put x 1", "slow", "burst 2 conflict=100"]).watch_for("└put hot 0", 0);
+    after(&["put x 1", "slow", "burst 2 conflict=100"]).watch_for(" put hot 0  ► ", 0);
 }

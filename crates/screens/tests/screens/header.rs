@@ -13,7 +13,7 @@ fn more_room_gives_longer_words() {
     for (width, parts) in [
         (60, &["5 replicas", "checks ok"][..]),
         (80, &["5 replicas", "fast 1 slow 2"]),
-        (120, &["instances: fast 1 slow 2", "F=2 fastQ=3 slowQ=3"]),
+        (120, &["instances: fast 1 slow 2", "2 may fail, fast quorum 3"]),
         (160, &["instances: fast 1 slow 2", "2 may fail, fast quorum 3, slow quorum 3"]),
     ] {
         let header = header(&User::conflict((width, 40)));

@@ -19,14 +19,16 @@ fn essentials(unavailable: &[&str]) -> Vec<&'static str> {
 
 #[test]
 #[ignore = "long"]
-fn long_the_load_of_the_first_screen_shows_slow_paths_and_a_cycle_within_20_seconds() {
+fn long_the_load_offered_in_slow_motion_shows_slow_paths_and_a_cycle_within_20_seconds() {
     for (replicas, seed) in [3, 5, 7, 9].into_iter().flat_map(|n| (0..4).map(move |seed| (n, seed)))
     {
         let mut user = User::with(ScriptedCluster::new(replicas), LARGE);
+        user.meanwhile(&[&format!("seed {seed}"), "slow"]);
+        user.press(":");
         let text = user.text();
         let load = &text[text.find("→ load ").unwrap() + "→ ".len()..];
-        let load = load.split("  ").next().unwrap();
-        user.cluster.run(&[&format!("seed {seed}"), "slow", load, "sleep 20s"]);
+        let load = load.lines().next().unwrap();
+        user.cluster.run(&[load, "sleep 20s"]);
         let total = user.cluster.view().total();
         assert!(
             total.slows > 0 && total.components.keys().any(|size| *size > 1),
@@ -53,15 +55,14 @@ fn a_load_at_full_speed_points_to_slow_motion_and_a_small_header_counts_its_slow
 }
 
 #[test]
-fn the_first_screen_offers_slow_motion_the_lessons_and_the_demo_at_every_size() {
+fn the_first_screen_names_the_program_and_has_its_offers_at_every_size() {
     for replicas in [3, 5, 9] {
         for size in [(60, 16), SMALL, (100, 30), (110, 34), LARGE, (200, 60)] {
             let text = User::with(ScriptedCluster::new(replicas), size).text();
-            for offer in ["put x 1 ", "slow ", "load ", "learn ", "demo ", "V ", "? "] {
-                assert!(text.contains(&format!("→ {offer}")), "{offer}\n{text}");
-            }
-            for effect in ["watch in slow motion", "until load off", "take a lesson", "?  "] {
-                assert!(text.contains(effect), "{effect}\n{text}");
+            let offers = ["put x 1 ", "put x 2 @R1 ", "pause ", "stage ", "demo ", "learn "];
+            let words = ["epaxos-tui", "Egalitarian Paxos", "see the messages move", "[?] help"];
+            for part in offers.into_iter().chain(words) {
+                assert!(text.contains(part), "{part}\n{text}");
             }
         }
     }

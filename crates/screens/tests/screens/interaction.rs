@@ -125,9 +125,7 @@ fn scrolling_back_stops_following_and_the_end_resumes_it() {
     user.press("k k");
     assert!(!user.panes().trace.list.follow);
     let seen = user.panes().trace.list.selected(user.view()).map(|line| line.n);
-    user.press("i");
-    user.type_in("put z 1");
-    user.press("Enter Esc");
+    user.meanwhile(&["put z 1", "settle"]);
     assert_eq!(user.panes().trace.list.selected(user.view()).map(|line| line.n), seen);
     user.press("G");
     assert!(user.panes().trace.list.follow);

@@ -11,6 +11,7 @@ mod content;
 mod contrast;
 mod dashboard;
 mod drawn_graph;
+mod enlarging;
 mod excerpt;
 mod false_pictures;
 mod faults;
@@ -45,6 +46,7 @@ mod picture;
 mod plain;
 mod plain_rows;
 mod player;
+mod present;
 mod preview;
 mod prompt;
 mod random_run;
@@ -68,6 +70,7 @@ mod times;
 mod traced_logs;
 mod transactions;
 mod traps;
+mod true_lines;
 mod true_story;
 mod typing;
 mod user;
@@ -280,7 +283,7 @@ fn the_timeline_marks_recovered_instances() {
     let lines = ["hold kind=PreAcceptReply", "put x 1 @R0", "settle", "crash R0", "sleep 10s"];
     let user = User::with(ScriptedCluster::after(&lines), LARGE);
     let text = user.text();
-    let timeline = text.lines().find(|line| line.contains("◄ p back")).unwrap();
+    let timeline = text.lines().find(|line| line.contains("[p] back")).unwrap();
     assert!(timeline.contains("●R0.0 recovery"), "{text}");
 }
 

@@ -117,7 +117,7 @@ fn is_as_labelled(offer: &Offer, before: &User, after: &User) -> bool {
         "back" if before.shown() != Screen::Graph || offer.area.y > 3 => {
             steps(after) + 1 == steps(before)
         }
-        "back to live" | "now" => new.timeline.replay.is_none(),
+        "back to live" | "now" => new.timeline.replay.is_none() && !text.contains("view held"),
         "play" => {
             if old.has_next_step() {
                 new.playback.on
@@ -129,7 +129,7 @@ fn is_as_labelled(offer: &Offer, before: &User, after: &User) -> bool {
         "faster" if hop(after) == hop(before) => new.playback.interval() < old.playback.interval(),
         "slower" | "slow" | "type slow" => hop(after) > hop(before),
         "faster" => hop(after) < hop(before),
-        "stage" | "stage for a projector" => new.settings.presenting,
+        "stage" => new.settings.presenting,
         "leave stage" => !new.settings.presenting,
         "write" | "put x 1" => proposes("put x ") == 1 || text.contains("is down"),
         "read" => proposes("get x") == 1,
@@ -178,7 +178,8 @@ fn is_as_labelled(offer: &Offer, before: &User, after: &User) -> bool {
         "observer" => new.selection.observer != old.selection.observer,
         "shows numbers" => after.rows_of(PaneId::Metrics).is_some(),
         "sites, numbers" => after.rows_of(PaneId::Sites).is_some(),
-        "follow" => text.matches("following").count() > before.text().matches("following").count(),
+        "follow" => text.matches("view held").count() < before.text().matches("view held").count(),
+        "trace" => after.app.screens.zoomed && after.focused() == PaneId::Trace,
         "matrix" => text.contains("┌ Component"),
         "waiting" => text.contains("┌ Waiting"),
         "Tarjan" => text.contains("┌ Search for") != before.text().contains("┌ Search for"),
@@ -266,7 +267,7 @@ fn click_on(user: &mut User, text: &str) {
 fn the_first_screen_can_be_clicked() {
     for (size, _) in SIZES {
         for (label, effect) in
-            [("→ put x 1", "put x 1 = ok"), ("→ learn", "┌ Lessons"), ("→ slow", "SLOW 400ms")]
+            [("put x 1 ", "put x 1 = ok"), ("learn ", "┌ Lessons"), ("hold the", "PAUSED")]
         {
             let mut user = User::new(size);
             user.press(":");
@@ -319,7 +320,7 @@ fn a_conflict_by_click_takes_the_slow_path_and_shows_its_commands() {
 #[test]
 fn a_covered_offer_takes_no_click() {
     let mut user = User::new(LARGE);
-    let (x, y) = user.find("→ put x 1").unwrap();
+    let (x, y) = user.find("write a value").unwrap();
     user.press("K");
     user.click(x, y);
     assert!(user.view().log.is_empty());

@@ -86,13 +86,14 @@ fn a_long_log_shows_where_each_replica_stands() {
     script.extend(["put y 1 @R1"; 20].into_iter().chain(["sleep 1s", "pause"]));
     script.extend(["put z 1 @R0"; 50]);
     let mut user = User::with(ScriptedCluster::after(&script), LARGE);
-    for (index, replica) in user.view().replicas.iter().enumerate() {
+    for (index, replica) in user.view().replicas.iter().enumerate().skip(1) {
         let last = format!("{} ", replica.executed.back().unwrap());
         assert!(log(&user, index).iter().any(|it| it.contains(&last)), "{}", user.text());
     }
-    let leader = log(&user, 0);
-    let waiting = leader.iter().filter(|entry| entry.contains(" P ")).count();
-    assert_eq!(leader.last().unwrap(), &format!("+{} more", 50 - waiting));
+    // R0 has executed nothing for 50 proposals, so these are its news.
+    let newest = user.view().replicas[0].open.last().unwrap();
+    assert_eq!(log(&user, 0).last().unwrap(), &format!("►{newest} P put z 1"));
+    assert!(lines(&user, PaneId::Logs)[0].contains("at R0 ↑"), "{}", user.text());
     assert!(lines(&user, PaneId::Logs)[0].contains("R3 DOWN"));
     // The selection is visible in every log that has it.
     user.focus(PaneId::Logs);
@@ -101,6 +102,8 @@ fn a_long_log_shows_where_each_replica_stands() {
     for index in 0..5 {
         assert!(log(&user, index).iter().any(|it| it.starts_with(&selected)), "{}", user.text());
     }
+    let leader = log(&user, 0);
+    assert_eq!(leader.last().unwrap(), &format!("+{} more", 100 - (leader.len() - 1)));
 }
 
 #[test]

@@ -49,10 +49,14 @@ fn position(viewer: &Viewer) -> (BranchId, u64) {
     viewer.user.app.context.timeline.position()
 }
 
+fn is_player(row: &str) -> bool {
+    row.contains(" back ") && row.contains('●') && row.ends_with(" now")
+}
+
 /// Returns the row of the player, and the column of each control's word in it.
 fn places(viewer: &Viewer) -> (u16, [u16; 6]) {
     let text = viewer.user.text().replace(" pause", " play ");
-    let (y, row) = (0..).zip(text.lines()).find(|(_, row)| row.ends_with("now ►|")).expect(&text);
+    let (y, row) = (0..).zip(text.lines()).find(|(_, row)| is_player(row)).expect(&text);
     let column = |word| row[..row.find(word).expect(row)].chars().count().try_into().unwrap();
     (y, ["back", "play", "step", "<", ">", "now"].map(column))
 }
@@ -281,6 +285,6 @@ fn a_key_file_of_a_release_may_use_the_comma() {
 #[test]
 fn the_timeline_has_no_letter_for_a_fork() {
     let text = Viewer::new(5, LARGE, &["put x 1", "goto #2", "crash R0", "now"]).user.text();
-    let row = text.lines().find(|row| row.ends_with("now ►|")).unwrap();
+    let row = text.lines().find(|row| is_player(row)).unwrap();
     assert!(row.contains("put x ••• ●R0.0 fast"), "{row}");
 }

@@ -86,7 +86,7 @@ fn a_person_types_whole_lines_where_a_program_may_press_keys() {
 fn output_has_the_height_of_its_lines_directly_above_the_message() {
     let user = after("status");
     let rows = ["┌ status", "Esc close ┘", " R0> "].map(|text| user.find(text).unwrap().1);
-    assert_eq!(rows, [13, 19, 21]);
+    assert_eq!(rows, [13, 19, 22]);
 }
 
 #[test]
@@ -152,7 +152,7 @@ fn the_list_of_lessons_leads_back_to_the_work_of_the_user() {
     }
     let mut user = after("put x 7; learn 1");
     user.press("1");
-    assert_shows(&user, "this is the cluster of the lesson; $ returns to your live cluster");
+    assert_shows(&user, "this is the cluster of the lesson; [$] returns to your live cluster");
     user.press("Esc");
     assert_eq!(user.shown(), Screen::Lesson);
 }

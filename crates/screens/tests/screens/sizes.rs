@@ -4,7 +4,7 @@
 use epaxos_core::script::file::Script;
 use epaxos_core::sim::plan::Plan;
 use epaxos_core::sim::simulation;
-use epaxos_screens::context::Severity;
+use epaxos_screens::area::SizeClass;
 use epaxos_screens::screens::layout::{PaneId, Screen};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -28,46 +28,55 @@ fn random(seed: u64, replicas: usize) -> ScriptedCluster {
 
 /// Whether all corners of a frame are intact. Drawing over another pane breaks a corner of its
 /// frame.
-fn is_whole(buffer: &Buffer, area: Rect, shared: Option<Rect>) -> bool {
-    let corner = |x, y, corner: &str| buffer[(x, y)].symbol() == corner;
-    let is_joint =
-        |x, y| shared.is_some_and(|edge| edge.y == y && [edge.x, edge.right() - 1].contains(&x));
-    let left = |y, own| corner(area.left(), y, if is_joint(area.left(), y) { "├" } else { own });
-    let right =
-        |y, own| corner(area.right() - 1, y, if is_joint(area.right() - 1, y) { "┤" } else { own });
+fn is_whole(buffer: &Buffer, area: Rect, shared: &[u16]) -> bool {
+    let corner = |x: u16, y: u16, own: &str| {
+        let expected = match x {
+            _ if !shared.contains(&y) => own,
+            0 => "├",
+            _ if x + 1 == buffer.area.right() => "┤",
+            // Within a shared edge, only the lower panes have corners.
+            _ if y > area.y => return true,
+            _ => own,
+        };
+        buffer[(x, y)].symbol() == expected
+    };
     area.width < 2
         || area.height < 2
-        || left(area.top(), "┌")
-            && right(area.top(), "┐")
-            && left(area.bottom() - 1, "└")
-            && right(area.bottom() - 1, "┘")
+        || corner(area.left(), area.top(), "┌")
+            && corner(area.right() - 1, area.top(), "┐")
+            && corner(area.left(), area.bottom() - 1, "└")
+            && corner(area.right() - 1, area.bottom() - 1, "┘")
 }
 
 /// Draws the current screen at a size and checks that its areas do not overlap.
 fn check(user: &mut User, width: u16, height: u16) {
     user.resize(width, height);
-    // Hide the message while drawing, since a long one covers the frames above it.
-    let message = user.app.context.feedback.message.replace((String::new(), Severity::Plain));
-    // A window covers them too. It must only be drawn without a panic.
+    // A window covers the frames. It must only be drawn without a panic.
     if user.app.overlay.is_some() {
         user.buffer();
     }
     let window = user.app.overlay.take();
+    user.app.settle();
     let buffer = user.buffer();
+    let layout = user.app.screens.layout(&user.app.context);
     user.app.overlay = window;
-    user.app.context.feedback.message = message;
+    user.app.settle();
     let app = &user.app;
-    let layout = app.screens.layout(&user.app.context);
     let screen = app.screens.shown;
     let lines = [layout.header, layout.tabs, layout.timeline, layout.message];
     let others = [layout.prompt, layout.hints];
-    // Only the logs share an edge, with the graph below them.
-    let shared = layout.pane(PaneId::Logs).and_then(|logs| logs.rows().next_back());
-    let shared =
-        shared.filter(|edge| layout.pane(PaneId::Graph).is_some_and(|graph| graph.y == edge.y));
-    let panes = layout.panes.iter().map(|(pane, area)| {
-        let shares_edge = *pane == PaneId::Logs && shared.is_some();
-        Rect { height: area.height - u16::from(shares_edge), ..*area }
+    // Only the panes of the small overview share edges, each with the panes below it.
+    let is_shared = |edge: &Rect| {
+        screen == Screen::Overview
+            && layout.size == SizeClass::Compact
+            && layout.panes.iter().any(|(_, below)| below.y == edge.y && !below.is_empty())
+    };
+    let shared_edge = |area: &Rect| area.rows().skip(1).last().filter(is_shared);
+    let shared: Vec<u16> =
+        layout.panes.iter().filter_map(|(_, area)| Some(shared_edge(area)?.y)).collect();
+    let panes = layout.panes.iter().map(|(_, area)| Rect {
+        height: area.height - u16::from(shared_edge(area).is_some()),
+        ..*area
     });
     let areas: Vec<Rect> = lines.into_iter().chain(others).chain(panes).collect();
     for (index, area) in areas.iter().enumerate().filter(|(_, area)| !area.is_empty()) {
@@ -76,10 +85,12 @@ fn check(user: &mut User, width: u16, height: u16) {
         let over = areas[..index].iter().find(|other| other.intersects(*area));
         assert!(over.is_none(), "{screen:?} at {width}x{height}: {area:?} overlaps {over:?}");
     }
-    let too_small = layout.size == epaxos_screens::area::SizeClass::None;
+    let too_small = layout.size == SizeClass::None;
     for (pane, area) in layout.panes.iter().filter(|_| !too_small) {
+        // The debug log has a hint below its frame.
+        let area = Rect { height: area.height - u16::from(*pane == PaneId::Log), ..*area };
         assert!(
-            is_whole(&buffer, *area, shared),
+            is_whole(&buffer, area, &shared),
             "{screen:?} at {width}x{height}: the frame of {pane:?} is broken\n{}",
             user.text()
         );

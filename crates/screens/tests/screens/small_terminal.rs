@@ -12,9 +12,11 @@ fn each_log_has_four_instances_beside_the_graph_the_trace_and_the_story() {
     viewer.watch(1);
     let rows = |pane| viewer.user.rows_of(pane).unwrap();
     let logs = rows(PaneId::Logs);
-    assert_eq!([logs.len(), rows(PaneId::Graph).len(), rows(PaneId::Trace).len()], [5, 5, 3]);
+    assert_eq!([logs.len(), rows(PaneId::Graph).len(), rows(PaneId::Trace).len()], [5, 5, 4]);
     assert!(logs[1..].iter().all(|row| row.matches('R').count() == 5), "{logs:#?}");
-    assert_eq!((logs[0].matches('↓').count(), viewer.sentences().len()), (5, 1));
+    let points_to_more = |heading: &&str| heading.contains(['↑', '↓']);
+    let marked = logs[0].split("at R").filter(points_to_more).count();
+    assert_eq!((marked, viewer.sentences().len()), (5, 1), "{}", viewer.user.text());
 }
 
 #[test]

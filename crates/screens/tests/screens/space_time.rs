@@ -120,15 +120,13 @@ fn scrolling_back_stops_following_and_the_end_resumes_it() {
     assert!(!user.panes().space_time.rows.follow);
     let screen = user.text();
     let place = user.panes().space_time.rows.place();
-    user.press("i");
-    user.type_in("put z 1");
-    user.press("Enter Esc");
+    user.meanwhile(&["put z 1", "settle"]);
     assert_eq!(
         user.panes().space_time.rows.place().selected,
         place.selected,
         "the selection stays"
     );
-    assert!(user.text().contains("G follow "));
+    assert!(user.text().contains("Space-time: view held, [$] now"));
     user.press("1 2");
     assert_eq!(user.panes().space_time.rows.place().selected, place.selected, "on return too");
     user.press("G");

@@ -70,7 +70,7 @@ fn long_space_pauses_the_demo_as_it_is() {
     let steps = viewer.user.view().log.len();
     viewer.watch(40);
     let text = viewer.user.text();
-    for part in ["PAUSED", "R2 DOWN", "crashes before it commits", "DEMO", "Space play"] {
+    for part in ["PAUSED", "R2 DOWN", "crashes before it commits", "DEMO", "[Space] play"] {
         assert!(text.contains(part), "{part}\n{text}");
     }
     assert_eq!(viewer.user.view().log.len(), steps);

@@ -143,7 +143,7 @@ fn only_the_subject_and_its_rival_have_labels_and_boxes() {
 
 #[test]
 #[ignore = "long"]
-fn long_all_panes_of_the_overview_keep_the_subject_until_it_is_executed() {
+fn long_the_overview_keeps_the_subject_until_it_is_executed() {
     let mut viewer = Viewer::new(5, LARGE, &["slow", LOAD]);
     let (mut before, mut subjects) = (subject(&viewer), BTreeSet::new());
     for _ in 0..300 {
@@ -154,7 +154,8 @@ fn long_all_panes_of_the_overview_keep_the_subject_until_it_is_executed() {
         let layout = viewer.user.app.screens.layout(&viewer.user.app.context);
         assert!(id == before || phase(&viewer, before) == Phase::Executed, "{text}");
         assert!(text.contains(&format!("Instance {id} ")) && !text.contains("not decided yet"));
-        for pane in [PaneId::Logs, PaneId::Graph] {
+        let is_waiting = viewer.user.view().replicas.iter().any(|it| it.open.contains(&id));
+        for pane in is_waiting.then_some(PaneId::Logs).into_iter().chain([PaneId::Graph]) {
             let rows = picture::rows(&buffer, inner(layout.pane(pane).unwrap())).concat();
             let mut words = rows.split(|sign: char| !sign.is_ascii_alphanumeric() && sign != '.');
             assert!(words.any(|word| word == id.to_string()), "{id} in {pane:?}\n{text}");

@@ -59,7 +59,7 @@ fn a_lesson_leaves_the_cluster_and_its_screen_as_they_were() {
         let (before, steps) = (user.text(), user.cluster.view().log.len());
         enter(&mut user, "learn 1");
         assert_shows(&user, "step 1 of");
-        assert_shows(&user, "$ back to live");
+        assert_shows(&user, "[$] back to live");
         user.press("n");
         enter(&mut user, "crash R4");
         user.press("$");
@@ -121,7 +121,7 @@ fn a_lesson_works_beside_a_read_only_cluster_and_a_recording() {
     let run = user.app.context.timeline.run_tree.clone();
     user.app.context.open_recording(run);
     enter(&mut user, "learn 1");
-    assert_shows(&user, "$ back to the recording");
+    assert_shows(&user, "[$] back to the recording");
     user.press("$");
     assert_shows(&user, "RECORDED");
     enter(&mut user, "reset");

@@ -160,13 +160,13 @@ fn what_if_changes_a_step_in_a_new_branch() {
 fn clicks_on_the_timeline_seek() {
     let mut user = User::with(ScriptedCluster::after(&["put x 1", "settle"]), LARGE);
     let (column, row) = user.find("●R0.0 fast").expect("a commit on the timeline");
-    assert_eq!(user.find("◄ p back"), Some((1, row)));
+    assert_eq!(user.find("[p] back"), Some((1, row)));
     user.click(column - 2, row);
     assert_eq!(shown_len(&user), 4);
     // The slider takes the last quarter of the timeline.
-    user.click(96, row);
+    user.click(97, row);
     assert_eq!(shown_len(&user), 0);
-    user.click(109, row);
+    user.click(110, row);
     assert!(user.app.context.timeline.replay.is_none());
 }
 

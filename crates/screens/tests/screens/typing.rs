@@ -44,7 +44,8 @@ fn is_offered(user: &User, words: &str) -> bool {
 }
 
 fn hints(user: &User) -> String {
-    user.text().lines().last().unwrap().to_owned()
+    let layout = user.app.screens.layout(&user.app.context);
+    user.rows_in(if layout.hints.is_empty() { layout.prompt } else { layout.hints }).concat()
 }
 
 #[test]
@@ -151,18 +152,18 @@ fn an_empty_prompt_passes_on_the_keys_that_begin_no_command() {
 #[test]
 fn the_prompt_looks_like_one_only_while_it_has_the_keys() {
     let mut user = User::new(LARGE);
-    assert!(!user.text().contains("R0>") && user.text().contains("Press : to type"));
+    assert!(!user.text().contains("R0>") && user.text().contains("Press [:] to type"));
     user.press(":");
-    assert!(user.text().contains("R0>") && !user.text().contains("Press : to type"));
+    assert!(user.text().contains("R0>") && !user.text().contains("Press [:] to type"));
 }
 
 #[test]
 fn the_player_always_has_the_step_and_the_way_back() {
     for (size, _) in SIZES {
         let mut user = User::held(size);
-        assert!(user.text().contains("Space play   n step"), "{}", user.text());
+        assert!(user.text().contains("[Space] play   [n] step"), "{}", user.text());
         user.press(":");
-        assert!(hints(&user).starts_with(" Enter step"), "{}", hints(&user));
+        assert!(hints(&user).contains(" Enter step"), "{}", hints(&user));
         for keys in ["Esc p", "b", ":"] {
             user.press(keys);
             assert!(is_offered(&user, "$ now"), "{}", user.text());

@@ -77,6 +77,13 @@ impl User {
         }
     }
 
+    /// Executes commands as another client of the cluster.
+    pub fn meanwhile(&mut self, lines: &[&str]) {
+        self.cluster.run(lines);
+        let reports = self.cluster.take_reports();
+        self.send(ScreenEvent::Reports(reports));
+    }
+
     /// Presses keys. `keys` separates their names with spaces.
     pub fn press(&mut self, keys: &str) {
         for name in keys.split(' ') {

@@ -52,7 +52,14 @@ impl Viewer {
     }
 
     pub fn click(&mut self, column: u16, row: u16) {
-        let kind = MouseEventKind::Down(MouseButton::Left);
+        self.use_mouse(MouseEventKind::Down(MouseButton::Left), column, row);
+    }
+
+    pub fn scroll_up(&mut self, column: u16, row: u16) {
+        self.use_mouse(MouseEventKind::ScrollUp, column, row);
+    }
+
+    fn use_mouse(&mut self, kind: MouseEventKind, column: u16, row: u16) {
         self.send(ScreenEvent::Mouse(MouseEvent {
             kind,
             column,
@@ -96,9 +103,7 @@ impl Viewer {
     /// Returns the sentences of the story on the screen, without their signs.
     pub fn sentences(&self) -> Vec<String> {
         let area = self.user.app.screens.layout(&self.user.app.context).message;
-        let sentence = |row: &String| {
-            Some(row.split_once(['✓', '►'])?.1.trim_matches([' ', '─', '┘']).to_owned())
-        };
+        let sentence = |row: &String| Some(row.split_once(['✓', '►'])?.1.trim().to_owned());
         self.user.rows_in(area).iter().filter_map(sentence).collect()
     }
 

@@ -10,11 +10,11 @@ use crate::user::User;
 use crate::{LARGE, SIZES, lessons};
 
 #[test]
-fn a_next_step_stays_in_sight_at_the_prompt() {
+fn the_prompt_has_a_next_step_only_where_one_follows() {
     for (size, _) in SIZES {
         let mut user = User::new(size);
         let text = command(&mut user, "put x 1");
-        assert!(text.contains("→ slow") && text.contains("→ learn"), "{text}");
+        assert!(!text.contains("→ slow") && !text.contains("learn"), "{text}");
         assert!(command(&mut user, "slow").contains("→ load 3/s conflict=80"));
         assert!(command(&mut user, "partition R0 R1 / R2 R3 / R4").contains("→ heal"));
     }

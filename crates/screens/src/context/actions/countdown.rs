@@ -6,7 +6,7 @@ use crate::context::{Context, reach};
 use crate::text;
 use epaxos_core::observe::network::HeldBy;
 use epaxos_protocol::event::{Timer, TimerKind};
-use epaxos_protocol::id::ReplicaId;
+use epaxos_protocol::id::{InstanceId, ReplicaId};
 
 impl Context {
     /// Returns the next timer of a replica, the real time until it fires, and which share of its time that
@@ -49,13 +49,13 @@ impl Context {
         timers.chain(self.slow_arrivals()).min_by_key(|(_, left)| *left)
     }
 
-    /// Says what the first awaited timer will do.
-    pub(crate) fn countdown_sentence(&self) -> Option<String> {
+    /// Says what the first awaited timer will do, and for which instance.
+    pub(crate) fn countdown_sentence(&self) -> Option<(Option<InstanceId>, String)> {
         let timers = self.view.ids().filter_map(|id| Some((id, self.countdown(id)?)));
         let (id, (timer, left)) = timers.min_by_key(|(_, (_, left))| *left)?;
         let instance = timer.instance;
         let time = text::seconds_left(left);
-        Some(match timer.kind {
+        let sentence = match timer.kind {
             TimerKind::Recover if !reach::with_majority(&self.view).contains(id) => {
                 format!("{id} tries a recovery in {time}, but reaches no majority.")
             }
@@ -71,7 +71,8 @@ impl Context {
                 format!("{id} lacks a fast quorum, and takes the slow path in {time}.")
             }
             TimerKind::Change => format!("{id} continues the membership change in {time}."),
-        })
+        };
+        Some(((timer.kind != TimerKind::Change).then_some(instance), sentence))
     }
 
     /// In a lesson or a challenge, a countdown would give the answer away.

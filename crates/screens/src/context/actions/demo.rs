@@ -47,7 +47,6 @@ impl Context {
         if let Some((DemoScene::Crash(_) | DemoScene::Recovery, _)) = demo.scene {
             self.play_lines(&[format!("restart {}", self.victim(&demo))]);
         }
-        self.selection.follow_again();
         self.notify("the demo has ended; the cluster is yours", Severity::Plain);
         true
     }
@@ -96,7 +95,7 @@ impl Context {
             timers.filter(|((_, it), _)| it.kind == TimerKind::Recover && it.instance == id);
         if let Some((_, at)) = recovering.min() {
             self.play_lines(&[format!("wake {at}")]);
-            self.selection.select_for_program(id);
+            self.selection.instance = Some(id);
             // The reader needs time for this sentence too.
             demo.scene = Some((DemoScene::Crash(Some(id)), demo.ticked));
             demo.sentence = format!("{at} waits. The demo skips to the end of its recovery timer.");
@@ -160,7 +159,7 @@ impl Context {
             }
             DemoScene::Crash(open) => {
                 self.play_lines(&[format!("crash {victim}")]);
-                open.inspect(|id| self.selection.select_for_program(*id));
+                self.selection.instance = open.or(self.selection.instance);
                 let when = open.map(|id| format!(" before it commits {id}")).unwrap_or_default();
                 format!("{victim} crashes{when}. The others continue: there is no leader to elect.")
             }

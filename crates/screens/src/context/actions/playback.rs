@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use crate::command::UiCommand;
-use crate::context::{Context, Navigation, Severity};
+use crate::context::{Context, Severity};
 use crate::rates::{DEFAULT_RATE, PRESENTATION_RATE, RATES, rates};
 use epaxos_core::observe::log::EntryId;
 use epaxos_core::script::grammar::ScriptCommand;
@@ -95,8 +95,8 @@ impl Context {
         self.feedback.message.take_if(|(_, severity)| *severity == Severity::Plain);
     }
 
-    /// Starts a new set of change marks if the command causes steps. Resumes following if the
-    /// cluster continues.
+    /// Starts a new set of change marks if the command causes steps. Releases the views if it acts on the
+    /// cluster.
     pub(super) fn mark_step_start(&mut self, command: &ScriptCommand) {
         let steps = match command {
             ScriptCommand::Put { .. }
@@ -119,8 +119,14 @@ impl Context {
         };
         if steps || *command == ScriptCommand::Run {
             self.timeline.stopped = None;
-            self.selection.follow_again();
-            self.navigate(Navigation::Continue);
+        }
+        // A pause and a breakpoint are ways to look closer at what the views show.
+        let only_stops = matches!(
+            command,
+            ScriptCommand::Pause | ScriptCommand::Break { .. } | ScriptCommand::Unbreak { .. }
+        );
+        if !only_stops && !command.is_read_only() {
+            self.release_views();
         }
         if *command == ScriptCommand::Pause {
             self.subject.is_held = self.clock.is_some();

@@ -90,7 +90,6 @@ impl Context {
         if self.selection.follow
             && self.clock.is_some()
             && !self.stands_still()
-            && !self.questions.is_open
             && let Some(next) = self.subject.successor(&self.view, now)
         {
             self.selection.instance = Some(next);

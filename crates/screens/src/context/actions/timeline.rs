@@ -8,11 +8,11 @@ use crate::context::timeline::{LiveState, Replay};
 use crate::context::timers::Timers;
 use crate::context::{Context, Navigation, Severity};
 use crate::effect::UiEffect;
+use crate::following::Following;
 use crate::timeline_command::{Destination, TimelineCommand};
 use epaxos_core::control::cluster::Cluster;
 use epaxos_core::observe::cluster_event::{ClusterEvent, StepInput};
 use epaxos_core::observe::count::counted;
-use epaxos_core::observe::log::proposed_instance;
 use epaxos_core::observe::replay_step::ReplayInput;
 use epaxos_core::observe::view::View;
 use epaxos_core::script::session::Session;
@@ -177,7 +177,9 @@ impl Context {
         self.after_switch();
         // The observer and the target are choices of the user, not positions.
         let Selection { observer, target, .. } = self.selection;
-        self.selection = Selection { observer, target, ..live.selection };
+        self.selection = live.selection;
+        self.selection.observer = observer;
+        self.selection.target = target;
         self.timeline.last_step_start = None;
         // The live cluster hit a breakpoint in the meantime.
         if self.view.breakpoint_hit != live.last_hit {
@@ -210,9 +212,8 @@ impl Context {
         self.timeline.last_step_start = self.view.log.len().checked_sub(1);
         let known = |id: &_| self.view.replicas.iter().any(|it| it.instances.get(*id).is_some());
         if self.selection.follow || !self.selection.instance.as_ref().is_some_and(known) {
-            self.selection.instance =
-                self.view.log.iter().rev().find_map(|entry| proposed_instance(entry));
-            self.selection.follow = true;
+            self.select_newest();
+            self.selection.release();
         }
         self.feedback.revision += 1;
     }
@@ -358,12 +359,17 @@ impl Context {
         match command {
             TimelineCommand::GoTo(destination) => {
                 let (branch, at) = self.timeline.resolve_destination(&destination)?;
-                if destination == Destination::Now && self.timeline.is_live() {
+                let is_now = destination == Destination::Now;
+                if is_now && self.timeline.is_live() {
                     self.return_to_present();
-                    return Ok(());
+                } else {
+                    self.go_to(branch, at)?;
+                    self.report_position(Ok(()));
                 }
-                let result = self.go_to(branch, at);
-                result.map(|()| self.report_position(Ok(())))
+                if is_now {
+                    self.release_views();
+                }
+                Ok(())
             }
             TimelineCommand::Branch(name) => self.begin_branch(name.as_deref()),
             TimelineCommand::Branches => {

@@ -18,14 +18,12 @@ impl Context {
             if let QuestionSubject::Instance(id) = asked.what
                 && self.view.best_known(id).is_some()
             {
-                self.selection.select_for_program(id);
+                self.selection.select_for_answer(Some(id));
             }
             self.ask(question);
             return Ok(());
         }
         self.feedback.message = None;
-        // The user wants to see the new instance.
-        self.selection.follow |= command.proposal().is_some();
         match command {
             ScriptCommand::Step { count: StepCount::Some(count @ 1..) } => self.take_steps(count),
             command => self.submit(command),

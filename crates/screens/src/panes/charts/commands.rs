@@ -6,7 +6,9 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
 use crate::context::Context;
+use crate::draw::offers;
 use crate::glyphs::BARS;
+use crate::offer::Offer;
 use crate::panes::charts::axis::TimeAxis;
 use crate::panes::charts::scale::{EIGHTHS, Scale};
 use crate::text;
@@ -89,7 +91,11 @@ pub fn render(frame: &mut Frame, chart: Rect, axis: &TimeAxis, cx: &Context) {
     }
     axis.render_lines(frame, chart, cx);
     if cx.view.log.is_empty() {
-        axis.note(frame, chart, "No commands yet. Try put x 1, or load 10/s conflict=50.", cx);
+        // Commands conflict only if their messages take time.
+        let lines = ["delay 100ms", "load 10/s conflict=80"];
+        let both = lines.join(", then ");
+        axis.note(frame, chart, &format!("To see both paths, type {both}."), cx);
+        offers::mark(frame, chart, [Offer::typed(both, lines.map(str::to_owned))], cx);
     }
 }
 

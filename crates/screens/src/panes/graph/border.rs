@@ -41,7 +41,6 @@ pub(super) fn remark(picture: &GraphPicture, offer: Option<String>, columns: usi
         [dashed[2], &omitted[1], ""],
         [dashed[1], "", ""],
         [dashed[2], "", ""],
-        [dashed[3], "", ""],
     ];
     let join = |parts: [&str; 3]| {
         parts.into_iter().filter(|it| !it.is_empty()).collect::<Vec<_>>().join("  ")
@@ -57,7 +56,7 @@ fn omitted_edges(picture: &GraphPicture) -> [String; 2] {
     match picture.omitted {
         Omissions { unrouted: 0, implied: 0, .. } => Default::default(),
         Omissions { unrouted: 0, implied, .. } => {
-            [format!("{} omitted", counted(implied, "implied edge")), "implied omitted".to_owned()]
+            ["implied edge", "edge"].map(|noun| format!("{} omitted", counted(implied, noun)))
         }
         Omissions { unrouted, implied, .. } => {
             let all = format!("{} omitted", counted(unrouted + implied, "edge"));
@@ -262,9 +261,4 @@ const CAUSE_COLUMNS: usize = 24;
 const EARLIER: &str = "depends on earlier instances";
 
 /// The meaning of a dashed line, the longest form first.
-const DASHED: [&str; 4] = [
-    "dashed: precedes a listed dep in its row",
-    "dashed: older in its row",
-    "dashed: by row",
-    "dashed: row",
-];
+const DASHED: [&str; 3] = ["dashed: an indirect dependency", "dashed: indirect", "┄ indirect"];

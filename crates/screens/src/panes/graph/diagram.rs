@@ -9,7 +9,8 @@ use ratatui::text::Line;
 
 use crate::command::{Movement, UiCommand};
 use crate::context::{Context, Severity};
-use crate::draw::{draw_lines, framed, offers};
+use crate::draw::{draw_lines, framed_view, offers, room_for_remark, welcome};
+use crate::following::Following;
 use crate::graph::geometry::point;
 use crate::graph::order::InstanceOrder;
 use crate::graph::paint::{as_text, paint};
@@ -122,7 +123,7 @@ impl GraphDiagram {
                 _ => order.id(there),
             };
         cx.selection.select(id);
-        cx.selection.follow = by > 0 && there == last && !picture.is_ring();
+        cx.selection.after_move(by, there == last && !picture.is_ring());
     }
 
     /// Selects the node at a position. Returns a number that identifies it.
@@ -152,14 +153,17 @@ impl GraphDiagram {
             replace_edges(&picture, frame.buffer_mut(), area, theme, &cx.shapes);
         }
         let title = format!("Dependencies{at}{}", border::component(&picture, is_told));
-        let room = usize::from(place.area.width).saturating_sub(text::width(&title) + 7);
+        let is_held = cx.is_selection_held();
+        let room = room_for_remark(place, cx, &title, is_held);
         let label = if picture.is_ring() { "lanes" } else { "ring" };
         let is_offered = place.framed && self.has_component(cx);
         let offer = is_offered.then(|| cx.offer_in_pane(true, UiCommand::Open, label));
         let remark = border::remark(&picture, offer.as_ref().map(Offer::text), room);
-        framed(frame, place, theme, &title, &remark);
+        framed_view(frame, place, cx, [&title, &remark], is_held);
         offers::mark_in_title(frame, place.area, offer, cx);
-        if picture.nodes.is_empty() {
+        if picture.nodes.is_empty() && welcome::is_due(cx) {
+            welcome::render(frame, area, cx);
+        } else if picture.nodes.is_empty() {
             let lines = text::wrap(EMPTY, usize::from(area.width)).into_iter();
             draw_lines(frame, area, lines.map(|line| Line::styled(line, theme.dim())).collect());
         }

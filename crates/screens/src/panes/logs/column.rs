@@ -5,6 +5,7 @@ use std::borrow::Cow;
 use std::collections::VecDeque;
 use std::ops::Range;
 
+use epaxos_core::observe::log::EntryId;
 use epaxos_core::observe::view::ReplicaView;
 use epaxos_protocol::id::InstanceId;
 use epaxos_protocol::instance::Phase;
@@ -22,8 +23,7 @@ pub(crate) struct Column<'a> {
 impl<'a> Column<'a> {
     pub fn of(replica: &'a ReplicaView) -> Self {
         let mut waiting: Vec<_> = replica.open.iter().take(WAITING_MAX).copied().collect();
-        waiting
-            .sort_by_cached_key(|id| replica.history.get(*id).and_then(|it| it.first().copied()));
+        waiting.sort_by_cached_key(|id| arrival(replica, *id));
         let mut executed = Cow::Borrowed(&replica.executed);
         if executed.len() as u64 != replica.in_phase(Phase::Executed) {
             executed.to_mut().retain(|id| !replica.truncated.contains(*id));
@@ -48,19 +48,33 @@ impl<'a> Column<'a> {
         executed.get(index).or_else(|| self.waiting.get(index - executed.len())).copied()
     }
 
+    /// Whether this many waiting instances have arrived since the last execution.
+    fn is_stalled_for(&self, count: u64) -> bool {
+        let last = self.executed.back().and_then(|id| self.replica.instance(*id));
+        let executed_at = last.map(|known| known.since);
+        let newer =
+            self.waiting.iter().rev().take_while(|id| arrival(self.replica, **id) > executed_at);
+        newer.count() as u64 >= count
+    }
+
     pub fn position(&self, id: InstanceId) -> Option<u64> {
         let known = self.replica.instance(id)?.order.filter(|at| self.get(*at) == Some(id));
         known.or_else(|| self.positions().rfind(|at| self.get(*at) == Some(id)))
     }
 }
 
+/// Returns the step in which a replica has learned of an instance.
+fn arrival(replica: &ReplicaView, id: InstanceId) -> Option<EntryId> {
+    replica.history.get(id)?.first().copied()
+}
+
 /// Returns the first visible position of each column. Equal positions share a row, except that no
-/// column hides the point up to which it has executed, or the instance `kept`. Without visible
-/// executions, the columns show their ends.
+/// column hides its newest entries, or the instance that it `keeps`. The newest entries are those at the
+/// point up to which it has executed, or those at its end if it executes nothing.
 pub(super) fn tops(
     columns: &[Column],
     rows: u64,
-    kept: Option<InstanceId>,
+    keeps: impl Fn(&Column) -> Option<InstanceId>,
     sees_executions: bool,
 ) -> Vec<u64> {
     let latest = |column: &Column| column.positions().end.saturating_sub(rows);
@@ -77,14 +91,19 @@ pub(super) fn tops(
             .iter()
             .filter(|it| it.replica.membership.number() == column.replica.membership.number());
         let shared = peers.map(|column| latest(column).min(front(column))).max();
-        let top = shared.unwrap_or(0).min(front(column));
+        let top = if column.is_stalled_for(rows) {
+            latest(column)
+        } else {
+            shared.unwrap_or(0).min(front(column))
+        };
         // The last row may count the instances below it.
         let is_hidden = |at: &u64| {
             let visible = if column.count_from(top) > rows { rows.saturating_sub(1) } else { rows };
             !(top..top + visible).contains(at)
         };
-        let hidden = kept.and_then(|id| column.position(id)).filter(is_hidden);
-        let top = hidden.map_or(top, |at| at.saturating_sub(rows.saturating_sub(1) / 2));
+        let hidden = keeps(column).and_then(|id| column.position(id)).filter(is_hidden);
+        let around = |at: u64| at.saturating_sub(rows.saturating_sub(1) / 2).min(latest(column));
+        let top = hidden.map_or(top, around);
         top.max(column.positions().start)
     };
     columns.iter().map(top).collect()

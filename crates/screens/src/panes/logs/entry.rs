@@ -14,7 +14,7 @@ use epaxos_protocol::instance::Phase;
 
 /// The form of all entries of a frame. One form keeps equal entries equal.
 pub(super) struct Form<'a> {
-    pub conflicts: Conflicts<'a>,
+    conflicts: Conflicts<'a>,
     /// The width of a name with the blank after it.
     name: usize,
     /// The width of a command with the blank before it; 0 if none fits.

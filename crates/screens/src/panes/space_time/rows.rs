@@ -3,6 +3,7 @@
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 
+use crate::following::Following;
 use crate::list::ListState;
 use epaxos_core::observe::cluster_event::{Effect, StepInput};
 use epaxos_core::observe::fields::EventFields;
@@ -86,7 +87,6 @@ pub enum DiagramItem {
 pub struct SavedSelection {
     selected: DiagramItem,
     follow: bool,
-    follow_suspended: bool,
 }
 
 /// The entries of the selected and of the first visible row, to find them after a rescan.
@@ -98,7 +98,6 @@ struct RowAnchors {
 
 /// The rows of the diagram and the selection.
 #[derive(Clone, Debug)]
-#[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub struct SpaceTime {
     rows: VecDeque<EventRow>,
     /// How many rows were truncated.
@@ -128,8 +127,6 @@ pub struct SpaceTime {
     top: u64,
     /// Whether the selection follows the latest event.
     pub follow: bool,
-    /// Whether `follow` is off only because the program selected another event.
-    follow_suspended: bool,
     /// The index of the selected lane.
     pub lane: usize,
     /// The item that was selected when the user last selected a lane.
@@ -157,10 +154,15 @@ impl Default for SpaceTime {
             flight_index: 0,
             top: 0,
             follow: true,
-            follow_suspended: false,
             lane: 0,
             lane_chosen_at: None,
         }
+    }
+}
+
+impl Following for SpaceTime {
+    fn flag(&mut self) -> &mut bool {
+        &mut self.follow
     }
 }
 
@@ -182,15 +184,13 @@ impl SpaceTime {
 
     /// Returns the selection, for [`SpaceTime::restore`].
     pub fn selection(&self) -> SavedSelection {
-        let Self { selected, follow, follow_suspended, .. } = *self;
-        SavedSelection { selected, follow, follow_suspended }
+        SavedSelection { selected: self.selected, follow: self.follow }
     }
 
     /// Restores a selection.
     pub fn restore(&mut self, selection: SavedSelection) {
         self.selected = selection.selected;
         self.follow = selection.follow;
-        self.follow_suspended = selection.follow_suspended;
         self.version = None;
     }
 
@@ -258,34 +258,25 @@ impl SpaceTime {
         // there.
         let events = if by == isize::MAX && !self.follow { self.rows.len() } else { length };
         place.go(by, events);
-        self.follow = place.selected + 1 == self.rows.len().max(1) && by > 0;
-        self.follow_suspended = false;
+        self.after_move(by, place.selected + 1 == self.rows.len().max(1));
         self.set_selected(place.selected);
     }
 
     /// Selects an item by its index in the list, for the user.
     pub fn select(&mut self, index: usize) {
-        self.follow = false;
-        self.follow_suspended = false;
+        self.hold();
         self.set_selected(index);
     }
 
-    /// Selects an item for the program, until the cluster continues.
-    fn select_for_program(&mut self, index: usize) {
-        let follow_suspended = self.follow || self.follow_suspended;
-        self.select(index);
-        self.follow_suspended = follow_suspended;
-    }
-
-    /// Resumes following if the program suspended it.
-    pub fn follow_again(&mut self) {
-        self.follow |= std::mem::take(&mut self.follow_suspended);
+    /// Whether the rows stay behind the run. Above a selected message in flight, they are the newest.
+    pub(crate) fn is_held(&self) -> bool {
+        !self.follow && matches!(self.selected, DiagramItem::Row(_))
     }
 
     /// Selects a message in flight, until the cluster continues.
     pub fn select_flight(&mut self, id: MessageId) {
         if let Some(flight_index) = self.flights.iter().position(|own| *own == id) {
-            self.select_for_program(self.rows.len() + flight_index);
+            self.select(self.rows.len() + flight_index);
         }
     }
 
@@ -295,7 +286,7 @@ impl SpaceTime {
         let index = self.rows.partition_point(|row| row.entry < entry);
         let before = index.checked_sub(1).and_then(|before| self.rows.get(before));
         let folded = before.is_some_and(|row| row.also.contains(&entry));
-        self.select_for_program(if folded { index - 1 } else { index });
+        self.select(if folded { index - 1 } else { index });
     }
 
     /// Filters the diagram.
@@ -478,7 +469,7 @@ impl SpaceTime {
                 // event.
                 None => match self.flights.get(self.flight_index).or(self.flights.last()) {
                     Some(next) => self.selected = DiagramItem::Flight(*next),
-                    None => self.follow = true,
+                    None => self.release(),
                 },
             }
         }

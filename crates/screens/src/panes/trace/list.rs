@@ -2,6 +2,7 @@
 
 use std::collections::VecDeque;
 
+use crate::following::Following;
 use crate::list::ListState;
 use crate::pane::ListFilter;
 use epaxos_core::observe::fields::EventFields;
@@ -26,8 +27,6 @@ pub struct TraceList {
     top: u64,
     /// Whether the selection follows the latest line.
     pub follow: bool,
-    /// Whether `follow` is off only because the program selected another line.
-    follow_suspended: bool,
 }
 
 impl Default for TraceList {
@@ -40,8 +39,13 @@ impl Default for TraceList {
             selected: 0,
             top: 0,
             follow: true,
-            follow_suspended: false,
         }
+    }
+}
+
+impl Following for TraceList {
+    fn flag(&mut self) -> &mut bool {
+        &mut self.follow
     }
 }
 
@@ -97,22 +101,15 @@ impl TraceList {
         let mut place = self.place(view);
         let length = self.len(view);
         place.go(by, length);
-        self.follow = place.selected + 1 >= length && by > 0;
-        self.follow_suspended = false;
+        self.after_move(by, place.selected + 1 >= length);
         self.set_place(view, place);
     }
 
     /// Selects a displayed line, for the user.
     pub fn select(&mut self, view: &View, index: usize) {
         let place = ListState::new(index, self.place(view).offset);
-        self.follow = false;
-        self.follow_suspended = false;
+        self.hold();
         self.set_place(view, place);
-    }
-
-    /// Resumes following if the program suspended it.
-    pub fn follow_again(&mut self) {
-        self.follow |= std::mem::take(&mut self.follow_suspended);
     }
 
     /// Selects the first line of an entry or of a later one, until the cluster continues.
@@ -127,9 +124,7 @@ impl TraceList {
         } else {
             view.trace.partition_point(before)
         };
-        let follow_suspended = self.follow || self.follow_suspended;
         self.select(view, index.min(self.len(view).saturating_sub(1)));
-        self.follow_suspended = follow_suspended;
     }
 
     fn set_place(&mut self, view: &View, place: ListState) {

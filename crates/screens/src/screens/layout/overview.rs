@@ -85,22 +85,24 @@ fn large(area: Rect, request: LayoutRequest) -> Vec<(PaneId, Rect)> {
 }
 
 fn compact(area: Rect, request: LayoutRequest) -> Vec<(PaneId, Rect)> {
-    let (mut middle, mut panes) = (area, Vec::new());
-    let bottom = take_bottom(&mut middle, area.height.saturating_sub(1) / 3);
-    let (trace, counters) = split(bottom, area.width - COUNTERS);
-    panes.extend([(PaneId::Trace, trace), (PaneId::Counters, counters)]);
+    let mut rest = area;
+    let band = area.height.saturating_sub(3) / 3;
     if matches!(request.focus, PaneId::Replicas | PaneId::Instances | PaneId::Detail) {
-        panes.push((request.focus, middle));
-        return panes;
+        let (trace, counters) = split(take_bottom(&mut rest, band), area.width - COUNTERS);
+        return vec![(PaneId::Trace, trace), (PaneId::Counters, counters), (request.focus, rest)];
     }
-    // The logs end on the upper edge of the panes below them.
-    let logs = take_top(&mut middle, area.height / 3);
-    panes.push((PaneId::Logs, Rect { height: logs.height + 1, ..logs }));
+    // Each row of panes ends on the upper edge of the next one. The graph has words on its lower edge, so it
+    // comes last.
+    let mut take_row = |height| Rect { height: height + 1, ..take_top(&mut rest, height) };
+    let logs = take_row(area.height.saturating_add(1) / 3);
+    let (trace, counters) = split(take_row(band), area.width - COUNTERS);
+    let mut panes =
+        vec![(PaneId::Logs, logs), (PaneId::Trace, trace), (PaneId::Counters, counters)];
     if shows_held(request) {
-        let (graph, held) = split(middle, area.width - HELD);
+        let (graph, held) = split(rest, area.width - HELD);
         panes.extend([(PaneId::Graph, graph), (PaneId::Messages, held)]);
     } else {
-        panes.push((PaneId::Graph, middle));
+        panes.push((PaneId::Graph, rest));
     }
     panes
 }

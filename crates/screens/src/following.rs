@@ -1,0 +1,29 @@
+//! The one rule by which a view moves with the run.
+//!
+//! A view follows its newest entry until the user holds it: by scrolling, selecting or asking. `now` and
+//! every action on the cluster release all views. A held view says so in its frame.
+
+/// A position among entries that keep arriving.
+pub(crate) trait Following {
+    /// Returns whether it follows. The released lists keep this in a public field.
+    fn flag(&mut self) -> &mut bool;
+
+    /// Stays at the present entry.
+    fn hold(&mut self) {
+        *self.flag() = false;
+    }
+
+    /// Returns to the newest entry, and moves with it.
+    fn release(&mut self) {
+        *self.flag() = true;
+    }
+
+    /// Applies the rule after the user has moved by some entries. Only a move onto the end releases.
+    fn after_move(&mut self, by: isize, is_at_end: bool) {
+        if by > 0 && is_at_end {
+            self.release();
+        } else {
+            self.hold();
+        }
+    }
+}
