@@ -7,6 +7,7 @@ use ratatui::text::Span;
 use crate::area::SizeClass;
 use crate::context::Context;
 use crate::context::checks::PropertyStatus;
+use crate::context::lesson_step::Quiz;
 use crate::draw::{framed_view, legend, members, room_for_remark};
 use crate::glyphs;
 use crate::pane::Placement;
@@ -15,6 +16,7 @@ use crate::panes::logs::conflicts::MARK;
 use crate::text;
 use epaxos_core::check::Property;
 use epaxos_protocol::quorum::ReplicaSet;
+use epaxos_protocol::rules::removed::RemovedRule;
 
 /// Draws the frame, and explains the letters and the marks of the entries unless the logs are empty.
 pub(super) fn render(frame: &mut Frame, place: Placement, is_empty: bool, cx: &Context) {
@@ -22,11 +24,11 @@ pub(super) fn render(frame: &mut Frame, place: Placement, is_empty: bool, cx: &C
     let room = room_for_remark(place, cx, TITLE, is_held);
     let problem = problem(cx, room).map(|problem| text::cut(&problem, room));
     let mut letters = legend::phases(cx.theme());
+    let marks = format!("{MARK} and {} conflict", glyphs::SELECTED);
     // In the small overview, the lower edge belongs to the panes below.
     let shares_edge =
         place.size == SizeClass::Compact && place.elsewhere.dependencies && !place.elsewhere.answer;
     if shares_edge && problem.is_none() && !is_empty {
-        let marks = format!("{MARK} and {} conflict", glyphs::SELECTED);
         // Beside the words of a held view, only the marks fit, and they concern the user's selection.
         if is_held {
             framed_view(frame, place, cx, [TITLE, &marks], is_held);
@@ -39,13 +41,20 @@ pub(super) fn render(frame: &mut Frame, place: Placement, is_empty: bool, cx: &C
         }
         return legend::render_on_edge(frame, Rect { height: 1, ..place.area }, letters);
     }
-    let is_sound = cx.checks.status(Property::Order) != PropertyStatus::Broken;
     let order = format!("conflicting commands ({MARK}) execute in one order everywhere");
-    let remark = problem.or((is_sound && !is_empty).then_some(order)).unwrap_or_default();
+    let usual = if may_claim_order(cx) { order } else { marks };
+    let remark = problem.or((!is_empty).then_some(usual)).unwrap_or_default();
     framed_view(frame, place, cx, [TITLE, &remark], is_held);
     if !is_empty {
         legend::render(frame, place.area, letters);
     }
+}
+
+/// Whether the logs can promise one order. That needs the whole protocol, and would answer a lesson's question.
+fn may_claim_order(cx: &Context) -> bool {
+    cx.checks.status(Property::Order) != PropertyStatus::Broken
+        && RemovedRule::of(cx.view.config.options.rules).is_none()
+        && cx.quiz() == Quiz::Over
 }
 
 /// Returns the first problem that explains why a log is behind, or what else is unusual about the logs.
