@@ -109,6 +109,8 @@ impl CountersPane {
         let names = text::column(rows.iter().map(|row| &row.name), KIND);
         let names = names.min(width.saturating_sub(counts));
         let lines = rows.into_iter().map(|SummaryRow { kind, name, count }| {
+            // Long counts leave less room, and the number of further kinds must stay whole.
+            let name = if name.len() < names { &name } else { name.trim_end_matches(" more") };
             let name = text::whole(&format!(" {name}"), names, kind_style(cx.theme(), kind));
             let history = self.history(cx, kind, width.saturating_sub(names + counts));
             Line::from(vec![name, number(&count, counts, cx.theme().text()), history])

@@ -89,6 +89,10 @@ impl Session {
         } else {
             self.viewer.scroll_up(column, row);
         }
+        // A second click has opened the instance, in the place of other views.
+        if self.viewer.user.focused() == PaneId::Detail {
+            self.viewer.press("Esc Esc :");
+        }
         self.may_hold = true;
     }
 
@@ -192,9 +196,18 @@ impl Session {
     fn has_all_messages(&self, rows: &[String]) -> bool {
         let sent: u64 = self.viewer.user.view().total().sends.iter().sum();
         let words = rows[1..rows.len() - 1].iter().flat_map(|row| row.split([' ', '/', '│']));
-        let counts = words.filter(|word| !word.starts_with('+'));
-        let sum: u64 = counts.filter_map(|word| word.parse::<u64>().ok()).sum();
-        rows[0].contains(&format!(" {sent} sent ")) && sum == sent
+        // A count such as `1k` stands for a range.
+        let range = |word: &str| match word.strip_suffix('k') {
+            Some(thousands) => thousands.parse::<u64>().ok().map(|count| (count * 1_000, 999)),
+            None => word.parse::<u64>().ok().map(|count| (count, 0)),
+        };
+        let counts: Vec<_> =
+            words.filter(|word| !word.starts_with('+')).filter_map(range).collect();
+        let least: u64 = counts.iter().map(|(count, _)| count).sum();
+        let slack: u64 = counts.iter().map(|(_, slack)| slack).sum();
+        rows[0].contains(&format!(" {sent} sent "))
+            && (least..=least + slack).contains(&sent)
+            && !rows.concat().contains('…')
     }
 
     /// A finished story that has a successor stays no longer than its reading takes.
