@@ -110,7 +110,7 @@ mod tests {
     fn a_word_a_part_of_a_term_and_a_pane_are_explained() {
         let first = |word| find(word).expect("it is known")[0].clone();
         assert!(first("deps").starts_with("deps: The dependencies"));
-        assert!(first("FastQ=3").starts_with("fast quorum 3, fastQ=3: The size of a fast"));
+        assert!(first("2 Down").starts_with("R1 R3 DOWN, 2 DOWN: These replicas"));
         assert!(first("Q4").starts_with("rule Q1"));
         assert!(first("Checks").contains(':'));
         assert!(first("vector clock").contains("vector clock"));
