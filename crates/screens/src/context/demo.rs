@@ -29,3 +29,10 @@ pub(super) enum DemoScene {
     Recovery,
     Restart,
 }
+
+impl Demo {
+    /// Whether its sentences are about the instance of the crashed leader, which then stays the subject.
+    pub fn tells_recovery(&self) -> bool {
+        matches!(self.scene, Some((DemoScene::Crash(Some(_)) | DemoScene::Recovery, _)))
+    }
+}

@@ -260,7 +260,8 @@ fn long_the_demo_does_what_it_says_and_a_key_takes_over() {
         play_until(&mut user, &mut now, "R2 crashes before it commits R2.");
         assert!(user.view().total().slows > before.slows && !user.view().replicas[2].up);
         play_until(&mut user, &mut now, "a recovery.");
-        assert!(user.view().total().recoveries > 0 && user.text().contains("recovery path"));
+        let text = user.text();
+        assert!(user.view().total().recoveries > 0 && text.contains("recovery path"), "{text}");
         play_until(&mut user, &mut now, "R2 restarts");
         play_until(&mut user, &mut now, "Every replica leads");
         assert!(!user.text().contains("silent"), "{}", user.text());

@@ -2,6 +2,7 @@
 //! else one that the monitor picks.
 
 use crate::context::Context;
+use crate::context::demo::Demo;
 use crate::context::subject::Awaited;
 use epaxos_core::control::load::is_of_load;
 use epaxos_core::explain::Story;
@@ -68,7 +69,7 @@ impl Context {
             }
         };
         let is_typed = self.subject.awaited.take_if(is_awaited).is_some();
-        let is_next = if self.selection.follow {
+        let is_next = if self.may_change_subject() {
             is_typed || self.clock.is_none() || self.is_stepping()
         } else {
             self.selection.instance.is_none()
@@ -79,6 +80,10 @@ impl Context {
         }
     }
 
+    fn may_change_subject(&self) -> bool {
+        self.selection.follow && !self.demo.as_ref().is_some_and(Demo::tells_recovery)
+    }
+
     /// Continues the story, and begins the next one when it is due.
     pub(crate) fn sync_subject(&mut self) {
         if self.is_stepping() {
@@ -87,7 +92,7 @@ impl Context {
         let now = self.picture_clock().unwrap_or_default();
         self.subject.is_picked &= self.selection.follow || self.is_elsewhere();
         let mut has_changed = self.subject.tell(&self.view, self.selection.instance, now);
-        if self.selection.follow
+        if self.may_change_subject()
             && self.clock.is_some()
             && !self.stands_still()
             && let Some(next) = self.subject.successor(&self.view, now)
