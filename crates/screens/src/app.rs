@@ -315,6 +315,8 @@ impl App {
             // The question before the end concerns the cluster, and not the lesson.
             UiCommand::Quit => self.leave_lessons(),
             UiCommand::Now if self.context.way_back.is_some() => return self.go_home(),
+            // An open answer would hold the views again.
+            UiCommand::Now if matches!(self.overlay, Some(Overlay::Why)) => self.overlay = None,
             UiCommand::Show(screen) => return self.show_screen(screen),
             UiCommand::Lesson | UiCommand::Lessons if !self.return_to_lessons() => {
                 return self.learn(None);

@@ -166,7 +166,7 @@ impl<'a> TracedGraph<'a> {
         for (to, is_named) in &drawn.arrows {
             assert!(has_edge(&self.known, id, *to), "no edge from {id} to {to}: {run}");
             assert_eq!(*is_named, own.deps.iter().any(|it| it == *to), "{id} to {to}: {run}");
-            assert!(*is_named || drawn.rows[0].contains("dashed"), "no legend: {run}");
+            assert!(*is_named || drawn.rows[0].contains("indirect"), "no legend: {run}");
             meet(met, "dashed arrow", !is_named);
         }
         let view = run.user.view();

@@ -155,6 +155,9 @@ fn is_as_labelled(offer: &Offer, before: &User, after: &User) -> bool {
         "delay" | "delay more" => !conditions.link_delays.of(link).is_none(),
         "dup" | "duplicate more" => conditions.duplicates.of(link) > 0,
         "load 3/s conflict=80" => after.view().load.is_some(),
+        "delay 100ms, then load 10/s conflict=80" => {
+            conditions.delays_any() && after.view().load.is_some()
+        }
         "branch" => text.contains("BRANCH alt"),
         "why" => text.contains("┌ Why") || text.contains("select an item"),
         "help" => text.contains("Available commands"),
