@@ -6,6 +6,7 @@ use crate::context::addressees::Addressees;
 use crate::context::doubts::Doubt;
 use crate::context::outage::Outage;
 use crate::context::preview::Preview;
+use epaxos_core::control::cluster::ProposalResult;
 use epaxos_protocol::command::{Command, RequestId};
 use epaxos_protocol::id::InstanceId;
 
@@ -23,6 +24,8 @@ pub struct PendingCommands {
     busy: bool,
     /// The latest proposals with their instances, to show them with their answers.
     pub(super) recent_proposals: VecDeque<(InstanceId, Command)>,
+    /// The answers that have arrived before the step of their proposal.
+    pub(super) early_answers: Vec<ProposalResult>,
     /// The latest commands whose outcome is still unknown.
     pub(super) doubts: VecDeque<Doubt>,
     /// The requests below this number come from the demo.

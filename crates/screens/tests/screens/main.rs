@@ -11,6 +11,7 @@ mod content;
 mod contrast;
 mod dashboard;
 mod drawn_graph;
+mod early_answers;
 mod enlarging;
 mod excerpt;
 mod false_pictures;

@@ -110,9 +110,26 @@ impl Context {
                 if !self.requests.preview.take(request, &result) {
                     self.on_command_result(request, result);
                 }
+                for answer in std::mem::take(&mut self.requests.early_answers) {
+                    self.on_answer(&answer, false);
+                }
+            }
+            Report::Answer(answer) if self.is_early(&answer) => {
+                self.requests.early_answers.push(answer);
             }
             Report::Answer(answer) => self.on_answer(&answer, false),
         }
+    }
+
+    /// Whether an answer has overtaken the step that names its command. A replica in another process sends
+    /// them on different connections. The step still comes before the result of the pending command.
+    fn is_early(&self, answer: &ProposalResult) -> bool {
+        let mut proposals = self.requests.recent_proposals.iter();
+        self.is_elsewhere()
+            && !self.requests.is_idle()
+            // A refused proposal has no step.
+            && answer.result.is_ok()
+            && proposals.all(|(_, command)| command.request != answer.request)
     }
 
     /// Reports a new violation. At the first one, opens the Checks screen.
