@@ -51,3 +51,15 @@ fn the_log_takes_keys_and_outlasts_the_cluster() {
     user.press("h");
     assert!(!user.text().contains("┌ Targe"), "{}", user.text());
 }
+
+#[test]
+fn a_scrolled_log_has_a_way_back_in_the_past() {
+    let mut user = User::conflict((80, 24));
+    user.app.screens.panes.log = log_pane();
+    user.press("p 6 PgUp");
+    let text = user.text();
+    let (column, row) = user.find(" follow").expect(&text);
+    user.click(column + 1, row);
+    let text = user.text();
+    assert!(!text.contains("view held") && text.contains("BACK"), "{text}");
+}

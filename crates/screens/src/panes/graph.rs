@@ -13,6 +13,7 @@ use crate::command::{Movement, UiCommand};
 use crate::context::Context;
 use crate::context::selection::FocusedItem;
 use crate::draw::{COPIED_COLUMNS, COPIED_ROWS, draw_lines, framed_view, offers, plain};
+use crate::following::Following;
 use crate::graph::order::InstanceOrder;
 use crate::keys::KeyContext;
 use crate::keys::table::{ENTER, LEFT, RIGHT, TableRow, bind, char};
@@ -132,6 +133,10 @@ impl Pane for GraphPane {
                 cx.neighbourhood.change_depth(command == UiCommand::ZoomIn);
             }
             _ => return Handled::Ignored,
+        }
+        // The frame offers this as the way back, also for a ring or a table, whose end is not the present.
+        if command == UiCommand::Go(Movement::Bottom) {
+            cx.selection.release();
         }
         Handled::Done
     }

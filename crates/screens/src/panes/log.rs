@@ -7,7 +7,7 @@ use ratatui::layout::Rect;
 use ratatui::text::Line;
 
 use crate::area::take_bottom;
-use crate::command::{LogKey, UiCommand};
+use crate::command::{LogKey, Movement, UiCommand};
 use crate::context::{Context, Navigation, Ticked};
 use crate::draw::{framed, framed_view, offers};
 use crate::following::Following;
@@ -156,8 +156,11 @@ impl Pane for LogPane {
     }
 
     fn handle(&mut self, command: UiCommand, _place: Placement, _cx: &mut Context) -> Handled {
-        let UiCommand::LogWidget(key) = command else { return Handled::Ignored };
-        self.press(key);
+        match command {
+            UiCommand::LogWidget(key) => self.press(key),
+            UiCommand::Go(Movement::Bottom) => self.press(LogKey::Escape),
+            _ => return Handled::Ignored,
+        }
         Handled::Done
     }
 
@@ -168,7 +171,7 @@ impl Pane for LogPane {
     }
 
     fn can_handle(&self, command: UiCommand, _cx: &Context) -> Option<bool> {
-        matches!(command, UiCommand::LogWidget(_)).then_some(true)
+        matches!(command, UiCommand::LogWidget(_) | UiCommand::Go(Movement::Bottom)).then_some(true)
     }
 
     /// The log does not report new lines.

@@ -12,6 +12,7 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
 use crate::size::scaled;
+use crate::user::User;
 use crate::viewer::Viewer;
 use crate::{LARGE, SMALL, picture};
 
@@ -330,5 +331,24 @@ fn the_way_back_from_a_held_view_stays_in_the_branch() {
         viewer.click(column + 16, row);
         let text = viewer.user.text();
         assert!(!text.contains(HELD) && text.contains("alt1"), "{text}");
+    }
+}
+
+#[test]
+fn each_form_of_the_graph_has_a_way_back_in_the_past() {
+    for (keys, title) in
+        [("m", "Component"), ("b", "Waiting"), ("t", "Search for"), ("Enter", "lanes")]
+    {
+        let mut user = User::conflict(LARGE);
+        user.press("p 3");
+        user.focus(PaneId::Graph);
+        user.app.context.selection.select("R0.0".parse().unwrap());
+        user.press(keys);
+        let text = user.text();
+        assert!(text.contains(title), "{text}");
+        let (column, row) = user.find("G follow").expect(&text);
+        user.click(column, row);
+        let text = user.text();
+        assert!(!text.contains(HELD) && text.contains("BACK") && text.contains(title), "{text}");
     }
 }
