@@ -49,7 +49,7 @@ pub fn lines(story: &Story, columns: usize, rows: usize, cx: &Context) -> Vec<Li
 }
 
 /// Says what the first awaited timer will do, if that concerns the command of the story.
-pub fn own_countdown(cx: &Context) -> Option<String> {
+fn own_countdown(cx: &Context) -> Option<String> {
     let (about, sentence) = cx.countdown_sentence()?;
     (about == Some(cx.story()?.id)).then_some(sentence)
 }

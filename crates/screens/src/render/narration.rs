@@ -65,7 +65,7 @@ pub(crate) fn blocks(cx: &Context) -> Vec<prose::Block> {
         blocks.push(prose::Block::paragraph(last_step(cx), theme.text()));
     }
     // A screen reader does not repeat an item each second.
-    let countdown = story::own_countdown(cx).or_else(|| story::other_countdown(cx));
+    let countdown = story::other_countdown(cx).or_else(|| Some(cx.countdown_sentence()?.1));
     blocks.extend(countdown.map(|sentence| {
         prose::Block::new(BlockKind::Item, [Piece::Text(sentence, theme.notable())])
     }));

@@ -187,3 +187,13 @@ fn the_demo_shows_at_most_four_words_for_each_second() {
         );
     }
 }
+
+#[test]
+fn a_visitor_who_steps_reads_what_the_next_timer_will_do() {
+    let mut viewer =
+        Viewer::new(5, (80, 20), &["pause", "put x 1 @R1", "step", "crash R1", "step all"]);
+    viewer.user.app.embed();
+    viewer.glance();
+    let narration = texts(&viewer.user, Region::Narration).join(" ");
+    assert!(narration.contains(" recovers R1.0 in "), "{narration}");
+}
