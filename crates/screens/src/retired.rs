@@ -32,18 +32,22 @@ impl Selection {
 }
 
 impl TraceList {
-    /// Resumes following.
+    /// Resumes following if the program suspended it.
     #[deprecated = "every action on the cluster sets `follow`"]
     pub fn follow_again(&mut self) {
-        self.release();
+        if self.follow_suspended {
+            self.release();
+        }
     }
 }
 
 impl SpaceTime {
-    /// Resumes following.
+    /// Resumes following if the program suspended it.
     #[deprecated = "every action on the cluster sets `follow`"]
     pub fn follow_again(&mut self) {
-        self.release();
+        if self.follow_suspended {
+            self.release();
+        }
     }
 }
 

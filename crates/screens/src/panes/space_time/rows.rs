@@ -87,6 +87,7 @@ pub enum DiagramItem {
 pub struct SavedSelection {
     selected: DiagramItem,
     follow: bool,
+    follow_suspended: bool,
 }
 
 /// The entries of the selected and of the first visible row, to find them after a rescan.
@@ -98,6 +99,7 @@ struct RowAnchors {
 
 /// The rows of the diagram and the selection.
 #[derive(Clone, Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub struct SpaceTime {
     rows: VecDeque<EventRow>,
     /// How many rows were truncated.
@@ -127,6 +129,8 @@ pub struct SpaceTime {
     top: u64,
     /// Whether the selection follows the latest event.
     pub follow: bool,
+    /// Whether `follow` is off only because the program selected another event.
+    pub(crate) follow_suspended: bool,
     /// The index of the selected lane.
     pub lane: usize,
     /// The item that was selected when the user last selected a lane.
@@ -154,6 +158,7 @@ impl Default for SpaceTime {
             flight_index: 0,
             top: 0,
             follow: true,
+            follow_suspended: false,
             lane: 0,
             lane_chosen_at: None,
         }
@@ -162,6 +167,7 @@ impl Default for SpaceTime {
 
 impl Following for SpaceTime {
     fn flag(&mut self) -> &mut bool {
+        self.follow_suspended = false;
         &mut self.follow
     }
 }
@@ -184,13 +190,15 @@ impl SpaceTime {
 
     /// Returns the selection, for [`SpaceTime::restore`].
     pub fn selection(&self) -> SavedSelection {
-        SavedSelection { selected: self.selected, follow: self.follow }
+        let Self { selected, follow, follow_suspended, .. } = *self;
+        SavedSelection { selected, follow, follow_suspended }
     }
 
     /// Restores a selection.
     pub fn restore(&mut self, selection: SavedSelection) {
         self.selected = selection.selected;
         self.follow = selection.follow;
+        self.follow_suspended = selection.follow_suspended;
         self.version = None;
     }
 
@@ -268,6 +276,13 @@ impl SpaceTime {
         self.set_selected(index);
     }
 
+    /// Selects an item for the program, until the cluster continues.
+    fn select_for_program(&mut self, index: usize) {
+        let follow_suspended = self.follow || self.follow_suspended;
+        self.select(index);
+        self.follow_suspended = follow_suspended;
+    }
+
     /// Whether the rows stay behind the run. Above a selected message in flight, they are the newest.
     pub(crate) fn is_held(&self) -> bool {
         !self.follow && matches!(self.selected, DiagramItem::Row(_))
@@ -276,7 +291,7 @@ impl SpaceTime {
     /// Selects a message in flight, until the cluster continues.
     pub fn select_flight(&mut self, id: MessageId) {
         if let Some(flight_index) = self.flights.iter().position(|own| *own == id) {
-            self.select(self.rows.len() + flight_index);
+            self.select_for_program(self.rows.len() + flight_index);
         }
     }
 
@@ -286,7 +301,7 @@ impl SpaceTime {
         let index = self.rows.partition_point(|row| row.entry < entry);
         let before = index.checked_sub(1).and_then(|before| self.rows.get(before));
         let folded = before.is_some_and(|row| row.also.contains(&entry));
-        self.select(if folded { index - 1 } else { index });
+        self.select_for_program(if folded { index - 1 } else { index });
     }
 
     /// Filters the diagram.
