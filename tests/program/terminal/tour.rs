@@ -5,8 +5,16 @@ use std::time::Duration;
 
 use super::Terminal;
 
-/// Returns the rows of the tour: the keys and commands, and the expected texts.
-fn tour() -> Vec<(Vec<String>, Vec<String>)> {
+/// A row of the tour.
+struct TourStep {
+    /// The keys and commands.
+    typed: Vec<String>,
+    expected: Vec<String>,
+    /// The texts that must have left the screen.
+    gone: Vec<String>,
+}
+
+fn tour() -> Vec<TourStep> {
     let tour = include_str!("../../../docs/tour.md");
     let between = |text: &str, open: &str, close: &str| {
         let (_, rest) = text.split_once(open)?;
@@ -29,9 +37,9 @@ fn tour() -> Vec<(Vec<String>, Vec<String>)> {
             typed.push(if open == "`" { format!("`{part}") } else { part });
             rest = &rest[end..];
         }
-        let text = row[1].as_str();
-        let expected = text.split("**").skip(1).step_by(2).map(str::to_owned).collect();
-        (typed, expected)
+        let marked =
+            |mark: &str| row[1].split(mark).skip(1).step_by(2).map(str::to_owned).collect();
+        TourStep { typed, expected: marked("**"), gone: marked("~~") }
     });
     steps.collect()
 }
@@ -42,7 +50,7 @@ fn long_a_new_user_can_follow_the_tour() {
     let mut terminal = Terminal::without_settings(120, 40);
     let steps = tour();
     assert!(steps.len() > 25, "{} steps", steps.len());
-    for (index, (typed, expected)) in steps.iter().enumerate() {
+    for (index, TourStep { typed, expected, gone }) in steps.iter().enumerate() {
         assert!(!typed.is_empty() && !expected.is_empty(), "step {index}: {typed:?} {expected:?}");
         for part in typed {
             let keys = match part.as_str() {
@@ -83,6 +91,9 @@ fn long_a_new_user_can_follow_the_tour() {
             terminal.wait_until(&format!("step {index}, {typed:?}: {text}"), |screen| {
                 screen.contents().contains(text)
             });
+        }
+        for text in gone {
+            terminal.wait_gone(text);
         }
     }
     terminal.check_restored();

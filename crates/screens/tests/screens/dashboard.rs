@@ -182,12 +182,14 @@ fn a_branch_continues_the_charts_without_the_load() {
     viewer.enter("cut R2 R3");
     viewer.watch(3);
     assert_shows(&viewer.user, &["BRANCH", "▲ crash R1 ▲ load off ▲ cut", "18s here"]);
-    let column_of_cut = |viewer: &Viewer| viewer.user.find("▲ cut").unwrap().0;
-    let cut = column_of_cut(&viewer);
+    let cut = viewer.user.find("▲ cut");
     viewer.enter("now");
     assert_shows(&viewer.user, &["▲ crash R1 ▲ restart R1"]);
     viewer.enter("switch alt1");
-    assert_eq!(column_of_cut(&viewer), cut);
+    // The sentence about the branch takes a row from the charts.
+    viewer.user.app.context.feedback.message = None;
+    viewer.user.app.settle();
+    assert_eq!(viewer.user.find("▲ cut"), cut);
 }
 
 #[test]
