@@ -9,7 +9,6 @@ use crate::context::Context;
 use crate::context::checks::PropertyStatus;
 use crate::context::lesson_step::Quiz;
 use crate::draw::{framed_view, legend, members, room_for_remark};
-use crate::glyphs;
 use crate::pane::Placement;
 use crate::panes::logs::bounds;
 use crate::panes::logs::conflicts::MARK;
@@ -24,7 +23,7 @@ pub(super) fn render(frame: &mut Frame, place: Placement, is_empty: bool, cx: &C
     let room = room_for_remark(place, cx, TITLE, is_held);
     let problem = problem(cx, room).map(|problem| text::cut(&problem, room));
     let mut letters = legend::phases(cx.theme());
-    let marks = format!("{MARK} and {} conflict", glyphs::SELECTED);
+    let marks = format!("{MARK} conflicting");
     // In the small overview, the lower edge belongs to the panes below.
     let shares_edge =
         place.size == SizeClass::Compact && place.elsewhere.dependencies && !place.elsewhere.answer;
