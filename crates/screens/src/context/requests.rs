@@ -50,6 +50,11 @@ impl PendingCommands {
         self.pending.is_empty()
     }
 
+    /// Returns the latest proposal of a request, with its instance.
+    pub(super) fn proposal(&self, request: &RequestId) -> Option<&(InstanceId, Command)> {
+        self.recent_proposals.iter().rfind(|(_, command)| command.request == *request)
+    }
+
     fn is_busy(&self) -> bool {
         self.oldest.is_some_and(|oldest| self.pending.contains_key(&oldest))
     }

@@ -124,12 +124,11 @@ impl Context {
     /// Whether an answer has overtaken the step that names its command. A replica in another process sends
     /// them on different connections. The step still comes before the result of the pending command.
     fn is_early(&self, answer: &ProposalResult) -> bool {
-        let mut proposals = self.requests.recent_proposals.iter();
         self.is_elsewhere()
             && !self.requests.is_idle()
             // A refused proposal has no step.
             && answer.result.is_ok()
-            && proposals.all(|(_, command)| command.request != answer.request)
+            && self.requests.proposal(&answer.request).is_none()
     }
 
     /// Reports a new violation. At the first one, opens the Checks screen.
@@ -248,8 +247,7 @@ impl Context {
         if !is_simulated && self.requests.of_demo.remove(&answer.request) {
             return;
         }
-        let mut proposals = self.requests.recent_proposals.iter().rev();
-        let proposal = proposals.find(|(_, command)| command.request == answer.request);
+        let proposal = self.requests.proposal(&answer.request);
         let instance = proposal.map(|(instance, _)| *instance);
         let proposal = proposal.map(|(_, command)| command.to_string());
         // In a branch, a request can have the identifier of another one in the live cluster.
