@@ -30,7 +30,11 @@ pub fn lines(story: &Story, columns: usize, rows: usize, cx: &Context) -> Vec<Li
             shown.push((index, is_reason, wrapped));
         } else if left > 0 && (index == last || is_reason) {
             left -= 1;
-            shown.push((index, is_reason, vec![text::cut(sentence, columns.saturating_sub(MARK))]));
+            shown.push((
+                index,
+                is_reason,
+                vec![in_one_row(sentence, columns.saturating_sub(MARK))],
+            ));
         }
     }
     shown.sort_by_key(|(index, ..)| *index);
@@ -46,6 +50,14 @@ pub fn lines(story: &Story, columns: usize, rows: usize, cx: &Context) -> Vec<Li
         }
     }
     lines
+}
+
+/// Shortens a sentence to one row. What follows its colon explains the rest, so the rest can stand alone.
+fn in_one_row(sentence: &str, columns: usize) -> String {
+    let statement = sentence.rsplit_once(": ").map(|(statement, _)| format!("{statement}."));
+    statement
+        .filter(|statement| text::width(statement) <= columns)
+        .unwrap_or_else(|| text::cut(sentence, columns))
 }
 
 /// Says what the first awaited timer will do, if that concerns the command of the story.

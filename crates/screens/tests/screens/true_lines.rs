@@ -199,3 +199,12 @@ fn the_title_of_the_logs_stays_and_earlier_answers_leave() {
         assert!(text.contains("get x = 3") && !text.contains("earlier:"), "{text}");
     }
 }
+
+#[test]
+fn a_story_without_room_for_an_explanation_ends_its_sentence_before_it() {
+    let mut viewer = Viewer::new(5, SMALL, &["stage", "slow", "put z 1 @R0", "put z 2 @R1"]);
+    viewer.watch_for("All executed it ", 10);
+    let sentences = viewer.sentences();
+    assert!(sentences[0].ends_with("slow path."), "{}", viewer.user.text());
+    assert_eq!(sentences[1..], ["All executed it after put z 1."], "{}", viewer.user.text());
+}
