@@ -23,18 +23,15 @@ pub fn lines(story: &Story, columns: usize, rows: usize, cx: &Context) -> Vec<Li
     });
     let mut shown = Vec::new();
     let mut left = rows;
+    let room = columns.saturating_sub(MARK);
     for (index, (sentence, is_reason)) in by_need {
-        let wrapped = text::wrap(sentence, columns.saturating_sub(MARK));
+        let wrapped = text::wrap(sentence, room);
         if wrapped.len() <= left {
             left -= wrapped.len();
             shown.push((index, is_reason, wrapped));
         } else if left > 0 && (index == last || is_reason) {
             left -= 1;
-            shown.push((
-                index,
-                is_reason,
-                vec![in_one_row(sentence, columns.saturating_sub(MARK))],
-            ));
+            shown.push((index, is_reason, vec![in_one_row(sentence, room)]));
         }
     }
     shown.sort_by_key(|(index, ..)| *index);
@@ -52,7 +49,7 @@ pub fn lines(story: &Story, columns: usize, rows: usize, cx: &Context) -> Vec<Li
     lines
 }
 
-/// Shortens a sentence to one row. What follows its colon explains the rest, so the rest can stand alone.
+/// Shortens a sentence to one row. The statement before a colon is true without the explanation after it.
 fn in_one_row(sentence: &str, columns: usize) -> String {
     let statement = sentence.rsplit_once(": ").map(|(statement, _)| format!("{statement}."));
     statement
