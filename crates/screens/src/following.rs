@@ -5,17 +5,17 @@
 
 /// A position among entries that keep arriving.
 pub(crate) trait Following {
-    /// Returns whether it follows. The released lists keep this in a public field.
-    fn flag(&mut self) -> &mut bool;
+    /// Sets whether it follows. The released lists keep this in a public field.
+    fn set_following(&mut self, follow: bool);
 
     /// Stays at the present entry.
     fn hold(&mut self) {
-        *self.flag() = false;
+        self.set_following(false);
     }
 
     /// Returns to the newest entry, and moves with it.
     fn release(&mut self) {
-        *self.flag() = true;
+        self.set_following(true);
     }
 
     /// Applies the rule after the user has moved by some entries. Only a move onto the end releases.

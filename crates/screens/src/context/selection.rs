@@ -76,11 +76,11 @@ impl Default for Selection {
 }
 
 impl Following for Selection {
-    fn flag(&mut self) -> &mut bool {
+    fn set_following(&mut self, follow: bool) {
         // The new state replaces a hold of the program or of an answer.
         self.follow_suspended = false;
         self.before_answer = None;
-        &mut self.follow
+        self.follow = follow;
     }
 }
 

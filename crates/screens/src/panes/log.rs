@@ -120,8 +120,8 @@ impl Default for LogPane {
 }
 
 impl Following for LogPane {
-    fn flag(&mut self) -> &mut bool {
-        &mut self.follow
+    fn set_following(&mut self, follow: bool) {
+        self.follow = follow;
     }
 }
 

@@ -149,7 +149,7 @@ impl SpaceTimePane {
         if let Some(instance) = self.event_instance(&cx.view) {
             cx.selection.select(instance);
         }
-        *cx.selection.flag() = self.rows.follow;
+        cx.selection.set_following(self.rows.follow);
     }
 
     /// Discards the rows if the displayed cluster is another one than before.

@@ -166,9 +166,9 @@ impl Default for SpaceTime {
 }
 
 impl Following for SpaceTime {
-    fn flag(&mut self) -> &mut bool {
+    fn set_following(&mut self, follow: bool) {
         self.follow_suspended = false;
-        &mut self.follow
+        self.follow = follow;
     }
 }
 

@@ -47,9 +47,9 @@ impl Default for TraceList {
 }
 
 impl Following for TraceList {
-    fn flag(&mut self) -> &mut bool {
+    fn set_following(&mut self, follow: bool) {
         self.follow_suspended = false;
-        &mut self.follow
+        self.follow = follow;
     }
 }
 
