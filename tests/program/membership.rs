@@ -1,6 +1,7 @@
 //! The rules for replica processes in a cluster: the other replicas reject a process that lost its
 //! data and one with a different configuration.
 
+use std::net::TcpStream;
 use std::time::Duration;
 
 use tonic::{Code, Status};
@@ -282,6 +283,10 @@ fn anonymous_requests_have_new_numbers_after_a_restart() {
         numbers.push(current);
         for replica in &all {
             RUNTIME.block_on(replica.shutdown());
+        }
+        // While another test starts a process, that child has a copy of each listener.
+        for endpoint in test.ports.endpoints() {
+            wait_for("the port is closed", || TcpStream::connect(&endpoint).err());
         }
     }
     assert!(numbers[1].iter().all(|number| !numbers[0].contains(number)), "{numbers:?}");
