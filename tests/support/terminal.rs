@@ -10,7 +10,9 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use portable_pty::{Child, CommandBuilder, MasterPty, PtySize, native_pty_system};
+use rustix::fs::{Mode, OFlags, open};
 use rustix::process::Signal;
+use rustix::termios::{OptionalActions, SpecialCodeIndex, tcgetattr, tcsetattr};
 use tempfile::TempDir;
 
 use super::processes::{send, stop_ignoring_sighup};
@@ -115,7 +117,19 @@ impl Terminal {
         self.is_closed.store(true, Ordering::Release);
         // The screen changes once more, which ends the thread that reads the output.
         self.keys("x");
+        self.unset_end_of_file();
         self.window = None;
+    }
+
+    /// A dropped input types Enter and the end-of-file character, if there is one. That would quit the program
+    /// before the hangup.
+    fn unset_end_of_file(&self) {
+        let path = self.master().tty_name().expect("the terminal has a name");
+        let device = open(path, OFlags::RDWR | OFlags::NOCTTY | OFlags::CLOEXEC, Mode::empty())
+            .expect("the terminal opens");
+        let mut settings = tcgetattr(&device).expect("the terminal has settings");
+        settings.special_codes[SpecialCodeIndex::VEOF] = 0;
+        tcsetattr(&device, OptionalActions::Now, &settings).expect("the terminal takes settings");
     }
 
     pub fn signal(&self, signal: Signal) {
