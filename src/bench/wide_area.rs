@@ -130,16 +130,23 @@ impl WideAreaReport {
     /// Returns the report as a table.
     pub fn table(&self) -> String {
         let width = self.sites.iter().map(|site| site.site.chars().count()).fold(5, usize::max);
+        // Only the clients of the leader's own site make no detour.
+        let by_time = |one: &&SiteResult, other: &&SiteResult| {
+            one.single_leader_ms.total_cmp(&other.single_leader_ms)
+        };
+        let leader = self.sites.iter().min_by(by_time).map_or("", |site| &site.site);
         let mut out = format!(
-            "{:width$} commit  commit execute execute    fast   closed published      one\n\
-             {:width$}    p50     p99     p50     p99    path     form       p50   leader\n",
-            "ms", "site",
+            "{:width$} commit  commit execute execute    fast   closed published  one leader\n\
+             {:width$}    p50     p99     p50     p99    path     form       p50 {:>11}\n",
+            "ms",
+            "site",
+            format!("in {leader}"),
         );
         let text = |figure: Option<f64>| figure.map_or("-".to_owned(), |it| format!("{it:.1}"));
         for site in &self.sites {
             let _ = writeln!(
                 out,
-                "{:<width$}{:>7}{:>8}{:>8}{:>8}{:>7}%{:>9.1}{:>10}{:>9.1}",
+                "{:<width$}{:>7}{:>8}{:>8}{:>8}{:>7}%{:>9.1}{:>10}{:>12.1}",
                 site.site,
                 text(site.commit_p50_ms),
                 text(site.commit_p99_ms),

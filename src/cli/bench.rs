@@ -85,8 +85,12 @@ impl BenchOutput {
             total.add(site);
         }
         let held = held_share(&total);
+        // The paper's three replicas commit a conflict in one round trip, and ours only with this option.
+        let is_published = report.sites.iter().any(|site| site.published_p50_ms.is_some());
+        let differs = is_published && stats.len() == 3 && !options.single_acceptor;
+        let caveat = if differs { SINGLE_ACCEPTOR } else { "" };
         let table = format!(
-            "{} {how}, {} quorums, {conflicts}, {}\n\n{}{}",
+            "{} {how}, {} quorums, {conflicts}, {}\n\n{}{}{caveat}",
             report.topology,
             options.quorum_order,
             batching(options),
@@ -97,6 +101,9 @@ impl BenchOutput {
         json["keys"] = keys.into();
         json["zipf"] = zipf.into();
         json["held"] = held.into();
+        if differs {
+            conflicts.push_str(" (published: with --single-acceptor)");
+        }
         self.write(&table, &json, || plot::sites_under(&report, &conflicts))
     }
 
@@ -373,3 +380,7 @@ const CLIENTS_PER_SITE: usize = 10;
 
 /// The number of rounds with `--compare-transport` or `--watch`.
 const ROUNDS_COMPARED: usize = 5;
+
+/// The remark below a table whose published figures count on another rule.
+const SINGLE_ACCEPTOR: &str =
+    "The published figures need --single-acceptor: without it, a conflict takes two round trips.\n";

@@ -5,6 +5,7 @@ use std::path::Path;
 
 use assert_cmd::Command;
 use assert_cmd::assert::Assert;
+use predicates::prelude::*;
 use predicates::str::contains;
 use serde_json::{Value, json};
 
@@ -39,6 +40,22 @@ fn a_virtual_benchmark_prints_and_plots_each_site() {
     });
     assert_eq!(result["sites"][0], virginia);
     assert_labels(&folder.path().join("p.svg"), &["VA", "EU", "published", "measured p99"]);
+}
+
+#[test]
+fn the_table_names_the_option_of_the_paper_and_the_site_of_one_leader() {
+    let folder = tempfile::tempdir().unwrap();
+    let bench = |options: &str| {
+        run(folder.path(), &format!("bench --virtual --duration 1s --topology {options}")).success()
+    };
+    let remark = || contains("need --single-acceptor");
+    bench("sosp-3 --conflict 100").stdout(remark());
+    bench("sosp-3 --conflict 100 --single-acceptor").stdout(remark().not());
+
+    let table = bench("revisited-5").stdout(remark().not()).stdout(contains(" in OR\n"));
+    table.stdout(contains(" 188.0\n"));
+    let lesson = include_str!("../../crates/core/assets/lessons/9-wide-area.lesson");
+    assert!(lesson.contains("leader in Oregon. It serves Europe in 188 ms"));
 }
 
 #[test]
